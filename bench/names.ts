@@ -6,7 +6,7 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
 import { monoMs } from '../cli/output.ts';
 import type * as Library from '../src/index.ts';
-import { safeDurationUs } from '../src/election/config.ts';
+import { safeDurationUs } from '../src/election/settings.ts';
 import { PRESETS } from '../src/options/presets.ts';
 
 /**

@@ -1,5 +1,5 @@
 import { BellwetherError } from '../src/common/errors.ts';
-import { type VotersChange, VOTERS_MAX } from '../src/election/configuration.ts';
+import { type VotersChange, VOTERS_MAX } from '../src/election/reconfiguration/configuration.ts';
 import type { ClusterNode } from '../src/cluster-node.ts';
 
 export const VOTERS_USAGE =

@@ -31,7 +31,7 @@ export type {
 export type { Merge, PartitionLease } from './leadership/partition-lease.ts';
 /** The voters, and how to change them. */
 export type { VotersChanged, VotersView } from './node/voter-admin.ts';
-export type { VotersChange } from './election/configuration.ts';
+export type { VotersChange } from './election/reconfiguration/configuration.ts';
 /** What a node knows about the leader of an election. */
 export type { LeaderInfo } from './node/leader-info.ts';
 /** What event listeners get. */

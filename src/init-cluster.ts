@@ -2,7 +2,7 @@ import { randomInt } from 'node:crypto';
 import { BellwetherError } from './common/errors.ts';
 import { silentLogger } from './common/logger.ts';
 import { checkedSettings } from './create-node.ts';
-import type { PersistentState } from './election/config.ts';
+import type { PersistentState } from './election/settings.ts';
 import { VoterStateFile } from './platform/voter-state-file.ts';
 
 export interface InitOptions {

@@ -1,5 +1,5 @@
 import { majorityOf } from '../../src/common/majority.ts';
-import type { Configuration } from '../../src/election/configuration.ts';
+import type { Configuration } from '../../src/election/reconfiguration/configuration.ts';
 import type { Violations } from './invariants.ts';
 
 /**

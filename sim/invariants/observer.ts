@@ -1,12 +1,12 @@
 import type { Address } from '../../src/common/address.ts';
 import type { ElectionChange } from '../../src/election/host.ts';
 import type { MembershipChange } from '../../src/membership/host.ts';
-import type { PartChange } from '../../src/election/part-claim.ts';
+import type { PartChange } from '../../src/election/per-partition/part-claim.ts';
 import type { Plan } from '../plan/plan.ts';
 import { partUs, timingOf } from '../plan/timings.ts';
 import type { Machine, Process } from '../world/machine.ts';
 import { type CloseCall, LeaseCheck } from './leases.ts';
-import type { Configuration } from '../../src/election/configuration.ts';
+import type { Configuration } from '../../src/election/reconfiguration/configuration.ts';
 import { ConfigurationCheck } from './configuration.ts';
 import { FencingCheck } from './fencing.ts';
 import { PartCheck } from './parts.ts';

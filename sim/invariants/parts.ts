@@ -1,5 +1,5 @@
-import type { PartChange } from '../../src/election/part-claim.ts';
-import { compareClaims, tokenOf } from '../../src/election/part-claim.ts';
+import type { PartChange } from '../../src/election/per-partition/part-claim.ts';
+import { compareClaims, tokenOf } from '../../src/election/per-partition/part-claim.ts';
 import type { Machine } from '../world/machine.ts';
 import type { Violations } from './invariants.ts';
 

@@ -1,8 +1,8 @@
 import type { Now } from '../../src/common/clocks.ts';
 import type { Member } from '../../src/common/member.ts';
 import type { Random } from '../../src/common/random.ts';
-import type { ElectionConfig, PersistentState } from '../../src/election/config.ts';
-import { namedVoters } from '../../src/election/configuration.ts';
+import type { ElectionConfig, PersistentState } from '../../src/election/settings.ts';
+import { namedVoters } from '../../src/election/reconfiguration/configuration.ts';
 import { Election } from '../../src/election/election.ts';
 import type { ElectionMessage } from '../../src/election/messages.ts';
 import {

@@ -1,12 +1,12 @@
 import type { Mutant } from './mutant.ts';
 
-const BALLOT = 'src/election/ballot.ts';
-const CANDIDACIES = 'src/election/candidacies.ts';
-const CANDIDACY = 'src/election/candidacy.ts';
-const LINK = 'src/election/link.ts';
-const OFFERS = 'src/election/offers.ts';
-const SESSION = 'src/election/session.ts';
-const VOTER = 'src/election/voter.ts';
+const BALLOT = 'src/election/voter/ballot.ts';
+const CANDIDACIES = 'src/election/candidate/candidacies.ts';
+const CANDIDACY = 'src/election/candidate/candidacy.ts';
+const LINK = 'src/election/session/link.ts';
+const OFFERS = 'src/election/session/offers.ts';
+const SESSION = 'src/election/session/session.ts';
+const VOTER = 'src/election/voter/voter.ts';
 
 /**
  * Planted bugs in sessions, candidates and leaders: one for each rule that says what goes wrong
@@ -82,7 +82,7 @@ export const ELECTION_BUGS: readonly Mutant[] = [
     id: 'no-drift',
     bug: 'a node does not allow for clocks that run at different rates',
     schedule: 'X20',
-    file: 'src/election/config.ts',
+    file: 'src/election/settings.ts',
     find: 'Math.floor((durationUs * (PPM - driftPpm)) / (PPM + driftPpm))',
     replace: 'durationUs',
   },

@@ -1,6 +1,6 @@
 import type { Mutant } from './mutant.ts';
 
-const ELECTION = 'src/election/part-election.ts';
+const ELECTION = 'src/election/per-partition/part-election.ts';
 
 /** Planted bugs in the election of part leaders. */
 export const PART_BUGS: readonly Mutant[] = [

@@ -1,14 +1,14 @@
 import type { Mutant } from './mutant.ts';
 
-const CANDIDACIES = 'src/election/candidacies.ts';
-const CANDIDACY = 'src/election/candidacy.ts';
-const SESSION = 'src/election/session.ts';
+const CANDIDACIES = 'src/election/candidate/candidacies.ts';
+const CANDIDACY = 'src/election/candidate/candidacy.ts';
+const SESSION = 'src/election/session/session.ts';
 const ELECTION = 'src/election/election.ts';
-const MEMORY = 'src/election/memory.ts';
-const RESTART = 'src/election/voter-restart.ts';
-const GENERATIONS = 'src/election/generations.ts';
-const VOTER = 'src/election/voter.ts';
-const VOTER_CHANGE = 'src/election/voter-change.ts';
+const MEMORY = 'src/election/voter/durable-state.ts';
+const RESTART = 'src/election/voter/recovery.ts';
+const GENERATIONS = 'src/election/voter/generations.ts';
+const VOTER = 'src/election/voter/voter.ts';
+const VOTER_CHANGE = 'src/election/reconfiguration/voter-change.ts';
 
 /**
  * Planted bugs in what voters remember, in their restarts, and in changes of the voters: one for
@@ -53,7 +53,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
     id: 'hold-outlives-tenure',
     bug: 'a voter keeps the name for a leader that bids anew, and sends it no record (session.S2)',
     schedule: 'record-lead-again',
-    file: 'src/election/ballot.ts',
+    file: 'src/election/voter/ballot.ts',
     find: "|| (lead === grant && state.role !== 'lead')",
     replace: '',
   },
@@ -381,7 +381,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
     id: 'voters-at-once',
     bug: 'several voters are added in one step (config.P3)',
     schedule: 'X46',
-    file: 'src/election/configuration.ts',
+    file: 'src/election/reconfiguration/configuration.ts',
     find: 'return [...voters, missing].sort();',
     replace: 'return wanted;',
   },
@@ -421,7 +421,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
     id: 'dead-voter-stays',
     bug: 'a dead voter is removed only after its replacement was added, so the list could not lose any other (config.P3)',
     schedule: 'replace-dead',
-    file: 'src/election/configuration.ts',
+    file: 'src/election/reconfiguration/configuration.ts',
     find: 'extra.find((name) => !answering.includes(name))',
     replace: 'undefined',
   },
@@ -493,7 +493,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
     id: 'no-search',
     bug: 'a node does not ask other members for a newer list of voters (config.P10)',
     schedule: 'voters-back',
-    file: 'src/election/voter-search.ts',
+    file: 'src/election/reconfiguration/voter-search.ts',
     find: 'if (others.length === 0) return Infinity;',
     replace: 'if (true) return Infinity;',
   },

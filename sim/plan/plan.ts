@@ -1,4 +1,4 @@
-import type { VotersChange } from '../../src/election/configuration.ts';
+import type { VotersChange } from '../../src/election/reconfiguration/configuration.ts';
 
 /** The preset whose settings the simulated nodes have. */
 export type TimingName = 'loopback' | 'lan';

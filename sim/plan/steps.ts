@@ -1,4 +1,4 @@
-import type { VotersChange } from '../../src/election/configuration.ts';
+import type { VotersChange } from '../../src/election/reconfiguration/configuration.ts';
 import { Dice } from '../kernel/keyed-random.ts';
 import { type Extra, type Feature, HALF, MS, Part } from './features.ts';
 import type { CutKind, Step, Target } from './plan.ts';

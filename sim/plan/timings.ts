@@ -1,5 +1,5 @@
-import type { ElectionConfig } from '../../src/election/config.ts';
-import { namedVoters } from '../../src/election/configuration.ts';
+import type { ElectionConfig } from '../../src/election/settings.ts';
+import { namedVoters } from '../../src/election/reconfiguration/configuration.ts';
 import type { MembershipConfig } from '../../src/membership/config.ts';
 import { settingsOf } from '../../src/options/options.ts';
 import { stableAfterMsOf } from '../../src/leadership/per-partition.ts';

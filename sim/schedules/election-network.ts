@@ -1,5 +1,5 @@
 import { createRandom } from '../../src/common/random.ts';
-import { namedVoters } from '../../src/election/configuration.ts';
+import { namedVoters } from '../../src/election/reconfiguration/configuration.ts';
 import type { Directed } from './directed.ts';
 import {
   at,

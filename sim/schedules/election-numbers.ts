@@ -1,6 +1,6 @@
 import { ELECTION_KIND, type ElectionBody } from '../../src/election/messages.ts';
 import type { Directed } from './directed.ts';
-import type { Candidacies } from '../../src/election/candidacies.ts';
+import type { Candidacies } from '../../src/election/candidate/candidacies.ts';
 import {
   at,
   bytes,

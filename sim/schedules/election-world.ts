@@ -1,8 +1,16 @@
 import { createRandom } from '../../src/common/random.ts';
 import type { Now } from '../../src/common/clocks.ts';
 import type { Member } from '../../src/common/member.ts';
-import type { ElectionConfig, PersistentState, ShutdownState } from '../../src/election/config.ts';
-import { type Configuration, namedVoters, VOTERS } from '../../src/election/configuration.ts';
+import type {
+  ElectionConfig,
+  PersistentState,
+  ShutdownState,
+} from '../../src/election/settings.ts';
+import {
+  type Configuration,
+  namedVoters,
+  VOTERS,
+} from '../../src/election/reconfiguration/configuration.ts';
 import { Election } from '../../src/election/election.ts';
 import type { ElectionChange } from '../../src/election/host.ts';
 import {

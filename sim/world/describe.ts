@@ -1,6 +1,6 @@
 import type { ElectionChange } from '../../src/election/host.ts';
 import type { MembershipChange } from '../../src/membership/host.ts';
-import type { PartChange } from '../../src/election/part-claim.ts';
+import type { PartChange } from '../../src/election/per-partition/part-claim.ts';
 
 /** Describes a change for the story of a run. The text is part of the trace's hash. */
 function describeElection(change: ElectionChange): string {

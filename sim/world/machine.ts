@@ -1,12 +1,16 @@
 import type { Address } from '../../src/common/address.ts';
 import { assert } from '../../src/common/assert.ts';
 import type { Member } from '../../src/common/member.ts';
-import type { ElectionConfig, PersistentState, ShutdownState } from '../../src/election/config.ts';
+import type {
+  ElectionConfig,
+  PersistentState,
+  ShutdownState,
+} from '../../src/election/settings.ts';
 import type { ElectionChange } from '../../src/election/host.ts';
 import type { MembershipChange } from '../../src/membership/host.ts';
-import type { PartChange } from '../../src/election/part-claim.ts';
+import type { PartChange } from '../../src/election/per-partition/part-claim.ts';
 import type { NodePlan, Plan } from '../plan/plan.ts';
-import { namedVoters } from '../../src/election/configuration.ts';
+import { namedVoters } from '../../src/election/reconfiguration/configuration.ts';
 import { electionConfigOf, longestLeaseUs } from '../plan/timings.ts';
 import type { Payload } from '../transports.ts';
 import { MachineClock, type ProcessClock } from './clock.ts';

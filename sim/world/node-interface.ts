@@ -1,15 +1,19 @@
 import type { Address } from '../../src/common/address.ts';
 import type { Runtime } from '../../src/common/runtime.ts';
 import type { Tags } from '../../src/common/member.ts';
-import type { ElectionConfig, PersistentState, ShutdownState } from '../../src/election/config.ts';
+import type {
+  ElectionConfig,
+  PersistentState,
+  ShutdownState,
+} from '../../src/election/settings.ts';
 import type { Order } from '../plan/plan.ts';
 import type { Election } from '../../src/election/election.ts';
 import type { LostReason } from '../../src/election/host.ts';
 import type { SavedRecord } from '../../src/election/messages.ts';
-import type { VotersChange } from '../../src/election/configuration.ts';
+import type { VotersChange } from '../../src/election/reconfiguration/configuration.ts';
 import type { MembershipConfig } from '../../src/membership/config.ts';
 import type { Membership } from '../../src/membership/membership.ts';
-import type { PartElection } from '../../src/election/part-election.ts';
+import type { PartElection } from '../../src/election/per-partition/part-election.ts';
 import type { ChangeObserver } from '../../src/node/change-observer.ts';
 import type { MessageTransport } from '../../src/transport/message-transport.ts';
 

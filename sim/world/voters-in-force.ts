@@ -1,4 +1,4 @@
-import { type Configuration, isNewer } from '../../src/election/configuration.ts';
+import { type Configuration, isNewer } from '../../src/election/reconfiguration/configuration.ts';
 import type { Plan } from '../plan/plan.ts';
 import { electionConfigOf } from '../plan/timings.ts';
 import type { Machine } from './machine.ts';

@@ -1,16 +1,16 @@
 import type { Address } from '../common/address.ts';
-import { ClockRates } from '../common/clock-rates.ts';
+import { ClockRates } from './clock-rates.ts';
 import type { Now } from '../common/clocks.ts';
 import type { Member, MembershipView } from '../common/member.ts';
 import type { Random } from '../common/random.ts';
-import { type ElectionConfig, reliedOnUs, type ShutdownState } from './config.ts';
-import type { Configuration, VotersChange } from './configuration.ts';
-import { digestOf, isNewer, VOTERS } from './configuration.ts';
-import { Candidacies, type VoterSessions } from './candidacies.ts';
-import { Generations } from './generations.ts';
+import { type ElectionConfig, reliedOnUs, type ShutdownState } from './settings.ts';
+import type { Configuration, VotersChange } from './reconfiguration/configuration.ts';
+import { digestOf, isNewer, VOTERS } from './reconfiguration/configuration.ts';
+import { Candidacies, type VoterSessions } from './candidate/candidacies.ts';
+import { Generations } from './voter/generations.ts';
 import type { ElectionHost, ElectionWarning } from './host.ts';
-import { Urgency } from './link.ts';
-import { Memory } from './memory.ts';
+import { Urgency } from './session/link.ts';
+import { Memory } from './voter/durable-state.ts';
 import {
   type Body,
   ELECTION_KIND,
@@ -18,13 +18,13 @@ import {
   type ElectionMessage,
   type Instance,
 } from './messages.ts';
-import { drawId } from './offers.ts';
-import { Quorum } from './quorum.ts';
-import { Recovery } from './voter-restart.ts';
-import { Session } from './session.ts';
-import { VoterChanger } from './voter-change.ts';
-import { VoterSearch } from './voter-search.ts';
-import { Voter } from './voter.ts';
+import { drawId } from './session/offers.ts';
+import { Quorum } from './session/quorum.ts';
+import { Recovery } from './voter/recovery.ts';
+import { Session } from './session/session.ts';
+import { VoterChanger } from './reconfiguration/voter-change.ts';
+import { VoterSearch } from './reconfiguration/voter-search.ts';
+import { Voter } from './voter/voter.ts';
 
 /** A node with other settings goes on sending, so there is only one warning a minute. */
 const WARN_AGAIN_US = 60_000_000;

@@ -1,6 +1,6 @@
 import type { Address } from '../common/address.ts';
-import type { PersistentState } from './config.ts';
-import type { Configuration } from './configuration.ts';
+import type { PersistentState } from './settings.ts';
+import type { Configuration } from './reconfiguration/configuration.ts';
 import type { ElectionMessage } from './messages.ts';
 
 /** Why a leader stops, as the application is told. */

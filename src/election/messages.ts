@@ -15,7 +15,7 @@ import {
   u32,
   type WireType,
 } from '../common/wire-types.ts';
-import { VOTERS_MAX } from './configuration.ts';
+import { VOTERS_MAX } from './reconfiguration/configuration.ts';
 
 /** The first field of every message of the election. */
 export const ELECTION_KIND = 16;

@@ -1,7 +1,7 @@
 import { type CandidateOptions, optionsError } from '../options/election-options.ts';
 import { ms } from '../common/clocks.ts';
 import { BellwetherError } from '../common/errors.ts';
-import { NAMES_MAX } from '../election/candidacies.ts';
+import { NAMES_MAX } from '../election/candidate/candidacies.ts';
 import type { LostReason } from '../election/host.ts';
 import type { NodeDriver } from '../node/driver.ts';
 import { type Lease, type Tenure, createTenure } from './lease.ts';

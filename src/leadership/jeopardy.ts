@@ -1,5 +1,5 @@
 import { ms } from '../common/clocks.ts';
-import type { ElectionConfig } from '../election/config.ts';
+import type { ElectionConfig } from '../election/settings.ts';
 import type { NodeDriver } from '../node/driver.ts';
 import { leaseWorthMs } from '../options/options.ts';
 

@@ -4,8 +4,8 @@ import { ms, us } from '../common/clocks.ts';
 import type { NodeDriver } from '../node/driver.ts';
 import { type JobOptions, runJob } from './job-runner.ts';
 import type { MembershipConfig } from '../membership/config.ts';
-import { tokenOf } from '../election/part-claim.ts';
-import type { PartChange, PartLostReason } from '../election/part-claim.ts';
+import { tokenOf } from '../election/per-partition/part-claim.ts';
+import type { PartChange, PartLostReason } from '../election/per-partition/part-claim.ts';
 import {
   type Merge,
   type PartitionLease,

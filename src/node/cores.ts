@@ -1,15 +1,15 @@
 import type { Address } from '../common/address.ts';
 import { createRandom } from '../common/random.ts';
 import type { Runtime } from '../common/runtime.ts';
-import type { PersistentState } from '../election/config.ts';
+import type { PersistentState } from '../election/settings.ts';
 import { Election } from '../election/election.ts';
-import { describeFounding } from '../election/configuration.ts';
+import { describeFounding } from '../election/reconfiguration/configuration.ts';
 import type { ElectionChange } from '../election/host.ts';
 import type { MembershipChange } from '../membership/host.ts';
 import { Membership } from '../membership/membership.ts';
 import type { NodeSettings } from '../options/options.ts';
-import type { PartChange } from '../election/part-claim.ts';
-import { PartElection } from '../election/part-election.ts';
+import type { PartChange } from '../election/per-partition/part-claim.ts';
+import { PartElection } from '../election/per-partition/part-election.ts';
 import type { NodeTags } from './tags.ts';
 import type { MessageTransport } from '../transport/message-transport.ts';
 

@@ -6,7 +6,7 @@ import type { Runtime } from '../common/runtime.ts';
 import type { ElectionChange, LostReason } from '../election/host.ts';
 import type { MembershipChange } from '../membership/host.ts';
 import type { NodeSettings } from '../options/options.ts';
-import type { PartChange } from '../election/part-claim.ts';
+import type { PartChange } from '../election/per-partition/part-claim.ts';
 import type { Cores } from './cores.ts';
 import {
   type Events,

@@ -5,13 +5,13 @@ import { BellwetherError } from '../common/errors.ts';
 import type { Logger } from '../common/logger.ts';
 import type { Member } from '../common/member.ts';
 import type { Runtime } from '../common/runtime.ts';
-import type { PersistentState } from '../election/config.ts';
+import type { PersistentState } from '../election/settings.ts';
 import type { Election } from '../election/election.ts';
 import { ELECTION_KIND, type ElectionMessage } from '../election/messages.ts';
 import type { Membership } from '../membership/membership.ts';
 import type { MembershipMessage } from '../membership/messages.ts';
 import type { NodeSettings } from '../options/options.ts';
-import type { PartElection } from '../election/part-election.ts';
+import type { PartElection } from '../election/per-partition/part-election.ts';
 import {
   type Message,
   type MessageTransport,

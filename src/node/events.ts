@@ -1,12 +1,16 @@
-import type { VoterList } from '../election/configuration.ts';
+import type { VoterList } from '../election/reconfiguration/configuration.ts';
 import type { Logger } from '../common/logger.ts';
 import type { Address } from '../common/address.ts';
 import type { Member, MemberState } from '../common/member.ts';
 import { ms } from '../common/clocks.ts';
-import type { ElectionConfig } from '../election/config.ts';
+import type { ElectionConfig } from '../election/settings.ts';
 import type { ElectionChange, LostReason, NoLeaderReason, Takeover } from '../election/host.ts';
 import type { MembershipChange, SelfState } from '../membership/host.ts';
-import { type PartChange, type PartLostReason, tokenOf } from '../election/part-claim.ts';
+import {
+  type PartChange,
+  type PartLostReason,
+  tokenOf,
+} from '../election/per-partition/part-claim.ts';
 import { warningInWords } from './warning-text.ts';
 
 /** One member has changed. `previous` is its state before; null if this node did not know it. */

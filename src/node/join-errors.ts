@@ -1,6 +1,6 @@
 import { BellwetherError } from '../common/errors.ts';
-import type { PersistentState } from '../election/config.ts';
-import { type Configuration, describeFounding } from '../election/configuration.ts';
+import type { PersistentState } from '../election/settings.ts';
+import { type Configuration, describeFounding } from '../election/reconfiguration/configuration.ts';
 import type { MembershipChange } from '../membership/host.ts';
 
 type Refusal = Extract<MembershipChange, { readonly type: 'refused' | 'other-voters' }>;

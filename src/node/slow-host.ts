@@ -1,5 +1,5 @@
 import { ms } from '../common/clocks.ts';
-import type { ElectionConfig } from '../election/config.ts';
+import type { ElectionConfig } from '../election/settings.ts';
 import type { Election } from '../election/election.ts';
 
 /** A process that is late this many times within a minute gets the warning `slow-host`. */

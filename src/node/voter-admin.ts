@@ -1,7 +1,11 @@
 import { BellwetherError } from '../common/errors.ts';
 import { VOTER_NAMES_LENGTH_MAX } from '../common/limits.ts';
 import { isName } from '../common/read-fields.ts';
-import { applyChange, type VotersChange, VOTERS_MAX } from '../election/configuration.ts';
+import {
+  applyChange,
+  type VotersChange,
+  VOTERS_MAX,
+} from '../election/reconfiguration/configuration.ts';
 import { optionsError } from '../options/election-options.ts';
 import type { NodeDriver } from './driver.ts';
 import { votersWithoutStateDir } from './tags.ts';

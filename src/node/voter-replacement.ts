@@ -1,5 +1,9 @@
 import { ms } from '../common/clocks.ts';
-import { applyChange, VOTERS, type VotersChange } from '../election/configuration.ts';
+import {
+  applyChange,
+  VOTERS,
+  type VotersChange,
+} from '../election/reconfiguration/configuration.ts';
 import type { NodeDriver } from './driver.ts';
 import { votersAtFirst } from './join-errors.ts';
 import { sizeProblems } from './voter-admin.ts';

@@ -1,6 +1,6 @@
 import { BellwetherError } from '../common/errors.ts';
 import { isName } from '../common/read-fields.ts';
-import { VOTERS } from '../election/configuration.ts';
+import { VOTERS } from '../election/reconfiguration/configuration.ts';
 import type { NodeSettings } from './options.ts';
 
 /** How a candidate ranks among the others. */

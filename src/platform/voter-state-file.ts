@@ -22,8 +22,12 @@ import {
   readWhole,
 } from '../common/read-fields.ts';
 import type { Logger } from '../common/logger.ts';
-import type { PersistentState, ShutdownState } from '../election/config.ts';
-import { type Configuration, type VoterList, VOTERS_MAX } from '../election/configuration.ts';
+import type { PersistentState, ShutdownState } from '../election/settings.ts';
+import {
+  type Configuration,
+  type VoterList,
+  VOTERS_MAX,
+} from '../election/reconfiguration/configuration.ts';
 import { LEASE_MAX_MS, RECORD_MAX, type SavedRecord, TERM_END } from '../election/messages.ts';
 
 const VERSION = 2;

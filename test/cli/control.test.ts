@@ -1,4 +1,4 @@
-import { type VotersChange, VOTERS_MAX } from '../../src/election/configuration.ts';
+import { type VotersChange, VOTERS_MAX } from '../../src/election/reconfiguration/configuration.ts';
 import { describe, expect, it } from 'vitest';
 import { type Controlled, runControl } from '../../cli/control.ts';
 import type { ClusterNode } from '../../src/cluster-node.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { Ballot, type Bidder } from '../../src/election/ballot.ts';
+import { Ballot, type Bidder } from '../../src/election/voter/ballot.ts';
 import type { NodeState, Role } from '../../src/election/messages.ts';
 
 const now = { elapsedUs: 0, leaderUs: 0, wallMs: 0 };

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { PartNode } from '../../sim/schedules/parts.ts';
 import type { Now } from '../../src/common/clocks.ts';
-import type { Claim } from '../../src/election/part-claim.ts';
+import type { Claim } from '../../src/election/per-partition/part-claim.ts';
 
 const MINUTE_US = 60_000_000;
 const now = (atUs: number): Now => ({ elapsedUs: atUs, leaderUs: atUs, wallMs: 1_800_000_000_000 });

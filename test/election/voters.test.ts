@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { DATAGRAM_MAX, VOTER_NAMES_LENGTH_MAX } from '../../src/common/limits.ts';
-import { VOTERS_MAX } from '../../src/election/configuration.ts';
+import { VOTERS_MAX } from '../../src/election/reconfiguration/configuration.ts';
 import { ELECTION_KIND } from '../../src/election/messages.ts';
 import { datagramOf } from '../../src/transport/message-transport.ts';
 import { at, type ElectionWorld, worldWithLeader } from '../../sim/schedules/election-world.ts';

@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, it } from 'vitest';
-import { NAMES_MAX } from '../../src/election/candidacies.ts';
+import { NAMES_MAX } from '../../src/election/candidate/candidacies.ts';
 import type { Lease } from '../../src/leadership/lease.ts';
 import type { ClusterNode } from '../../src/cluster-node.ts';
 import { NodeWorld, stateOf, threeVoters, voters } from '../support/node-world.ts';

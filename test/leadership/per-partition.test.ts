@@ -8,7 +8,7 @@ import {
   fenceHeaders,
 } from '../../src/index.ts';
 import type { PartitionEvent } from '../../src/node/events.ts';
-import { PART_NAMES_MAX } from '../../src/election/part-election.ts';
+import { PART_NAMES_MAX } from '../../src/election/per-partition/part-election.ts';
 import { NodeWorld, settleMicrotasks, stateOf } from '../support/node-world.ts';
 
 const NAMES = ['a', 'b', 'c', 'd', 'e'];

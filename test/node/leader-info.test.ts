@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import type { Member } from '../../src/common/member.ts';
-import { NAMES_MAX } from '../../src/election/candidacies.ts';
+import { NAMES_MAX } from '../../src/election/candidate/candidacies.ts';
 import type { ClusterNode } from '../../src/cluster-node.ts';
 import { BELIEFS_MAX, LeaderObservers } from '../../src/node/leader-observers.ts';
 import { NodeWorld, settleMicrotasks, stateOf, threeVoters } from '../support/node-world.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { namedVoters } from '../../src/election/configuration.ts';
+import { namedVoters } from '../../src/election/reconfiguration/configuration.ts';
 import { SlowHostWatch } from '../../src/node/slow-host.ts';
 import { settingsOf } from '../../src/options/options.ts';
 import { NodeWorld } from '../support/node-world.ts';

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { silentLogger } from '../../src/common/logger.ts';
-import type { PersistentState, ShutdownState } from '../../src/election/config.ts';
+import type { PersistentState, ShutdownState } from '../../src/election/settings.ts';
 import { VoterStateFile } from '../../src/platform/voter-state-file.ts';
 
 let dir: string;

@@ -6,8 +6,8 @@ import { type NotifiedProcess, NotificationCheck } from '../../sim/invariants/no
 import { PartCheck } from '../../sim/invariants/parts.ts';
 import { RecordCheck } from '../../sim/invariants/records.ts';
 import type { Machine } from '../../sim/world/machine.ts';
-import { namedVoters } from '../../src/election/configuration.ts';
-import type { Claim, PartChange } from '../../src/election/part-claim.ts';
+import { namedVoters } from '../../src/election/reconfiguration/configuration.ts';
+import type { Claim, PartChange } from '../../src/election/per-partition/part-claim.ts';
 
 /** The invariants that a history breaks. */
 const breaks = (history: (violations: Violations) => void): InvariantId[] => {

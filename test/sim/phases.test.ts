@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { namedVoters } from '../../src/election/configuration.ts';
+import { namedVoters } from '../../src/election/reconfiguration/configuration.ts';
 import { excuseFor } from '../../sim/invariants/excuses.ts';
 import { Observer } from '../../sim/invariants/observer.ts';
 import type { InvariantId } from '../../sim/invariants/invariants.ts';

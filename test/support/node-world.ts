@@ -5,7 +5,7 @@ import type { Runtime } from '../../src/common/runtime.ts';
 import { LeaderClock } from '../../src/common/leader-clock.ts';
 import type { NodeEvents } from '../../src/node/events.ts';
 import { ClusterNode, type Store } from '../../src/cluster-node.ts';
-import type { PersistentState, ShutdownState } from '../../src/election/config.ts';
+import type { PersistentState, ShutdownState } from '../../src/election/settings.ts';
 import { type NodeOptions, settingsOf } from '../../src/options/options.ts';
 import type { Transport, TransportHandlers } from '../../src/transport/transport.ts';
 import { DatagramMessageTransport } from '../../src/transport/message-transport.ts';

@@ -79,7 +79,7 @@ const MAY_IMPORT: Readonly<
     any: [
       'src/common/',
       'src/transport/',
-      'src/election/configuration.ts',
+      'src/election/reconfiguration/configuration.ts',
       'src/election/messages.ts',
     ],
     types: ['src/'],

@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, it } from 'vitest';
-import { ClockRates, ELAPSED_WRAP_MS, RATES_MAX } from '../../src/common/clock-rates.ts';
+import { ClockRates, ELAPSED_WRAP_MS, RATES_MAX } from '../../src/election/clock-rates.ts';
 
 const MINUTE_US = 60_000_000;
 const peer = (name = 'b', boot = 1) => ({ name, boot, address: '10.0.0.2:1' });

@@ -1,6 +1,6 @@
-import type { Now } from '../common/clocks.ts';
-import type { Random } from '../common/random.ts';
-import { type ElectionConfig, reliedOnUs, safeDurationUs } from './config.ts';
+import type { Now } from '../../common/clocks.ts';
+import type { Random } from '../../common/random.ts';
+import { type ElectionConfig, reliedOnUs, safeDurationUs } from '../settings.ts';
 import { Link, type Urgency } from './link.ts';
 import {
   type Body,
@@ -9,7 +9,7 @@ import {
   nodeState,
   type Received,
   type VoterState,
-} from './messages.ts';
+} from '../messages.ts';
 import { drawId } from './offers.ts';
 
 interface Options {

@@ -1,6 +1,6 @@
-import { type Now, ms, since2025Ms } from '../common/clocks.ts';
-import type { Member } from '../common/member.ts';
-import { CLOCK_TERMS_END, StepLimit, TERM_STEP } from '../common/step-limit.ts';
+import { type Now, ms, since2025Ms } from '../../common/clocks.ts';
+import type { Member } from '../../common/member.ts';
+import { CLOCK_TERMS_END, StepLimit, TERM_STEP } from '../../common/step-limit.ts';
 import {
   type Claim,
   type PartHost,

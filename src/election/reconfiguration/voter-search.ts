@@ -1,7 +1,7 @@
-import type { Address } from '../common/address.ts';
-import type { Now } from '../common/clocks.ts';
-import type { Member } from '../common/member.ts';
-import type { Random } from '../common/random.ts';
+import type { Address } from '../../common/address.ts';
+import type { Now } from '../../common/clocks.ts';
+import type { Member } from '../../common/member.ts';
+import type { Random } from '../../common/random.ts';
 
 /** How many members are told at a time while too few voters answer. */
 const FAN_OUT = 5;

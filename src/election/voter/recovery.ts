@@ -1,11 +1,11 @@
-import { type Now, since2025Ms } from '../common/clocks.ts';
-import type { Random } from '../common/random.ts';
-import { majorityOf } from '../common/majority.ts';
-import { type Configuration, isNewer, type VoterList } from './configuration.ts';
-import { TERM_STEP } from '../common/step-limit.ts';
+import { type Now, since2025Ms } from '../../common/clocks.ts';
+import type { Random } from '../../common/random.ts';
+import { majorityOf } from '../../common/majority.ts';
+import { type Configuration, isNewer, type VoterList } from '../reconfiguration/configuration.ts';
+import { TERM_STEP } from '../../common/step-limit.ts';
 import type { Generations } from './generations.ts';
-import type { Body, Received } from './messages.ts';
-import { drawId } from './offers.ts';
+import type { Body, Received } from '../messages.ts';
+import { drawId } from '../session/offers.ts';
 import { RECALL_PARTS, type Voter } from './voter.ts';
 
 /** Comes after all names, which consist of printable ASCII characters. */

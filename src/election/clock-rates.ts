@@ -1,4 +1,4 @@
-import type { Member } from './member.ts';
+import type { Member } from '../common/member.ts';
 
 /** In a shorter window, the network's jitter would matter more than the clocks. */
 const WINDOW_US = 60_000_000;

@@ -1,13 +1,13 @@
-import { assert } from '../common/assert.ts';
-import type { Now } from '../common/clocks.ts';
-import { hash32 } from '../common/hash.ts';
-import { reachedBy } from '../common/majority.ts';
+import { assert } from '../../common/assert.ts';
+import type { Now } from '../../common/clocks.ts';
+import { hash32 } from '../../common/hash.ts';
+import { reachedBy } from '../../common/majority.ts';
 import { Candidacy } from './candidacy.ts';
-import type { ElectionConfig } from './config.ts';
-import type { LeadershipChange, LostReason, NoLeaderReason, Takeover } from './host.ts';
-import { Urgency } from './link.ts';
-import type { NodeState, SavedRecord, VoterState } from './messages.ts';
-import { VOTERS } from './configuration.ts';
+import type { ElectionConfig } from '../settings.ts';
+import type { LeadershipChange, LostReason, NoLeaderReason, Takeover } from '../host.ts';
+import { Urgency } from '../session/link.ts';
+import type { NodeState, SavedRecord, VoterState } from '../messages.ts';
+import { VOTERS } from '../reconfiguration/configuration.ts';
 
 /** Names that a node can be a candidate for, lead or watch at one time. */
 export const NAMES_MAX = 4_096;

@@ -1,6 +1,6 @@
-import type { Now } from '../common/clocks.ts';
-import { majorityOf, reachedBy } from '../common/majority.ts';
-import type { ElectionChange } from './host.ts';
+import type { Now } from '../../common/clocks.ts';
+import { majorityOf, reachedBy } from '../../common/majority.ts';
+import type { ElectionChange } from '../host.ts';
 import type { Session } from './session.ts';
 
 interface Options {

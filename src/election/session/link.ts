@@ -1,4 +1,4 @@
-import type { Now } from '../common/clocks.ts';
+import type { Now } from '../../common/clocks.ts';
 
 /** How soon a changed state has to be sent. */
 export const Urgency = { lost: 0, now: 1, bid: 2, news: 3 } as const;

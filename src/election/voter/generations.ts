@@ -1,8 +1,8 @@
-import { type Now, since2025Ms } from '../common/clocks.ts';
-import type { Random } from '../common/random.ts';
-import { majorityOf } from '../common/majority.ts';
-import { StepLimit } from '../common/step-limit.ts';
-import type { Body, Received } from './messages.ts';
+import { type Now, since2025Ms } from '../../common/clocks.ts';
+import type { Random } from '../../common/random.ts';
+import { majorityOf } from '../../common/majority.ts';
+import { StepLimit } from '../../common/step-limit.ts';
+import type { Body, Received } from '../messages.ts';
 
 /** Nodes whose latest start is remembered. */
 const KNOWN_MAX = 4_096;

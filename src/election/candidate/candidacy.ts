@@ -1,7 +1,7 @@
-import { reachedBy } from '../common/majority.ts';
-import { CLOCK_TERMS_END, TERM_STEP } from '../common/step-limit.ts';
-import { isLater } from './ballot.ts';
-import { type NodeState, NO_RECORD, type SavedRecord, type VoterState } from './messages.ts';
+import { reachedBy } from '../../common/majority.ts';
+import { CLOCK_TERMS_END, TERM_STEP } from '../../common/step-limit.ts';
+import { isLater } from '../voter/ballot.ts';
+import { type NodeState, NO_RECORD, type SavedRecord, type VoterState } from '../messages.ts';
 
 /** This node's bid and grant for one name at one voter, in the present session. */
 interface Vote {

@@ -1,13 +1,13 @@
-import type { Address } from '../common/address.ts';
-import { ms, type Now } from '../common/clocks.ts';
-import type { Random } from '../common/random.ts';
-import { StepLimit, TERM_STEP, CLOCK_TERMS_END } from '../common/step-limit.ts';
+import type { Address } from '../../common/address.ts';
+import { ms, type Now } from '../../common/clocks.ts';
+import type { Random } from '../../common/random.ts';
+import { StepLimit, TERM_STEP, CLOCK_TERMS_END } from '../../common/step-limit.ts';
 import { Ballot, type Bidder, isLater } from './ballot.ts';
-import type { ElectionConfig, Hold, PersistentState } from './config.ts';
-import { VOTERS } from './configuration.ts';
+import type { ElectionConfig, Hold, PersistentState } from '../settings.ts';
+import { VOTERS } from '../reconfiguration/configuration.ts';
 import type { Generations } from './generations.ts';
-import { Link, Urgency } from './link.ts';
-import type { Memory } from './memory.ts';
+import { Link, Urgency } from '../session/link.ts';
+import type { Memory } from './durable-state.ts';
 import {
   type Body,
   type Instance,
@@ -17,8 +17,8 @@ import {
   type Send,
   type VoterState,
   voterState,
-} from './messages.ts';
-import { keyOf, type Offer, Offers } from './offers.ts';
+} from '../messages.ts';
+import { keyOf, type Offer, Offers } from '../session/offers.ts';
 
 /** Names that one voter keeps, besides the one for changes of the voters. */
 const NAMES_MAX = 4_096;

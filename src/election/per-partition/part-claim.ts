@@ -1,5 +1,5 @@
-import type { Member } from '../common/member.ts';
-import { compareRendezvous } from '../common/rendezvous.ts';
+import type { Member } from '../../common/member.ts';
+import { compareRendezvous } from '../../common/rendezvous.ts';
 
 /** One leader's tenure in one part of the cluster. */
 export interface Claim {

@@ -1,6 +1,6 @@
-import type { Now } from '../common/clocks.ts';
-import type { Random } from '../common/random.ts';
-import type { Instance } from './messages.ts';
+import type { Now } from '../../common/clocks.ts';
+import type { Random } from '../../common/random.ts';
+import type { Instance } from '../messages.ts';
 
 /** Nodes that may have an offer at one time. */
 const OFFERS_MAX = 4_096;

@@ -1,11 +1,11 @@
-import type { Now } from '../common/clocks.ts';
+import type { Now } from '../../common/clocks.ts';
 import {
   type Instance,
   type NodeState,
   NO_RECORD,
   type Role,
   type SavedRecord,
-} from './messages.ts';
+} from '../messages.ts';
 
 /** What a ballot needs of a node's session. */
 export interface Bidder {

@@ -1,6 +1,6 @@
-import { ms, type Now } from '../common/clocks.ts';
-import { majorityOf } from '../common/majority.ts';
-import type { ElectionConfig } from './config.ts';
+import { ms, type Now } from '../../common/clocks.ts';
+import { majorityOf } from '../../common/majority.ts';
+import type { ElectionConfig } from '../settings.ts';
 import {
   applyChange,
   type Configuration,

@@ -1,7 +1,11 @@
-import type { Now } from '../common/clocks.ts';
-import type { ElectionConfig, PersistentState } from './config.ts';
-import { type Configuration, describeFounding, namedVoters } from './configuration.ts';
-import type { ElectionHost } from './host.ts';
+import type { Now } from '../../common/clocks.ts';
+import type { ElectionConfig, PersistentState } from '../settings.ts';
+import {
+  type Configuration,
+  describeFounding,
+  namedVoters,
+} from '../reconfiguration/configuration.ts';
+import type { ElectionHost } from '../host.ts';
 
 /** How far the limit on disk is above the present term, so that few elections have to write. */
 const TERMS_AHEAD = 1_024;
