@@ -1,8 +1,8 @@
 import type { Address } from '../src/common/address.ts';
 import { silentLogger } from '../src/common/logger.ts';
 import { ELECTION_KIND, type ElectionMessage } from '../src/election/messages.ts';
-import type { MembershipMessage } from '../src/membership/messages.ts';
-import { packetBytes } from '../src/membership/codec.ts';
+import type { MembershipMessage } from '../src/membership/wire/messages.ts';
+import { packetBytes } from '../src/membership/wire/codec.ts';
 import { clusterTag } from '../src/transport/envelope.ts';
 import type { Transport } from '../src/transport/transport.ts';
 import type { Plan } from './plan/plan.ts';

@@ -1,12 +1,12 @@
 import type { Mutant } from './mutant.ts';
 
-const CLAIM = 'src/membership/member-update.ts';
-const MERGE = 'src/membership/merge.ts';
-const REFUTE = 'src/membership/refute.ts';
-const PROBE = 'src/membership/probe.ts';
-const PROBE_ORDER = 'src/membership/probe-order.ts';
-const GOSSIP = 'src/membership/gossip.ts';
-const GOSSIP_QUEUE = 'src/membership/gossip-queue.ts';
+const CLAIM = 'src/membership/state/member-update.ts';
+const MERGE = 'src/membership/state/merge.ts';
+const REFUTE = 'src/membership/state/refute.ts';
+const PROBE = 'src/membership/detection/probe.ts';
+const PROBE_ORDER = 'src/membership/detection/probe-order.ts';
+const GOSSIP = 'src/membership/dissemination/gossip.ts';
+const GOSSIP_QUEUE = 'src/membership/dissemination/gossip-queue.ts';
 const MEMBERSHIP = 'src/membership/membership.ts';
 
 /** Planted bugs in the membership protocol. */
@@ -15,7 +15,7 @@ export const MEMBERSHIP_BUGS: readonly Mutant[] = [
     id: 'newer-name-wins',
     bug: 'if two processes have one name, the one that started later keeps it',
     schedule: 'two-names',
-    file: 'src/membership/admission.ts',
+    file: 'src/membership/lifecycle/admission.ts',
     find: 'return this.#check(update, peer.update, from, resume);',
     replace: 'return this.#admit(update, from);',
   },
@@ -23,7 +23,7 @@ export const MEMBERSHIP_BUGS: readonly Mutant[] = [
     id: 'other-voters-join',
     bug: 'a cluster admits a node that has other voters (member.J3)',
     schedule: 'other-voters',
-    file: 'src/membership/first-voters.ts',
+    file: 'src/membership/lifecycle/first-voters.ts',
     find: "return voters !== '' && this.#voters !== '' && voters !== this.#voters;",
     replace: 'return false;',
   },
@@ -68,7 +68,7 @@ export const MEMBERSHIP_BUGS: readonly Mutant[] = [
   {
     id: 'never-fails',
     bug: 'a suspect is never declared failed',
-    file: 'src/membership/suspicion.ts',
+    file: 'src/membership/detection/suspicion.ts',
     find: 'this.#startUs + suspicionTimeoutUs(',
     replace: 'Infinity * suspicionTimeoutUs(',
   },
@@ -108,7 +108,7 @@ export const MEMBERSHIP_BUGS: readonly Mutant[] = [
     id: 'incarnation-unbounded',
     bug: 'one message can raise incarnations to the highest possible one (member.I6)',
     schedule: 'forged-incarnation',
-    file: 'src/membership/incarnation-limit.ts',
+    file: 'src/membership/state/incarnation-limit.ts',
     find: 'return kept;',
     replace: 'return updates;',
   },
@@ -124,7 +124,7 @@ export const MEMBERSHIP_BUGS: readonly Mutant[] = [
     id: 'looked-for-ever',
     bug: 'a node also pings failed members that have never answered it (member.D4)',
     schedule: 'nobody-there',
-    file: 'src/membership/reconnect.ts',
+    file: 'src/membership/lifecycle/reconnect.ts',
     find: 'source !== null',
     replace: 'true',
   },
@@ -147,7 +147,7 @@ export const MEMBERSHIP_BUGS: readonly Mutant[] = [
     id: 'death-without-age',
     bug: 'news of a failure does not say how long ago that was (merge.M4)',
     schedule: 'death-age',
-    file: 'src/membership/member-record.ts',
+    file: 'src/membership/state/member-record.ts',
     find: 'return { ...this.#update, ageMs: ageMs(this.sinceUs, nowUs) };',
     replace: 'return { ...this.#update, ageMs: 0 };',
   },
@@ -163,7 +163,7 @@ export const MEMBERSHIP_BUGS: readonly Mutant[] = [
     id: 'refused-once',
     bug: 'a relay reports that a host refuses after a single refusal (member.D5)',
     schedule: 'refused-once',
-    file: 'src/membership/ping-req.ts',
+    file: 'src/membership/detection/ping-req.ts',
     find: 'if (relayed.refusedUs === -Infinity) {',
     replace: 'if (false) {',
   },
@@ -211,7 +211,7 @@ export const MEMBERSHIP_BUGS: readonly Mutant[] = [
     id: 'path-bound',
     bug: 'on a path that was never measured, a probe waits for the upper bound of the preset (member.D8)',
     schedule: 'path-new',
-    file: 'src/membership/round-trip-times.ts',
+    file: 'src/membership/detection/round-trip-times.ts',
     find: 'trips?.worstUs ?? everybodys.quantileUs(1)',
     replace: 'trips?.worstUs ?? null',
   },

@@ -5,9 +5,9 @@ import type { Member, MemberState, Tags } from '../../src/common/member.ts';
 import type { MembershipConfig } from '../../src/membership/config.ts';
 import type { MembershipChange } from '../../src/membership/host.ts';
 import { Membership } from '../../src/membership/membership.ts';
-import { Kind } from '../../src/membership/messages.ts';
-import type { MembershipMessage } from '../../src/membership/messages.ts';
-import { packetBytes } from '../../src/membership/codec.ts';
+import { Kind } from '../../src/membership/wire/messages.ts';
+import type { MembershipMessage } from '../../src/membership/wire/messages.ts';
+import { packetBytes } from '../../src/membership/wire/codec.ts';
 
 export const loopback: MembershipConfig = {
   probePeriodUs: us(200),

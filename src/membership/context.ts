@@ -1,17 +1,17 @@
 import type { Address } from '../common/address.ts';
 import type { Random } from '../common/random.ts';
 import type { Tags } from '../common/member.ts';
-import { type MemberUpdate, isActive } from './member-update.ts';
+import { type MemberUpdate, isActive } from './state/member-update.ts';
 import type { MembershipConfig } from './config.ts';
-import { GossipQueue } from './gossip-queue.ts';
-import { LocalHealth } from './local-health.ts';
+import { GossipQueue } from './dissemination/gossip-queue.ts';
+import { LocalHealth } from './health/local-health.ts';
 import type { MembershipHost } from './host.ts';
-import { LossMeter } from './loss-meter.ts';
-import { Kind } from './messages.ts';
-import type { Carrier, Gossip, Header, MembershipMessage, Ping } from './messages.ts';
-import { MemberTable } from './member-table.ts';
-import { RoundTripTimes } from './round-trip-times.ts';
-import { packetBytes } from './codec.ts';
+import { LossMeter } from './health/loss-meter.ts';
+import { Kind } from './wire/messages.ts';
+import type { Carrier, Gossip, Header, MembershipMessage, Ping } from './wire/messages.ts';
+import { MemberTable } from './state/member-table.ts';
+import { RoundTripTimes } from './detection/round-trip-times.ts';
+import { packetBytes } from './wire/codec.ts';
 
 /** The stages of this node's membership. */
 export type Lifecycle =

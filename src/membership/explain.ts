@@ -1,10 +1,10 @@
 import { instanceOf } from '../common/member.ts';
-import { isActive } from './member-update.ts';
+import { isActive } from './state/member-update.ts';
 import type { Context } from './context.ts';
-import { HEALTH_MAX } from './local-health.ts';
-import type { MemberRecord } from './member-record.ts';
-import { directTimeoutUs } from './round-trip-times.ts';
-import type { SelfMonitor } from './self-state.ts';
+import { HEALTH_MAX } from './health/local-health.ts';
+import type { MemberRecord } from './state/member-record.ts';
+import { directTimeoutUs } from './detection/round-trip-times.ts';
+import type { SelfMonitor } from './health/self-state.ts';
 
 /** What is known about a member or this node, in sentences. The wording may change. */
 export const explain = (ctx: Context, self: SelfMonitor, name: string): readonly string[] =>

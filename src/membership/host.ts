@@ -1,6 +1,6 @@
 import type { Address } from '../common/address.ts';
 import type { Member } from '../common/member.ts';
-import type { MembershipMessage } from './messages.ts';
+import type { MembershipMessage } from './wire/messages.ts';
 
 /** The condition of this node. */
 export type SelfState =

@@ -2,43 +2,43 @@ import type { Address } from '../common/address.ts';
 import { assert } from '../common/assert.ts';
 import type { Random } from '../common/random.ts';
 import type { Member, Tags } from '../common/member.ts';
-import { Admission } from './admission.ts';
-import { type MemberUpdate, isActive } from './member-update.ts';
+import { Admission } from './lifecycle/admission.ts';
+import { type MemberUpdate, isActive } from './state/member-update.ts';
 import type { MembershipConfig } from './config.ts';
 import { Context, type SelfIdentity } from './context.ts';
-import { FailureDetector } from './failure-detector.ts';
+import { FailureDetector } from './detection/failure-detector.ts';
 import { explain } from './explain.ts';
-import { Reconnect } from './reconnect.ts';
-import { FirstVoters } from './first-voters.ts';
-import { Gossip } from './gossip.ts';
+import { Reconnect } from './lifecycle/reconnect.ts';
+import { FirstVoters } from './lifecycle/first-voters.ts';
+import { Gossip } from './dissemination/gossip.ts';
 import type { MembershipHost, SelfState } from './host.ts';
-import { IncarnationLimit } from './incarnation-limit.ts';
-import { Join } from './join.ts';
-import { Lateness } from './lateness.ts';
-import { Leave } from './leave.ts';
+import { IncarnationLimit } from './state/incarnation-limit.ts';
+import { Join } from './lifecycle/join.ts';
+import { Lateness } from './health/lateness.ts';
+import { Leave } from './lifecycle/leave.ts';
 import {
   INCARNATION_END,
   PACKET_BUDGET_MIN,
   STRANGERS_PER_SECOND,
   TAGS_MAX_BYTES,
 } from './limits.ts';
-import { Merge } from './merge.ts';
-import { Kind } from './messages.ts';
-import type { Ack, Leave as LeaveMessage, MembershipMessage, Nack, Ping } from './messages.ts';
-import { ObservedAddress } from './observed-address.ts';
-import { answerTo, sourceOf } from './ping-answer.ts';
-import { Prober } from './probe.ts';
+import { Merge } from './state/merge.ts';
+import { Kind } from './wire/messages.ts';
+import type { Ack, Leave as LeaveMessage, MembershipMessage, Nack, Ping } from './wire/messages.ts';
+import { ObservedAddress } from './addressing/observed-address.ts';
+import { answerTo, sourceOf } from './detection/ping-answer.ts';
+import { Prober } from './detection/probe.ts';
 import { RateLimit } from '../common/rate-limit.ts';
-import { Refuter } from './refute.ts';
-import { Relays } from './ping-req.ts';
-import { SelfMonitor } from './self-state.ts';
-import { SyncServer } from './sync-server.ts';
-import { Senders } from './senders.ts';
-import { type Sender, Strangers } from './strangers.ts';
-import { SyncClient } from './sync-client.ts';
-import { AddressTokens } from './address-token.ts';
-import { packetBytes } from './codec.ts';
-import { tagsBytes } from './member-update-type.ts';
+import { Refuter } from './state/refute.ts';
+import { Relays } from './detection/ping-req.ts';
+import { SelfMonitor } from './health/self-state.ts';
+import { SyncServer } from './dissemination/sync-server.ts';
+import { Senders } from './addressing/senders.ts';
+import { type Sender, Strangers } from './addressing/strangers.ts';
+import { SyncClient } from './dissemination/sync-client.ts';
+import { AddressTokens } from './addressing/address-token.ts';
+import { packetBytes } from './wire/codec.ts';
+import { tagsBytes } from './wire/member-update-type.ts';
 
 /**
  * Knows the members of the cluster and finds out which of them run: SWIM with Lifeguard.

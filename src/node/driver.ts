@@ -9,7 +9,7 @@ import type { PersistentState } from '../election/settings.ts';
 import type { Election } from '../election/election.ts';
 import { ELECTION_KIND, type ElectionMessage } from '../election/messages.ts';
 import type { Membership } from '../membership/membership.ts';
-import type { MembershipMessage } from '../membership/messages.ts';
+import type { MembershipMessage } from '../membership/wire/messages.ts';
 import type { NodeSettings } from '../options/options.ts';
 import type { PartElection } from '../election/per-partition/part-election.ts';
 import {

@@ -3,7 +3,7 @@ import type { Member, Tags } from '../common/member.ts';
 import { PAYLOAD_TAG, SPARE_TAG, isReservedTag } from '../common/reserved-tags.ts';
 import { PART_TEXT_CHARS, partTag } from '../election/per-partition/part-claim.ts';
 import { TAGS_MAX_BYTES } from '../membership/limits.ts';
-import { tagsBytesWithReserved } from '../membership/member-update-type.ts';
+import { tagsBytesWithReserved } from '../membership/wire/member-update-type.ts';
 
 /** The longest payload of a leader, in characters. */
 export const PAYLOAD_MAX = 128;

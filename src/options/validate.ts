@@ -16,7 +16,7 @@ import type { Tags } from '../common/member.ts';
 import { TAGS_MAX_BYTES } from '../membership/limits.ts';
 import { type NodeOptions, electionTimes, leaseWorthMs } from './options.ts';
 import { isReservedTag } from '../common/reserved-tags.ts';
-import { tagsBytesWithReserved } from '../membership/member-update-type.ts';
+import { tagsBytesWithReserved } from '../membership/wire/member-update-type.ts';
 
 /** Names are part of packets, logs and file names, so they are printable ASCII without spaces. */
 export const NAME = /^[\x21-\x7e]{1,64}$/;

@@ -11,8 +11,8 @@ import {
   type ElectionMessage,
   encodeElection,
 } from '../election/messages.ts';
-import { decodeMembership, encodeMembership } from '../membership/codec.ts';
-import type { MembershipMessage } from '../membership/messages.ts';
+import { decodeMembership, encodeMembership } from '../membership/wire/codec.ts';
+import type { MembershipMessage } from '../membership/wire/messages.ts';
 import { ENVELOPE_BYTES, clusterTag, readEnvelope, writeEnvelope } from './envelope.ts';
 import type { SendFailure, Transport, TransportInfo } from './transport.ts';
 

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { Cluster, OWN_HOST, type Process } from '../../sim/schedules/membership-world.ts';
-import { packetBytes } from '../../src/membership/codec.ts';
+import { packetBytes } from '../../src/membership/wire/codec.ts';
 import { STRANGERS_ASKED_MAX } from '../../src/membership/limits.ts';
-import { Kind } from '../../src/membership/messages.ts';
+import { Kind } from '../../src/membership/wire/messages.ts';
 import { SingleNode } from '../support/single-node.ts';
 import * as messages from '../support/messages.ts';
 

@@ -2,14 +2,14 @@ import { fc } from '@fast-check/vitest';
 import { encodeAddress } from '../../src/common/address.ts';
 import { decodeAddress } from '../../src/common/address.ts';
 import { LINE_MAX } from '../../src/common/read-fields.ts';
-import type { MemberUpdate } from '../../src/membership/member-update.ts';
-import { Kind, nackReason, syncStatus } from '../../src/membership/messages.ts';
+import type { MemberUpdate } from '../../src/membership/state/member-update.ts';
+import { Kind, nackReason, syncStatus } from '../../src/membership/wire/messages.ts';
 import type {
   Header,
   MembershipMessage,
   NackReason,
   SyncStatus,
-} from '../../src/membership/messages.ts';
+} from '../../src/membership/wire/messages.ts';
 
 const printable = Array.from({ length: 94 }, (_, i) => String.fromCharCode(0x21 + i));
 export const anyName = fc

@@ -1,8 +1,8 @@
 import { fc, test as property } from '@fast-check/vitest';
 import { describe, expect, it } from 'vitest';
-import { Kind } from '../../src/membership/messages.ts';
-import { mergeUpdates, overrides } from '../../src/membership/member-update.ts';
-import { Suspicion } from '../../src/membership/suspicion.ts';
+import { Kind } from '../../src/membership/wire/messages.ts';
+import { mergeUpdates, overrides } from '../../src/membership/state/member-update.ts';
+import { Suspicion } from '../../src/membership/detection/suspicion.ts';
 import { Cluster, type Process, lan, loopback } from '../../sim/schedules/membership-world.ts';
 import {
   M,

@@ -1,6 +1,6 @@
 import { fc, test as property } from '@fast-check/vitest';
 import { describe, expect, it } from 'vitest';
-import { isActive } from '../../src/membership/member-update.ts';
+import { isActive } from '../../src/membership/state/member-update.ts';
 import {
   addHash,
   bucketCount,
@@ -8,9 +8,9 @@ import {
   bucketOf,
   differingBuckets,
   memberHash,
-} from '../../src/membership/digest.ts';
-import { MemberTable } from '../../src/membership/member-table.ts';
-import { AddressTokens, halfSipHash } from '../../src/membership/address-token.ts';
+} from '../../src/membership/dissemination/digest.ts';
+import { MemberTable } from '../../src/membership/state/member-table.ts';
+import { AddressTokens, halfSipHash } from '../../src/membership/addressing/address-token.ts';
 import { update } from '../support/single-node.ts';
 import { anyUpdate } from './arbitraries.ts';
 

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { MEMBER_UPDATE } from '../../src/membership/member-update-type.ts';
-import { Kind, MEMBERSHIP_TABLES } from '../../src/membership/messages.ts';
+import { MEMBER_UPDATE } from '../../src/membership/wire/member-update-type.ts';
+import { Kind, MEMBERSHIP_TABLES } from '../../src/membership/wire/messages.ts';
 import { section, withSection } from '../support/protocol-page.ts';
 import { ROOT } from '../support/source.ts';
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { Kind } from '../../src/membership/messages.ts';
+import { Kind } from '../../src/membership/wire/messages.ts';
 import { Cluster, lan, loopback } from '../../sim/schedules/membership-world.ts';
 import {
   M,

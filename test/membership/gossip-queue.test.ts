@@ -1,7 +1,7 @@
 import { fc, test as property } from '@fast-check/vitest';
 import { describe, expect, it } from 'vitest';
-import { GossipQueue, retransmitLimit } from '../../src/membership/gossip-queue.ts';
-import { updateBytes } from '../../src/membership/member-update-type.ts';
+import { GossipQueue, retransmitLimit } from '../../src/membership/dissemination/gossip-queue.ts';
+import { updateBytes } from '../../src/membership/wire/member-update-type.ts';
 import { update } from '../support/single-node.ts';
 
 const everybody = (...names: string[]): { update: { name: string } }[] =>

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Member } from '../../src/common/member.ts';
-import { compareIdentity } from '../../src/membership/member-update.ts';
+import { compareIdentity } from '../../src/membership/state/member-update.ts';
 import type { Process } from '../../sim/schedules/membership-world.ts';
 import { live } from '../support/membership-life.ts';
 

@@ -5,8 +5,8 @@ import {
   OPEN_PROBES_MAX,
   PAGES_PER_PULL_MAX,
 } from '../../src/membership/limits.ts';
-import { Kind } from '../../src/membership/messages.ts';
-import type { SyncReply } from '../../src/membership/messages.ts';
+import { Kind } from '../../src/membership/wire/messages.ts';
+import type { SyncReply } from '../../src/membership/wire/messages.ts';
 import { SingleNode, update } from '../support/single-node.ts';
 
 const warnings = (node: SingleNode): readonly unknown[] =>

@@ -5,7 +5,7 @@ import {
   mergeUpdates,
   overrides,
   unionSuspectedBy,
-} from '../../src/membership/member-update.ts';
+} from '../../src/membership/state/member-update.ts';
 import { anyUpdate } from './arbitraries.ts';
 import { update } from '../support/single-node.ts';
 

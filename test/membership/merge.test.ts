@@ -2,9 +2,9 @@ import { fc, test as property } from '@fast-check/vitest';
 import { describe, expect, it } from 'vitest';
 import { us } from '../../src/common/clocks.ts';
 import { INCARNATION_STEP } from '../../src/membership/limits.ts';
-import type { MemberUpdate } from '../../src/membership/member-update.ts';
-import { compareIdentity, mergeUpdates } from '../../src/membership/member-update.ts';
-import { Kind } from '../../src/membership/messages.ts';
+import type { MemberUpdate } from '../../src/membership/state/member-update.ts';
+import { compareIdentity, mergeUpdates } from '../../src/membership/state/member-update.ts';
+import { Kind } from '../../src/membership/wire/messages.ts';
 import { SingleNode, addressOf, bootOf, update } from '../support/single-node.ts';
 import { anyUpdate } from './arbitraries.ts';
 

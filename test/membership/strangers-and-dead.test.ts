@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { Kind } from '../../src/membership/messages.ts';
+import { Kind } from '../../src/membership/wire/messages.ts';
 import { Cluster } from '../../sim/schedules/membership-world.ts';
 import { SingleNode, addressOf, bootOf, update } from '../support/single-node.ts';
 

@@ -1,9 +1,16 @@
 import { fc, test as property } from '@fast-check/vitest';
 import { describe, expect, it } from 'vitest';
 import { us } from '../../src/common/clocks.ts';
-import { HEALTH_MAX, LocalHealth, patienceUs } from '../../src/membership/local-health.ts';
-import { RoundTripTimes, directTimeoutUs } from '../../src/membership/round-trip-times.ts';
-import { LOG_PROGRESS_PPM, Suspicion, suspicionTimeoutUs } from '../../src/membership/suspicion.ts';
+import { HEALTH_MAX, LocalHealth, patienceUs } from '../../src/membership/health/local-health.ts';
+import {
+  RoundTripTimes,
+  directTimeoutUs,
+} from '../../src/membership/detection/round-trip-times.ts';
+import {
+  LOG_PROGRESS_PPM,
+  Suspicion,
+  suspicionTimeoutUs,
+} from '../../src/membership/detection/suspicion.ts';
 
 const seconds = (s: number): number => us(s * 1000);
 

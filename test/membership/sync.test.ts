@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import type { MemberUpdate } from '../../src/membership/member-update.ts';
+import type { MemberUpdate } from '../../src/membership/state/member-update.ts';
 import { PAGES_PER_SECOND } from '../../src/membership/limits.ts';
-import { Kind } from '../../src/membership/messages.ts';
-import type { SyncReply, SyncRequest } from '../../src/membership/messages.ts';
-import { packetBytes } from '../../src/membership/codec.ts';
+import { Kind } from '../../src/membership/wire/messages.ts';
+import type { SyncReply, SyncRequest } from '../../src/membership/wire/messages.ts';
+import { packetBytes } from '../../src/membership/wire/codec.ts';
 import { Cluster } from '../../sim/schedules/membership-world.ts';
 import { SingleNode, addressOf, update } from '../support/single-node.ts';
 import * as messages from '../support/messages.ts';

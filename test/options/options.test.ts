@@ -9,9 +9,9 @@ import {
 } from '../../src/options/options.ts';
 import { PRESETS, type PresetName } from '../../src/options/presets.ts';
 import { TAGS_MAX_BYTES } from '../../src/membership/limits.ts';
-import { tagsBytes } from '../../src/membership/member-update-type.ts';
+import { tagsBytes } from '../../src/membership/wire/member-update-type.ts';
 import { checkOptions } from '../../src/options/validate.ts';
-import { tagsBytesWithReserved } from '../../src/membership/member-update-type.ts';
+import { tagsBytesWithReserved } from '../../src/membership/wire/member-update-type.ts';
 import { votersTags } from '../../src/node/tags.ts';
 
 const problemsOf = (options: object, hostName?: string): readonly string[] => {

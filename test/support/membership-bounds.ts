@@ -1,4 +1,4 @@
-import { COVERAGE_MAX } from '../../src/membership/gossip-queue.ts';
+import { COVERAGE_MAX } from '../../src/membership/dissemination/gossip-queue.ts';
 import {
   SUSPECTED_BY_MAX,
   ADMISSIONS_MAX,

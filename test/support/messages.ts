@@ -1,6 +1,6 @@
 import { hash32 } from '../../src/common/hash.ts';
 import type { MemberState } from '../../src/common/member.ts';
-import type { MemberUpdate } from '../../src/membership/member-update.ts';
+import type { MemberUpdate } from '../../src/membership/state/member-update.ts';
 import {
   type Ack,
   type Gossip,
@@ -12,7 +12,7 @@ import {
   type PingReq,
   type SyncReply,
   type SyncRequest,
-} from '../../src/membership/messages.ts';
+} from '../../src/membership/wire/messages.ts';
 
 /*
  * Messages of the other members in a test. Each function takes the sender's name and the fields

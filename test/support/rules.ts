@@ -52,8 +52,8 @@ const MAY_IMPORT: Readonly<
   'src/membership/': { any: ['src/common/'] },
   'src/election/': { any: ['src/common/'] },
   'src/transport/': {
-    any: ['src/common/', 'src/membership/codec.ts', 'src/election/messages.ts'],
-    types: ['src/membership/messages.ts'],
+    any: ['src/common/', 'src/membership/wire/codec.ts', 'src/election/messages.ts'],
+    types: ['src/membership/wire/messages.ts'],
   },
   'src/options/': { any: ['src/common/', 'src/membership/', 'src/election/'] },
   'src/node/': {

@@ -1,12 +1,17 @@
 import { createRandom } from '../../src/common/random.ts';
 import { us } from '../../src/common/clocks.ts';
 import type { MemberState } from '../../src/common/member.ts';
-import type { MemberUpdate } from '../../src/membership/member-update.ts';
+import type { MemberUpdate } from '../../src/membership/state/member-update.ts';
 import type { MembershipConfig } from '../../src/membership/config.ts';
 import type { MembershipChange } from '../../src/membership/host.ts';
 import { Membership } from '../../src/membership/membership.ts';
-import { Kind } from '../../src/membership/messages.ts';
-import type { Header, MembershipMessage, Ping, PingReq } from '../../src/membership/messages.ts';
+import { Kind } from '../../src/membership/wire/messages.ts';
+import type {
+  Header,
+  MembershipMessage,
+  Ping,
+  PingReq,
+} from '../../src/membership/wire/messages.ts';
 import * as messages from './messages.ts';
 import { INCARNATION, addressOf, bootOf, update } from './messages.ts';
 import { loopback, describeMessage } from '../../sim/schedules/membership-world.ts';

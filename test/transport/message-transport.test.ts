@@ -11,7 +11,7 @@ import {
   type ElectionMessage,
   encodeElection,
 } from '../../src/election/messages.ts';
-import { Kind, type MembershipMessage } from '../../src/membership/messages.ts';
+import { Kind, type MembershipMessage } from '../../src/membership/wire/messages.ts';
 import {
   ENVELOPE_BYTES,
   clusterTag,

@@ -11,7 +11,7 @@ if (!name || name === '--help') {
 }
 const { unpack } = createRequire(import.meta.resolve('../../../dist/src/index.js'))('msgpackr');
 const { ENVELOPE_BYTES } = await import('../../../dist/src/transport/envelope.js');
-const { Kind } = await import('../../../dist/src/membership/messages.js');
+const { Kind } = await import('../../../dist/src/membership/wire/messages.js');
 const { createNode } = await import('../../../dist/src/index.js');
 
 // eslint-disable-next-line typescript-eslint/unbound-method -- called with its socket below

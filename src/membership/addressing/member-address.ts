@@ -1,0 +1,59 @@
+import type { Address } from '../../common/address.ts';
+import type { Context } from '../context.ts';
+import type { MemberRecord } from '../state/member-record.ts';
+import type { Probe } from '../detection/probe.ts';
+
+/**
+ * How many probes in a row only the other address must answer. A single one may be due to a lost
+ * datagram.
+ */
+const CERTAIN_AFTER = 2;
+/** A member whose host gets a new address needs some time to notice that, and to tell others. */
+const WARN_AFTER_US = 5_000_000;
+
+/**
+ * Finds another address for a member that does not answer at the advertised one: the address that
+ * its messages come from, once it has answered pings there (member.R1). A source address can be
+ * forged; an answer to a ping cannot.
+ */
+export class MemberAddress {
+  readonly #ctx: Context;
+
+  constructor(ctx: Context) {
+    this.#ctx = ctx;
+  }
+
+  /** @returns Whether to probe the member again at once, to be sure of its address. */
+  onAck(peer: MemberRecord, { answeredAt, plan }: Probe): boolean {
+    // An ack from a relay does not show the address.
+    if (answeredAt === null || peer.update.boot !== plan.target.boot) return false;
+    if (answeredAt === peer.address) {
+      peer.answeredElsewhere = 0;
+      this.#warnIfWrong(peer);
+    } else if (peer.address === plan.target.address) peer.answeredElsewhere += 1;
+    if (peer.answeredElsewhere >= CERTAIN_AFTER) this.#move(peer, answeredAt);
+    return peer.answeredElsewhere > 0;
+  }
+
+  #move(peer: MemberRecord, address: Address): void {
+    const { table, host, nowUs } = this.#ctx;
+    const before = peer.member;
+    const reason = `answers at ${address} and not at ${before.address}`;
+    this.#ctx.count('reached-elsewhere');
+    peer.record(nowUs, reason);
+    table.reachAt(peer, address);
+    peer.lastAckUs = nowUs;
+    peer.movedUs = nowUs;
+    host.notify({ type: 'member', before, after: peer.member, reason });
+  }
+
+  #warnIfWrong(peer: MemberRecord): void {
+    const { host, nowUs } = this.#ctx;
+    const { address: claimed, name: member } = peer.update;
+    if (peer.address === claimed || peer.warnedOf === claimed) return;
+    if (nowUs < peer.movedUs + WARN_AFTER_US) return;
+    peer.warnedOf = claimed;
+    const details = { member, claimed, reached: peer.address };
+    host.notify({ type: 'warning', code: 'address-mismatch', details });
+  }
+}

@@ -1,0 +1,94 @@
+import type { Address } from '../../common/address.ts';
+import type { Context } from '../context.ts';
+import type { FirstVoters } from '../lifecycle/first-voters.ts';
+import type { MemberRecord } from '../state/member-record.ts';
+import { compareIdentity, isActive } from '../state/member-update.ts';
+import { Kind, type MembershipMessage } from '../wire/messages.ts';
+import type { SyncClient } from '../dissemination/sync-client.ts';
+
+/** Handles what every message says about its sender. */
+export class Senders {
+  readonly #ctx: Context;
+  readonly #sync: SyncClient;
+  readonly #firstVoters: FirstVoters;
+  /** The next sync with a stranger does not begin before this. */
+  #introduceUs = -Infinity;
+
+  constructor(ctx: Context, sync: SyncClient, firstVoters: FirstVoters) {
+    this.#ctx = ctx;
+    this.#sync = sync;
+    this.#firstVoters = firstVoters;
+  }
+
+  /**
+   * Records what a header says: that its sender was heard, its local health and its digest. This
+   * never changes the sender's state (merge.M6).
+   */
+  readHeader(from: Address, message: MembershipMessage): void {
+    const peer = this.#ctx.table.get(message.from);
+    if (peer !== undefined) this.#readHeaderOf(peer, from, message);
+    this.recordSource(from, message.from, message.boot, message);
+  }
+
+  #readHeaderOf(peer: MemberRecord, from: Address, message: MembershipMessage): void {
+    const ctx = this.#ctx;
+    if (ctx.lifecycle !== 'joined') return;
+    const { update } = peer;
+    const active = isActive(update.state);
+    if (update.boot === message.boot) {
+      peer.lastHeardUs = ctx.nowUs;
+      ctx.onHeard();
+      // Keep the score from before the suspicion, so that a suspect cannot get itself more time.
+      if (update.state !== 'suspect') peer.health = message.health;
+    }
+    const newer = compareIdentity(message, update) > 0 && update.boot !== message.boot;
+    if (newer && from === peer.address) {
+      // A new instance sends from the address of the known one, which has therefore ended. From
+      // another address, the sender may only be asking for the name while the known instance still
+      // runs.
+      this.#sync.startWith(peer, from, 'introduce');
+    } else if (
+      (update.state !== 'alive' || update.boot !== message.boot) &&
+      compareIdentity(message, update) <= 0
+    )
+      this.#answer(peer, from, message);
+    if (active && update.boot === message.boot) {
+      this.#sync.compare(peer, message.digest);
+      if (message.kind === Kind.gossip && this.#firstVoters.isOther(message.votersHash))
+        this.#sync.startWith(peer, from, 'introduce');
+    }
+  }
+
+  /**
+   * Tells a sender that this node knows it as suspect, failed, left or as another instance. Does so
+   * at most once per period, and never in reply to such a message (member.I5).
+   */
+  #answer(peer: MemberRecord, to: Address, message: MembershipMessage): void {
+    const { nowUs, config } = this.#ctx;
+    const { update } = peer;
+    if (message.kind === Kind.gossip && message.answer) return;
+    // The sender itself said that it left.
+    if (update.state === 'left' && compareIdentity(message, update) === 0) return;
+    if (nowUs - peer.notifiedUs < config.probePeriodUs) return;
+    peer.notifiedUs = nowUs;
+    this.#ctx.count('answered');
+    this.#ctx.sendUpdates(to, [peer.current(nowUs)], true);
+  }
+
+  /** Records where a member sends from. Begins a sync with a sender that is no running member. */
+  recordSource(from: Address, name: string, boot: number, message: MembershipMessage | null): void {
+    const { table, lifecycle, nowUs, config } = this.#ctx;
+    const peer = table.get(name);
+    if (peer?.update.boot === boot) peer.source = from;
+    if (peer !== undefined && isActive(peer.update.state)) return;
+    // These messages belong to a sync already.
+    if (message?.kind === Kind.syncRequest || message?.kind === Kind.syncReply) return;
+    const dead = peer?.update ?? table.tombstones.get(name)?.update;
+    const isNew =
+      dead === undefined ||
+      (message === null ? boot !== dead.boot : compareIdentity(message, dead) > 0);
+    if (!isNew || lifecycle !== 'joined' || nowUs < this.#introduceUs || this.#sync.busy) return;
+    this.#introduceUs = nowUs + config.probePeriodUs;
+    this.#sync.start(from, name, 'introduce');
+  }
+}

@@ -1,0 +1,122 @@
+import { type Address, hostOf } from '../../common/address.ts';
+import type { AddressTokens } from './address-token.ts';
+import type { Context } from '../context.ts';
+import { STRANGERS_ASKED_MAX, STRANGER_MESSAGES_MAX } from '../limits.ts';
+import { Kind, type MembershipMessage, type Ping } from '../wire/messages.ts';
+import type { Prober } from '../detection/probe.ts';
+import type { SyncClient } from '../dissemination/sync-client.ts';
+import { packetBytes } from '../wire/codec.ts';
+
+/** The instance that a message names as its sender. */
+export interface Sender {
+  readonly from: string;
+  readonly boot: number;
+}
+
+/** A stranger that was pinged and has not answered yet. */
+interface Asked extends Sender {
+  readonly seq: number;
+  readonly untilUs: number;
+  /** Functions that read one message each. They are called when the stranger has answered. */
+  readonly waiting: (() => void)[];
+}
+
+/**
+ * Pings strangers, and keeps their messages until they answer (member.J2). A sender is a stranger
+ * until it has answered from its host, because anybody can forge the address of a datagram.
+ */
+export class Strangers {
+  readonly #ctx: Context;
+  readonly #prober: Prober;
+  readonly #sync: SyncClient;
+  readonly #tokens: AddressTokens;
+  /** By address, the oldest first. */
+  readonly #asked = new Map<Address, Asked>();
+
+  constructor(ctx: Context, prober: Prober, sync: SyncClient, tokens: AddressTokens) {
+    this.#ctx = ctx;
+    this.#prober = prober;
+    this.#sync = sync;
+    this.#tokens = tokens;
+  }
+
+  /**
+   * Whether a sender has answered from the host of this address. The port may differ, because some
+   * pings are sent from a port of their own.
+   */
+  isKnown(address: Address, { from, boot }: Sender): boolean {
+    const peer = this.#ctx.table.get(from);
+    if (peer === undefined || peer.source === null || peer.update.boot !== boot) return false;
+    return peer.source === address || hostOf(peer.source) === hostOf(address);
+  }
+
+  /** Whether this message proves that its sender receives what is sent to `from`. */
+  isAnswer(from: Address, message: MembershipMessage): boolean {
+    switch (message.kind) {
+      case Kind.ack:
+        return this.#prober.hasAsked(from, message.seq) || this.hasAsked(from, message.seq);
+      case Kind.syncRequest:
+        return this.#tokens.valid(message.token, from, this.#ctx.nowUs);
+      case Kind.syncReply:
+        return this.#sync.bySeq(message.seq)?.address === from;
+      default:
+        return false;
+    }
+  }
+
+  /**
+   * Pings a stranger, and calls `read` when it has answered.
+   *
+   * @param bytes The longest ping that may be sent: the size of the message, less that of the
+   * answer.
+   */
+  ask(address: Address, sender: Sender, bytes: number, read: () => void): void {
+    const { nowUs, config } = this.#ctx;
+    const asked = this.#asked.get(address);
+    if (asked !== undefined && nowUs < asked.untilUs) {
+      if (asked.boot === sender.boot && asked.waiting.length < STRANGER_MESSAGES_MAX)
+        asked.waiting.push(read);
+      return;
+    }
+    this.#asked.delete(address);
+    if (this.#asked.size >= STRANGERS_ASKED_MAX) {
+      const [oldest, { untilUs }] = this.#asked.entries().next().value!;
+      if (nowUs < untilUs) return this.#ctx.countLimit('strangers-asked', STRANGERS_ASKED_MAX);
+      this.#asked.delete(oldest);
+    }
+    const { from, boot } = sender;
+    const seq = this.#ctx.nextSeq();
+    const ping: Ping = { kind: Kind.ping, ...this.#ctx.header(seq), target: from, updates: [] };
+    if (packetBytes(ping) > bytes) return this.#ctx.count('stranger.too-short');
+    const untilUs = nowUs + config.directTimeoutMaxUs;
+    this.#asked.set(address, { from, boot, seq, untilUs, waiting: [read] });
+    this.#ctx.count('probe.stranger');
+    this.#ctx.send(address, ping);
+  }
+
+  /** Whether a ping with this number went to this address. */
+  hasAsked(address: Address, seq: number): boolean {
+    return this.#asked.get(address)?.seq === seq;
+  }
+
+  /**
+   * Called when the stranger has answered.
+   *
+   * @returns The functions that read its messages.
+   */
+  release(address: Address, { boot }: Sender): readonly (() => void)[] {
+    const asked = this.#asked.get(address);
+    if (asked?.boot !== boot) return [];
+    this.#asked.delete(address);
+    return asked.waiting;
+  }
+
+  /** Drops the messages from this address that wait for an answer. */
+  forget(address: Address): void {
+    this.#asked.delete(address);
+  }
+
+  clear(): void {
+    this.#asked.clear();
+  }
+}

@@ -1,0 +1,104 @@
+import type { Context } from '../context.ts';
+import { isActive } from '../state/member-update.ts';
+import type { MemberRecord } from '../state/member-record.ts';
+import type { Prober } from './probe.ts';
+
+/**
+ * How many names a round may have besides two per running member, before `#tidy` removes those of
+ * members that are gone.
+ */
+const ROUND_SLACK = 64;
+
+/**
+ * Decides which member the node pings next. It alternates between its successor on the ring and the
+ * next one in a round through all members.
+ *
+ * @see SWIM, §4.3, for the rounds, which limit how long a node can overlook a member.
+ */
+export class ProbeOrder {
+  readonly #ctx: Context;
+  readonly #prober: Prober;
+  /** Shuffled for each round, so that it cannot be predicted when a member is pinged. */
+  #round: string[] = [];
+  #next = 0;
+  #isRingTurn = false;
+
+  constructor(ctx: Context, prober: Prober) {
+    this.#ctx = ctx;
+    this.#prober = prober;
+  }
+
+  next(): { readonly peer: MemberRecord; readonly purpose: 'ring' | 'round' } | null {
+    this.#isRingTurn = !this.#isRingTurn;
+    const successor = this.#isRingTurn ? this.#successor() : null;
+    if (successor !== null) return { peer: successor, purpose: 'ring' };
+    const peer = this.#nextInRound();
+    return peer === null ? null : { peer, purpose: 'round' };
+  }
+
+  /**
+   * Puts a new member at a random place in the present round. So it is pinged soon, but not by all
+   * nodes at once.
+   */
+  add(name: string): void {
+    if (this.#round.length >= 2 * this.#ctx.table.activeCount + ROUND_SLACK) this.#tidy();
+    const rest = this.#round.length - this.#next;
+    if (this.#round.indexOf(name, this.#next) < 0)
+      this.#round.splice(this.#next + this.#ctx.random.below(rest + 1), 0, name);
+  }
+
+  /** Pings the member again at the next turn. */
+  repeat(name: string): void {
+    const later = this.#round.indexOf(name, this.#next);
+    if (later >= 0) this.#round.splice(later, 1);
+    this.#round.splice(this.#next, 0, name);
+    this.#isRingTurn = true; // so the next turn belongs to the round
+  }
+
+  /**
+   * The next running member on the ring, which is sorted by hashes of names (member.D6). So each
+   * member is pinged by its predecessor every two periods. With rounds alone, it would depend on
+   * chance how soon a failed member is pinged.
+   *
+   * @see "Stable and Consistent Membership at Scale with Rapid" (Suresh et al., USENIX ATC 2018),
+   * §4.1.
+   */
+  #successor(): MemberRecord | null {
+    const { self, active } = this.#ctx.table;
+    let next: MemberRecord | null = null;
+    let first: MemberRecord | null = null;
+    for (const peer of active) {
+      if (first === null || isBefore(peer, first)) first = peer;
+      if (isBefore(self, peer) && (next === null || isBefore(peer, next))) next = peer;
+    }
+    const successor = next ?? first;
+    return successor === null || this.#prober.isProbing(successor.update.name) ? null : successor;
+  }
+
+  #nextInRound(): MemberRecord | null {
+    const { table, random } = this.#ctx;
+    for (let wraps = 0; wraps < 2; wraps += 1) {
+      while (this.#next < this.#round.length) {
+        const peer = table.get(this.#round[this.#next]!);
+        this.#next += 1;
+        if (isRunning(peer)) return peer;
+      }
+      this.#round = random.shuffle(table.active.map((peer) => peer.update.name));
+      this.#next = 0;
+    }
+    return null;
+  }
+
+  /** Removes members that came and went within this round. */
+  #tidy(): void {
+    const { table } = this.#ctx;
+    this.#round = this.#round.slice(this.#next).filter((name) => isRunning(table.get(name)));
+    this.#next = 0;
+  }
+}
+
+const isRunning = (peer: MemberRecord | undefined): peer is MemberRecord =>
+  peer !== undefined && isActive(peer.update.state);
+
+const isBefore = (a: MemberRecord, b: MemberRecord): boolean =>
+  a.place < b.place || (a.place === b.place && a.update.name < b.update.name);

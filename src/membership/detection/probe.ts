@@ -1,0 +1,385 @@
+import type { Address } from '../../common/address.ts';
+import type { MemberUpdate } from '../state/member-update.ts';
+import type { Context } from '../context.ts';
+import { OPEN_PROBES_MAX } from '../limits.ts';
+import { Kind } from '../wire/messages.ts';
+import type { Ack, Nack, Ping } from '../wire/messages.ts';
+import type { MemberRecord } from '../state/member-record.ts';
+import { directTimeoutUs } from './round-trip-times.ts';
+
+/** The result of a probe. */
+export type Outcome =
+  | 'acked' // the target answered this node or a relay
+  | 'refused' // two members heard twice from the target's host that nothing listens there
+  | 'gone' // another instance or another member answered at that address
+  | 'silent' // no answer in time
+  | 'void'; // this node was late to read the answer, so there is no result
+
+/**
+ * How many members the target's host must refuse. If it refuses only one, the cause may be that
+ * member's own network.
+ */
+const REFUSED_BY_MIN = 2;
+
+/** An instance at an address. */
+export interface Target {
+  readonly name: string;
+  readonly boot: number;
+  readonly address: Address;
+}
+
+export interface ProbePlan {
+  readonly target: Target;
+  /** Why the target is probed. Counters show it as `probe.<purpose>`. */
+  readonly purpose: 'ring' | 'round' | 'confirm' | 'failed' | 'left' | 'admission' | 'rival';
+  /** Updates that the target must see, so that a suspect can refute. */
+  readonly first: readonly MemberUpdate[];
+  /** Whether to ask relays if the target does not answer. */
+  readonly indirect: boolean;
+  readonly judge: (outcome: Outcome, probe: Probe) => void;
+}
+
+/** An open probe. */
+export interface Probe {
+  readonly plan: ProbePlan;
+  readonly seq: number;
+  readonly sentUs: number;
+  readonly timeoutUs: number;
+  stage: 'direct' | 'indirect';
+  deadlineUs: number;
+  /** The ack came through a relay. */
+  relayed: boolean;
+  /** The second address that was pinged, with a sequence number of its own. */
+  elsewhere: { readonly address: Address; readonly seq: number } | null;
+  /** The address that answered. */
+  answeredAt: Address | null;
+  /** Another member answered at the target's address. */
+  isTaken: boolean;
+  /** How often the target's host refused, and when it last did. */
+  refusals: number;
+  refusedUs: number;
+  /** When to ping again, so that the host can refuse a second time. */
+  againUs: number;
+  /** Members that the host refused twice. This may include this node. */
+  readonly refusedBy: Set<string>;
+  /** Relays that got an answer from another instance. */
+  readonly goneBy: Set<string>;
+  /** Relays that have not answered yet, and those that sent a nack. */
+  readonly silentRelays: Set<string>;
+  readonly nackedBy: Set<string>;
+}
+
+/**
+ * SWIM's probe: a ping, then pings through relays, then a result. The caller decides what the
+ * result means.
+ *
+ * @see SWIM (Das, Gupta, Motivala 2002), §3.1; nacks: Lifeguard (2018), "LHA-Probe".
+ */
+export class Prober {
+  readonly #ctx: Context;
+  readonly #open = new Map<number, Probe>();
+  /** By the sequence number of the ping to a second address. */
+  readonly #elsewhere = new Map<number, Probe>();
+
+  constructor(ctx: Context) {
+    this.#ctx = ctx;
+  }
+
+  get nextDeadlineUs(): number {
+    let next = Infinity;
+    for (const probe of this.#open.values()) next = Math.min(next, probe.deadlineUs, probe.againUs);
+    return next;
+  }
+
+  get full(): boolean {
+    return this.#open.size >= OPEN_PROBES_MAX;
+  }
+
+  isProbing(name: string): boolean {
+    for (const probe of this.#open.values()) if (probe.plan.target.name === name) return true;
+    return false;
+  }
+
+  /** Whether a ping with this number went to this address. */
+  hasAsked(address: Address, seq: number): boolean {
+    const elsewhere = this.#elsewhere.get(seq)?.elsewhere;
+    return (elsewhere ?? this.#open.get(seq)?.plan.target)?.address === address;
+  }
+
+  /** @returns False if too many probes are open. */
+  start(plan: ProbePlan): boolean {
+    if (this.full) {
+      this.#ctx.countLimit('probe', OPEN_PROBES_MAX);
+      return false;
+    }
+    const { config, table, health, nowUs } = this.#ctx;
+    const seq = this.#freeSeq();
+    const peer = table.get(plan.target.name);
+    const trips = peer !== undefined && peer.update.boot === plan.target.boot ? peer.trips : null;
+    const timeoutUs = health.widen(
+      directTimeoutUs(trips, this.#ctx.trips, config.directTimeoutMinUs, config.directTimeoutMaxUs),
+    );
+    const probe: Probe = {
+      plan,
+      seq,
+      timeoutUs,
+      sentUs: nowUs,
+      stage: 'direct',
+      deadlineUs: nowUs + timeoutUs,
+      relayed: false,
+      elsewhere: null,
+      answeredAt: null,
+      isTaken: false,
+      refusals: 0,
+      refusedUs: -Infinity,
+      againUs: Infinity,
+      refusedBy: new Set(),
+      goneBy: new Set(),
+      silentRelays: new Set(),
+      nackedBy: new Set(),
+    };
+    this.#open.set(seq, probe);
+    this.#ctx.count(`probe.${plan.purpose}`);
+    this.#ping(probe, false);
+    return true;
+  }
+
+  /** @returns Whether the ack answers a probe. */
+  onAck(ack: Ack): boolean {
+    const probe = this.#open.get(ack.seq) ?? this.#elsewhere.get(ack.seq);
+    if (probe === undefined) return false;
+    const { target } = probe.plan;
+    const direct = ack.answered === null;
+    const second = ack.seq === probe.seq ? null : probe.elsewhere;
+    const isForeign = second !== null && (!direct || ack.boot !== target.boot);
+    if (
+      isForeign ||
+      (direct
+        ? ack.from !== target.name
+        : !probe.silentRelays.has(ack.from) && !probe.nackedBy.has(ack.from))
+    ) {
+      this.#ctx.count('ack.foreign');
+      return true;
+    }
+    if ((direct ? ack.boot : ack.answered) !== target.boot) this.#close(probe, 'gone');
+    else {
+      probe.relayed = !direct;
+      if (direct) probe.answeredAt = second?.address ?? target.address;
+      if (direct && probe.stage === 'direct') this.#measure(probe);
+      this.#close(probe, 'acked');
+    }
+    return true;
+  }
+
+  /** @returns Whether the nack answers a probe. */
+  onNack(nack: Nack, from: Address): boolean {
+    const probe = this.#open.get(nack.seq);
+    if (probe === undefined) return false;
+    if (nack.reason === 'not-me') {
+      if (from === probe.plan.target.address) this.#onTaken(probe);
+      else this.#ctx.count('nack.foreign');
+    } else if (probe.silentRelays.delete(nack.from)) {
+      probe.nackedBy.add(nack.from);
+      if (nack.reason === 'gone') probe.goneBy.add(nack.from);
+      if (nack.reason === 'refused') this.#refusedTwice(probe, nack.from);
+    } else this.#ctx.count('nack.foreign');
+    return true;
+  }
+
+  /**
+   * The operating system could not send to `to`, so ask relays at once.
+   *
+   * @returns Whether this concerns a member that should be running.
+   */
+  onSendFailure(to: Address): boolean {
+    let concerned = false;
+    for (const probe of [...this.#open.values()]) {
+      // Relays are not asked about failed members. If one of these cannot be reached, this says
+      // nothing about this node.
+      if (probe.plan.target.address !== to || probe.stage !== 'direct' || !probe.plan.indirect)
+        continue;
+      concerned = true;
+      this.#askRelays(probe);
+    }
+    return concerned;
+  }
+
+  /**
+   * Called when the operating system reports that nothing listens at `to`. A firewall causes the
+   * same for some 50 ms while it reloads. So a refusal counts only if it is repeated after a direct
+   * timeout, if this instance has answered before, and if another member was refused too
+   * (member.D5).
+   */
+  onRefused(to: Address): void {
+    const { nowUs, table, name } = this.#ctx;
+    for (const probe of [...this.#open.values()]) {
+      const { target } = probe.plan;
+      if (target.address !== to || nowUs - probe.refusedUs < probe.timeoutUs) continue;
+      probe.refusals += 1;
+      probe.refusedUs = nowUs;
+      this.#ctx.count('probe.refused');
+      if (probe.refusals === 1) probe.againUs = nowUs + probe.timeoutUs;
+      const peer = table.get(target.name);
+      if (probe.refusals === 2 && peer?.update.boot === target.boot && peer.lastAckUs > -Infinity)
+        this.#refusedTwice(probe, name);
+    }
+  }
+
+  advance(): void {
+    const { nowUs } = this.#ctx;
+    for (const probe of [...this.#open.values()]) {
+      if (nowUs >= probe.againUs) {
+        probe.againUs = Infinity;
+        this.#ping(probe, true);
+      }
+      if (nowUs < probe.deadlineUs) continue;
+      // After a pause, the answer may be waiting in the socket's buffer, or be lost because the
+      // buffer was full (member.H2).
+      if (nowUs - probe.deadlineUs > probe.timeoutUs / 2) {
+        this.#ctx.count('probe.void');
+        this.#close(probe, 'void');
+      } else if (probe.stage === 'direct' && probe.plan.indirect) {
+        this.#learnSlowPath(probe);
+        this.#askRelays(probe);
+      } else this.#close(probe, probe.isTaken ? 'gone' : 'silent');
+    }
+  }
+
+  clear(): void {
+    this.#open.clear();
+    this.#elsewhere.clear();
+  }
+
+  #freeSeq(): number {
+    let seq = this.#ctx.nextSeq();
+    while (this.#open.has(seq) || this.#elsewhere.has(seq)) seq = this.#ctx.nextSeq();
+    return seq;
+  }
+
+  /**
+   * Called when another member has answered at the target's address. The target may have moved, so
+   * its other address is pinged first, if one is known.
+   */
+  #onTaken(probe: Probe): void {
+    probe.isTaken = true;
+    if (
+      probe.stage === 'direct' &&
+      probe.plan.indirect &&
+      this.#otherAddressOf(probe.plan.target) !== null
+    )
+      this.#askRelays(probe);
+    else if (probe.elsewhere === null) this.#close(probe, 'gone');
+  }
+
+  /**
+   * Another address at which the target may be: where it last sent from, or the one that it
+   * advertises.
+   */
+  #otherAddressOf({ name, boot, address }: Target): Address | null {
+    const peer = this.#ctx.table.get(name);
+    if (peer === undefined || peer.update.boot !== boot) return null;
+    return (
+      [peer.source, peer.update.address].find((other) => other !== null && other !== address) ??
+      null
+    );
+  }
+
+  /**
+   * Pings the target at its other address, if one is known. This ping carries no news, because no
+   * answer has come from there yet.
+   */
+  #pingElsewhere(probe: Probe): void {
+    const { target } = probe.plan;
+    const address = this.#otherAddressOf(target);
+    if (address === null) return;
+    probe.elsewhere = { address, seq: this.#freeSeq() };
+    this.#elsewhere.set(probe.elsewhere.seq, probe);
+    this.#ctx.send(address, {
+      kind: Kind.ping,
+      ...this.#ctx.header(probe.elsewhere.seq),
+      target: target.name,
+      updates: [],
+    });
+  }
+
+  #ping(probe: Probe, connected: boolean): void {
+    const { target, first } = probe.plan;
+    const ping: Ping = {
+      kind: Kind.ping,
+      ...this.#ctx.header(probe.seq),
+      target: target.name,
+      updates: first,
+    };
+    if (connected) this.#ctx.probe(target.address, target.name, ping);
+    else this.#ctx.sendWithNews(target.address, target.name, ping);
+  }
+
+  #refusedTwice(probe: Probe, by: string): void {
+    probe.refusedBy.add(by);
+    if (probe.refusedBy.size >= REFUSED_BY_MIN) this.#close(probe, 'refused');
+  }
+
+  /**
+   * Asks relays to ping the target, and repeats the direct ping. This helps clusters without
+   * relays, and a single lost datagram does not make a member suspect.
+   */
+  #askRelays(probe: Probe): void {
+    const { nowUs } = this.#ctx;
+    const { target } = probe.plan;
+    probe.stage = 'indirect';
+    const relays = this.#relaysFor(target);
+    probe.deadlineUs = nowUs + (relays.length === 0 ? 1 : 2) * probe.timeoutUs;
+    this.#ping(probe, true);
+    this.#pingElsewhere(probe);
+    // Less than the probe's own deadline, so that a nack arrives in time.
+    const timeoutMs = Math.min(0xffff, Math.max(1, Math.floor((probe.timeoutUs * 3) / 2000)));
+    for (const relay of relays) {
+      probe.silentRelays.add(relay.update.name);
+      this.#ctx.sendWithNews(relay.address, relay.update.name, {
+        kind: Kind.pingReq,
+        ...this.#ctx.header(probe.seq),
+        target: target.name,
+        targetBoot: target.boot,
+        timeoutMs,
+        updates: [],
+      });
+    }
+  }
+
+  /**
+   * Chooses relays at random, so that the result never depends on the same few members (SWIM,
+   * §3.1).
+   */
+  #relaysFor(target: Target): readonly MemberRecord[] {
+    const { config, table, random } = this.#ctx;
+    const able = (peer: MemberRecord): boolean =>
+      peer.update.name !== target.name && peer.address !== target.address;
+    return random.sample(table.helpers.filter(able), config.indirectProbes);
+  }
+
+  /**
+   * A round trip that takes longer than the timeout cannot be measured. So if two probes in a row
+   * get no answer in time, the next one waits for longer (member.D8).
+   */
+  #learnSlowPath({ plan, timeoutUs }: Probe): void {
+    const peer = this.#ctx.table.get(plan.target.name);
+    if (peer === undefined || peer.update.boot !== plan.target.boot) return;
+    if (peer.wasLate) peer.trips.add(timeoutUs);
+    peer.wasLate = true;
+  }
+
+  #measure(probe: Probe): void {
+    const peer = this.#ctx.table.get(probe.plan.target.name);
+    const tripUs = this.#ctx.nowUs - probe.sentUs;
+    this.#ctx.trips.add(tripUs);
+    if (peer === undefined || peer.update.boot !== probe.plan.target.boot) return;
+    peer.trips.add(tripUs);
+    peer.wasLate = false;
+  }
+
+  #close(probe: Probe, outcome: Outcome): void {
+    this.#open.delete(probe.seq);
+    if (probe.elsewhere !== null) this.#elsewhere.delete(probe.elsewhere.seq);
+    probe.plan.judge(outcome, probe);
+  }
+}

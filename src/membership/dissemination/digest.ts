@@ -1,0 +1,79 @@
+import { combine32, hash32 } from '../../common/hash.ts';
+import type { MemberUpdate } from '../state/member-update.ts';
+
+const HEADER_SEED = 0;
+const BUCKET_SEEDS = [0x5bd1e995, 0x27d4eb2f] as const;
+const NAME_SEED = 0x165667b1;
+/** Size of one bucket's digest: two sums with different seeds. */
+export const BUCKET_BYTES = 8;
+export const BUCKETS_MAX = 128;
+/**
+ * With fewer buckets, a request could be shorter than the reply with a token, and would get no
+ * answer (member.A3).
+ */
+const BUCKETS_MIN = 8;
+
+type Subject = Pick<MemberUpdate, 'name' | 'boot' | 'incarnation'>;
+
+/**
+ * One member's part of a digest. It covers name, boot and incarnation. States and timers differ
+ * between healthy members all the time, so they are left out.
+ */
+export function memberHash(subject: Subject, seed: number = HEADER_SEED): number {
+  const h = combine32(hash32(subject.name, seed), subject.boot);
+  return combine32(
+    combine32(h, Math.floor(subject.incarnation / 0x1_0000_0000)),
+    subject.incarnation >>> 0,
+  );
+}
+
+/** A digest is the sum of these hashes, so a change costs one addition. */
+export const addHash = (digest: number, hash: number): number => (digest + hash) >>> 0;
+export const subtractHash = (digest: number, hash: number): number => (digest - hash) >>> 0;
+
+/** The bucket of a name. `count` is a power of two. */
+export const bucketOf = (name: string, count: number): number =>
+  hash32(name, NAME_SEED) & (count - 1);
+
+/**
+ * A power of two with about eight members per bucket.
+ *
+ * @param room Bytes available.
+ */
+export function bucketCount(members: number, room: number): number {
+  let count = BUCKETS_MIN;
+  while (count < BUCKETS_MAX && count * 8 < members && count * 2 * BUCKET_BYTES <= room) count *= 2;
+  return count;
+}
+
+/**
+ * The digests of all buckets, 64 bits each. They also find differences that the 32-bit digest in
+ * the header misses (member.A2).
+ */
+export function bucketDigests(active: Iterable<Subject>, count: number): Uint8Array {
+  const low = new Uint32Array(count);
+  const high = new Uint32Array(count);
+  for (const subject of active) {
+    const bucket = bucketOf(subject.name, count);
+    low[bucket] = addHash(low[bucket]!, memberHash(subject, BUCKET_SEEDS[0]));
+    high[bucket] = addHash(high[bucket]!, memberHash(subject, BUCKET_SEEDS[1]));
+  }
+  const bytes = new Uint8Array(count * BUCKET_BYTES);
+  const view = new DataView(bytes.buffer);
+  for (let i = 0; i < count; i += 1) {
+    view.setUint32(i * BUCKET_BYTES, low[i]!);
+    view.setUint32(i * BUCKET_BYTES + 4, high[i]!);
+  }
+  return bytes;
+}
+
+/** For each bucket, whether the two differ. Both have the same length. */
+export function differingBuckets(ours: Uint8Array, theirs: Uint8Array): readonly boolean[] {
+  const differ: boolean[] = [];
+  for (let at = 0; at < ours.length; at += BUCKET_BYTES) {
+    let same = true;
+    for (let i = at; i < at + BUCKET_BYTES; i += 1) same &&= ours[i] === theirs[i];
+    differ.push(!same);
+  }
+  return differ;
+}

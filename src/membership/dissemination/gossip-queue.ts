@@ -1,0 +1,187 @@
+import type { MemberUpdate } from '../state/member-update.ts';
+import { updateBytes } from '../wire/member-update-type.ts';
+import { listHeadBytes } from '../../common/wire-size.ts';
+
+/** In clusters of up to this size, each piece of news goes to each member in turn. */
+export const COVERAGE_MAX = 16;
+const AGE_MAX_MS = 0xffff_ffff;
+
+export interface Recipient {
+  readonly update: { readonly name: string };
+}
+
+interface Pending {
+  readonly update: MemberUpdate;
+  readonly bytes: number;
+  /** To compute the age of a death when it is sent. */
+  readonly queuedUs: number;
+  sent: number;
+  /** Members that got the update in this cycle. Used only in small clusters. */
+  readonly sentTo: Set<string>;
+}
+
+/**
+ * How often one member sends a piece of news: max(⌈3·log2(n+1)⌉, n−1 while n ≤ 16).
+ *
+ * The first term is SWIM's λ·log n. The second lets a small cluster complete a whole cycle: there,
+ * random gossip can miss a member for tens of seconds.
+ *
+ * @param members Number of running members, including this node.
+ * @see SWIM (Das, Gupta, Motivala 2002), §4.1.
+ */
+export function retransmitLimit(members: number): number {
+  const cube = (members + 1) ** 3;
+  let doublings = 0;
+  for (let power = 1; power < cube; power *= 2) doublings += 1;
+  return members <= COVERAGE_MAX ? Math.max(doublings, members - 1) : doublings;
+}
+
+/**
+ * The news that waits to be sent: the latest update about each member. Updates that were sent least
+ * often go first, and of these the largest that fits.
+ *
+ * The queue is bounded by the member table, because it holds news only about members in the table.
+ */
+export class GossipQueue {
+  readonly #byName = new Map<string, Pending>();
+  /**
+   * The updates by how often they were sent. In each tier, the largest come first, then the oldest.
+   */
+  readonly #tiers: Pending[][] = [];
+
+  get size(): number {
+    return this.#byName.size;
+  }
+
+  /** @param except The member that sent the update, and so does not need it; null for none. */
+  add(update: MemberUpdate, except: string | null, nowUs: number): void {
+    this.drop(update.name);
+    const sentTo = new Set<string>();
+    if (except !== null) sentTo.add(except);
+    // A death gets older while it waits, so there must be room for the longest age.
+    const bytes = updateBytes(
+      update.state === 'failed' || update.state === 'left'
+        ? { ...update, ageMs: AGE_MAX_MS }
+        : update,
+    );
+    const pending: Pending = { update, bytes, queuedUs: nowUs, sent: 0, sentTo };
+    this.#byName.set(update.name, pending);
+    this.#insert(pending);
+  }
+
+  drop(name: string): void {
+    const pending = this.#byName.get(name);
+    if (pending !== undefined) this.#remove(pending);
+  }
+
+  clear(): void {
+    this.#byName.clear();
+    this.#tiers.length = 0;
+  }
+
+  /** Whether `recipient` lacks the most urgent news. Only for small clusters. */
+  awaits(recipient: string): boolean {
+    const first = this.#first();
+    return first !== null && !needless(first, recipient, true);
+  }
+
+  /**
+   * Prepares a round in a small cluster. Drops news that all members have, and restarts a cycle
+   * that ended because a recipient went away.
+   */
+  prepareRound(active: readonly Recipient[]): void {
+    for (const pending of [...this.#byName.values()]) {
+      if (!covered(pending, active)) continue;
+      if (pending.sent === 0) this.#remove(pending);
+      else pending.sentTo.clear();
+      if (covered(pending, active)) this.drop(pending.update.name);
+    }
+  }
+
+  /**
+   * Takes news for one recipient and records that it was sent.
+   *
+   * @param room Bytes available, including the head of the list.
+   * @param active All members that should get news.
+   */
+  take(
+    recipient: string,
+    room: number,
+    active: readonly Recipient[],
+    nowUs: number,
+  ): readonly MemberUpdate[] {
+    if (this.#byName.size === 0) return NOTHING;
+    const small = active.length < COVERAGE_MAX;
+    const chosen: Pending[] = [];
+    let left = room - listHeadBytes(16);
+    for (const tier of this.#tiers) {
+      for (const pending of tier) {
+        if (pending.bytes > left || needless(pending, recipient, small)) continue;
+        chosen.push(pending);
+        left -= pending.bytes;
+      }
+    }
+    if (chosen.length === 0) return NOTHING;
+    const limit = retransmitLimit(active.length + 1);
+    for (const pending of chosen) {
+      this.#remove(pending);
+      pending.sent += 1;
+      if (pending.sent >= limit) continue;
+      if (small) {
+        pending.sentTo.add(recipient);
+        if (covered(pending, active)) pending.sentTo.clear();
+      }
+      this.#byName.set(pending.update.name, pending);
+      this.#insert(pending);
+    }
+    return chosen.map((pending) => aged(pending, nowUs));
+  }
+
+  #first(): Pending | null {
+    for (const tier of this.#tiers) if (tier.length > 0) return tier[0]!;
+    return null;
+  }
+
+  #insert(pending: Pending): void {
+    while (this.#tiers.length <= pending.sent) this.#tiers.push([]);
+    const tier = this.#tiers[pending.sent]!;
+    let low = 0;
+    let high = tier.length;
+    while (low < high) {
+      const middle = (low + high) >> 1;
+      if (tier[middle]!.bytes >= pending.bytes) low = middle + 1;
+      else high = middle;
+    }
+    tier.splice(low, 0, pending);
+  }
+
+  #remove(pending: Pending): void {
+    const tier = this.#tiers[pending.sent]!;
+    tier.splice(tier.indexOf(pending), 1);
+    this.#byName.delete(pending.update.name);
+  }
+}
+
+const NOTHING: readonly MemberUpdate[] = [];
+
+/**
+ * Whether `recipient` does not need the update, because it only says that the recipient is alive,
+ * or because the recipient got it already in this cycle.
+ */
+function needless(pending: Pending, recipient: string, small: boolean): boolean {
+  if (pending.update.name === recipient && pending.update.state === 'alive') return true;
+  return small && pending.sentTo.has(recipient);
+}
+
+/** Whether no member needs the update any more in this cycle. */
+const covered = (pending: Pending, active: readonly Recipient[]): boolean =>
+  active.every((recipient) => needless(pending, recipient.update.name, true));
+
+function aged(pending: Pending, nowUs: number): MemberUpdate {
+  const { update } = pending;
+  if (update.state !== 'failed' && update.state !== 'left') return update;
+  return {
+    ...update,
+    ageMs: Math.min(AGE_MAX_MS, update.ageMs + Math.floor((nowUs - pending.queuedUs) / 1000)),
+  };
+}

@@ -1,0 +1,92 @@
+import type { Context } from '../context.ts';
+import { COVERAGE_MAX } from './gossip-queue.ts';
+import type { Gossip as GossipMessage } from '../wire/messages.ts';
+import type { MemberRecord } from '../state/member-record.ts';
+import { packetBytes } from '../wire/codec.ts';
+
+/**
+ * Shortest time between two rounds. When half of a cluster fails, the news then fits in few
+ * datagrams.
+ */
+const PUSH_SPACING_US = 10_000;
+
+/**
+ * The second round follows after a quarter of a tick. In a large cluster, one member in 20 would
+ * otherwise hear of a failure long after the others. The early round costs no additional datagram.
+ */
+const SECOND_ROUND_SOONER = 4;
+
+/**
+ * Sends news to `gossipFanout` members at once, and again on each tick while there is any. Without
+ * news there is no timer and no traffic (member.G1).
+ */
+export class Gossip {
+  readonly #ctx: Context;
+  #pushNotBeforeUs = -Infinity;
+  #tickUs = Infinity;
+
+  constructor(ctx: Context) {
+    this.#ctx = ctx;
+  }
+
+  get nextDeadlineUs(): number {
+    const { queue, hasUrgentNews, lifecycle } = this.#ctx;
+    if (queue.size === 0 || lifecycle === 'joining') return Infinity;
+    return hasUrgentNews ? Math.min(this.#pushNotBeforeUs, this.#tickUs) : this.#tickUs;
+  }
+
+  /** Called after every change: sends what is new, unless a round has just ended. */
+  run(): void {
+    const { nowUs, queue, lifecycle } = this.#ctx;
+    if (lifecycle === 'joining' || lifecycle === 'silenced') return;
+    if (queue.size === 0) {
+      this.#ctx.hasUrgentNews = false;
+      this.#tickUs = Infinity;
+      return;
+    }
+    if ((this.#ctx.hasUrgentNews && nowUs >= this.#pushNotBeforeUs) || nowUs >= this.#tickUs)
+      this.#round();
+    else if (this.#tickUs === Infinity) this.#tickUs = nowUs + this.#ctx.config.gossipTickUs;
+  }
+
+  #round(): void {
+    const { nowUs, config, queue, table, hasUrgentNews } = this.#ctx;
+    this.#ctx.hasUrgentNews = false;
+    this.#pushNotBeforeUs = nowUs + PUSH_SPACING_US;
+    // No other member runs. One that comes back gets the news by a sync.
+    if (table.active.length === 0) queue.clear();
+    if (table.activeCount <= COVERAGE_MAX) queue.prepareRound(table.active);
+    const chosen: MemberRecord[] = [];
+    for (let i = 0; i < config.gossipFanout && queue.size > 0; i += 1) {
+      const peer = this.#choose(chosen);
+      if (peer === null) break;
+      chosen.push(peer);
+      const message: GossipMessage = this.#ctx.gossip([], false);
+      const updates = queue.take(
+        peer.update.name,
+        config.packetBudget - packetBytes(message),
+        table.active,
+        nowUs,
+      );
+      if (updates.length > 0) this.#ctx.send(peer.address, { ...message, updates });
+    }
+    this.#tickUs =
+      queue.size === 0
+        ? Infinity
+        : nowUs + Math.floor(config.gossipTickUs / (hasUrgentNews ? SECOND_ROUND_SOONER : 1));
+  }
+
+  /**
+   * Chooses a random member. In a small cluster, it is one that lacks the most urgent news, so that
+   * no member is missed.
+   */
+  #choose(taken: readonly MemberRecord[]): MemberRecord | null {
+    const { table, queue, random } = this.#ctx;
+    const pool = table.active.filter(
+      (peer) =>
+        !taken.includes(peer) &&
+        (table.activeCount > COVERAGE_MAX || queue.awaits(peer.update.name)),
+    );
+    return pool.length === 0 ? null : pool[random.below(pool.length)]!;
+  }
+}

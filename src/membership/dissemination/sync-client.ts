@@ -1,0 +1,393 @@
+import type { Address } from '../../common/address.ts';
+import { NAME_MAX } from '../../common/read-fields.ts';
+import { isActive } from '../state/member-update.ts';
+import type { Context } from '../context.ts';
+import { bucketCount } from './digest.ts';
+import { type FirstVoters, clusterOf } from '../lifecycle/first-voters.ts';
+import { PAGES_PER_PULL_MAX } from '../limits.ts';
+import type { Merge } from '../state/merge.ts';
+import { Kind } from '../wire/messages.ts';
+import type { SyncReply, SyncRequest } from '../wire/messages.ts';
+import type { MemberRecord } from '../state/member-record.ts';
+import type { AddressTokens } from '../addressing/address-token.ts';
+import { packetBytes } from '../wire/codec.ts';
+
+export type PullReason =
+  | 'join' // this node is joining
+  | 'mismatch' // the other node's digest differs
+  | 'safety-net' // a regular check, whatever the digests say
+  | 'introduce' // a member has a new instance, or is back
+  | 'counter'; // the other node is asking this one, and knows something that this one does not
+
+export type PullEnd = 'done' | 'equal' | 'silent' | 'refused' | 'full';
+
+/** One sync: this node asks another one for page after page. */
+export interface Pull {
+  readonly seq: number;
+  readonly address: Address;
+  readonly reason: PullReason;
+  /** This node knew no other member when it asked, so all members know already what it learns. */
+  readonly allKnow: boolean;
+  /** Name of the other node; null until it answers. */
+  peer: string | null;
+  token: number;
+  /** Tokens received. If the other node keeps refusing its own tokens, the sync ends. */
+  tokens: number;
+  after: string;
+  /** The first voters in the last request. */
+  voters: string;
+  /**
+   * This node's digests at the start. They stay the same, so that all pages answer the same
+   * question.
+   */
+  readonly buckets: Uint8Array;
+  tries: number;
+  pages: number;
+  /** The other node is checking whether this node's name is free. */
+  pending: boolean;
+  gained: boolean;
+  deadlineUs: number;
+}
+
+export interface SyncListener {
+  /** The first page came, so this node is a member. */
+  onAdmitted(pull: Pull, by: string): void;
+  /** Another running process has this node's name. */
+  onRefused(pull: Pull, reply: SyncReply): void;
+  /** The other cluster was created with the voters `theirs`. `leaves`: this node must leave. */
+  onOtherVoters(pull: Pull, theirs: string, leaves: boolean): void;
+  onEnd(pull: Pull, end: PullEnd): void;
+}
+
+/** How often the node asks for one page without an answer. */
+const TRIES = 3;
+/** `pending` answers after which the sync ends. */
+const PENDING_MAX = 16;
+
+/**
+ * Anti-entropy: finds members with another digest and asks them for what differs, page by page.
+ * Apart from the syncs of joining, only one runs at a time.
+ */
+export class SyncClient {
+  readonly #ctx: Context;
+  readonly #merge: Merge;
+  readonly #tokens: AddressTokens;
+  readonly #firstVoters: FirstVoters;
+  readonly #listener: SyncListener;
+  readonly #pulls = new Map<number, Pull>();
+  /** Members whose digest differs. Most of these differences go away as gossip spreads. */
+  readonly #mismatched = new Set<MemberRecord>();
+  #safetyNetUs = Infinity;
+
+  constructor(
+    ctx: Context,
+    merge: Merge,
+    tokens: AddressTokens,
+    firstVoters: FirstVoters,
+    listener: SyncListener,
+  ) {
+    this.#ctx = ctx;
+    this.#merge = merge;
+    this.#tokens = tokens;
+    this.#firstVoters = firstVoters;
+    this.#listener = listener;
+  }
+
+  get nextDeadlineUs(): number {
+    let next = this.#safetyNetUs;
+    for (const pull of this.#pulls.values()) next = Math.min(next, pull.deadlineUs);
+    for (const peer of this.#mismatched) next = Math.min(next, this.#ripeUs(peer));
+    return next;
+  }
+
+  /** How long gossip may take to reach all members. */
+  get #gossipTimeUs(): number {
+    const { config, table } = this.#ctx;
+    let ticks = 2;
+    for (let reached = 4; reached < table.activeCount; reached *= 2) ticks += 1;
+    return ticks * config.gossipTickUs;
+  }
+
+  get busy(): boolean {
+    for (const pull of this.#pulls.values()) if (pull.reason !== 'join') return true;
+    return false;
+  }
+
+  begin(): void {
+    this.#safetyNetUs = this.#ctx.nowUs + this.#ctx.random.below(this.#ctx.config.safetyNetUs);
+  }
+
+  stop(): void {
+    this.#pulls.clear();
+    this.#mismatched.clear();
+    this.#safetyNetUs = Infinity;
+  }
+
+  /** Drops the syncs of joining, except one. */
+  cancelJoins(except: Pull | null): void {
+    for (const pull of [...this.#pulls.values()])
+      if (pull.reason === 'join' && pull !== except) this.#pulls.delete(pull.seq);
+  }
+
+  bySeq(seq: number): Pull | undefined {
+    return this.#pulls.get(seq);
+  }
+
+  isAsking(address: Address): boolean {
+    for (const pull of this.#pulls.values()) if (pull.address === address) return true;
+    return false;
+  }
+
+  /** Whether the member at that address is checking this node's name. */
+  isPending(address: Address): boolean {
+    for (const pull of this.#pulls.values())
+      if (pull.address === address && pull.pending) return true;
+    return false;
+  }
+
+  drop(pull: Pull): void {
+    this.#pulls.delete(pull.seq);
+  }
+
+  start(address: Address, peer: string | null, reason: PullReason, token = 0): Pull {
+    const { table, config } = this.#ctx;
+    let seq = this.#ctx.nextSeq();
+    while (this.#pulls.has(seq)) seq = this.#ctx.nextSeq();
+    const bare = this.#request(seq, 0xffff_ffff, '', new Uint8Array(0));
+    // Leaves room for the longest name in `after`.
+    const room = config.packetBudget - packetBytes(bare) - NAME_MAX - 8;
+    const buckets = table.bucketDigests(bucketCount(table.activeCount, room));
+    const pull: Pull = {
+      seq,
+      address,
+      reason,
+      peer,
+      token,
+      allKnow: table.active.length === 0,
+      tokens: 0,
+      after: '',
+      voters: '',
+      buckets,
+      tries: 0,
+      pages: 0,
+      pending: false,
+      gained: false,
+      deadlineUs: 0,
+    };
+    this.#pulls.set(seq, pull);
+    this.#ctx.count(`sync.${reason}`);
+    this.#ask(pull);
+    return pull;
+  }
+
+  /** Starts a sync with a member, unless one is running or the last ones brought nothing new. */
+  startWith(peer: MemberRecord, address: Address, reason: PullReason, token = 0): void {
+    if (this.busy || this.#ctx.nowUs < peer.syncNotBeforeUs) return;
+    this.start(address, peer.update.name, reason, token);
+  }
+
+  /**
+   * Records a member's digest. A difference counts when neither side has changed for as long as
+   * gossip needs to spread (member.A1).
+   */
+  compare(peer: MemberRecord, digest: number): void {
+    const ours = this.#ctx.table.digest;
+    if (digest === ours) {
+      peer.mismatch = null;
+      this.#mismatched.delete(peer);
+    } else if (
+      peer.mismatch === null ||
+      peer.mismatch.theirs !== digest ||
+      peer.mismatch.ours !== ours
+    ) {
+      peer.mismatch = { theirs: digest, ours, sinceUs: this.#ctx.nowUs };
+      this.#mismatched.add(peer);
+    }
+  }
+
+  onReply(reply: SyncReply): void {
+    const pull = this.#pulls.get(reply.seq);
+    if (pull === undefined || (pull.peer !== null && pull.peer !== reply.from))
+      return this.#ctx.count('sync.unmatched');
+    pull.peer = reply.from;
+    switch (reply.status) {
+      case 'token':
+        // The answer has the other node's latest digest, and gossip may have made both equal.
+        if (pull.reason === 'mismatch' && reply.digest === this.#ctx.table.digest)
+          return this.#end(pull, 'equal');
+        // A duplicate: the request with this token was sent already.
+        if (reply.token === pull.token) return;
+        pull.token = reply.token;
+        pull.tokens += 1;
+        pull.tries = 0;
+        return pull.tokens > TRIES ? this.#end(pull, 'silent') : this.#ask(pull);
+      case 'pending':
+        return this.#wait(pull);
+      case 'refused':
+        if (!this.#tokens.valid(reply.token, pull.address, this.#ctx.nowUs))
+          return this.#ctx.count('sync.forged');
+        this.drop(pull);
+        this.#listener.onRefused(pull, reply);
+        return this.#listener.onEnd(pull, 'refused');
+      case 'full':
+        return this.#end(pull, 'full');
+      case 'page':
+        return this.#onPage(pull, reply);
+      case 'voters':
+        if (!this.#tokens.valid(reply.token, pull.address, this.#ctx.nowUs))
+          return this.#ctx.count('sync.forged');
+        return this.#onVoters(pull, reply);
+    }
+  }
+
+  /** Asks the same node again a little later. */
+  #wait(pull: Pull): void {
+    pull.pending = true;
+    pull.pages += 1;
+    if (pull.pages > PENDING_MAX) return this.#end(pull, 'silent');
+    pull.tries = 0;
+    pull.deadlineUs = this.#ctx.nowUs + this.#ctx.config.directTimeoutMaxUs;
+  }
+
+  #onVoters(pull: Pull, reply: SyncReply): void {
+    const theirs = clusterOf(reply);
+    if (theirs.voters === '') return;
+    const verdict = this.#firstVoters.judge(theirs);
+    if (verdict === 'ask-again') {
+      pull.tokens += 1;
+      return pull.tokens > TRIES ? this.#end(pull, 'silent') : this.#ask(pull);
+    }
+    // While this node joins, the oldest cluster decides. So give the other seeds time for one more
+    // answer.
+    if (
+      verdict === 'wait' ||
+      (verdict === 'leave' && this.#ctx.lifecycle === 'joining' && pull.pages === 0)
+    )
+      return this.#wait(pull);
+    this.#end(pull, 'refused');
+    if (theirs.ageMs > 0) this.#listener.onOtherVoters(pull, theirs.voters, verdict === 'leave');
+  }
+
+  advance(): void {
+    const { nowUs, config, table, random } = this.#ctx;
+    for (const pull of [...this.#pulls.values()]) {
+      if (nowUs < pull.deadlineUs) continue;
+      if (pull.tries >= TRIES) this.#end(pull, 'silent');
+      else this.#ask(pull);
+    }
+    for (const peer of [...this.#mismatched]) this.#check(peer);
+    if (nowUs >= this.#safetyNetUs) {
+      this.#safetyNetUs =
+        nowUs +
+        config.safetyNetUs -
+        Math.floor(config.safetyNetUs / 8) +
+        random.below(Math.max(1, Math.floor(config.safetyNetUs / 4)));
+      const active = table.active;
+      if (active.length > 0 && !this.busy) {
+        const peer = active[random.below(active.length)]!;
+        this.start(peer.address, peer.update.name, 'safety-net');
+      }
+    }
+  }
+
+  /** When to start a sync because of a difference. */
+  #ripeUs(peer: MemberRecord): number {
+    if (peer.mismatch === null) return Infinity;
+    if (this.busy) return Infinity; // checked again when the running sync ends
+    return Math.max(peer.mismatch.sinceUs + this.#gossipTimeUs, peer.syncNotBeforeUs);
+  }
+
+  #check(peer: MemberRecord): void {
+    const { table, nowUs } = this.#ctx;
+    const { mismatch } = peer;
+    const state = peer.update.state;
+    if (mismatch === null || mismatch.ours !== table.digest || !isActive(state)) {
+      peer.mismatch = null; // this node has changed, so the comparison is outdated
+      this.#mismatched.delete(peer);
+    } else if (nowUs >= this.#ripeUs(peer)) {
+      this.#mismatched.delete(peer);
+      peer.mismatch = null;
+      this.startWith(peer, peer.address, 'mismatch');
+    }
+  }
+
+  #onPage(pull: Pull, reply: SyncReply): void {
+    const first = pull.pages === 0 || pull.pending;
+    pull.pending = false;
+    pull.pages += 1;
+    pull.tries = 0;
+    if (first) {
+      if (pull.voters !== this.#firstVoters.voters) {
+        // This page answers a request with the former list of voters. The next one is the first.
+        pull.pages = 0;
+        return this.#ask(pull);
+      }
+      const theirs = clusterOf(reply);
+      if (this.#firstVoters.isRefusedBefore(theirs)) return this.#end(pull, 'refused');
+      this.#firstVoters.unite(theirs);
+      this.#listener.onAdmitted(pull, reply.from);
+    }
+    const source = {
+      channel: 'sync',
+      from: reply.from,
+      address: pull.address,
+      allKnow: pull.allKnow,
+    } as const;
+    for (const update of reply.members) if (this.#merge.receive(update, source)) pull.gained = true;
+    if (!this.#pulls.has(pull.seq)) return; // an update on the page ended this node's membership
+    if (reply.next === '') return this.#end(pull, 'done');
+    if (pull.pages >= PAGES_PER_PULL_MAX) {
+      this.#ctx.countLimit('pull-pages', PAGES_PER_PULL_MAX);
+      return this.#end(pull, 'done');
+    }
+    if (reply.next <= pull.after) return this.#end(pull, 'done'); // the names must rise
+    pull.after = reply.next;
+    this.#ask(pull);
+  }
+
+  #end(pull: Pull, end: PullEnd): void {
+    const { table, nowUs, config } = this.#ctx;
+    this.drop(pull);
+    const peer = pull.peer === null ? undefined : table.get(pull.peer);
+    if (peer !== undefined && pull.reason !== 'join' && pull.reason !== 'safety-net') {
+      peer.fruitlessSyncs =
+        pull.gained || end === 'equal' ? 0 : Math.min(8, peer.fruitlessSyncs + 1);
+      peer.syncNotBeforeUs =
+        nowUs + Math.min(config.safetyNetUs, this.#gossipTimeUs * 2 ** peer.fruitlessSyncs);
+    }
+    if (end !== 'done' && end !== 'equal') this.#ctx.count(`sync.${end}`);
+    this.#listener.onEnd(pull, end);
+  }
+
+  #ask(pull: Pull): void {
+    const { nowUs, config, random } = this.#ctx;
+    pull.tries += 1;
+    pull.voters = this.#firstVoters.voters;
+    const waitUs = config.directTimeoutMaxUs;
+    pull.deadlineUs = nowUs + waitUs + random.below(Math.max(1, Math.floor(waitUs / 8)));
+    this.#ctx.send(
+      pull.address,
+      this.#request(pull.seq, pull.token, pull.after, pull.buckets, pull.address),
+    );
+  }
+
+  #request(
+    seq: number,
+    token: number,
+    after: string,
+    buckets: Uint8Array,
+    to: Address | null = null,
+  ): SyncRequest {
+    const offer = to === null ? 0xffff_ffff : this.#tokens.mint(to, this.#ctx.nowUs);
+    return {
+      kind: Kind.syncRequest,
+      ...this.#ctx.header(seq),
+      token,
+      offer,
+      self: this.#ctx.own,
+      after,
+      buckets,
+      ...this.#firstVoters.founding,
+    };
+  }
+}

@@ -1,0 +1,42 @@
+import type { Context } from '../context.ts';
+import type { Merge } from '../state/merge.ts';
+
+/** This node's next deadline, and what follows if it is late for it (member.H2). */
+export class Lateness {
+  readonly #ctx: Context;
+  readonly #merge: Merge;
+  #deadlineUs = Infinity;
+
+  constructor(ctx: Context, merge: Merge) {
+    this.#ctx = ctx;
+    this.#merge = merge;
+  }
+
+  get deadlineUs(): number {
+    return this.#deadlineUs;
+  }
+
+  /**
+   * Sets the next deadline. It may be in the past: for example, a confirmation can end a suspicion
+   * at once. The node is not late for what has become due only now.
+   */
+  expect(deadlineUs: number): void {
+    this.#deadlineUs = Math.max(deadlineUs, Math.min(this.#deadlineUs, this.#ctx.nowUs));
+  }
+
+  /**
+   * Called when the node's timer runs. If it is late, the node may have missed answers. Suspects get
+   * more time, and its local health gets worse.
+   */
+  check(): void {
+    const { config, health, nowUs } = this.#ctx;
+    const latenessUs = nowUs - this.#deadlineUs;
+    if (latenessUs <= 0) return;
+    this.#deadlineUs = nowUs; // so that it counts once
+    this.#ctx.worstLatenessUs = Math.max(this.#ctx.worstLatenessUs, latenessUs);
+    if (latenessUs > config.directTimeoutMinUs) this.#merge.shiftSuspicions(latenessUs);
+    if (latenessUs <= config.directTimeoutMaxUs / 2) return;
+    this.#ctx.count('late');
+    health.worse(Math.min(3, 1 + Math.floor(latenessUs / config.probePeriodUs)));
+  }
+}

@@ -1,0 +1,199 @@
+import { hash32 } from '../../common/hash.ts';
+import type { Context } from '../context.ts';
+import { memberHash } from '../dissemination/digest.ts';
+import type { SyncReply, SyncRequest } from '../wire/messages.ts';
+
+/** Clusters whose ages differ by less count as equally old, because an age takes time to arrive. */
+const SAME_AGE_MS = 1_000;
+/**
+ * For this long after it joined, a node still leaves when it meets an older cluster with other
+ * voters.
+ */
+const STARTING_US = 60_000_000;
+
+/** What a node tells others about its cluster. */
+export interface Founding {
+  /** The voters that the cluster was created with, as text; '' if the node does not know any. */
+  readonly voters: string;
+  /** How long ago the cluster was created; 0 while the node is still joining. */
+  readonly ageMs: number;
+}
+
+interface OtherCluster extends Founding {
+  /** The sender is the only running member. */
+  readonly isAlone: boolean;
+}
+
+/** What a message says about its sender's cluster. */
+export function clusterOf(message: SyncRequest | SyncReply): OtherCluster {
+  const { from, boot, incarnation, digest, voters, ageMs } = message;
+  const isAlone = digest === memberHash({ name: from, boot, incarnation });
+  return { voters: voters ?? '', ageMs, isAlone };
+}
+
+/** What a node does when it meets a cluster with other first voters. */
+export type Verdict =
+  | 'ask-again' // this node has taken over the other cluster's voters, and may join it
+  | 'wait' // the other node is still joining, too, but has precedence
+  | 'leave' // the other cluster is older
+  | 'stay'; // this node's cluster is older, or both have existed for long
+
+/**
+ * Keeps clusters with different first voters apart (member.J3). Majorities of two different lists
+ * may have no voter in common, so two leaders would be possible. The older cluster stays, and a
+ * node that has just started leaves. Nodes without voters of their own learn the list and pass it
+ * on.
+ *
+ * This class only compares the lists, as text.
+ */
+export class FirstVoters {
+  readonly #ctx: Context;
+  /** The list that this node was started with; '' for none. */
+  readonly #configured: string;
+  #voters: string;
+  /** The election goes by voters of this cluster, so this node cannot belong to another one. */
+  #isKept = false;
+  /** The list came from a node that was still joining, and that the cluster may refuse. */
+  #isTentative = false;
+  #foundedUs = Infinity;
+  #joinedUs = Infinity;
+  /** The age of the oldest cluster that refused this node while it was joining. */
+  #refusedByAgeMs = 0;
+
+  constructor(ctx: Context, configured: string) {
+    this.#ctx = ctx;
+    this.#configured = configured;
+    this.#voters = configured;
+    this.#publishHash();
+  }
+
+  get voters(): string {
+    return this.#voters;
+  }
+
+  /** What this node tells others. The age is 0 until it has joined. */
+  get founding(): Founding {
+    return { voters: this.#voters, ageMs: this.#ageMs };
+  }
+
+  /** Whether the other node's cluster was created with other voters. */
+  differFrom({ voters }: Founding): boolean {
+    return voters !== '' && this.#voters !== '' && voters !== this.#voters;
+  }
+
+  /** Whether a member with this hash has another list. */
+  isOther(hash: number): boolean {
+    return hash !== 0 && hash !== this.#ctx.votersHash;
+  }
+
+  /** Forgets the cluster, because this node joins again, perhaps another one. */
+  reset(): void {
+    this.#take(this.#configured, false);
+    this.#foundedUs = Infinity;
+    this.#refusedByAgeMs = 0;
+  }
+
+  /** Call this when the election has learned who votes. */
+  keep(): void {
+    this.#isKept = true;
+  }
+
+  joined(): void {
+    this.#joinedUs = this.#ctx.nowUs;
+    this.#foundedUs = Math.min(this.#foundedUs, this.#ctx.nowUs);
+  }
+
+  /**
+   * Called when the other node has become a member. The united cluster is as old as its oldest
+   * part.
+   */
+  unite({ voters, ageMs }: Founding): void {
+    if (this.#voters === '' && voters !== '')
+      this.#take(voters, ageMs === 0 && this.#ctx.lifecycle === 'joining');
+    else if (ageMs > 0) this.#isTentative = false;
+    this.#foundedUs = Math.min(this.#foundedUs, this.#ctx.nowUs - ageMs * 1_000);
+  }
+
+  /** Whether an older cluster than the given one has refused this node while it was joining. */
+  isRefusedBefore({ ageMs }: Founding): boolean {
+    return this.#ctx.lifecycle === 'joining' && this.#refusedByAgeMs > ageMs;
+  }
+
+  /**
+   * Whether this node must ask the sender about its cluster, because that cluster is older. A
+   * single node cannot make a whole cluster ask.
+   */
+  mustAsk(theirs: OtherCluster): boolean {
+    return (this.#isNew || !theirs.isAlone) && this.#yieldsTo(theirs);
+  }
+
+  #yieldsTo(theirs: OtherCluster): boolean {
+    const isStarting = this.#isNew || this.#ctx.nowUs - this.#joinedUs < STARTING_US;
+    return this.#configured !== '' && isStarting && this.#isYoungerThan(theirs);
+  }
+
+  judge(theirs: OtherCluster): Verdict {
+    if (!this.differFrom(theirs) || this.#mayFollow(theirs)) {
+      if (this.#voters !== theirs.voters) {
+        this.#foundedUs = this.#ctx.nowUs;
+        this.#take(theirs.voters, theirs.ageMs === 0);
+      }
+      return 'ask-again';
+    }
+    if (!this.#yieldsTo(theirs)) return 'stay';
+    if (theirs.ageMs === 0) return 'wait';
+    this.#refusedByAgeMs = Math.max(this.#refusedByAgeMs, theirs.ageMs);
+    return 'leave';
+  }
+
+  #take(voters: string, isTentative: boolean): void {
+    this.#voters = voters;
+    this.#isTentative = isTentative;
+    this.#publishHash();
+    // The other members notice the new hash, and ask for the list.
+    if (this.#ctx.lifecycle === 'joined') this.#ctx.spread(this.#ctx.own, null);
+  }
+
+  #publishHash(): void {
+    this.#ctx.votersHash = this.#voters === '' ? 0 : hash32(this.#voters);
+  }
+
+  /**
+   * A node without voters of its own may change its list until it has joined, and again when it is
+   * alone.
+   */
+  #mayFollow(theirs: Founding): boolean {
+    const { lifecycle, table } = this.#ctx;
+    return (
+      this.#configured === '' &&
+      !this.#isKept &&
+      (lifecycle === 'joining' ? this.#isTentative && theirs.ageMs > 0 : table.active.length === 0)
+    );
+  }
+
+  /** Whether this node has never had another member. */
+  get #isNew(): boolean {
+    return this.#ctx.lifecycle === 'joining' || !this.#ctx.hasHadMembers;
+  }
+
+  get #ageMs(): number {
+    if (this.#ctx.lifecycle === 'joining' || this.#isTentative) return 0;
+    const ageMs = Math.floor((this.#ctx.nowUs - this.#foundedUs) / 1_000);
+    return Math.min(0xffff_ffff, Math.max(1, ageMs));
+  }
+
+  /**
+   * Between clusters that are equally old, a single node gives way to several. If that does not
+   * decide, the longer list stays, since more nodes are likely to have it.
+   */
+  #isYoungerThan({ voters, ageMs, isAlone }: OtherCluster): boolean {
+    const ours = this.#ageMs;
+    const isJoining = ours === 0 || ageMs === 0;
+    if (isJoining ? ours !== ageMs : Math.abs(ours - ageMs) > SAME_AGE_MS) return ours < ageMs;
+    const areWeAlone = this.#ctx.table.active.length === 0;
+    if (areWeAlone !== isAlone) return areWeAlone;
+    return this.#voters.length === voters.length
+      ? this.#voters > voters
+      : this.#voters.length < voters.length;
+  }
+}

@@ -1,0 +1,353 @@
+import type { Address } from '../../common/address.ts';
+import { ms } from '../../common/clocks.ts';
+import { duration, listed } from '../../common/words.ts';
+import { isActive, mergeUpdates, overrides } from './member-update.ts';
+import type { MemberUpdate } from './member-update.ts';
+import type { Context } from '../context.ts';
+import { patienceUs } from '../health/local-health.ts';
+import { ageMs } from './member-record.ts';
+import type { MemberRecord } from './member-record.ts';
+import { Suspicion, expectedConfirmations } from '../detection/suspicion.ts';
+
+/** How an update reached this node. */
+export interface Source {
+  /**
+   * `gossip` carries news. `sync` carries a page of all that a member knows, and is trusted less.
+   */
+  readonly channel: 'gossip' | 'sync';
+  /** Name of the sender; null if the update is this node's own conclusion. */
+  readonly from: string | null;
+  readonly address: Address | null;
+  /**
+   * Do not pass the update on: this node is joining, and all other members know the update already.
+   */
+  readonly allKnow: boolean;
+}
+
+/** Called after the table has changed. */
+export interface MergeListener {
+  /** An update about this node's own name. */
+  onOwnName(update: MemberUpdate, source: Source): void;
+  /** A member appeared or came back. */
+  onActive(peer: MemberRecord): void;
+  /** Others suspect a member that this node does not. */
+  onSuspected(peer: MemberRecord): void;
+  /** A page says `failed` about a member that runs as far as this node knows. */
+  onContradicted(peer: MemberRecord, update: MemberUpdate, source: Source): void;
+  /** A member that had failed is back. */
+  onReturned(peer: MemberRecord): void;
+}
+
+/** Applies updates to the member table. This is the only place where a member's state changes. */
+export class Merge {
+  readonly #ctx: Context;
+  readonly #listener: MergeListener;
+  #reapUs = Infinity;
+
+  constructor(ctx: Context, listener: MergeListener) {
+    this.#ctx = ctx;
+    this.#listener = listener;
+  }
+
+  get nextDeadlineUs(): number {
+    let next = this.#reapUs;
+    for (const peer of this.#ctx.table.suspects) next = Math.min(next, peer.suspicion!.deadlineUs);
+    return next;
+  }
+
+  /** @returns Whether the update said something new. */
+  receive(update: MemberUpdate, source: Source): boolean {
+    const { table, nowUs, config } = this.#ctx;
+    if (update.name === this.#ctx.name) {
+      this.#listener.onOwnName(update, source);
+      return false;
+    }
+    // Members are remembered for a fixed time from when they failed. If the time began when a node
+    // hears of the failure, members would remind each other of it for ever (merge.M4).
+    if (!isActive(update.state) && update.ageMs * 1000 >= config.retentionUs) return false;
+    const peer = table.get(update.name);
+    if (peer === undefined) return this.#receiveUnknown(update, source);
+    const held = peer.current(nowUs);
+    if (
+      source.channel === 'sync' &&
+      update.state === 'failed' &&
+      isActive(held.state) &&
+      overrides(update, held)
+    ) {
+      // The page may come from the other side of a network partition, so it does not prove a
+      // failure (merge.M3).
+      this.#ctx.count('merge.contradicted');
+      this.#listener.onContradicted(peer, update, source);
+      return false;
+    }
+    const merged = mergeUpdates(held, update);
+    if (merged === held) return false;
+    if (overrides(merged, held)) {
+      this.#become(peer, merged, source, wordsFor(merged, source));
+      return true;
+    }
+    return this.#agree(peer, held, merged, source);
+  }
+
+  /** This node suspects a member itself, or confirms what others suspect. */
+  suspect(peer: MemberRecord, why: string): void {
+    const { update } = peer;
+    if (!isActive(update.state) || update.suspectedBy.includes(this.#ctx.name)) return;
+    peer.record(this.#ctx.nowUs, `suspected by this node: ${why}`);
+    const suspicion: MemberUpdate = { ...update, state: 'suspect', suspectedBy: [this.#ctx.name] };
+    if (update.state === 'alive') {
+      this.#ctx.count('suspected');
+      // Tell the suspect first, so that it can refute before the others hear of the suspicion.
+      this.#ctx.sendUpdates(peer.address, [suspicion]);
+      this.#become(peer, suspicion, OURSELVES, why);
+    } else this.#agree(peer, update, mergeUpdates(update, suspicion), OURSELVES, [this.#ctx.name]);
+  }
+
+  /**
+   * Gives the suspicion its shortest time, because there is more evidence than silence (member.D5).
+   */
+  useShortestTime(peer: MemberRecord): void {
+    peer.suspicion?.useShortestTime();
+  }
+
+  /**
+   * Called when a member's host has told two members, twice each, that nothing listens there. With
+   * a paused process this does not happen, so the member has failed.
+   */
+  refused(peer: MemberRecord, by: readonly string[]): void {
+    if (!isActive(peer.update.state)) return;
+    this.#ctx.count('failed.refused');
+    peer.failedByRefusal = true;
+    const why = `nothing listens at ${peer.address} any more (its host told ${listed(by)})`;
+    this.#become(
+      peer,
+      { ...peer.update, state: 'failed', suspectedBy: [this.#ctx.name] },
+      OURSELVES,
+      why,
+    );
+  }
+
+  /** Ends the suspicions that are due, and forgets members that failed or left long ago. */
+  advance(): void {
+    const { table, nowUs } = this.#ctx;
+    for (const peer of [...table.suspects]) {
+      const suspicion = peer.suspicion!;
+      if (nowUs < suspicion.deadlineUs) continue;
+      this.#ctx.count('failed');
+      const why = `no answer for ${duration(ms(nowUs - suspicion.startUs))}, suspected by ${listed(peer.update.suspectedBy)}`;
+      this.#become(
+        peer,
+        { ...peer.update, state: 'failed', suspectedBy: [this.#ctx.name] },
+        OURSELVES,
+        why,
+      );
+    }
+    if (nowUs >= this.#reapUs) this.#reap();
+  }
+
+  /**
+   * Gives suspects more time, because this node could not run and so could not hear them refute
+   * (member.H2).
+   */
+  shiftSuspicions(byUs: number): void {
+    for (const peer of this.#ctx.table.suspects) peer.suspicion!.shift(byUs);
+  }
+
+  /**
+   * Changes what this node says about itself. Its incarnation or its state is higher than before.
+   */
+  becomeSelf(update: MemberUpdate, why: string): void {
+    const { table } = this.#ctx;
+    const before = table.self.member;
+    const after = table.put(update, this.#ctx.nowUs).member;
+    this.#ctx.host.notify({ type: 'member', before, after, reason: why });
+  }
+
+  /**
+   * Makes room for another name. If the table is full, this forgets the member that has been dead
+   * for longest, so that short-lived names cannot keep newcomers out.
+   *
+   * @returns Whether there is room.
+   */
+  makeRoom(): boolean {
+    const { table, config } = this.#ctx;
+    if (table.size < config.membersMax) return true;
+    let longest: MemberRecord | null = null;
+    for (const peer of table.peers())
+      if (
+        !isActive(peer.update.state) &&
+        peer !== table.self &&
+        (longest === null || peer.sinceUs < longest.sinceUs)
+      )
+        longest = peer;
+    if (longest === null) this.#ctx.countLimit('members', config.membersMax);
+    else this.#forget(longest);
+    return longest !== null;
+  }
+
+  /** Takes an update about a name that is not in the table. */
+  #receiveUnknown(update: MemberUpdate, source: Source): boolean {
+    const { table, nowUs } = this.#ctx;
+    const stone = table.tombstones.get(update.name);
+    if (!isActive(update.state)) {
+      this.#addTombstone(update);
+      return false;
+    }
+    if (stone !== undefined && !overrides(update, stone.update)) return false;
+    if (!this.makeRoom()) return false;
+    table.tombstones.delete(update.name);
+    const peer = table.put(update, nowUs);
+    if (update.state === 'suspect') this.#beginSuspicion(peer);
+    this.#ctx.host.notify({
+      type: 'member',
+      before: null,
+      after: peer.member,
+      reason: wordsFor(update, source),
+    });
+    if (!source.allKnow) this.#ctx.spread(update, source.from);
+    this.#listener.onActive(peer);
+    if (update.state === 'suspect') this.#listener.onSuspected(peer);
+    return true;
+  }
+
+  /**
+   * Remembers the death of a member that this node never knew, without an event, timer or gossip
+   * (member.A4).
+   */
+  #addTombstone(update: MemberUpdate): void {
+    const { table, nowUs, config } = this.#ctx;
+    const stone = table.tombstones.get(update.name);
+    if (stone === undefined && table.tombstones.size >= config.membersMax) {
+      this.#ctx.countLimit('tombstones', config.membersMax);
+      return;
+    }
+    const merged =
+      stone === undefined
+        ? update
+        : mergeUpdates({ ...stone.update, ageMs: ageMs(stone.diedUs, nowUs) }, update);
+    const diedUs = nowUs - merged.ageMs * 1000;
+    table.tombstones.set(update.name, { update: merged, diedUs });
+    this.#reapAt(diedUs);
+  }
+
+  /**
+   * Takes an update that is as strong as what is known. It adds members that suspect, or an earlier
+   * death.
+   */
+  #agree(
+    peer: MemberRecord,
+    held: MemberUpdate,
+    merged: MemberUpdate,
+    source: Source,
+    also: readonly string[] = [],
+  ): boolean {
+    const { table, nowUs } = this.#ctx;
+    const suspicion = peer.suspicion;
+    table.put(merged, nowUs);
+    if (!isActive(merged.state)) {
+      this.#reapAt(peer.sinceUs);
+      return merged.suspectedBy.length > held.suspectedBy.length;
+    }
+    assertSuspicion(suspicion);
+    const before = suspicion.confirmations;
+    suspicion.confirm([...merged.suspectedBy, ...also]);
+    // The other members need the update only if it shortens the suspicion.
+    if (suspicion.confirmations === before) return false;
+    peer.record(
+      nowUs,
+      `also suspected by ${merged.suspectedBy.filter((name) => !held.suspectedBy.includes(name)).join(', ')}`,
+    );
+    this.#ctx.count('suspicion.confirmed');
+    this.#ctx.spread(merged, source.from);
+    return true;
+  }
+
+  /** Takes an update that is stronger than what is known. */
+  #become(peer: MemberRecord, update: MemberUpdate, source: Source, why: string): void {
+    const { table, nowUs } = this.#ctx;
+    const before = peer.member;
+    const wasFailed = before.state === 'failed';
+    if (before.boot !== update.boot || !isActive(update.state))
+      this.#ctx.oneWay.delete(update.name); // nothing is known about links to another instance
+    table.put(update, nowUs);
+    peer.suspicion = null;
+    if (before.state === 'suspect' && update.state === 'alive' && before.boot === update.boot)
+      peer.refutations += 1;
+    if (update.state === 'suspect') this.#beginSuspicion(peer);
+    if (!isActive(update.state)) this.#reapAt(peer.sinceUs);
+    peer.record(nowUs, `${update.state}: ${why}`);
+    this.#ctx.host.notify({ type: 'member', before, after: peer.member, reason: why });
+    if (!source.allKnow) this.#ctx.spread(update, source.from);
+    if (peer.failedByRefusal && isActive(update.state)) {
+      peer.failedByRefusal = false;
+      // The member runs, so a firewall refused and not its host. Ignore refusals about this
+      // instance from now on.
+      peer.ignoresRefusals = before.boot === update.boot;
+    }
+    if (isActive(update.state) && !isActive(before.state)) this.#listener.onActive(peer);
+    if (wasFailed && isActive(update.state)) this.#listener.onReturned(peer);
+    if (update.state === 'suspect' && source.from !== null) this.#listener.onSuspected(peer);
+  }
+
+  #beginSuspicion(peer: MemberRecord): void {
+    const { table, config, nowUs } = this.#ctx;
+    const minUs = patienceUs(config.pauseToleranceUs, peer.health);
+    peer.suspicion = new Suspicion(
+      nowUs,
+      expectedConfirmations(table.activeCount),
+      minUs,
+      minUs * config.suspicionCeiling,
+      peer.update.suspectedBy,
+    );
+  }
+
+  #reapAt(diedUs: number): void {
+    this.#reapUs = Math.min(this.#reapUs, diedUs + this.#ctx.config.retentionUs);
+  }
+
+  #reap(): void {
+    const { table, nowUs, config } = this.#ctx;
+    this.#reapUs = Infinity;
+    for (const [name, stone] of table.tombstones) {
+      if (nowUs >= stone.diedUs + config.retentionUs) table.tombstones.delete(name);
+      else this.#reapAt(stone.diedUs);
+    }
+    for (const peer of [...table.peers()]) {
+      if (isActive(peer.update.state) || peer === table.self) continue;
+      if (nowUs < peer.sinceUs + config.retentionUs) this.#reapAt(peer.sinceUs);
+      else this.#forget(peer);
+    }
+  }
+
+  #forget(peer: MemberRecord): void {
+    const { table, queue, oneWay, host } = this.#ctx;
+    table.remove(peer);
+    queue.drop(peer.update.name);
+    oneWay.delete(peer.update.name);
+    host.notify({ type: 'forgotten', member: peer.member });
+  }
+}
+
+const OURSELVES: Source = { channel: 'gossip', from: null, address: null, allKnow: false };
+
+function assertSuspicion(suspicion: Suspicion | null): asserts suspicion is Suspicion {
+  if (suspicion === null) throw new Error('BUG: a suspect without a suspicion');
+}
+
+function wordsFor(update: MemberUpdate, source: Source): string {
+  const { suspectedBy, name, state } = update;
+  const via =
+    source.from === null || source.from === name || suspectedBy.includes(source.from)
+      ? ''
+      : ` (heard from ${source.from})`;
+  switch (state) {
+    case 'alive':
+      return `it says that it is alive${via}`;
+    case 'suspect':
+      return `suspected by ${listed(suspectedBy)}${via}`;
+    case 'failed':
+      return `reported by ${listed(suspectedBy)}${via}`;
+    case 'left':
+      return `it left${via}`;
+  }
+}

@@ -1,0 +1,131 @@
+import type { Address } from '../../common/address.ts';
+import { isActive, overrides } from './member-update.ts';
+import type { MemberUpdate } from './member-update.ts';
+import type { Context } from '../context.ts';
+import { INCARNATION_END } from '../limits.ts';
+import type { Merge, Source } from './merge.ts';
+import type { Prober } from '../detection/probe.ts';
+
+/**
+ * Decides what to do about updates on this node's own name. It refutes wrong ones. If another
+ * process may have the same name, it finds out whether that one runs (member.I3, member.I4).
+ */
+export class Refuter {
+  readonly #ctx: Context;
+  readonly #merge: Merge;
+  readonly #prober: Prober;
+  readonly #silence: () => void;
+  /**
+   * The other instance that is being probed. One at a time is enough: updates about others will
+   * come again.
+   */
+  #asking: MemberUpdate | null = null;
+
+  /** @param silence Called when another running process keeps the name. */
+  constructor(ctx: Context, merge: Merge, prober: Prober, silence: () => void) {
+    this.#ctx = ctx;
+    this.#merge = merge;
+    this.#prober = prober;
+    this.#silence = silence;
+  }
+
+  receive(update: MemberUpdate, source: Source): void {
+    const { own, lifecycle } = this.#ctx;
+    // While this node joins, no member knows it yet, so gossip about its name is about a former
+    // instance.
+    if (
+      lifecycle === 'silenced' ||
+      lifecycle === 'left' ||
+      (lifecycle === 'joining' && source.channel === 'gossip')
+    )
+      return;
+    if (!overrides(update, own)) {
+      // The update has this node's own incarnation but another address, so it is forged. No other
+      // update would ever correct it.
+      const forged =
+        update.boot === own.boot &&
+        update.incarnation === own.incarnation &&
+        update.state === 'alive' &&
+        own.state === 'alive' &&
+        update.address !== own.address;
+      if (forged) this.#refute(update, source);
+      return;
+    }
+    const foreign = update.boot !== own.boot;
+    // An address has one owner, so an update with this node's address is about its former instance.
+    const possibleRival = foreign && isActive(update.state) && update.address !== own.address;
+    // The sender of this page has admitted this node, and had probed the other instance before.
+    const admitted = source.channel === 'sync';
+    if (possibleRival && !admitted) {
+      this.#ctx.host.notify({
+        type: 'rival',
+        address: update.address,
+        boot: update.boot,
+        gaveUp: false,
+      });
+      if (update.state === 'alive') return this.#ask(update, source);
+    }
+    this.#refute(update, source);
+  }
+
+  clear(): void {
+    this.#asking = null;
+  }
+
+  /** Probes the other instance. If it runs, it keeps the name, because its update is higher. */
+  #ask(update: MemberUpdate, source: Source): void {
+    if (this.#asking !== null) return;
+    this.#asking = update;
+    const { name, boot, address } = update;
+    const started = this.#prober.start({
+      target: { name, boot, address },
+      purpose: 'rival',
+      first: [],
+      indirect: true,
+      judge: (outcome) => {
+        this.#asking = null;
+        if (outcome === 'acked') this.giveUp(update.address, update.boot);
+        else if (outcome !== 'void' && overrides(update, this.#ctx.own))
+          this.#refute(update, source);
+      },
+    });
+    if (!started) this.#asking = null;
+  }
+
+  /** Gives up the name, because another running process keeps it. */
+  giveUp(address: Address, boot: number): void {
+    this.#ctx.count('rival.gave-up');
+    this.#ctx.host.notify({ type: 'rival', address, boot, gaveUp: true });
+    this.#silence();
+  }
+
+  /**
+   * Takes the incarnation after the one in the update, and tells the members that suspect this
+   * node. The next one after its own would not be enough: a former instance may have had a clock
+   * that was ahead (member.I2).
+   */
+  #refute(update: MemberUpdate, source: Source): void {
+    const { own, nowUs, health, table } = this.#ctx;
+    if (update.incarnation + 1 >= INCARNATION_END) return this.#ctx.count('refute.exhausted');
+    this.#ctx.count('refuted');
+    // This node was slow to answer, so it was suspected.
+    if (update.boot === own.boot && update.state !== 'alive') health.worse(1);
+    const by = update.suspectedBy.length > 0 ? ` of ${update.suspectedBy.join(', ')}` : '';
+    const what =
+      update.boot === own.boot
+        ? `the report${by} that it is ${update.state}`
+        : `the report that another instance is ${update.state}`;
+    table.self.record(
+      nowUs,
+      `refuted ${what}${source.from === null ? '' : ` (heard from ${source.from})`}`,
+    );
+    this.#merge.becomeSelf({ ...own, incarnation: update.incarnation + 1 }, `refutes ${what}`);
+    this.#ctx.spread(this.#ctx.own, null);
+    if (source.address !== null) this.#ctx.sendUpdates(source.address, [this.#ctx.own]);
+    for (const member of update.suspectedBy) {
+      const peer = table.get(member);
+      if (peer !== undefined && member !== source.from && member !== this.#ctx.name)
+        this.#ctx.sendUpdates(peer.address, [this.#ctx.own]);
+    }
+  }
+}

@@ -1,0 +1,154 @@
+import { LONGEST_RESERVED } from '../../common/reserved-tags.ts';
+import { type Address, decodeAddress, encodeAddress } from '../../common/address.ts';
+import { u32At, u48At, writeU32, writeU48 } from '../../common/bytes.ts';
+import type { Tags } from '../../common/member.ts';
+import { MessageTable, type ValuesOf, field } from '../../common/message-table.ts';
+import { Malformed, readList } from '../../common/read-fields.ts';
+import { binaryBytes, listHeadBytes, stringBytes } from '../../common/wire-size.ts';
+import {
+  type WireType,
+  name,
+  oneOf,
+  optional,
+  optionalList,
+  u32,
+} from '../../common/wire-types.ts';
+import { SUSPECTED_BY_MAX, TAGS_MAX_BYTES } from '../limits.ts';
+import type { Identity, MemberUpdate } from '../state/member-update.ts';
+
+/** More strings than fit into `TAGS_MAX_BYTES`: each has at least one byte. */
+const TAG_FIELDS_MAX = 512;
+/** Boot and incarnation; the address follows. */
+const NUMBERS_BYTES = 10;
+
+type Instance = Identity & { readonly address: Address };
+
+const instance: WireType<Instance> = {
+  label: 'binary',
+  write(value) {
+    const at = encodeAddress(value.address);
+    const bytes = new Uint8Array(NUMBERS_BYTES + at.length);
+    writeU32(bytes, 0, value.boot);
+    writeU48(bytes, 4, value.incarnation);
+    bytes.set(at, NUMBERS_BYTES);
+    return bytes;
+  },
+  read(plain, fieldName) {
+    const bytes = plain instanceof Uint8Array ? plain : new Uint8Array(0);
+    const address = decodeAddress(bytes.subarray(NUMBERS_BYTES));
+    if (address === null) throw new Malformed(fieldName);
+    return { boot: u32At(bytes, 0), incarnation: u48At(bytes, 4), address };
+  },
+  bytesOf: ({ address }) => binaryBytes(NUMBERS_BYTES + encodeAddress(address).length),
+};
+
+const tags: WireType<Tags> = {
+  label: 'list of texts',
+  write(value) {
+    const flat: string[] = [];
+    for (const key in value) flat.push(key, value[key]!);
+    return flat;
+  },
+  read(plain, fieldName) {
+    const flat = readList(plain, TAG_FIELDS_MAX, fieldName);
+    const entries: [string, string][] = [];
+    for (let i = 0; i < flat.length; i += 2) {
+      const key = flat[i];
+      const value = flat[i + 1];
+      if (typeof key !== 'string' || typeof value !== 'string') throw new Malformed(fieldName);
+      entries.push([key, value]);
+    }
+    const read = Object.fromEntries(entries); // keeps a key like `__proto__`, unlike an assignment
+    if (tagsBytes(read) > TAGS_MAX_BYTES) throw new Malformed(fieldName);
+    return Object.freeze(read);
+  },
+  bytesOf: tagsBytes,
+};
+
+/** Encoded size of tags; at most `TAGS_MAX_BYTES`. */
+export function tagsBytes(value: Tags): number {
+  const entries = Object.entries(value);
+  let bytes = listHeadBytes(entries.length * 2);
+  for (const [key, text] of entries) bytes += stringBytes(key) + stringBytes(text);
+  return bytes;
+}
+
+function isEmpty(value: Tags): boolean {
+  for (const _ in value) return false;
+  return true;
+}
+
+export const MEMBER_UPDATE = new MessageTable('What the sender knows about one member.', {
+  state: field(
+    oneOf({
+      alive: 'it runs',
+      suspect: 'some members get no answer from it',
+      failed: 'it did not refute a suspicion in time, or its host refused',
+      left: 'it left in good order',
+    }),
+    'state of the member',
+  ),
+  name: field(name, 'name of the member'),
+  instance: field(instance, 'its boot (u32), incarnation (u48) and address'),
+  tags: field(
+    optional(tags, Object.freeze({}), isEmpty),
+    'keys and values in turn, at most 512 bytes',
+  ),
+  suspectedBy: field(
+    optionalList(name, SUSPECTED_BY_MAX),
+    'with `suspect` and `failed`: 1 … 4 members that got no answer, sorted',
+  ),
+  ageMs: field(optional(u32, 0), 'with `failed` and `left`: how long ago it failed or left'),
+});
+
+const fieldsOf = (update: MemberUpdate): ValuesOf<typeof MEMBER_UPDATE.fields> => ({
+  state: update.state,
+  name: update.name,
+  instance: update,
+  tags: update.tags,
+  suspectedBy: update.suspectedBy,
+  ageMs: update.ageMs,
+});
+
+const NOBODY: readonly string[] = Object.freeze([]);
+
+export const memberUpdate: WireType<MemberUpdate> = {
+  label: 'update',
+  write(update) {
+    const fields: unknown[] = [];
+    MEMBER_UPDATE.write(fieldsOf(update), fields);
+    return fields;
+  },
+  read(plain, fieldName) {
+    const read = MEMBER_UPDATE.read(readList(plain, 16, fieldName), 0, {});
+    const { state, instance: who, suspectedBy } = read;
+    const isSuspected = state === 'suspect' || state === 'failed';
+    if (isSuspected && !areSuspecters(suspectedBy, read.name)) throw new Malformed('suspectedBy');
+    return {
+      state,
+      name: read.name,
+      boot: who.boot,
+      incarnation: who.incarnation,
+      address: who.address,
+      tags: read.tags,
+      suspectedBy: isSuspected ? suspectedBy : NOBODY,
+      ageMs: state === 'failed' || state === 'left' ? read.ageMs : 0,
+    };
+  },
+  bytesOf: updateBytes,
+};
+
+/** Encoded size of one update. */
+export function updateBytes(update: MemberUpdate): number {
+  return 1 + MEMBER_UPDATE.bytesOf(fieldsOf(update));
+}
+
+/** Whether the list is as members keep it: not empty, sorted, distinct, and without the subject. */
+const areSuspecters = (names: readonly string[], subject: string): boolean =>
+  names.length > 0 &&
+  !names.includes(subject) &&
+  names.every((by, i) => i === 0 || names[i - 1]! < by);
+
+/** Like `tagsBytes`, but with room for the tags that a node writes itself. */
+export const tagsBytesWithReserved = (tags: Tags): number =>
+  tagsBytes({ ...tags, ...LONGEST_RESERVED });
