@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type ClusterNode, createNode } from '../src/index.ts';
-import { keysOf } from '../src/platform/key-file.ts';
+import { keysOf } from '../src/platform/storage/key-file.ts';
 import { tell } from './support/agents.ts';
 
 /**

@@ -12,7 +12,7 @@ import { openEndpoints } from './listen.ts';
 import { ConfigurableCommand } from './environment.ts';
 import { loggerOf } from './logger.ts';
 import { humanLine, isRoutine, nameTaken, writeEvents } from './event-lines.ts';
-import { createUdpTransport } from '../src/platform/udp-socket.ts';
+import { createUdpTransport } from '../src/platform/network/udp-socket.ts';
 import { Exit, type Line, lineOf, tryWrite, writeNow } from './output.ts';
 import { exitOnStopSignal, onStopSignal } from './stop-signals.ts';
 

@@ -3,7 +3,7 @@ import { BellwetherError } from './common/errors.ts';
 import { silentLogger } from './common/logger.ts';
 import { checkedSettings } from './create-node.ts';
 import type { PersistentState } from './election/settings.ts';
-import { VoterStateFile } from './platform/voter-state-file.ts';
+import { VoterStateFile } from './platform/storage/voter-state-file.ts';
 
 export interface InitOptions {
   /** The state directory of the first node. Created if necessary. */

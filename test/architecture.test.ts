@@ -24,7 +24,7 @@ describe('the source code', () => {
       for (const [target, path] of reached) {
         expect(
           target.startsWith('node:') ||
-            target === 'src/platform/udp-socket.ts' ||
+            target === 'src/platform/network/udp-socket.ts' ||
             target === 'src/platform/runtime.ts',
           path.join(' → '),
         ).toBe(false);
@@ -158,8 +158,8 @@ describe('the rules for the source code', () => {
     ['src/create-node.ts', `import { runPlan } from '../sim/run.ts';`, 'imports sim/run.ts'],
     [
       'sim/run.ts',
-      `import { createUdpTransport } from '../src/platform/udp-socket.ts';`,
-      'imports src/platform/udp-socket.ts',
+      `import { createUdpTransport } from '../src/platform/network/udp-socket.ts';`,
+      'imports src/platform/network/udp-socket.ts',
     ],
     ['src/common/x.ts', `export default 1;`, 'default export'],
   ])('are broken by %s with %s', (path, text, complaint) => {

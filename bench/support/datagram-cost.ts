@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import type { Address } from '../../src/common/address.ts';
 import { silentLogger } from '../../src/common/logger.ts';
 import { Kind, type Ping } from '../../src/membership/wire/messages.ts';
-import { createUdpTransport } from '../../src/platform/udp-socket.ts';
+import { createUdpTransport } from '../../src/platform/network/udp-socket.ts';
 import { DatagramMessageTransport } from '../../src/transport/message-transport.ts';
 import { SealedTransport } from '../../src/transport/sealing/sealed-transport.ts';
 import { clusterKey } from '../../src/transport/sealing/secret.ts';

@@ -1,5 +1,5 @@
-import { Keys } from '../../src/platform/key-file.ts';
-import { createUdpTransport } from '../../src/platform/udp-socket.ts';
+import { Keys } from '../../src/platform/storage/key-file.ts';
+import { createUdpTransport } from '../../src/platform/network/udp-socket.ts';
 import type { Address } from '../../src/common/address.ts';
 import type { ClusterNode } from '../../src/cluster-node.ts';
 import { checkedSettings, openNode } from '../../src/create-node.ts';

@@ -1,5 +1,5 @@
 import type { MemberState } from '../../src/common/member.ts';
-import { createUdpTransport } from '../../src/platform/udp-socket.ts';
+import { createUdpTransport } from '../../src/platform/network/udp-socket.ts';
 import { type AgentFlags, planAgent } from '../agent-options.ts';
 import { startAgent, stopper } from '../agent.ts';
 import { runControl } from '../control.ts';

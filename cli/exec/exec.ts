@@ -9,7 +9,7 @@ import { ConfigurableCommand } from '../environment.ts';
 import { loggerOf } from '../logger.ts';
 import { ControlServer } from '../http-api.ts';
 import { humanLine, nameTaken, writeEvents } from '../event-lines.ts';
-import { createUdpTransport } from '../../src/platform/udp-socket.ts';
+import { createUdpTransport } from '../../src/platform/network/udp-socket.ts';
 import { Exit, type Line, UsageError, lineOf, writeNow } from '../output.ts';
 import { type StopSignal, exitOnStopSignal, onStopSignal } from '../stop-signals.ts';
 import { GuardedCommand, type Outcome } from './supervised-command.ts';

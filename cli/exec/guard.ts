@@ -3,7 +3,7 @@ import { Socket } from 'node:net';
 import { uptime } from 'node:os';
 import { runInThisContext } from 'node:vm';
 import { LeaderClock } from '../../src/common/leader-clock.ts';
-import { type ReleaseDatagrams, RELEASE } from '../../src/platform/companion.ts';
+import { type ReleaseDatagrams, RELEASE } from '../../src/platform/process/companion.ts';
 import { monoMs } from '../output.ts';
 import { CommandProcesses } from './command-processes.ts';
 import { type Ending, type GuardOptions, type ToGuard, onMessage, send } from './guard-messages.ts';

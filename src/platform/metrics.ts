@@ -1,6 +1,6 @@
 import { Counter, Gauge, type Registry } from 'prom-client';
 import type { ClusterNode } from '../cluster-node.ts';
-import { EventLoopLateness } from './event-loop-lateness.ts';
+import { EventLoopLateness } from './process/event-loop-lateness.ts';
 
 const DROPPED = 'wire.dropped.';
 const WARNINGS = 'warnings.';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, afterEach, expect, it } from 'vitest';
 import { checkedSettings, createNode, openNode } from '../../src/create-node.ts';
-import { createUdpTransport } from '../../src/platform/udp-socket.ts';
+import { createUdpTransport } from '../../src/platform/network/udp-socket.ts';
 import { silentLogger } from '../../src/common/logger.ts';
 import { agent, endAll } from '../support/processes.ts';
 import { ROOT } from '../support/source.ts';
@@ -34,7 +34,7 @@ it('a state that was written only in part does not count as written, and the for
     command,
     process.execPath,
     SCRIPT,
-    join(ROOT, 'dist/src/platform/voter-state-file.js'),
+    join(ROOT, 'dist/src/platform/storage/voter-state-file.js'),
     dir,
   ]);
   expect(JSON.parse(stdout)).toEqual({ wrote: [true, false], voters: 1 });

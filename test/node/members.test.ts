@@ -6,9 +6,9 @@ import { silentLogger } from '../../src/common/logger.ts';
 import type { ChangedEvent } from '../../src/node/events.ts';
 import { ForeignNodes } from '../../src/node/foreign-nodes.ts';
 import type { ClusterNode } from '../../src/cluster-node.ts';
-import { REMEMBERED_MAX, PeerCache } from '../../src/platform/peer-cache.ts';
+import { REMEMBERED_MAX, PeerCache } from '../../src/platform/storage/peer-cache.ts';
 import { SEEDS_MAX } from '../../src/membership/limits.ts';
-import { type NameService, Seeds } from '../../src/platform/seeds.ts';
+import { type NameService, Seeds } from '../../src/platform/network/seeds.ts';
 import { clusterTag, writeEnvelope } from '../../src/transport/envelope.ts';
 import { NodeWorld } from '../support/node-world.ts';
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { warnOfSilence } from '../../src/platform/silence-warning.ts';
+import { warnOfSilence } from '../../src/platform/network/silence-warning.ts';
 import { NodeWorld } from '../support/node-world.ts';
 
 const warnings = (world: NodeWorld, name: string): string[] =>

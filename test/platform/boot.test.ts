@@ -1,5 +1,5 @@
 import { afterEach, expect, it, vi } from 'vitest';
-import { drawBoot } from '../../src/platform/boot.ts';
+import { drawBoot } from '../../src/platform/process/boot.ts';
 
 const UUID = '7cac8bcd-5f0e-4c6b-9d54-0d8f6c1f3b1e';
 afterEach(() => void vi.doUnmock('hyperid'));

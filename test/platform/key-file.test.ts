@@ -6,7 +6,7 @@ import { afterAll, afterEach, describe, expect, it } from 'vitest';
 import { silentLogger } from '../../src/common/logger.ts';
 import { createNode } from '../../src/create-node.ts';
 import { NodeTags } from '../../src/node/tags.ts';
-import { type KeyedNode, Keys, withoutKeys } from '../../src/platform/key-file.ts';
+import { type KeyedNode, Keys, withoutKeys } from '../../src/platform/storage/key-file.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'keys-'));
 afterAll(() => rmSync(folder, { recursive: true }));

@@ -1,6 +1,6 @@
 import { beforeEach, expect, it } from 'vitest';
 import type { ClusterNode } from '../../src/cluster-node.ts';
-import { releaseOnExit } from '../../src/platform/release-on-exit.ts';
+import { releaseOnExit } from '../../src/platform/process/release-on-exit.ts';
 import { type NodeWorld, threeVoters } from '../support/node-world.ts';
 
 let world: NodeWorld;

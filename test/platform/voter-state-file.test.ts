@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { silentLogger } from '../../src/common/logger.ts';
 import type { PersistentState, ShutdownState } from '../../src/election/settings.ts';
-import { VoterStateFile } from '../../src/platform/voter-state-file.ts';
+import { VoterStateFile } from '../../src/platform/storage/voter-state-file.ts';
 
 let dir: string;
 beforeEach(() => (dir = mkdtempSync(join(tmpdir(), 'state-'))));

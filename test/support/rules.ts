@@ -116,7 +116,7 @@ const MACHINE = [
 const PACKAGES: Readonly<Record<string, readonly string[]>> = {
   'pure-rand': ['src/common/random.ts'],
   msgpackr: ['src/transport/message-transport.ts'],
-  hyperid: ['cli/', 'src/platform/boot.ts'],
+  hyperid: ['cli/', 'src/platform/process/boot.ts'],
   valibot: ['src/options/validate.ts', 'sim/runner/'],
   commander: ['cli/'],
   pino: ['cli/'],

@@ -3,7 +3,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import type { Address } from '../../src/common/address.ts';
 import { MemoryNetwork } from '../support/memory-transport.ts';
 import type { SendFailure, Transport } from '../../src/transport/transport.ts';
-import { createUdpTransport } from '../../src/platform/udp-socket.ts';
+import { createUdpTransport } from '../../src/platform/network/udp-socket.ts';
 
 interface Received {
   readonly bytes: Uint8Array;

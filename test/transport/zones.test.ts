@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { sourceAddress } from '../../src/platform/source-address.ts';
+import { sourceAddress } from '../../src/platform/network/source-address.ts';
 import { Zones } from '../../src/transport/zones.ts';
 
 it('datagrams to a link-local address use the configured interface, and those to other addresses none', () => {

@@ -1,10 +1,10 @@
 import type { Address } from '../../common/address.ts';
 import type { ClusterNode } from '../../cluster-node.ts';
 import type { NodeSettings } from '../../options/options.ts';
-import type { Seeds } from '../seeds.ts';
+import type { Seeds } from '../network/seeds.ts';
 import { clusterTag } from '../../transport/envelope.ts';
 import type { Zones } from '../../transport/zones.ts';
-import { addressOf } from '../udp-address.ts';
+import { addressOf } from '../network/udp-address.ts';
 import { type Announcement, announcementReader, encodeAnnouncement } from './announcement.ts';
 import { type LocalNetworks, localNetworks } from './local-networks.ts';
 import { type MulticastGroup, MulticastSocket, multicastGroups } from './multicast-socket.ts';

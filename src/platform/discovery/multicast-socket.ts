@@ -1,5 +1,5 @@
 import { type Socket, createSocket } from 'node:dgram';
-import { numericLookup } from '../udp-address.ts';
+import { numericLookup } from '../network/udp-address.ts';
 
 const PORT = 5353;
 /**

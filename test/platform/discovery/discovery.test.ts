@@ -10,7 +10,7 @@ import {
   multicastGroups,
 } from '../../../src/platform/discovery/multicast-socket.ts';
 import type { ClusterNode } from '../../../src/cluster-node.ts';
-import { LOCAL_NETWORK, Seeds } from '../../../src/platform/seeds.ts';
+import { LOCAL_NETWORK, Seeds } from '../../../src/platform/network/seeds.ts';
 import { silentLogger } from '../../../src/common/logger.ts';
 import { clusterTag } from '../../../src/transport/envelope.ts';
 import { Zones } from '../../../src/transport/zones.ts';

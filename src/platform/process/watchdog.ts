@@ -1,4 +1,4 @@
-import type { ClusterNode } from '../cluster-node.ts';
+import type { ClusterNode } from '../../cluster-node.ts';
 import type { WatchdogThread } from './watchdog-thread.ts';
 
 /** Means that there is no lease. */

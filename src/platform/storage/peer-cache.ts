@@ -1,8 +1,8 @@
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Address, parseAddress } from '../common/address.ts';
-import type { Logger } from '../common/logger.ts';
-import type { ClusterNode } from '../cluster-node.ts';
+import { type Address, parseAddress } from '../../common/address.ts';
+import type { Logger } from '../../common/logger.ts';
+import type { ClusterNode } from '../../cluster-node.ts';
 
 /** The largest number of addresses in the file. */
 export const REMEMBERED_MAX = 64;

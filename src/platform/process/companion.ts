@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import type { Socket } from 'node:net';
-import type { ClusterNode } from '../cluster-node.ts';
+import type { ClusterNode } from '../../cluster-node.ts';
 
 /**
  * Datagrams that release the leases of a process after its death. Another process sends them. They

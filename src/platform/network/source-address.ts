@@ -1,7 +1,7 @@
 import { createSocket } from 'node:dgram';
-import { type Address, familyOf } from '../common/address.ts';
+import { type Address, familyOf } from '../../common/address.ts';
 import { addressOf, endpointOf, numericLookup } from './udp-address.ts';
-import type { Zones } from '../transport/zones.ts';
+import type { Zones } from '../../transport/zones.ts';
 
 /**
  * Returns the address of this host from which packets to `to` leave. Connecting a UDP socket asks

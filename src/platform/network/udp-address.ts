@@ -1,5 +1,5 @@
-import { type Address, familyOf, hostOf, parseAddress, portOf } from '../common/address.ts';
-import type { Zones } from '../transport/zones.ts';
+import { type Address, familyOf, hostOf, parseAddress, portOf } from '../../common/address.ts';
+import type { Zones } from '../../transport/zones.ts';
 
 /**
  * The largest number of cached conversions. The addresses are mostly those of a few members. A full

@@ -1,7 +1,7 @@
 import { type Socket, createSocket } from 'node:dgram';
-import { type Address, familyOf, hostOf } from '../common/address.ts';
+import { type Address, familyOf, hostOf } from '../../common/address.ts';
 import { addressOf, endpointOf, numericLookup } from './udp-address.ts';
-import type { Zones } from '../transport/zones.ts';
+import type { Zones } from '../../transport/zones.ts';
 
 /**
  * The largest number of probe sockets that are open at one time. If all are in use, a probe is not

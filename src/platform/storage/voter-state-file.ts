@@ -12,7 +12,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { BellwetherError } from '../common/errors.ts';
+import { BellwetherError } from '../../common/errors.ts';
 import {
   readBoolean,
   readLine,
@@ -20,15 +20,15 @@ import {
   readName,
   readU32,
   readWhole,
-} from '../common/read-fields.ts';
-import type { Logger } from '../common/logger.ts';
-import type { PersistentState, ShutdownState } from '../election/settings.ts';
+} from '../../common/read-fields.ts';
+import type { Logger } from '../../common/logger.ts';
+import type { PersistentState, ShutdownState } from '../../election/settings.ts';
 import {
   type Configuration,
   type VoterList,
   VOTERS_MAX,
-} from '../election/reconfiguration/configuration.ts';
-import { LEASE_MAX_MS, RECORD_MAX, type SavedRecord, TERM_END } from '../election/messages.ts';
+} from '../../election/reconfiguration/configuration.ts';
+import { LEASE_MAX_MS, RECORD_MAX, type SavedRecord, TERM_END } from '../../election/messages.ts';
 
 const VERSION = 2;
 

@@ -1,6 +1,6 @@
 import { type Socket, createSocket } from 'node:dgram';
-import { type Address, familyOf, hostOf, portOf } from '../common/address.ts';
-import { BellwetherError } from '../common/errors.ts';
+import { type Address, familyOf, hostOf, portOf } from '../../common/address.ts';
+import { BellwetherError } from '../../common/errors.ts';
 import { addressOf, endpointOf, numericLookup } from './udp-address.ts';
 import { ProbeSockets } from './probe-sockets.ts';
 import type {
@@ -8,8 +8,8 @@ import type {
   Transport,
   TransportHandlers,
   TransportInfo,
-} from '../transport/transport.ts';
-import { Zones } from '../transport/zones.ts';
+} from '../../transport/transport.ts';
+import { Zones } from '../../transport/zones.ts';
 
 /**
  * The size of the receive buffer to ask the system for. A paused process keeps only the oldest

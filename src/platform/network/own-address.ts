@@ -8,13 +8,13 @@ import {
   parseAddress,
   portOf,
   withPort,
-} from '../common/address.ts';
-import type { Logger } from '../common/logger.ts';
-import type { ClusterNode } from '../cluster-node.ts';
-import type { NodeSettings } from '../options/options.ts';
+} from '../../common/address.ts';
+import type { Logger } from '../../common/logger.ts';
+import type { ClusterNode } from '../../cluster-node.ts';
+import type { NodeSettings } from '../../options/options.ts';
 import type { Seeds } from './seeds.ts';
 import { sourceAddress } from './source-address.ts';
-import type { Zones } from '../transport/zones.ts';
+import type { Zones } from '../../transport/zones.ts';
 
 /** How often to check whether this host's address has changed. A check takes about 0.1 ms. */
 const CHECK_MS = 1_000;

@@ -1,8 +1,8 @@
 import { Resolver, lookup } from 'node:dns/promises';
-import { type Address, parseAddress, splitZone, withDefaultPort } from '../common/address.ts';
-import type { Logger } from '../common/logger.ts';
-import type { ClusterNode } from '../cluster-node.ts';
-import { type PeerCache, REMEMBERED_MAX } from './peer-cache.ts';
+import { type Address, parseAddress, splitZone, withDefaultPort } from '../../common/address.ts';
+import type { Logger } from '../../common/logger.ts';
+import type { ClusterNode } from '../../cluster-node.ts';
+import { type PeerCache, REMEMBERED_MAX } from '../storage/peer-cache.ts';
 
 /**
  * How often names are looked up again: every `ALONE_MS` while the node is alone, otherwise every

@@ -1,4 +1,4 @@
-import type { ClusterNode } from '../cluster-node.ts';
+import type { ClusterNode } from '../../cluster-node.ts';
 
 /** One listener serves all nodes of this process: with more than ten, Node.js warns of a leak. */
 const releases = new Set<() => void>();

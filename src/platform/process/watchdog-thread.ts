@@ -1,5 +1,5 @@
 import { Worker } from 'node:worker_threads';
-import { BellwetherError } from '../common/errors.ts';
+import { BellwetherError } from '../../common/errors.ts';
 
 /**
  * The code of the thread. It only reads one shared number, so nothing can delay it, and kills the

@@ -1,5 +1,5 @@
-import type { SelfState } from '../membership/host.ts';
-import type { ClusterNode } from '../cluster-node.ts';
+import type { SelfState } from '../../membership/host.ts';
+import type { ClusterNode } from '../../cluster-node.ts';
 import { LOCAL_NETWORK } from './seeds.ts';
 
 /** This is long enough for seeds that start at the same moment to answer. */

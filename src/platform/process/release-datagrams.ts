@@ -1,10 +1,10 @@
-import { familyOf, hostOf } from '../common/address.ts';
-import { ms } from '../common/clocks.ts';
-import type { ClusterNode } from '../cluster-node.ts';
-import type { DatagramMessageTransport } from '../transport/message-transport.ts';
-import type { Zones } from '../transport/zones.ts';
+import { familyOf, hostOf } from '../../common/address.ts';
+import { ms } from '../../common/clocks.ts';
+import type { ClusterNode } from '../../cluster-node.ts';
+import type { DatagramMessageTransport } from '../../transport/message-transport.ts';
+import type { Zones } from '../../transport/zones.ts';
 import type { ReleaseDatagrams } from './companion.ts';
-import { endpointOf } from './udp-address.ts';
+import { endpointOf } from '../network/udp-address.ts';
 
 interface Options {
   readonly wire: DatagramMessageTransport;

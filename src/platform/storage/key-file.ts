@@ -1,19 +1,19 @@
 import { randomBytes } from 'node:crypto';
 import { readFile, stat } from 'node:fs/promises';
-import { BellwetherError } from '../common/errors.ts';
-import type { ClusterNode } from '../cluster-node.ts';
-import type { Sealing } from '../common/sealing.ts';
-import type { Member } from '../common/member.ts';
-import { KEYS_TAG } from '../common/reserved-tags.ts';
-import type { Transport } from '../transport/transport.ts';
-import { SealedTransport } from '../transport/sealing/sealed-transport.ts';
+import { BellwetherError } from '../../common/errors.ts';
+import type { ClusterNode } from '../../cluster-node.ts';
+import type { Sealing } from '../../common/sealing.ts';
+import type { Member } from '../../common/member.ts';
+import { KEYS_TAG } from '../../common/reserved-tags.ts';
+import type { Transport } from '../../transport/transport.ts';
+import { SealedTransport } from '../../transport/sealing/sealed-transport.ts';
 import {
   type ClusterKey,
   clusterKey,
   isSameKey,
   isSecret,
   readSecrets,
-} from '../transport/sealing/secret.ts';
+} from '../../transport/sealing/secret.ts';
 
 /** How often the key file is read again. */
 const RELOAD_MS = 5_000;
