@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { loadavg, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { monoMs } from '../cli/output.ts';
+import { monoMs } from '../cli/common/output.ts';
 import { Lan } from '../test/support/hosts.ts';
 import { type Started, endAll } from '../test/support/processes.ts';
 import { sleep, tell } from './support/agents.ts';

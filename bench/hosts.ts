@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { monoMs } from '../cli/output.ts';
+import { monoMs } from '../cli/common/output.ts';
 import { createRandom } from '../src/common/random.ts';
 import { PRESETS, initCluster } from '../src/index.ts';
 import { Lan } from '../test/support/hosts.ts';

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { createNode } from '../src/index.ts';
 import { freePorts } from '../cli/demo/processes.ts';
-import { monoMs } from '../cli/output.ts';
+import { monoMs } from '../cli/common/output.ts';
 import { sleep } from './support/agents.ts';
 
 /**

@@ -4,7 +4,7 @@ import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
-import { monoMs } from '../cli/output.ts';
+import { monoMs } from '../cli/common/output.ts';
 import type * as Library from '../src/index.ts';
 import { safeDurationUs } from '../src/election/settings.ts';
 import { PRESETS } from '../src/options/presets.ts';

@@ -1,8 +1,8 @@
 import { checkedSettings } from '../src/create-node.ts';
 import { initCluster, type InitOptions } from '../src/init-cluster.ts';
-import { flagFor } from './agent-options.ts';
-import { ConfigurableCommand } from './environment.ts';
-import { print } from './client.ts';
+import { flagFor } from './agent/agent-options.ts';
+import { ConfigurableCommand } from './common/environment.ts';
+import { print } from './client/client.ts';
 
 export function initCommand(): ConfigurableCommand {
   return new ConfigurableCommand('init', { warnsOfUnknown: false })

@@ -1,9 +1,9 @@
 #!/usr/bin/env node
 import { Command, CommanderError } from 'commander';
 import { BellwetherError } from '../src/common/errors.ts';
-import { ConfigurableCommand } from './environment.ts';
-import { Exit, OutputError, UsageError, writeNow } from './output.ts';
-import { version } from './version.ts';
+import { ConfigurableCommand } from './common/environment.ts';
+import { Exit, OutputError, UsageError, writeNow } from './common/output.ts';
+import { version } from './common/version.ts';
 
 /** Exit codes of `sim` for bad arguments and internal errors. It uses 1 and 2 for verdicts. */
 const SIM_USAGE = 64;
@@ -23,7 +23,7 @@ const COMMANDS: Readonly<Record<string, readonly [about: string, load: () => Pro
   ],
   agent: [
     'run one node in the foreground',
-    async () => (await import('./agent.ts')).agentCommand(),
+    async () => (await import('./agent/agent.ts')).agentCommand(),
   ],
   exec: [
     'run a program only while this node leads',
@@ -31,43 +31,43 @@ const COMMANDS: Readonly<Record<string, readonly [about: string, load: () => Pro
   ],
   members: [
     'list the members, as a running agent sees them',
-    async () => (await import('./client.ts')).membersCommand(),
+    async () => (await import('./client/client.ts')).membersCommand(),
   ],
   leader: [
     'show who leads, as a running agent sees it',
-    async () => (await import('./client.ts')).leaderCommand(),
+    async () => (await import('./client/client.ts')).leaderCommand(),
   ],
   health: [
     'show whether a running agent can take part',
-    async () => (await import('./client.ts')).healthCommand(),
+    async () => (await import('./client/client.ts')).healthCommand(),
   ],
   voters: [
     'show or change who votes, through a running agent',
-    async () => (await import('./client.ts')).votersCommand(),
+    async () => (await import('./client/client.ts')).votersCommand(),
   ],
   keygen: [
     'make a key that all nodes share',
-    async () => (await import('./keys.ts')).keygenCommand(),
+    async () => (await import('./client/keys.ts')).keygenCommand(),
   ],
   keys: [
     'show which keys the members have, to change them without downtime',
-    async () => (await import('./keys.ts')).keysCommand(),
+    async () => (await import('./client/keys.ts')).keysCommand(),
   ],
   explain: [
     'explain the state of an election, a member or the agent itself',
-    async () => (await import('./client.ts')).explainCommand(),
+    async () => (await import('./client/client.ts')).explainCommand(),
   ],
   resign: [
     'make a running agent give up its leadership',
-    async () => (await import('./client.ts')).resignCommand(),
+    async () => (await import('./client/client.ts')).resignCommand(),
   ],
   handover: [
     'make a running agent hand its leadership over to another node',
-    async () => (await import('./client.ts')).handoverCommand(),
+    async () => (await import('./client/client.ts')).handoverCommand(),
   ],
   leave: [
     'make a running agent resign, leave the cluster and end',
-    async () => (await import('./client.ts')).leaveCommand(),
+    async () => (await import('./client/client.ts')).leaveCommand(),
   ],
   sim: [
     'run the protocol in the simulator',

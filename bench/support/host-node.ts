@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { monoMs } from '../../cli/output.ts';
+import { monoMs } from '../../cli/common/output.ts';
 import type { NodeOptions } from '../../src/index.ts';
 import type { Host } from '../../test/support/hosts.ts';
 import type { Tenures } from './tenures.ts';

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { monoMs, writeLine } from '../../cli/output.ts';
+import { monoMs, writeLine } from '../../cli/common/output.ts';
 
 /**
  * A command for `bellwether exec`. It reports again and again that it runs, and needs a moment to

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { monoMs, writeLine } from '../../cli/output.ts';
+import { monoMs, writeLine } from '../../cli/common/output.ts';
 import { type Lease, type NodeOptions, createNode } from '../../src/index.ts';
 
 /**

@@ -1,9 +1,9 @@
 import type { MemberState } from '../../src/common/member.ts';
 import { createUdpTransport } from '../../src/platform/network/udp-socket.ts';
-import { type AgentFlags, planAgent } from '../agent-options.ts';
-import { startAgent, stopper } from '../agent.ts';
-import { runControl } from '../control.ts';
-import { lineOf, monoMs, writeLine, writeNow } from '../output.ts';
+import { type AgentFlags, planAgent } from '../agent/agent-options.ts';
+import { startAgent, stopper } from '../agent/agent.ts';
+import { runControl } from '../control/control.ts';
+import { lineOf, monoMs, writeLine, writeNow } from '../common/output.ts';
 import { faultTransport } from './fault-transport.ts';
 
 /** Messages from the demo to its children. */

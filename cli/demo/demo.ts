@@ -1,8 +1,16 @@
 import hyperid from 'hyperid';
 import { Command } from 'commander';
 import { PRESETS, type PresetName } from '../../src/options/presets.ts';
-import { entryOf, isRoutine, timeOf } from '../event-lines.ts';
-import { Exit, type Line, UsageError, lineOf, monoMs, writeLine, writeNow } from '../output.ts';
+import { entryOf, isRoutine, timeOf } from '../agent/event-lines.ts';
+import {
+  Exit,
+  type Line,
+  UsageError,
+  lineOf,
+  monoMs,
+  writeLine,
+  writeNow,
+} from '../common/output.ts';
 import { type DemoProcess, DemoProcesses, freePorts } from './processes.ts';
 import { openScreen } from './live.ts';
 import { DAYS_MAX, LONGEST_MS, type Step, durationMs, parseScript } from './script.ts';

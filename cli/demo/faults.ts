@@ -1,4 +1,4 @@
-import { type Line, lineOf } from '../output.ts';
+import { type Line, lineOf } from '../common/output.ts';
 import type { DemoProcess, DemoProcesses } from './processes.ts';
 import type { Step, Verb } from './script.ts';
 

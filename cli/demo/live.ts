@@ -1,6 +1,6 @@
 import { createLogUpdate } from 'log-update';
-import { entryOf, timeOf } from '../event-lines.ts';
-import type { Line } from '../output.ts';
+import { entryOf, timeOf } from '../agent/event-lines.ts';
+import type { Line } from '../common/output.ts';
 import type { DemoProcess, DemoProcesses } from './processes.ts';
 import { RECENT, type Scene, draw } from './screen.ts';
 import type { DemoActions } from './faults.ts';

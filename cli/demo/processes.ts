@@ -5,8 +5,8 @@ import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { SECRET_BYTES } from '../../src/common/sealing.ts';
 import { withoutKeys } from '../../src/platform/storage/key-file.ts';
-import type { AgentFlags } from '../agent-options.ts';
-import type { Line } from '../output.ts';
+import type { AgentFlags } from '../agent/agent-options.ts';
+import type { Line } from '../common/output.ts';
 import type { Order, Status } from './child.ts';
 
 export type DemoProcessState = 'starting' | 'running' | 'paused' | 'dead';

@@ -1,6 +1,6 @@
 import { styleText } from 'node:util';
 import sliceAnsi from 'slice-ansi';
-import { printable } from '../output.ts';
+import { printable } from '../common/output.ts';
 import { causeInWords, type Takeover } from './summary.ts';
 import type { DemoProcess } from './processes.ts';
 

@@ -1,4 +1,4 @@
-import type { Line } from '../output.ts';
+import type { Line } from '../common/output.ts';
 
 /** The time for which one node led one election, in milliseconds on the host's monotonic clock. */
 export interface Tenure {

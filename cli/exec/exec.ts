@@ -4,14 +4,14 @@ import type { Address } from '../../src/common/address.ts';
 import { BellwetherError } from '../../src/common/errors.ts';
 import { openNode } from '../../src/create-node.ts';
 import type { Lease } from '../../src/leadership/lease.ts';
-import { type AgentFlags, addAgentOptions, planAgent } from '../agent-options.ts';
-import { ConfigurableCommand } from '../environment.ts';
-import { loggerOf } from '../logger.ts';
-import { ControlServer } from '../http-api.ts';
-import { humanLine, nameTaken, writeEvents } from '../event-lines.ts';
+import { type AgentFlags, addAgentOptions, planAgent } from '../agent/agent-options.ts';
+import { ConfigurableCommand } from '../common/environment.ts';
+import { loggerOf } from '../agent/logger.ts';
+import { ControlServer } from '../control/http-api.ts';
+import { humanLine, nameTaken, writeEvents } from '../agent/event-lines.ts';
 import { createUdpTransport } from '../../src/platform/network/udp-socket.ts';
-import { Exit, type Line, UsageError, lineOf, writeNow } from '../output.ts';
-import { type StopSignal, exitOnStopSignal, onStopSignal } from '../stop-signals.ts';
+import { Exit, type Line, UsageError, lineOf, writeNow } from '../common/output.ts';
+import { type StopSignal, exitOnStopSignal, onStopSignal } from '../common/stop-signals.ts';
 import { GuardedCommand, type Outcome } from './supervised-command.ts';
 
 /** Exit codes as shells use them. */

@@ -4,7 +4,7 @@ import { uptime } from 'node:os';
 import { runInThisContext } from 'node:vm';
 import { LeaderClock } from '../../src/common/leader-clock.ts';
 import { type ReleaseDatagrams, RELEASE } from '../../src/platform/process/companion.ts';
-import { monoMs } from '../output.ts';
+import { monoMs } from '../common/output.ts';
 import { CommandProcesses } from './command-processes.ts';
 import { type Ending, type GuardOptions, type ToGuard, onMessage, send } from './guard-messages.ts';
 

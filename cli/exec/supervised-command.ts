@@ -2,7 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import type { Socket } from 'node:net';
 import { fileURLToPath } from 'node:url';
 import type { ReleaseDatagrams } from '../../src/platform/process/companion.ts';
-import { withoutSettings } from '../environment.ts';
+import { withoutSettings } from '../common/environment.ts';
 import { CommandProcesses, killChildrenOf } from './command-processes.ts';
 import {
   type Ending,

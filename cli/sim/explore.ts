@@ -2,7 +2,7 @@ import { Command, Option } from 'commander';
 import type { Exploration } from '../../sim/model-checking/explore.ts';
 import { type StartName, STARTS } from '../../sim/model-checking/starts.ts';
 import { exploreAll } from '../../sim/runner/explorer.ts';
-import { writeLine, writeNow } from '../output.ts';
+import { writeLine, writeNow } from '../common/output.ts';
 import {
   changingLine,
   INTERRUPTED,

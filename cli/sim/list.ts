@@ -6,7 +6,7 @@ import { JUDGED_AFTER } from '../../sim/invariants/invariants.ts';
 import { INVARIANTS } from '../../sim/index.ts';
 import { SCHEDULES, type Shown } from '../../sim/schedules/catalogue.ts';
 import { DIRECTED } from '../../sim/schedules/index.ts';
-import { writeLine, writeNow } from '../output.ts';
+import { writeLine, writeNow } from '../common/output.ts';
 import { SimExit, SimUsage } from './options.ts';
 
 export function listCommand(): Command {

@@ -5,8 +5,8 @@ import type { Mutant } from '../../sim/mutants/mutant.ts';
 import type { SweepReport } from '../../sim/runner/summary.ts';
 import { NODES_DRAWN, type Wanted } from '../../sim/plan/generate.ts';
 import { durationMs } from '../demo/script.ts';
-import { rewriteLine, writeNow } from '../output.ts';
-import { SAME_REQUEST_MS } from '../stop-signals.ts';
+import { rewriteLine, writeNow } from '../common/output.ts';
+import { SAME_REQUEST_MS } from '../common/stop-signals.ts';
 
 /** The simulator's own exit codes. */
 export const SimExit = {

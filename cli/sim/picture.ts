@@ -1,7 +1,7 @@
 import { Command } from 'commander';
 import { PICTURES, draw, legend, tellPicture } from '../../sim/app/pictures.ts';
 import { readScenario } from '../../sim/runner/files.ts';
-import { writeLine, writeNow } from '../output.ts';
+import { writeLine, writeNow } from '../common/output.ts';
 import { SimExit, SimUsage } from './options.ts';
 
 export function pictureCommand(): Command {

@@ -4,7 +4,7 @@ import { readScenario } from '../../sim/runner/files.ts';
 import { openWorker } from '../../sim/runner/pool.ts';
 import { tellAnswer } from '../../sim/report.ts';
 import { type Plan, type RunResult, planOf, runPlan, tellRun } from '../../sim/index.ts';
-import { writeLine, writeNow } from '../output.ts';
+import { writeLine, writeNow } from '../common/output.ts';
 import {
   type SeedFlags,
   SimExit,

@@ -7,7 +7,7 @@ import { scenarioOfPlan } from '../../sim/runner/scenario-of-plan.ts';
 import { planOfScenario } from '../../sim/runner/scenario.ts';
 import { shrinkPlan, signatureOf } from '../../sim/runner/shrink.ts';
 import { type Plan, planOf } from '../../sim/index.ts';
-import { writeLine, writeNow } from '../output.ts';
+import { writeLine, writeNow } from '../common/output.ts';
 import {
   type SeedFlags,
   SimExit,

@@ -9,7 +9,7 @@ import {
 } from '../../sim/runner/summary.ts';
 import { type Plan, Trace, firstDifference, planOf, runPlan } from '../../sim/index.ts';
 import { counted, duration } from '../../sim/numbers.ts';
-import { writeLine, writeNow } from '../output.ts';
+import { writeLine, writeNow } from '../common/output.ts';
 import { keepBugs } from './keep.ts';
 import {
   INTERRUPTED,

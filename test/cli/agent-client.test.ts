@@ -1,7 +1,7 @@
 import { createServer } from 'node:http';
 import { expect, it } from 'vitest';
-import { AgentClient } from '../../cli/agent-client.ts';
-import { defaultSocket, listenAt } from '../../cli/sockets.ts';
+import { AgentClient } from '../../cli/client/agent-client.ts';
+import { defaultSocket, listenAt } from '../../cli/control/sockets.ts';
 
 it('an agent that ends while it is asked is reported without advice on flags that nobody gave', async () => {
   const name = `ending-${process.pid}`;

@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { planAgent } from '../../cli/agent-options.ts';
-import { agentCommand } from '../../cli/agent.ts';
-import { withoutSettings } from '../../cli/environment.ts';
+import { planAgent } from '../../cli/agent/agent-options.ts';
+import { agentCommand } from '../../cli/agent/agent.ts';
+import { withoutSettings } from '../../cli/common/environment.ts';
 import { execCommand } from '../../cli/exec/exec.ts';
 import { initCommand } from '../../cli/init.ts';
 

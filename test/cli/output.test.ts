@@ -2,8 +2,8 @@ import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { humanLine } from '../../cli/event-lines.ts';
-import { lineOf, printable, writeNow } from '../../cli/output.ts';
+import { humanLine } from '../../cli/agent/event-lines.ts';
+import { lineOf, printable, writeNow } from '../../cli/common/output.ts';
 
 /**
  * A text that clears the screen in two ways, changes the direction of writing, and begins a new

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { summarize, summaryText } from '../../cli/demo/summary.ts';
-import type { Line } from '../../cli/output.ts';
+import type { Line } from '../../cli/common/output.ts';
 
 const line = (mono: number, node: string, event: string, facts: object = {}): Line => ({
   at: 0,

@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
-import { planAgent } from '../../cli/agent-options.ts';
-import { agentCommand } from '../../cli/agent.ts';
+import { planAgent } from '../../cli/agent/agent-options.ts';
+import { agentCommand } from '../../cli/agent/agent.ts';
 import { portOf } from '../../src/common/address.ts';
 import { DEPLOYMENTS, type Deployment, readDeployFile } from '../support/deployments.ts';
 

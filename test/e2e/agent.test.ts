@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { afterEach, describe, expect, it } from 'vitest';
-import { startAgent } from '../../cli/agent.ts';
-import { planAgent } from '../../cli/agent-options.ts';
+import { startAgent } from '../../cli/agent/agent.ts';
+import { planAgent } from '../../cli/agent/agent-options.ts';
 import {
   MAIN,
   type Started,

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { CommandProcesses } from '../../cli/exec/command-processes.ts';
-import { monoMs } from '../../cli/output.ts';
+import { monoMs } from '../../cli/common/output.ts';
 import { MAIN, agent, endAll, run } from '../support/processes.ts';
 import { freePorts } from '../support/ports.ts';
 

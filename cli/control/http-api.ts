@@ -8,8 +8,8 @@ import {
 import type { AddressInfo, Socket } from 'node:net';
 import { hostname } from 'node:os';
 import type { Registry } from 'prom-client';
-import { type Address, hostOf, parseAddress, portOf } from '../src/common/address.ts';
-import { BellwetherError } from '../src/common/errors.ts';
+import { type Address, hostOf, parseAddress, portOf } from '../../src/common/address.ts';
+import { BellwetherError } from '../../src/common/errors.ts';
 import { type Controlled, type Viewed, leaderOf, membersOf, runControl } from './control.ts';
 import { registryOf } from './registry.ts';
 import { listenAt } from './sockets.ts';

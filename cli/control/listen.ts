@@ -1,7 +1,7 @@
-import type { AgentPlan } from './agent-options.ts';
+import type { AgentPlan } from '../agent/agent-options.ts';
 import type { Controlled } from './control.ts';
 import { ControlServer } from './http-api.ts';
-import { type Line, lineOf } from './output.ts';
+import { type Line, lineOf } from '../common/output.ts';
 import { defaultSocket } from './sockets.ts';
 
 /**

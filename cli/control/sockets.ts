@@ -2,7 +2,7 @@ import { accessSync, constants, lstatSync, mkdirSync, readdirSync, rmSync } from
 import type { Server } from 'node:http';
 import { connect } from 'node:net';
 import { join } from 'node:path';
-import { BellwetherError } from '../src/common/errors.ts';
+import { BellwetherError } from '../../src/common/errors.ts';
 
 /** For agents of root, and of services with `RuntimeDirectory=bellwether` in their systemd unit. */
 const SYSTEM_DIRECTORY = process.platform === 'darwin' ? '/var/run/bellwether' : '/run/bellwether';

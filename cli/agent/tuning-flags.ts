@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import type { NodeOptions } from '../src/options/options.ts';
+import type { NodeOptions } from '../../src/options/options.ts';
 
 /** Library options that take one number. The flag has the same name: `leaseMs` is `--lease-ms`. */
 const FLAGS = {

@@ -1,11 +1,11 @@
-import { checkElectionName, checkPriority } from '../src/options/election-options.ts';
-import { BellwetherError } from '../src/common/errors.ts';
-import { type Member, instanceOf } from '../src/common/member.ts';
-import { keysOf } from '../src/platform/storage/key-file.ts';
-import { type Lease, assertCanHandOver } from '../src/leadership/lease.ts';
-import type { ClusterNode } from '../src/cluster-node.ts';
-import type { LeaderInfo } from '../src/node/leader-info.ts';
-import { isReservedTag } from '../src/common/reserved-tags.ts';
+import { checkElectionName, checkPriority } from '../../src/options/election-options.ts';
+import { BellwetherError } from '../../src/common/errors.ts';
+import { type Member, instanceOf } from '../../src/common/member.ts';
+import { keysOf } from '../../src/platform/storage/key-file.ts';
+import { type Lease, assertCanHandOver } from '../../src/leadership/lease.ts';
+import type { ClusterNode } from '../../src/cluster-node.ts';
+import type { LeaderInfo } from '../../src/node/leader-info.ts';
+import { isReservedTag } from '../../src/common/reserved-tags.ts';
 import { VOTERS_USAGE, VOTERS_WORDS_MAX, runVoters } from './voters-control.ts';
 
 /** What views read: a node, and the elections for which it is a candidate. */

@@ -2,10 +2,10 @@ import { type IncomingMessage, request } from 'node:http';
 import { connect } from 'node:net';
 import { resolve } from 'node:path';
 import { Command, InvalidArgumentError, Option } from 'commander';
-import { BellwetherError, type ErrorCode } from '../src/common/errors.ts';
-import type { Answer } from './control.ts';
-import { UsageError, printable } from './output.ts';
-import { type LocalAgent, localAgents } from './sockets.ts';
+import { BellwetherError, type ErrorCode } from '../../src/common/errors.ts';
+import type { Answer } from '../control/control.ts';
+import { UsageError, printable } from '../common/output.ts';
+import { type LocalAgent, localAgents } from '../control/sockets.ts';
 
 const PATIENCE_MS = 5_000;
 /** Far more than the members of the largest cluster need. */

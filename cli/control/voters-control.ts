@@ -1,6 +1,6 @@
-import { BellwetherError } from '../src/common/errors.ts';
-import { type VotersChange, VOTERS_MAX } from '../src/election/reconfiguration/configuration.ts';
-import type { ClusterNode } from '../src/cluster-node.ts';
+import { BellwetherError } from '../../src/common/errors.ts';
+import { type VotersChange, VOTERS_MAX } from '../../src/election/reconfiguration/configuration.ts';
+import type { ClusterNode } from '../../src/cluster-node.ts';
 
 export const VOTERS_USAGE =
   'voters [list | add NAME… | remove NAME… | replace OLD NEW | force NAME… --yes] [--wait SECONDS]';

@@ -1,5 +1,5 @@
-import { type Logger, silentLogger } from '../src/common/logger.ts';
-import { tryWrite } from './output.ts';
+import { type Logger, silentLogger } from '../../src/common/logger.ts';
+import { tryWrite } from '../common/output.ts';
 
 /**
  * Writes to standard error. Loads pino only if something is to be logged, because that takes a good

@@ -1,20 +1,20 @@
 import { createInterface } from 'node:readline';
-import { checkCandidacy } from '../src/options/election-options.ts';
-import { BellwetherError } from '../src/common/errors.ts';
-import { openNode } from '../src/create-node.ts';
-import type { Lease } from '../src/leadership/lease.ts';
-import type { ClusterNode } from '../src/cluster-node.ts';
-import type { NodeSettings } from '../src/options/options.ts';
-import type { Transport } from '../src/transport/transport.ts';
+import { checkCandidacy } from '../../src/options/election-options.ts';
+import { BellwetherError } from '../../src/common/errors.ts';
+import { openNode } from '../../src/create-node.ts';
+import type { Lease } from '../../src/leadership/lease.ts';
+import type { ClusterNode } from '../../src/cluster-node.ts';
+import type { NodeSettings } from '../../src/options/options.ts';
+import type { Transport } from '../../src/transport/transport.ts';
 import { type AgentFlags, type AgentPlan, addAgentOptions, planAgent } from './agent-options.ts';
-import { type Controlled, runControl } from './control.ts';
-import { openEndpoints } from './listen.ts';
-import { ConfigurableCommand } from './environment.ts';
+import { type Controlled, runControl } from '../control/control.ts';
+import { openEndpoints } from '../control/listen.ts';
+import { ConfigurableCommand } from '../common/environment.ts';
 import { loggerOf } from './logger.ts';
 import { humanLine, isRoutine, nameTaken, writeEvents } from './event-lines.ts';
-import { createUdpTransport } from '../src/platform/network/udp-socket.ts';
-import { Exit, type Line, lineOf, tryWrite, writeNow } from './output.ts';
-import { exitOnStopSignal, onStopSignal } from './stop-signals.ts';
+import { createUdpTransport } from '../../src/platform/network/udp-socket.ts';
+import { Exit, type Line, lineOf, tryWrite, writeNow } from '../common/output.ts';
+import { exitOnStopSignal, onStopSignal } from '../common/stop-signals.ts';
 
 export function agentCommand(): ConfigurableCommand {
   return addAgentOptions(new ConfigurableCommand('agent'))

@@ -1,12 +1,12 @@
 import { randomBytes } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { Command } from 'commander';
-import { SECRET_BYTES } from '../src/common/sealing.ts';
-import { keysOf } from '../src/platform/storage/key-file.ts';
+import { SECRET_BYTES } from '../../src/common/sealing.ts';
+import { keysOf } from '../../src/platform/storage/key-file.ts';
 import { AgentClient, type ClientFlags, clientCommand } from './agent-client.ts';
 import { areMembers, print, printAnswer, rowsOf } from './client.ts';
-import type { MemberLine } from './control.ts';
-import { UsageError, writeLine } from './output.ts';
+import type { MemberLine } from '../control/control.ts';
+import { UsageError, writeLine } from '../common/output.ts';
 
 const CHECK_MS = 1_000;
 const KEY_ID = /^[0-9a-f]{4}$/;

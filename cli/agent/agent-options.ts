@@ -1,13 +1,13 @@
 import { resolve } from 'node:path';
-import { type Address, parseAddress } from '../src/common/address.ts';
-import { BellwetherError } from '../src/common/errors.ts';
-import { isName } from '../src/common/read-fields.ts';
-import { checkedSettings } from '../src/create-node.ts';
-import type { LeadOptions } from '../src/leadership/lead.ts';
-import type { NodeOptions, NodeSettings } from '../src/options/options.ts';
-import { UsageError } from './output.ts';
-import type { ConfigurableCommand } from './environment.ts';
-import { pathProblem } from './sockets.ts';
+import { type Address, parseAddress } from '../../src/common/address.ts';
+import { BellwetherError } from '../../src/common/errors.ts';
+import { isName } from '../../src/common/read-fields.ts';
+import { checkedSettings } from '../../src/create-node.ts';
+import type { LeadOptions } from '../../src/leadership/lead.ts';
+import type { NodeOptions, NodeSettings } from '../../src/options/options.ts';
+import { UsageError } from '../common/output.ts';
+import type { ConfigurableCommand } from '../common/environment.ts';
+import { pathProblem } from '../control/sockets.ts';
 import { TUNING_OPTIONS, type TuningFlags, addTuningFlags, flagOf } from './tuning-flags.ts';
 
 /** The flags as commander read them: text, not yet checked. */

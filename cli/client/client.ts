@@ -1,11 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Command } from 'commander';
-import type { VotersEvent } from '../src/node/events.ts';
-import type { Health } from '../src/node/status.ts';
-import type { VotersChanged, VotersView } from '../src/node/voter-admin.ts';
+import type { VotersEvent } from '../../src/node/events.ts';
+import type { Health } from '../../src/node/status.ts';
+import type { VotersChanged, VotersView } from '../../src/node/voter-admin.ts';
 import { AgentClient, type ClientFlags, clientCommand, isObject } from './agent-client.ts';
-import type { Answer, MemberLine, leaderOf } from './control.ts';
-import { Exit, UsageError, printable, writeLine, writeNow } from './output.ts';
+import type { Answer, MemberLine, leaderOf } from '../control/control.ts';
+import { Exit, UsageError, printable, writeLine, writeNow } from '../common/output.ts';
 
 const WAIT_MAX_S = 86_400;
 /**

@@ -1,14 +1,14 @@
-import type { Address } from '../src/common/address.ts';
+import type { Address } from '../../src/common/address.ts';
 import {
   type EventFacts,
   type LogEntry,
   describeEvent,
   onEachEvent,
-} from '../src/node/event-text.ts';
-import { duration } from '../src/common/words.ts';
-import type { ClusterNode } from '../src/cluster-node.ts';
-import { type Line, lineOf, printable } from './output.ts';
-import { version } from './version.ts';
+} from '../../src/node/event-text.ts';
+import { duration } from '../../src/common/words.ts';
+import type { ClusterNode } from '../../src/cluster-node.ts';
+import { type Line, lineOf, printable } from '../common/output.ts';
+import { version } from '../common/version.ts';
 
 /** Writes every event of a node as a line, at the moment when it happens. */
 export function writeEvents(node: ClusterNode, write: (line: Line) => void): void {
