@@ -1,7 +1,7 @@
 import { missingLeaders, missingViews } from '../sim/invariants/liveness.ts';
 import { Observer } from '../sim/invariants/observer.ts';
 import { CALM_APPLICATION, NO_NOISE, type Plan, Trace } from '../sim/index.ts';
-import { byReference, throughCodec } from '../sim/transports.ts';
+import { byReference, throughCodec } from '../sim/run/transports.ts';
 import { clusterNode } from '../sim/world/cluster-node.ts';
 import { World } from '../sim/world/world.ts';
 

@@ -11,9 +11,9 @@ export { type Wanted, planOf } from './plan/generate.ts';
 export type { ApplicationPlan, Cut, NodePlan, Noise, Plan, Step, Target } from './plan/plan.ts';
 export { CALM_APPLICATION, NO_NOISE } from './plan/plan.ts';
 /** Executes a plan and judges it. */
-export { type RunOptions, runPlan } from './run.ts';
-export type { Convergence, RunResult } from './run-result.ts';
-export { tellRun } from './report.ts';
+export { type RunOptions, runPlan } from './run/run.ts';
+export type { Convergence, RunResult } from './run/run-result.ts';
+export { tellRun } from './run/report.ts';
 /** The invariants that are checked at every transition. */
 export { INVARIANTS, type InvariantId, type Violation } from './invariants/invariants.ts';
 export type { CloseCall } from './invariants/leases.ts';

@@ -155,9 +155,13 @@ describe('the rules for the source code', () => {
     ['sim/invariants/x.ts', `import { readFileSync } from 'node:fs';`, 'imports node:fs'],
     ['src/cluster-node.ts', `import { hostname } from 'node:os';`, 'imports node:os'],
     ['src/cluster-node.ts', `const v = await import('valibot');`, 'imports the package valibot'],
-    ['src/create-node.ts', `import { runPlan } from '../sim/run.ts';`, 'imports sim/run.ts'],
     [
-      'sim/run.ts',
+      'src/create-node.ts',
+      `import { runPlan } from '../sim/run/run.ts';`,
+      'imports sim/run/run.ts',
+    ],
+    [
+      'sim/run/run.ts',
       `import { createUdpTransport } from '../src/platform/network/udp-socket.ts';`,
       'imports src/platform/network/udp-socket.ts',
     ],

@@ -1,8 +1,8 @@
 import { Command, Option } from 'commander';
-import { answerOf } from '../../sim/answer.ts';
+import { answerOf } from '../../sim/run/answer.ts';
 import { readScenario } from '../../sim/runner/files.ts';
 import { openWorker } from '../../sim/runner/pool.ts';
-import { tellAnswer } from '../../sim/report.ts';
+import { tellAnswer } from '../../sim/run/report.ts';
 import { type Plan, type RunResult, planOf, runPlan, tellRun } from '../../sim/index.ts';
 import { writeLine, writeNow } from '../common/output.ts';
 import {

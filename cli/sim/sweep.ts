@@ -8,7 +8,7 @@ import {
   sweepReport,
 } from '../../sim/runner/summary.ts';
 import { type Plan, Trace, firstDifference, planOf, runPlan } from '../../sim/index.ts';
-import { counted, duration } from '../../sim/numbers.ts';
+import { counted, duration } from '../../sim/run/numbers.ts';
 import { writeLine, writeNow } from '../common/output.ts';
 import { keepBugs } from './keep.ts';
 import {

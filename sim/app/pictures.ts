@@ -1,6 +1,6 @@
 import type { Plan } from '../plan/plan.ts';
 import { timingOf } from '../plan/timings.ts';
-import { duration } from '../numbers.ts';
+import { duration } from '../run/numbers.ts';
 import {
   type Believed,
   type Fault,

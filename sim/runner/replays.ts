@@ -5,7 +5,7 @@ import { SealedTransport } from '../../src/transport/sealing/sealed-transport.ts
 import { clusterKey } from '../../src/transport/sealing/secret.ts';
 import type { Transport } from '../../src/transport/transport.ts';
 import { DatagramMessageTransport } from '../../src/transport/message-transport.ts';
-import { type MessagePath, throughCodec } from '../transports.ts';
+import { type MessagePath, throughCodec } from '../run/transports.ts';
 
 /** The most datagrams that are recorded. After that, each new one replaces a random one. */
 const RECORDED_MAX = 20_000;

@@ -9,8 +9,8 @@ import {
   type TimingName,
 } from '../plan/plan.ts';
 import { convergenceUs, timingOf } from '../plan/timings.ts';
-import { MEASURE_IN_ANSWER } from '../answer.ts';
-import { problemWith } from '../measures.ts';
+import { MEASURE_IN_ANSWER } from '../run/answer.ts';
+import { problemWith } from '../run/measures.ts';
 import { type StepIn, isUnknownKey, messageOf, node, scenarioSchema } from './scenario-schema.ts';
 
 const UNIT_US: Readonly<Record<string, number>> = {

@@ -1,7 +1,7 @@
 import type { CloseCall } from '../invariants/leases.ts';
 import type { InvariantId } from '../invariants/invariants.ts';
 import { combine32, hash32 } from '../../src/common/hash.ts';
-import type { RunResult } from '../run-result.ts';
+import type { RunResult } from '../run/run-result.ts';
 
 /** A short summary of one run, as plain data that workers can send. */
 export interface RunSummary {

@@ -1,15 +1,15 @@
 import type { Directed } from './directed.ts';
-import { MEMORY_SCHEDULES } from './election-memory.ts';
-import { RECOVERY_SCHEDULES } from './election-recovery.ts';
-import { LEADER_SCHEDULES } from './election-leaders.ts';
-import { NETWORK_SCHEDULES } from './election-network.ts';
-import { LEADER_CLOCK_SCHEDULES } from './leader-clock.ts';
-import { MEMBERSHIP_SCHEDULES } from './membership.ts';
-import { NUMBER_SCHEDULES } from './election-numbers.ts';
-import { PART_SCHEDULES } from './parts.ts';
-import { RESTART_SCHEDULES } from './election-restarts.ts';
-import { SESSION_SCHEDULES } from './election-sessions.ts';
-import { VOTER_SCHEDULES } from './election-voters.ts';
+import { MEMORY_SCHEDULES } from './election/memory.ts';
+import { RECOVERY_SCHEDULES } from './election/recovery.ts';
+import { LEADER_SCHEDULES } from './election/leaders.ts';
+import { NETWORK_SCHEDULES } from './election/network.ts';
+import { LEADER_CLOCK_SCHEDULES } from './election/leader-clock.ts';
+import { MEMBERSHIP_SCHEDULES } from './membership/membership.ts';
+import { NUMBER_SCHEDULES } from './election/numbers.ts';
+import { PART_SCHEDULES } from './election/parts.ts';
+import { RESTART_SCHEDULES } from './election/restarts.ts';
+import { SESSION_SCHEDULES } from './election/sessions.ts';
+import { VOTER_SCHEDULES } from './election/voters.ts';
 
 /** All schedules that were written by hand. Some planted bugs are found by nothing else. */
 export const DIRECTED: readonly Directed[] = [

@@ -8,7 +8,7 @@ import { logEvents } from '../../src/node/event-text.ts';
 import { type NodeOptions, settingsOf } from '../../src/options/options.ts';
 import { loggerOfConsole } from '../../src/common/logger.ts';
 import { Domain, keyed } from '../kernel/keyed-random.ts';
-import { type Payload, type Port, byReference } from '../transports.ts';
+import { type Payload, type Port, byReference } from '../run/transports.ts';
 import { EPOCH_MS, MachineClock, ProcessClock } from '../world/clock.ts';
 
 /** How long a datagram takes. */

@@ -1,5 +1,5 @@
 import type { Address } from '../../src/common/address.ts';
-import type { Payload } from '../transports.ts';
+import type { Payload } from '../run/transports.ts';
 import type { Machine, Process } from './machine.ts';
 
 /** The process that sent a datagram from a connected socket. It learns when the port is closed. */

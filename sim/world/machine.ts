@@ -12,7 +12,7 @@ import type { PartChange } from '../../src/election/per-partition/part-claim.ts'
 import type { NodePlan, Plan } from '../plan/plan.ts';
 import { namedVoters } from '../../src/election/reconfiguration/configuration.ts';
 import { electionConfigOf, longestLeaseUs } from '../plan/timings.ts';
-import type { Payload } from '../transports.ts';
+import type { Payload } from '../run/transports.ts';
 import { MachineClock, type ProcessClock } from './clock.ts';
 import type { SimulatedNode } from './node-interface.ts';
 

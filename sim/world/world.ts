@@ -14,7 +14,7 @@ import { Domain, keyed } from '../kernel/keyed-random.ts';
 import type { Trace } from '../kernel/trace.ts';
 import { type Plan, isStill, orderOf } from '../plan/plan.ts';
 import { membershipConfigOf, stableAfterMs } from '../plan/timings.ts';
-import type { MessagePath, Payload } from '../transports.ts';
+import type { MessagePath, Payload } from '../run/transports.ts';
 import { Addresses } from './addresses.ts';
 import { Application } from './application.ts';
 import { ProcessClock } from './clock.ts';

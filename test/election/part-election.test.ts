@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { PartNode } from '../../sim/schedules/parts.ts';
+import { PartNode } from '../../sim/schedules/election/parts.ts';
 import type { Now } from '../../src/common/clocks.ts';
 import type { Claim } from '../../src/election/per-partition/part-claim.ts';
 

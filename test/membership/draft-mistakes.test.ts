@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { Kind } from '../../src/membership/wire/messages.ts';
-import { Cluster, lan, loopback } from '../../sim/schedules/membership-world.ts';
+import { Cluster, lan, loopback } from '../../sim/schedules/membership/world.ts';
 import {
   M,
   S,

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { FencingGate, type Lease } from '../../src/index.ts';
-import { ElectionWorld } from '../../sim/schedules/election-world.ts';
+import { ElectionWorld } from '../../sim/schedules/election/world.ts';
 import { NodeWorld, threeVoters } from '../support/node-world.ts';
 
 const abc = ['a', 'b', 'c'];

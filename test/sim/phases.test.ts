@@ -4,7 +4,7 @@ import { excuseFor } from '../../sim/invariants/excuses.ts';
 import { Observer } from '../../sim/invariants/observer.ts';
 import type { InvariantId } from '../../sim/invariants/invariants.ts';
 import { planOf } from '../../sim/index.ts';
-import { checkCore, checkShortPause, checkSteady } from '../../sim/phases.ts';
+import { checkCore, checkShortPause, checkSteady } from '../../sim/run/phases.ts';
 import { Marks } from '../../sim/world/coverage.ts';
 import type { World } from '../../sim/world/world.ts';
 

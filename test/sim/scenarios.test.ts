@@ -5,8 +5,8 @@ import { BUGS, SCHEMA, readScenario, scenarioNames } from '../../sim/runner/file
 import { type Scenario, scenarioSchema } from '../../sim/runner/scenario-schema.ts';
 import { scenarioOfPlan } from '../../sim/runner/scenario-of-plan.ts';
 import { ScenarioError, planOfScenario } from '../../sim/runner/scenario.ts';
-import { answerOf } from '../../sim/answer.ts';
-import { tellAnswer } from '../../sim/report.ts';
+import { answerOf } from '../../sim/run/answer.ts';
+import { tellAnswer } from '../../sim/run/report.ts';
 import { ROOT, filesBelow } from '../support/source.ts';
 import { planOf, runPlan, tellRun } from '../../sim/index.ts';
 import { SCHEDULES } from '../../sim/schedules/catalogue.ts';

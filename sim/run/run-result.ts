@@ -1,9 +1,9 @@
-import type { InvariantId, Violation } from './invariants/invariants.ts';
-import type { CloseCall } from './invariants/leases.ts';
-import type { Observer } from './invariants/observer.ts';
-import type { StoryLine } from './kernel/trace.ts';
-import type { Plan } from './plan/plan.ts';
-import type { NetworkCounters } from './world/network.ts';
+import type { InvariantId, Violation } from '../invariants/invariants.ts';
+import type { CloseCall } from '../invariants/leases.ts';
+import type { Observer } from '../invariants/observer.ts';
+import type { StoryLine } from '../kernel/trace.ts';
+import type { Plan } from '../plan/plan.ts';
+import type { NetworkCounters } from '../world/network.ts';
 
 /**
  * How long after the chaos the cluster took to recover, and the bound. `us` is null if it did not.

@@ -1,4 +1,4 @@
-import type { Directed } from './directed.ts';
+import type { Directed } from '../directed.ts';
 import {
   at,
   between,
@@ -7,7 +7,7 @@ import {
   expectLeader,
   text,
   worldWithoutLeader,
-} from './election-world.ts';
+} from './world.ts';
 
 const abc = ['a', 'b', 'c'];
 

@@ -1,8 +1,12 @@
-import type { Now } from '../../src/common/clocks.ts';
-import type { Member } from '../../src/common/member.ts';
-import { type PartChange, partTag, tokenOf } from '../../src/election/per-partition/part-claim.ts';
-import type { Directed } from './directed.ts';
-import { PartElection } from '../../src/election/per-partition/part-election.ts';
+import type { Now } from '../../../src/common/clocks.ts';
+import type { Member } from '../../../src/common/member.ts';
+import {
+  type PartChange,
+  partTag,
+  tokenOf,
+} from '../../../src/election/per-partition/part-claim.ts';
+import type { Directed } from '../directed.ts';
+import { PartElection } from '../../../src/election/per-partition/part-election.ts';
 
 const R_US = 150_000;
 const NAME = 'cache';

@@ -1,12 +1,12 @@
-import type { Now } from '../../src/common/clocks.ts';
-import { silentLogger } from '../../src/common/logger.ts';
-import { createRandom } from '../../src/common/random.ts';
-import { NodeDriver } from '../../src/node/driver.ts';
-import { byReference } from '../transports.ts';
-import { EPOCH_MS, MachineClock, ProcessClock } from '../world/clock.ts';
-import type { Directed } from './directed.ts';
-import { at, storyConfig } from './election-world.ts';
-import { loopback } from './membership-world.ts';
+import type { Now } from '../../../src/common/clocks.ts';
+import { silentLogger } from '../../../src/common/logger.ts';
+import { createRandom } from '../../../src/common/random.ts';
+import { NodeDriver } from '../../../src/node/driver.ts';
+import { byReference } from '../../run/transports.ts';
+import { EPOCH_MS, MachineClock, ProcessClock } from '../../world/clock.ts';
+import type { Directed } from '../directed.ts';
+import { at, storyConfig } from './world.ts';
+import { loopback } from '../membership/world.ts';
 
 /** The only voter is elected, and then stands still before it tells its application. */
 function electedLate(): string | null {

@@ -1,12 +1,12 @@
-import type { MemberState } from '../src/common/member.ts';
-import { majorityOf } from '../src/common/majority.ts';
-import type { Observer } from './invariants/observer.ts';
-import { ENOUGH, missingLeaders, missingViews } from './invariants/liveness.ts';
-import { type InvariantId, seconds } from './invariants/invariants.ts';
-import { Domain, keyed } from './kernel/keyed-random.ts';
-import { convergenceUs, timingOf } from './plan/timings.ts';
-import type { Machine } from './world/machine.ts';
-import type { World } from './world/world.ts';
+import type { MemberState } from '../../src/common/member.ts';
+import { majorityOf } from '../../src/common/majority.ts';
+import type { Observer } from '../invariants/observer.ts';
+import { ENOUGH, missingLeaders, missingViews } from '../invariants/liveness.ts';
+import { type InvariantId, seconds } from '../invariants/invariants.ts';
+import { Domain, keyed } from '../kernel/keyed-random.ts';
+import { convergenceUs, timingOf } from '../plan/timings.ts';
+import type { Machine } from '../world/machine.ts';
+import type { World } from '../world/world.ts';
 
 /**
  * The last phases of a run, after the cluster has recovered: quiet, a short pause, and a majority

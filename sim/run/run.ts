@@ -1,17 +1,17 @@
-import { excuseFor } from './invariants/excuses.ts';
-import { missingLeaders, missingViews } from './invariants/liveness.ts';
-import { Observer } from './invariants/observer.ts';
-import { Trace, type TraceLevel } from './kernel/trace.ts';
+import { excuseFor } from '../invariants/excuses.ts';
+import { missingLeaders, missingViews } from '../invariants/liveness.ts';
+import { Observer } from '../invariants/observer.ts';
+import { Trace, type TraceLevel } from '../kernel/trace.ts';
 import { measure } from './measures.ts';
-import type { Plan } from './plan/plan.ts';
-import { convergenceUs, partUs } from './plan/timings.ts';
+import type { Plan } from '../plan/plan.ts';
+import { convergenceUs, partUs } from '../plan/timings.ts';
 import { checkOtherVoters } from './other-voters.ts';
 import { checkCore, checkDisaster, checkShortPause, checkSteady } from './phases.ts';
 import type { Convergence, RunResult } from './run-result.ts';
 import { type MessagePath, messagePathOf, throughCodec } from './transports.ts';
-import { clusterNode } from './world/cluster-node.ts';
-import type { NodeFactory } from './world/node-interface.ts';
-import { World } from './world/world.ts';
+import { clusterNode } from '../world/cluster-node.ts';
+import type { NodeFactory } from '../world/node-interface.ts';
+import { World } from '../world/world.ts';
 
 export interface RunOptions {
   /**

@@ -1,18 +1,18 @@
-import type { Address } from '../src/common/address.ts';
-import { silentLogger } from '../src/common/logger.ts';
-import { ELECTION_KIND, type ElectionMessage } from '../src/election/messages.ts';
-import type { MembershipMessage } from '../src/membership/wire/messages.ts';
-import { packetBytes } from '../src/membership/wire/codec.ts';
-import { clusterTag } from '../src/transport/envelope.ts';
-import type { Transport } from '../src/transport/transport.ts';
-import type { Plan } from './plan/plan.ts';
+import type { Address } from '../../src/common/address.ts';
+import { silentLogger } from '../../src/common/logger.ts';
+import { ELECTION_KIND, type ElectionMessage } from '../../src/election/messages.ts';
+import type { MembershipMessage } from '../../src/membership/wire/messages.ts';
+import { packetBytes } from '../../src/membership/wire/codec.ts';
+import { clusterTag } from '../../src/transport/envelope.ts';
+import type { Transport } from '../../src/transport/transport.ts';
+import type { Plan } from '../plan/plan.ts';
 import {
   DatagramMessageTransport,
   type Message,
   type MessageTransport,
   type MessageHandlers,
   datagramOf,
-} from '../src/transport/message-transport.ts';
+} from '../../src/transport/message-transport.ts';
 
 /** A message or a datagram on its way through the simulated network. */
 export type Payload = Message | Uint8Array;

@@ -1,27 +1,27 @@
-import { createRandom } from '../../src/common/random.ts';
-import type { Now } from '../../src/common/clocks.ts';
-import type { Member } from '../../src/common/member.ts';
+import { createRandom } from '../../../src/common/random.ts';
+import type { Now } from '../../../src/common/clocks.ts';
+import type { Member } from '../../../src/common/member.ts';
 import type {
   ElectionConfig,
   PersistentState,
   ShutdownState,
-} from '../../src/election/settings.ts';
+} from '../../../src/election/settings.ts';
 import {
   type Configuration,
   namedVoters,
   VOTERS,
-} from '../../src/election/reconfiguration/configuration.ts';
-import { Election } from '../../src/election/election.ts';
-import type { ElectionChange } from '../../src/election/host.ts';
+} from '../../../src/election/reconfiguration/configuration.ts';
+import { Election } from '../../../src/election/election.ts';
+import type { ElectionChange } from '../../../src/election/host.ts';
 import {
   decodeElection,
   type ElectionMessage,
   encodeElection,
-} from '../../src/election/messages.ts';
-import { datagramOf } from '../../src/transport/message-transport.ts';
-import { ConfigurationCheck } from '../invariants/configuration.ts';
-import { Violations } from '../invariants/invariants.ts';
-import { LeaseCheck } from '../invariants/leases.ts';
+} from '../../../src/election/messages.ts';
+import { datagramOf } from '../../../src/transport/message-transport.ts';
+import { ConfigurationCheck } from '../../invariants/configuration.ts';
+import { Violations } from '../../invariants/invariants.ts';
+import { LeaseCheck } from '../../invariants/leases.ts';
 
 /** Saved records as text, and back. */
 export const text = (value: Uint8Array | null): string =>

@@ -1,12 +1,12 @@
-import { majorityOf } from '../src/common/majority.ts';
-import type { Observer } from './invariants/observer.ts';
-import { missingLeaders, missingViews } from './invariants/liveness.ts';
-import { seconds } from './invariants/invariants.ts';
-import { Domain, keyed } from './kernel/keyed-random.ts';
+import { majorityOf } from '../../src/common/majority.ts';
+import type { Observer } from '../invariants/observer.ts';
+import { missingLeaders, missingViews } from '../invariants/liveness.ts';
+import { seconds } from '../invariants/invariants.ts';
+import { Domain, keyed } from '../kernel/keyed-random.ts';
 import { until } from './phases.ts';
-import { convergenceUs, timingOf } from './plan/timings.ts';
-import type { Machine } from './world/machine.ts';
-import type { World } from './world/world.ts';
+import { convergenceUs, timingOf } from '../plan/timings.ts';
+import type { Machine } from '../world/machine.ts';
+import type { World } from '../world/world.ts';
 
 /**
  * In some runs an operator restarts one or two nodes, at different times, with lists of voters that

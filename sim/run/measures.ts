@@ -1,5 +1,5 @@
 import type { RunResult } from './run-result.ts';
-import { isMark } from './world/coverage.ts';
+import { isMark } from '../world/coverage.ts';
 
 const MEASURES = ['firstLeaderMs', 'takeoverMs', 'leaderlessMs', 'tenures', 'slackMs'];
 

@@ -1,4 +1,4 @@
-import type { Directed } from './directed.ts';
+import type { Directed } from '../directed.ts';
 import {
   at,
   between,
@@ -10,7 +10,7 @@ import {
   sent,
   worldWithLeader,
   states,
-} from './election-world.ts';
+} from './world.ts';
 
 const abc = ['a', 'b', 'c'];
 

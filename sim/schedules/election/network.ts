@@ -1,6 +1,6 @@
-import { createRandom } from '../../src/common/random.ts';
-import { namedVoters } from '../../src/election/reconfiguration/configuration.ts';
-import type { Directed } from './directed.ts';
+import { createRandom } from '../../../src/common/random.ts';
+import { namedVoters } from '../../../src/election/reconfiguration/configuration.ts';
+import type { Directed } from '../directed.ts';
 import {
   at,
   ElectionWorld,
@@ -10,7 +10,7 @@ import {
   sent,
   worldWithLeader,
   states,
-} from './election-world.ts';
+} from './world.ts';
 
 const abc = ['a', 'b', 'c'];
 

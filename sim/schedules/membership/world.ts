@@ -1,13 +1,13 @@
-import { createRandom } from '../../src/common/random.ts';
-import type { Random } from '../../src/common/random.ts';
-import { us } from '../../src/common/clocks.ts';
-import type { Member, MemberState, Tags } from '../../src/common/member.ts';
-import type { MembershipConfig } from '../../src/membership/config.ts';
-import type { MembershipChange } from '../../src/membership/host.ts';
-import { Membership } from '../../src/membership/membership.ts';
-import { Kind } from '../../src/membership/wire/messages.ts';
-import type { MembershipMessage } from '../../src/membership/wire/messages.ts';
-import { packetBytes } from '../../src/membership/wire/codec.ts';
+import { createRandom } from '../../../src/common/random.ts';
+import type { Random } from '../../../src/common/random.ts';
+import { us } from '../../../src/common/clocks.ts';
+import type { Member, MemberState, Tags } from '../../../src/common/member.ts';
+import type { MembershipConfig } from '../../../src/membership/config.ts';
+import type { MembershipChange } from '../../../src/membership/host.ts';
+import { Membership } from '../../../src/membership/membership.ts';
+import { Kind } from '../../../src/membership/wire/messages.ts';
+import type { MembershipMessage } from '../../../src/membership/wire/messages.ts';
+import { packetBytes } from '../../../src/membership/wire/codec.ts';
 
 export const loopback: MembershipConfig = {
   probePeriodUs: us(200),

@@ -1,4 +1,4 @@
-import type { Directed } from './directed.ts';
+import type { Directed } from '../directed.ts';
 import {
   at,
   between,
@@ -9,7 +9,7 @@ import {
   holds,
   text,
   worldWithoutLeader,
-} from './election-world.ts';
+} from './world.ts';
 
 /** a founded the cluster, and the others became voters later. */
 const grown = (...others: readonly string[]): ElectionWorld => {

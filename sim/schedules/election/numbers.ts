@@ -1,6 +1,6 @@
-import { ELECTION_KIND, type ElectionBody } from '../../src/election/messages.ts';
-import type { Directed } from './directed.ts';
-import type { Candidacies } from '../../src/election/candidate/candidacies.ts';
+import { ELECTION_KIND, type ElectionBody } from '../../../src/election/messages.ts';
+import type { Directed } from '../directed.ts';
+import type { Candidacies } from '../../../src/election/candidate/candidacies.ts';
 import {
   at,
   bytes,
@@ -10,7 +10,7 @@ import {
   states,
   text,
   worldWithoutLeader,
-} from './election-world.ts';
+} from './world.ts';
 
 /** Returns a function that sends messages which a correct process of `from` would not send. */
 function forger(world: ElectionWorld, from: string): (to: string, body: ElectionBody) => void {

@@ -1,4 +1,4 @@
-import type { Directed } from './directed.ts';
+import type { Directed } from '../directed.ts';
 import {
   at,
   between,
@@ -10,7 +10,7 @@ import {
   states,
   text,
   worldWithoutLeader,
-} from './election-world.ts';
+} from './world.ts';
 
 const votersAt = (world: ElectionWorld, name: string): string =>
   world.election(name).configuration.voters.join('');

@@ -1,4 +1,4 @@
-import type { Directed } from './directed.ts';
+import type { Directed } from '../directed.ts';
 import {
   at,
   between,
@@ -11,7 +11,7 @@ import {
   worldWithLeader,
   states,
   statesIn,
-} from './election-world.ts';
+} from './world.ts';
 
 const abc = ['a', 'b', 'c'];
 

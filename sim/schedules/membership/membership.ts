@@ -1,10 +1,10 @@
-import { us } from '../../src/common/clocks.ts';
-import { INCARNATION_END } from '../../src/membership/limits.ts';
-import type { MemberUpdate } from '../../src/membership/state/member-update.ts';
-import { Kind, type MembershipMessage } from '../../src/membership/wire/messages.ts';
-import { packetBytes } from '../../src/membership/wire/codec.ts';
-import type { Directed } from './directed.ts';
-import { Cluster, type Packet, type Process, lan, loopback } from './membership-world.ts';
+import { us } from '../../../src/common/clocks.ts';
+import { INCARNATION_END } from '../../../src/membership/limits.ts';
+import type { MemberUpdate } from '../../../src/membership/state/member-update.ts';
+import { Kind, type MembershipMessage } from '../../../src/membership/wire/messages.ts';
+import { packetBytes } from '../../../src/membership/wire/codec.ts';
+import type { Directed } from '../directed.ts';
+import { Cluster, type Packet, type Process, lan, loopback } from './world.ts';
 
 /** The shortest time after which a suspicion may end in a failure. */
 const FLOOR_MS = loopback.pauseToleranceUs / 1_000;
