@@ -161,7 +161,7 @@ describe('the rules for the source code', () => {
       'imports sim/run/run.ts',
     ],
     [
-      'sim/run/run.ts',
+      'sim/x.ts',
       `import { createUdpTransport } from '../src/platform/network/udp-socket.ts';`,
       'imports src/platform/network/udp-socket.ts',
     ],

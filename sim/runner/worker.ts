@@ -13,7 +13,7 @@ if (mutant !== null)
   register('./patch-loader.js', import.meta.url, { data: { mutant, expose: false } });
 
 // The loader must be registered before these imports, or it would not patch them.
-const { runPlan } = (await import('../run.js' as string)) as typeof import('../run/run.ts');
+const { runPlan } = (await import('../run/run.js' as string)) as typeof import('../run/run.ts');
 const { planOf } = (await import(
   '../plan/generate.js' as string
 )) as typeof import('../plan/generate.ts');
