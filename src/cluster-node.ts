@@ -365,7 +365,7 @@ export class ClusterNode implements AsyncDisposable {
   #follow(name: string): void {
     const { driver } = this;
     const isFollowed = driver.dispatch.leaders.follow(name, () =>
-      driver.run(() => driver.election.candidacies.watch(name)),
+      driver.run(() => driver.election.watch(name)),
     );
     if (!isFollowed) driver.events.warn('names-limit', { limit: NAMES_MAX });
   }

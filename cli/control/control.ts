@@ -56,7 +56,7 @@ const COMMANDS: Readonly<
       const { name } = leaseOf(on, election!);
       const { driver } = on.node;
       await assertCanHandOver(driver, name, to!);
-      driver.run((now) => driver.election.candidacies.resign(name, 'handover', now));
+      driver.run((now) => driver.election.resign(name, 'handover', now));
       return `handed over to ${to}`;
     },
   },

@@ -206,10 +206,7 @@ export class Jobs<R extends Record<string, Resource<unknown>>> implements Applic
       },
     } as SimulatedLeadership<R>;
     const again = (): void => {
-      if (
-        process.node.isHeld(election) &&
-        process.node.election.candidacies.termOf(election) === term
-      )
+      if (process.node.isHeld(election) && process.node.election.termOf(election) === term)
         this.#begin(machine, process, election, term);
     };
     const done = (end: 'settled' | 'threw'): void => {

@@ -35,10 +35,7 @@ export function missingLeaders(world: World, among: readonly Machine[] = world.m
     const leading = among.filter(
       ({ process }) =>
         process !== null &&
-        process.node.election.candidacies.isHeld(
-          election,
-          process.clock.peek(world.nowUs).leaderUs,
-        ),
+        process.node.election.isHeld(election, process.clock.peek(world.nowUs).leaderUs),
     );
     if (leading.length !== 1)
       return [
@@ -47,7 +44,7 @@ export function missingLeaders(world: World, among: readonly Machine[] = world.m
     const leader = leading[0]!.name;
     const strangers = among.filter(
       ({ process }) =>
-        process !== null && process.node.election.candidacies.leaderOf(election).leader !== leader,
+        process !== null && process.node.election.leaderOf(election).leader !== leader,
     );
     return strangers.length === 0
       ? []

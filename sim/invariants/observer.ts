@@ -131,9 +131,9 @@ export class Observer {
       this.#views.own(process.claimed);
     }
     const leaseEndUs = (election: string): number =>
-      process.clock.when(held.candidacies.leaseEndUs(election), nowUs);
+      process.clock.when(held.leaseEndUs(election), nowUs);
     for (const [election, { leases, fencing }] of this.#elections) {
-      const term = held.candidacies.termOf(election);
+      const term = held.termOf(election);
       const endUs = term === 0 ? -Infinity : canAct ? leaseEndUs(election) : Infinity;
       leases.check(machine.name, process.boot, term, endUs, canAct, nowUs);
       if (term > 0 && canAct && endUs > nowUs) fencing.write(machine.name, term, nowUs);
@@ -248,8 +248,7 @@ export class Observer {
   resumed(node: string, process: Process, nowUs: number): void {
     const { leaderUs } = process.clock.peek(nowUs);
     for (const [election, { vacancies }] of this.#elections)
-      if (process.node.election.candidacies.isHeld(election, leaderUs))
-        vacancies.began(node, nowUs);
+      if (process.node.election.isHeld(election, leaderUs)) vacancies.began(node, nowUs);
   }
 
   onPartChange(machine: Machine, process: Process, change: PartChange, nowUs: number): void {

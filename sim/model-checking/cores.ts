@@ -149,7 +149,7 @@ export class Cores {
         },
         notify: (change) => {
           if (change.type !== 'elected' || change.name !== JOB) return;
-          const found = election.candidacies.of(JOB)!.found.term;
+          const found = election.candidacyOf(JOB)!.found.term;
           this.#elected.push({ term: change.term, found });
         },
       },
@@ -173,12 +173,11 @@ export class Cores {
     const process = snapshot.objects[0] as Process;
     restore(snapshot, input === Input.age ? TICK_US[NODES[process.place]!] : 0);
     const { election, boot } = process;
-    const { candidacies } = election;
     if (input >= 0) {
       const { from, text } = this.datagrams[input]!;
       election.receive(NODES[from]!, JSON.parse(text) as ElectionMessage, nowOf(boot));
-    } else if (input === Input.resign) candidacies.resign(JOB, 'released', nowOf(boot));
-    else if (input === Input.endJob) candidacies.jobEnded(JOB, candidacies.termOf(JOB));
+    } else if (input === Input.resign) election.resign(JOB, 'released', nowOf(boot));
+    else if (input === Input.endJob) election.jobEnded(JOB, election.termOf(JOB));
     else if (input === Input.change) election.changeVoters({ remove: ['a'] }, nowOf(boot));
     if (input !== Input.age) election.advance(nowOf(boot));
     if (!isAnyLate) forgetNames(election);
@@ -235,21 +234,20 @@ export class Cores {
   /** Lets the application act, and gives the new state its number. */
   #finish(process: Process, isPaused = false): Outcome {
     const { election, boot, place } = process;
-    const { candidacies } = election;
-    const candidacy = candidacies.of(JOB);
+    const candidacy = election.candidacyOf(JOB);
     const isCandidate = CANDIDATES.includes(NODES[place]!);
     if (!isPaused && isCandidate && candidacy?.isWanted !== true) {
-      candidacies.campaign(JOB, place === 0 ? 1 : 0, '');
+      election.campaign(JOB, place === 0 ? 1 : 0, '');
       election.advance(nowOf(boot));
     }
-    const isHeld = candidacies.isHeld(JOB, NOW_US);
+    const isHeld = election.isHeld(JOB, NOW_US);
     if (!isPaused && this.#options.savesRecords && isHeld && candidacy!.record === null) {
-      candidacies.save(JOB, null);
+      election.save(JOB, null);
       election.advance(nowOf(boot));
     }
-    const leads = candidacies.leaseEndUs(JOB) > NOW_US;
-    const term = candidacies.termOf(JOB);
-    const saved = leads && candidacies.isSaved(JOB, 1) ? term : 0;
+    const leads = election.leaseEndUs(JOB) > NOW_US;
+    const term = election.termOf(JOB);
+    const saved = leads && election.isSaved(JOB, 1) ? term : 0;
     const node = this.#numberOf(capture(process), {
       leads,
       isStopping: leads && !isHeld,

@@ -268,7 +268,7 @@ export const ELECTION_BUGS: readonly Mutant[] = [
     bug: 'a node does not read the clock again before it tells the application that it leads (candidate.C3)',
     schedule: 'elected-late',
     file: 'src/node/dispatch.ts',
-    find: 'if (!election.candidacies.isHeld(name, now.leaderUs)) return election.advance(now);',
+    find: 'if (!election.isHeld(name, now.leaderUs)) return election.advance(now);',
     replace: '',
   },
   {

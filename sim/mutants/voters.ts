@@ -265,7 +265,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
     bug: 'if the deciding voter restarts, the lease ends at once, and the application gets no time to stop (session.S7)',
     schedule: 'restart-notice',
     file: ELECTION,
-    find: 'this.candidacies.keepLeases(); // the later process waits until they are over',
+    find: 'this.#candidacies.keepLeases(); // the later process waits until they are over',
     replace: '',
   },
 
@@ -414,7 +414,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
     bug: 'a candidate goes on with promises from before the voters changed (config.P7)',
     schedule: 'promise-old',
     file: ELECTION,
-    find: 'this.candidacies.forgetPromises();',
+    find: 'this.#candidacies.forgetPromises();',
     replace: '',
   },
   {
@@ -510,8 +510,8 @@ export const VOTER_BUGS: readonly Mutant[] = [
     bug: 'all candidates bid anew when the voters change (config.P7)',
     schedule: 'bids-stay',
     file: ELECTION,
-    find: 'this.candidacies.forgetPromises();',
-    replace: 'this.candidacies.setQuorum(false); this.candidacies.setQuorum(true);',
+    find: 'this.#candidacies.forgetPromises();',
+    replace: 'this.#candidacies.setQuorum(false); this.#candidacies.setQuorum(true);',
   },
   {
     id: 'newcomer-unasked',
@@ -542,7 +542,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
     bug: 'a lease ends when the voters change (config.L1)',
     schedule: 'X49',
     file: ELECTION,
-    find: 'this.candidacies.keepLeases(); const { cluster, epoch }',
+    find: 'this.#candidacies.keepLeases(); const { cluster, epoch }',
     replace: 'const { cluster, epoch }',
   },
 ];

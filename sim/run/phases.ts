@@ -135,7 +135,7 @@ export function checkCore(world: World, observer: Observer): void {
   check('live.L1', fates, bounds.viewUs);
   const pretenders = outside.flatMap(({ name, process }) =>
     plan.elections
-      .filter((election) => (process?.node.election.candidacies.termOf(election) ?? 0) > 0)
+      .filter((election) => (process?.node.election.termOf(election) ?? 0) > 0)
       .map((election) => `${name} leads '${election}'`),
   );
   check('live.L4', pretenders, e.leaseUs);
@@ -289,8 +289,8 @@ function leadersOf(world: World, among: readonly Machine[]): string {
   return world.plan.elections
     .map(
       (election) =>
-        among.find(({ process }) => (process?.node.election.candidacies.termOf(election) ?? 0) > 0)
-          ?.name ?? 'nobody',
+        among.find(({ process }) => (process?.node.election.termOf(election) ?? 0) > 0)?.name ??
+        'nobody',
     )
     .join(', ');
 }

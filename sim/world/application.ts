@@ -142,11 +142,10 @@ export class Application implements ApplicationPort {
     const world = this.#world;
     const { node } = process;
     const { leaseUs, renewUs } = timingOf(world.plan.timing).election;
-    const { candidacies } = node.election;
     const record = world.observer.recordOf(election);
     const step = (act: () => void) => (): void => {
       node.catchUp(); // first ends a lease that has run out
-      if (candidacies.termOf(election) === term) act();
+      if (node.election.termOf(election) === term) act();
     };
     const wait = (version: number, confirmed: () => void): void =>
       this.#later(
@@ -154,7 +153,7 @@ export class Application implements ApplicationPort {
         process,
         renewUs / 4,
         step(() =>
-          candidacies.isSaved(election, version) ? confirmed() : wait(version, confirmed),
+          node.election.isSaved(election, version) ? confirmed() : wait(version, confirmed),
         ),
       );
     const save = (): void => {

@@ -37,22 +37,21 @@ export const clusterNode: NodeFactory = (setup) => {
     join: (seeds) => driver.join(seeds),
     catchUp: () => driver.run(() => {}),
     campaign: (name, priority, { group = '' }) =>
-      void driver.run(() => driver.election.candidacies.campaign(name, priority, group)),
-    watch: (name) => void driver.run(() => driver.election.candidacies.watch(name)),
+      void driver.run(() => driver.election.campaign(name, priority, group)),
+    watch: (name) => void driver.run(() => driver.election.watch(name)),
     campaignInPart: (name, priority, stableAfterMs) =>
       driver.run((now) => driver.partition.campaign(name, priority, us(stableAfterMs), now)),
     resign: (name, reason, to) =>
       driver.run((now) => {
-        driver.election.candidacies.setSuccessor(name, to ?? '');
-        driver.election.candidacies.resign(name, reason, now);
+        driver.election.setSuccessor(name, to ?? '');
+        driver.election.resign(name, reason, now);
       }),
-    successor: (name) => driver.election.candidacies.nextOf(name),
-    jobEnded: (name, term) => driver.run(() => driver.election.candidacies.jobEnded(name, term)),
+    successor: (name) => driver.election.nextOf(name),
+    jobEnded: (name, term) => driver.run(() => driver.election.jobEnded(name, term)),
     isHeld: (name) => driver.isHeld(name),
-    load: (name) => driver.run(() => driver.election.candidacies.load(name)),
-    save: (name, value) => driver.run(() => driver.election.candidacies.save(name, value)),
-    setPriority: (name, priority) =>
-      driver.run(() => driver.election.candidacies.setPriority(name, priority)),
+    load: (name) => driver.run(() => driver.election.load(name)),
+    save: (name, value) => driver.run(() => driver.election.save(name, value)),
+    setPriority: (name, priority) => driver.run(() => driver.election.setPriority(name, priority)),
     setTags: (value) => driver.changeTags((tags) => tags.setTags(value)),
     advertise: (address) =>
       driver.run((now) => driver.membership.advertise(address, now.elapsedUs)),
@@ -61,10 +60,10 @@ export const clusterNode: NodeFactory = (setup) => {
     handOn: () => driver.election.leave(runtime.now()),
     leave: () =>
       driver.run((now) => {
-        const { candidacies } = driver.election;
+        const { election } = driver;
         for (const name of setup.elections) {
-          candidacies.withdraw(name);
-          candidacies.resign(name, 'shutdown', now);
+          election.withdraw(name);
+          election.resign(name, 'shutdown', now);
         }
         driver.membership.leave(now.elapsedUs);
       }),

@@ -155,7 +155,6 @@ export function assertServed({ node, clock }: Process, nowUs: number): void {
 }
 
 /** When the lease ends, on the leader's clock of that process; −Infinity if there is none. */
-export function leaseEndOf(process: Process, election: string): number {
-  const { candidacies } = process.node.election;
-  return candidacies.termOf(election) === 0 ? -Infinity : candidacies.leaseEndUs(election);
+export function leaseEndOf(process: Process, name: string): number {
+  return process.node.election.leaseEndUs(name);
 }

@@ -6,9 +6,10 @@ import type { Random } from '../common/random.ts';
 import { type ElectionConfig, reliedOnUs, type ShutdownState } from './settings.ts';
 import type { Configuration, VotersChange } from './reconfiguration/configuration.ts';
 import { digestOf, isNewer, VOTERS } from './reconfiguration/configuration.ts';
-import { Candidacies, type VoterSessions } from './candidate/candidacies.ts';
+import type { Candidacy } from './candidate/candidacy.ts';
+import { Candidacies, type LeaderBelief, type VoterSessions } from './candidate/candidacies.ts';
 import { Generations } from './voter/generations.ts';
-import type { ElectionHost, ElectionWarning } from './host.ts';
+import type { ElectionHost, ElectionWarning, LostReason } from './host.ts';
 import { Urgency } from './session/link.ts';
 import { Memory } from './voter/durable-state.ts';
 import {
@@ -17,6 +18,7 @@ import {
   type ElectionBody,
   type ElectionMessage,
   type Instance,
+  type SavedRecord,
 } from './messages.ts';
 import { drawId } from './session/offers.ts';
 import { Quorum } from './session/quorum.ts';
@@ -39,9 +41,9 @@ const OWN: Address = '';
  * answer serves all datagrams that were waiting (link.K7).
  */
 export class Election {
-  readonly candidacies: Candidacies;
   readonly change: VoterChanger;
   readonly counters = { received: 0, otherConfiguration: 0, sessionsEnded: 0 };
+  readonly #candidacies: Candidacies;
   readonly #config: ElectionConfig;
   readonly #self: Instance;
   readonly #host: ElectionHost;
@@ -127,24 +129,24 @@ export class Election {
       sessionWith: (voter) => this.#sessions.get(voter),
       notify: (change) => host.notify(change),
     });
-    this.candidacies = new Candidacies(config, self.name, this.#voterSessions(), (change) => {
+    this.#candidacies = new Candidacies(config, self.name, this.#voterSessions(), (change) => {
       if (change.name !== VOTERS) host.notify(change);
-      else if (change.type === 'lost') this.candidacies.jobEnded(VOTERS, change.term);
+      else if (change.type === 'lost') this.#candidacies.jobEnded(VOTERS, change.term);
       else if (change.type === 'ended' && this.change.requested !== null)
-        this.candidacies.campaign(VOTERS, 0, '');
+        this.#candidacies.campaign(VOTERS, 0, '');
     });
     this.change = new VoterChanger({
       config,
       configuration: () => this.configuration,
-      term: () => this.candidacies.termOf(VOTERS),
+      term: () => this.#candidacies.termOf(VOTERS),
       agreeing: () => this.#agreeing,
       hello: (name) => ask(name, { type: 'hello', nonce: drawId(random), former: 0 }),
       campaign: () => {
-        if (this.candidacies.termOf(VOTERS) === 0) this.candidacies.campaign(VOTERS, 0, '');
+        if (this.#candidacies.termOf(VOTERS) === 0) this.#candidacies.campaign(VOTERS, 0, '');
       },
       resign: () => {
-        this.candidacies.withdraw(VOTERS);
-        this.candidacies.resign(VOTERS, 'released', this.#now);
+        this.#candidacies.withdraw(VOTERS);
+        this.#candidacies.resign(VOTERS, 'released', this.#now);
       },
       install: (configuration, at) => this.#install(configuration, at),
     });
@@ -180,7 +182,7 @@ export class Election {
    */
   leave(
     now: Now,
-    drainMs = this.candidacies.isAtWork ? this.#config.leaseUs / 1_000 : 0,
+    drainMs = this.#candidacies.isAtWork ? this.#config.leaseUs / 1_000 : 0,
   ): ShutdownState | null {
     if (!this.#isOpen) return null;
     // When the next process says hello, voters free this node's names, so its work must have ended.
@@ -195,8 +197,8 @@ export class Election {
   /** Call this if another process has this name. Stops voting, and leaves after the last job. */
   retire(now: Now): void {
     this.#isRetired = true;
-    this.candidacies.setQuorum(false);
-    for (const name of this.candidacies.names) this.candidacies.resign(name, 'shutdown', now);
+    this.#candidacies.setQuorum(false);
+    for (const name of this.#candidacies.names) this.#candidacies.resign(name, 'shutdown', now);
     this.#wake();
   }
 
@@ -243,21 +245,99 @@ export class Election {
   advance(now: Now): void {
     if (!this.#isOpen) return;
     this.#expire(now);
-    if (this.#isRetired && !this.candidacies.isAtWork) return void this.leave(now);
+    if (this.#isRetired && !this.#candidacies.isAtWork) return void this.leave(now);
     let nextUs = Infinity;
     do {
       for (const message of this.#ownMail.splice(0)) this.#dispatch(OWN, message, now);
       this.#checkVoters(now);
-      this.candidacies.judge(now);
+      this.#candidacies.judge(now);
       nextUs = Math.min(this.change.advance(now), this.#advanceVoter(now));
       nextUs = Math.min(nextUs, this.search.advance(this.#members, !this.quorum.isHeld, now));
       for (const session of this.#sessions.values()) nextUs = Math.min(nextUs, session.flush(now));
     } while (this.#ownMail.length > 0);
     this.nextDeadlineUs = Math.min(
       nextUs,
-      this.candidacies.nextLeaseUs - now.leaderUs + now.elapsedUs,
+      this.#candidacies.nextLeaseUs - now.leaderUs + now.elapsedUs,
       this.quorum.nextUs(now),
     );
+  }
+
+  // ── names; `Candidacies` describes each method ──
+
+  campaign(name: string, priority: number, group: string): boolean {
+    return this.#candidacies.campaign(name, priority, group);
+  }
+
+  withdraw(name: string): void {
+    this.#candidacies.withdraw(name);
+  }
+
+  watch(name: string): boolean {
+    return this.#candidacies.watch(name);
+  }
+
+  setPriority(name: string, priority: number): void {
+    this.#candidacies.setPriority(name, priority);
+  }
+
+  setSuccessor(name: string, successor: string): void {
+    this.#candidacies.setSuccessor(name, successor);
+  }
+
+  resign(name: string, reason: LostReason, now: Now): void {
+    this.#candidacies.resign(name, reason, now);
+  }
+
+  jobEnded(name: string, term: number): void {
+    this.#candidacies.jobEnded(name, term);
+  }
+
+  requireHigherTerm(name: string, term: number, now: Now): void {
+    this.#candidacies.requireHigherTerm(name, term, now);
+  }
+
+  load(name: string): SavedRecord {
+    return this.#candidacies.load(name);
+  }
+
+  save(name: string, value: Uint8Array | null): SavedRecord {
+    return this.#candidacies.save(name, value);
+  }
+
+  isSaved(name: string, version: number): boolean {
+    return this.#candidacies.isSaved(name, version);
+  }
+
+  isHeld(name: string, leaderUs: number): boolean {
+    return this.#candidacies.isHeld(name, leaderUs);
+  }
+
+  leaseEndUs(name: string): number {
+    return this.#candidacies.leaseEndUs(name);
+  }
+
+  termOf(name: string): number {
+    return this.#candidacies.termOf(name);
+  }
+
+  leaderOf(name: string): LeaderBelief {
+    return this.#candidacies.leaderOf(name);
+  }
+
+  nextOf(name: string): { readonly name: string; readonly priority: number } | null {
+    return this.#candidacies.nextOf(name);
+  }
+
+  candidacyOf(name: string): Readonly<Candidacy> | null {
+    return this.#candidacies.of(name);
+  }
+
+  get names(): Iterable<string> {
+    return this.#candidacies.names;
+  }
+
+  get nextLeaseUs(): number {
+    return this.#candidacies.nextLeaseUs;
   }
 
   // ── who votes ──
@@ -319,16 +399,16 @@ export class Election {
   }
 
   #install(configuration: Configuration, now: Now): boolean {
-    this.candidacies.keepLeases();
+    this.#candidacies.keepLeases();
     const { cluster, epoch } = this.configuration;
     if (configuration.epoch > epoch) this.change.abandon();
     if (!this.#memory.install(configuration)) {
-      this.candidacies.checkLeases(now); // sets when to check them next
+      this.#candidacies.checkLeases(now); // sets when to check them next
       return false;
     }
     if (cluster === 0) this.#generations.begin(this.#generations.own, false, now);
     this.#reconfigure();
-    this.candidacies.forgetPromises();
+    this.#candidacies.forgetPromises();
     if (configuration.before === null) this.#recovery.begin(this.#config.leaseUs, now);
     this.#recovery.ask(configuration, now);
     this.isSettled = false;
@@ -346,7 +426,7 @@ export class Election {
       session.reconfigure();
       if (this.configuration.voters.includes(voter)) continue;
       this.#sessions.delete(voter); // without a `bye`, so it keeps this node's names (config.L1)
-      this.candidacies.forget(voter);
+      this.#candidacies.forget(voter);
     }
     for (const voter of this.configuration.voters) {
       if (this.#sessions.has(voter)) continue;
@@ -354,7 +434,7 @@ export class Election {
         config: this.#config,
         random: this.#random,
         send: (message) => this.#sendTo(voter, message),
-        stateOf: (name) => this.candidacies.stateFor(name, voter),
+        stateOf: (name) => this.#candidacies.stateFor(name, voter),
       });
       this.#sessions.set(voter, session);
     }
@@ -451,7 +531,7 @@ export class Election {
         const { voters } = this.configuration;
         this.#learn(generations.map((generation, i) => ({ voter: voters[i] ?? '', generation })));
         for (const state of session.answered(message, now) ?? [])
-          this.candidacies.onVoterState(name, state);
+          this.#candidacies.onVoterState(name, state);
       }
     }
   }
@@ -464,7 +544,7 @@ export class Election {
   #onGone({ from, id, boot }: ElectionMessage & Body<'gone'>): void {
     const session = this.#sessions.get(from); // only that voter can know that the session is gone
     if (session?.has(id) !== true) return;
-    this.candidacies.keepLeases(session.voterBoot !== boot);
+    this.#candidacies.keepLeases(session.voterBoot !== boot);
     this.#giveUp(from, session);
   }
 
@@ -475,7 +555,7 @@ export class Election {
     const session = this.#sessions.get(voter);
     if (session === undefined || offer.generation < this.#generations.of(voter)) return;
     if (!session.offered(offer, now)) return;
-    for (const name of this.candidacies.names) session.mark(name, Urgency.bid);
+    for (const name of this.#candidacies.names) session.mark(name, Urgency.bid);
   }
 
   #onRecall(from: Address, { nonce, after }: Body<'recall'>): void {
@@ -521,7 +601,7 @@ export class Election {
       const latest = this.#generations.learn(voter, generation);
       const session = this.#sessions.get(voter);
       if (session?.isOpen !== true || session.generation >= latest) continue;
-      this.candidacies.keepLeases(); // the later process waits until they are over
+      this.#candidacies.keepLeases(); // the later process waits until they are over
       this.#giveUp(voter, session);
     }
   }
@@ -536,7 +616,7 @@ export class Election {
   /** Ends what is over. This comes first in each step, because the process may have been paused. */
   #expire(now: Now): void {
     this.#now = now;
-    this.candidacies.checkLeases(now);
+    this.#candidacies.checkLeases(now);
     for (const [voter, session] of this.#sessions)
       if (session.isOpen && now.leaderUs >= session.untilUs) this.#giveUp(voter, session);
     this.#voter.expire(now);
@@ -544,9 +624,9 @@ export class Election {
 
   #giveUp(voter: string, session: Session): void {
     this.counters.sessionsEnded += 1;
-    const leads = this.candidacies.isAtWork || this.candidacies.termOf(VOTERS) > 0;
+    const leads = this.#candidacies.isAtWork || this.#candidacies.termOf(VOTERS) > 0;
     session.end(leads ? this.#config.leaseUs / 1_000 : 0);
-    this.candidacies.forget(voter);
+    this.#candidacies.forget(voter);
   }
 
   /** @returns When to call again. */
@@ -577,7 +657,7 @@ export class Election {
       this.isSettled = true;
       this.#host.notify({ type: 'voters', configuration: this.configuration, settled: true });
     }
-    if (this.quorum.check(now)) this.candidacies.setQuorum(this.quorum.isHeld && !this.#isRetired);
+    if (this.quorum.check(now)) this.#candidacies.setQuorum(this.quorum.isHeld && !this.#isRetired);
   }
 
   #warn(code: ElectionWarning, details: Readonly<Record<string, string | number | boolean>>): void {

@@ -135,7 +135,7 @@ export class Campaigns {
         election: name,
       });
     candidate.priority = priority;
-    this.#driver.run(() => this.#driver.election.candidacies.setPriority(name, priority));
+    this.#driver.run(() => this.#driver.election.setPriority(name, priority));
   }
 
   /**
@@ -237,8 +237,8 @@ export class Campaigns {
 
   /** @returns False if this node already has as many elections as it may. */
   #becomeCandidate(name: string, { priority, group }: CandidateOptions): boolean {
-    const { candidacies } = this.#driver.election;
-    return this.#driver.run(() => candidacies.campaign(name, priority, group));
+    const { election } = this.#driver;
+    return this.#driver.run(() => election.campaign(name, priority, group));
   }
 
   /**
@@ -274,7 +274,7 @@ export class Campaigns {
    */
   #withdraw(campaign: Campaign): Tenure | null {
     campaign.givenUp = true;
-    this.#driver.run(() => this.#driver.election.candidacies.withdraw(campaign.name));
+    this.#driver.run(() => this.#driver.election.withdraw(campaign.name));
     if (campaign.tenure === null) this.#campaigns.delete(campaign.name);
     return campaign.tenure;
   }

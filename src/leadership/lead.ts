@@ -49,7 +49,7 @@ export async function lead(
   const checkWhileLeading = ({ lease, resign }: Tenure): void => {
     if (!policy.begin(nowMs())) return;
     const stop = every(driver, renewMs, () => {
-      const successor = driver.election.candidacies.nextOf(name);
+      const successor = driver.election.nextOf(name);
       const verdict = policy.check(successor, nowMs());
       if (verdict !== null) resign(verdict.reason, verdict.to);
       return verdict !== null;

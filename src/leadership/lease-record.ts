@@ -42,9 +42,9 @@ export function createLeaseRecord(
   term: number,
   atEnd: Set<() => void>,
 ): LeaseRecord {
-  const { candidacies } = driver.election;
+  const { election } = driver;
   // A closed node no longer learns that its lease has ended.
-  const leads = (): boolean => !driver.isClosed && candidacies.termOf(name) === term;
+  const leads = (): boolean => !driver.isClosed && election.termOf(name) === term;
 
   /**
    * @returns False if the tenure ended before a majority had confirmed this version or a later one.
@@ -52,7 +52,7 @@ export function createLeaseRecord(
   const untilSaved = (version: number): Promise<boolean> =>
     new Promise((resolve) => {
       const check = (isOver: boolean): void => {
-        const isSaved = leads() && candidacies.isSaved(name, version);
+        const isSaved = leads() && election.isSaved(name, version);
         if (!isSaved && !isOver) return;
         stop();
         atEnd.delete(onEnd);
@@ -81,10 +81,10 @@ export function createLeaseRecord(
         throw optionsError(
           `a saved value must have at most ${RECORD_MAX} bytes; it has ${bytes.length}`,
         );
-      await confirmed(() => candidacies.save(name, bytes));
+      await confirmed(() => election.save(name, bytes));
     },
     async saved() {
-      const { value } = await confirmed(() => candidacies.load(name));
+      const { value } = await confirmed(() => election.load(name));
       return value === null ? null : new TextDecoder().decode(value);
     },
   };

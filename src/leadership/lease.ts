@@ -134,7 +134,7 @@ export function createTenure(
   term: number,
   hasJob: boolean,
 ): Tenure {
-  const { candidacies } = driver.election;
+  const { election } = driver;
   const abort = new AbortController();
   let lostReason: LostReason | null = null;
   let isFinished = false;
@@ -167,8 +167,8 @@ export function createTenure(
   const resign = (reason: LostReason, to: string | null): void => {
     if (lostReason !== null) return;
     driver.run((now) => {
-      candidacies.setSuccessor(name, to ?? '');
-      candidacies.resign(name, reason, now);
+      election.setSuccessor(name, to ?? '');
+      election.resign(name, reason, now);
     });
   };
   const finish = (): Promise<void> => {
@@ -176,7 +176,7 @@ export function createTenure(
     const wasFinished = isFinished;
     isFinished = true;
     endWork();
-    if (!wasFinished) driver.run(() => candidacies.jobEnded(name, term));
+    if (!wasFinished) driver.run(() => election.jobEnded(name, term));
     return ended;
   };
   const release = async (): Promise<void> => {
@@ -195,7 +195,7 @@ export function createTenure(
     await new Promise<void>((resolve) => {
       const check = (): void => {
         // When the lease lasts until this time, a majority has renewed it since the call.
-        if (lostReason === null && candidacies.leaseEndUs(name) < confirmedEndUs) return;
+        if (lostReason === null && election.leaseEndUs(name) < confirmedEndUs) return;
         stop();
         resolve();
       };
@@ -208,7 +208,7 @@ export function createTenure(
     if (seenTerm >= CLOCK_TERMS_END)
       throw optionsError(`no leader has ever had the term ${seenTerm}; correct it in the resource`);
     if (!(seenTerm > term)) return false;
-    driver.run((now) => candidacies.requireHigherTerm(name, seenTerm, now));
+    driver.run((now) => election.requireHigherTerm(name, seenTerm, now));
     return true;
   };
   const setPayload = (payload: string): void => {
@@ -284,15 +284,15 @@ export async function assertCanHandOver(
   name: string,
   to: string | null,
 ): Promise<void> {
-  const { candidacies } = driver.election;
+  const { election } = driver;
   const isReady = (): boolean => {
-    const next = candidacies.nextOf(name)?.name;
+    const next = election.nextOf(name)?.name;
     return to === null ? next !== undefined : next === to;
   };
-  driver.run(() => candidacies.setSuccessor(name, to ?? ''));
+  driver.run(() => election.setSuccessor(name, to ?? ''));
   if (!isReady()) await untilTrue(driver, isReady, ms(driver.settings.election.renewUs));
   if (isReady()) return;
-  driver.run(() => candidacies.setSuccessor(name, ''));
+  driver.run(() => election.setSuccessor(name, ''));
   const who = to === null ? 'no other node is' : `${to} is not`;
   throw new BellwetherError(
     'ERR_HANDOVER',

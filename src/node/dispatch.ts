@@ -215,12 +215,12 @@ export class Dispatch {
   #onElected({ name, term, takeover }: Changed<'elected'>, { election }: Cores): void {
     // Read the clock again: the lease may have ended since it was won (candidate.C3).
     const now = this.#runtime.now();
-    if (!election.candidacies.isHeld(name, now.leaderUs)) return election.advance(now);
-    if (election.candidacies.of(name)?.isWanted !== true)
+    if (!election.isHeld(name, now.leaderUs)) return election.advance(now);
+    if (election.candidacyOf(name)?.isWanted !== true)
       // The application has given up the campaign since.
-      return election.candidacies.resign(name, 'released', now);
+      return election.resign(name, 'released', now);
     this.announced.set(name, term);
-    const remainingMs = ms(election.candidacies.leaseEndUs(name) - now.leaderUs);
+    const remainingMs = ms(election.leaseEndUs(name) - now.leaderUs);
     this.tenures?.onElected(name, term);
     this.#events.emit('elected', {
       election: name,
@@ -235,7 +235,7 @@ export class Dispatch {
     const { name, term, reason } = change;
     const now = this.#runtime.now();
     // The application does not know of this tenure.
-    if (this.announced.get(name) !== term) return election.candidacies.jobEnded(name, term);
+    if (this.announced.get(name) !== term) return election.jobEnded(name, term);
     this.announced.delete(name);
     if (this.#tags.deletePayload(name)) membership.setTags(this.#tags.all, now.elapsedUs);
     const overrunMs = this.overruns.record(change.leaseEndUs, this.#runtime.now().leaderUs);

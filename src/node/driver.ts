@@ -30,7 +30,7 @@ import { Timers } from './timers.ts';
 /**
  * Runs the protocol cores of one node. Every datagram, every call of the application and the one
  * timer pass through `run`. Call the cores only inside of it:
- * `driver.run(() => driver.election.candidacies.withdraw(name))`.
+ * `driver.run(() => driver.election.withdraw(name))`.
  *
  * All of it is synchronous. The simulator runs this very class.
  */
@@ -130,7 +130,7 @@ export class NodeDriver {
   }
 
   #checkLeases({ election }: Cores): void {
-    const { nextLeaseUs } = election.candidacies;
+    const { nextLeaseUs } = election;
     if (nextLeaseUs === Infinity) return; // this node leads nothing
     const now = this.runtime.now();
     if (now.leaderUs < nextLeaseUs) return;
@@ -292,12 +292,12 @@ export class NodeDriver {
   isHeld(name: string): boolean {
     if (this.#isClosed) return false;
     this.#enter(() => {});
-    return this.election.candidacies.isHeld(name, this.runtime.now().leaderUs);
+    return this.election.isHeld(name, this.runtime.now().leaderUs);
   }
 
   /** What is left of a lease now, in milliseconds; −Infinity if this node does not lead `name`. */
   remainingMs(name: string): number {
-    return ms(this.election.candidacies.leaseEndUs(name) - this.runtime.now().leaderUs);
+    return ms(this.election.leaseEndUs(name) - this.runtime.now().leaderUs);
   }
 
   /** @param change May throw if the tags would be too long. Nothing is changed then. */

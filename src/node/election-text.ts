@@ -14,9 +14,9 @@ const inMs = (us: number): string => `${Math.max(0, Math.round(ms(us)))} ms`;
 
 /** Says in sentences which node leads `name`, or what is missing for an election. */
 export function explainElection(election: Election, name: string, now: Now): readonly string[] {
-  const { candidacies, configuration, needed } = election;
+  const { configuration, needed } = election;
   const { voters } = configuration;
-  const { leader, term, reason } = candidacies.leaderOf(name);
+  const { leader, term, reason } = election.leaderOf(name);
   const says = [
     reason === null
       ? `${leader} leads '${name}' in term ${term}.`
@@ -41,9 +41,9 @@ export function explainElection(election: Election, name: string, now: Now): rea
   if (election.change.waitsFor !== null)
     says.push(`A change of the voters is under way. It waits for ${election.change.waitsFor}.`);
 
-  const candidacy = candidacies.of(name);
+  const candidacy = election.candidacyOf(name);
   if (candidacy?.leads === true)
-    says.push(`This node's lease has ${inMs(candidacies.leaseEndUs(name) - now.leaderUs)} left.`);
+    says.push(`This node's lease has ${inMs(election.leaseEndUs(name) - now.leaderUs)} left.`);
   else if (candidacy?.isWanted === true) {
     const granted = candidacy.answers.filter(([, { grant }]) => grant > 0).length;
     const votes = `, and has ${granted} of the ${needed} votes that it needs`;

@@ -99,7 +99,7 @@ export class LeaderObservers {
     members: ReadonlyMap<string, Member>,
     now: Now,
   ): LeaderInfo {
-    const { leader, term, reason } = election.candidacies.leaderOf(name);
+    const { leader, term, reason } = election.leaderOf(name);
     return {
       known: leader !== null,
       name: leader,

@@ -92,7 +92,7 @@ export function metricsOf(driver: NodeDriver): Record<string, number> {
       members: membership?.members.size ?? 0,
       healthScore: membership?.health ?? 0,
       leading: leading.length,
-      standbyReady: leading.filter((name) => election?.candidacies.nextOf(name) != null).length,
+      standbyReady: leading.filter((name) => election?.nextOf(name) != null).length,
     },
     wire: wire.counters,
     membership: membership?.counters ?? {},

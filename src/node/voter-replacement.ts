@@ -108,7 +108,7 @@ export class VoterReplacement {
     if (change.requested !== this.#underWay.change)
       this.#underWay = { change: change.requested, atMs: nowMs };
     const isStuck =
-      election.candidacies.termOf(VOTERS) > 0 &&
+      election.termOf(VOTERS) > 0 &&
       nowMs > Math.max(this.#underWay.atMs, this.#changedMs) + PATIENCE_LEASES * leaseMs;
     // An operator's change may wait, but not while a dead voter must be replaced.
     let isNeedless =

@@ -26,7 +26,7 @@ describe('a calm cluster', () => {
   it('tells every candidate who leads', () => {
     const world = worldWithLeader(abc);
     for (const name of abc)
-      expect(world.election(name).candidacies.leaderOf('job')).toMatchObject({
+      expect(world.election(name).leaderOf('job')).toMatchObject({
         leader: world.leader,
         term: world.terms[0],
       });
@@ -34,15 +34,15 @@ describe('a calm cluster', () => {
 
   it('also tells a node that only watches', () => {
     const world = worldWithLeader(abc).start('d');
-    world.election('d').candidacies.watch('job');
+    world.election('d').watch('job');
     world.run(500);
-    expect(world.election('d').candidacies.leaderOf('job').leader).toBe(world.leader);
+    expect(world.election('d').leaderOf('job').leader).toBe(world.leader);
   });
 
   it('sends one packet and one answer per voter and renewal, however many names there are', () => {
     const world = new ElectionWorld(abc).start(...abc);
     for (const name of abc)
-      for (let i = 0; i < 50; i += 1) world.election(name).candidacies.campaign(`job-${i}`, 0, '');
+      for (let i = 0; i < 50; i += 1) world.election(name).campaign(`job-${i}`, 0, '');
     world.run(5_000);
     let sent = 0;
     world.network = () => {
@@ -89,9 +89,9 @@ describe('a leader that crashes or resigns', () => {
     const { leader } = world;
     for (const successor of abc.filter((name) => name !== leader)) {
       const again = worldWithLeader(abc);
-      again.election(leader).candidacies.setSuccessor('job', successor);
+      again.election(leader).setSuccessor('job', successor);
       again.run(10);
-      expect(again.election(leader).candidacies.nextOf('job')?.name).toBe(successor);
+      expect(again.election(leader).nextOf('job')?.name).toBe(successor);
       again.resign(leader).endJob(leader).run(10);
       expect(again.leader).toBe(successor);
     }
@@ -113,7 +113,7 @@ describe('a leader that crashes or resigns', () => {
     const { leader } = world;
     const others = abc.filter((name) => name !== leader);
     for (const name of others) world.stop(name);
-    world.election(leader).candidacies.watch('job');
+    world.election(leader).watch('job');
     world
       .run(20_000)
       .campaignWithPriority(leader, 5)
@@ -135,7 +135,7 @@ describe('a candidate that wins but gets no confirmation from the voters', () =>
       .campaign('y');
     world.run(500);
     expect(world.leaders()).toEqual([]);
-    expect(world.election('y').candidacies.leaderOf('job').leader).toBeNull();
+    expect(world.election('y').leaderOf('job').leader).toBeNull();
     world.kill('x').run(1_100);
     expect(world.changes('y')).toContainEqual(
       expect.objectContaining({
@@ -154,7 +154,7 @@ describe('the voters’ memory of the last leader', () => {
     'makes a leader that has resigned rank last for a short time: after %i ms %s leads',
     (ms, next) => {
       const world = worldWithoutLeader('xyz').campaignWithPriority('x', 5).run(50);
-      world.election('z').candidacies.watch('job');
+      world.election('z').watch('job');
       world.run(50).resign('x').endJob('x').run(ms);
       world.campaignWithPriority('x', 5).campaign('y').run(20);
       expect(world.leader).toBe(next);
@@ -169,7 +169,7 @@ describe('the voters’ memory of the last leader', () => {
       .campaignWithPriority('z', 5)
       .run(50);
     world.kill('c').drop(states('xb'));
-    world.election('x').candidacies.setSuccessor('job', 'y');
+    world.election('x').setSuccessor('job', 'y');
     world.run(5).kill('x').drop();
     world.run(1_050); // a promises the name to y, and b to z
     expect(world.leaders()).toEqual([]);
@@ -201,13 +201,13 @@ describe('a leader that was cut off', () => {
 describe('a candidate with a higher priority than the leader', () => {
   it('is named to the leader as the next one, and leads as soon as the leader resigns', () => {
     const world = new ElectionWorld(abc).start(...abc);
-    world.election('a').candidacies.campaign('job', 0, '');
+    world.election('a').campaign('job', 0, '');
     world.run(2_000);
     expect(world.leader).toBe('a');
-    world.election('c').candidacies.campaign('job', 5, '');
+    world.election('c').campaign('job', 5, '');
     world.run(50);
     expect(world.leader).toBe('a');
-    expect(world.election('a').candidacies.nextOf('job')).toEqual({ name: 'c', priority: 5 });
+    expect(world.election('a').nextOf('job')).toEqual({ name: 'c', priority: 5 });
     world.resign('a').endJob('a').run(10);
     expect(world.leader).toBe('c');
   });
@@ -218,7 +218,7 @@ describe('a resource that has seen a higher term', () => {
     const world = worldWithLeader(abc);
     const { leader } = world;
     for (const name of abc)
-      world.election(name).candidacies.requireHigherTerm('job', 5_000_000_000_000, world.now(name));
+      world.election(name).requireHigherTerm('job', 5_000_000_000_000, world.now(name));
     world.resign(leader).endJob(leader).run(10);
     expect(world.terms.at(-1)).toBeGreaterThan(5_000_000_000_000);
   });

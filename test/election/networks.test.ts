@@ -49,8 +49,7 @@ describe('a partition', () => {
     world.network = split(['a', 'b'], ['c', 'd'], ['e']);
     world.run(3_000);
     expect(world.leaders()).toEqual([]);
-    for (const name of abcde)
-      expect(world.election(name).candidacies.leaderOf('job').reason).toBe('no-quorum');
+    for (const name of abcde) expect(world.election(name).leaderOf('job').reason).toBe('no-quorum');
     world.network = () => at(1);
     world.run(600);
     expect(world.leaders()).toHaveLength(1);

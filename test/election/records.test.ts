@@ -8,28 +8,28 @@ const text = (value: Uint8Array | null): string | null =>
 describe('the record for the next leader', () => {
   it('is empty at first', () => {
     const world = worldWithLeader(abc);
-    expect(world.election(world.leader).candidacies.load('job').value).toBeNull();
+    expect(world.election(world.leader).load('job').value).toBeNull();
   });
 
   it('is found by the next leader, even after a crash', () => {
     const world = worldWithLeader(abc);
     const { leader } = world;
-    const { candidacies } = world.election(leader);
-    const { version } = candidacies.save('job', new TextEncoder().encode('page 7'));
-    expect(candidacies.isSaved('job', version)).toBe(false);
+    const election = world.election(leader);
+    const { version } = election.save('job', new TextEncoder().encode('page 7'));
+    expect(election.isSaved('job', version)).toBe(false);
     world.run(10);
-    expect(candidacies.isSaved('job', version)).toBe(true);
+    expect(election.isSaved('job', version)).toBe(true);
     world.kill(leader).run(1_500);
-    expect(text(world.election(world.leader).candidacies.load('job').value)).toBe('page 7');
+    expect(text(world.election(world.leader).load('job').value)).toBe('page 7');
   });
 
   it('does not count as saved while only a minority has it', () => {
     const world = worldWithLeader(abc);
     const { leader } = world;
     world.network = ({ from, to }) => (from === leader || to === leader ? null : at(1));
-    const { candidacies } = world.election(leader);
-    const { version } = candidacies.save('job', new TextEncoder().encode('unseen'));
+    const election = world.election(leader);
+    const { version } = election.save('job', new TextEncoder().encode('unseen'));
     world.run(200);
-    expect(candidacies.isSaved('job', version)).toBe(false);
+    expect(election.isSaved('job', version)).toBe(false);
   });
 });

@@ -26,7 +26,7 @@ function happen(world: ElectionWorld, event: Trouble): void {
     world.drop();
   } else if (event.what === 'restart') world.kill(event.name).run(event.ms).start(event.name);
   else if (leader !== undefined) {
-    world.election(leader).candidacies.setSuccessor('job', event.name === leader ? '' : event.name);
+    world.election(leader).setSuccessor('job', event.name === leader ? '' : event.name);
     world.run(10).resign(leader).endJob(leader).run(event.ms);
   }
   campaign(world);

@@ -111,7 +111,7 @@ describe('the leases of a node', () => {
   it('take up no place after they have run out, if the node is no candidate any more', async () => {
     const { world, a } = await three();
     await loseByACut(world, a);
-    expect(a.driver.election.candidacies.of('job')!.isIdle).toBe(true);
+    expect(a.driver.election.candidacyOf('job')!.isIdle).toBe(true);
     expect(a.explain('job').join()).toContain('is not a candidate');
   });
 });

@@ -56,12 +56,12 @@ function electedLate(): string | null {
   let leftMs = Infinity;
   driver.events.on('elected', ({ remainingMs }) => void (leftMs = remainingMs));
   driver.begin(address, []);
-  driver.run(() => driver.election.candidacies.campaign('job', 0, ''));
+  driver.run(() => driver.election.campaign('job', 0, ''));
   while (nowUs < at(5_000)) {
     nowUs = Math.max(nowUs, timer.atUs);
     timer.wake();
   }
-  if (driver.election.candidacies.of('job')?.term === 0) return 'a was never elected';
+  if (driver.election.candidacyOf('job')?.term === 0) return 'a was never elected';
   return leftMs > 0 ? null : `a was told that it leads ${-leftMs} ms after the end of its lease`;
 }
 

@@ -40,8 +40,7 @@ export const LEADER_SCHEDULES: readonly Directed[] = [
         .campaignWithPriority('z', 3)
         .run(100);
       world.network = ({ from, to }) => at(from === 'z' || to === 'z' ? 150 : 1);
-      for (let i = 0; i < 1_500; i += 1)
-        world.election('z').candidacies.campaign(`job-${i}`, 0, '');
+      for (let i = 0; i < 1_500; i += 1) world.election('z').campaign(`job-${i}`, 0, '');
       return expectLeader(world.run(900).resign('x').endJob('x').run(1_000), 'z');
     },
   },
@@ -70,7 +69,7 @@ export const LEADER_SCHEDULES: readonly Directed[] = [
       const world = worldWithoutLeader('xy').campaign('x').run(100);
       world.network = ({ to }) => at(to === 'x' ? 200 : 1);
       world.campaignWithPriority('y', 5).run(1_000);
-      const { answers } = world.election('x').candidacies.of('job')!;
+      const { answers } = world.election('x').candidacyOf('job')!;
       if (!answers.every(([, { outranked }]) => outranked))
         return 'x does not hear that y is better';
       return expectLeader(world, 'x');
@@ -148,8 +147,8 @@ export const LEADER_SCHEDULES: readonly Directed[] = [
       world.drop(between('xa', 'xb', 'xc')).run(1_500);
       if (expectLeader(world, 'y') !== null) return 'y does not lead after x';
       world.drop().run(300).resign('y').endJob('y').run(1_000);
-      const { candidacies } = world.election('x');
-      return world.leaders().length === 0 && candidacies.termOf('job') === 0
+      const election = world.election('x');
+      return world.leaders().length === 0 && election.termOf('job') === 0
         ? null
         : 'x still leads, although it is no candidate any more';
     },
@@ -171,8 +170,8 @@ export const LEADER_SCHEDULES: readonly Directed[] = [
       const world = worldWithoutLeader('xyz').campaign('x').run(100).campaign('z').run(100);
       world.network = (flight) => at(states('yb', 'yc')(flight) ? 50 : 1);
       world.campaignWithPriority('y', 5).run(200, () => {
-        const { candidacies } = world.election('x');
-        if (candidacies.termOf('job') > 0 && candidacies.nextOf('job')?.name === 'y')
+        const election = world.election('x');
+        if (election.termOf('job') > 0 && election.nextOf('job')?.name === 'y')
           world.resign('x').endJob('x');
       });
       return expectLeader(world, 'y');
@@ -187,10 +186,10 @@ export const LEADER_SCHEDULES: readonly Directed[] = [
         .campaign('y')
         .campaign('z')
         .run(100);
-      const { candidacies } = world.election('x');
-      candidacies.setSuccessor('job', 'y');
+      const election = world.election('x');
+      election.setSuccessor('job', 'y');
       world.run(50).drop(sent('xb'));
-      candidacies.setSuccessor('job', 'z');
+      election.setSuccessor('job', 'z');
       world.run(5).kill('x', 'c').run(2_500);
       return world.leaders().length === 1 ? null : 'a and b promise the name to different nodes';
     },
@@ -227,7 +226,7 @@ export const LEADER_SCHEDULES: readonly Directed[] = [
     run: () => {
       const world = worldWithoutLeader('x').campaign('x').run(100);
       const seen = world.terms[0]! + 1_000;
-      world.election('x').candidacies.requireHigherTerm('job', seen, world.now('x'));
+      world.election('x').requireHigherTerm('job', seen, world.now('x'));
       world.endJob('x').campaign('x').run(100);
       return world.terms.at(-1)! > seen ? null : 'the resource refuses the next leader, too';
     },
@@ -237,16 +236,16 @@ export const LEADER_SCHEDULES: readonly Directed[] = [
     says: 'a node that has given up its name wins no more elections while its last job ends',
     run: () => {
       const world = worldWithoutLeader('xy').campaign('x').run(100);
-      const [x, y] = [world.election('x'), world.election('y').candidacies];
+      const [x, y] = [world.election('x'), world.election('y')];
       y.campaign('other', 0, '');
       world.run(100);
-      x.candidacies.campaign('other', 0, '');
+      x.campaign('other', 0, '');
       world.run(100);
       x.retire(world.now('x'));
       y.resign('other', 'released', world.now('y'));
       y.jobEnded('other', y.termOf('other'));
       world.run(200).endJob('x').run(5_000);
-      return x.candidacies.termOf('other') === 0 ? null : 'x leads after it has given up its name';
+      return x.termOf('other') === 0 ? null : 'x leads after it has given up its name';
     },
   },
   {
@@ -254,7 +253,7 @@ export const LEADER_SCHEDULES: readonly Directed[] = [
     says: 'a name that nobody has led for fifty days can be led again',
     run: () => {
       const world = worldWithoutLeader('xy').campaign('x').run(500);
-      world.election('x').candidacies.save('job', bytes('page 7'));
+      world.election('x').save('job', bytes('page 7'));
       world.run(100).resign('x').endJob('x').run(500).nowUs += 50 * 86_400_000_000;
       return expectLeader(world.run(5_000).campaign('y').run(5_000), 'y');
     },
@@ -264,15 +263,15 @@ export const LEADER_SCHEDULES: readonly Directed[] = [
     says: 'a node that follows a name hears that the last candidate has crashed',
     run: () => {
       const world = worldWithoutLeader('xyz');
-      const { candidacies } = world.election('z');
-      candidacies.watch('job');
+      const election = world.election('z');
+      election.watch('job');
       world.campaign('x').run(500);
       world.drop(
         ({ from, message }) =>
           from === 'y' && message.type === 'packet' && message.states.some(({ term }) => term > 0),
       );
       world.campaign('y').run(500).resign('x').endJob('x').run(400).kill('y').run(5_000);
-      const { reason } = candidacies.leaderOf('job');
+      const { reason } = election.leaderOf('job');
       return reason === 'no-candidate' ? null : `the reason is ${reason}`;
     },
   },

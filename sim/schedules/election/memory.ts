@@ -24,13 +24,13 @@ const setAside = (world: ElectionWorld, name: string): (() => void) => {
 /** x leads 300 names and `job`, and has saved a value of 256 bytes for each. */
 const withRecords = (world: ElectionWorld): ElectionWorld => {
   world.network = () => at(5);
-  const { candidacies } = world.election('x');
+  const election = world.election('x');
   const names = Array.from({ length: 300 }, (_, i) => `a${i}`);
-  for (const name of names) candidacies.campaign(name, 0, '');
+  for (const name of names) election.campaign(name, 0, '');
   world.campaign('x').run(2_000);
-  for (const name of [...names, 'job']) candidacies.save(name, new Uint8Array(256));
+  for (const name of [...names, 'job']) election.save(name, new Uint8Array(256));
   world.run(2_000);
-  if (!names.every((name) => candidacies.isSaved(name, 1))) throw new Error('not saved');
+  if (!names.every((name) => election.isSaved(name, 1))) throw new Error('not saved');
   return world;
 };
 
@@ -41,11 +41,11 @@ export const MEMORY_SCHEDULES: readonly Directed[] = [
     says: 'a node that became a candidate while a voter was down takes the vote of this voter when it is back (link.K2)',
     run: () => {
       const world = worldWithoutLeader('xy');
-      const { candidacies } = world.election('x');
-      candidacies.campaign('other', 0, '');
+      const election = world.election('x');
+      election.campaign('other', 0, '');
       world.run(100);
-      candidacies.resign('other', 'released', world.now('x'));
-      candidacies.jobEnded('other', candidacies.termOf('other'));
+      election.resign('other', 'released', world.now('x'));
+      election.jobEnded('other', election.termOf('other'));
       world.run(100).kill('b', 'c').run(1_500).campaignWithPriority('x', 5).campaign('y');
       return expectLeader(world.start('b').run(20_000), 'x');
     },
@@ -55,11 +55,11 @@ export const MEMORY_SCHEDULES: readonly Directed[] = [
     says: 'a voter that gets a state directory, and starts twice within a lease, still asks the others for terms and records (restart.R2)',
     run: () => {
       const world = worldWithoutLeader('xy').drop(between('ya')).campaign('y').run(100);
-      world.election('y').candidacies.save('job', bytes('page 7'));
+      world.election('y').save('job', bytes('page 7'));
       world.run(50).resign('y').endJob('y').run(50);
       for (let i = 0; i < 2; i += 1) world.kill('b').startWith('b', { isDurable: true }).run(500);
       world.run(2_000).drop(between('xc')).campaign('x').run(500);
-      const found = text(world.election('x').candidacies.load('job').value);
+      const found = text(world.election('x').load('job').value);
       return found === 'page 7' ? null : 'the saved record is lost';
     },
   },
@@ -83,7 +83,7 @@ export const MEMORY_SCHEDULES: readonly Directed[] = [
       world.campaign('x').run(100);
       const short = { leaseUs: at(1_000) };
       for (const name of abc) world.stop(name).startWith(name, short);
-      world.startWith('y', short).run(100).election('y').candidacies.campaign('other', 0, '');
+      world.startWith('y', short).run(100).election('y').campaign('other', 0, '');
       world.run(100);
       for (const name of abc) world.kill(name).startWith(name, short);
       return expectLeader(world.campaign('y').run(12_000), 'y');
@@ -144,10 +144,10 @@ export const MEMORY_SCHEDULES: readonly Directed[] = [
     says: 'a leader that has not read the saved record yet still finds it after voters were removed (record.D2)',
     run: () => {
       const world = worldWithoutLeader('xz', { isDurable: true }).drop(between('zb'));
-      world.campaign('z').run(100).election('z').candidacies.save('job', bytes('page 7'));
+      world.campaign('z').run(100).election('z').save('job', bytes('page 7'));
       world.run(20).resign('z').endJob('z').campaign('x').run(5).drop().run(500);
       world.election('x').changeVoters({ remove: ['a', 'c'] }, world.now('x'));
-      const found = text(world.run(8_000).election('x').candidacies.load('job').value);
+      const found = text(world.run(8_000).election('x').load('job').value);
       return found === 'page 7' ? null : 'x does not find the saved record';
     },
   },
@@ -181,12 +181,12 @@ export const MEMORY_SCHEDULES: readonly Directed[] = [
     says: 'if voters could not write a record for a moment, it is saved once they can',
     run: () => {
       const world = worldWithoutLeader('x', { isDurable: true }).campaign('x').run(100);
-      const { candidacies } = world.election('x');
+      const election = world.election('x');
       world.isDiskFull = true;
-      const { version } = candidacies.save('job', bytes('page 7'));
+      const { version } = election.save('job', bytes('page 7'));
       world.run(50).isDiskFull = false;
       world.run(20_000);
-      return candidacies.isSaved('job', version) ? null : 'the record is not saved after 20 s';
+      return election.isSaved('job', version) ? null : 'the record is not saved after 20 s';
     },
   },
   {
@@ -228,8 +228,8 @@ export const MEMORY_SCHEDULES: readonly Directed[] = [
       const world = withRecords(worldWithoutLeader('xy')).kill('x').run(2_000);
       world.network = ({ message }) => at(message.type === 'recalled' ? 150 : 5);
       for (const voter of ['a', 'b', 'c']) world.kill(voter).start(voter).run(10_000);
-      const { candidacies } = world.campaign('y').run(1_000).election('y');
-      return candidacies.load('job').value === null ? 'the saved record is lost' : null;
+      const election = world.campaign('y').run(1_000).election('y');
+      return election.load('job').value === null ? 'the saved record is lost' : null;
     },
   },
   {

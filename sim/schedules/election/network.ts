@@ -132,10 +132,10 @@ export const NETWORK_SCHEDULES: readonly Directed[] = [
       const world = worldWithoutLeader('xy');
       const names = Array.from({ length: 1_000 }, (_, i) => `job-${i}`);
       const ledBy = (node: string): number =>
-        names.filter((name) => world.election(node).candidacies.termOf(name) > 0).length;
-      for (const name of names) world.election('x').candidacies.campaign(name, 0, '');
+        names.filter((name) => world.election(node).termOf(name) > 0).length;
+      for (const name of names) world.election('x').campaign(name, 0, '');
       world.run(300);
-      for (const name of names) world.election('y').candidacies.campaign(name, 0, '');
+      for (const name of names) world.election('y').campaign(name, 0, '');
       world.run(500);
       if (ledBy('x') !== names.length) return `x leads ${ledBy('x')} names`;
       world.kill('x').run(1_200);
@@ -173,18 +173,18 @@ export const NETWORK_SCHEDULES: readonly Directed[] = [
     says: 'if a node that only watches is cut off, it does not go on naming a leader that has crashed',
     run: () => {
       const world = worldWithoutLeader('wxy').campaignWithPriority('x', 5).campaign('y');
-      const { candidacies } = world.election('w');
-      candidacies.watch('job');
+      const election = world.election('w');
+      election.watch('job');
       world.run(500);
-      if (candidacies.leaderOf('job').leader !== 'x') return 'w does not know that x leads';
+      if (election.leaderOf('job').leader !== 'x') return 'w does not know that x leads';
       world
         .drop(({ from, to }) => from === 'w' || to === 'w')
         .kill('x')
         .run(1_500);
-      if (candidacies.leaderOf('job').leader !== null)
+      if (election.leaderOf('job').leader !== null)
         return 'w still names x as the leader after x has crashed';
       world.drop().run(500);
-      return candidacies.leaderOf('job').leader === 'y' ? null : 'w does not know that y leads';
+      return election.leaderOf('job').leader === 'y' ? null : 'w does not know that y leads';
     },
   },
   {

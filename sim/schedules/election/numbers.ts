@@ -1,6 +1,6 @@
 import { ELECTION_KIND, type ElectionBody } from '../../../src/election/messages.ts';
 import type { Directed } from '../directed.ts';
-import type { Candidacies } from '../../../src/election/candidate/candidacies.ts';
+import type { Election } from '../../../src/election/election.ts';
 import {
   at,
   bytes,
@@ -106,10 +106,7 @@ export const NUMBER_SCHEDULES: readonly Directed[] = [
     says: 'a late record of an earlier leader does not replace that of the present one on the disk (record.D1)',
     run: () => {
       const world = worldWithoutLeader('xy', { isDurable: true });
-      const [x, y] = ['x', 'y'].map((name) => world.election(name).candidacies) as [
-        Candidacies,
-        Candidacies,
-      ];
+      const [x, y] = ['x', 'y'].map((name) => world.election(name)) as [Election, Election];
       const late: Flight[] = [];
       // c promises the name to x and then to y, and x does not hear that. The record of x is late.
       world.network = (flight) => {
@@ -136,7 +133,7 @@ export const NUMBER_SCHEDULES: readonly Directed[] = [
     says: 'a voter that reads a record and the release of its name at once goes on',
     run: () => {
       const world = worldWithoutLeader('x', { isDurable: true }).campaign('x').run(20);
-      world.election('x').candidacies.save('job', bytes('done'));
+      world.election('x').save('job', bytes('done'));
       world.pause('c').run(4).resign('x').endJob('x').run(4);
       world.resume('c').run(500); // throws if c does
       return expectLeader(world.campaign('x').run(500), 'x');
@@ -147,13 +144,13 @@ export const NUMBER_SCHEDULES: readonly Directed[] = [
     says: 'a voter writes the records of many names at once (restart.R4)',
     run: () => {
       const world = worldWithoutLeader('x', { isDurable: true });
-      const { candidacies } = world.election('x');
+      const election = world.election('x');
       const names = Array.from({ length: 200 }, (_, i) => `n${i}`);
-      for (const name of names) candidacies.campaign(name, 0, '');
+      for (const name of names) election.campaign(name, 0, '');
       const { writes } = world.run(1_000);
-      for (const name of names) candidacies.load(name);
+      for (const name of names) election.load(name);
       const more = world.run(500).writes - writes;
-      if (names.some((name) => !candidacies.isSaved(name, 0))) return 'not all records are saved';
+      if (names.some((name) => !election.isSaved(name, 0))) return 'not all records are saved';
       return more <= 100 ? null : `three voters wrote 200 records in ${more} steps`;
     },
   },

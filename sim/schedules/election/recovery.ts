@@ -49,12 +49,12 @@ export const RECOVERY_SCHEDULES: readonly Directed[] = [
         .election('a')
         .changeVoters({ add: ['b'] }, world.now('a')); // is one already
       world.run(4_000).kill('a').run(1_500).campaign('x').run(500);
-      world.election('x').candidacies.save('job', bytes('page 7'));
+      world.election('x').save('job', bytes('page 7'));
       world.run(500).kill('x', 'c').start('a').run(3_000).disks.delete('c');
       world.startWith('c', { founded: null }).run(300).kill('c');
       world.network = ({ from, to }) => at([from, to].sort().join('') === 'bc' ? 100 : 1);
       world.startWith('c', { founded: null }).run(3_000).kill('b').run(1_500).campaign('y');
-      const found = text(world.run(2_000).election('y').candidacies.load('job').value);
+      const found = text(world.run(2_000).election('y').load('job').value);
       return found === 'page 7' ? null : 'the saved record is lost';
     },
   },
@@ -76,7 +76,7 @@ export const RECOVERY_SCHEDULES: readonly Directed[] = [
         for (const { from, message } of mail.splice(0)) x.receive(from, message, now);
         x.advance(now);
       });
-      return x.candidacies.termOf('job') === 0 ? null : 'x still leads with its old term';
+      return x.termOf('job') === 0 ? null : 'x still leads with its old term';
     },
   },
   {
@@ -98,12 +98,12 @@ export const RECOVERY_SCHEDULES: readonly Directed[] = [
     says: 'a voter that has lost its state directory, and learns the list of voters late, still asks for records (restart.R2)',
     run: () => {
       const world = grown('b', 'c').drop(between('xc')).campaign('x').run(500);
-      world.election('x').candidacies.save('job', bytes('page 7'));
+      world.election('x').save('job', bytes('page 7'));
       world.run(500).kill('b', 'x').disks.delete('b');
       world.drop(({ to, message }) => to === 'b' && message.type === 'voters');
       world.startWith('b', { founded: null }).run(4_000).drop().run(4_000).kill('a');
       world.startWith('y', { founded: null }).run(3_000).campaign('y').run(3_000);
-      const found = text(world.election('y').candidacies.load('job').value);
+      const found = text(world.election('y').load('job').value);
       return found === 'page 7' ? null : 'the saved record is lost';
     },
   },
@@ -112,15 +112,15 @@ export const RECOVERY_SCHEDULES: readonly Directed[] = [
     says: 'a voter with a full disk does not try to write for hundreds of names again and again (restart.R4)',
     run: () => {
       const world = worldWithoutLeader('x', { isDurable: true });
-      const { candidacies } = world.election('x');
-      for (const name of names(300)) candidacies.campaign(name, 0, '');
+      const election = world.election('x');
+      for (const name of names(300)) election.campaign(name, 0, '');
       world.run(2_000).isDiskFull = true;
-      for (const name of names(300)) candidacies.save(name, bytes('page 7'));
+      for (const name of names(300)) election.save(name, bytes('page 7'));
       const { length } = world.run(1_000).log;
       const tries = world.run(1_000).log.length - length;
       world.isDiskFull = false;
       world.run(3_000);
-      if (!names(300).every((name) => candidacies.isSaved(name, 1))) return 'not saved';
+      if (!names(300).every((name) => election.isSaved(name, 1))) return 'not saved';
       return tries < 100 ? null : `${tries} writes in a second`;
     },
   },
@@ -137,7 +137,7 @@ export const RECOVERY_SCHEDULES: readonly Directed[] = [
       world.runSecond('b', 3_000).isDiskFull = true;
       const { writes } = world.run(5_000);
       // b gets and sends datagrams all the time, because it is a candidate for other names.
-      for (const name of names(500)) world.run(2).election('b').candidacies.campaign(name, 0, '');
+      for (const name of names(500)) world.run(2).election('b').campaign(name, 0, '');
       const more = world.writes - writes; // of three voters, each every R/4
       return more <= 3 * 16 ? null : `${more} writes in a second`;
     },
@@ -160,10 +160,10 @@ export const RECOVERY_SCHEDULES: readonly Directed[] = [
     says: 'leaders keep their leases while the voters change, even if datagrams overtake each other (config.P7)',
     run: () => {
       const world = worldWithoutLeader('xd', { isDurable: true });
-      const { candidacies } = world.election('x');
-      for (const name of names(300)) candidacies.campaign(name, 0, '');
+      const election = world.election('x');
+      for (const name of names(300)) election.campaign(name, 0, '');
       world.campaign('x').run(2_000);
-      for (const name of names(300)) candidacies.save(name, new Uint8Array(256));
+      for (const name of names(300)) election.save(name, new Uint8Array(256));
       world.run(2_000);
       let seed = 1;
       world.network = () => at(2 + ((seed = (seed * 48_271) % 2_147_483_647) % 6));
@@ -192,7 +192,7 @@ export const RECOVERY_SCHEDULES: readonly Directed[] = [
     says: 'a voter that had no room for a name takes the bid when there is room',
     run: () => {
       const world = worldWithoutLeader('xy');
-      for (const name of names(4_096)) world.election('x').candidacies.campaign(name, 0, '');
+      for (const name of names(4_096)) world.election('x').campaign(name, 0, '');
       return expectLeader(world.run(5_000).campaign('y').run(1_000).kill('x').run(5_000), 'y');
     },
   },
@@ -201,13 +201,13 @@ export const RECOVERY_SCHEDULES: readonly Directed[] = [
     says: 'a node that gives up names that the voters do not know makes them forget no records',
     run: () => {
       const world = worldWithoutLeader('xyz', { isDurable: true }).campaign('x').run(200);
-      world.election('x').candidacies.save('job', bytes('page 7'));
+      world.election('x').save('job', bytes('page 7'));
       world.run(100).resign('x').endJob('x').run(300);
-      const { candidacies } = world.election('y');
-      for (const name of names(50)) candidacies.campaign(name, 0, '');
+      const election = world.election('y');
+      for (const name of names(50)) election.campaign(name, 0, '');
       world.run(500);
-      for (const name of names(50)) candidacies.resign(name, 'released', world.now('y'));
-      for (const name of names(50)) candidacies.jobEnded(name, candidacies.termOf(name));
+      for (const name of names(50)) election.resign(name, 'released', world.now('y'));
+      for (const name of names(50)) election.jobEnded(name, election.termOf(name));
       world.run(500);
       for (const voter of 'abc') {
         const disk = world.stop(voter).disks.get(voter)!;
@@ -223,7 +223,7 @@ export const RECOVERY_SCHEDULES: readonly Directed[] = [
         world.start(voter).run(100);
       }
       world.run(1_000).campaign('z').run(2_000);
-      const found = text(world.election('z').candidacies.load('job').value);
+      const found = text(world.election('z').load('job').value);
       return found === 'page 7' ? null : 'the saved record is lost';
     },
   },
@@ -232,7 +232,7 @@ export const RECOVERY_SCHEDULES: readonly Directed[] = [
     says: 'the voters can change while there are 4,096 names (config.P3)',
     run: () => {
       const world = worldWithoutLeader('xy', { isDurable: true });
-      for (const name of names(4_096)) world.election('x').candidacies.campaign(name, 0, '');
+      for (const name of names(4_096)) world.election('x').campaign(name, 0, '');
       world
         .run(5_000)
         .election('a')
@@ -246,7 +246,7 @@ export const RECOVERY_SCHEDULES: readonly Directed[] = [
     says: 'a voter can restart in good order while 4,096 names are led and the voters change (restart.R5)',
     run: () => {
       const world = worldWithoutLeader('x', { isDurable: true });
-      for (const name of names(4_096)) world.election('x').candidacies.campaign(name, 0, '');
+      for (const name of names(4_096)) world.election('x').campaign(name, 0, '');
       world
         .run(5_000)
         .election('a')
@@ -260,7 +260,7 @@ export const RECOVERY_SCHEDULES: readonly Directed[] = [
     says: 'a node that only asks about 4,096 names does not keep others from being led',
     run: () => {
       const world = worldWithoutLeader('xy');
-      for (const name of names(4_096)) world.election('x').candidacies.watch(name);
+      for (const name of names(4_096)) world.election('x').watch(name);
       return expectLeader(world.run(5_000).campaign('y').run(5_000), 'y');
     },
   },
@@ -269,12 +269,12 @@ export const RECOVERY_SCHEDULES: readonly Directed[] = [
     says: 'a leader that resigns while a voter restarts finds the saved record when it leads again (record.D2)',
     run: () => {
       const world = worldWithoutLeader('x', { isDurable: true }).drop(between('xc'));
-      world.campaign('x').run(100).election('x').candidacies.save('job', bytes('page 7'));
+      world.campaign('x').run(100).election('x').save('job', bytes('page 7'));
       // b keeps the name for x, but x hears of that only after it has resigned.
       world.run(20).drop(between('xc'), holds('bx')).stop('b').start('b').run(50);
       world.resign('x').endJob('x').campaign('x').drop(between('xa')).run(3_000);
       if (expectLeader(world, 'x') !== null) return 'x does not lead again';
-      const found = text(world.election('x').candidacies.load('job').value);
+      const found = text(world.election('x').load('job').value);
       return found === 'page 7' ? null : 'the saved record is lost';
     },
   },

@@ -49,16 +49,16 @@ export const RESTART_SCHEDULES: readonly Directed[] = [
     says: 'if a record reached only one voter, and the next leader did not find it, no later leader finds it (record.D1, D2)',
     run: () => {
       const world = worldWithoutLeader('xyz').campaign('x').run(100).drop(sent('xb', 'xc'));
-      const { candidacies } = world.election('x');
-      const { version } = candidacies.save('job', bytes('unseen'));
+      const election = world.election('x');
+      const { version } = election.save('job', bytes('unseen'));
       world.run(5);
-      if (candidacies.isSaved('job', version))
+      if (election.isSaved('job', version))
         return 'the record counts as saved, although only one of three voters has it';
       world.kill('x').drop(between('ya')).campaign('y').run(1_200);
-      if (text(world.election('y').candidacies.load('job').value) !== '')
+      if (text(world.election('y').load('job').value) !== '')
         return 'y finds a record that neither b nor c has';
       world.run(50).kill('y').drop(between('zc')).campaign('z').run(1_200);
-      const found = text(world.election('z').candidacies.load('job').value);
+      const found = text(world.election('z').load('job').value);
       return found === ''
         ? null
         : `z finds a record (${found}) that y, the leader before it, did not find`;
@@ -72,12 +72,12 @@ export const RESTART_SCHEDULES: readonly Directed[] = [
         .drop(between('xc', 'ya'))
         .campaign('x')
         .run(100);
-      const { candidacies } = world.election('x');
-      const { version } = candidacies.save('job', bytes('page 7'));
+      const election = world.election('x');
+      const { version } = election.save('job', bytes('page 7'));
       world.run(20);
-      if (!candidacies.isSaved('job', version)) return 'a and b have not saved the record';
+      if (!election.isSaved('job', version)) return 'a and b have not saved the record';
       world.kill('x', 'b').drop(between('ya', 'ab')).start('b').campaign('y').run(3_000);
-      const found = text(world.election('y').candidacies.load('job').value);
+      const found = text(world.election('y').load('job').value);
       return found === 'page 7' ? null : 'the saved record is lost';
     },
   },
@@ -86,11 +86,11 @@ export const RESTART_SCHEDULES: readonly Directed[] = [
     says: 'a leader that has not read the saved record yet still finds it after all voters have restarted (record.D2)',
     run: () => {
       const world = worldWithoutLeader('xy', { isDurable: true }).campaign('x').run(100);
-      world.election('x').candidacies.save('job', bytes('page 7'));
+      world.election('x').save('job', bytes('page 7'));
       world.run(20).kill('x').campaign('y').run(1_200);
       for (const voter of abc) world.stop(voter).start(voter).run(200);
       if (world.leaders().join() !== 'y') return 'y does not lead';
-      const found = text(world.election('y').candidacies.load('job').value);
+      const found = text(world.election('y').load('job').value);
       return found === 'page 7' ? null : 'y does not find the saved record';
     },
   },

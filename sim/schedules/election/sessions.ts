@@ -158,8 +158,7 @@ export const SESSION_SCHEDULES: readonly Directed[] = [
         ['x', 5],
         ['y', 0],
       ] as const) {
-        for (let i = 0; i < 500; i += 1)
-          world.election(node).candidacies.campaign(`job-${i}`, priority, '');
+        for (let i = 0; i < 500; i += 1) world.election(node).campaign(`job-${i}`, priority, '');
         world.run(500);
       }
       world.kill('x').run(300).kill('y');
@@ -198,7 +197,7 @@ export const SESSION_SCHEDULES: readonly Directed[] = [
         if (sent('xa')(flight)) count += statesIn(flight.message).length;
         return at(1);
       };
-      for (let i = 0; i < 500; i += 1) world.election('x').candidacies.campaign(`job-${i}`, 0, '');
+      for (let i = 0; i < 500; i += 1) world.election('x').campaign(`job-${i}`, 0, '');
       world.pause('a').run(200).resume('a').run(200);
       return count <= 1_500 ? null : `${count} states were sent to one voter for 500 names`;
     },
@@ -261,7 +260,7 @@ export const SESSION_SCHEDULES: readonly Directed[] = [
         late.push(flight);
         return null;
       };
-      world.election('x').candidacies.withdraw('job');
+      world.election('x').withdraw('job');
       world
         .run(1)
         .drop(between('xc', 'ya'))

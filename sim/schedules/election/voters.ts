@@ -382,12 +382,12 @@ export const VOTER_SCHEDULES: readonly Directed[] = [
       world.election('a').changeVoters({ replace: { b: 'e' } }, world.now('a'));
       world.run(8_000).start('b').run(3_000);
       if (votersAt(world, 'a') !== 'ade') return 'd and e have not become voters';
-      world.election('a').candidacies.save('job', bytes('page 7'));
+      world.election('a').save('job', bytes('page 7'));
       world.run(500).kill('d', 'e').run(2_000);
       world.election('a').forceVoters(['a', 'b', 'c'], world.now('a'));
       world.network = ({ from, to }) => at(from === 'a' || to === 'a' ? 10 : 1);
-      const { candidacies } = world.campaign('b').run(4_000).election('b');
-      if (text(candidacies.load('job').value) !== 'page 7') return 'the saved record is lost';
+      const election = world.campaign('b').run(4_000).election('b');
+      if (text(election.load('job').value) !== 'page 7') return 'the saved record is lost';
       return expectLeader(world, 'b');
     },
   },

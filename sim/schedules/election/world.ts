@@ -195,12 +195,12 @@ export class ElectionWorld {
   }
 
   campaign(...names: readonly string[]): this {
-    for (const name of names) this.election(name).candidacies.campaign('job', 0, '');
+    for (const name of names) this.election(name).campaign('job', 0, '');
     return this;
   }
 
   campaignWithPriority(name: string, priority: number): this {
-    this.election(name).candidacies.campaign('job', priority, '');
+    this.election(name).campaign('job', priority, '');
     return this;
   }
 
@@ -211,14 +211,14 @@ export class ElectionWorld {
   }
 
   resign(name: string): this {
-    this.election(name).candidacies.resign('job', 'released', this.now(name));
+    this.election(name).resign('job', 'released', this.now(name));
     return this;
   }
 
   /** Reports that the job of the present leader has ended. */
   endJob(name: string): this {
-    const { candidacies } = this.election(name);
-    candidacies.jobEnded('job', candidacies.termOf('job'));
+    const election = this.election(name);
+    election.jobEnded('job', election.termOf('job'));
     this.#check();
     return this;
   }
@@ -245,7 +245,7 @@ export class ElectionWorld {
   /** The nodes that lead by their own clocks, paused or not. */
   leaders(name = 'job'): readonly string[] {
     return [...this.processes.keys()].filter(
-      (node) => this.election(node).candidacies.leaseEndUs(name) > this.now(node).leaderUs,
+      (node) => this.election(node).leaseEndUs(name) > this.now(node).leaderUs,
     );
   }
 
@@ -270,10 +270,9 @@ export class ElectionWorld {
     for (const [name, { election, boot }] of this.processes) {
       const rate = 1 + (this.ratePpm.get(name) ?? 0) / 1e6;
       for (const leases of this.#leases) {
-        const { candidacies } = election;
-        const restUs = candidacies.leaseEndUs(leases.election) - this.now(name).leaderUs;
+        const restUs = election.leaseEndUs(leases.election) - this.now(name).leaderUs;
         const endUs = restUs > 0 ? this.nowUs + restUs / rate : -Infinity;
-        const term = candidacies.termOf(leases.election);
+        const term = election.termOf(leases.election);
         leases.check(name, boot, term, endUs, true, this.nowUs);
       }
     }

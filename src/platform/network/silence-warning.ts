@@ -19,8 +19,8 @@ const NOBODY_HERE =
 export function warnOfNoVoters(node: ClusterNode, othersFiles: readonly string[]): void {
   const { driver } = node;
   driver.setTimer(2 * WARN_AFTER_MS, () => {
-    const { candidacies, configuration } = driver.election;
-    if (configuration.voters.length === 0 && [...candidacies.names].length > 0)
+    const { names, configuration } = driver.election;
+    if (configuration.voters.length === 0 && [...names].length > 0)
       driver.events.warn('no-voters', { othersFiles: othersFiles.join(', ') });
   });
 }

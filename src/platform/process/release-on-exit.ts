@@ -19,11 +19,11 @@ export function releaseOnExit(node: ClusterNode): void {
   const release = (): void => {
     try {
       driver.run((now) => {
-        const { candidacies } = driver.election;
+        const { election } = driver;
         for (const [name, term] of [...driver.dispatch.announced]) {
           if (campaigns.isRunning(name, term)) continue;
-          candidacies.resign(name, 'shutdown', now);
-          candidacies.jobEnded(name, term);
+          election.resign(name, 'shutdown', now);
+          election.jobEnded(name, term);
         }
         driver.election.advance(now);
         driver.election.leave(now);
