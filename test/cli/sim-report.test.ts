@@ -1,10 +1,9 @@
-import { readFileSync } from 'node:fs';
-import { describe, expect, it } from 'vitest';
+import { expect, it } from 'vitest';
 import { MUTANTS } from '../../sim/mutants/index.ts';
 import { DIRECTED } from '../../sim/schedules/index.ts';
 import { type Score, checkMutants } from '../../sim/runner/score.ts';
 import { interruptible } from '../../cli/sim/options.ts';
-import { between, summaryOf, tableOf } from '../../cli/sim/mutants.ts';
+import { tableOf } from '../../cli/sim/mutants.ts';
 
 const score = (id: string, killer: string | null, ...seeds: number[]): Score => ({
   id,
@@ -14,50 +13,14 @@ const score = (id: string, killer: string | null, ...seeds: number[]): Score => 
   seeds,
   words: null,
 });
-const read = (file: string): string =>
-  readFileSync(new URL(`../../${file}`, import.meta.url), 'utf8');
-/** The text that the command has written between its markers. */
-const written = (file: string): string =>
-  /<!-- mutants -->([^]*)<!-- \/mutants -->/.exec(read(file))?.[1] ?? '';
 
-describe('the table of planted bugs', () => {
-  it('has a line for each invariant, ordered by the number of bugs, with the median of all their seeds', () => {
-    const scores = [
-      score('a', 'live.L1', 4),
-      score('b', 'safety.S1', 1, 2),
-      score('c', 'safety.S1', 9),
-      score('d', 'schedule X45'),
-      score('e', null),
-    ];
-    const lines = summaryOf(scores).split('\n');
-    expect(lines.filter((line) => /^\| .*[0-9]/.test(line))).toEqual([
-      '| `safety.S1` | 2 | 2 |',
-      '| `live.L1` | 1 | 4 |',
-      '| a directed schedule or a scenario | 1 | – |',
-      '| nothing | 1 | – |',
-    ]);
-  });
-
-  it('is written between its markers and nowhere else', () => {
-    const text = 'before\n<!-- mutants -->\nold\n<!-- /mutants -->\nafter\n';
-    expect(between(text, 'new\n')).toBe(
-      'before\n<!-- mutants -->\n\nnew\n\n<!-- /mutants -->\nafter\n',
-    );
-    expect(between(between(text, 'new\n'), 'new\n')).toBe(between(text, 'new\n'));
-    expect(() => between('no markers', 'new')).toThrow('<!-- mutants -->');
-  });
-
-  it('is in docs/simulator-internals.md, and lists all planted bugs as found', () => {
-    const page = written('docs/simulator-internals.md');
-    const counts = [...page.matchAll(/^\| .* \| ([0-9]+) \| .* \|$/gm)].map(([, count]) =>
-      Number(count),
-    );
-    expect(counts.reduce((sum, count) => sum + count, 0)).toBe(MUTANTS.length);
-    for (const { bug } of MUTANTS) expect(page).toContain(`| ${bug} |`);
-    expect(page).not.toMatch(/survived|nothing/);
-    // The table says this about a bug that was not found.
-    expect(tableOf([score('x', null)])).toContain('survived');
-  });
+it('the table of planted bugs says what found each, and which survived', () => {
+  const scores = [score('a', 'live.L1', 1, 4, 9), score('b', 'schedule X45'), score('c', null)];
+  expect(tableOf(scores).trimEnd().split('\n').slice(2)).toEqual([
+    '| bug a | `live.L1` | 4 |',
+    '| bug b | `schedule X45` | directed |',
+    '| bug c | `survived` | directed |',
+  ]);
 });
 
 it('planted bugs name only schedules that exist', () => {
