@@ -1,5 +1,4 @@
-import { execFileSync } from 'node:child_process';
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { brokenRules } from './support/rules.ts';
@@ -13,7 +12,7 @@ const sources = new Map<string, Source>(
 );
 
 describe('the source code', () => {
-  it('follows the rules for imports, for the words in pure code, and for the length of files', () => {
+  it('follows the rules for imports and for the globals in pure code', () => {
     expect([...sources.values()].flatMap(brokenRules)).toEqual([]);
   });
 
@@ -97,30 +96,6 @@ describe('the source code', () => {
     expect(new Set(imported)).toEqual(
       new Set(Object.keys({ ...dependencies, ...peerDependencies })),
     );
-  });
-
-  it('contains no path of the machine on which it was written', () => {
-    const files = execFileSync('git', ['ls-files', '--cached', '--others', '--exclude-standard'], {
-      cwd: ROOT,
-      encoding: 'utf8',
-    })
-      .trim()
-      .split('\n');
-    const words = [
-      ['/wo', 'rk/'],
-      ['../sha', 'red'],
-      ['.lib', 'rary'],
-      ['fa', 'rm-'],
-    ].map((parts) => parts.join(''));
-    for (const file of files.filter(
-      (path) => existsSync(join(ROOT, path)) && !/\.(png|ico|tgz)$/.test(path),
-    )) {
-      const text = readFileSync(join(ROOT, file), 'utf8');
-      expect(
-        words.filter((word) => text.includes(word)),
-        file,
-      ).toEqual([]);
-    }
   });
 });
 

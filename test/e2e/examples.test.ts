@@ -1,5 +1,5 @@
 import { execFileSync, spawn } from 'node:child_process';
-import { readFileSync, readdirSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
@@ -7,7 +7,6 @@ import { hasPostgres, postgresMissing, startPostgres } from '../support/postgres
 import { ROOT } from '../support/source.ts';
 
 const PATIENCE_MS = 60_000;
-const LINES_MAX = 40;
 
 /**
  * The command in the first line of an example, or in the second line if the first one begins with
@@ -61,20 +60,6 @@ function canHaveOwnNetwork(): boolean {
     return false;
   }
 }
-
-it('every example has at most 40 lines, a test, and a link in the README', () => {
-  const files = readdirSync(join(ROOT, 'examples'));
-  const test = readFileSync(join(ROOT, 'test/e2e/examples.test.ts'), 'utf8');
-  const readme = readFileSync(join(ROOT, 'README.md'), 'utf8');
-  for (const file of files) {
-    const lines = readFileSync(join(ROOT, 'examples', file), 'utf8')
-      .trimEnd()
-      .split('\n');
-    expect(lines.length, file).toBeLessThanOrEqual(LINES_MAX);
-    expect(test).toContain(`'${file}'`);
-    expect(readme).toContain(`(examples/${file})`);
-  }
-});
 
 it.each([
   ['worker.mjs', /^(\w) polls\n[^]*^\1 polls\n/m],

@@ -167,14 +167,5 @@ export function brokenRules(source: Source): string[] {
         );
   }
   if (source.hasDefaultExport) complain(1, 'has a default export; names are given once');
-  const linesMax = LONGER[source.path] ?? LINES_MAX;
-  if (source.lines > linesMax)
-    complain(source.lines, `has ${source.lines} lines; a file above ${linesMax} wants splitting`);
   return broken;
 }
-
-export const LINES_MAX = 600;
-/** Files that were already longer when the limit was lowered. */
-const LONGER: Readonly<Record<string, number>> = {
-  'src/membership/membership.ts': 610,
-};

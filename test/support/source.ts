@@ -20,7 +20,6 @@ export interface Import {
 
 export interface Source {
   readonly path: string;
-  readonly lines: number;
   readonly imports: readonly Import[];
   /**
    * The names that the code uses, not those in comments and strings. Members are written like
@@ -143,7 +142,7 @@ export function parseSource(path: string, text: string): Source {
   };
   for (const statement of parseAst(text, { lang: 'ts' }).body as unknown as Node[])
     visit(statement, null);
-  return { path, lines: lineStarts.length, imports, words, hasDefaultExport };
+  return { path, imports, words, hasDefaultExport };
 }
 
 /**
