@@ -51,7 +51,7 @@ describe('the documents', () => {
     const ID =
       /\b(?:member|merge|session|link|voter|candidate|leader|record|restart|config|part|safety|election|live|resource)\.[A-Z][0-9]+\b/g;
     const defined = [
-      ...read('docs/protocol.md').matchAll(/^- `([a-z]+\.[A-Z][0-9]+)`/gm),
+      ...PAGES.flatMap((page) => [...read(page).matchAll(/^- `([a-z]+\.[A-Z][0-9]+)` /gm)]),
       ...read('docs/invariants.md').matchAll(/^\| `([a-z]+\.[A-Z][0-9]+)`/gm),
     ].map(([, id]) => id!);
     expect(

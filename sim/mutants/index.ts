@@ -5,7 +5,7 @@ import { PART_BUGS } from './parts.ts';
 import { VOTER_BUGS } from './voters.ts';
 
 /**
- * Planted bugs that test the simulator. Each leaves out or reverses one rule of docs/protocol.md. A
+ * Planted bugs that test the simulator. Each leaves out or reverses one rule of the protocols. A
  * directed schedule, a scenario or a run from a seed must find it.
  */
 export const MUTANTS: readonly Mutant[] = [

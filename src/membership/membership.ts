@@ -55,7 +55,7 @@ import { tagsBytes } from './wire/member-update-type.ts';
  * - coming and going: `strangers`, `senders`, `join`, `admission`, `first-voters`, `leave`
  *
  * @see SWIM (Das, Gupta, Motivala 2002); Lifeguard (Dadgar, Phillips, Currey 2018).
- * `docs/protocol.md` lists the rules that comments cite.
+ * `docs/membership.md` lists the rules that comments cite.
  */
 export class Membership {
   readonly #ctx: Context;
