@@ -1,4 +1,4 @@
-import { readFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { MUTANTS } from '../../sim/mutants/index.ts';
 import type { Mutant } from '../../sim/mutants/mutant.ts';
@@ -100,11 +100,6 @@ export function withFile<T>(act: () => T): T {
   } catch (error) {
     throw new SimUsage(error instanceof Error ? error.message : String(error));
   }
-}
-
-/** @throws SimUsage */
-export function readText(path: string): string {
-  return withFile(() => readFileSync(path, 'utf8'));
 }
 
 /** @throws SimUsage */
