@@ -25,7 +25,9 @@ import type { NodeSettings } from './options/options.ts';
 import { watchJeopardy } from './leadership/jeopardy.ts';
 import { PerPartition } from './leadership/per-partition.ts';
 import { Semaphores } from './leadership/semaphore.ts';
-import type { VotersChange } from './election/reconfiguration/configuration.ts';
+import type { SilenceEvent } from './deprecated/events.ts';
+import { DeprecatedBehaviour } from './deprecated/node.ts';
+import { type VotersChange, checkWeights, currentChange } from './deprecated/voters-change.ts';
 import { VoterAdmin, type VotersChanged, type VotersView } from './node/voter-admin.ts';
 import { VoterReplacement } from './node/voter-replacement.ts';
 import type { MessageTransport } from './transport/message-transport.ts';
@@ -61,6 +63,7 @@ export class ClusterNode implements AsyncDisposable {
   readonly #store: Store | null;
   readonly #semaphores: Semaphores;
   readonly #voters: VoterAdmin;
+  readonly #deprecated: DeprecatedBehaviour;
   #replacement: VoterReplacement | null = null;
   #isWatchingJeopardy = false;
   /** @internal Null if this node has no key. */
@@ -84,6 +87,7 @@ export class ClusterNode implements AsyncDisposable {
     this.perPartition = new PerPartition(this.driver);
     this.#semaphores = new Semaphores(this.campaigns);
     this.#voters = new VoterAdmin(this.driver);
+    this.#deprecated = new DeprecatedBehaviour(this.driver, this.campaigns);
     this.driver.dispatch.tenures = this.campaigns;
     this.driver.dispatch.partitions = (change) => this.perPartition.onChange(change);
   }
@@ -279,7 +283,19 @@ export class ClusterNode implements AsyncDisposable {
       this.#isWatchingJeopardy = true; // this costs timers, so begin only when there is a listener
       watchJeopardy(this.driver, this.driver.dispatch.announced);
     }
+    this.#deprecated.onListener(event);
     return this.driver.events.on(event, listener);
+  }
+
+  /**
+   * Calls `listener` when a member has been suspected or failed for `afterMs`, and again when that
+   * member is back or has left.
+   *
+   * @returns A function that removes the listener.
+   * @deprecated Use the events `suspected`, `failed`, `recovered`, `joined` and `left`.
+   */
+  onSilence(afterMs: number, listener: (event: SilenceEvent) => void): () => void {
+    return this.#deprecated.silences.watch(afterMs, listener);
   }
 
   // ── elections ──
@@ -296,6 +312,7 @@ export class ClusterNode implements AsyncDisposable {
    */
   async lead(name: string, job: Job, options: LeadOptions = {}): Promise<void> {
     const candidate = checkCandidacy(this.driver.settings, name, options);
+    this.#deprecated.onCampaign(options);
     return lead(this.driver, this.campaigns, name, job, candidate, options);
   }
 
@@ -308,6 +325,7 @@ export class ClusterNode implements AsyncDisposable {
    */
   async campaign(name: string, options: CampaignOptions = {}): Promise<Lease> {
     const candidate = checkCandidacy(this.driver.settings, name, options);
+    this.#deprecated.onCampaign(options);
     return (await this.campaigns.campaign(name, candidate, options.signal)).lease;
   }
 
@@ -324,6 +342,7 @@ export class ClusterNode implements AsyncDisposable {
     options: CampaignOptions & { readonly waitMs?: number } = {},
   ): Promise<Lease | null> {
     const candidate = checkCandidacy(this.driver.settings, name, options);
+    this.#deprecated.onCampaign(options);
     return this.campaigns.tryAcquire(
       name,
       candidate,
@@ -343,6 +362,7 @@ export class ClusterNode implements AsyncDisposable {
    */
   async acquireSlot(name: string, holders: number, options: CampaignOptions = {}): Promise<Lease> {
     const candidate = checkCandidacy(this.driver.settings, `${name}#${holders}`, options);
+    this.#deprecated.onCampaign(options);
     return this.#semaphores.acquire(name, holders, candidate, options.signal);
   }
 
@@ -442,11 +462,11 @@ export class ClusterNode implements AsyncDisposable {
    * what the change was waiting for). Steps that are done by then are not undone. `ERR_OPTIONS` if a
    * name is not valid; `ERR_CLOSED`.
    */
-  changeVoters(
+  async changeVoters(
     change: VotersChange,
     options: { readonly signal?: AbortSignal } = {},
   ): Promise<VotersChanged> {
-    return this.#voters.change(change, options.signal);
+    return this.#voters.change(currentChange(change), options.signal);
   }
 
   /**
@@ -457,10 +477,12 @@ export class ClusterNode implements AsyncDisposable {
    * **Make sure that the former voters do not run anywhere.** Until they hear of the new list, they
    * may have a leader of their own.
    *
+   * @param weights Deprecated: each voter has one vote, so only equal weights are accepted.
    * @throws BellwetherError `ERR_NO_STATE_DIR` if this node has no state directory or cannot write
    * to it; `ERR_VOTERS` if there are no voters yet; `ERR_OPTIONS`; `ERR_CLOSED`
    */
-  forceVoters(voters: readonly string[]): VotersChanged {
+  forceVoters(voters: readonly string[], weights?: readonly number[]): VotersChanged {
+    checkWeights(weights);
     return this.#voters.force(voters);
   }
 

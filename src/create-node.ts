@@ -4,6 +4,8 @@ import { optionsError } from './options/election-options.ts';
 import { loggerOfConsole } from './common/logger.ts';
 import { isLoopback, portOf } from './common/address.ts';
 import { BellwetherError } from './common/errors.ts';
+import { assertFounded } from './deprecated/founding.ts';
+import { ignoredOptions, withoutEffect } from './deprecated/options.ts';
 import { withGivenVoters } from './node/join-errors.ts';
 import { logEvents } from './node/event-text.ts';
 import { ms } from './common/clocks.ts';
@@ -59,7 +61,8 @@ export async function checkedSettings(
     .replace(/[^\x21-\x7e]/g, '-')
     .slice(0, 64);
   const { bind, advertise, zone } = checkOptions(options, label, hostName);
-  return { ...settingsOf(options, hostName, bind, advertise), zone };
+  const ignored = ignoredOptions(options).map((option) => label?.(option) ?? option);
+  return { ...settingsOf(options, hostName, bind, advertise), zone, ignoredOptions: ignored };
 }
 
 /**
@@ -111,6 +114,14 @@ export async function openNode(
   const wire = new DatagramMessageTransport(transport, settings.cluster, logger);
   const node = new ClusterNode({ ...roomy, election }, wire, runtime, logger, state);
   logEvents(node, logger);
+  if (options.logger === undefined)
+    node.on('warning', ({ code, details }) => {
+      if (code === 'deprecated')
+        process.emitWarning(
+          `bellwether: ${withoutEffect(String(details['options']))}`,
+          'DeprecationWarning',
+        );
+    });
   // Each job adds a listener, and Node 20 warns of a leak above ten.
   setMaxListeners(0, node.driver.closing.signal);
   beforeOpen(node);
@@ -154,6 +165,7 @@ export async function openNode(
     );
   }
   try {
+    if (options.bootstrapExpect !== undefined) await assertFounded(node.driver);
     if (options.onOverrun === 'exit') {
       const thread = await startWatchdogThread();
       if (node.isClosed) thread.stop();

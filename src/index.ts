@@ -31,7 +31,7 @@ export type {
 export type { Merge, PartitionLease } from './leadership/partition-lease.ts';
 /** The voters, and how to change them. */
 export type { VotersChanged, VotersView } from './node/voter-admin.ts';
-export type { VotersChange } from './election/reconfiguration/configuration.ts';
+export type { VotersChange } from './deprecated/voters-change.ts';
 /** What a node knows about the leader of an election. */
 export type { LeaderInfo } from './node/leader-info.ts';
 /** What event listeners get. */
@@ -69,3 +69,6 @@ export type { Address } from './common/address.ts';
 /** The class of all errors of this library. Test `code`. */
 export { BellwetherError } from './common/errors.ts';
 export type { ErrorCode, ErrorDetails } from './common/errors.ts';
+
+/** Names from release 0.1. */
+export type * from './deprecated/types.ts';

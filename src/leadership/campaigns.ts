@@ -1,13 +1,14 @@
 import { type CandidateOptions, optionsError } from '../options/election-options.ts';
 import { ms } from '../common/clocks.ts';
 import { BellwetherError } from '../common/errors.ts';
+import type { DeprecatedCampaignOptions } from '../deprecated/options.ts';
 import { NAMES_MAX } from '../election/candidate/candidacies.ts';
 import type { LostReason } from '../election/host.ts';
 import type { NodeDriver } from '../node/driver.ts';
 import { type Lease, type Tenure, createTenure } from './lease.ts';
 import { type Outcome, abortsWith, pause, untilElected } from './waiting.ts';
 
-export interface CampaignOptions {
+export interface CampaignOptions extends DeprecatedCampaignOptions {
   /** Ends the candidacy. If this node was elected at that very moment, it keeps the lease. */
   readonly signal?: AbortSignal;
   /** −1,000 to 1,000; nodes with a higher priority lead first. Default: the node's priority. */
@@ -40,6 +41,7 @@ export class Campaigns {
   readonly #reserved = new Map<string, CandidateOptions>();
   /** Tenures whose lease has ended while the application still works under them. */
   readonly #overdue = new Map<string, Tenure>();
+  #isEligible = true;
 
   constructor(driver: NodeDriver) {
     this.#driver = driver;
@@ -136,6 +138,21 @@ export class Campaigns {
       });
     candidate.priority = priority;
     this.#driver.run(() => this.#driver.election.setPriority(name, priority));
+  }
+
+  /** While this node is not eligible, its campaigns wait without bidding, and it leads nothing. */
+  setEligible(isEligible: boolean): void {
+    if (isEligible === this.#isEligible) return;
+    this.#isEligible = isEligible;
+    for (const campaign of [...this.#campaigns.values()]) {
+      const { name, candidate } = campaign;
+      if (isEligible) {
+        if (campaign.tenure === null) this.#becomeCandidate(name, candidate);
+        continue;
+      }
+      this.#driver.run(() => this.#driver.election.withdraw(name));
+      campaign.tenure?.resign('released', null);
+    }
   }
 
   /**
@@ -237,6 +254,7 @@ export class Campaigns {
 
   /** @returns False if this node already has as many elections as it may. */
   #becomeCandidate(name: string, { priority, group }: CandidateOptions): boolean {
+    if (!this.#isEligible) return true;
     const { election } = this.#driver;
     return this.#driver.run(() => election.campaign(name, priority, group));
   }

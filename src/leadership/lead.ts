@@ -14,7 +14,7 @@ import { abortsWith, every, pause, untilAborted } from './waiting.ts';
 export type Job = (lease: Lease) => unknown;
 
 export interface LeadOptions
-  extends JobOptions, StepDownOptions, Pick<CampaignOptions, 'priority' | 'group'> {}
+  extends JobOptions, StepDownOptions, Pick<CampaignOptions, 'priority' | 'group' | 'fair'> {}
 
 /** Implements `ClusterNode.lead`. The caller has checked the name and the options. */
 export async function lead(

@@ -3,6 +3,7 @@ import type { Logger } from '../common/logger.ts';
 import type { Address } from '../common/address.ts';
 import type { Member, MemberState } from '../common/member.ts';
 import { ms } from '../common/clocks.ts';
+import type { DeprecatedEvents } from '../deprecated/events.ts';
 import type { ElectionConfig } from '../election/settings.ts';
 import type { ElectionChange, LostReason, NoLeaderReason, Takeover } from '../election/host.ts';
 import type { MembershipChange, SelfState } from '../membership/host.ts';
@@ -136,7 +137,7 @@ export interface QuorumEvent {
 }
 
 /** The events of a node, and what their listeners get. */
-export interface NodeEvents {
+export interface NodeEvents extends DeprecatedEvents {
   /** The socket is open, and the node begins to join. `address` is where other nodes send to. */
   started: { readonly address: Address; readonly incarnation: number };
   /** A new member has joined, or one that had failed or left has come back. */

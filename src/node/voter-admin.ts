@@ -17,6 +17,8 @@ const NO_VOTERS = 'there are no voters yet; create the cluster with `bellwether 
 export interface VotersView extends VotersEvent {
   /** How many voters make a majority. */
   readonly needed: number;
+  /** How many voters there are. */
+  readonly total: number;
   /**
    * What a change of the voters by this node is waiting for, in words. Null if there is no such
    * change.
@@ -41,7 +43,8 @@ export class VoterAdmin {
   get view(): VotersView {
     const { configuration, isSettled, needed, change } = this.#driver.election;
     const { waitsFor } = change;
-    return { ...votersEvent(configuration, isSettled), needed, waitsFor };
+    const total = configuration.voters.length;
+    return { ...votersEvent(configuration, isSettled), needed, total, waitsFor };
   }
 
   /** See `ClusterNode.changeVoters`. */

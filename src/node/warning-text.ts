@@ -1,3 +1,4 @@
+import { withoutEffect } from '../deprecated/options.ts';
 import { duration } from '../common/words.ts';
 
 type Details = Readonly<Record<string, string | number | boolean>>;
@@ -14,6 +15,7 @@ const SENTENCES: Readonly<Record<string, (details: Details) => string>> = {
     `${from} sends datagrams that are not encrypted; it is a node without a key, or a stranger`,
   'unknown-key': ({ from }) =>
     `${from} sends datagrams that were encrypted with another key, or for another cluster; check the key file and the cluster name there and here`,
+  deprecated: ({ options }) => withoutEffect(String(options)),
   'no-key': () =>
     'anybody who can send datagrams to this node can take over the cluster; make a key with `bellwether keygen` and give it to every node',
   unsealed: ({ sealing }) =>

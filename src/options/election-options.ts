@@ -56,8 +56,20 @@ export function checkCandidacy(
       `this node cannot lead '${name}': its role is ${settings.role}`,
       { election: name },
     );
+  if (isNeverEligible(settings))
+    throw new BellwetherError(
+      'ERR_NOT_CANDIDATE',
+      `this node cannot lead '${name}': with leaders: 'voters' only voters lead, and ${settings.name} is none`,
+      { election: name },
+    );
   if (priority !== undefined) checkPriority(priority);
   return { priority: priority ?? settings.priority, group: group ?? '' };
+}
+
+/** Whether only voters may lead, and this node can never become one. */
+export function isNeverEligible({ leaders, name, election }: NodeSettings): boolean {
+  const isVoter = election.founded?.voters.includes(name) === true;
+  return leaders === 'voters' && !isVoter && !election.isDurable;
 }
 
 export function optionsError(problem: string): BellwetherError {

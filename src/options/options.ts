@@ -3,6 +3,7 @@ import type { Logger } from '../common/logger.ts';
 import type { Sealing } from '../common/sealing.ts';
 import { us } from '../common/clocks.ts';
 import type { Tags } from '../common/member.ts';
+import { type DeprecatedOptions, type Leaders, ignoredOptions } from '../deprecated/options.ts';
 import type { ElectionConfig } from '../election/settings.ts';
 import { namedVoters } from '../election/reconfiguration/configuration.ts';
 import type { MembershipConfig } from '../membership/config.ts';
@@ -15,7 +16,7 @@ export type Role = 'candidate' | 'witness' | 'observer';
  * The options of `createNode`. All of them have defaults, but a node can only lead if it has
  * `voters` or a `stateDir`. All times are in milliseconds.
  */
-export interface NodeOptions {
+export interface NodeOptions extends DeprecatedOptions {
   /**
    * The cluster's name. Datagrams of other clusters are counted and ignored. Default: `default`.
    */
@@ -192,6 +193,9 @@ export interface NodeSettings {
   readonly tags: Tags;
   readonly priority: number;
   readonly role: Role;
+  readonly leaders?: Leaders;
+  /** The deprecated options that were given and do nothing, as the caller names them. */
+  readonly ignoredOptions?: readonly string[];
   readonly receiveBufferBytes: number | null;
   /** 0: voters are never replaced. */
   readonly replaceVoterAfterMs: number;
@@ -257,6 +261,8 @@ export function settingsOf(
     tags: options.tags ?? {},
     priority: options.priority ?? 0,
     role: options.role ?? 'candidate',
+    leaders: options.leaders ?? 'any',
+    ignoredOptions: ignoredOptions(options),
     receiveBufferBytes: options.receiveBufferBytes ?? null,
     replaceVoterAfterMs: options.replaceVoterAfterMs ?? 600_000,
     votersWanted: options.votersWanted ?? null,

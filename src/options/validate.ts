@@ -13,6 +13,7 @@ import { BellwetherError } from '../common/errors.ts';
 import { VOTER_NAMES_LENGTH_MAX } from '../common/limits.ts';
 import { KEYS_MAX, SECRET_BYTES } from '../common/sealing.ts';
 import type { Tags } from '../common/member.ts';
+import { EQUAL_WEIGHTS, areEqual } from '../deprecated/options.ts';
 import { TAGS_MAX_BYTES } from '../membership/limits.ts';
 import { type NodeOptions, electionTimes, leaseWorthMs } from './options.ts';
 import { isReservedTag } from '../common/reserved-tags.ts';
@@ -179,6 +180,15 @@ const entries = {
       path === undefined ? 'must have debug, info, warn and error' : 'must be a function',
   ),
   signal: v.instance(AbortSignal, 'must be an AbortSignal'),
+  // Deprecated:
+  leaders: oneOf('any', 'voters'),
+  reclaim: flag,
+  weights: v.pipe(
+    list(whole(1, 10), 31),
+    v.check((weights) => areEqual(weights), EQUAL_WEIGHTS),
+  ),
+  weight: whole(1, 10),
+  bootstrapExpect: whole(1, 31),
 } satisfies Record<keyof NodeOptions, v.GenericSchema>;
 
 /** `v.strictObject` would report only the first unknown option; `unknownOptions` reports all. */
