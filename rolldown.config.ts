@@ -1,7 +1,7 @@
-import { readFileSync, readdirSync } from 'node:fs';
-import { join, relative, sep } from 'node:path';
+import { relative, sep } from 'node:path';
 import { type Plugin, defineConfig } from 'rolldown';
 import manifest from './package.json' with { type: 'json' };
+import { embedded, embeddedPrograms, licences } from './rolldown.plugins.ts';
 
 const installed = new RegExp(`^(${Object.keys(manifest.dependencies).join('|')})(/|$)`);
 
@@ -19,36 +19,17 @@ const sharedFiles: Plugin = {
   },
 };
 
-/** The licences of all bundled packages, which must go where their code goes. */
-const licences: Plugin = {
-  name: 'licences',
-  generateBundle(_, files) {
-    const folders = Object.values(files)
-      .flatMap((file) => (file.type === 'chunk' ? file.moduleIds : []))
-      .flatMap((id) => /^.*[\\/]node_modules[\\/](@[^\\/]+[\\/])?[^\\/]+/.exec(id)?.[0] ?? []);
-    const texts = [...new Set(folders)].sort().map((folder) => {
-      const { name, version } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as {
-        name: string;
-        version: string;
-      };
-      const licence = readdirSync(folder).find((file) => /^licen[cs]e/i.test(file));
-      if (licence === undefined)
-        throw new Error(`${name} is bundled and has no file with its licence`);
-      return `${name} ${version}\n\n${readFileSync(join(folder, licence), 'utf8').trim()}\n`;
-    });
-    this.emitFile({
-      type: 'asset',
-      fileName: 'THIRD-PARTY-LICENSES.txt',
-      source: texts.join(`\n${'-'.repeat(80)}\n\n`),
-    });
-  },
-};
-
 export default defineConfig([
+  {
+    input: embeddedPrograms,
+    plugins: [embedded(), licences],
+    output: { dir: 'dist/embedded', cleanDir: true },
+  },
   {
     input: 'src/index.ts',
     platform: 'node',
     external: installed,
+    plugins: [embedded()],
     output: { dir: 'dist', entryFileNames: '[name].js', chunkFileNames: '[name].js' },
   },
   {

@@ -1,31 +1,34 @@
 import { defineConfig } from 'vitest/config';
+import { embedded } from './rolldown.plugins.ts';
+
+/** A test that is slow or needs root has such a name. `npm test` leaves it out. */
+const LONG = '**/*.long.test.ts';
+
+/** Virtual time. */
+const unit = {
+  maxWorkers: 2, // by default one less than there are processors
+  testTimeout: 60_000,
+};
+
+/** Real processes, sockets and time: two files at a time, on the command line as it is built. */
+const e2e = {
+  globalSetup: ['test/support/build.ts'],
+  maxWorkers: 2,
+  // A busy machine can hold a process up for longer than any test allows. The report says which
+  // needed this.
+  retry: process.env['CI'] === undefined ? 0 : 1,
+  sequence: { groupOrder: 1 },
+  testTimeout: 30_000,
+  hookTimeout: 30_000,
+};
+
+const projects = [
+  { ...unit, name: 'unit', include: ['test/**/*.test.ts'], exclude: ['test/e2e/**', LONG] },
+  { ...unit, name: 'unit-long', include: [`test/${LONG}`], exclude: ['test/e2e/**'] },
+  { ...e2e, name: 'e2e', include: ['test/e2e/**/*.test.ts'], exclude: [LONG] },
+  { ...e2e, name: 'e2e-long', include: [`test/e2e/${LONG}`] },
+];
 
 export default defineConfig({
-  test: {
-    projects: [
-      {
-        test: {
-          name: 'unit',
-          include: ['test/**/*.test.ts'],
-          exclude: ['test/e2e/**'],
-          maxWorkers: 2, // by default one less than there are processors
-          testTimeout: 60_000,
-        },
-      },
-      // Real processes, sockets and time: two files at a time, on the command line as it is built.
-      {
-        test: {
-          name: 'e2e',
-          include: ['test/e2e/**/*.test.ts'],
-          globalSetup: ['test/support/build.ts'],
-          maxWorkers: 2,
-          // A busy machine can hold a process up for longer than any test allows. The report says which needed this.
-          retry: process.env['CI'] === undefined ? 0 : 1,
-          sequence: { groupOrder: 1 },
-          testTimeout: 30_000,
-          hookTimeout: 30_000,
-        },
-      },
-    ],
-  },
+  test: { projects: projects.map((test) => ({ plugins: [embedded()], test })) },
 });

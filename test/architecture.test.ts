@@ -69,6 +69,7 @@ describe('the source code', () => {
     const entries = [
       'src/index.ts',
       'src/platform/metrics.ts',
+      ...filesBelow('src/embedded'),
       'cli/main.ts',
       'cli/demo/child.ts',
       'cli/exec/guard.ts',

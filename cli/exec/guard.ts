@@ -1,9 +1,11 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { Socket } from 'node:net';
 import { uptime } from 'node:os';
-import { runInThisContext } from 'node:vm';
 import { LeaderClock } from '../../src/common/leader-clock.ts';
-import { type ReleaseDatagrams, RELEASE } from '../../src/platform/process/companion.ts';
+import {
+  type ReleaseDatagrams,
+  releaseWhenGone,
+} from '../../src/platform/process/release-when-gone.ts';
 import { monoMs } from '../common/output.ts';
 import { CommandProcesses } from './command-processes.ts';
 import { type Ending, type GuardOptions, type ToGuard, onMessage, send } from './guard-messages.ts';
@@ -188,6 +190,5 @@ function finish(how: Ending): void {
  */
 function end(): void {
   if (releaseDatagrams === null) process.exit(0);
-  const release = runInThisContext(RELEASE) as (releaseDatagrams: ReleaseDatagrams) => void;
-  release(releaseDatagrams);
+  releaseWhenGone(releaseDatagrams);
 }

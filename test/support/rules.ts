@@ -84,6 +84,7 @@ const MAY_IMPORT: Readonly<
     ],
     types: ['src/'],
   },
+  'src/embedded/': { any: ['src/'] },
   'src/create-node.ts': { any: ['src/'] },
   'src/init-cluster.ts': { any: ['src/'] },
   'src/index.ts': { any: ['src/'] },
@@ -104,6 +105,7 @@ const MAY_IMPORT: Readonly<
 
 /** Folders and files that may use the modules of Node.js. */
 const MACHINE = [
+  'src/embedded/',
   'src/platform/',
   'src/transport/sealing/',
   'src/create-node.ts',

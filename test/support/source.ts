@@ -43,7 +43,7 @@ export function filesBelow(folder: string): string[] {
   return readdirSync(join(ROOT, folder), { withFileTypes: true })
     .flatMap((entry) => {
       const path = `${folder}/${entry.name}`;
-      return entry.isDirectory() ? filesBelow(path) : path.endsWith('.ts') ? [path] : [];
+      return entry.isDirectory() ? filesBelow(path) : /(?<!\.d)\.ts$/.test(path) ? [path] : [];
     })
     .sort();
 }
@@ -68,6 +68,8 @@ export function parseSource(path: string, text: string): Source {
         : (source as Node);
     // Workers import built files.
     const name = String(written['value']).replace(/^(\..*)\.js$/, '$1.ts');
+    // An embedded program is a string to its importer; its own imports are checked in its file.
+    if (name.startsWith('#embedded/')) return;
     const target = name.startsWith('.') ? relative(ROOT, resolve(ROOT, dirname(path), name)) : name;
     imports.push({ target, line: lineOf(node), typeOnly, dynamic });
   };

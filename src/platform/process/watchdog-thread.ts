@@ -1,27 +1,6 @@
 import { Worker } from 'node:worker_threads';
+import { source } from '#embedded/watchdog';
 import { BellwetherError } from '../../common/errors.ts';
-
-/**
- * The code of the thread. It only reads one shared number, so nothing can delay it, and kills the
- * process when that time has come. The code is a string, because a bundler would lose a separate
- * file.
- *
- * The thread writes its message before the kill, and waits for this for at most 10 ms. It does not
- * write synchronously: if no process reads standard error, a full pipe would block the thread.
- */
-const SOURCE = `
-const load = process.getBuiltinModule;
-const endUs = new BigInt64Array(load('node:worker_threads').workerData);
-const pause = new Int32Array(new SharedArrayBuffer(4));
-const overUs = () => {
-  const end = Atomics.load(endUs, 0);
-  return end === 0n ? 0 : Number(process.hrtime.bigint() / 1000n - end);
-};
-while (overUs() <= 0) Atomics.wait(pause, 0, 0, 5);
-const kill = () => process.kill(process.pid, 'SIGKILL');
-setTimeout(kill, 10);
-load('node:fs').write(2, 'bellwether: a lease ended ' + overUs() / 1000 + ' ms ago and this process did not notice, so it is killed\\n', kill);
-`;
 
 export interface WatchdogThread {
   /**
@@ -41,7 +20,7 @@ export async function startWatchdogThread(): Promise<WatchdogThread> {
   try {
     // The thread does not get the flags and the environment of the process, which may preload
     // modules into every thread.
-    const worker = new Worker(SOURCE, {
+    const worker = new Worker(source, {
       eval: true,
       execArgv: [],
       env: {},

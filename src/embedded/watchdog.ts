@@ -1,0 +1,24 @@
+import { write } from 'node:fs';
+import { workerData } from 'node:worker_threads';
+
+// The thread of `onOverrun: 'exit'`. It only reads one shared number, so nothing can delay it, and
+// kills the process when that time has come.
+const endUs = new BigInt64Array(workerData as SharedArrayBuffer);
+const pause = new Int32Array(new SharedArrayBuffer(4));
+
+function overUs(): number {
+  const end = Atomics.load(endUs, 0);
+  return end === 0n ? 0 : Number(process.hrtime.bigint() / 1_000n - end);
+}
+
+while (overUs() <= 0) Atomics.wait(pause, 0, 0, 5);
+
+// The message gets 10 ms at most. A synchronous write would block for good on a full pipe.
+const kill = (): void => void process.kill(process.pid, 'SIGKILL');
+setTimeout(kill, 10);
+const ago = `${overUs() / 1_000} ms ago`;
+write(
+  2,
+  `bellwether: a lease ended ${ago} and this process did not notice, so it is killed\n`,
+  kill,
+);
