@@ -55,17 +55,32 @@ const MAY_IMPORT: Readonly<
     any: ['src/common/', 'src/membership/wire/codec.ts', 'src/election/messages.ts'],
     types: ['src/membership/wire/messages.ts'],
   },
-  'src/options/': { any: ['src/common/', 'src/membership/', 'src/election/'] },
+  'src/options/': { any: ['src/common/', 'src/membership/', 'src/election/', 'src/deprecated/'] },
   'src/node/': {
-    any: ['src/common/', 'src/membership/', 'src/election/', 'src/transport/', 'src/options/'],
+    any: [
+      'src/common/',
+      'src/deprecated/',
+      'src/membership/',
+      'src/election/',
+      'src/transport/',
+      'src/options/',
+    ],
   },
   'src/leadership/': {
-    any: ['src/common/', 'src/membership/', 'src/election/', 'src/transport/', 'src/options/'],
+    any: [
+      'src/common/',
+      'src/deprecated/',
+      'src/membership/',
+      'src/election/',
+      'src/transport/',
+      'src/options/',
+    ],
     types: ['src/node/driver.ts'],
   },
   'src/cluster-node.ts': {
     any: [
       'src/common/',
+      'src/deprecated/',
       'src/membership/',
       'src/election/',
       'src/transport/',
@@ -84,6 +99,10 @@ const MAY_IMPORT: Readonly<
     ],
     types: ['src/'],
   },
+  'src/deprecated/': {
+    any: ['src/common/', 'src/options/election-options.ts', 'src/leadership/waiting.ts'],
+    types: ['src/'],
+  },
   'src/embedded/': { any: ['src/'] },
   'src/create-node.ts': { any: ['src/'] },
   'src/init-cluster.ts': { any: ['src/'] },
@@ -91,6 +110,7 @@ const MAY_IMPORT: Readonly<
   'sim/': {
     any: [
       'src/common/',
+      'src/deprecated/',
       'src/membership/',
       'src/election/',
       'src/transport/',
