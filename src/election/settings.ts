@@ -1,5 +1,6 @@
 import { LEADER_CLOCK_LAG_US } from '../common/leader-clock.ts';
 import type { Configuration } from './reconfiguration/configuration.ts';
+export type { StateChange } from './persistence.ts';
 import type { Body, Instance, SavedRecord } from './messages.ts';
 
 /** The settings of the election. Times are in microseconds. */
