@@ -1,10 +1,7 @@
-import {
-  checkCandidacy,
-  checkElectionName,
-  checkPriority,
-  optionsError,
-} from './options/election-options.ts';
-import { type CampaignOptions, Campaigns } from './leadership/campaigns.ts';
+import * as is from './options/arguments.ts';
+import { checkCandidacy, checkElectionName, checkPriority } from './options/election-options.ts';
+import * as rules from './options/method-rules.ts';
+import { CAMPAIGN_OPTIONS, type CampaignOptions, Campaigns } from './leadership/campaigns.ts';
 import type { Address } from './common/address.ts';
 import type { BellwetherError } from './common/errors.ts';
 import type { Logger } from './common/logger.ts';
@@ -13,10 +10,10 @@ import { ms } from './common/clocks.ts';
 import { type Member, type Tags, instanceOf } from './common/member.ts';
 import { NAMES_MAX } from './election/candidate/candidacies.ts';
 import type { PersistentState, ShutdownState } from './election/settings.ts';
-import type { NodeEvents } from './node/events.ts';
+import { EVENT_NAMES, type NodeEvents } from './node/events.ts';
 import { explainNode } from './node/explain.ts';
 import { type Health, healthOf, metricsOf } from './node/status.ts';
-import { type Job, type LeadOptions, lead } from './leadership/lead.ts';
+import { type Job, LEAD_OPTIONS, type LeadOptions, lead } from './leadership/lead.ts';
 import type { Lease } from './leadership/lease.ts';
 import type { SelfState } from './membership/host.ts';
 import { NodeDriver } from './node/driver.ts';
@@ -42,6 +39,24 @@ export interface Store {
   write(state: PersistentState): boolean;
   writeShutdown(state: ShutdownState): boolean;
 }
+
+const CLOSE_OPTIONS = { timeoutMs: is.millis() };
+const SIGNAL_OPTION = { signal: is.signal };
+const TRY_OPTIONS = { ...CAMPAIGN_OPTIONS, waitMs: is.millis() };
+const VOTERS_CHANGE: is.Schema<VotersChange> = {
+  add: rules.names,
+  remove: rules.names,
+  replace: rules.object,
+  include: rules.names,
+  exclude: rules.names,
+  weigh: rules.object,
+};
+
+/** An unknown event is never emitted, so a misspelt name would pass in silence. */
+const eventName: is.Rule = (value) =>
+  EVENT_NAMES.includes(value as keyof NodeEvents)
+    ? null
+    : { doubtful: `is unknown${is.didYouMean(String(value), EVENT_NAMES)}`, use: value };
 
 /**
  * One node of a cluster. It knows which members are running and which node leads each election, and
@@ -187,9 +202,12 @@ export class ClusterNode implements AsyncDisposable {
    * @throws BellwetherError `ERR_OPTIONS`
    */
   close(options: { readonly timeoutMs?: number } = {}): Promise<void> {
+    try {
+      options = this.driver.check.options('close', options, CLOSE_OPTIONS);
+    } catch (error) {
+      return Promise.reject(error);
+    }
     const { timeoutMs = ms(this.driver.settings.election.drainTimeoutUs) + 1_000 } = options;
-    if (!(timeoutMs >= 0))
-      return Promise.reject(optionsError(`timeoutMs must be at least 0 ms; it is ${timeoutMs}`));
     if (this.#closing !== null) return this.#closing;
     let begun = (_: Promise<void>): void => {};
     // Set this first, because a listener may call `close` again.
@@ -266,19 +284,27 @@ export class ClusterNode implements AsyncDisposable {
   /**
    * Replaces this node's tags, except those that it writes itself (`~…` and `leader:…`).
    *
-   * @throws BellwetherError `ERR_OPTIONS` if all tags together have more than 512 bytes.
+   * @throws BellwetherError `ERR_OPTIONS` if a value is not a string, or if all tags together have
+   * more than 512 bytes.
    */
   setTags(tags: Tags): void {
+    this.driver.check.one('setTags', 'tags', tags, rules.tags);
     this.driver.changeTags((all) => all.setTags(tags));
   }
 
   /**
-   * Calls `listener` for each event of this type. If the listener throws, the error is logged, and
-   * nothing else happens.
+   * Calls `listener` for each event of this type. If the listener throws or rejects, the error is
+   * logged, and nothing else happens. The first listeners of `warning` also get the warnings that
+   * were raised before `createNode` resolved.
    *
    * @returns A function that removes the listener.
    */
-  on<K extends keyof NodeEvents>(event: K, listener: (event: NodeEvents[K]) => void): () => void {
+  on<K extends keyof NodeEvents>(
+    event: K,
+    listener: (event: NodeEvents[K]) => unknown,
+  ): () => void {
+    this.driver.check.one('on', 'event', event, eventName);
+    this.driver.check.one('on', 'listener', listener, is.callable);
     if (event === 'jeopardy' && !this.#isWatchingJeopardy) {
       this.#isWatchingJeopardy = true; // this costs timers, so begin only when there is a listener
       watchJeopardy(this.driver, this.driver.dispatch.announced);
@@ -295,6 +321,7 @@ export class ClusterNode implements AsyncDisposable {
    * @deprecated Use the events `suspected`, `failed`, `recovered`, `joined` and `left`.
    */
   onSilence(afterMs: number, listener: (event: SilenceEvent) => void): () => void {
+    this.driver.check.one('onSilence', 'listener', listener, is.callable);
     return this.#deprecated.silences.watch(afterMs, listener);
   }
 
@@ -311,6 +338,8 @@ export class ClusterNode implements AsyncDisposable {
    * error.
    */
   async lead(name: string, job: Job, options: LeadOptions = {}): Promise<void> {
+    this.driver.check.one('lead', 'job', job, is.callable);
+    options = this.driver.check.options('lead', options, LEAD_OPTIONS);
     const candidate = checkCandidacy(this.driver.settings, name, options);
     this.#deprecated.onCampaign(options);
     return lead(this.driver, this.campaigns, name, job, candidate, options);
@@ -324,6 +353,7 @@ export class ClusterNode implements AsyncDisposable {
    * reason of `options.signal` if it aborts.
    */
   async campaign(name: string, options: CampaignOptions = {}): Promise<Lease> {
+    options = this.driver.check.options('campaign', options, CAMPAIGN_OPTIONS);
     const candidate = checkCandidacy(this.driver.settings, name, options);
     this.#deprecated.onCampaign(options);
     return (await this.campaigns.campaign(name, candidate, options.signal)).lease;
@@ -341,6 +371,7 @@ export class ClusterNode implements AsyncDisposable {
     name: string,
     options: CampaignOptions & { readonly waitMs?: number } = {},
   ): Promise<Lease | null> {
+    options = this.driver.check.options('tryAcquire', options, TRY_OPTIONS);
     const candidate = checkCandidacy(this.driver.settings, name, options);
     this.#deprecated.onCampaign(options);
     return this.campaigns.tryAcquire(
@@ -361,6 +392,8 @@ export class ClusterNode implements AsyncDisposable {
    * or waits for one.
    */
   async acquireSlot(name: string, holders: number, options: CampaignOptions = {}): Promise<Lease> {
+    name = this.driver.check.one('acquireSlot', 'name', name, is.storedText);
+    options = this.driver.check.options('acquireSlot', options, CAMPAIGN_OPTIONS);
     const candidate = checkCandidacy(this.driver.settings, `${name}#${holders}`, options);
     this.#deprecated.onCampaign(options);
     return this.#semaphores.acquire(name, holders, candidate, options.signal);
@@ -401,6 +434,7 @@ export class ClusterNode implements AsyncDisposable {
     options: { readonly signal?: AbortSignal } = {},
   ): AsyncIterableIterator<LeaderInfo> {
     checkElectionName(name);
+    options = this.driver.check.options('observe', options, SIGNAL_OPTION);
     if (!this.isClosed && options.signal?.aborted !== true) {
       this.#follow(name);
       return this.driver.dispatch.leaders.read(name, this.knownLeader(name), options.signal);
@@ -426,7 +460,7 @@ export class ClusterNode implements AsyncDisposable {
    * `lost` is emitted before this returns.
    */
   isHeld(name: string): boolean {
-    return this.driver.isHeld(name);
+    return this.driver.isHeld(this.driver.check.one('isHeld', 'name', name, rules.askedName));
   }
 
   /**
@@ -438,6 +472,7 @@ export class ClusterNode implements AsyncDisposable {
    * `name` and does not lead it.
    */
   setPriority(name: string, priority: number): void {
+    this.driver.check.one('setPriority', 'name', name, is.text);
     checkPriority(priority);
     this.campaigns.setPriority(name, priority);
   }
@@ -466,6 +501,9 @@ export class ClusterNode implements AsyncDisposable {
     change: VotersChange,
     options: { readonly signal?: AbortSignal } = {},
   ): Promise<VotersChanged> {
+    this.driver.check.one('changeVoters', 'change', change, rules.object);
+    change = this.driver.check.options('changeVoters', change, VOTERS_CHANGE);
+    options = this.driver.check.options('changeVoters', options, SIGNAL_OPTION);
     return this.#voters.change(currentChange(change), options.signal);
   }
 
@@ -483,7 +521,7 @@ export class ClusterNode implements AsyncDisposable {
    */
   forceVoters(voters: readonly string[], weights?: readonly number[]): VotersChanged {
     checkWeights(weights);
-    return this.#voters.force(voters);
+    return this.#voters.force(this.driver.check.one('forceVoters', 'voters', voters, rules.names));
   }
 
   /**
@@ -492,6 +530,8 @@ export class ClusterNode implements AsyncDisposable {
    * @param about An election or a member. Default: this node and all its elections.
    */
   explain(about?: string): readonly string[] {
+    if (about !== undefined)
+      about = this.driver.check.one('explain', 'about', about, is.lenient(is.text, String));
     return explainNode(this.driver, about);
   }
 

@@ -1,7 +1,7 @@
 import { setMaxListeners } from 'node:events';
 import { hostname } from 'node:os';
 import { optionsError } from './options/election-options.ts';
-import { loggerOfConsole } from './common/logger.ts';
+import { loggerOf } from './platform/logger.ts';
 import { isLoopback, portOf } from './common/address.ts';
 import { BellwetherError } from './common/errors.ts';
 import { assertFounded } from './deprecated/founding.ts';
@@ -20,7 +20,7 @@ import { PeerCache } from './platform/storage/peer-cache.ts';
 import { type ReleaseDatagrams, startCompanion } from './platform/process/companion.ts';
 import { updateReleaseDatagrams } from './platform/process/release-datagrams.ts';
 import { releaseOnExit } from './platform/process/release-on-exit.ts';
-import { createRuntime, errorsToStderr } from './platform/runtime.ts';
+import { createRuntime } from './platform/runtime.ts';
 import { VoterStateFile } from './platform/storage/voter-state-file.ts';
 import { LOCAL_NETWORK, Seeds } from './platform/network/seeds.ts';
 import type { Transport } from './transport/transport.ts';
@@ -98,8 +98,7 @@ export async function openNode(
   keepReleaseDatagrams: ((releaseDatagrams: ReleaseDatagrams) => void) | null = null,
 ): Promise<ClusterNode> {
   options.signal?.throwIfAborted();
-  const { logger: given = errorsToStderr } = options;
-  const logger = given === console ? loggerOfConsole(console) : given;
+  const logger = loggerOf(options.logger);
   const keys = await Keys.find(options, settings.cluster);
   const roomy = keys === null ? settings : withRoomForSeal(settings);
   const runtime = createRuntime(await drawBoot());
@@ -114,6 +113,7 @@ export async function openNode(
   const wire = new DatagramMessageTransport(transport, settings.cluster, logger);
   const node = new ClusterNode({ ...roomy, election }, wire, runtime, logger, state);
   logEvents(node, logger);
+  const endStart = node.driver.events.keepStartWarnings();
   if (options.logger === undefined)
     node.on('warning', ({ code, details }) => {
       if (code === 'deprecated')
@@ -176,7 +176,10 @@ export async function openNode(
     await node.close(); // the caller never gets this node, so nothing else would close it
     throw error;
   }
-  if (node.isClosed) return node; // it was refused meanwhile, and the rest would never end
+  if (node.isClosed) {
+    endStart();
+    return node; // it was refused meanwhile, and the rest would never end
+  }
   remembered?.follow(node);
   if (keys?.exposedFile != null)
     node.driver.events.warn('key-file-exposed', { file: keys.exposedFile });
@@ -200,5 +203,6 @@ export async function openNode(
   const close = (): void => void node.close();
   options.signal?.addEventListener('abort', close, { once: true });
   node.on('closed', () => options.signal?.removeEventListener('abort', close));
+  endStart();
   return node;
 }

@@ -1,5 +1,5 @@
 import { Command, type Option } from 'commander';
-import { nearest } from '../../src/options/validate.ts';
+import { nearest } from '../../src/options/describe.ts';
 import { UsageError, writeNow } from './output.ts';
 
 const PREFIX = 'BELLWETHER_';

@@ -1,4 +1,3 @@
-import { silentLogger } from '../../src/common/logger.ts';
 import type { ElectionChange } from '../../src/election/host.ts';
 import type { MembershipChange } from '../../src/membership/host.ts';
 import type { PartChange } from '../../src/election/per-partition/part-claim.ts';
@@ -131,7 +130,7 @@ export class Application implements ApplicationPort {
     if (stepDown === undefined)
       ofProcess.set(
         election,
-        (stepDown = { policy: this.#policyOf(machine, election, plan.turns), end: () => {} }),
+        (stepDown = { policy: this.#policyOf(machine, plan.turns), end: () => {} }),
       );
     stepDown.end();
     stepDown.end = this.#stepDown(machine, process, election, stepDown.policy);
@@ -193,7 +192,7 @@ export class Application implements ApplicationPort {
     let isOver = !policy.begin(nowMs());
     const check = (): void => {
       if (isOver) return;
-      const verdict = policy.check(process.node.successor(election), nowMs());
+      const verdict = policy.check(() => process.node.successor(election), nowMs());
       if (verdict === null) this.#later(machine, process, renewUs, check);
       else if (!this.#world.isCalm) process.node.resign(election, verdict.reason, verdict.to);
     };
@@ -203,7 +202,6 @@ export class Application implements ApplicationPort {
 
   #policyOf(
     machine: Machine,
-    election: string,
     { preemptAfterUs, maxTenureUs }: NonNullable<Plan['turns']>,
   ): StepDownPolicy {
     const options = {
@@ -212,11 +210,9 @@ export class Application implements ApplicationPort {
       ...(maxTenureUs === undefined ? {} : { maxTenureMs: maxTenureUs / 1_000 }),
     };
     return new StepDownPolicy(
-      election,
       { priority: machine.plan.priority, group: '' },
       options,
       timingOf(this.#world.plan.timing).election.renewUs / 1_000,
-      silentLogger,
       () => this.#world.marks.hit('warning-unhealthy-leader'),
     );
   }

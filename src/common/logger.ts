@@ -1,3 +1,5 @@
+import { guard } from './guard.ts';
+
 /** A logger like pino: the object comes first, then the text. */
 export interface Logger {
   debug(facts: object, text: string): void;
@@ -22,14 +24,84 @@ export const silentLogger: Logger = {
 export function loggerOfConsole(
   output: Readonly<Record<'info' | 'warn' | 'error', (...data: unknown[]) => void>>,
 ): Logger {
-  const thrown = (facts: { readonly err?: unknown; readonly error?: unknown }): unknown[] => {
-    const reason = facts.err ?? facts.error;
-    return reason === undefined ? [] : [reason];
-  };
   return {
     debug: () => {},
     info: (_, text) => output.info(text),
     warn: (facts, text) => output.warn(text, ...thrown(facts)),
     error: (facts, text) => output.error(text, ...thrown(facts)),
   };
+}
+
+/** A logger that never throws or rejects. */
+export class GuardedLogger implements Logger {
+  /** How many lines were lost because the user's logger threw or rejected. */
+  failures = 0;
+  readonly #logger: Logger;
+
+  private constructor(logger: Logger) {
+    this.#logger = logger;
+  }
+
+  /** Wraps `logger`, unless it is wrapped already. */
+  static of(logger: Logger): GuardedLogger {
+    return logger instanceof GuardedLogger ? logger : new GuardedLogger(logger);
+  }
+
+  readonly debug = this.#level('debug');
+  readonly info = this.#level('info');
+  readonly warn = this.#level('warn');
+  readonly error = this.#level('error');
+
+  #level(level: keyof Logger): (facts: object, text: string) => void {
+    const failed = (): void => void (this.failures += 1);
+    return (facts, text) => guard(() => this.#logger[level](facts, text), failed);
+  }
+}
+
+/**
+ * Adapts the logger that the user gave to the order of arguments that it expects.
+ *
+ * No property says which order that is. So well-known libraries are recognised by properties of
+ * their own, and any other logger is called like pino.
+ */
+export function adaptLogger(given: Logger): Logger {
+  const has = (...keys: readonly string[]): boolean => keys.every((key) => key in given);
+  const isConsole = has('log', 'dir', 'table');
+  if (isConsole) return loggerOfConsole(given as unknown as Parameters<typeof loggerOfConsole>[0]);
+  const isWinston = has('transports', 'log');
+  if (isWinston) return eachLevel(given, (facts, text) => [text, winstonFields(facts)]);
+  const isLog4js = has('category', 'addContext');
+  const isConsola = has('withTag', 'addReporter');
+  const isLoglevel = has('methodFactory', 'setLevel');
+  if (isLog4js || isConsola || isLoglevel)
+    return eachLevel(given, (facts, text) => [text, ...thrown(facts)]);
+  return eachLevel(given, (facts, text) => [readAs(facts, text), text]);
+}
+
+function eachLevel(
+  given: Logger,
+  argumentsOf: (facts: object, text: string) => readonly unknown[],
+): Logger {
+  const logger = given as Readonly<Record<keyof Logger, (...data: readonly unknown[]) => unknown>>;
+  const at =
+    (level: keyof Logger) =>
+    (facts: object, text: string): unknown =>
+      logger[level](...argumentsOf(facts, text));
+  return { debug: at('debug'), info: at('info'), warn: at('warn'), error: at('error') };
+}
+
+/** An unknown logger may take the facts for the text. It then prints the text all the same. */
+const readAs = (facts: object, text: string): object =>
+  Object.defineProperty({ ...facts }, 'toString', { value: () => text });
+
+/** Winston appends a field `message` to the text, and writes an error in a field as `{}`. */
+function winstonFields(facts: object): object {
+  const { message: _, err, ...fields } = facts as Readonly<Record<string, unknown>>;
+  if (err === undefined) return fields;
+  return err instanceof Error ? { ...fields, stack: err.stack } : { ...fields, err };
+}
+
+function thrown(facts: { readonly err?: unknown; readonly error?: unknown }): unknown[] {
+  const reason = facts.err ?? facts.error;
+  return reason === undefined ? [] : [reason];
 }

@@ -1,3 +1,5 @@
+import * as is from '../options/arguments.ts';
+import { priority } from '../options/method-rules.ts';
 import { type CandidateOptions, optionsError } from '../options/election-options.ts';
 import { ms } from '../common/clocks.ts';
 import { BellwetherError } from '../common/errors.ts';
@@ -19,6 +21,13 @@ export interface CampaignOptions extends DeprecatedCampaignOptions {
    */
   readonly group?: string;
 }
+
+export const CAMPAIGN_OPTIONS: is.Schema<CampaignOptions> = {
+  signal: is.signal,
+  priority,
+  group: is.name,
+  fair: is.anything,
+};
 
 interface Campaign extends Outcome<Tenure> {
   readonly name: string;
@@ -92,7 +101,6 @@ export class Campaigns {
     waitMs: number,
     signal: AbortSignal | undefined,
   ): Promise<Lease | null> {
-    if (!(waitMs >= 0)) throw optionsError(`waitMs must be at least 0 ms; it is ${waitMs}`);
     const timeout = abortsWith(signal);
     let isOver = false;
     const cancel = this.#driver.setTimer(waitMs, () => {

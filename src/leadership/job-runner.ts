@@ -1,4 +1,4 @@
-import { optionsError } from '../options/election-options.ts';
+import * as is from '../options/arguments.ts';
 import { ms } from '../common/clocks.ts';
 import type { NodeDriver } from '../node/driver.ts';
 import { abortsWith, pause } from './waiting.ts';
@@ -21,6 +21,11 @@ export interface JobOptions {
    */
   readonly onError?: 'retry' | 'resign' | 'throw';
 }
+
+export const JOB_OPTIONS: is.Schema<JobOptions> = {
+  signal: is.signal,
+  onError: is.oneOf('retry', 'resign', 'throw'),
+};
 
 /** The part of a lease that `runJob` needs. */
 interface JobLease {
@@ -72,8 +77,6 @@ export async function runJob<L extends JobLease>(
   { signal, onError = 'retry' }: JobOptions,
   campaign: (over: AbortSignal) => Promise<JobTenure<L> | null>,
 ): Promise<void> {
-  if (!['retry', 'resign', 'throw'].includes(onError))
-    throw optionsError(`onError must be retry, resign or throw; it is ${String(onError)}`);
   const over = abortsWith(signal, driver.closing.signal);
   let failures = 0;
 

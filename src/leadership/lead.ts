@@ -1,11 +1,18 @@
 import { ms } from '../common/clocks.ts';
 import type { NodeDriver } from '../node/driver.ts';
 import type { CandidateOptions } from '../options/election-options.ts';
-import type { CampaignOptions, Campaigns } from './campaigns.ts';
-import { type JobOptions, runJob } from './job-runner.ts';
+import type { Schema } from '../options/arguments.ts';
+import { CAMPAIGN_OPTIONS, type CampaignOptions, type Campaigns } from './campaigns.ts';
+import { HealthCheck } from './health-check.ts';
+import { JOB_OPTIONS, type JobOptions, runJob } from './job-runner.ts';
 import type { Lease, Tenure } from './lease.ts';
-import { type StepDownOptions, StepDownPolicy } from './step-down.ts';
-import { abortsWith, every, pause, untilAborted } from './waiting.ts';
+import {
+  STEP_DOWN_OPTIONS,
+  type StepDownOptions,
+  StepDownPolicy,
+  type Successor,
+} from './step-down.ts';
+import { abortsWith, pause } from './waiting.ts';
 
 /**
  * The work of a leader. It runs until it is done or `lease.signal` aborts. When it returns while
@@ -16,7 +23,18 @@ export type Job = (lease: Lease) => unknown;
 export interface LeadOptions
   extends JobOptions, StepDownOptions, Pick<CampaignOptions, 'priority' | 'group' | 'fair'> {}
 
-/** Implements `ClusterNode.lead`. The caller has checked the name and the options. */
+export const LEAD_OPTIONS: Schema<LeadOptions> = {
+  ...CAMPAIGN_OPTIONS,
+  ...JOB_OPTIONS,
+  ...STEP_DOWN_OPTIONS,
+};
+
+/**
+ * Implements `ClusterNode.lead`. The caller has checked the name and the options.
+ *
+ * `isHealthy` is called after an `await` and never from a timer's callback. So it runs in the
+ * AsyncLocalStorage context of this call, and not in that of whichever call has set the one timer.
+ */
 export async function lead(
   driver: NodeDriver,
   campaigns: Campaigns,
@@ -26,50 +44,65 @@ export async function lead(
   options: LeadOptions,
 ): Promise<void> {
   const renewMs = ms(driver.settings.election.renewUs);
-  const policy = new StepDownPolicy(name, candidate, options, renewMs, driver.logger, () =>
+  const leaseMs = ms(driver.settings.election.leaseUs);
+  const policy = new StepDownPolicy(candidate, options, renewMs, () =>
     driver.events.warn('unhealthy-leader', { election: name }),
   );
+  const health =
+    options.isHealthy === undefined
+      ? null
+      : new HealthCheck(name, options.isHealthy, { renewMs, leaseMs }, driver.logger);
   const nowMs = (): number => ms(driver.runtime.elapsedUs());
 
-  const untilHealthy = async (over: AbortSignal): Promise<void> => {
-    while (!over.aborted && !policy.mayBeCandidate()) await pause(driver, renewMs, over);
+  /** @returns False if `over` has aborted first. */
+  const nextRenewal = async (over: AbortSignal): Promise<boolean> => {
+    await pause(driver, renewMs, over);
+    return !over.aborted;
   };
 
-  /** Gives up the candidacy when this node is no longer healthy. */
-  const checkWhileCandidate = (giveUp: () => void): (() => void) =>
-    options.isHealthy === undefined
-      ? () => {}
-      : every(driver, renewMs, () => {
-          if (policy.isHealthy) return false;
-          giveUp();
-          return true;
-        });
+  const untilHealthy = async (check: HealthCheck, over: AbortSignal): Promise<void> => {
+    check.forget();
+    const waiting = abortsWith(over);
+    const judge = (isHealthy: boolean | null): void => {
+      if (isHealthy !== null && policy.mayBeCandidate(isHealthy)) waiting.abort();
+    };
+    check.onAnswer = () => judge(check.take());
+    while (!waiting.signal.aborted) {
+      judge(check.poll());
+      await pause(driver, renewMs, waiting.signal);
+    }
+    check.onAnswer = () => {};
+    waiting.end();
+  };
+
+  /** Settles when this node is no longer healthy, or `over` aborts. */
+  const untilUnhealthy = async (check: HealthCheck, over: AbortSignal): Promise<void> => {
+    while (await nextRenewal(over)) if (check.poll() === false) return;
+  };
 
   /** Steps down when the policy says so. */
-  const checkWhileLeading = ({ lease, resign }: Tenure): void => {
-    if (!policy.begin(nowMs())) return;
-    const stop = every(driver, renewMs, () => {
-      const successor = driver.election.nextOf(name);
-      const verdict = policy.check(successor, nowMs());
-      if (verdict !== null) resign(verdict.reason, verdict.to);
-      return verdict !== null;
-    });
-    void untilAborted(lease.signal).then(stop);
+  const checkWhileLeading = async ({ lease, resign }: Tenure): Promise<void> => {
+    const successorOf = (): Successor | null => driver.election.nextOf(name);
+    while (await nextRenewal(lease.signal)) {
+      const verdict = policy.check(successorOf, nowMs(), health === null || health.poll());
+      if (verdict !== null) return resign(verdict.reason, verdict.to);
+    }
   };
 
   const campaign = async (over: AbortSignal): Promise<Tenure | null> => {
-    await untilHealthy(over);
+    // The caller can add listeners, or change the priority, before the first bid.
+    await (health === null ? null : untilHealthy(health, over));
     const candidacy = abortsWith(over);
-    const stopChecking = checkWhileCandidate(candidacy.abort);
+    if (health !== null) void untilUnhealthy(health, candidacy.signal).then(candidacy.abort);
     try {
       const tenure = await campaigns.campaign(name, candidate, candidacy.signal);
-      checkWhileLeading(tenure);
+      if (policy.begin(nowMs())) void checkWhileLeading(tenure);
       return tenure;
     } catch (error) {
       if (candidacy.signal.aborted) return null;
       throw error;
     } finally {
-      stopChecking();
+      if (health !== null) candidacy.abort();
       candidacy.end();
     }
   };

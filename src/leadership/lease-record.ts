@@ -1,6 +1,7 @@
 import { BellwetherError } from '../common/errors.ts';
 import { RECORD_MAX, type SavedRecord } from '../election/messages.ts';
 import type { NodeDriver } from '../node/driver.ts';
+import { storedText } from '../options/arguments.ts';
 import { optionsError } from '../options/election-options.ts';
 
 /** A short text that the leaders of one election pass on to each other. The voters store it. */
@@ -16,7 +17,8 @@ export interface LeaseRecord {
    * @returns Resolves when a majority of the voters has the text. The next leader will then find
    * it.
    * @throws BellwetherError `ERR_NOT_LEADER` if the lease ended before that. The next leader then
-   * finds this text or the one before. `ERR_OPTIONS` if the text is too long.
+   * finds this text or the one before. `ERR_OPTIONS` if the text is too long, or if `value`
+   * could not be read back unchanged, like an object or binary data.
    */
   readonly save: (value: string) => Promise<void>;
   /**
@@ -28,6 +30,10 @@ export interface LeaseRecord {
    */
   readonly saved: () => Promise<string | null>;
 }
+
+const encoder = new TextEncoder();
+/** By default, a decoder drops a byte order mark at the start. */
+const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 
 /**
  * Creates the functions `save` and `saved` of a lease. They work until another node may lead, so
@@ -76,7 +82,7 @@ export function createLeaseRecord(
 
   return {
     async save(value) {
-      const bytes = new TextEncoder().encode(value);
+      const bytes = encoder.encode(driver.check.one('save', 'value', value, storedText));
       if (bytes.length > RECORD_MAX)
         throw optionsError(
           `a saved value must have at most ${RECORD_MAX} bytes; it has ${bytes.length}`,
@@ -85,7 +91,7 @@ export function createLeaseRecord(
     },
     async saved() {
       const { value } = await confirmed(() => election.load(name));
-      return value === null ? null : new TextDecoder().decode(value);
+      return value === null ? null : decoder.decode(value);
     },
   };
 }

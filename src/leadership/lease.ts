@@ -3,7 +3,9 @@ import { BellwetherError } from '../common/errors.ts';
 import { CLOCK_TERMS_END } from '../common/step-limit.ts';
 import type { LostReason } from '../election/host.ts';
 import type { NodeDriver } from '../node/driver.ts';
+import * as is from '../options/arguments.ts';
 import { optionsError } from '../options/election-options.ts';
+import * as rules from '../options/method-rules.ts';
 import { isInJeopardy } from './jeopardy.ts';
 import type { JobTenure } from './job-runner.ts';
 import { createLeaseRecord, type LeaseRecord } from './lease-record.ts';
@@ -128,6 +130,8 @@ export interface Tenure extends JobTenure<Lease> {
   end(): void;
 }
 
+const anyTime = is.numeric((value) => !Number.isNaN(value), 'must be a number of milliseconds');
+
 export function createTenure(
   driver: NodeDriver,
   name: string,
@@ -148,7 +152,8 @@ export function createTenure(
   // Ask the driver first, because it may report the loss.
   const isHeld = (): boolean => driver.isHeld(name) && lostReason === null;
   const remainingMs = (): number => (isHeld() ? Math.max(0, driver.remainingMs(name)) : 0);
-  const assertHeld = (minMs = 0): void => {
+  const assertHeld = (least?: number): void => {
+    const minMs = driver.check.one('assertHeld', 'minMs', least ?? 0, anyTime);
     const leftMs = remainingMs();
     if (lostReason === null && leftMs > 0 && leftMs >= minMs) return;
     const why =
@@ -184,6 +189,7 @@ export function createTenure(
     else await finish();
   };
   const handover = async (to: string | null = null): Promise<void> => {
+    if (to !== null) driver.check.one('handover', 'to', to, is.name);
     assertHeld();
     await assertCanHandOver(driver, name, to).finally(assertHeld); // it may be lost by now
     resign('handover', to);
@@ -204,14 +210,16 @@ export function createTenure(
     });
     assertHeld();
   };
-  const reportStale = (seenTerm: number): boolean => {
+  const reportStale = (seen: number): boolean => {
+    const seenTerm = driver.check.one('reportStale', 'seenTerm', seen, rules.seenTerm);
     if (seenTerm >= CLOCK_TERMS_END)
       throw optionsError(`no leader has ever had the term ${seenTerm}; correct it in the resource`);
     if (!(seenTerm > term)) return false;
     driver.run((now) => election.requireHigherTerm(name, seenTerm, now));
     return true;
   };
-  const setPayload = (payload: string): void => {
+  const setPayload = (given: string): void => {
+    const payload = driver.check.one('setPayload', 'payload', given, is.storedText);
     assertHeld();
     driver.changeTags((tags) => tags.setPayload(name, term, payload));
   };

@@ -1,8 +1,10 @@
-import { checkElectionName, checkPriority, optionsError } from '../options/election-options.ts';
+import * as is from '../options/arguments.ts';
+import { checkElectionName } from '../options/election-options.ts';
+import { priority } from '../options/method-rules.ts';
 import { BellwetherError } from '../common/errors.ts';
 import { ms, us } from '../common/clocks.ts';
 import type { NodeDriver } from '../node/driver.ts';
-import { type JobOptions, runJob } from './job-runner.ts';
+import { JOB_OPTIONS, type JobOptions, runJob } from './job-runner.ts';
 import type { MembershipConfig } from '../membership/config.ts';
 import { tokenOf } from '../election/per-partition/part-claim.ts';
 import type { PartChange, PartLostReason } from '../election/per-partition/part-claim.ts';
@@ -34,6 +36,17 @@ export interface PartitionOptions {
    */
   readonly onMerge?: (merge: Merge) => void;
 }
+
+const PARTITION_OPTIONS: is.Schema<PartitionOptions> = {
+  signal: is.signal,
+  priority,
+  stableAfterMs: is.millis(0, 3_600_000),
+  onMerge: is.callable,
+};
+const LEAD_OPTIONS: is.Schema<PartitionOptions & JobOptions> = {
+  ...PARTITION_OPTIONS,
+  ...JOB_OPTIONS,
+};
 
 /**
  * The leader of the part to which this node belongs. Both fields are null if no leader is known.
@@ -82,6 +95,7 @@ export class PerPartition {
    * reason of `options.signal` if it aborts.
    */
   async campaign(name: string, options: PartitionOptions = {}): Promise<PartitionLease> {
+    options = this.#driver.check.options('perPartition.campaign', options, PARTITION_OPTIONS);
     return (await this.#campaign(name, options, false)).lease;
   }
 
@@ -97,6 +111,8 @@ export class PerPartition {
     job: (lease: PartitionLease) => unknown,
     options: PartitionOptions & JobOptions = {},
   ): Promise<void> {
+    this.#driver.check.one('perPartition.lead', 'job', job, is.callable);
+    options = this.#driver.check.options('perPartition.lead', options, LEAD_OPTIONS);
     let former: PartitionTenure | null = null;
     const campaign = async (over: AbortSignal): Promise<PartitionTenure | null> => {
       if (former?.lostReason === 'released')
@@ -202,9 +218,6 @@ export class PerPartition {
       stableAfterMs = stableAfterMsOf(this.#driver.settings.membership),
     } = options;
     checkElectionName(name);
-    checkPriority(priority);
-    if (!(stableAfterMs >= 0 && stableAfterMs <= 3_600_000))
-      throw optionsError(`stableAfterMs must be 0 to 3,600,000 ms; it is ${stableAfterMs}`);
     if (this.#driver.settings.role !== 'candidate')
       throw new BellwetherError(
         'ERR_NOT_CANDIDATE',

@@ -1,3 +1,4 @@
+import { show } from '../options/describe.ts';
 import { type CandidateOptions, optionsError } from '../options/election-options.ts';
 import type { Campaigns } from './campaigns.ts';
 import { BellwetherError } from '../common/errors.ts';
@@ -37,7 +38,7 @@ export class Semaphores {
     signal: AbortSignal | undefined,
   ): Promise<Lease> {
     if (!Number.isInteger(holders) || holders < 1 || holders > HOLDERS_MAX)
-      throw optionsError(`holders must be 1 to ${HOLDERS_MAX}; it is ${holders}`);
+      throw optionsError(`holders must be 1 to ${HOLDERS_MAX}; it is ${show(holders)}`);
     if (this.#taken.has(name))
       throw new BellwetherError(
         'ERR_BUSY',

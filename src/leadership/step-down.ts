@@ -1,6 +1,6 @@
-import type { Logger } from '../common/logger.ts';
+import * as is from '../options/arguments.ts';
 import type { LostReason } from '../election/host.ts';
-import { type CandidateOptions, optionsError } from '../options/election-options.ts';
+import type { CandidateOptions } from '../options/election-options.ts';
 
 /** When a leader steps down although it could go on. By default, it never does. */
 export interface StepDownOptions {
@@ -23,12 +23,16 @@ export interface StepDownOptions {
    */
   readonly maxTenureMs?: number;
   /**
-   * The library calls this function once per renewal time (`renewMs`). While it returns false or
-   * throws, this node is no candidate. A leader hands over after three such answers in a row, and
-   * becomes a candidate again after three good ones. If no other candidate can lead, it goes on
-   * leading and raises the warning `unhealthy-leader`.
+   * The library calls this function once per renewal time (`renewMs`), unless its last promise is
+   * still pending. While it answers false, throws or rejects, this node is no candidate. The same
+   * holds if it does not answer within `leaseMs`, or one second if that is longer. No job begins
+   * before the first answer.
+   *
+   * A leader hands over after three bad answers in a row, and becomes a candidate again after three
+   * good ones. If no other candidate can lead, it goes on leading and raises the warning
+   * `unhealthy-leader`.
    */
-  readonly isHealthy?: () => boolean;
+  readonly isHealthy?: () => boolean | PromiseLike<boolean>;
   /**
    * Whether an unhealthy leader steps down even if no other candidate can lead. Default: false,
    * because an unhealthy leader is often better than none.
@@ -36,11 +40,21 @@ export interface StepDownOptions {
   readonly resignAnyway?: boolean;
 }
 
-function checkOptions({ preemptAfterMs, minTenureMs, maxTenureMs }: StepDownOptions): void {
-  for (const [name, value] of Object.entries({ preemptAfterMs, minTenureMs, maxTenureMs }))
-    if (value !== undefined && !(value >= 0 && value <= 2_147_483_647))
-      throw optionsError(`${name} must be 0 to 2,147,483,647 ms; it is ${value}`);
+/** The node that would lead next. */
+export interface Successor {
+  readonly name: string;
+  readonly priority: number;
 }
+
+const tenureTime = is.millis(0, 2_147_483_647);
+
+export const STEP_DOWN_OPTIONS: is.Schema<StepDownOptions> = {
+  preemptAfterMs: tenureTime,
+  minTenureMs: tenureTime,
+  maxTenureMs: tenureTime,
+  isHealthy: is.callable,
+  resignAnyway: is.lenient(is.flag, () => false),
+};
 
 /** The default of `minTenureMs`. */
 const MIN_TENURE_MS = 60_000;
@@ -58,11 +72,9 @@ const ANSWERS = 3;
  * candidate.
  */
 export class StepDownPolicy {
-  readonly #name: string;
   readonly #candidate: CandidateOptions;
   readonly #options: StepDownOptions;
   readonly #renewMs: number;
-  readonly #logger: Logger;
   readonly #onUnhealthyLeader: () => void;
   /** How many times this node was preempted lately, and when last. */
   #preempted = { times: 0, atMs: -Infinity };
@@ -78,44 +90,22 @@ export class StepDownPolicy {
   #preemptMs = Infinity;
   #better: { readonly name: string; forMs: number } | null = null;
 
-  /**
-   * @param onUnhealthyLeader Called when an unhealthy leader has to go on leading.
-   * @throws BellwetherError `ERR_OPTIONS`
-   */
+  /** @param onUnhealthyLeader Called when an unhealthy leader has to go on leading. */
   constructor(
-    name: string,
     candidate: CandidateOptions,
     options: StepDownOptions,
     renewMs: number,
-    logger: Logger,
     onUnhealthyLeader: () => void,
   ) {
-    checkOptions(options);
-    this.#name = name;
     this.#candidate = candidate;
     this.#options = options;
     this.#renewMs = renewMs;
-    this.#logger = logger;
     this.#onUnhealthyLeader = onUnhealthyLeader;
   }
 
-  get isHealthy(): boolean {
-    try {
-      return this.#options.isHealthy?.() ?? true;
-    } catch (error) {
-      this.#logger.warn(
-        { election: this.#name, err: error },
-        `isHealthy of '${this.#name}' threw, which counts as not healthy`,
-      );
-      return false;
-    }
-  }
-
-  /**
-   * Whether this node may be a candidate. Call this once per renewal time until it returns true.
-   */
-  mayBeCandidate(): boolean {
-    this.#good = this.isHealthy ? this.#good + 1 : 0;
+  /** Whether this node may be a candidate. Call this with each answer until it returns true. */
+  mayBeCandidate(isHealthy: boolean): boolean {
+    this.#good = isHealthy ? this.#good + 1 : 0;
     if (this.#good < this.#goodNeeded) return false;
     this.#good = 0;
     return true;
@@ -139,22 +129,28 @@ export class StepDownPolicy {
   /**
    * Decides whether the leader steps down. Call this once per renewal time.
    *
-   * @param successor The next leader if this one steps down; null: no other node is a candidate at
-   * a majority of the voters.
+   * @param successorOf Returns the next leader if this one steps down; null: no other node is a
+   * candidate at a majority of the voters. It may have to ask another thread, so it is called only
+   * if the answer matters.
+   * @param isHealthy Null if no new answer has come.
    * @returns Why this node steps down, and for which node; null: it goes on leading.
    */
   check(
-    successor: { readonly name: string; readonly priority: number } | null,
+    successorOf: () => Successor | null,
     nowMs: number,
+    isHealthy: boolean | null = true,
   ): { readonly reason: LostReason; readonly to: string | null } | null {
     const { minTenureMs = MIN_TENURE_MS, maxTenureMs = Infinity, resignAnyway } = this.#options;
     this.#ledMs += this.#renewMs;
-    this.#bad = this.isHealthy ? 0 : this.#bad + 1;
+    if (isHealthy !== null) this.#bad = isHealthy ? 0 : this.#bad + 1;
+    if (this.#bad < ANSWERS && this.#preemptMs === Infinity && this.#ledMs < maxTenureMs)
+      return null;
+    const successor = successorOf();
     if (this.#bad >= ANSWERS && (successor !== null || resignAnyway === true)) {
       this.#goodNeeded = ANSWERS;
       return { reason: 'unhealthy', to: successor?.name ?? null };
     }
-    if (this.#bad === ANSWERS) this.#onUnhealthyLeader();
+    if (this.#bad === ANSWERS && isHealthy === false) this.#onUnhealthyLeader();
     if (successor === null || successor.priority <= this.#candidate.priority) this.#better = null;
     else if (this.#better?.name === successor.name) this.#better.forMs += this.#renewMs;
     else this.#better = { name: successor.name, forMs: 0 };

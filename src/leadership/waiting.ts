@@ -67,22 +67,6 @@ export function pause(driver: NodeDriver, forMs: number, signal: AbortSignal): P
 }
 
 /**
- * Calls `check` once per `periodMs` until it returns true.
- *
- * @returns A function that stops the calls.
- */
-export function every(driver: NodeDriver, periodMs: number, check: () => boolean): () => void {
-  let cancel = (): void => {};
-  const next = (): void => {
-    cancel = driver.setTimer(periodMs, () => {
-      if (!check()) next();
-    });
-  };
-  next();
-  return () => cancel();
-}
-
-/**
  * Returns a signal that aborts when any of `signals` does, until `end` is called.
  *
  * `AbortSignal.any` would leak memory in Node 20: each call leaves an entry at the source signals,

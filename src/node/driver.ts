@@ -2,7 +2,7 @@ import type { Address } from '../common/address.ts';
 import { assert } from '../common/assert.ts';
 import { type Now, ms, us } from '../common/clocks.ts';
 import { BellwetherError } from '../common/errors.ts';
-import type { Logger } from '../common/logger.ts';
+import { GuardedLogger, type Logger } from '../common/logger.ts';
 import type { Member } from '../common/member.ts';
 import type { Runtime } from '../common/runtime.ts';
 import type { PersistentState } from '../election/settings.ts';
@@ -10,6 +10,7 @@ import type { Election } from '../election/election.ts';
 import { ELECTION_KIND, type ElectionMessage } from '../election/messages.ts';
 import type { Membership } from '../membership/membership.ts';
 import type { MembershipMessage } from '../membership/wire/messages.ts';
+import { Arguments } from '../options/arguments.ts';
 import type { NodeSettings } from '../options/options.ts';
 import type { PartElection } from '../election/per-partition/part-election.ts';
 import {
@@ -37,7 +38,8 @@ import { Timers } from './timers.ts';
 export class NodeDriver {
   readonly settings: NodeSettings;
   readonly runtime: Runtime;
-  readonly logger: Logger;
+  readonly logger: GuardedLogger;
+  readonly check: Arguments;
   readonly wire: MessageTransport;
   readonly events: Events;
   readonly tags: NodeTags;
@@ -83,15 +85,16 @@ export class NodeDriver {
     this.settings = settings;
     this.wire = wire;
     this.runtime = runtime;
-    this.logger = logger;
+    this.logger = GuardedLogger.of(logger);
     this.#persist = persist;
     this.#observer = observer;
-    this.events = new Events(logger);
+    this.events = new Events(this.logger);
+    this.check = new Arguments(this.events.doubt);
     this.tags = new NodeTags(settings.tags);
     this.dispatch = new Dispatch(
       settings,
       runtime,
-      logger,
+      this.logger,
       this.events,
       this.tags,
       this.#timers,
@@ -121,12 +124,16 @@ export class NodeDriver {
    */
   #enter<T>(step: () => T): T {
     if (this.#isClosed) return step();
-    if (this.#cores !== null) this.#checkLeases(this.#cores);
-    const result = step();
-    this.#pending.dispatchAll();
-    for (const callback of this.#afterRun) callback();
-    this.#setWakeUp();
-    return result;
+    try {
+      if (this.#cores !== null) this.#checkLeases(this.#cores);
+      const result = step();
+      this.#pending.dispatchAll();
+      for (const callback of this.#afterRun) callback();
+      return result;
+    } finally {
+      // Without its timer, a leader would never learn that its lease has ended.
+      this.#setWakeUp(this.#pending.isAbandoned ? -Infinity : Infinity);
+    }
   }
 
   #checkLeases({ election }: Cores): void {
@@ -166,10 +173,11 @@ export class NodeDriver {
     });
   };
 
-  #setWakeUp(): void {
+  #setWakeUp(latestUs = Infinity): void {
     if (this.#isClosed || this.#cores === null) return;
     const { membership, election, partition } = this.#cores;
     const nextUs = Math.min(
+      latestUs,
       membership.nextDeadlineUs,
       election.nextDeadlineUs,
       partition.nextDeadlineUs,

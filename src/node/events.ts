@@ -1,3 +1,4 @@
+import { guard, messageOf } from '../common/guard.ts';
 import type { VoterList } from '../election/reconfiguration/configuration.ts';
 import type { Logger } from '../common/logger.ts';
 import type { Address } from '../common/address.ts';
@@ -195,7 +196,12 @@ export interface VotersEvent {
   readonly settled: boolean;
 }
 
-type Listener<E> = (event: E) => void;
+type Listener<E> = (event: E) => unknown;
+type Warning = NodeEvents['warning'];
+
+/** A program may build the names of its options from data, so their number needs a limit. */
+const DOUBTS_MAX = 100;
+const START_WARNINGS_MAX = 100;
 
 /**
  * Listeners by event name. This is not Node's EventEmitter, because there a listener that throws
@@ -204,11 +210,16 @@ type Listener<E> = (event: E) => void;
 export class Events {
   readonly #listeners = new Map<keyof NodeEvents, Set<Listener<never>>>();
   readonly #logger: Logger;
-  /** How many times a listener has thrown. */
+  /** How many times a listener has thrown or rejected. */
   failures = 0;
   /** How many warnings there were, by code. */
   readonly warnings: Record<string, number> = {};
+  /** The kinds of doubtful arguments that were reported. */
+  readonly #doubts = new Set<string>();
+  /** Warnings from the time before the application could listen. */
+  #ofStart: Warning[] = [];
 
+  /** @param logger Must not throw. */
   constructor(logger: Logger) {
     this.#logger = logger;
   }
@@ -218,8 +229,44 @@ export class Events {
     let listeners = this.#listeners.get(event);
     if (listeners === undefined) this.#listeners.set(event, (listeners = new Set()));
     listeners.add(listener);
+    if (event === 'warning' && this.#ofStart.length > 0)
+      this.#tellStart(listener as Listener<Warning>);
     return () => void listeners.delete(listener);
   }
+
+  /**
+   * Keeps the warnings from now on for the first listeners that the application adds.
+   *
+   * @returns A function to call when the application gets the node.
+   */
+  keepStartWarnings(): () => void {
+    const warnings: Warning[] = [];
+    const stop = this.on('warning', (warning) => {
+      if (warnings.length < START_WARNINGS_MAX) warnings.push(warning);
+    });
+    return () => {
+      stop();
+      this.#ofStart = warnings;
+    };
+  }
+
+  /** Waits until `on` has returned, since the listener may use the function that removes it. */
+  #tellStart(listener: Listener<Warning>): void {
+    const warnings = this.#ofStart;
+    void Promise.resolve().then(() => {
+      this.#ofStart = [];
+      for (const warning of warnings)
+        if (this.#listeners.get('warning')?.has(listener) === true)
+          this.guard('warning', () => listener(warning));
+    });
+  }
+
+  /** Warns of a doubtful argument, once for each kind: the call may be in a loop. */
+  readonly doubt = (kind: string, message: string): void => {
+    if (this.#doubts.has(kind) || this.#doubts.size >= DOUBTS_MAX) return;
+    this.#doubts.add(kind);
+    this.warn('doubtful-argument', { message });
+  };
 
   emit<K extends keyof NodeEvents>(event: K, payload: NodeEvents[K]): void {
     for (const listener of [...(this.#listeners.get(event) ?? [])] as Listener<NodeEvents[K]>[])
@@ -250,7 +297,7 @@ export class Events {
   }
 
   jobFailed(facts: NodeEvents['warning']['details'], error: unknown): void {
-    const details = { ...facts, message: error instanceof Error ? error.message : String(error) };
+    const details = { ...facts, message: messageOf(error) };
     this.#logger.error(
       { ...details, err: error },
       `job-failed: ${warningInWords('job-failed', details)}`,
@@ -258,14 +305,12 @@ export class Events {
     this.warn('job-failed', details);
   }
 
-  /** Calls a listener. If it throws, the error is counted and logged. */
-  guard(event: string, call: () => void): void {
-    try {
-      call();
-    } catch (error) {
+  /** Calls a listener. If it throws or rejects, the error is counted and logged. */
+  guard(event: string, call: () => unknown): void {
+    guard(call, (error) => {
       this.failures += 1;
       this.#logger.error({ event, err: error }, `a listener of the event '${event}' threw`);
-    }
+    });
   }
 }
 
@@ -353,3 +398,29 @@ export const votersEvent = (
   { voters, term, version }: VoterList,
   settled: boolean,
 ): VotersEvent => ({ voters, term, version, settled });
+
+/** The names of all events. The type makes sure that none is missing. */
+export const EVENT_NAMES = Object.keys({
+  started: 0,
+  joined: 0,
+  updated: 0,
+  suspected: 0,
+  recovered: 0,
+  failed: 0,
+  left: 0,
+  member: 0,
+  changed: 0,
+  forgotten: 0,
+  'name-conflict': 0,
+  self: 0,
+  leader: 0,
+  elected: 0,
+  lost: 0,
+  jeopardy: 0,
+  quorum: 0,
+  voters: 0,
+  partition: 0,
+  warning: 0,
+  closed: 0,
+  elect: 0,
+} satisfies Record<keyof NodeEvents, 0>) as readonly (keyof NodeEvents)[];

@@ -10,6 +10,11 @@ export class PendingChanges {
   readonly #changes: (() => void)[] = [];
   #nested = 0;
 
+  /** Whether an exception has left changes behind that no running call will dispatch. */
+  get isAbandoned(): boolean {
+    return this.#nested === 0 && this.#changes.length > 0;
+  }
+
   push(dispatch: () => void): void {
     this.#changes.push(dispatch);
   }

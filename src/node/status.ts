@@ -89,6 +89,7 @@ export function metricsOf(driver: NodeDriver): Record<string, number> {
   const parts: Record<string, Readonly<Record<string, number>>> = {
     node: {
       listenerFailures: events.failures,
+      loggerFailures: driver.logger.failures,
       members: membership?.members.size ?? 0,
       healthScore: membership?.health ?? 0,
       leading: leading.length,

@@ -1,6 +1,7 @@
 import { BellwetherError } from '../common/errors.ts';
 import { isName } from '../common/read-fields.ts';
 import { VOTERS } from '../election/reconfiguration/configuration.ts';
+import { show } from './describe.ts';
 import type { NodeSettings } from './options.ts';
 
 /** How a candidate ranks among the others. */
@@ -17,18 +18,20 @@ export function checkElectionName(name: string): void {
     throw optionsError(`an election cannot be called ${VOTERS}: Bellwether uses this name itself`);
   if (!isName(name))
     throw optionsError(
-      `an election's name must be 1 to 64 printable ASCII characters without spaces; it is ${JSON.stringify(name)}`,
+      `an election's name must be 1 to 64 printable ASCII characters without spaces; it is ${show(name)}`,
     );
 }
 
 /** @throws BellwetherError `ERR_OPTIONS` */
 export function checkPriority(priority: number): void {
   if (!Number.isInteger(priority) || Math.abs(priority) > 1_000)
-    throw optionsError(`priority must be a whole number from -1000 to 1000; it is ${priority}`);
+    throw optionsError(
+      `priority must be a whole number from -1000 to 1000; it is ${show(priority)}`,
+    );
 }
 
 /**
- * Checks that this node may be a candidate for `name`.
+ * Checks that this node may be a candidate for `name`. The caller has checked the options.
  *
  * @returns The options with defaults.
  * @throws BellwetherError `ERR_OPTIONS`, `ERR_NOT_CANDIDATE`
@@ -39,10 +42,6 @@ export function checkCandidacy(
   { priority, group }: Partial<CandidateOptions>,
 ): CandidateOptions {
   checkElectionName(name);
-  if (group !== undefined && !isName(group))
-    throw optionsError(
-      `group must be 1 to 64 printable ASCII characters without spaces; it is ${JSON.stringify(group)}`,
-    );
   const { founded, isDurable } = settings.election;
   if (founded === null && !isDurable)
     throw new BellwetherError(
@@ -62,7 +61,6 @@ export function checkCandidacy(
       `this node cannot lead '${name}': with leaders: 'voters' only voters lead, and ${settings.name} is none`,
       { election: name },
     );
-  if (priority !== undefined) checkPriority(priority);
   return { priority: priority ?? settings.priority, group: group ?? '' };
 }
 

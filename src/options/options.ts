@@ -170,8 +170,11 @@ export interface NodeOptions extends DeprecatedOptions {
    */
   readonly sealing?: Sealing;
   /**
-   * `console` for plain lines, or an object with pino's `debug`, `info`, `warn` and `error`.
-   * Default: errors go to standard error, and nothing else is logged.
+   * `console` for plain lines, or an object with `debug`, `info`, `warn` and `error`. Winston,
+   * log4js, consola and loglevel get the text first; any other logger is called like pino. A logger
+   * that throws loses its line and does no other harm.
+   *
+   * Default: errors, and warnings about security or arguments, go to standard error.
    */
   readonly logger?: Logger;
   /** Closes the node when it aborts. */
@@ -258,7 +261,7 @@ export function settingsOf(
     cluster,
     bind,
     advertise,
-    tags: options.tags ?? {},
+    tags: { ...options.tags },
     priority: options.priority ?? 0,
     role: options.role ?? 'candidate',
     leaders: options.leaders ?? 'any',

@@ -15,6 +15,8 @@ import { KEYS_MAX, SECRET_BYTES } from '../common/sealing.ts';
 import type { Tags } from '../common/member.ts';
 import { EQUAL_WEIGHTS, areEqual } from '../deprecated/options.ts';
 import { TAGS_MAX_BYTES } from '../membership/limits.ts';
+import { isRecord, nearest, show } from './describe.ts';
+import { tagProblem } from './method-rules.ts';
 import { type NodeOptions, electionTimes, leaseWorthMs } from './options.ts';
 import { isReservedTag } from '../common/reserved-tags.ts';
 import { tagsBytesWithReserved } from '../membership/wire/member-update-type.ts';
@@ -109,12 +111,11 @@ const callable = v.function('must be a function');
 const tags = v.pipe(
   v.custom<Record<string, unknown>>(isRecord, 'must be an object'),
   v.rawTransform(({ dataset: { value: input }, addIssue }): Tags => {
-    for (const [key, value] of Object.entries(input))
-      if (typeof value !== 'string')
-        addIssue({
-          message: 'must be a string',
-          path: [{ type: 'object', origin: 'value', input, key, value }],
-        });
+    for (const [key, value] of Object.entries(input)) {
+      const message = tagProblem(key, value);
+      if (message !== null)
+        addIssue({ message, path: [{ type: 'object', origin: 'value', input, key, value }] });
+    }
     return input as Tags;
   }),
   v.check(
@@ -342,49 +343,6 @@ function withoutUndefined(options: NodeOptions): NodeOptions {
   return Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined));
 }
 
-/**
- * Whether the value is a plain object, from any realm: not a list, and not an instance of a class.
- */
-function isRecord(value: unknown): value is Record<string, unknown> {
-  if (typeof value !== 'object' || value === null) return false;
-  const prototype: unknown = Object.getPrototypeOf(value);
-  return prototype === null || Object.hasOwn(prototype as object, 'isPrototypeOf');
-}
-
 const twice = (names: readonly string[]): string[] => [
   ...new Set(names.filter((name, i) => names.indexOf(name) !== i)),
 ];
-
-function show(value: unknown): string {
-  const text =
-    typeof value === 'string'
-      ? JSON.stringify(value)
-      : typeof value === 'function'
-        ? 'a function'
-        : (JSON.stringify(value) ?? String(value));
-  return text.length > 80 ? `${text.slice(0, 77)}…` : text;
-}
-
-/** The known word that `key` was probably meant to be; null: there is none. */
-export function nearest(key: string, known: readonly string[]): string | null {
-  let best: { name: string; distance: number } | null = null;
-  for (const candidate of known) {
-    const distance = editDistance(key.toLowerCase(), candidate.toLowerCase());
-    if (distance <= 2 && (best === null || distance < best.distance))
-      best = { name: candidate, distance };
-  }
-  return best?.name ?? null;
-}
-
-function editDistance(a: string, b: string): number {
-  let row = Array.from({ length: b.length + 1 }, (_, j) => j);
-  for (let i = 1; i <= a.length; i += 1) {
-    const next = [i];
-    for (let j = 1; j <= b.length; j += 1)
-      next.push(
-        Math.min(row[j]! + 1, next[j - 1]! + 1, row[j - 1]! + (a[i - 1] === b[j - 1] ? 0 : 1)),
-      );
-    row = next;
-  }
-  return row[b.length]!;
-}

@@ -1,0 +1,35 @@
+/** Whether `await` would wait for this value. Promises of other realms and libraries count. */
+export const isThenable = (value: unknown): value is PromiseLike<unknown> =>
+  typeof (value as { readonly then?: unknown } | null | undefined)?.then === 'function';
+
+const nothing = (): void => {};
+
+/**
+ * Calls the user's code and does not wait for it. Neither an exception nor a rejection gets out.
+ *
+ * @param failed Gets the exception or the rejection. It must not throw.
+ * @param answered Gets the result: at once, or when the promise that `call` returned has resolved.
+ */
+export function guard(
+  call: () => unknown,
+  failed: (error: unknown) => void,
+  answered: (result: unknown) => void = nothing,
+): void {
+  let result: unknown;
+  try {
+    result = call();
+    if (isThenable(result)) return void result.then(answered, failed);
+  } catch (error) {
+    return failed(error);
+  }
+  answered(result);
+}
+
+/** The message of whatever was thrown. `String` itself throws for some values. */
+export function messageOf(error: unknown): string {
+  try {
+    return String(error instanceof Error ? error.message : error);
+  } catch {
+    return 'a value that cannot be shown as text';
+  }
+}

@@ -1,0 +1,64 @@
+const SHOWN_MAX = 80;
+
+/** A value for an error message. A text has quotes, so `"5"` and `5` look different. */
+export function show(value: unknown): string {
+  const text = spell(value);
+  return text.length > SHOWN_MAX ? `${text.slice(0, SHOWN_MAX - 3)}…` : text;
+}
+
+function spell(value: unknown): string {
+  switch (typeof value) {
+    case 'string':
+      return JSON.stringify(value);
+    case 'function':
+      return 'a function';
+    case 'bigint':
+      return `${value}n`;
+    case 'object':
+      return spellObject(value);
+    default:
+      return String(value); // JSON would turn NaN and Infinity into null
+  }
+}
+
+function spellObject(value: object | null): string {
+  try {
+    if (value === null || Array.isArray(value) || isRecord(value)) return JSON.stringify(value);
+    return `an instance of ${value.constructor.name}`;
+  } catch {
+    return 'an object'; // it has a cycle, a bigint or a getter that throws
+  }
+}
+
+/**
+ * Whether the value is a plain object, from any realm: not a list, and not an instance of a class.
+ */
+export function isRecord(value: unknown): value is Record<string, unknown> {
+  if (typeof value !== 'object' || value === null) return false;
+  const prototype: unknown = Object.getPrototypeOf(value);
+  return prototype === null || Object.hasOwn(prototype as object, 'isPrototypeOf');
+}
+
+/** The known word that `key` was probably meant to be; null: there is none. */
+export function nearest(key: string, known: readonly string[]): string | null {
+  let best: { name: string; distance: number } | null = null;
+  for (const candidate of known) {
+    const distance = editDistance(key.toLowerCase(), candidate.toLowerCase());
+    if (distance <= 2 && (best === null || distance < best.distance))
+      best = { name: candidate, distance };
+  }
+  return best?.name ?? null;
+}
+
+function editDistance(a: string, b: string): number {
+  let row = Array.from({ length: b.length + 1 }, (_, j) => j);
+  for (let i = 1; i <= a.length; i += 1) {
+    const next = [i];
+    for (let j = 1; j <= b.length; j += 1)
+      next.push(
+        Math.min(row[j]! + 1, next[j - 1]! + 1, row[j - 1]! + (a[i - 1] === b[j - 1] ? 0 : 1)),
+      );
+    row = next;
+  }
+  return row[b.length]!;
+}

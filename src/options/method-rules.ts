@@ -1,0 +1,55 @@
+import {
+  NOT_WELL_FORMED,
+  type Rule,
+  isWellFormed,
+  lenient,
+  name,
+  numeric,
+  rule,
+  whole,
+} from './arguments.ts';
+import { show } from './describe.ts';
+
+const isObject = (value: unknown): boolean =>
+  Object.prototype.toString.call(value) === '[object Object]';
+
+export const priority = whole(-1_000, 1_000);
+
+/** For methods that only look a name up: a wrong one finds nothing. */
+export const askedName = lenient(name);
+
+/** What is wrong with one tag, as words that follow its key; null: nothing. */
+export function tagProblem(key: string, value: unknown): string | null {
+  if (typeof value !== 'string') return 'must be a string';
+  return isWellFormed(key) && isWellFormed(value) ? null : NOT_WELL_FORMED;
+}
+
+/** Other nodes drop every datagram that has a tag which is not a text. */
+export const tags: Rule = (value) => {
+  if (!isObject(value)) return { wrong: 'must be an object of strings' };
+  for (const [key, text] of Object.entries(value as object)) {
+    const problem = tagProblem(key, text);
+    if (problem !== null) return { wrong: `has the tag ${show(key)}, which ${problem}` };
+  }
+  return null;
+};
+
+/** A string is iterable, too, and would be taken for a list of one-letter names. */
+export const names: Rule = (value) => {
+  if (Array.isArray(value)) return null;
+  const wrong = 'must be a list of names';
+  const isIterable = typeof value === 'object' && value !== null && Symbol.iterator in value;
+  return isIterable ? { doubtful: wrong, use: [...(value as Iterable<unknown>)] } : { wrong };
+};
+
+/** Not a list or a map, whose entries `Object.entries` would get wrong. */
+export const object = rule(isObject, 'must be an object');
+
+export const term = numeric(Number.isInteger, 'must be a whole number');
+
+/** `ERR_STALE_TERM` may not know the term, so its `details.seen` can be null. */
+export const seenTerm: Rule = (value) => {
+  if (value === null) return null;
+  const isMissing = value === undefined || Number.isNaN(value);
+  return isMissing ? { doubtful: 'must be a number', use: 0 } : term(value);
+};
