@@ -71,25 +71,27 @@ export const byReference: MessagePath = {
   damage: (payload) => payload,
 };
 
+/** A port as the socket of a node. */
+export function socketOf(port: Port): Transport {
+  return {
+    open: async (handlers) => {
+      port.listen(
+        (payload, from) => handlers.onDatagram(payload as Uint8Array, from),
+        (to) => handlers.onSendFailure(to, 'refused', 'ECONNREFUSED'),
+      );
+      return { bound: port.address, receiveBufferBytes: null };
+    },
+    send: (bytes, to) => port.send(bytes, to),
+    probe: (bytes, to) => port.probe(bytes, to),
+    close: async () => port.listen(null),
+  };
+}
+
 /**
  * Uses the shipped codec and envelope. This finds messages that cannot be encoded and read back.
  */
 export const throughCodec: MessagePath = {
-  wire: (port) => {
-    const transport: Transport = {
-      open: async (handlers) => {
-        port.listen(
-          (payload, from) => handlers.onDatagram(payload as Uint8Array, from),
-          (to) => handlers.onSendFailure(to, 'refused', 'ECONNREFUSED'),
-        );
-        return { bound: port.address, receiveBufferBytes: null };
-      },
-      send: (bytes, to) => port.send(bytes, to),
-      probe: (bytes, to) => port.probe(bytes, to),
-      close: async () => port.listen(null),
-    };
-    return new DatagramMessageTransport(transport, port.cluster, silentLogger);
-  },
+  wire: (port) => new DatagramMessageTransport(socketOf(port), port.cluster, silentLogger),
   sizeOf: (payload) => (payload as Uint8Array).length,
   damage: (payload) => half(payload as Uint8Array),
 };

@@ -1,32 +1,14 @@
-import { ClusterNode } from '../../src/cluster-node.ts';
 import type { Address } from '../../src/common/address.ts';
 import { us } from '../../src/common/clocks.ts';
-import { type Logger, silentLogger } from '../../src/common/logger.ts';
-import { createRandom } from '../../src/common/random.ts';
-import type { Runtime } from '../../src/common/runtime.ts';
-import { logEvents } from '../../src/node/event-text.ts';
-import { type NodeOptions, settingsOf } from '../../src/options/options.ts';
-import { loggerOfConsole } from '../../src/common/logger.ts';
-import { Domain, keyed } from '../kernel/keyed-random.ts';
-import { type Payload, type Port, byReference } from '../run/transports.ts';
-import { EPOCH_MS, MachineClock, ProcessClock } from '../world/clock.ts';
+import type { Payload } from '../run/transports.ts';
+import { Machine, type MachineSetup } from './machine.ts';
 
 /** How long a datagram takes. */
 const DELAY_US = 1_000;
-/** Fixed, so that the same node leads first in every run of a test. */
-const SEED = 1;
 const READY_MAX_US = 60_000_000;
 
 /** Saved before a test replaces it with a fake. */
 const { setImmediate } = globalThis;
-
-interface Machine {
-  readonly node: ClusterNode;
-  readonly address: Address;
-  isConnected: boolean;
-  receive: ((payload: Payload, from: Address) => void) | null;
-  timer: { readonly atUs: number; readonly wake: () => void } | null;
-}
 
 interface Datagram {
   readonly atUs: number;
@@ -48,75 +30,53 @@ interface Waiter {
  * a caller waits.
  */
 export class Machines {
-  readonly #options: NodeOptions & { readonly voters: readonly string[] };
-  readonly #logger: Logger;
+  /** Whether a datagram gets from one machine to another, by their labels. */
+  link: (from: string, to: string) => boolean = () => true;
   readonly #advanceTimers: (ms: number) => unknown;
-  readonly #clocks = new Map<string, MachineClock>();
   readonly #machines = new Map<string, Machine>();
   /** In order of arrival, because all datagrams take equally long. */
   readonly #datagrams: Datagram[] = [];
   readonly #waiters = new Set<Waiter>();
   #isTicking = false;
-  #starts = 0;
   #nowUs = 0;
   /** The time up to which the test's fake timers have run. */
   #timersMs = 0;
 
-  constructor(
-    options: NodeOptions & { readonly voters: readonly string[] },
-    advanceTimers: (ms: number) => unknown,
-  ) {
-    const toConsole = loggerOfConsole(console);
-    const errorsOnly: Logger = {
-      ...silentLogger,
-      error: (facts, text) => toConsole.error(facts, text),
-    };
-    const { logger = errorsOnly } = options;
-    this.#options = options;
-    this.#logger = logger === console ? toConsole : logger;
+  constructor(advanceTimers: (ms: number) => unknown = () => {}) {
     this.#advanceTimers = advanceTimers;
   }
 
+  get nowUs(): number {
+    return this.#nowUs;
+  }
+
+  get all(): readonly Machine[] {
+    return [...this.#machines.values()];
+  }
+
   get running(): readonly Machine[] {
-    return [...this.#machines.values()].filter(({ node }) => !node.isClosed);
+    return this.all.filter(({ node }) => !node.isClosed);
   }
 
-  machine(name: string): Machine {
-    const machine = this.#machines.get(name);
-    if (machine !== undefined && !machine.node.isClosed) return machine;
-    const names = this.running.map(({ node }) => node.name).join(', ');
-    throw new Error(`no node '${name}' is running; these are: ${names || 'none'}`);
-  }
-
-  /**
-   * Starts a node, which then looks for the others.
-   *
-   * @throws Error if a node of that name is running.
-   */
-  start(name: string): Machine {
-    const { voters } = this.#options;
-    if (!voters.includes(name))
-      throw new Error(`there is no node '${name}'; the voters are ${voters.join(', ')}`);
-    if (this.#machines.get(name)?.node.isClosed === false)
-      throw new Error(`the node '${name}' is running already`);
-    this.#starts += 1;
-    const addressOf = (voter: string): Address => `10.0.0.${voters.indexOf(voter) + 1}:7946`;
-    const address = addressOf(name);
-    const wire = byReference.wire(this.#portOf(address, () => machine));
-    const runtime = this.#runtimeOf(name, () => machine);
-    const settings = settingsOf({ ...this.#options, name }, name, address, address);
-    const machine: Machine = {
-      node: new ClusterNode(settings, wire, runtime, this.#logger),
-      address,
-      isConnected: true,
-      receive: null,
-      timer: null,
-    };
-    this.#machines.set(name, machine);
-    logEvents(machine.node, this.#logger);
-    void wire.open(machine.node.driver.handlers);
-    machine.node.driver.begin(address, voters.map(addressOf));
+  /** Builds a machine, which takes the place of one with the same label. */
+  add(setup: MachineSetup): Machine {
+    const machine = new Machine(setup, {
+      nowUs: () => this.#nowUs,
+      send: (payload, from, to) => this.#send(payload, from, to),
+    });
+    this.#machines.set(setup.label, machine);
     return machine;
+  }
+
+  /** Takes a machine away without telling its node. */
+  remove(machine: Machine): void {
+    machine.isConnected = false;
+    this.#machines.delete(machine.label);
+  }
+
+  /** Lets time pass in which no code runs, as while the event loop is blocked. */
+  skip(ms: number): void {
+    this.#nowUs += us(ms);
   }
 
   /**
@@ -131,15 +91,6 @@ export class Machines {
       this.#step();
     }
     this.#timersMs = Math.floor(this.#nowUs / 1_000);
-  }
-
-  /** Ends the node at once, without a message to the others. */
-  kill(name: string): void {
-    const machine = this.machine(name);
-    machine.receive = null;
-    machine.isConnected = false;
-    machine.node.halt();
-    machine.node.driver.events.emit('closed', { reason: 'killed' });
   }
 
   /**
@@ -205,7 +156,7 @@ export class Machines {
   }
 
   get #nextUs(): number {
-    const timers = this.running.map(({ timer }) => timer?.atUs ?? Infinity);
+    const timers = this.running.map(({ wakeAtUs }) => wakeAtUs);
     return Math.max(this.#nowUs, Math.min(this.#datagrams[0]?.atUs ?? Infinity, ...timers));
   }
 
@@ -213,45 +164,19 @@ export class Machines {
   #step(): void {
     while (this.#datagrams.length > 0 && this.#datagrams[0]!.atUs <= this.#nowUs) {
       const { to, from, payload } = this.#datagrams.shift()!;
-      const machine = this.running.find(({ address }) => address === to);
-      if (machine?.isConnected === true) machine.receive?.(payload, from);
+      this.#at(to)?.deliver(payload, from);
     }
-    for (const machine of this.running) {
-      const { timer } = machine;
-      if (timer === null || timer.atUs > this.#nowUs) continue;
-      machine.timer = null;
-      timer.wake();
-    }
+    for (const machine of this.running) machine.wakeIfDue();
   }
 
-  #portOf(address: Address, own: () => Machine): Port {
-    const send = (payload: Payload, to: Address): void => {
-      if (own().isConnected)
-        this.#datagrams.push({ atUs: this.#nowUs + DELAY_US, from: address, to, payload });
-    };
-    return {
-      address,
-      cluster: '',
-      nowUs: () => this.#nowUs,
-      send,
-      probe: send,
-      listen: (receive) => void (own().receive = receive),
-    };
+  #send(payload: Payload, from: Machine, to: Address): void {
+    if (this.link(from.label, this.#at(to)?.label ?? to))
+      this.#datagrams.push({ atUs: this.#nowUs + DELAY_US, from: from.address, to, payload });
   }
 
-  #runtimeOf(name: string, own: () => Machine): Runtime {
-    let machineClock = this.#clocks.get(name);
-    if (machineClock === undefined)
-      this.#clocks.set(name, (machineClock = new MachineClock(0, Date.now() - EPOCH_MS, false)));
-    const clock = new ProcessClock(machineClock);
-    return {
-      elapsedUs: () => clock.elapsedUs(this.#nowUs),
-      now: () => clock.read(this.#nowUs),
-      random: createRandom(keyed(SEED, Domain.dice, this.#starts)),
-      boot: keyed(SEED, Domain.boot, this.#starts),
-      wakeAt: (localUs, wake) =>
-        void (own().timer =
-          localUs === Infinity ? null : { atUs: machineClock.when(localUs), wake }),
-    };
+  #at(address: Address): Machine | undefined {
+    for (const machine of this.#machines.values())
+      if (machine.address === address && !machine.node.isClosed) return machine;
+    return undefined;
   }
 }

@@ -2,7 +2,7 @@ import type { ClusterNode } from '../../src/cluster-node.ts';
 import type { NodeOptions } from '../../src/options/options.ts';
 import { optionsError } from '../../src/options/election-options.ts';
 import { checkOptions } from '../../src/options/validate.ts';
-import { Machines } from './machines.ts';
+import { VoterMachines } from './voter-machines.ts';
 
 /** Milliseconds, or a number with a unit: `'500ms'`, `'5s'`, `'10min'`, `'1h'`. */
 export type Duration = number | `${number}${keyof typeof UNITS}`;
@@ -78,7 +78,7 @@ export function createTestCluster(options: TestClusterOptions): TestCluster {
   const { advanceTimers = () => {}, ...nodeOptions } = options;
   checkOptions(nodeOptions);
   if (!(options.voters?.length > 0)) throw optionsError('voters must name at least one node');
-  const machines = new Machines(nodeOptions, advanceTimers);
+  const machines = new VoterMachines(nodeOptions, advanceTimers);
   for (const name of options.voters) machines.start(name);
   machines.settle();
 

@@ -2,9 +2,10 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { NAMES_MAX } from '../../src/election/candidate/candidacies.ts';
 import type { Lease } from '../../src/leadership/lease.ts';
 import type { ClusterNode } from '../../src/cluster-node.ts';
-import { NodeWorld, stateOf, threeVoters, voters } from '../support/node-world.ts';
+import { TestMachines, threeVoters, voters } from '../support/machines.ts';
+import { stateOf, tolerate } from '../support/promises.ts';
 
-let world: NodeWorld;
+let world: TestMachines;
 let a: ClusterNode;
 let b: ClusterNode;
 beforeEach(async () => {
@@ -52,7 +53,7 @@ describe('campaign', () => {
     const first = a.campaign('first');
     await world.run(2_000);
     const { signal } = await first;
-    world.nowUs += 3_000_000; // the event loop was blocked, and no timer has run yet
+    world.skip(3_000); // the event loop was blocked, and no timer has run yet
     const second = a.campaign('second', { signal });
     const rejected = expect(second).rejects.toMatchObject({ code: 'ERR_LEASE_LOST' });
     await world.run(3_000);
@@ -64,7 +65,7 @@ describe('campaign', () => {
   });
 
   it('resolves with the lease if the election is won at the moment when the signal aborts', async () => {
-    const alone = new NodeWorld();
+    const alone = new TestMachines();
     const { node, opened } = alone.start('a', { voters: ['a'] });
     await alone.run(1);
     const first = node.campaign('first');
@@ -94,7 +95,7 @@ describe('campaign', () => {
     async () => {
       const stops = Array.from({ length: NAMES_MAX }, () => new AbortController());
       const waiting = stops.map(({ signal }, i) =>
-        a.campaign(`job-${i}`, { signal }).catch(() => {}),
+        a.campaign(`job-${i}`, { signal }).catch(tolerate('AbortError')),
       );
       const refused = { code: 'ERR_OPTIONS', message: expect.stringContaining('4096') as string };
       await expect(a.campaign('one-more')).rejects.toMatchObject(refused);

@@ -1,8 +1,9 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import type { ClusterNode } from '../../src/cluster-node.ts';
-import { NodeWorld, stateOf, threeVoters, voters } from '../support/node-world.ts';
+import { TestMachines, threeVoters, voters } from '../support/machines.ts';
+import { stateOf } from '../support/promises.ts';
 
-let world: NodeWorld;
+let world: TestMachines;
 let a: ClusterNode;
 let b: ClusterNode;
 let c: ClusterNode;
@@ -35,7 +36,7 @@ describe('lead', () => {
       ['b', b],
       ['c', c],
     ] as const)
-      void node.lead('job', job(name)).catch(() => {});
+      void node.lead('job', job(name));
     await world.run(2_000);
     expect(running.size).toBe(1);
     const [first] = running;
@@ -88,7 +89,7 @@ describe('lead', () => {
     const [first] = runs;
     expect(runs).toHaveLength(1);
     expect(world.leader('job')).toBe(first);
-    await Promise.all([world.processes.get(first!)!.node.close(), world.run(1_000)]);
+    await Promise.all([world.node(first!).close(), world.run(1_000)]);
     expect(runs).toEqual([first, first === 'a' ? 'b' : 'a']);
   });
 
@@ -141,7 +142,7 @@ describe('lead', () => {
       throw new Error('broken job');
     };
     const leading = a.lead('job', job, { onError: 'throw' });
-    leading.catch(() => {});
+    leading.catch((error) => expect(error.message).toBe('broken job'));
     await world.run(3_000);
     await expect(leading).rejects.toThrow('broken job');
     expect(world.leader('job')).toBe(null);
@@ -150,21 +151,19 @@ describe('lead', () => {
 
   it('lets the job hand over to a named candidate, but not to a node that is no candidate', async () => {
     const seen: string[] = [];
-    void a
-      .lead(
-        'job',
-        async ({ handover, signal }) => {
-          seen.push('a');
-          if (seen.length > 1) return;
-          await new Promise((resolve) => setImmediateVirtual(resolve));
-          await handover('nobody').catch((error: { code: string }) => seen.push(error.code));
-          await handover('c');
-          expect(signal.aborted).toBe(true);
-          await new Promise((resolve) => setImmediateVirtual(resolve));
-        },
-        { priority: 100 },
-      )
-      .catch(() => {});
+    void a.lead(
+      'job',
+      async ({ handover, signal }) => {
+        seen.push('a');
+        if (seen.length > 1) return;
+        await new Promise((resolve) => setImmediateVirtual(resolve));
+        await handover('nobody').catch((error: { code: string }) => seen.push(error.code));
+        await handover('c');
+        expect(signal.aborted).toBe(true);
+        await new Promise((resolve) => setImmediateVirtual(resolve));
+      },
+      { priority: 100 },
+    );
     await world.run(1_500);
     const b1 = b.campaign('job', { priority: 50 });
     const c1 = c.campaign('job');

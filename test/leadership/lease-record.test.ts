@@ -3,9 +3,10 @@ import { runInNewContext } from 'node:vm';
 import { beforeEach, describe, expect, it } from 'vitest';
 import type { ClusterNode } from '../../src/cluster-node.ts';
 import type { Lease } from '../../src/leadership/lease.ts';
-import { NodeWorld, stateOf, threeVoters } from '../support/node-world.ts';
+import { TestMachines, threeVoters } from '../support/machines.ts';
+import { stateOf, tolerate } from '../support/promises.ts';
 
-let world: NodeWorld;
+let world: TestMachines;
 let a: ClusterNode;
 let b: ClusterNode;
 let lease: Lease;
@@ -59,6 +60,7 @@ describe('the value that a leader saves', () => {
   it('does not keep the node from closing if it cannot be saved', async () => {
     world.link = (from, to) => from === to;
     const saving = lease.save('unseen');
+    saving.catch(tolerate('ERR_NOT_LEADER'));
     const closed = a.close();
     await world.run(5_000);
     await closed;

@@ -2,9 +2,10 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { LEADER_CLOCK_LAG_US } from '../../src/common/leader-clock.ts';
 import type { Lease } from '../../src/leadership/lease.ts';
 import type { ClusterNode } from '../../src/cluster-node.ts';
-import { NodeWorld, stateOf, threeVoters } from '../support/node-world.ts';
+import { TestMachines, threeVoters } from '../support/machines.ts';
+import { stateOf } from '../support/promises.ts';
 
-let world: NodeWorld;
+let world: TestMachines;
 let a: ClusterNode;
 let b: ClusterNode;
 let c: ClusterNode;
@@ -101,7 +102,7 @@ describe('a lease', () => {
     const leftMs = lease.remainingMs();
     world.pause('a');
     await world.run(1_000);
-    world.processes.get('a')!.suspendedUs += 3_600_000_000; // the monotonic clock does not count it
+    world.machine('a').suspend(3_600_000_000); // the monotonic clock does not count it
     world.resume('a');
     const overrunMs = 1_000 + 3_600_000 - leftMs;
     // The leader's clock may lag because the other clocks have a coarse resolution (leader.L7).
@@ -134,7 +135,7 @@ describe('a lease', () => {
   });
 
   it('is lost after a suspend of the host that the monotonic clock did not count', async () => {
-    world.processes.get('a')!.suspendedUs += 3_600_000_000;
+    world.machine('a').suspend(3_600_000_000);
     expect(lease.held).toBe(false);
     expect(world.log('a')).toContain(`lost job ${lease.term} suspended`);
   });

@@ -9,21 +9,22 @@ import {
 } from '../../src/index.ts';
 import type { PartitionEvent } from '../../src/node/events.ts';
 import { PART_NAMES_MAX } from '../../src/election/per-partition/part-election.ts';
-import { NodeWorld, settleMicrotasks, stateOf } from '../support/node-world.ts';
+import { TestMachines } from '../support/machines.ts';
+import { settleMicrotasks, stateOf, tolerate } from '../support/promises.ts';
 
 const NAMES = ['a', 'b', 'c', 'd', 'e'];
 /** Time for failure detection, a stable view and an election with the loopback preset. */
 const SETTLED_MS = 6_000;
 
 interface Part {
-  readonly world: NodeWorld;
+  readonly world: TestMachines;
   readonly leases: Map<string, PartitionLease>;
   readonly events: { node: string; event: PartitionEvent }[];
 }
 
 /** Starts nodes that all stay candidates for `cache`. */
 async function standing(names: readonly string[], options: PartitionOptions = {}): Promise<Part> {
-  const world = new NodeWorld();
+  const world = new TestMachines();
   const part: Part = { world, leases: new Map(), events: [] };
   for (const name of names) {
     const { node, opened } = world.start(name);
@@ -49,7 +50,7 @@ async function standing(names: readonly string[], options: PartitionOptions = {}
 
 const leaders = ({ leases }: Part): string[] => [...leases.keys()].sort();
 const lookAt = ({ world }: Part, name: string): string | null =>
-  world.processes.get(name)!.node.perPartition.leader('cache').name;
+  world.node(name).perPartition.leader('cache').name;
 const split =
   (left: readonly string[]) =>
   (from: string, to: string): boolean =>
@@ -57,7 +58,7 @@ const split =
 
 describe('perPartition', () => {
   it('refuses a second `lead` of one name, also while the first one rests between two leases', async () => {
-    const world = new NodeWorld();
+    const world = new TestMachines();
     const { node } = world.start('a');
     await world.run(100);
     const resigned: string[] = [];
@@ -115,7 +116,7 @@ describe('perPartition', () => {
   it('gives the leader that stays a token above both old ones if their terms were equal', async () => {
     // The two nodes have never met. Their wall clocks agree, and they are elected at the same
     // moment, so their terms are equal.
-    const world = new NodeWorld();
+    const world = new TestMachines();
     world.link = split(['b']);
     const merged: string[] = [];
     const leases: PartitionLease[] = [];
@@ -172,7 +173,7 @@ describe('perPartition', () => {
   });
 
   it('elects the candidate with the highest priority, but does not replace a leader', async () => {
-    const world = new NodeWorld();
+    const world = new TestMachines();
     const leases = new Map<string, PartitionLease>();
     const stand = (name: string, priority: number): void => {
       const { node, opened } = world.start(name);
@@ -191,7 +192,7 @@ describe('perPartition', () => {
   });
 
   it('waits for the job when the node closes, and elects the next leader after that', async () => {
-    const world = new NodeWorld();
+    const world = new TestMachines();
     let end = (): void => {};
     const a = world.start('a').node;
     const b = world.start('b').node;
@@ -212,7 +213,7 @@ describe('perPartition', () => {
   });
 
   it('waits for a job that still runs after a merge', async () => {
-    const world = new NodeWorld();
+    const world = new TestMachines();
     const ends = new Map<string, () => void>();
     const stopped: string[] = [];
     world.link = split(['a']);
@@ -230,7 +231,7 @@ describe('perPartition', () => {
     world.link = () => true;
     await world.run(15_000);
     expect(stopped).toHaveLength(1);
-    const closed = world.processes.get(stopped[0]!)!.node.close();
+    const closed = world.node(stopped[0]!).close();
     await world.run(1_000);
     expect(await stateOf(closed)).toBe('pending');
     ends.get(stopped[0]!)!();
@@ -239,7 +240,7 @@ describe('perPartition', () => {
   });
 
   it('runs a job that returns once and a job that throws again, and lets a node close that has not released a lease', async () => {
-    const world = new NodeWorld();
+    const world = new TestMachines();
     const a = world.start('a').node;
     await world.run(500);
     const runs = { returns: 0, throws: 0 };
@@ -259,7 +260,7 @@ describe('perPartition', () => {
   });
 
   it('resolves `lead` if the node closes while it is no candidate because it has just resigned', async () => {
-    const world = new NodeWorld();
+    const world = new TestMachines();
     const a = world.start('a').node;
     await world.run(500);
     const led = a.perPartition
@@ -271,7 +272,7 @@ describe('perPartition', () => {
   });
 
   it('explains who leads, what an election waits for, and that a node is no candidate', async () => {
-    const world = new NodeWorld();
+    const world = new TestMachines();
     const a = world.start('a').node;
     const b = world.start('b').node;
     await world.run(500);
@@ -296,7 +297,7 @@ describe('perPartition', () => {
   });
 
   it('follows a limited number of names for which the node is no candidate, and still answers for others', async () => {
-    const world = new NodeWorld();
+    const world = new TestMachines();
     const [a, b] = [world.start('a').node, world.start('b').node];
     await world.run(500);
     for (let i = 0; i < PART_NAMES_MAX + 10; i += 1) a.perPartition.leader(`name-${i}`);
@@ -309,7 +310,7 @@ describe('perPartition', () => {
   });
 
   it('rejects a campaign that does not fit into the tags of the node, and keeps the others', async () => {
-    const world = new NodeWorld();
+    const world = new TestMachines();
     const a = world.start('a').node;
     await world.run(500);
     const stood: Promise<unknown>[] = [];
@@ -322,7 +323,7 @@ describe('perPartition', () => {
   });
 
   it('rejects a second campaign for the same name also if a listener begins it during the first one', async () => {
-    const world = new NodeWorld();
+    const world = new TestMachines();
     const { node } = world.start('a');
     await world.run(SETTLED_MS);
     let second: Promise<unknown> = Promise.resolve();
@@ -330,7 +331,7 @@ describe('perPartition', () => {
     const stop = node.on('member', () => {
       stop();
       second = node.perPartition.campaign('cache');
-      second.catch(() => {});
+      second.catch(tolerate('ERR_BUSY'));
     });
     const first = node.perPartition.campaign('cache');
     await world.run(SETTLED_MS);
@@ -341,7 +342,7 @@ describe('perPartition', () => {
   });
 
   it('rejects a campaign on a witness or a closed node, a second one for the same name, and invalid options', async () => {
-    const world = new NodeWorld();
+    const world = new TestMachines();
     const witness = world.start('w', { role: 'witness', voters: ['w'] }).node;
     const a = world.start('a').node;
     await world.run(500);

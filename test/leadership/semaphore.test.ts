@@ -1,8 +1,9 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import type { ClusterNode } from '../../src/cluster-node.ts';
-import { NodeWorld, stateOf, threeVoters } from '../support/node-world.ts';
+import { TestMachines, threeVoters } from '../support/machines.ts';
+import { stateOf } from '../support/promises.ts';
 
-let world: NodeWorld;
+let world: TestMachines;
 let a: ClusterNode;
 let b: ClusterNode;
 let c: ClusterNode;

@@ -1,8 +1,9 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import type { ClusterNode } from '../../src/cluster-node.ts';
-import { NodeWorld, stateOf, threeVoters } from '../support/node-world.ts';
+import { TestMachines, threeVoters } from '../support/machines.ts';
+import { stateOf, tolerate } from '../support/promises.ts';
 
-let world: NodeWorld;
+let world: TestMachines;
 let a: ClusterNode;
 let b: ClusterNode;
 let c: ClusterNode;
@@ -71,7 +72,9 @@ describe('a node that calls `lead`', () => {
     await world.run(2_000);
     for (let i = 0; i < 5; i += 1) {
       const stop = new AbortController();
-      const standing = b.campaign('job', { priority: 10, signal: stop.signal }).catch(() => {});
+      const standing = b
+        .campaign('job', { priority: 10, signal: stop.signal })
+        .catch(tolerate('AbortError'));
       await world.run(1_000);
       stop.abort();
       await Promise.all([standing, world.run(1_000)]);
@@ -167,7 +170,7 @@ describe('a node that calls `lead`', () => {
     void a.lead('job', forever, { isHealthy: () => (flapping ? (answers += 1) % 3 === 0 : well) });
     flapping = false;
     await world.run(2_000);
-    b.lead('job', forever).catch(() => {}); // it is closed below
+    void b.lead('job', forever); // it is closed below
     expect(world.leader('job')).toBe('a');
     flapping = true;
     await world.run(10_000);

@@ -2,9 +2,9 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import type { ClusterNode } from '../../src/cluster-node.ts';
 import type { Lease } from '../../src/leadership/lease.ts';
 import type { TakeoverRecord } from '../../src/node/events.ts';
-import { NodeWorld, threeVoters } from '../support/node-world.ts';
+import { TestMachines, threeVoters } from '../support/machines.ts';
 
-let world: NodeWorld;
+let world: TestMachines;
 let a: ClusterNode;
 let b: ClusterNode;
 let c: ClusterNode;

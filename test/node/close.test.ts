@@ -1,8 +1,9 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import type { ClusterNode } from '../../src/cluster-node.ts';
-import { NodeWorld, stateOf, threeVoters } from '../support/node-world.ts';
+import { TestMachines, threeVoters } from '../support/machines.ts';
+import { stateOf } from '../support/promises.ts';
 
-let world: NodeWorld;
+let world: TestMachines;
 let a: ClusterNode;
 let b: ClusterNode;
 beforeEach(async () => {
@@ -43,7 +44,7 @@ describe('close', () => {
   });
 
   it('releases names that the node wins at the moment of closing, without running their jobs', async () => {
-    const alone = new NodeWorld();
+    const alone = new TestMachines();
     const { node, opened } = alone.start('a', { voters: ['a'] });
     await alone.run(1);
     void node.campaign('first');
@@ -67,7 +68,7 @@ describe('close', () => {
   });
 
   it('resolves after `timeoutMs` even if a job does not end', async () => {
-    void a.lead('job', () => new Promise(() => {})).catch(() => {});
+    void a.lead('job', () => new Promise(() => {}));
     await world.run(2_000);
     const closed = a.close({ timeoutMs: 300 });
     await world.run(310);

@@ -1,8 +1,8 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import type { ClusterNode } from '../../src/cluster-node.ts';
-import { NodeWorld, threeVoters, voters } from '../support/node-world.ts';
+import { TestMachines, threeVoters, voters } from '../support/machines.ts';
 
-let world: NodeWorld;
+let world: TestMachines;
 let a: ClusterNode;
 let b: ClusterNode;
 beforeEach(async () => {

@@ -2,7 +2,8 @@ import { describe, expect, it } from 'vitest';
 import type { NodeOptions } from '../../src/options/options.ts';
 import type { Lease } from '../../src/leadership/lease.ts';
 import type { ClusterNode } from '../../src/cluster-node.ts';
-import { NodeWorld, stateOf } from '../support/node-world.ts';
+import { TestMachines } from '../support/machines.ts';
+import { stateOf, tolerate } from '../support/promises.ts';
 
 /** Calls that interleave: from within events, during the next lease, and while the node closes. */
 
@@ -10,8 +11,8 @@ const voters = ['a', 'b', 'c'];
 
 async function three(
   options: NodeOptions = {},
-): Promise<{ world: NodeWorld; a: ClusterNode; b: ClusterNode; c: ClusterNode }> {
-  const world = new NodeWorld();
+): Promise<{ world: TestMachines; a: ClusterNode; b: ClusterNode; c: ClusterNode }> {
+  const world = new TestMachines();
   const started = voters.map((name) => world.start(name, { voters, ...options }));
   await world.run(500);
   await Promise.all(started.map(({ opened }) => opened));
@@ -19,8 +20,8 @@ async function three(
   return { world, a, b, c };
 }
 
-async function alone(): Promise<{ world: NodeWorld; node: ClusterNode }> {
-  const world = new NodeWorld();
+async function alone(): Promise<{ world: TestMachines; node: ClusterNode }> {
+  const world = new TestMachines();
   const { node, opened } = world.start('a', { voters: ['a'] });
   await world.run(2_000);
   await opened;
@@ -34,7 +35,7 @@ const apart =
 /**
  * Wins a lease and cuts `a` off until it has run out. The lease is released when its signal aborts.
  */
-async function loseByACut(world: NodeWorld, a: ClusterNode): Promise<void> {
+async function loseByACut(world: TestMachines, a: ClusterNode): Promise<void> {
   const won = a.campaign('job');
   await world.run(2_000);
   const lease = await won;
@@ -74,12 +75,10 @@ describe('the leases of a node', () => {
   it('are told apart by their terms: only the job of the present one counts as running', async () => {
     const { world, a } = await three();
     const terms: number[] = [];
-    void a
-      .lead('job', ({ term, signal }) => {
-        terms.push(term);
-        return untilAborted(signal);
-      })
-      .catch(() => {});
+    void a.lead('job', ({ term, signal }) => {
+      terms.push(term);
+      return untilAborted(signal);
+    });
     await world.run(2_000);
     world.pause('a');
     await world.run(2_000);
@@ -136,12 +135,13 @@ describe('a second `lead` for the same name', () => {
       running += 1;
       return new Promise(() => {});
     };
-    void a.lead('job', job).catch(() => {});
+    void a.lead('job', job);
     await world.run(2_000);
     world.link = apart('a');
     await world.run(2_000);
     world.link = () => true;
     const second = a.lead('job', job);
+    second.catch(tolerate('ERR_BUSY'));
     await world.run(3_000);
     expect([await stateOf(second), running]).toEqual(['rejected ERR_BUSY', 1]);
   });
@@ -182,7 +182,7 @@ describe('a node that closes', () => {
       isHealthy: () => isWell,
     });
     await world.run(2_000);
-    void b.campaign('job').catch(() => {});
+    void b.campaign('job');
     await world.run(500);
     isWell = false;
     await world.run(1_000);
@@ -195,7 +195,7 @@ describe('a node that closes', () => {
   });
 
   it('resolves `perPartition.lead` even if the job has not ended', async () => {
-    const world = new NodeWorld();
+    const world = new TestMachines();
     const { node } = world.start('a');
     await world.run(500);
     let end = (): void => {};
@@ -216,7 +216,7 @@ describe('a node that closes', () => {
   });
 
   it('begins no job of `perPartition` any more, and leaves its elections to other nodes', async () => {
-    const world = new NodeWorld();
+    const world = new TestMachines();
     const [a, b, c] = voters.map((name) => world.start(name, { voters }).node) as [
       ClusterNode,
       ClusterNode,
@@ -224,10 +224,11 @@ describe('a node that closes', () => {
     ];
     await world.run(4_000);
     // Because of this job, the close takes as long as the drain timeout.
-    void a.lead('slow', () => new Promise<void>(() => {})).catch(() => {});
+    void a.lead('slow', () => new Promise<void>(() => {}));
     const before = b.perPartition.campaign('cache', { priority: 1 });
     await world.run(4_000);
     const stood = a.perPartition.campaign('cache', { priority: 5 });
+    stood.catch(tolerate('ERR_CLOSED'));
     let next = 0;
     void c.perPartition.campaign('cache', { priority: 0 }).then(() => (next = world.nowUs));
     let runs = 0;
@@ -267,7 +268,7 @@ describe('a node that closes', () => {
     const reader = a.observe('job');
     await reader.next();
     const waiting = [reader.next(), reader.next(), reader.next()];
-    void a.campaign('job').catch(() => {});
+    void a.campaign('job');
     await world.run(2_000);
     const closed = a.close();
     await world.run(6_000);
@@ -318,7 +319,7 @@ describe('readiness', () => {
     async (_, isGated) => {
       const { world } = await three();
       const lead = (name: string): void =>
-        void world.processes.get(name)!.node.lead('job', ({ signal }) => untilAborted(signal));
+        void world.node(name).lead('job', ({ signal }) => untilAborted(signal));
       for (const name of voters) lead(name);
       await world.run(2_000);
       let [gapMs, longestMs] = [0, 0];
@@ -330,7 +331,7 @@ describe('readiness', () => {
         }
       };
       for (const name of ['b', 'c', 'b', 'c']) {
-        const closed = world.processes.get(name)!.node.close();
+        const closed = world.node(name).close();
         await run(200);
         await closed;
         world.kill(name);
@@ -359,7 +360,7 @@ describe('readiness', () => {
   });
 
   it('does not wait for voters, which a node learns only after it has joined, but says that there are none', async () => {
-    const world = new NodeWorld();
+    const world = new TestMachines();
     const { node } = world.start('b', { stateDir: 'b' });
     await world.run(20_000);
     expect(node.health()).toMatchObject({
@@ -370,7 +371,7 @@ describe('readiness', () => {
   });
 
   it('needs a majority of the voters, even if the node has never been a candidate', async () => {
-    const world = new NodeWorld();
+    const world = new TestMachines();
     const { node } = world.start('a', { voters });
     await world.run(20_000);
     expect(node.health()).toMatchObject({

@@ -2,13 +2,13 @@ import { expect, it } from 'vitest';
 import { silentLogger } from '../../src/common/logger.ts';
 import { logEvents } from '../../src/node/event-text.ts';
 import { warningInWords } from '../../src/node/warning-text.ts';
-import { NodeWorld } from '../support/node-world.ts';
+import { TestMachines } from '../support/machines.ts';
 
 const voters = ['a', 'b', 'c'];
 
 /** Nodes that are candidates for one election, and the lines that each logs at `info` and above. */
 class Logged {
-  readonly world = new NodeWorld();
+  readonly world = new TestMachines();
   readonly lines = new Map<string, string[]>();
 
   async start(name: string): Promise<void> {
@@ -17,12 +17,10 @@ class Logged {
     const write = (_: object, text: string): void => void lines.push(text);
     logEvents(node, { ...silentLogger, info: write, warn: write });
     this.lines.set(name, lines);
-    void node
-      .lead(
-        'job',
-        ({ signal }) => new Promise((resolve) => signal.addEventListener('abort', resolve)),
-      )
-      .catch(() => {});
+    void node.lead(
+      'job',
+      ({ signal }) => new Promise((resolve) => signal.addEventListener('abort', resolve)),
+    );
     await this.world.run(100);
   }
 
@@ -73,7 +71,7 @@ it('a node logs nothing while nothing changes, and one line per fact after a sta
   );
 
   for (const name of voters) logged.take(name);
-  void world.processes.get(next)!.node.close();
+  void world.node(next).close();
   await world.run(1_000);
   expect(logged.take(next)).toEqual([
     `${next} stops leading 'job': it is shutting down`,

@@ -1,15 +1,16 @@
 import { beforeEach, describe, expect, it } from 'vitest';
-import { NodeWorld, stateOf } from '../support/node-world.ts';
+import { TestMachines } from '../support/machines.ts';
+import { stateOf, tolerate } from '../support/promises.ts';
 import type { ClusterNode } from '../../src/cluster-node.ts';
 import { foundedBy } from '../../src/init-cluster.ts';
 
-let world: NodeWorld;
+let world: TestMachines;
 beforeEach(() => {
-  world = new NodeWorld();
+  world = new TestMachines();
   world.disks.set('a', foundedBy('a', 7));
 });
 
-const start = (name: string, seeds?: readonly string[]): ReturnType<NodeWorld['start']> =>
+const start = (name: string, seeds?: readonly string[]): ReturnType<TestMachines['start']> =>
   world.start(name, { stateDir: name }, undefined, seeds);
 const votersOf = ({ voters }: ClusterNode): string => voters.voters.join('');
 
@@ -63,13 +64,14 @@ describe('a cluster that one node has founded', () => {
     await world.run(4_000);
     world.disks.set('d', foundedBy('d', 8));
     const { opened } = start('d', seeds);
+    opened.catch(tolerate('ERR_VOTERS_DIFFER'));
     await world.run(5_000);
     expect(await stateOf(opened)).toBe('rejected ERR_VOTERS_DIFFER');
   });
 });
 
 it('a voter that is alone for a while stays in its cluster, although it meets another one', async () => {
-  const world = new NodeWorld();
+  const world = new TestMachines();
   const seeds = Array.from({ length: 8 }, (_, i) => `10.0.0.${i + 1}:7946`);
   const [ours, theirs] = [
     ['a', 'x', 'y'],
@@ -79,8 +81,8 @@ it('a voter that is alone for a while stays in its cluster, although it meets an
   const start = (name: string): void => {
     const options = { stateDir: name, replaceVoterAfterMs: 0 };
     const { node, opened } = world.start(name, options, undefined, seeds);
-    opened.catch(() => {});
-    void node.lead('job', () => {}).catch(() => {});
+    void opened;
+    void node.lead('job', () => {});
   };
   const isOurs = (name: string): boolean => ours.some((one) => name.startsWith(one));
   world.link = (from, to) => isOurs(from) === isOurs(to);
@@ -94,7 +96,7 @@ it('a voter that is alone for a while stays in its cluster, although it meets an
   await world.run(30_000);
   for (const name of ['a', 'y']) start(name);
   await world.run(20_000);
-  const { node } = world.processes.get('x')!;
+  const { node } = world.machine('x');
   expect(node.voters.voters).toEqual(ours);
   expect(ours).toContain(node.leader('job').name);
 });

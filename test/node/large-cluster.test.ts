@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { NodeWorld } from '../support/node-world.ts';
+import { TestMachines } from '../support/machines.ts';
 
 it('all nodes of a large cluster reach the voters soon after they have started together, although most know them only by gossip', async () => {
-  const world = new NodeWorld();
+  const world = new TestMachines();
   const voters = ['v1', 'v2', 'v3', 'v4', 'v5'];
   const clients = Array.from({ length: 45 }, (_, i) => `w${i}`);
   const nodes = [...voters, ...clients].map((name) => world.start(name, { voters }).node);

@@ -3,9 +3,10 @@ import type { Member } from '../../src/common/member.ts';
 import { NAMES_MAX } from '../../src/election/candidate/candidacies.ts';
 import type { ClusterNode } from '../../src/cluster-node.ts';
 import { BELIEFS_MAX, LeaderObservers } from '../../src/node/leader-observers.ts';
-import { NodeWorld, settleMicrotasks, stateOf, threeVoters } from '../support/node-world.ts';
+import { TestMachines, threeVoters } from '../support/machines.ts';
+import { settleMicrotasks, stateOf } from '../support/promises.ts';
 
-let world: NodeWorld;
+let world: TestMachines;
 let a: ClusterNode;
 let b: ClusterNode;
 let c: ClusterNode;

@@ -10,13 +10,13 @@ import { REMEMBERED_MAX, PeerCache } from '../../src/platform/storage/peer-cache
 import { SEEDS_MAX } from '../../src/membership/limits.ts';
 import { type NameService, Seeds } from '../../src/platform/network/seeds.ts';
 import { clusterTag, writeEnvelope } from '../../src/transport/envelope.ts';
-import { NodeWorld } from '../support/node-world.ts';
+import { TestMachines } from '../support/machines.ts';
 
 const names = ['a', 'b', 'c', 'd', 'e', 'f'];
-let world: NodeWorld;
+let world: TestMachines;
 let nodes: Map<string, ClusterNode>;
 beforeEach(async () => {
-  world = new NodeWorld();
+  world = new TestMachines();
   nodes = new Map(names.map((name) => [name, world.start(name).node]));
   await world.run(3_000);
 });
@@ -90,7 +90,7 @@ function sorted(text: string): RegExp {
 
 describe('a link between two members that is broken', () => {
   const warned = (name: string): string[] =>
-    world.processes.get(name)!.log.filter((line) => line.includes('one-way-link'));
+    world.log(name).filter((line) => line.includes('one-way-link'));
   it.each([
     ['in one direction', (from: string, to: string) => !(from === 'a' && to === 'b')],
     ['in the other direction', (from: string, to: string) => !(from === 'b' && to === 'a')],
@@ -106,8 +106,8 @@ describe('a link between two members that is broken', () => {
         node.members.map(({ state }) => state),
         name,
       ).toEqual(names.map(() => 'alive'));
-    for (const process of world.processes.values())
-      expect(process.log.filter((line) => line.startsWith('failed'))).toEqual([]);
+    for (const name of names)
+      expect(world.log(name).filter((line) => line.startsWith('failed'))).toEqual([]);
     expect(warned('a')).toHaveLength(1);
     expect(warned('b')).toHaveLength(1);
     expect(nodes.get('a')!.state).toBe('degraded');
@@ -363,7 +363,7 @@ describe('a node of version 0.1', () => {
     const datagram = new Uint8Array(20);
     writeEnvelope(datagram, clusterTag('test'));
     datagram[1] = 0x11;
-    world.processes.get('a')!.handlers!.onDatagram(datagram, '10.0.0.99:7946');
+    world.socket('a').onDatagram(datagram, '10.0.0.99:7946');
     await world.run(1);
     expect(world.log('a')).toContain('warning other-version');
   });

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { ClusterNode } from '../../src/cluster-node.ts';
 import type { NodeOptions } from '../../src/options/options.ts';
-import { NodeWorld, voters } from '../support/node-world.ts';
+import { TestMachines, voters } from '../support/machines.ts';
 
 const SEEDS = [1, 2, 3, 4, 5, 6].map((last) => `10.0.0.${last}:7946`);
 const LEASE_MS = 600;
@@ -11,7 +11,7 @@ const LEASE_MS = 600;
  * how many milliseconds nobody led, at most.
  */
 async function rollingRestart(optionsOf: (name: string) => NodeOptions): Promise<number> {
-  const world = new NodeWorld();
+  const world = new TestMachines();
   const nodes = new Map<string, ClusterNode>();
   const start = (name: string): void => {
     const { node } = world.start(name, { voters, ...optionsOf(name) }, undefined, SEEDS);
@@ -56,7 +56,7 @@ it('a rolling restart of voters without state directories leaves them without a 
 });
 
 it('a free name can be acquired and released again and again without delay', async () => {
-  const world = new NodeWorld();
+  const world = new TestMachines();
   const [a] = voters.map((name) => world.start(name, { voters }).node) as [ClusterNode];
   await world.run(2_000);
   for (let i = 0; i < 30; i += 1) {

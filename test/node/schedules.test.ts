@@ -1,7 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { FencingGate, type Lease } from '../../src/index.ts';
 import { ElectionWorld } from '../../sim/schedules/election/world.ts';
-import { NodeWorld, threeVoters } from '../support/node-world.ts';
+import { TestMachines, threeVoters } from '../support/machines.ts';
+import { tolerate } from '../support/promises.ts';
 
 const abc = ['a', 'b', 'c'];
 
@@ -23,7 +24,7 @@ describe('schedules about the end of a tenure', () => {
   });
 
   it('X28: if a resource has seen a higher term and a leader reports it, the next leader takes a term above that one', async () => {
-    const world = new NodeWorld();
+    const world = new TestMachines();
     const gate = new FencingGate();
     // A former leader wrote with this term. Its clock ran ahead, and all voters have forgotten its
     // terms.
@@ -32,19 +33,18 @@ describe('schedules about the end of a tenure', () => {
     await world.run(500);
     let stale = 0;
     for (const node of nodes) {
-      node
-        .lead('job', async ({ name, term, signal, reportStale }) => {
-          try {
-            gate.admit({ name, term });
-          } catch (error) {
-            stale += 1;
-            reportStale((error as { details: { seen: number } }).details.seen);
-          }
-          await new Promise((resolve) =>
-            signal.aborted ? resolve(null) : signal.addEventListener('abort', resolve),
-          );
-        })
-        .catch(() => {});
+      void node.lead('job', async ({ name, term, signal, reportStale }) => {
+        try {
+          gate.admit({ name, term });
+        } catch (error) {
+          tolerate('ERR_STALE_TERM')(error);
+          stale += 1;
+          reportStale((error as { details: { seen: number } }).details.seen);
+        }
+        await new Promise((resolve) =>
+          signal.aborted ? resolve(null) : signal.addEventListener('abort', resolve),
+        );
+      });
     }
     await world.run(4_000);
     const leader = world.leader('job')!;
@@ -88,17 +88,17 @@ describe('schedules about clocks that are out of bounds', () => {
   it('X35: a leader whose virtual machine was frozen with all its clocks learns only from the voters that its lease is over', async () => {
     // By the clocks of the frozen machine the lease still holds, but the voters have given the name
     // to another node.
-    const world = new NodeWorld();
+    const world = new TestMachines();
     const [a, b] = abc.map((name) => world.start(name, { voters: abc }).node);
     await world.run(500);
     const leading = a!.campaign('job');
     await world.run(2_000);
     const lease = await leading;
     const next = b!.campaign('job');
-    world.freeze('a');
+    world.pause('a');
     await world.run(1_500);
     await next;
-    world.thaw('a');
+    world.machine('a').thaw();
     expect(lease.held).toBe(true); // wrong, but nothing on that host shows it
     const lost: unknown[] = [];
     a!.on('lost', ({ reason, overrunMs }) => lost.push(reason, overrunMs));
@@ -117,7 +117,7 @@ describe('schedules about clocks that are out of bounds', () => {
 describe('schedules about semaphores', () => {
   it('X60: two slots have at most two holders among five nodes, even if a holder crashes while the cluster is split', async () => {
     const names = ['a', 'b', 'c', 'd', 'e'];
-    const world = new NodeWorld();
+    const world = new TestMachines();
     const holders = new Map<string, Lease>();
     for (const name of names) {
       const { node, opened } = world.start(name, { voters: names });

@@ -1,12 +1,12 @@
 import { expect, it } from 'vitest';
 import { warnOfSilence } from '../../src/platform/network/silence-warning.ts';
-import { NodeWorld } from '../support/node-world.ts';
+import { TestMachines } from '../support/machines.ts';
 
-const warnings = (world: NodeWorld, name: string): string[] =>
+const warnings = (world: TestMachines, name: string): string[] =>
   world.log(name).filter((line) => /silent-seeds|nothing-received/.test(line));
 
 it('a node warns once if no seed answers, and not at all if one answers in time', async () => {
-  const world = new NodeWorld();
+  const world = new TestMachines();
   void world.start('seed').opened;
   world.kill('seed');
   const { node } = world.start('a');
@@ -37,14 +37,14 @@ it('a node warns once if no seed answers, and not at all if one answers in time'
     details: { hint: 'these names cannot be looked up: db:7946' },
   });
 
-  const both = new NodeWorld();
+  const both = new TestMachines();
   for (const name of ['a', 'b']) warnOfSilence(both.start(name).node, ['db:7946'], () => []);
   await both.run(10_000);
   expect(['a', 'b'].flatMap((name) => warnings(both, name))).toEqual([]);
 });
 
 it('a node that receives nothing warns once each time it is isolated', async () => {
-  const world = new NodeWorld();
+  const world = new TestMachines();
   const nodes = ['a', 'b', 'c'].map((name) => world.start(name).node);
   await world.run(2_000);
   warnOfSilence(nodes[2]!, [], () => []);

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { namedVoters } from '../../src/election/reconfiguration/configuration.ts';
 import { SlowHostWatch } from '../../src/node/slow-host.ts';
 import { settingsOf } from '../../src/options/options.ts';
-import { NodeWorld } from '../support/node-world.ts';
+import { TestMachines } from '../support/machines.ts';
 
 const SECOND = 1_000_000;
 const { election } = settingsOf(
@@ -47,7 +47,7 @@ describe('a host that is too slow for its preset', () => {
   });
 
   it('is reported by a node that is stopped again and again', async () => {
-    const world = new NodeWorld();
+    const world = new TestMachines();
     const { node } = world.start('a', { voters: ['a'] });
     await world.run(500);
     void node.lead(

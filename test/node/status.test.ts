@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { ClusterNode } from '../../src/cluster-node.ts';
 import type { NodeOptions } from '../../src/options/options.ts';
-import { NodeWorld } from '../support/node-world.ts';
+import { TestMachines } from '../support/machines.ts';
 
 const voters = ['a', 'b', 'c'];
 const forever = ({ signal }: { signal: AbortSignal }): Promise<unknown> =>
@@ -16,8 +16,8 @@ const why = (node: ClusterNode): { reason: string | null; says: string } => ({
 /** Starts three voters, none of which is a candidate. */
 async function three(
   options: NodeOptions = {},
-): Promise<{ world: NodeWorld; nodes: ClusterNode[] }> {
-  const world = new NodeWorld();
+): Promise<{ world: TestMachines; nodes: ClusterNode[] }> {
+  const world = new TestMachines();
   const nodes = voters.map((name) => world.start(name, { voters, ...options }).node);
   await world.run(100);
   for (const node of nodes) node.leader('job');
@@ -31,8 +31,7 @@ describe('a limit of the transport that was reached', () => {
     const says = (about?: string): string => nodes[0]!.explain(about).join('\n');
     for (const about of ['b', undefined])
       expect(says(about)).not.toMatch(/probe sockets|probe-sockets/);
-    for (let i = 0; i < 3; i += 1)
-      world.processes.get('a')!.handlers!.onLimit!('probe-sockets', 16);
+    for (let i = 0; i < 3; i += 1) world.socket('a').onLimit!('probe-sockets', 16);
     expect(says()).toContain("The limit 'probe-sockets' was reached 3 times.");
     expect(says()).not.toContain('All probe sockets');
     for (const member of ['b', 'c'])
@@ -127,7 +126,7 @@ describe('the reason why nobody leads', () => {
   });
 
   it('is `unknown` if the node knows no voters', async () => {
-    const world = new NodeWorld();
+    const world = new TestMachines();
     const { node } = world.start('a', {});
     await world.run(500);
     const { reason, says } = why(node);
@@ -137,7 +136,7 @@ describe('the reason why nobody leads', () => {
 });
 
 it('a node that is alone names the nodes that ignore it because of their settings', async () => {
-  const world = new NodeWorld();
+  const world = new TestMachines();
   const { node } = world.start('a', { cluster: 'shop' }, undefined, ['10.0.0.9:7946']);
   world.start('b', { cluster: 'shoe' });
   await world.run(2_000);

@@ -2,13 +2,14 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import type { ClusterNode } from '../../src/cluster-node.ts';
 import type { NodeOptions } from '../../src/options/options.ts';
 import { foundedBy } from '../../src/init-cluster.ts';
-import { NodeWorld } from '../support/node-world.ts';
+import { TestMachines } from '../support/machines.ts';
+import { tolerate } from '../support/promises.ts';
 
 const GRACE_MS = 2_000;
 
-let world: NodeWorld;
+let world: TestMachines;
 beforeEach(() => {
-  world = new NodeWorld();
+  world = new TestMachines();
 });
 
 const start = (name: string, options: NodeOptions = {}): ClusterNode =>
@@ -126,7 +127,7 @@ describe('a cluster with three named voters', () => {
       const [, b] = [...voters, 'd'].map((name) => join(name, { stateDir: name }));
       await world.run(3_000);
       if (how === 'stopped') {
-        const closed = world.processes.get('a')!.node.close();
+        const closed = world.node('a').close();
         await world.run(1_000);
         await closed;
         world.kill('a');
@@ -171,7 +172,7 @@ describe('a cluster with three named voters', () => {
     await world.run(3_000);
     world.kill('c');
     await world.run(500);
-    void b!.changeVoters({ replace: { a: 'd' } }).catch(() => {});
+    void b!.changeVoters({ replace: { a: 'd' } });
     while (votersOf(d!) !== 'bcd') await world.run(1);
     world.kill('b');
     join('b', { stateDir: 'b' });
@@ -294,7 +295,7 @@ it.each([
   await world.run(3_000);
   world.kill('c');
   await world.run(500);
-  a!.changeVoters(change).catch(() => {});
+  a!.changeVoters(change).catch(tolerate('ERR_VOTERS'));
   await world.run(30_000);
   expect(votersOf(a!)).toBe('abd');
 });

@@ -1,7 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import type { ClusterNode } from '../../src/cluster-node.ts';
 import type { NodeOptions } from '../../src/options/options.ts';
-import { NodeWorld, stateOf } from '../support/node-world.ts';
+import { TestMachines } from '../support/machines.ts';
+import { stateOf, tolerate } from '../support/promises.ts';
 
 const abc = ['a', 'b', 'c'];
 
@@ -13,15 +14,15 @@ async function durable(
   names: readonly string[],
   voters: readonly string[],
   options: NodeOptions = {},
-): Promise<{ world: NodeWorld; nodeOf: (name: string) => ClusterNode }> {
-  const world = new NodeWorld();
+): Promise<{ world: TestMachines; nodeOf: (name: string) => ClusterNode }> {
+  const world = new TestMachines();
   for (const name of names) startDurable(world, name, voters, options);
   await world.run(2_000);
-  return { world, nodeOf: (name) => world.processes.get(name)!.node };
+  return { world, nodeOf: (name) => world.node(name) };
 }
 
 function startDurable(
-  world: NodeWorld,
+  world: TestMachines,
   name: string,
   voters: readonly string[],
   options: NodeOptions = {},
@@ -77,6 +78,7 @@ describe('the voters of a running cluster', () => {
   it('says so if other voters were forced during a change', async () => {
     const { world, nodeOf } = await durable([...abc, 'd'], abc);
     const changed = nodeOf('a').changeVoters({ add: ['d'] });
+    changed.catch(tolerate('ERR_VOTERS'));
     await world.run(100);
     nodeOf('a').forceVoters(['a', 'b']);
     await world.run(10_000);
@@ -92,7 +94,7 @@ describe('the voters of a running cluster', () => {
   });
 
   it('cannot be changed while one of them has no state directory, because it could not vote any more', async () => {
-    const world = new NodeWorld();
+    const world = new TestMachines();
     const a = world.start('a', { stateDir: '/a', voters: abc, replaceVoterAfterMs: 1_000 }).node;
     for (const name of ['b', 'c']) world.start(name, { voters: abc });
     startDurable(world, 'd', []);
@@ -271,8 +273,8 @@ describe('a voter that has failed', () => {
 });
 
 describe('a voter with a state directory', () => {
-  const restart = async (world: NodeWorld, name: string, isOrderly: boolean): Promise<void> => {
-    const closed = isOrderly ? world.processes.get(name)!.node.close() : null;
+  const restart = async (world: TestMachines, name: string, isOrderly: boolean): Promise<void> => {
+    const closed = isOrderly ? world.node(name).close() : null;
     await world.run(100);
     await closed;
     world.kill(name);
@@ -330,7 +332,7 @@ it('a voter with a full disk warns once, however often it tries to write, and he
 
 describe('former voters', () => {
   const SEEDS = Array.from({ length: 6 }, (_, i) => `10.0.0.${i + 1}:7946`);
-  const startCandidate = (world: NodeWorld, name: string): ClusterNode => {
+  const startCandidate = (world: TestMachines, name: string): ClusterNode => {
     const options = { voters: abc, stateDir: name, replaceVoterAfterMs: 0 };
     const { node } = world.start(name, options, undefined, SEEDS);
     void node.lead(
@@ -341,7 +343,7 @@ describe('former voters', () => {
   };
 
   it('elect no leader of their own when they are installed anew with the first list', async () => {
-    const world = new NodeWorld();
+    const world = new TestMachines();
     const [a] = [...abc, 'd', 'e', 'f'].map((name) => startCandidate(world, name));
     await world.run(3_000);
     const changed = a!.changeVoters({ replace: { a: 'd', b: 'e', c: 'f' } });
@@ -361,7 +363,7 @@ describe('former voters', () => {
   });
 
   it('follow those that were forced on the other side of a partition, once it has ended', async () => {
-    const world = new NodeWorld();
+    const world = new TestMachines();
     const nodes = [...abc, 'd', 'e'].map((name) => startCandidate(world, name));
     await world.run(4_000);
     world.link = (from, to) => ['d', 'e'].includes(from) === ['d', 'e'].includes(to);

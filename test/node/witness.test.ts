@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { NodeWorld } from '../support/node-world.ts';
+import { TestMachines } from '../support/machines.ts';
 
 describe('a witness', () => {
   it('votes but never leads, so that two nodes with a witness survive the loss of either node', async () => {
     for (const victim of ['x', 'y']) {
-      const site = new NodeWorld();
+      const site = new TestMachines();
       const names = ['x', 'y', 'w'];
       const [x, y, w] = names.map(
         (name) =>
@@ -13,12 +13,10 @@ describe('a witness', () => {
       await site.run(1_000);
       await expect(w!.campaign('job')).rejects.toMatchObject({ code: 'ERR_NOT_CANDIDATE' });
       for (const node of [x!, y!])
-        void node
-          .lead(
-            'job',
-            ({ signal }) => new Promise((resolve) => signal.addEventListener('abort', resolve)),
-          )
-          .catch(() => {});
+        void node.lead(
+          'job',
+          ({ signal }) => new Promise((resolve) => signal.addEventListener('abort', resolve)),
+        );
       await site.run(2_000);
       expect(site.leader('job')).not.toBe(null);
       site.kill(victim);

@@ -4,7 +4,7 @@ import { Registry } from 'prom-client';
 import { describe, expect, it } from 'vitest';
 import { registerMetrics } from '../../src/platform/metrics.ts';
 import type { ClusterNode } from '../../src/cluster-node.ts';
-import { NodeWorld } from '../support/node-world.ts';
+import { TestMachines } from '../support/machines.ts';
 import { scraped } from '../support/scrape.ts';
 import { ROOT } from '../support/source.ts';
 
@@ -14,11 +14,11 @@ const untilAborted = ({ signal }: { readonly signal: AbortSignal }): Promise<voi
 
 /** Starts three voters that are candidates for one election, each with its own registry. */
 async function cluster(): Promise<{
-  world: NodeWorld;
+  world: TestMachines;
   nodes: Record<string, ClusterNode>;
   read: (name: string) => Promise<Readonly<Record<string, number>>>;
 }> {
-  const world = new NodeWorld();
+  const world = new TestMachines();
   const nodes: Record<string, ClusterNode> = {};
   const registries: Record<string, Registry> = {};
   for (const name of VOTERS) {

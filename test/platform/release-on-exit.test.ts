@@ -1,9 +1,9 @@
 import { beforeEach, expect, it } from 'vitest';
 import type { ClusterNode } from '../../src/cluster-node.ts';
 import { releaseOnExit } from '../../src/platform/process/release-on-exit.ts';
-import { type NodeWorld, threeVoters } from '../support/node-world.ts';
+import { type TestMachines, threeVoters } from '../support/machines.ts';
 
-let world: NodeWorld;
+let world: TestMachines;
 let a: ClusterNode;
 let b: ClusterNode;
 beforeEach(async () => {

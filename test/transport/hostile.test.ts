@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { STRANGERS_ASKED_MAX, STRANGER_MESSAGES_MAX } from '../../src/membership/limits.ts';
 import { createRandom } from '../../src/common/random.ts';
 import { containersOf } from '../support/containers.ts';
-import { NodeWorld } from '../support/node-world.ts';
+import { TestMachines } from '../support/machines.ts';
 
 /**
  * Conformance scenario 25: malformed datagrams from strangers take a limited time and change
@@ -13,7 +13,7 @@ import { NodeWorld } from '../support/node-world.ts';
 const COUNT = 1_000_000;
 
 it('conformance 25, hostile input: malformed datagrams do not affect a node', async () => {
-  const world = new NodeWorld();
+  const world = new TestMachines();
   const voters = ['a', 'b', 'c'];
   const nodes = voters.map((name) => world.start(name, { voters }).node);
   await world.run(2_000);
@@ -23,14 +23,12 @@ it('conformance 25, hostile input: malformed datagrams do not affect a node', as
   );
   const heard: Uint8Array[] = [];
   world.link = () => true;
-  const victim = world.processes.get('b')!;
-  const { onDatagram } = victim.handlers!;
-  victim.handlers = {
-    ...victim.handlers!,
-    onDatagram: (bytes, from) => {
-      heard.push(bytes.slice());
-      onDatagram(bytes, from);
-    },
+  const victim = world.machine('b');
+  const socket = world.socket('b');
+  const { onDatagram } = socket;
+  socket.onDatagram = (bytes, from) => {
+    heard.push(bytes.slice());
+    onDatagram(bytes, from);
   };
   await world.run(5_000);
   expect(world.leader('job')).toBe('a');

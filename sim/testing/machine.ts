@@ -1,0 +1,129 @@
+import type { ClusterNode } from '../../src/cluster-node.ts';
+import type { Address } from '../../src/common/address.ts';
+import { createRandom } from '../../src/common/random.ts';
+import type { Runtime } from '../../src/common/runtime.ts';
+import type { Payload, Port } from '../run/transports.ts';
+import { type MachineClock, ProcessClock } from '../world/clock.ts';
+
+/** What one start of a node consists of. */
+export interface MachineSetup {
+  /** What `Machines.link` calls this machine. */
+  readonly label: string;
+  readonly address: Address;
+  readonly cluster: string;
+  readonly clock: MachineClock;
+  readonly boot: number;
+  /** The seed of the node's random numbers. */
+  readonly seed: number;
+  build(port: Port, runtime: Runtime): ClusterNode;
+}
+
+/** The time and the network that all machines share. */
+export interface Surroundings {
+  nowUs(): number;
+  send(payload: Payload, from: Machine, to: Address): void;
+}
+
+/** One node's process in virtual time, with its socket, its timer and its host's clocks. */
+export class Machine {
+  readonly label: string;
+  readonly address: Address;
+  readonly node: ClusterNode;
+  isConnected = true;
+  /** Takes the datagrams that arrive; null while the socket is closed. */
+  receive: ((payload: Payload, from: Address) => void) | null = null;
+  readonly #surroundings: Surroundings;
+  readonly #clock: MachineClock;
+  /** The time that passed for this host alone, less the time that passed for the others alone. */
+  #shiftUs = 0;
+  #timer: { readonly localUs: number; readonly wake: () => void } | null = null;
+  /** Since when the process stands still, and what has arrived meanwhile. */
+  #pause: { readonly sinceUs: number; readonly inbox: [Payload, Address][] } | null = null;
+
+  constructor(setup: MachineSetup, surroundings: Surroundings) {
+    this.label = setup.label;
+    this.address = setup.address;
+    this.#clock = setup.clock;
+    this.#surroundings = surroundings;
+    this.node = setup.build(this.#portOf(setup), this.#runtimeOf(setup));
+  }
+
+  /** When the node's timer is due, in the time of all machines. */
+  get wakeAtUs(): number {
+    if (this.#timer === null || this.#pause !== null) return Infinity;
+    return this.#clock.when(this.#timer.localUs) - this.#shiftUs;
+  }
+
+  wakeIfDue(): void {
+    const timer = this.#timer;
+    if (timer === null || this.wakeAtUs > this.#surroundings.nowUs()) return;
+    this.#timer = null;
+    timer.wake();
+  }
+
+  deliver(payload: Payload, from: Address): void {
+    if (!this.isConnected) return;
+    if (this.#pause === null) this.receive?.(payload, from);
+    else this.#pause.inbox.push([payload, from]);
+  }
+
+  /** Stops the process, as SIGSTOP does. */
+  pause(): void {
+    this.#pause ??= { sinceUs: this.#surroundings.nowUs(), inbox: [] };
+  }
+
+  /** Runs an expired timer first, and then delivers the datagrams that waited, as Node.js does. */
+  resume(): void {
+    const inbox = this.#pause?.inbox ?? [];
+    this.#pause = null;
+    this.wakeIfDue();
+    for (const [payload, from] of inbox) this.deliver(payload, from);
+  }
+
+  /**
+   * Ends a pause as if a hypervisor had frozen the whole machine: none of its clocks has counted
+   * the time, and the datagrams that were sent to it are lost.
+   */
+  thaw(): void {
+    if (this.#pause === null) return;
+    this.#shiftUs -= this.#surroundings.nowUs() - this.#pause.sinceUs;
+    this.#pause = null;
+  }
+
+  /** Makes the clocks show that the host was suspended. No time passes for other machines. */
+  suspend(forUs: number): void {
+    this.#clock.suspend(this.#hostUs);
+    this.#shiftUs += forUs;
+    this.#clock.resume(this.#hostUs);
+  }
+
+  get #hostUs(): number {
+    return this.#surroundings.nowUs() + this.#shiftUs;
+  }
+
+  #portOf({ address, cluster }: MachineSetup): Port {
+    const send = (payload: Payload, to: Address): void => {
+      if (this.isConnected) this.#surroundings.send(payload, this, to);
+    };
+    return {
+      address,
+      cluster,
+      nowUs: () => this.#surroundings.nowUs(),
+      send,
+      probe: send,
+      listen: (receive) => void (this.receive = receive),
+    };
+  }
+
+  #runtimeOf({ boot, seed }: MachineSetup): Runtime {
+    const clock = new ProcessClock(this.#clock);
+    return {
+      elapsedUs: () => clock.elapsedUs(this.#hostUs),
+      now: () => clock.read(this.#hostUs),
+      random: createRandom(seed),
+      boot,
+      wakeAt: (localUs, wake) =>
+        void (this.#timer = localUs === Infinity ? null : { localUs, wake }),
+    };
+  }
+}
