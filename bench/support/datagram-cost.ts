@@ -19,6 +19,7 @@ const ping: Ping = {
   seq: 1,
   target: 'n2',
   updates: [],
+  asksVersion: false,
 };
 
 /**

@@ -14,6 +14,11 @@ export interface Member {
   readonly address: Address;
   readonly state: MemberState;
   readonly tags: Tags;
+  /**
+   * The release of Bellwether that it runs, such as `0.3.0`. Null for 0.2, which does not tell, and
+   * for a short time if this node has only heard of the member from a node of 0.2.
+   */
+  readonly version?: string | null;
 }
 
 /** The name of an instance in logs: `n1#7cac8bcd`. */

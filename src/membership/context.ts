@@ -1,6 +1,7 @@
 import type { Address } from '../common/address.ts';
 import type { Random } from '../common/random.ts';
 import type { Tags } from '../common/member.ts';
+import { VERSION, versionNumber } from '../common/version.ts';
 import { type MemberUpdate, isActive } from './state/member-update.ts';
 import type { MembershipConfig } from './config.ts';
 import { GossipQueue } from './dissemination/gossip-queue.ts';
@@ -100,7 +101,17 @@ export class Context {
     this.lastHeardUs = nowUs;
     const { name, boot, incarnation, address, tags } = self;
     this.table = new MemberTable(
-      { state: 'alive', name, boot, incarnation, address, tags, suspectedBy: [], ageMs: 0 },
+      {
+        state: 'alive',
+        name,
+        boot,
+        incarnation,
+        address,
+        tags,
+        suspectedBy: [],
+        ageMs: 0,
+        version: versionNumber(VERSION),
+      },
       nowUs,
     );
     this.#seq = random.below(0x1_0000);

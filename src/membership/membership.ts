@@ -479,7 +479,12 @@ export class Membership {
   }
 
   #onPing(from: Address, ping: Ping): void {
-    this.#ctx.sendWithNews(from, ping.from, answerTo(this.#ctx, ping, sourceOf(this.#ctx, ping)));
+    const ctx = this.#ctx;
+    const answer = answerTo(ctx, ping, sourceOf(ctx, ping));
+    // Like all news, this goes only to where a member is known to be: the port can be forged.
+    const tellsVersion =
+      ping.asksVersion && ctx.lifecycle === 'joined' && ctx.table.get(ping.from)?.address === from;
+    ctx.sendWithNews(from, ping.from, tellsVersion ? { ...answer, updates: [ctx.own] } : answer);
   }
 
   #onAck(from: Address, ack: Ack): void {

@@ -69,6 +69,7 @@ export const wireUpdate: fc.Arbitrary<MemberUpdate> = fc
     tags: anyTags,
     suspectedBy,
     ageMs: u32,
+    version: fc.oneof(fc.constant(0), u32),
   })
   .map((update) => ({
     ...update,
@@ -105,7 +106,7 @@ const founding = {
 };
 
 export const anyMessage: fc.Arbitrary<MembershipMessage> = fc.oneof(
-  with_(Kind.ping, { target: anyName, updates }),
+  with_(Kind.ping, { target: anyName, updates, asksVersion: fc.boolean() }),
   with_(Kind.ack, { answered: fc.option(u32), reachedAt: fc.option(anyAddress), updates }),
   with_(Kind.pingReq, { target: anyName, targetBoot: u32, timeoutMs: u16, updates }),
   with_(Kind.nack, {

@@ -79,7 +79,7 @@ describe('the membership codec', () => {
 
   it('ignores fields that a later version appends', () => {
     const ping: MembershipMessage = messages.ping('abcd', { target: 'efgh' });
-    expect(decodeMembership([...encodeMembership(ping), [], 'later', 7])).toEqual(ping);
+    expect(decodeMembership([...encodeMembership(ping), [], false, 'later', 7])).toEqual(ping);
   });
 
   it.each([
@@ -95,13 +95,12 @@ describe('the membership codec', () => {
     ['a tag without a value', (c: unknown[]) => (c[3] = ['key'])],
     ['a tag that is not a text', (c: unknown[]) => (c[3] = ['key', 1])],
     ['tags above their limit', (c: unknown[]) => (c[3] = ['key', 'v'.repeat(TAGS_MAX_BYTES)])],
-  ])('refuses an update with %s', (_, spoil) => {
-    const fields = encodeMembership(
-      messages.gossip('c', { updates: [update('b', { state: 'suspect' })] }),
-    );
-    decodeMembership(fields);
+  ])('leaves out an update with %s, and reads the rest of the message', (_, spoil) => {
+    const updates = [update('b', { state: 'suspect' }), update('d')];
+    const fields = encodeMembership(messages.gossip('c', { updates }));
+    expect(decodeMembership(fields)).toEqual(messages.gossip('c', { updates }));
     spoil((fields[4] as unknown[][])[0]!);
-    expect(() => decodeMembership(fields)).toThrow(Malformed);
+    expect(decodeMembership(fields)).toEqual(messages.gossip('c', { updates: [update('d')] }));
   });
 
   it('keeps a tag with the key __proto__', () => {
@@ -127,7 +126,9 @@ describe('sizes on the wire', () => {
   });
 
   it('are 37 bytes for a ping and 32 for an ack, with names of four characters', () => {
-    expect(packetBytes({ kind: Kind.ping, ...small, target: 'efgh', updates: [] })).toBe(37);
+    expect(
+      packetBytes({ kind: Kind.ping, ...small, target: 'efgh', updates: [], asksVersion: false }),
+    ).toBe(37);
     expect(
       packetBytes({ kind: Kind.ack, ...small, answered: null, reachedAt: null, updates: [] }),
     ).toBe(32);
@@ -143,6 +144,7 @@ describe('sizes on the wire', () => {
       suspectedBy,
       address: '[2001:db8:1:2:3:4:5:6]:65535',
       ageMs: 0xffff_ffff,
+      version: 0xffff_ffff,
     });
     const request: MembershipMessage = messages.pingReq(name64, name64, {
       targetBoot: 0xffff_ffff,
@@ -156,6 +158,7 @@ describe('sizes on the wire', () => {
     const own = update(name64, {
       tags: { k: 'v'.repeat(TAGS_MAX_BYTES - 6) },
       address: '[2001:db8:1:2:3:4:5:6]:65535',
+      version: 0xffff_ffff,
     });
     const founding = { voters: 'v'.repeat(LINE_MAX), ageMs: 0xffff_ffff };
     const tokens = { token: 0xffff_ffff, offer: 0xffff_ffff };

@@ -1,3 +1,4 @@
+import { VERSION, versionNumber } from '../../src/common/version.ts';
 import { hash32 } from '../../src/common/hash.ts';
 import type { MemberState } from '../../src/common/member.ts';
 import type { MemberUpdate } from '../../src/membership/state/member-update.ts';
@@ -35,6 +36,7 @@ export function update(name: string, what: Partial<MemberUpdate> = {}): MemberUp
     tags: {},
     suspectedBy: state === 'suspect' || state === 'failed' ? ['z'] : [],
     ageMs: 0,
+    version: versionNumber(VERSION),
     ...what,
   };
 }
@@ -55,6 +57,7 @@ export const ping = (from: string, what: Partial<Ping> = {}): Ping => ({
   ...header(from),
   target: 'a',
   updates: [],
+  asksVersion: false,
   ...what,
 });
 export const ack = (from: string, what: Partial<Ack> = {}): Ack => ({

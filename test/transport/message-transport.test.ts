@@ -33,6 +33,7 @@ const ping: MembershipMessage = {
   seq: 4,
   target: 'b',
   updates: [],
+  asksVersion: false,
 };
 const name = fc.stringMatching(/^[\x21-\x7e]{1,64}$/);
 const u32 = fc.integer({ min: 0, max: 0xffff_ffff });

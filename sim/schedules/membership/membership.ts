@@ -383,6 +383,7 @@ export const MEMBERSHIP_SCHEDULES: readonly Directed[] = [
               incarnation: INCARNATION_END - 1,
               suspectedBy: [liar.name],
               ageMs: 0,
+              version: 0,
             },
           ],
         });
@@ -405,8 +406,8 @@ export const MEMBERSHIP_SCHEDULES: readonly Directed[] = [
       const common = { ...header, updates: [newcomer(ELSEWHERE)] };
       const forged: readonly MembershipMessage[] = [
         { kind: Kind.gossip, ...common, answer: false, votersHash: 0 },
-        { kind: Kind.ping, ...common, target: all[0]!.name },
-        { kind: Kind.ping, ...common, target: 'y'.repeat(64) },
+        { kind: Kind.ping, ...common, target: all[0]!.name, asksVersion: true },
+        { kind: Kind.ping, ...common, target: 'y'.repeat(64), asksVersion: true },
         { kind: Kind.ack, ...common, answered: null, reachedAt: null },
         {
           kind: Kind.pingReq,
@@ -473,6 +474,7 @@ const newcomer = (address: string): MemberUpdate => ({
   tags: {},
   suspectedBy: [],
   ageMs: 0,
+  version: 0,
 });
 
 const bytesTo = (cluster: Cluster, address: string): number =>

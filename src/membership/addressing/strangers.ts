@@ -86,7 +86,13 @@ export class Strangers {
     }
     const { from, boot } = sender;
     const seq = this.#ctx.nextSeq();
-    const ping: Ping = { kind: Kind.ping, ...this.#ctx.header(seq), target: from, updates: [] };
+    const ping: Ping = {
+      kind: Kind.ping,
+      ...this.#ctx.header(seq),
+      target: from,
+      updates: [],
+      asksVersion: false,
+    };
     if (packetBytes(ping) > bytes) return this.#ctx.count('stranger.too-short');
     const untilUs = nowUs + config.directTimeoutMaxUs;
     this.#asked.set(address, { from, boot, seq, untilUs, waiting: [read] });

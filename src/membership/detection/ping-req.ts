@@ -156,7 +156,7 @@ export class Relays {
     const peer = this.#ctx.table.get(target);
     const updates =
       peer === undefined || peer.update.state === 'alive' ? [] : [peer.current(this.#ctx.nowUs)];
-    return { kind: Kind.ping, ...this.#ctx.header(seq), target, updates };
+    return { kind: Kind.ping, ...this.#ctx.header(seq), target, updates, asksVersion: false };
   }
 
   #nack(to: Address, name: string, seq: number, reason: NackReason): void {

@@ -299,6 +299,7 @@ export class Prober {
       ...this.#ctx.header(probe.elsewhere.seq),
       target: target.name,
       updates: [],
+      asksVersion: false,
     });
   }
 
@@ -309,6 +310,7 @@ export class Prober {
       ...this.#ctx.header(probe.seq),
       target: target.name,
       updates: first,
+      asksVersion: !connected && this.#ctx.table.get(target.name)?.update.version === 0,
     };
     if (connected) this.#ctx.probe(target.address, target.name, ping);
     else this.#ctx.sendWithNews(target.address, target.name, ping);

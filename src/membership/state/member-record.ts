@@ -1,6 +1,7 @@
 import type { Address } from '../../common/address.ts';
 import { hash32 } from '../../common/hash.ts';
 import type { Member } from '../../common/member.ts';
+import { versionText } from '../../common/version.ts';
 import { memberHash } from '../dissemination/digest.ts';
 import type { MemberUpdate } from './member-update.ts';
 import { NOTES_MAX } from '../limits.ts';
@@ -175,5 +176,6 @@ export const ageMs = (sinceUs: number, nowUs: number): number =>
 
 function memberOf(update: MemberUpdate, address: Address): Member {
   const { name, boot, incarnation, state, tags } = update;
-  return Object.freeze({ name, boot, incarnation, address, state, tags });
+  const version = versionText(update.version);
+  return Object.freeze({ name, boot, incarnation, address, state, tags, version });
 }

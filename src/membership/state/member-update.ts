@@ -26,6 +26,11 @@ export interface MemberUpdate {
    * for `alive` and `suspect`.
    */
   readonly ageMs: number;
+  /**
+   * The member's release, as `versionNumber` writes it; 0: not known. Nodes of 0.2 have none, and
+   * remove it from the updates that they pass on.
+   */
+  readonly version: number;
 }
 
 /** Identifies an instance and how often it has changed. */

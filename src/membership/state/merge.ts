@@ -67,6 +67,11 @@ export class Merge {
     if (!isActive(update.state) && update.ageMs * 1000 >= config.retentionUs) return false;
     const peer = table.get(update.name);
     if (peer === undefined) return this.#receiveUnknown(update, source);
+    if (update.boot === peer.update.boot && update.version !== peer.update.version) {
+      // An instance keeps its version, but an update that came through a node of 0.2 has lost it.
+      if (peer.update.version === 0) this.#learnVersion(peer, update.version, source);
+      else update = { ...update, version: peer.update.version };
+    }
     const held = peer.current(nowUs);
     if (
       source.channel === 'sync' &&
@@ -260,6 +265,15 @@ export class Merge {
     this.#ctx.count('suspicion.confirmed');
     this.#ctx.spread(merged, source.from);
     return true;
+  }
+
+  #learnVersion(peer: MemberRecord, version: number, source: Source): void {
+    const { table, nowUs } = this.#ctx;
+    const before = peer.member;
+    table.put({ ...peer.update, version }, nowUs);
+    const reason = 'its version is known now';
+    this.#ctx.host.notify({ type: 'member', before, after: peer.member, reason });
+    if (!source.allKnow) this.#ctx.spread(peer.current(nowUs), source.from);
   }
 
   /** Takes an update that is stronger than what is known. */

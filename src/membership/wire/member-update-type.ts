@@ -78,16 +78,20 @@ function isEmpty(value: Tags): boolean {
   return true;
 }
 
+const STATES = {
+  alive: 'it runs',
+  suspect: 'some members get no answer from it',
+  failed: 'it did not refute a suspicion in time, or its host refused',
+  left: 'it left in good order',
+};
+const STATE_COUNT = Object.keys(STATES).length;
+
+/** Whether an encoded update has a state that only a later release knows. */
+export const hasUnknownState = (plain: unknown): boolean =>
+  Array.isArray(plain) && typeof plain[0] === 'number' && plain[0] >= STATE_COUNT;
+
 export const MEMBER_UPDATE = new MessageTable('What the sender knows about one member.', {
-  state: field(
-    oneOf({
-      alive: 'it runs',
-      suspect: 'some members get no answer from it',
-      failed: 'it did not refute a suspicion in time, or its host refused',
-      left: 'it left in good order',
-    }),
-    'state of the member',
-  ),
+  state: field(oneOf(STATES), 'state of the member'),
   name: field(name, 'name of the member'),
   instance: field(instance, 'its boot (u32), incarnation (u48) and address'),
   tags: field(
@@ -99,6 +103,10 @@ export const MEMBER_UPDATE = new MessageTable('What the sender knows about one m
     'with `suspect` and `failed`: 1 … 4 members that got no answer, sorted',
   ),
   ageMs: field(optional(u32, 0), 'with `failed` and `left`: how long ago it failed or left'),
+  version: field(
+    optional(u32, 0),
+    'its release: major × 1,000,000 + minor × 1,000 + patch; 0: 0.2, or not known',
+  ),
 });
 
 const fieldsOf = (update: MemberUpdate): ValuesOf<typeof MEMBER_UPDATE.fields> => ({
@@ -108,6 +116,7 @@ const fieldsOf = (update: MemberUpdate): ValuesOf<typeof MEMBER_UPDATE.fields> =
   tags: update.tags,
   suspectedBy: update.suspectedBy,
   ageMs: update.ageMs,
+  version: update.version,
 });
 
 const NOBODY: readonly string[] = Object.freeze([]);
@@ -133,6 +142,7 @@ export const memberUpdate: WireType<MemberUpdate> = {
       tags: read.tags,
       suspectedBy: isSuspected ? suspectedBy : NOBODY,
       ageMs: state === 'failed' || state === 'left' ? read.ageMs : 0,
+      version: read.version,
     };
   },
   bytesOf: updateBytes,

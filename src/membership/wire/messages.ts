@@ -7,11 +7,9 @@ import {
   address,
   flag,
   line,
-  listOf,
   name,
   oneOf,
   optional,
-  optionalList,
   optionalName,
   orNull,
   u16,
@@ -19,6 +17,7 @@ import {
 } from '../../common/wire-types.ts';
 import { BUCKETS_MAX, BUCKET_BYTES } from '../dissemination/digest.ts';
 import { memberUpdate } from './member-update-type.ts';
+import { hint, updateList } from './tolerant.ts';
 
 /** The first field of a message. Never change a number. The membership has 1 … 15. */
 export const Kind = {
@@ -52,9 +51,6 @@ export const syncStatus = oneOf({
 });
 export type SyncStatus = ReturnType<(typeof syncStatus)['read']>;
 
-/** More updates than fit a datagram. */
-const UPDATES_MAX = 128;
-
 const buckets: WireType<Bytes> = {
   label: 'binary',
   write: (value) => value,
@@ -71,10 +67,8 @@ const buckets: WireType<Bytes> = {
   bytesOf: (value) => binaryBytes(value.length),
 };
 
-const updates = field(
-  optionalList(memberUpdate, UPDATES_MAX),
-  'news about members, as much as fits',
-);
+const optionalUpdates = optional(updateList, [], (list) => list.length === 0);
+const updates = field(optionalUpdates, 'news about members, as much as fits');
 const voters = optional(orNull(line), null);
 const ageMs = field(
   optional(u32, 0),
@@ -87,6 +81,10 @@ const PING = new MessageTable('Asks a member whether it runs.', {
     'the member that is asked. If another one now runs at that address, it answers with a nack',
   ),
   updates,
+  asksVersion: field(
+    optional(flag, false),
+    'the sender does not know the version of the target, which then puts an update about itself into its ack',
+  ),
 });
 const ACK = new MessageTable('Answers a ping, a ping-req or a leave.', {
   updates,
@@ -95,7 +93,7 @@ const ACK = new MessageTable('Answers a ping, a ping-req or a leave.', {
     'only from a relay: the boot of the instance that answered it',
   ),
   reachedAt: field(
-    optional(orNull(address), null),
+    optional(hint(orNull(address), null), null),
     'where the sender reaches the receiver, if that is not the address that the receiver advertises',
   ),
 });
@@ -109,12 +107,15 @@ const PING_REQ = new MessageTable(
   },
 );
 const NACK = new MessageTable('Answers a ping or a ping-req if there is no ack.', {
-  reason: field(nackReason, 'why there is no ack'),
+  reason: field(
+    hint(nackReason, 'silent'),
+    'why there is no ack; a reason that the receiver does not know counts as `silent`',
+  ),
   updates,
 });
 const GOSSIP = new MessageTable('Carries news about members. It gets no answer.', {
   answer: field(flag, 'true if this only tells the receiver what the sender knows about it'),
-  updates: field(listOf(memberUpdate, UPDATES_MAX), 'the news'),
+  updates: field(updateList, 'the news'),
   votersHash: field(
     optional(u32, 0),
     'hash of `voters` in a sync request; 0 while the sender does not know any',
@@ -145,7 +146,7 @@ const SYNC_REPLY = new MessageTable('Answers a sync request.', {
     'with `token`: the new token; with `refused` and `voters`: `offer` of the request, as proof that this answers it; otherwise 0',
   ),
   members: field(
-    optionalList(memberUpdate, UPDATES_MAX),
+    optionalUpdates,
     'the members on this page, in alphabetical order, after a dead former instance of the receiver; with `refused`: the node that has the name',
   ),
   next: field(optional(optionalName, ''), 'ask again after this name; empty on the last page'),

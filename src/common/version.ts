@@ -1,0 +1,16 @@
+/** The version of this package. A test compares it with package.json. */
+export const VERSION = '0.3.0';
+
+/** `major.minor.patch` as one number, which is short on the wire: 0.3.1 is 3,001. */
+export function versionNumber(text: string): number {
+  const [major = 0, minor = 0, patch = 0] = text.split('.').map((part) => parseInt(part, 10));
+  return major * 1_000_000 + minor * 1_000 + patch;
+}
+
+/** @returns Null for 0, which stands for a version that is not known. */
+export function versionText(number: number): string | null {
+  if (number === 0) return null;
+  const major = Math.floor(number / 1_000_000);
+  const minor = Math.floor(number / 1_000) % 1_000;
+  return `${major}.${minor}.${number % 1_000}`;
+}
