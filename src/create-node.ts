@@ -16,7 +16,7 @@ import { ClusterNode } from './cluster-node.ts';
 import { Keys } from './platform/storage/key-file.ts';
 import { type NodeOptions, type NodeSettings, settingsOf } from './options/options.ts';
 import { OwnAddress } from './platform/network/own-address.ts';
-import { PeerCache } from './platform/storage/peer-cache.ts';
+import { StateDirectory } from './platform/storage/state-directory.ts';
 import { type ReleaseDatagrams, startCompanion } from './platform/process/companion.ts';
 import { updateReleaseDatagrams } from './platform/process/release-datagrams.ts';
 import { releaseOnExit } from './platform/process/release-on-exit.ts';
@@ -102,6 +102,10 @@ export async function openNode(
   const keys = await Keys.find(options, settings.cluster);
   const roomy = keys === null ? settings : withRoomForSeal(settings);
   const runtime = createRuntime(await drawBoot());
+  const directory =
+    options.stateDir === undefined
+      ? null
+      : await StateDirectory.open(options.stateDir, settings, logger);
   const state =
     options.stateDir === undefined
       ? null
@@ -125,12 +129,10 @@ export async function openNode(
   // Each job adds a listener, and Node 20 warns of a leak above ten.
   setMaxListeners(0, node.driver.closing.signal);
   beforeOpen(node);
-  if (state !== null && state.exposure !== null)
-    node.driver.events.warn('state-dir-exposed', { ...state.exposure });
-  const remembered =
-    options.stateDir === undefined
-      ? null
-      : new PeerCache(options.stateDir, settings.cluster, settings.name, logger);
+  if (directory !== null && directory.exposure !== null)
+    node.driver.events.warn('state-dir-exposed', { ...directory.exposure });
+  node.on('closed', () => void directory?.close());
+  const remembered = directory?.peers ?? null;
   const seeds = new Seeds(options.seeds ?? [], remembered, logger);
   const ownAddress = new OwnAddress(settings, seeds, zones, logger);
   const isDiscovering =
@@ -194,7 +196,7 @@ export async function openNode(
   if (keep !== null) updateReleaseDatagrams(node, { wire, zones, drainMs: crashDrainMs, keep });
   seeds.follow(node);
   ownAddress.follow(node);
-  warnOfNoVoters(node, state?.othersFiles ?? []);
+  warnOfNoVoters(node, directory?.othersFiles ?? []);
   warnOfSilence(
     node,
     [...(options.seeds ?? addresses), ...(isDiscovering ? [LOCAL_NETWORK] : [])],

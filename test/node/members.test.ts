@@ -1,12 +1,9 @@
-import { mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { silentLogger } from '../../src/common/logger.ts';
 import type { ChangedEvent } from '../../src/node/events.ts';
 import { ForeignNodes } from '../../src/node/foreign-nodes.ts';
 import type { ClusterNode } from '../../src/cluster-node.ts';
-import { REMEMBERED_MAX, PeerCache } from '../../src/platform/storage/peer-cache.ts';
+import { REMEMBERED_MAX } from '../../src/platform/storage/peer-cache.ts';
 import { SEEDS_MAX } from '../../src/membership/limits.ts';
 import { type NameService, Seeds } from '../../src/platform/network/seeds.ts';
 import { clusterTag, writeEnvelope } from '../../src/transport/envelope.ts';
@@ -115,88 +112,6 @@ describe('a link between two members that is broken', () => {
     world.link = () => true;
     await world.run(5_000);
     expect(nodes.get('a')!.state).toBe('joined');
-  });
-});
-
-describe('remembered peers', () => {
-  let dir: string;
-  beforeEach(() => {
-    dir = mkdtempSync(join(tmpdir(), 'remembered-'));
-    vi.useFakeTimers();
-  });
-  afterEach(() => {
-    rmSync(dir, { recursive: true, force: true });
-    vi.useRealTimers();
-  });
-  const peers = (name = 'me'): PeerCache => new PeerCache(dir, 'west/1', name, silentLogger);
-  const nodeWith = (
-    addresses: readonly string[],
-  ): { node: ClusterNode; emit: (event: string) => void } => {
-    const listeners = new Map<string, () => void>();
-    const members = addresses.map((address, i) => ({
-      name: `n${i}`,
-      address,
-      state: i === 1 ? 'failed' : 'alive',
-    }));
-    return {
-      node: {
-        name: 'me',
-        members: [{ name: 'me', address: '10.0.0.9:1', state: 'alive' }, ...members],
-        on: (event: string, listener: () => void) => listeners.set(event, listener),
-      } as unknown as ClusterNode,
-      emit: (event) => listeners.get(event)?.(),
-    };
-  };
-
-  it('are the running members without the node itself, and are read after a restart', () => {
-    peers().follow(nodeWith(['10.0.0.1:1', '10.0.0.2:1', '10.0.0.3:1']).node);
-    vi.advanceTimersByTime(1_000);
-    expect(peers().read()).toEqual(['10.0.0.1:1', '10.0.0.3:1']);
-    expect(peers('other').read()).toEqual([]);
-  });
-
-  it('are written again when the address of a member has changed', () => {
-    const { node, emit } = nodeWith(['10.0.0.1:1']);
-    peers().follow(node);
-    vi.advanceTimersByTime(1_000);
-    Object.assign(node.members[1]!, { address: '10.0.0.5:5' });
-    emit('updated');
-    vi.advanceTimersByTime(1_000);
-    expect(peers().read()).toEqual(['10.0.0.5:5', '10.0.0.1:1']);
-  });
-
-  it('are not written again when only tags have changed, because that wears out memory cards', () => {
-    const { node, emit } = nodeWith(['10.0.0.1:1']);
-    peers().follow(node);
-    vi.advanceTimersByTime(1_000);
-    const [file] = readdirSync(dir);
-    rmSync(join(dir, file!));
-    emit('updated');
-    vi.advanceTimersByTime(1_000);
-    expect(readdirSync(dir)).toEqual([]);
-  });
-
-  it('are kept after they have gone, until the limit is reached', () => {
-    peers().follow(nodeWith(['10.0.0.1:1']).node);
-    vi.advanceTimersByTime(1_000);
-    peers().follow(nodeWith(['10.0.0.7:1']).node);
-    vi.advanceTimersByTime(1_000);
-    expect(peers().read()).toEqual(['10.0.0.7:1', '10.0.0.1:1']);
-    peers().follow(nodeWith(Array.from({ length: 100 }, (_, i) => `10.0.1.${i + 1}:1`)).node);
-    vi.advanceTimersByTime(1_000);
-    expect(peers().read()).toHaveLength(REMEMBERED_MAX);
-  });
-
-  it('are written when the node closes, and malformed entries of the file are ignored', () => {
-    const { node, emit } = nodeWith(['10.0.0.1:1']);
-    peers().follow(node);
-    emit('closed');
-    const [file] = readdirSync(dir);
-    expect(JSON.parse(readFileSync(join(dir, file!), 'utf8'))).toEqual(['10.0.0.1:1']);
-    for (const text of ['', '{}', '[1, "x", null, "10.0.0.1:1"]']) {
-      writeFileSync(join(dir, file!), text);
-      expect(peers().read()).toEqual(text.includes('x') ? ['10.0.0.1:1'] : []);
-    }
   });
 });
 

@@ -1,13 +1,15 @@
-import { readFileSync, renameSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { type Address, parseAddress } from '../../common/address.ts';
 import type { Logger } from '../../common/logger.ts';
 import type { ClusterNode } from '../../cluster-node.ts';
+import { type Disk, attempt, readText, replaceFile } from './disk.ts';
+import type { StateFiles } from './state-files.ts';
 
 /** The largest number of addresses in the file. */
 export const REMEMBERED_MAX = 64;
 /** How soon a change of the members is written. */
 const WRITE_AFTER_MS = 1_000;
+
+type Followed = Pick<ClusterNode, 'name' | 'members' | 'on'>;
 
 /**
  * Saves the addresses of known members in the state directory. With them a node finds its cluster
@@ -16,74 +18,95 @@ const WRITE_AFTER_MS = 1_000;
  * on.
  */
 export class PeerCache {
-  readonly #file: string;
+  readonly #disk: Disk;
+  readonly #files: StateFiles;
   readonly #logger: Logger;
+  readonly #enqueue: (operation: () => Promise<void>) => Promise<void>;
+  #kept: readonly Address[] = [];
+  #written: string | null = null;
+  /** A write waits for its turn. It takes the latest addresses, so no second one need wait. */
+  #isQueued = false;
+  #node: Followed | null = null;
+  #timer: NodeJS.Timeout | null = null;
 
-  /** @param stateDir Must exist. */
-  constructor(stateDir: string, cluster: string, name: string, logger: Logger) {
-    this.#file = join(
-      stateDir,
-      `${encodeURIComponent(cluster)}.${encodeURIComponent(name)}.peers.json`,
-    );
+  /** @param enqueue Runs an operation when no other one uses the disk. */
+  constructor(
+    disk: Disk,
+    files: StateFiles,
+    logger: Logger,
+    enqueue: (operation: () => Promise<void>) => Promise<void>,
+  ) {
+    this.#disk = disk;
+    this.#files = files;
     this.#logger = logger;
+    this.#enqueue = enqueue;
   }
 
-  read(): readonly Address[] {
+  async load(): Promise<void> {
+    const { peers: file, earlier } = this.#files;
     try {
-      const kept: unknown = JSON.parse(readFileSync(this.#file, 'utf8'));
-      if (!Array.isArray(kept)) return [];
-      return kept
+      this.#written = await readText(this.#disk, file);
+      const text = this.#written ?? (await readText(this.#disk, earlier.peers)) ?? '[]';
+      const kept: unknown = JSON.parse(text);
+      if (!Array.isArray(kept)) return;
+      this.#kept = kept
         .flatMap((address: unknown) =>
           typeof address === 'string' ? (parseAddress(address) ?? []) : [],
         )
         .slice(0, REMEMBERED_MAX);
     } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== 'ENOENT')
-        this.#logger.warn(
-          { file: this.#file, error: String(error) },
-          `${this.#file} cannot be read`,
-        );
-      return [];
+      this.#logger.warn({ file, error: String(error) }, `${file} cannot be read`);
     }
   }
 
-  /**
-   * Keeps the file up to date until the node is closed. Former members stay in it until their place
-   * is needed.
-   */
-  follow(node: ClusterNode): void {
-    let timer: NodeJS.Timeout | null = null;
-    let kept: readonly Address[] = this.read();
-    let written: string | null = null;
-    const write = (): void => {
-      timer = null;
-      const running = node.members
-        .filter(({ name, state }) => name !== node.name && state !== 'failed' && state !== 'left')
-        .map(({ address }) => address);
-      kept = [...new Set([...running, ...kept])].slice(0, REMEMBERED_MAX);
-      const text = JSON.stringify(kept);
-      if (text === written) return; // most updates are about tags
-      try {
-        writeFileSync(`${this.#file}.new`, text, { mode: 0o600 });
-        renameSync(`${this.#file}.new`, this.#file); // replaces the file atomically
-        written = text;
-      } catch (error) {
-        this.#logger.warn(
-          { file: this.#file, error: String(error) },
-          `${this.#file} cannot be written`,
-        );
-      }
-    };
+  read(): readonly Address[] {
+    return this.#kept;
+  }
+
+  /** Keeps the file up to date. Former members stay in it until their place is needed. */
+  follow(node: Followed): void {
+    this.#node = node;
     const soon = (): void => {
-      timer ??= setTimeout(write, WRITE_AFTER_MS).unref();
+      if (this.#node !== null)
+        this.#timer ??= setTimeout(() => this.#update(), WRITE_AFTER_MS).unref();
     };
     node.on('joined', soon);
     node.on('updated', soon); // a member's address may have changed
     soon();
-    node.on('closed', () => {
-      if (timer === null) return;
-      clearTimeout(timer);
-      write();
-    });
+  }
+
+  /** Writes what is still due, and stops following the node. */
+  close(): void {
+    if (this.#timer !== null) {
+      clearTimeout(this.#timer);
+      this.#update();
+    }
+    this.#node = null;
+  }
+
+  #update(): void {
+    this.#timer = null;
+    const node = this.#node!;
+    const running = node.members
+      .filter(({ name, state }) => name !== node.name && state !== 'failed' && state !== 'left')
+      .map(({ address }) => address);
+    this.#kept = [...new Set([...running, ...this.#kept])].slice(0, REMEMBERED_MAX);
+    if (this.#isQueued) return;
+    this.#isQueued = true;
+    void this.#enqueue(() => this.#write());
+  }
+
+  async #write(): Promise<void> {
+    this.#isQueued = false;
+    const text = JSON.stringify(this.#kept);
+    if (text === this.#written) return; // most updates are about tags
+    const { peers: file, earlier } = this.#files;
+    try {
+      await replaceFile(this.#disk, file, [Buffer.from(text)]);
+      if (this.#written === null) await attempt(this.#disk.unlink(earlier.peers));
+      this.#written = text;
+    } catch (error) {
+      this.#logger.warn({ file, error: String(error) }, `${file} cannot be written`);
+    }
   }
 }

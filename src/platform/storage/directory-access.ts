@@ -1,0 +1,45 @@
+import { mkdir, readdir, stat } from 'node:fs/promises';
+import { dirname, resolve } from 'node:path';
+import { causeOf, unlessMissing } from './disk.ts';
+
+export interface Exposure {
+  readonly directory: string;
+  /** The octal number for `chmod`, such as `755`. */
+  readonly mode: string;
+  readonly advice: string;
+}
+
+/** The files of all releases, and their temporary ones. */
+const OUR_FILE =
+  /\.(?:voter|shutdown|peers|hand-on|equal-votes|journal)(?:\.json|\.[0-9a-f]+)?(?:\.new)?$/;
+
+/**
+ * Creates the directory so that only its owner can access it. An existing directory is not changed,
+ * because other programs may use it, too.
+ *
+ * @returns The directories that have got a new entry, and must be synced for it to be durable.
+ */
+export async function makeDirectory(directory: string, mode = 0o700): Promise<readonly string[]> {
+  if ((await unlessMissing(stat(directory))) !== null) return [];
+  // `mkdir` with `recursive` never returns where no directory can be created, such as in /proc.
+  const parent = dirname(directory);
+  const changed = parent === directory ? [] : await makeDirectory(parent, 0o777);
+  try {
+    await mkdir(directory, { mode });
+  } catch (error) {
+    if (causeOf(error) !== 'EEXIST') throw error; // another process was first
+  }
+  return [...changed, parent];
+}
+
+/** @returns Which other users can access the directory; null if there are none. */
+export async function exposureOf(stateDir: string): Promise<Exposure | null> {
+  const directory = resolve(stateDir);
+  const { mode } = await stat(directory);
+  if (process.platform === 'win32' || (mode & 0o077) === 0) return null;
+  const isShared = (await readdir(directory)).some((file) => !OUR_FILE.test(file));
+  const advice = isShared
+    ? 'give this node a directory of its own, as other programs use this one'
+    : `chmod 700 '${directory}'`;
+  return { directory, mode: (mode & 0o7777).toString(8), advice };
+}

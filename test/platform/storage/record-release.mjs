@@ -1,0 +1,60 @@
+// Lets a built release write the state directories in `released/`. Run it once for each release:
+//   node test/platform/storage/record-release.mjs 0.2 path/to/its/dist/index.js
+// The nodes of one cluster share a directory there. `term.txt` is the last term that a leader had.
+import { writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { pathToFileURL } from 'node:url';
+
+const [release, library] = process.argv.slice(2);
+const { createNode } = await import(pathToFileURL(resolve(library)).href);
+const voters = ['n1', 'n2', 'n3'];
+
+async function record(story, count, options, act) {
+  const stateDir = join(import.meta.dirname, 'released', `${release}-${story}`);
+  const nodes = [];
+  for (let i = 1; i <= count; i += 1) {
+    const seeds = nodes.map((node) => node.self.address);
+    const common = { cluster: 'shop', bind: '127.0.0.1:0', stateDir, seeds };
+    nodes.push(await createNode({ name: `n${i}`, ...common, ...options }));
+  }
+  await (await nodes[0].campaign('job')).release();
+  await act(nodes);
+  const lease = await nodes[0].campaign('job');
+  writeFileSync(join(stateDir, 'term.txt'), `${lease.term}\n`);
+  await lease.release();
+  await sleep(2_000);
+  await Promise.all(nodes.map((node) => node.close()));
+}
+
+const nothing = () => {};
+const replace = ([n1]) => n1.changeVoters({ replace: { n3: 'n4' } });
+
+if (release === '0.1') {
+  await record('listed', 3, { voters }, nothing);
+  await record('changed', 4, { voters }, replace);
+  await record('weighted', 3, { voters }, ([n1]) => n1.changeVoters({ weigh: { n1: 3 } }));
+  await record('found', 3, { bootstrapExpect: 3 }, nothing);
+  await record('forced', 3, { voters }, ([n1, n2]) => {
+    for (const node of [n1, n2]) node.forceVoters(['n1', 'n2']);
+  });
+} else {
+  await record('changed', 4, { voters }, async (nodes) => {
+    const texts = [
+      ['note', 'größe "0.2"\n'],
+      ['long', 'x'.repeat(256)],
+      ['blank', ''],
+    ];
+    for (const [name, text] of texts) {
+      const lease = await nodes[1].campaign(name);
+      await lease.save('before');
+      await lease.save(text);
+      await lease.release();
+    }
+    const reader = await nodes[1].campaign('read');
+    await reader.saved();
+    await reader.release();
+    await replace(nodes);
+    await nodes[2].close();
+  });
+}
