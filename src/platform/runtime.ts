@@ -1,9 +1,9 @@
 import { randomBytes } from 'node:crypto';
-import { uptime } from 'node:os';
 import { type Logger, silentLogger } from '../common/logger.ts';
 import { createRandom } from '../common/random.ts';
 import type { Runtime } from '../common/runtime.ts';
 import { LeaderClock } from '../common/leader-clock.ts';
+import { uptimeUs } from './process/uptime.ts';
 
 /** The longest delay that `setTimeout` accepts. Later deadlines take several timeouts. */
 const SLEEP_MAX_MS = 2 ** 31 - 1;
@@ -20,11 +20,11 @@ export function createRuntime(boot: number): Runtime {
     elapsedUs,
     now: () => {
       const wallMs = Date.now();
-      const uptimeUs = Math.round(uptime() * 1_000_000);
+      const hostUptimeUs = uptimeUs();
       const monotonicUs = elapsedUs(); // read this clock last, as `LeaderClock.read` requires
       return {
         elapsedUs: monotonicUs,
-        leaderUs: leaderClock.read(monotonicUs, wallMs * 1000, uptimeUs),
+        leaderUs: leaderClock.read(monotonicUs, wallMs * 1000, hostUptimeUs),
         wallMs,
       };
     },

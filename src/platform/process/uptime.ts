@@ -1,0 +1,47 @@
+import { openSync, readSync } from 'node:fs';
+import { uptime } from 'node:os';
+
+const SECOND_US = 1_000_000;
+
+/**
+ * Returns a function that reads the host's uptime in microseconds, with a steady resolution.
+ *
+ * On Linux, `os.uptime()` opens /proc/uptime for each reading, and falls back to whole seconds
+ * while the process has no file descriptor left. The leader's clock would take the next precise
+ * reading for a suspend of up to a second. So a reading in whole seconds is raised to what the last
+ * precise one implies.
+ */
+export function steadyUptime(readSeconds: () => number, monotonicUs: () => number): () => number {
+  /** The last precise reading, less the monotonic clock after it. */
+  let offsetUs = -Infinity;
+  return () => {
+    const readingUs = Math.round(readSeconds() * SECOND_US);
+    if (readingUs % SECOND_US === 0) return Math.max(readingUs, offsetUs + monotonicUs());
+    offsetUs = readingUs - monotonicUs();
+    return readingUs;
+  };
+}
+
+/** /proc/uptime, which stays open for all nodes of the process; null if it cannot be read. */
+let file: number | null | undefined;
+const text = Buffer.alloc(64);
+
+/** As `os.uptime()`, but on Linux it needs no free file descriptor. */
+function uptimeSeconds(): number {
+  if (file === null) return uptime();
+  try {
+    file ??= process.platform === 'linux' ? openSync('/proc/uptime', 'r') : null;
+    if (file !== null) {
+      const length = readSync(file, text, 0, text.length, 0);
+      const seconds = Number.parseFloat(text.toString('latin1', 0, length));
+      if (seconds >= 0) return seconds;
+    }
+  } catch {
+    // A sandbox hides the file, or the runtime's permissions do.
+  }
+  file = null;
+  return uptime();
+}
+
+/** The host's uptime in microseconds. It goes on while the host is suspended. */
+export const uptimeUs = steadyUptime(uptimeSeconds, () => Math.floor(performance.now() * 1_000));
