@@ -1,8 +1,8 @@
-import { Resolver, lookup } from 'node:dns/promises';
 import { type Address, parseAddress, splitZone, withDefaultPort } from '../../common/address.ts';
 import type { Logger } from '../../common/logger.ts';
 import type { ClusterNode } from '../../cluster-node.ts';
 import { type PeerCache, REMEMBERED_MAX } from '../storage/peer-cache.ts';
+import { type NameService, SystemNames } from './name-service.ts';
 
 /**
  * How often names are looked up again: every `ALONE_MS` while the node is alone, otherwise every
@@ -18,20 +18,7 @@ const SERVICE_HOSTS_MAX = 64;
 /** Shown in place of an address where the seeds are listed for people. */
 export const LOCAL_NETWORK = 'the local network (multicast DNS)';
 
-/** The DNS look-ups that the seeds need. */
-export interface NameService {
-  addresses(
-    host: string,
-  ): Promise<readonly { readonly address: string; readonly family: number }[]>;
-  /** The SRV records of a name. */
-  services(name: string): Promise<readonly { readonly name: string; readonly port: number }[]>;
-}
-
-const systemNames: NameService = {
-  addresses: (host) => lookup(host, { all: true }),
-  // Use a new resolver each time, because the system's name servers may have changed.
-  services: (name) => new Resolver({ timeout: LOOK_UP_MS / 2, tries: 2 }).resolveSrv(name),
-};
+export type { NameService };
 
 /**
  * The addresses at which to look for the cluster: the given seeds, remembered members, and nodes
@@ -62,7 +49,7 @@ export class Seeds {
     given: readonly string[],
     remembered: Pick<PeerCache, 'read'> | null,
     logger: Logger,
-    names: NameService = systemNames,
+    names: NameService = new SystemNames(),
   ) {
     this.#given = given.map(withDefaultPort);
     this.#remembered = remembered;
@@ -120,7 +107,10 @@ export class Seeds {
       });
     }, ALONE_MS);
     timer.unref();
-    node.on('closed', () => clearInterval(timer));
+    node.on('closed', () => {
+      clearInterval(timer);
+      this.#names.cancel?.();
+    });
   }
 
   async #resolve(seed: string): Promise<readonly Address[]> {
@@ -141,9 +131,8 @@ export class Seeds {
   }
 
   /**
-   * Looks up a name, unless that is still being done: a look-up that hangs blocks one of the few
-   * threads of Node.js. An answer counts however late it comes, because each takes several seconds
-   * while the first of the system's name servers is down.
+   * Looks up a name, unless that is still being done. An answer counts however late it comes,
+   * because each can take seconds while the first of the system's name servers is down.
    */
   #lookUp(seed: string): Promise<void> {
     let running = this.#running.get(seed);
