@@ -1,4 +1,6 @@
 import { write } from 'node:fs';
+import { setFlagsFromString } from 'node:v8';
+import { runInThisContext } from 'node:vm';
 import { workerData } from 'node:worker_threads';
 
 // The thread of `onOverrun: 'exit'`. It only reads one shared number, so nothing can delay it, and
@@ -13,8 +15,16 @@ function overUs(): number {
 
 while (overUs() <= 0) Atomics.wait(pause, 0, 0, 5);
 
+function kill(): void {
+  process.kill(process.pid, 'SIGKILL');
+  if (process.pid !== 1) return;
+  // Linux ignores every signal that process 1 of a container sends to itself, and a thread has no
+  // `process.abort`. A trap of the CPU does end it, with SIGTRAP.
+  setFlagsFromString('--allow-natives-syntax');
+  runInThisContext('%SystemBreak()');
+}
+
 // The message gets 10 ms at most. A synchronous write would block for good on a full pipe.
-const kill = (): void => void process.kill(process.pid, 'SIGKILL');
 setTimeout(kill, 10);
 const ago = `${overUs() / 1_000} ms ago`;
 write(

@@ -1,6 +1,7 @@
 import { Worker } from 'node:worker_threads';
 import { source } from '#embedded/watchdog';
 import { BellwetherError } from '../../common/errors.ts';
+import { jsRuntime } from './js-runtime.ts';
 
 export interface WatchdogThread {
   /**
@@ -18,6 +19,8 @@ export interface WatchdogThread {
 export async function startWatchdogThread(): Promise<WatchdogThread> {
   const endUs = new BigInt64Array(new SharedArrayBuffer(8));
   try {
+    if (process.pid === 1 && jsRuntime() !== 'Node.js')
+      throw new Error(`${jsRuntime()} cannot kill itself as process 1; use \`docker run --init\``);
     // The thread does not get the flags and the environment of the process, which may preload
     // modules into every thread.
     const worker = new Worker(source, {
