@@ -18,20 +18,20 @@ const node = await createNode({
 });
 for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => node.close());
 
+const pool = new pg.Pool(); // the host and the user come from PGHOST, PGUSER and so on
+// Without a listener, an idle connection that breaks would end the process.
+pool.on('error', (error) => console.error(`${name} lost a connection: ${error.message}`));
+
+// If the database is down, the job throws, and `lead` tries it again.
 await node.lead('invoices', async (lease) => {
-  const client = new pg.Client(); // the host and the user come from PGHOST, PGUSER and so on
-  await client.connect();
-  try {
-    await client.query(FENCE_TABLE);
-    await client.query('CREATE TABLE IF NOT EXISTS invoices (id serial, term bigint)');
-    while (!lease.signal.aborted) {
-      await fencedTransaction(client, lease, () =>
-        client.query('INSERT INTO invoices (term) VALUES ($1)', [lease.term]),
-      );
-      console.log(`${name} wrote an invoice in term ${lease.term}`);
-      await sleep(1_000, null, { signal: lease.signal });
-    }
-  } finally {
-    await client.end();
+  await pool.query(FENCE_TABLE);
+  await pool.query('CREATE TABLE IF NOT EXISTS invoices (id serial, term bigint)');
+  while (!lease.signal.aborted) {
+    await fencedTransaction(pool, lease, (client) =>
+      client.query('INSERT INTO invoices (term) VALUES ($1)', [lease.term]),
+    );
+    console.log(`${name} wrote an invoice in term ${lease.term}`);
+    await sleep(1_000, null, { signal: lease.signal });
   }
 });
+await pool.end();

@@ -57,7 +57,7 @@ export {
   fenceHeaders,
   fencedTransaction,
 } from './leadership/fencing.ts';
-export type { Fence, SqlClient } from './leadership/fencing.ts';
+export type { Fence, PooledSqlClient, SqlClient, SqlPool } from './leadership/fencing.ts';
 
 /** A member of the cluster. */
 export type { Member, MemberState, Tags } from './common/member.ts';

@@ -1,4 +1,15 @@
 import { BellwetherError } from '../common/errors.ts';
+import { optionsError } from '../options/election-options.ts';
+import { raiseTerm } from './fence-row.ts';
+import {
+  type PooledSqlClient,
+  type SqlClient,
+  type SqlPool,
+  isPool,
+  surviveErrors,
+} from './sql-client.ts';
+
+export type { PooledSqlClient, SqlClient, SqlPool };
 
 /**
  * Fencing protects a resource from a former leader. A leader that was stopped between its check and
@@ -48,27 +59,9 @@ export class FencingGate {
   }
 }
 
-/**
- * The part of an SQL client that `fencedTransaction` uses. `pg`'s Client and PoolClient have it.
- * Pass one connection and not a pool, because a transaction belongs to one connection.
- */
-export interface SqlClient {
-  query(
-    text: string,
-    values?: readonly unknown[],
-  ): Promise<{
-    readonly rowCount: number | null;
-    readonly rows: readonly Record<string, unknown>[];
-    readonly command?: string;
-  }>;
-}
-
 /** Creates the table that remembers the terms. Run it once per database. */
 export const FENCE_TABLE =
   'CREATE TABLE IF NOT EXISTS bellwether_fence (name text PRIMARY KEY, term bigint NOT NULL)';
-
-const RAISE = `INSERT INTO bellwether_fence AS f (name, term) VALUES ($1, $2)
-  ON CONFLICT (name) DO UPDATE SET term = EXCLUDED.term WHERE f.term <= EXCLUDED.term`;
 
 /**
  * Runs `work` in a transaction, and only if no later leader has written.
@@ -78,36 +71,64 @@ const RAISE = `INSERT INTO bellwether_fence AS f (name, term) VALUES ($1, $2)
  * If the term were checked before the transaction, or without the lock, a stopped process could
  * still write after the later leader.
  *
- * The SQL is PostgreSQL's (9.5 and later). SQLite understands it, too.
+ * The SQL is PostgreSQL's (9.5 and later). SQLite understands it, too. In PostgreSQL, a former
+ * leader's transaction that keeps this one waiting for 3 s is ended.
  *
+ * @param database One connection, or a Pool of `pg`, from which one is taken.
+ * @param work Gets the connection, and must send its statements there.
  * @returns What `work` returns.
  * @throws BellwetherError `ERR_STALE_TERM` if a later leader has written; nothing is written then.
- * Any error of `work` is passed on after a rollback.
+ * `ERR_OPTIONS` for a pool if `work` has no parameter. Any error of `work` is passed on after a
+ * rollback.
  */
-export async function fencedTransaction<T>(
-  client: SqlClient,
+export function fencedTransaction<T, Client extends PooledSqlClient = PooledSqlClient>(
+  database: SqlPool<Client>,
   fence: Fence,
-  work: () => Promise<T>,
+  work: (client: Client) => Promise<T>,
+): Promise<T>;
+export function fencedTransaction<T, Client extends SqlClient = SqlClient>(
+  database: Client,
+  fence: Fence,
+  work: (client: Client) => Promise<T>,
+): Promise<T>;
+export async function fencedTransaction<T>(
+  database: SqlClient | SqlPool,
+  fence: Fence,
+  work: (client: never) => Promise<T>,
 ): Promise<T> {
-  await client.query('BEGIN');
+  if (isPool(database) && work.length === 0)
+    throw optionsError(
+      'fencedTransaction was given a pool, so its callback must take the connection and write there: (client) => client.query(…); queries of the pool are not fenced',
+    );
+  const pooled = isPool(database) ? await database.connect() : null;
+  const client = pooled ?? (database as SqlClient);
+  const stopListening = surviveErrors(client);
+  let hasBegun = false;
+  let isBroken = false;
   try {
-    const { rowCount } = await client.query(RAISE, [fence.name, fence.term]);
-    if (rowCount !== 1) {
+    // Only `pg` and its like name the command.
+    const isPostgres = (await client.query('BEGIN'))?.command === 'BEGIN';
+    hasBegun = true;
+    if (!(await raiseTerm(client, fence.name, fence.term, isPostgres))) {
       const { rows } = await client.query('SELECT term FROM bellwether_fence WHERE name = $1', [
         fence.name,
       ]);
       throw stale(fence, Number(rows[0]?.['term'] ?? 0));
     }
-    const result = await work();
+    const result = await work(client as never);
     // If a statement has failed and `work` went on, PostgreSQL reports no error at COMMIT, but
     // rolls back.
     if ((await client.query('COMMIT')).command === 'ROLLBACK')
       throw new Error('the transaction was rolled back: a statement in it had failed');
     return result;
   } catch (error) {
-    // If this fails, too, the first error is the one to report.
-    await client.query('ROLLBACK').catch(() => {});
+    // SQLite refuses BEGIN inside another transaction, which is not ours to roll back. If the
+    // rollback fails, too, the first error is the one to report.
+    if (hasBegun) await client.query('ROLLBACK').catch(() => (isBroken = true));
     throw error;
+  } finally {
+    if (!isBroken) stopListening();
+    pooled?.release(isBroken || !hasBegun);
   }
 }
 
@@ -119,17 +140,27 @@ export function fenceHeaders(fence: Fence): Record<string, string> {
   return { [FENCE_HEADER]: `${fence.name}@${fence.term}` };
 }
 
+type NodeHeaders = Readonly<Record<string, string | readonly string[] | undefined>>;
+
+interface FetchHeaders {
+  get(name: string): string | null | undefined;
+}
+
+const isFetchHeaders = (headers: NodeHeaders | FetchHeaders): headers is FetchHeaders =>
+  typeof headers.get === 'function';
+
 /**
  * Checks the fence in a request's headers. The resource calls this before it handles the request.
  *
+ * @param headers Those of `node:http`, or the `Headers` of the Fetch API.
  * @returns Null if the request may pass; otherwise the status and body to answer with: 400 if the
  * header is missing or malformed, 412 if a higher term has been seen.
  */
 export function checkFenceHeader(
   gate: FencingGate,
-  headers: Readonly<Record<string, string | readonly string[] | undefined>>,
+  headers: NodeHeaders | FetchHeaders,
 ): { readonly status: 400 | 412; readonly body: string } | null {
-  const value = headers[FENCE_HEADER];
+  const value = isFetchHeaders(headers) ? headers.get(FENCE_HEADER) : headers[FENCE_HEADER];
   const match = typeof value === 'string' ? /^(.{1,64})@([0-9]{1,16})$/.exec(value) : null;
   if (match === null) return { status: 400, body: `the ${FENCE_HEADER} header must be NAME@TERM` };
   try {

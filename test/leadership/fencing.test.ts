@@ -59,6 +59,18 @@ describe('a request', () => {
   });
 });
 
+describe('a request of the Fetch API', () => {
+  it('is checked in the same way', () => {
+    const gate = new FencingGate();
+    const check = (term: number) =>
+      checkFenceHeader(gate, new Headers(fenceHeaders({ name: 'job', term })));
+    expect(check(8)).toBe(null);
+    expect(check(7)).toMatchObject({ status: 412 });
+    expect(checkFenceHeader(gate, new Headers())).toMatchObject({ status: 400 });
+    expect(checkFenceHeader(gate, { get: 'a header', [FENCE_HEADER]: 'job@9' })).toBe(null);
+  });
+});
+
 describe('a fenced transaction', () => {
   /**
    * A client that records its statements and answers like a database whose highest term is `term`.
@@ -112,6 +124,34 @@ describe('a fenced transaction', () => {
     await expect(
       fencedTransaction(failed, { name: 'job', term: 5 }, async () => {}),
     ).rejects.toThrow('rolled back');
+  });
+
+  it('works in a database that answers like PostgreSQL but lacks its functions, and asks it only once', async () => {
+    const { client, asked } = database(5);
+    const other: SqlClient = {
+      query: async (text, values) => {
+        if (!text.includes('pg_')) return { ...(await client.query(text, values)), command: text };
+        asked.push('refused');
+        throw new Error('no such function');
+      },
+    };
+    for (const term of [5, 6])
+      await fencedTransaction(other, { name: 'job', term }, async () => {});
+    expect(asked.join(' ')).toBe('BEGIN refused ROLLBACK BEGIN INSERT COMMIT BEGIN INSERT COMMIT');
+  });
+
+  it('does not roll back another transaction in which it could not begin', async () => {
+    const asked: string[] = [];
+    const busy: SqlClient = {
+      query: (text) => {
+        asked.push(text);
+        return Promise.reject(new Error('cannot start a transaction within a transaction'));
+      },
+    };
+    await expect(fencedTransaction(busy, { name: 'job', term: 5 }, async () => {})).rejects.toThrow(
+      'within a transaction',
+    );
+    expect(asked).toEqual(['BEGIN']);
   });
 
   it('is rolled back if its work throws, and rejects with that error', async () => {

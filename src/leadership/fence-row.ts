@@ -1,0 +1,111 @@
+import { hash32 } from '../common/hash.ts';
+import type { SqlClient } from './sql-client.ts';
+
+/*
+ * Takes the row that remembers an election's highest term.
+ *
+ * A former leader that lost its power or froze inside a transaction keeps that row locked, for
+ * hours with the defaults of PostgreSQL. So a later leader ends the session of that transaction. It
+ * cannot see the uncommitted term in the row, so each transaction also shows its term by two
+ * shared advisory locks: one on a key made from the name, and one on that key + 1 + the term.
+ */
+
+/** How long a transaction of an earlier term may keep a later one waiting. */
+export const FORMER_LEADER_WAIT_MS = 3_000;
+
+const RAISE = `INSERT INTO bellwether_fence AS f (name, term) VALUES ($1, $2)
+  ON CONFLICT (name) DO UPDATE SET term = EXCLUDED.term WHERE f.term <= EXCLUDED.term`;
+
+/** The caller's own statements wait for locks as they would without us. */
+const RAISE_AND_RESTORE = `${RAISE} RETURNING set_config('lock_timeout', '0', true)`;
+
+/**
+ * Shows the term, and limits the wait for the row unless the caller has a limit. The keepalives
+ * make the server give up on a dead machine after 20 s, for a successor that may not end sessions.
+ * All of it ends with the transaction.
+ */
+const ANNOUNCE = `SELECT
+  pg_try_advisory_xact_lock_shared($1::bigint) AS name,
+  pg_try_advisory_xact_lock_shared($1::bigint + 1 + $2::bigint) AS term,
+  CASE WHEN current_setting('lock_timeout') = '0'
+    THEN set_config('lock_timeout', '${FORMER_LEADER_WAIT_MS}', true) END AS timeout,
+  set_config('tcp_keepalives_idle', '10', true) AS idle,
+  set_config('tcp_keepalives_interval', '2', true) AS pause,
+  set_config('tcp_keepalives_count', '5', true) AS tries,
+  CASE WHEN current_setting('tcp_user_timeout', true) IS NOT NULL
+    THEN set_config('tcp_user_timeout', '20000', true) END AS unacknowledged`;
+
+/** Ends each session that writes to this very table for this name in an earlier term. */
+const END_EARLIER = `SELECT pg_terminate_backend(pid) AS ended FROM (
+  SELECT pid FROM (
+    SELECT pid, relation, CASE WHEN locktype = 'advisory' AND objsubid = 1
+      THEN (classid::bigint << 32) | objid::bigint END AS key
+    FROM pg_locks
+    WHERE granted AND database = (SELECT oid FROM pg_database WHERE datname = current_database())
+  ) AS held
+  GROUP BY pid
+  HAVING bool_or(relation = 'bellwether_fence'::regclass)
+    AND bool_or(key = $1::bigint)
+    AND bool_or(key > $1::bigint AND key <= $1::bigint + $2::bigint)
+) AS earlier`;
+
+/** Connections that answer as `pg` does, but to a database that refused `ANNOUNCE`. */
+const withoutAnnouncement = new WeakSet<SqlClient>();
+
+/**
+ * Raises the remembered term, which locks its row. This must come first in its transaction, because
+ * it may roll back and begin again.
+ *
+ * @param isPostgres If false, only SQL is used that SQLite understands, too.
+ * @returns False if the row has a higher term.
+ */
+export async function raiseTerm(
+  client: SqlClient,
+  name: string,
+  term: number,
+  isPostgres: boolean,
+): Promise<boolean> {
+  const raise = async (text: string): Promise<boolean> =>
+    (await client.query(text, [name, term])).rowCount === 1;
+  const keys = [keyOf(name), term];
+  for (;;) {
+    if (!isPostgres || withoutAnnouncement.has(client) || !Number.isSafeInteger(term))
+      return raise(RAISE);
+    const announced = await client.query(ANNOUNCE, keys).catch(() => null);
+    if (announced === null) {
+      await client.query('ROLLBACK'); // rejects if it was the connection that failed
+      withoutAnnouncement.add(client);
+      await client.query('BEGIN');
+      continue;
+    }
+    const isOurTimeout = typeof announced.rows[0]?.['timeout'] === 'string';
+    try {
+      return await raise(isOurTimeout ? RAISE_AND_RESTORE : RAISE);
+    } catch (error) {
+      const code = (error as { readonly code?: unknown } | null)?.code;
+      // An adapter may drop the code, and a server may translate the message.
+      const isLockTimeout = code === '55P03' || /lock timeout/.test(String(error));
+      if (!isLockTimeout && !isCancelled(code)) throw error;
+      await client.query('ROLLBACK');
+      const hasEnded = await endEarlier(client, keys);
+      // The caller's own timeout stands.
+      if (!isLockTimeout || (!hasEnded && !isOurTimeout)) throw error;
+      await client.query('BEGIN');
+    }
+  }
+}
+
+/** As by a `statement_timeout`, which may be shorter than our wait. */
+const isCancelled = (code: unknown): boolean => code === '57014';
+
+/** @returns Whether a session was ended. Without a grant, a role may end only its own. */
+function endEarlier(client: SqlClient, keys: readonly unknown[]): Promise<boolean> {
+  return client.query(END_EARLIER, keys).then(
+    ({ rows }) => rows.some(({ ended }) => ended === true),
+    () => false,
+  );
+}
+
+/** 62 bits, so that a term can be added. Every release must make the same key of a name. */
+const keyOf = (name: string): string =>
+  String((BigInt(hash32(name, 1) >>> 2) << 32n) | BigInt(hash32(name, 2)));
