@@ -41,11 +41,21 @@ export class CommandProcesses {
   #leftToParents: readonly Process[] = [];
   /** Processes that got SIGTERM, by `pid` and `startedAt`. */
   readonly #asked = new Set<string>();
+  readonly #onSession: (id: number) => void;
 
-  /** @param pid The command's first process, which leads the session. */
-  constructor(pid: number) {
+  /**
+   * @param pid The command's first process, which leads the session.
+   * @param onSession Gets each further session when it is found, before it is sent a signal.
+   */
+  constructor(pid: number, onSession: (id: number) => void = () => {}) {
     this.#pid = pid;
     this.#sessions = new Set([pid]);
+    this.#onSession = onSession;
+  }
+
+  /** Counts the processes of a session that somebody else has found as the command's. */
+  addSession(id: number): void {
+    this.#sessions.add(id);
   }
 
   /**
@@ -133,7 +143,11 @@ export class CommandProcesses {
       const ours = new Set(
         all.filter(({ session }) => this.#sessions.has(session)).map(({ pid }) => pid),
       );
-      for (const { parent, session } of all) if (ours.has(parent)) this.#sessions.add(session);
+      for (const { parent, session } of all) {
+        if (!ours.has(parent) || this.#sessions.has(session)) continue;
+        this.#sessions.add(session);
+        this.#onSession(session);
+      }
     }
     this.#found = all.filter(({ session }) => this.#sessions.has(session));
     return this.#found;
@@ -155,6 +169,31 @@ function signal(pid: number, name: NodeJS.Signals): void {
 /** Kills what a process has started and not reported yet. */
 export function killChildrenOf(pid: number): void {
   for (const child of readProcesses() ?? []) if (child.parent === pid) signal(child.pid, 'SIGKILL');
+}
+
+/**
+ * Finds a command whose process id nobody has told, by the variables that only it was given.
+ *
+ * @returns Null if no process has them all.
+ */
+export function findByEnvironment(env: Readonly<Record<string, string>>): CommandProcesses | null {
+  const wanted = Object.entries(env).map(([name, value]) => `${name}=${value}`);
+  const [first, ...others] = (readProcesses() ?? []).filter(({ pid }) => {
+    const variables = readEnvironment(pid);
+    return wanted.length > 0 && wanted.every((variable) => variables.includes(variable));
+  });
+  if (first === undefined) return null;
+  const processes = new CommandProcesses(first.session);
+  for (const { session } of others) processes.addSession(session);
+  return processes;
+}
+
+function readEnvironment(pid: number): readonly string[] {
+  try {
+    return readFileSync(`/proc/${pid}/environ`, 'utf8').split('\0');
+  } catch {
+    return [];
+  }
 }
 
 /** Whether /proc shows any process of the group, also if it is a zombie. */

@@ -32,6 +32,11 @@ export type ToGuard =
 export type FromGuard =
   | { readonly type: 'ask-lease'; readonly askedMs: number }
   | { readonly type: 'started'; readonly pid: number }
+  /**
+   * The command has opened another session. Once the process that opened it has ended, exec could
+   * not find it by itself.
+   */
+  | { readonly type: 'session'; readonly id: number }
   | { readonly type: 'failed'; readonly error: string }
   /** No process of the command is left, or it was not started because the lease was ending. */
   | ({ readonly type: 'ended' } & Ending);

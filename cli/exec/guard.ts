@@ -1,11 +1,11 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { Socket } from 'node:net';
-import { uptime } from 'node:os';
 import { LeaderClock } from '../../src/common/leader-clock.ts';
 import {
   type ReleaseDatagrams,
   releaseWhenGone,
 } from '../../src/platform/process/release-when-gone.ts';
+import { uptimeUs } from '../../src/platform/process/uptime.ts';
 import { monoMs } from '../common/output.ts';
 import { CommandProcesses } from './command-processes.ts';
 import { type Ending, type GuardOptions, type ToGuard, onMessage, send } from './guard-messages.ts';
@@ -40,8 +40,9 @@ const exec = new Socket({ fd: 3 });
 const clock = new LeaderClock();
 /** Reads the monotonic clock last, as `LeaderClock` requires. */
 function nowMs(): number {
-  const [wallUs, uptimeUs] = [Date.now() * 1_000, Math.round(uptime() * 1_000_000)];
-  return clock.read(Math.floor(monoMs() * 1_000), wallUs, uptimeUs) / 1_000;
+  const wallUs = Date.now() * 1_000;
+  const hostUptimeUs = uptimeUs();
+  return clock.read(Math.floor(monoMs() * 1_000), wallUs, hostUptimeUs) / 1_000;
 }
 
 let options: GuardOptions = { command: [], stopBeforeMs: 0, drainMs: 0 };
@@ -127,7 +128,7 @@ function start(env: Readonly<Record<string, string>>): void {
   });
   if (child.pid === undefined) return;
   send(exec, { type: 'started', pid: child.pid });
-  processes = new CommandProcesses(child.pid);
+  processes = new CommandProcesses(child.pid, (id) => send(exec, { type: 'session', id }));
   child.on('exit', (code, signal) => {
     ending = { code, signal, by: stoppedBy };
     if (processes?.isAlive() === true) askToEnd(); // other processes of the command still run

@@ -3,7 +3,7 @@ import type { Socket } from 'node:net';
 import { fileURLToPath } from 'node:url';
 import type { ReleaseDatagrams } from '../../src/platform/process/companion.ts';
 import { withoutSettings } from '../common/environment.ts';
-import { CommandProcesses, killChildrenOf } from './command-processes.ts';
+import { CommandProcesses, findByEnvironment, killChildrenOf } from './command-processes.ts';
 import {
   type Ending,
   type FromGuard,
@@ -32,6 +32,7 @@ export interface Outcome extends Omit<Ending, 'by'> {
 const GUARD_LOST: Outcome = { code: null, signal: 'SIGKILL', by: 'guard-lost', error: null };
 
 interface Run {
+  readonly env: Readonly<Record<string, string>>;
   readonly leftMs: () => number;
   readonly onStarted: (pid: number) => void;
   readonly resolve: (outcome: Outcome) => void;
@@ -51,6 +52,8 @@ export class GuardedCommand {
   /** Fires when the guard should have ended the command. */
   #backstop: NodeJS.Timeout | undefined;
   #isOverdue = false;
+  #isGuardLost = false;
+  #isClosed = false;
 
   constructor(options: GuardOptions) {
     // In its own session, the guard does not get Ctrl-C from the terminal. Only exec gets it, and
@@ -64,9 +67,13 @@ export class GuardedCommand {
     this.#socket.on('error', () => {});
     onMessage(this.#socket, (message: FromGuard) => this.#receive(message));
     this.lost = new Promise((resolve) => {
-      this.#guard.on('exit', () =>
-        this.#run === null ? resolve(GUARD_LOST) : void this.#onGuardLost(),
-      );
+      // Not 'exit', which may come before the guard's last messages have been read.
+      this.#guard.on('close', () => {
+        this.#isGuardLost = true;
+        if (this.#isClosed) return;
+        if (this.#run === null) resolve(GUARD_LOST);
+        else void this.#onGuardLost();
+      });
     });
     this.#send({ type: 'prepare', ...options });
   }
@@ -82,11 +89,10 @@ export class GuardedCommand {
     onStarted: (pid: number) => void,
   ): Promise<Outcome> {
     return new Promise((resolve) => {
-      this.#run = { leftMs, onStarted, resolve };
+      this.#run = { env, leftMs, onStarted, resolve };
       this.#send({ type: 'start', env });
       this.#watchLease();
-      if (this.#guard.exitCode !== null || this.#guard.signalCode !== null)
-        void this.#onGuardLost();
+      if (this.#isGuardLost) this.#end(GUARD_LOST);
     });
   }
 
@@ -110,7 +116,7 @@ export class GuardedCommand {
 
   /** Lets the guard end. */
   close(): void {
-    this.#guard.removeAllListeners('exit');
+    this.#isClosed = true;
     this.#socket.end();
     setTimeout(() => this.#guard.kill('SIGKILL'), GUARD_PATIENCE_MS).unref(); // it may be stopped
   }
@@ -135,6 +141,8 @@ export class GuardedCommand {
         this.#run?.onStarted(message.pid);
         if (this.#isOverdue) this.#killOverdue();
         return;
+      case 'session':
+        return this.#processes?.addSession(message.id);
       case 'failed':
         return this.#end({ code: null, signal: null, by: null, error: message.error });
       case 'ended':
@@ -182,7 +190,8 @@ export class GuardedCommand {
 
   /** Kills the command, because nothing else would end it in time without the guard. */
   async #onGuardLost(): Promise<void> {
-    const processes = this.#processes;
+    // The guard may have died between starting the command and reporting it.
+    const processes = this.#processes ?? findByEnvironment(this.#run!.env);
     while (processes?.isAlive() === true) {
       processes.kill(); // again and again, because the command may start others meanwhile
       await new Promise((resolve) => setTimeout(resolve, CHECK_GONE_MS));

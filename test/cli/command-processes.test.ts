@@ -1,7 +1,9 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import type { Socket } from 'node:net';
 import { send } from '../../cli/exec/guard-messages.ts';
-import { CommandProcesses } from '../../cli/exec/command-processes.ts';
+import { CommandProcesses, findByEnvironment } from '../../cli/exec/command-processes.ts';
 
 /** Higher than any process id. */
 const NO_SUCH_PID = 2 ** 30;
@@ -44,3 +46,14 @@ describe('the processes of a command', () => {
     expect(processes.isAlive()).toBe(false);
   });
 });
+
+it.skipIf(process.platform !== 'linux')(
+  'a command that was never reported is found by all its variables',
+  async () => {
+    const env = { BELLWETHER_NODE: `test-${process.pid}`, BELLWETHER_TERM: '7' };
+    const child = spawn('sleep', ['10'], { detached: true, env: { ...process.env, ...env } });
+    expect(findByEnvironment({ ...env, BELLWETHER_TERM: '70' })).toBe(null);
+    findByEnvironment(env)!.kill();
+    expect(await once(child, 'exit')).toEqual([null, 'SIGKILL']);
+  },
+);

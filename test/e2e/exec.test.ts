@@ -396,6 +396,22 @@ describe('exec', () => {
     expect(beats()).toHaveLength(length);
   });
 
+  it('kills what has outlived its parent in another session, if its guard is killed while the command ends', async () => {
+    const stubborn = join(dir, 'stubborn.sh');
+    writeFileSync(stubborn, `echo $$ > ${dir}/pid\ntrap 'touch ${dir}/asked' TERM\n${BEAT}\n`);
+    const started = alone('setsid', '--fork', '--wait', 'sh', stubborn);
+    await until(() => beats().length > 0 && started.group, 'a beat');
+    const first = started.group!;
+    const other = Number(readFileSync(join(dir, 'pid'), 'utf8'));
+    started.child.kill('SIGTERM');
+    await until(() => existsSync(join(dir, 'asked')) && !existsSync(`/proc/${first}`), 'the drain');
+    process.kill(childrenOf(started.child.pid!)[0]!, 'SIGKILL');
+    await until(() => started.lines.find(({ action }) => action === 'ended'), 'the end');
+    const isLeft = isGroupAlive(other);
+    if (isLeft) process.kill(-other, 'SIGKILL');
+    expect(isLeft).toBe(false);
+  });
+
   it('asks a process to end that was started after the signal and left behind', async () => {
     const late = join(dir, 'late.sh');
     writeFileSync(late, `trap 'echo asked >> ${out}; exit' TERM\nwhile :; do sleep 0.02; done\n`);
