@@ -13,7 +13,14 @@ import { ConfigurableCommand } from '../common/environment.ts';
 import { loggerOf } from './logger.ts';
 import { humanLine, isRoutine, nameTaken, writeEvents } from './event-lines.ts';
 import { createUdpTransport } from '../../src/platform/network/udp-socket.ts';
-import { Exit, type Line, lineOf, tryWrite, writeNow } from '../common/output.ts';
+import {
+  Exit,
+  type Line,
+  lineOf,
+  neverWaitForReaders,
+  tryWrite,
+  writeNow,
+} from '../common/output.ts';
 import { exitOnStopSignal, onStopSignal } from '../common/stop-signals.ts';
 
 export function agentCommand(): ConfigurableCommand {
@@ -49,9 +56,12 @@ Examples (three voters on one machine):
         unread();
       };
       const opened = exitOnStopSignal(() => Exit.ok);
+      let dropped = (_lines: number): void => {};
+      neverWaitForReaders((lines) => dropped(lines));
       const logger = await loggerOf(flags.logLevel);
       const plan = await planAgent(flags, { logger });
       const agent = await startAgent(plan, write);
+      dropped = (lines) => agent.node.driver.events.warn('log-dropped', { lines });
       const stop = stopper(agent);
       opened();
       onStopSignal(stop);

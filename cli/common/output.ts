@@ -1,4 +1,6 @@
 import { writeSync } from 'node:fs';
+import { LogQueue } from './log-queue.ts';
+import { nonBlockingWriter } from './non-blocking.ts';
 
 /** One line of NDJSON. On Linux, all processes of a host can compare their `mono`. */
 export interface Line {
@@ -33,7 +35,8 @@ export function printable(line: string): string {
 
 /**
  * Writes synchronously, because a line that says `lost` must be out before the process does
- * anything else. Waits while a pipe is full. If the reader has closed the pipe, the process ends.
+ * anything else. Waits while a pipe is full, except after `neverWaitForReaders`. If the reader has
+ * closed the pipe, the process ends.
  *
  * Errors on standard error are ignored. Its text only accompanies the work, which must go on even
  * if nobody reads it or the disk is full.
@@ -66,7 +69,25 @@ export function rewriteLine(line: string): void {
   writeBytes(Buffer.from(`\r\u001b[2K${printable(line)}`), 2);
 }
 
+const queues = new Map<number, LogQueue>();
+
+/**
+ * From now on, output that its reader does not take is queued, and then dropped. A process that
+ * runs a node calls this, because a node that waits for its log loses its leases.
+ *
+ * @param onDropped Called when a reader has caught up after lines were dropped.
+ */
+export function neverWaitForReaders(onDropped: (lines: number) => void): void {
+  for (const fd of [1, 2] as const) {
+    const queue = new LogQueue(nonBlockingWriter(fd), onDropped);
+    queues.set(fd, queue);
+    process.on('exit', () => queue.drain());
+  }
+}
+
 function writeBytes(bytes: Uint8Array, fd: number): NodeJS.ErrnoException | null {
+  const queue = queues.get(fd);
+  if (queue !== undefined) return queue.write(bytes);
   let offset = 0;
   while (offset < bytes.length) {
     try {

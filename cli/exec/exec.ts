@@ -10,7 +10,14 @@ import { loggerOf } from '../agent/logger.ts';
 import { ControlServer } from '../control/http-api.ts';
 import { humanLine, nameTaken, writeEvents } from '../agent/event-lines.ts';
 import { createUdpTransport } from '../../src/platform/network/udp-socket.ts';
-import { Exit, type Line, UsageError, lineOf, writeNow } from '../common/output.ts';
+import {
+  Exit,
+  type Line,
+  UsageError,
+  lineOf,
+  neverWaitForReaders,
+  writeNow,
+} from '../common/output.ts';
 import { type StopSignal, exitOnStopSignal, onStopSignal } from '../common/stop-signals.ts';
 import { GuardedCommand, type Outcome } from './supervised-command.ts';
 
@@ -56,6 +63,8 @@ async function runExec(
   flags: AgentFlags & { readonly verbose?: boolean },
 ): Promise<number> {
   const opened = exitOnStopSignal(codeOfSignal);
+  let dropped = (_lines: number): void => {};
+  neverWaitForReaders((lines) => dropped(lines));
   const plan = await planAgent(flags, { logger: await loggerOf(flags.logLevel) });
   const { stopBeforeUs, drainTimeoutUs } = plan.settings.election;
   const [election, ...more] = plan.elections;
@@ -84,6 +93,8 @@ async function runExec(
     guarded.close();
     throw error;
   });
+
+  dropped = (lines) => node.driver.events.warn('log-dropped', { lines });
 
   const over = new AbortController();
   let ended: Outcome | null = null;
