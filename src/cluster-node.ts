@@ -15,6 +15,12 @@ import { explainNode } from './node/explain.ts';
 import { type Health, healthOf, metricsOf } from './node/status.ts';
 import { type Job, LEAD_OPTIONS, type LeadOptions, lead } from './leadership/lead.ts';
 import type { Lease } from './leadership/lease.ts';
+import type { DistributeOptions, DistributionStatus, Items } from './jobs/distribute.ts';
+import { Jobs } from './jobs/jobs.ts';
+import { nodeHost } from './jobs/node-host.ts';
+import type { Run, ScheduleOptions, ScheduleStatus } from './jobs/schedule.ts';
+import type { TryAcquireOptions } from './jobs/try-acquire.ts';
+import type { LockOptions } from './jobs/with-lock.ts';
 import type { SelfState } from './membership/host.ts';
 import { NodeDriver } from './node/driver.ts';
 import { LatestValueIterator, type LeaderInfo } from './node/leader-info.ts';
@@ -42,7 +48,7 @@ export interface Store {
 
 const CLOSE_OPTIONS = { timeoutMs: is.millis() };
 const SIGNAL_OPTION = { signal: is.signal };
-const TRY_OPTIONS = { ...CAMPAIGN_OPTIONS, waitMs: is.millis() };
+const TRY_OPTIONS = { ...CAMPAIGN_OPTIONS, waitMs: is.millis(), onUnavailable: is.callable };
 const VOTERS_CHANGE: is.Schema<VotersChange> = {
   add: rules.names,
   remove: rules.names,
@@ -70,6 +76,8 @@ export class ClusterNode implements AsyncDisposable {
   readonly driver: NodeDriver;
   /** @internal */
   readonly campaigns: Campaigns;
+  /** @internal */
+  readonly jobs: Jobs;
   /**
    * Elects one leader in each part of a split cluster, for work that may be done twice. Its leases
    * are not exclusive, so they have a type of their own.
@@ -99,6 +107,7 @@ export class ClusterNode implements AsyncDisposable {
       store === null ? false : store.write(kept),
     );
     this.campaigns = new Campaigns(this.driver);
+    this.jobs = new Jobs(nodeHost(this.driver, this.campaigns));
     this.perPartition = new PerPartition(this.driver);
     this.#semaphores = new Semaphores(this.campaigns);
     this.#voters = new VoterAdmin(this.driver);
@@ -325,6 +334,68 @@ export class ClusterNode implements AsyncDisposable {
     return this.#deprecated.silences.watch(afterMs, listener);
   }
 
+  // ── jobs ──
+
+  /**
+   * Runs `job` on one node of the cluster at the times of a cron expression. Call it on every node.
+   * If due times pass while no node can run them, the latest one runs as soon as one can.
+   *
+   * @param cron Five fields as in a crontab, six with seconds first, or a nickname such as `@daily`.
+   * @param job A job that returns is finished, even after `run.signal` has aborted. One that stops
+   * early must throw.
+   * @returns Resolves when `options.signal` aborts or the node closes, and the job has ended.
+   * @throws BellwetherError `ERR_OPTIONS`, `ERR_BUSY`, `ERR_NOT_CANDIDATE`
+   */
+  schedule(
+    name: string,
+    cron: string,
+    job: (run: Run) => unknown,
+    options?: ScheduleOptions,
+  ): Promise<void> {
+    return this.jobs.schedule(name, cron, job, options);
+  }
+
+  /**
+   * Shares `items` evenly among the nodes that call this. Each item is an election, for which `job`
+   * runs as under `lead`.
+   *
+   * @param name At most 40 characters.
+   * @param items A list of strings, or a function that returns one and is called each second.
+   * @returns Resolves when `options.signal` aborts or the node closes, and all jobs have ended.
+   * @throws BellwetherError `ERR_OPTIONS`, `ERR_BUSY`, `ERR_NOT_CANDIDATE`
+   */
+  distribute(
+    name: string,
+    items: Items,
+    job: (item: string, lease: Lease) => unknown,
+    options?: DistributeOptions,
+  ): Promise<void> {
+    return this.jobs.distribute(name, items, job, options);
+  }
+
+  /**
+   * Waits for the lock `name`, runs `fn` once, and releases the lock. Callers in one node wait in
+   * order. The lock is not reentrant.
+   *
+   * @returns What `fn` returns.
+   * @throws What `fn` throws. BellwetherError `ERR_LEASE_LOST` if the lock was lost before `fn`
+   * returned. If `fn` never ran: `ERR_TIMEOUT`, `ERR_CLOSED`, `ERR_OPTIONS`, `ERR_NOT_CANDIDATE`,
+   * `ERR_BUSY` if this node uses `name` for another method; the reason of `options.signal`.
+   */
+  withLock<T>(name: string, fn: (lease: Lease) => T, options?: LockOptions): Promise<Awaited<T>> {
+    return this.jobs.withLock(name, fn, options);
+  }
+
+  /** The schedules of this node, with their last and next runs. */
+  get schedules(): readonly ScheduleStatus[] {
+    return this.jobs.schedules;
+  }
+
+  /** The distributions of this node, with their shares. */
+  get distributions(): readonly DistributionStatus[] {
+    return this.jobs.distributions;
+  }
+
   // ── elections ──
 
   /**
@@ -362,23 +433,18 @@ export class ClusterNode implements AsyncDisposable {
   /**
    * Does the same as `campaign`, but for a limited time.
    *
-   * @param options `waitMs`: how long to wait, in milliseconds. The default of two renewal times
-   * (`renewMs`) is enough if there is no leader.
-   * @returns The lease; null if this node was not elected in that time.
+   * @returns The lease; null if this node was not elected in that time. `options.onUnavailable`
+   * then says whether somebody holds the name, or there is no quorum.
    * @throws The same errors as `campaign`.
    */
-  async tryAcquire(
-    name: string,
-    options: CampaignOptions & { readonly waitMs?: number } = {},
-  ): Promise<Lease | null> {
+  async tryAcquire(name: string, options: TryAcquireOptions = {}): Promise<Lease | null> {
     options = this.driver.check.options('tryAcquire', options, TRY_OPTIONS);
     const candidate = checkCandidacy(this.driver.settings, name, options);
     this.#deprecated.onCampaign(options);
-    return this.campaigns.tryAcquire(
+    return this.jobs.tryAcquire(
       name,
-      candidate,
-      options.waitMs ?? 2 * ms(this.driver.settings.election.renewUs),
-      options.signal,
+      options,
+      async (signal) => (await this.campaigns.campaign(name, candidate, signal)).lease,
     );
   }
 
@@ -532,7 +598,10 @@ export class ClusterNode implements AsyncDisposable {
   explain(about?: string): readonly string[] {
     if (about !== undefined)
       about = this.driver.check.one('explain', 'about', about, is.lenient(is.text, String));
-    return explainNode(this.driver, about);
+    const ofJobs = this.jobs.explain(about);
+    // A distribution is no election, though its items are.
+    if (about !== undefined && this.jobs.isDistribution(about)) return ofJobs;
+    return [...explainNode(this.driver, about), ...ofJobs];
   }
 
   /** Returns the state of this node for health checks. */

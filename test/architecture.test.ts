@@ -31,7 +31,7 @@ describe('the source code', () => {
     }
   });
 
-  it('loads only two packages when a service imports the library', () => {
+  it('loads only three packages when a service imports the library', () => {
     const reached = reach(
       'src/index.ts',
       sources,
@@ -41,6 +41,7 @@ describe('the source code', () => {
       .filter((target) => !target.startsWith('src/') && !target.startsWith('node:'))
       .map((name) => name.split('/')[0]);
     expect([...new Set(packages)].sort((a, b) => (a! < b! ? -1 : 1))).toEqual([
+      'croner',
       'msgpackr',
       'pure-rand',
     ]);

@@ -36,6 +36,7 @@ export class Machine {
   readonly #clock: MachineClock;
   /** The time that passed for this host alone, less the time that passed for the others alone. */
   #shiftUs = 0;
+  #wallShiftMs = 0;
   #timer: { readonly localUs: number; readonly wake: () => void } | null = null;
   /** Since when the process stands still, and what has arrived meanwhile. */
   #pause: { readonly sinceUs: number; readonly inbox: [Payload, Address][] } | null = null;
@@ -97,6 +98,14 @@ export class Machine {
     this.#clock.resume(this.#hostUs);
   }
 
+  /**
+   * Moves the wall clock of this process. A real node takes a step forward for a suspend, and gives
+   * up its leases. This one does not notice.
+   */
+  moveWallClock(byMs: number): void {
+    this.#wallShiftMs += byMs;
+  }
+
   get #hostUs(): number {
     return this.#surroundings.nowUs() + this.#shiftUs;
   }
@@ -119,7 +128,10 @@ export class Machine {
     const clock = new ProcessClock(this.#clock);
     return {
       elapsedUs: () => clock.elapsedUs(this.#hostUs),
-      now: () => clock.read(this.#hostUs),
+      now: () => {
+        const now = clock.read(this.#hostUs);
+        return this.#wallShiftMs === 0 ? now : { ...now, wallMs: now.wallMs + this.#wallShiftMs };
+      },
       random: createRandom(seed),
       boot,
       wakeAt: (localUs, wake) =>

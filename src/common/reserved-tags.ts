@@ -7,6 +7,8 @@ import type { Tags } from './member.ts';
 export const SPARE_TAG = '~spare';
 /** The ids of the keys that a node can read with, separated by commas. It seals with the first. */
 export const KEYS_TAG = '~keys';
+/** `~share:NAME` → how many items of that distribution the node holds; empty while it bids. */
+export const SHARE_TAG = '~share:';
 /** `leader:NAME` → the term, a space, and the leader's payload. */
 export const PAYLOAD_TAG = 'leader:';
 

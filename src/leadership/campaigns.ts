@@ -7,7 +7,7 @@ import type { DeprecatedCampaignOptions } from '../deprecated/options.ts';
 import { NAMES_MAX } from '../election/candidate/candidacies.ts';
 import type { LostReason } from '../election/host.ts';
 import type { NodeDriver } from '../node/driver.ts';
-import { type Lease, type Tenure, createTenure } from './lease.ts';
+import { type Tenure, createTenure } from './lease.ts';
 import { type Outcome, abortsWith, pause, untilElected } from './waiting.ts';
 
 export interface CampaignOptions extends DeprecatedCampaignOptions {
@@ -61,6 +61,18 @@ export class Campaigns {
     return [...new Set([...this.#campaigns.keys(), ...this.#reserved.keys()])];
   }
 
+  /** How many of `names` there are. */
+  get size(): number {
+    let size = this.#reserved.size;
+    for (const name of this.#campaigns.keys()) if (!this.#reserved.has(name)) size += 1;
+    return size;
+  }
+
+  /** The elections in which this node is a candidate and does not lead. */
+  get waiting(): readonly string[] {
+    return [...this.#campaigns.values()].flatMap(({ name, tenure }) => (tenure ? [] : name));
+  }
+
   /**
    * Makes this node a candidate until it is elected or `signal` aborts.
    *
@@ -88,34 +100,6 @@ export class Campaigns {
     return this.#closed !== null
       ? Promise.reject(this.#closed)
       : untilElected(signal, begin, giveUp);
-  }
-
-  /**
-   * Makes this node a candidate for at most `waitMs`.
-   *
-   * @returns Null if this node was not elected in that time.
-   */
-  async tryAcquire(
-    name: string,
-    candidate: CandidateOptions,
-    waitMs: number,
-    signal: AbortSignal | undefined,
-  ): Promise<Lease | null> {
-    const timeout = abortsWith(signal);
-    let isOver = false;
-    const cancel = this.#driver.setTimer(waitMs, () => {
-      isOver = true;
-      timeout.abort();
-    });
-    try {
-      return (await this.campaign(name, candidate, timeout.signal)).lease;
-    } catch (error) {
-      if (isOver && error === timeout.signal.reason) return null;
-      throw error;
-    } finally {
-      cancel();
-      timeout.end();
-    }
   }
 
   /**

@@ -24,8 +24,7 @@ export function untilElected<T>(
       giveUp();
       reject(signal!.reason);
     };
-    const done = (): void => signal?.removeEventListener('abort', abort);
-    signal?.addEventListener('abort', abort, { once: true });
+    const done = onAbort(signal, abort);
     const outcome: Outcome<T> = {
       won: (tenure) => {
         done();
@@ -44,6 +43,36 @@ export function untilElected<T>(
   });
 }
 
+/** The callbacks of `onAbort`, and the one listener that calls them. */
+const watched = new WeakMap<
+  AbortSignal,
+  { readonly callbacks: Set<() => void>; readonly listener: () => void }
+>();
+
+/**
+ * Calls `callback` when `signal` aborts from now on. All callbacks of a signal share one listener:
+ * Node.js warns of a leak above ten listeners, and takes quadratic time to add thousands.
+ *
+ * @returns A function that removes the callback.
+ */
+export function onAbort(signal: AbortSignal | undefined, callback: () => void): () => void {
+  if (signal === undefined || signal.aborted) return () => {};
+  let watch = watched.get(signal);
+  if (watch === undefined) {
+    const callbacks = new Set<() => void>();
+    watch = { callbacks, listener: () => callbacks.forEach((each) => each()) };
+    watched.set(signal, watch);
+    signal.addEventListener('abort', watch.listener, { once: true });
+  }
+  const { callbacks, listener } = watch;
+  callbacks.add(callback);
+  return () => {
+    if (!callbacks.delete(callback) || callbacks.size > 0) return;
+    watched.delete(signal);
+    signal.removeEventListener('abort', listener);
+  };
+}
+
 /** Settles when `signal` aborts, or at once if it has aborted already. */
 export function untilAborted(signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
@@ -53,7 +82,11 @@ export function untilAborted(signal: AbortSignal): Promise<void> {
 }
 
 /** Waits for `forMs` milliseconds, or until `signal` aborts. */
-export function pause(driver: NodeDriver, forMs: number, signal: AbortSignal): Promise<void> {
+export function pause(
+  driver: Pick<NodeDriver, 'setTimer'>,
+  forMs: number,
+  signal: AbortSignal,
+): Promise<void> {
   return new Promise((resolve) => {
     if (signal.aborted) return resolve();
     const end = (): void => {
@@ -78,16 +111,15 @@ export function abortsWith(...signals: readonly (AbortSignal | undefined)[]): {
   end(): void;
 } {
   const own = new AbortController();
-  const pass = (event: Event): void => own.abort((event.target as AbortSignal).reason);
-  for (const signal of signals) {
+  const stops = signals.map((signal) => {
     if (signal?.aborted === true) own.abort(signal.reason);
-    signal?.addEventListener('abort', pass, { once: true });
-  }
+    return onAbort(signal, () => own.abort(signal!.reason));
+  });
   return {
     signal: own.signal,
     abort: () => own.abort(),
     end: () => {
-      for (const signal of signals) signal?.removeEventListener('abort', pass);
+      for (const stop of stops) stop();
     },
   };
 }

@@ -6,7 +6,16 @@ import type { Events, MemberEvent, NodeEvents } from './events.ts';
 import { warningInWords } from './warning-text.ts';
 
 type LoggedEvent =
-  'self' | 'leader' | 'elected' | 'lost' | 'quorum' | 'voters' | 'partition' | 'warning' | 'closed';
+  | 'self'
+  | 'leader'
+  | 'elected'
+  | 'lost'
+  | 'quorum'
+  | 'voters'
+  | 'partition'
+  | 'run'
+  | 'warning'
+  | 'closed';
 
 /**
  * A node's events as flat records. `--json` prints them as lines, and the log has them as fields.
@@ -29,6 +38,7 @@ export interface EventSource {
   readonly name: string;
   readonly instance: string;
   on: Events['on'];
+  readonly jobs?: { isItem(election: string): boolean };
 }
 
 export interface LogEntry {
@@ -64,6 +74,7 @@ export function onEachEvent(
     'quorum',
     'voters',
     'partition',
+    'run',
     'warning',
     'closed',
   ] as const)
@@ -77,7 +88,10 @@ export function onEachEvent(
 export function logEvents(node: EventSource, logger: Logger): void {
   onEachEvent(node, (event, facts) => {
     const { level, text } = describeEvent(node.name, event, facts);
-    logger[level]({ node: node.name, instance: node.instance, event, ...facts }, text);
+    // A distribution logs one line for its share instead of one for each item.
+    const isItem = 'election' in facts && node.jobs?.isItem(facts.election) === true;
+    const fields = { node: node.name, instance: node.instance, event, ...facts };
+    logger[isItem ? 'debug' : level](fields, text);
   });
 }
 
@@ -166,6 +180,7 @@ const ENTRIES: {
         return debug(`${leader ?? 'nobody'} leads ${name}`);
     }
   },
+  run: describeRun,
   warning: ({ code, details }) => {
     const text = `${code}: ${warningInWords(code, details)}`;
     // `job-failed` was logged as an error already, together with what the job threw.
@@ -173,6 +188,23 @@ const ENTRIES: {
   },
   closed: ({ reason }, self) => debug(`${self} is closed: ${reason}`),
 };
+
+function describeRun(
+  { election, due, attempt, outcome, reason }: EventFacts['run'],
+  self: string,
+): LogEntry {
+  const run = `'${election}', due at ${due.toISOString()}${attempt > 1 ? ` (attempt ${attempt})` : ''}`;
+  switch (outcome) {
+    case 'done':
+      return info(`${self} ran ${run}`);
+    case 'failed':
+      return info(`${self} ran ${run}, and it failed`);
+    case 'interrupted':
+      return info(`the run of ${run}, was interrupted`);
+    case 'skipped':
+      return info(`${self} skips ${run}: ${reason}`);
+  }
+}
 
 function describeMember(
   { member, memberInstance, state, previous, address, reason }: EventFacts['member'],

@@ -137,6 +137,34 @@ export interface QuorumEvent {
   readonly missing: readonly string[];
 }
 
+/**
+ * - `done`: the job returned.
+ * - `failed`: the job threw. That time is not run again.
+ * - `interrupted`: the job threw after its signal had aborted, or its node was lost during the run.
+ * - `skipped`: the job does not run for that time, or not again.
+ */
+export type RunOutcome = 'done' | 'failed' | 'interrupted' | 'skipped';
+
+/**
+ * - `superseded`: a later due time had come before the run could begin.
+ * - `too-late`: `maxLateMs` had passed.
+ * - `at-most-once`: the run was interrupted, and may not be repeated.
+ * - `given-up`: three attempts ended with the loss of their node.
+ */
+export type SkipReason = 'superseded' | 'too-late' | 'at-most-once' | 'given-up';
+
+/** What became of a due time of a schedule. Only its leader emits this. */
+export interface RunEvent {
+  readonly election: string;
+  readonly term: number;
+  readonly due: Date;
+  /** How many times the job was begun for this due time. With `skipped`, this can be 0. */
+  readonly attempt: number;
+  readonly outcome: RunOutcome;
+  /** With `skipped`, why; otherwise null. */
+  readonly reason: SkipReason | null;
+}
+
 /** The events of a node, and what their listeners get. */
 export interface NodeEvents extends DeprecatedEvents {
   /** The socket is open, and the node begins to join. `address` is where other nodes send to. */
@@ -178,6 +206,7 @@ export interface NodeEvents extends DeprecatedEvents {
   /** The voters have changed. */
   voters: VotersEvent;
   partition: PartitionEvent;
+  run: RunEvent;
   warning: {
     readonly code: string;
     readonly details: Readonly<Record<string, string | number | boolean>>;
@@ -420,6 +449,7 @@ export const EVENT_NAMES = Object.keys({
   quorum: 0,
   voters: 0,
   partition: 0,
+  run: 0,
   warning: 0,
   closed: 0,
   elect: 0,

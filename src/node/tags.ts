@@ -1,12 +1,13 @@
 import { optionsError } from '../options/election-options.ts';
 import type { Member, Tags } from '../common/member.ts';
-import { PAYLOAD_TAG, SPARE_TAG, isReservedTag } from '../common/reserved-tags.ts';
+import { PAYLOAD_TAG, SHARE_TAG, SPARE_TAG, isReservedTag } from '../common/reserved-tags.ts';
 import { PART_TEXT_CHARS, partTag } from '../election/per-partition/part-claim.ts';
 import { TAGS_MAX_BYTES } from '../membership/limits.ts';
 import { tagsBytesWithReserved } from '../membership/wire/member-update-type.ts';
 
 /** The longest payload of a leader, in characters. */
 export const PAYLOAD_MAX = 128;
+const LONGEST_SHARE = '999999';
 /**
  * The tag with which a node says whether it is ready to become a voter: `1` or `0`. Observers and
  * nodes without a state directory do not have it, because they can never vote after a change.
@@ -48,6 +49,8 @@ export class NodeTags {
   readonly #payloads = new Map<string, string>();
   /** The tags about elections of `perPartition`. */
   #parts: Tags = {};
+  /** The tags about distributions. */
+  #shares: Tags = {};
 
   constructor(tags: Tags) {
     this.#tags = tags;
@@ -55,7 +58,7 @@ export class NodeTags {
 
   /** The application's tags and those that the node writes itself. */
   get all(): Tags {
-    return { ...this.#with(this.#tags, this.#payloads), ...this.#parts };
+    return { ...this.#with(this.#tags, this.#payloads), ...this.#parts, ...this.#shares };
   }
 
   /**
@@ -98,11 +101,30 @@ export class NodeTags {
   }
 
   /**
-   * Throws if all tags together are too long. The tags of `perPartition` count with their greatest
-   * length, because they grow later, when there is no caller to throw to.
+   * @param text Null removes the tag.
+   * @throws BellwetherError `ERR_OPTIONS`
    */
-  #check(tags: Tags, payloads: ReadonlyMap<string, string>, parts = this.#parts): void {
-    const longest = Object.keys(parts).map((tag) => [tag, ' '.repeat(PART_TEXT_CHARS)]);
+  setShare(name: string, text: string | null): void {
+    const { [SHARE_TAG + name]: _, ...others } = this.#shares;
+    const shares = text === null ? others : { ...others, [SHARE_TAG + name]: text };
+    this.#check(this.#tags, this.#payloads, this.#parts, shares);
+    this.#shares = shares;
+  }
+
+  /**
+   * Throws if all tags together are too long. The tags of `perPartition` and `distribute` count with
+   * their greatest length, because they grow later, when there is no caller to throw to.
+   */
+  #check(
+    tags: Tags,
+    payloads: ReadonlyMap<string, string>,
+    parts = this.#parts,
+    shares = this.#shares,
+  ): void {
+    const longest = [
+      ...Object.keys(parts).map((tag) => [tag, ' '.repeat(PART_TEXT_CHARS)]),
+      ...Object.keys(shares).map((tag) => [tag, LONGEST_SHARE]),
+    ];
     const bytes = tagsBytesWithReserved({
       ...this.#with(tags, payloads),
       ...Object.fromEntries(longest),

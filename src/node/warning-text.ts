@@ -72,8 +72,31 @@ const SENTENCES: Readonly<Record<string, (details: Details) => string>> = {
     `other users may enter the state directory ${directory} (mode ${mode}); ${advice}`,
   'no-socket': ({ message }) =>
     `commands such as \`bellwether leave\` cannot reach this agent: ${message}`,
-  'job-failed': ({ election, retryMs, message }) =>
-    `the job of '${election}' threw "${message}"; next try in ${duration(Number(retryMs))}`,
+  'job-failed': ({ election, retryMs, due, message }) =>
+    `the job of '${election}' threw "${message}"; ${due === undefined ? `next try in ${duration(Number(retryMs))}` : `the run due at ${due} is not repeated`}`,
+  'run-skipped': ({ election, due, reason, attempts }) => {
+    const why =
+      reason === 'too-late'
+        ? 'could not begin within maxLateMs'
+        : reason === 'at-most-once'
+          ? 'was interrupted, and is not repeated because the guarantee is at-most-once'
+          : `is given up after ${attempts} attempts, of which three ended with the loss of the node or its lease; the job may crash the process, or block the event loop for too long (see maxBlockMs)`;
+    return `the run of '${election}' due at ${due} ${why}`;
+  },
+  'schedule-record-lost': ({ election }) =>
+    `the voters may have lost the record of the schedule '${election}', so it starts anew with the next due time, and a run may be missed; give the voters state directories`,
+  'clock-wrong': ({ member, election, offsetMs }) => {
+    const by = `${longDuration(Math.abs(Number(offsetMs)))} ${Number(offsetMs) < 0 ? 'behind' : 'ahead of'}`;
+    return member === undefined
+      ? `the voters' time is ${by} the last due time of '${election}', so most clocks are wrong or were; the schedule goes on from now`
+      : `the clock of ${member} is ${by} the time that a majority of the voters has reached`;
+  },
+  'items-failed': ({ distribution, message }) =>
+    `the items of '${distribution}' could not be listed, so the last list stays: ${message}`,
+  'item-refused': ({ election, message }) =>
+    `this node cannot bid for the item '${election}', and keeps trying: ${message}`,
+  'no-quorum': ({ election, others, missing }) =>
+    `this node waits for '${election}'${Number(others) > 0 ? ` and ${others} more` : ''}, but too few voters answer to elect anybody${missing === '' ? '' : `; no answer from ${missing}`}`,
   'lease-not-released': ({ election }) =>
     `this node closed while the lease of '${election}' was still held; no other node can lead until the lease has run out`,
   'no-companion': ({ problem }) =>
@@ -81,6 +104,13 @@ const SENTENCES: Readonly<Record<string, (details: Details) => string>> = {
   'job-outlives-lease': ({ election, term }) =>
     `the job of '${election}' still runs although its lease has ended (term ${term})`,
 };
+
+function longDuration(ms: number): string {
+  if (ms < 7_200_000) return `${Math.round(ms / 60_000)} min`;
+  return ms < 172_800_000
+    ? `${Math.round(ms / 3_600_000)} h`
+    : `${Math.round(ms / 86_400_000)} days`;
+}
 
 const percent = (ppm: number): string => `${(Math.abs(ppm) / 10_000).toFixed(1)} %`;
 

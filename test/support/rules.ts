@@ -77,8 +77,13 @@ const MAY_IMPORT: Readonly<
     ],
     types: ['src/node/driver.ts'],
   },
+  'src/jobs/': {
+    any: ['src/common/', 'src/election/', 'src/options/', 'src/leadership/'],
+    types: ['src/node/'],
+  },
   'src/cluster-node.ts': {
     any: [
+      'src/jobs/',
       'src/common/',
       'src/deprecated/',
       'src/membership/',
@@ -109,6 +114,7 @@ const MAY_IMPORT: Readonly<
   'src/index.ts': { any: ['src/'] },
   'sim/': {
     any: [
+      'src/jobs/',
       'src/common/',
       'src/deprecated/',
       'src/membership/',
@@ -137,6 +143,7 @@ const MACHINE = [
 /** The folders and files that may import each package. */
 const PACKAGES: Readonly<Record<string, readonly string[]>> = {
   'pure-rand': ['src/common/random.ts'],
+  croner: ['src/jobs/due-times.ts'],
   msgpackr: ['src/transport/message-transport.ts'],
   hyperid: ['cli/', 'src/platform/process/boot.ts'],
   valibot: ['src/options/validate.ts', 'sim/runner/'],

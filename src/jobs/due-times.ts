@@ -1,0 +1,95 @@
+import { Cron } from 'croner';
+import { hash32 } from '../common/hash.ts';
+import { optionsError } from '../options/election-options.ts';
+
+/** croner knows only the first three letters of these. */
+const LONG_NAMES =
+  /\b(sunday|monday|tuesday|wednesday|thursday|friday|saturday|january|february|march|april|june|july|august|september|october|november|december)\b/g;
+
+/** The times at which a cron expression is due. All times are Unix milliseconds. */
+export class DueTimes {
+  /** The same on every node and in every release, for the same expression and zone. */
+  readonly hash: string;
+  readonly #cron: Cron;
+  /** A leader asks the same question each second, and an answer takes 0.1 ms. */
+  #last = { afterMs: NaN, nextMs: NaN };
+
+  /** @throws BellwetherError `ERR_OPTIONS` if the expression or the zone is wrong. */
+  constructor(expression: string, timeZone: string) {
+    const fields = fieldsOf(expression);
+    const pattern = fields.join(' ');
+    const [dayOfMonth = '', , dayOfWeek = ''] = fields.slice(-3);
+    try {
+      this.#cron = new Cron(pattern, {
+        ...zoneOf(timeZone),
+        fixedTimeRule: 'no-wildcard',
+        // As in a crontab, one of the two days is enough only if neither begins with a star.
+        domAndDow: dayOfMonth.startsWith('*') || dayOfWeek.startsWith('*'),
+      });
+    } catch (error) {
+      if (!(error instanceof Error) || !error.message.startsWith('CronPattern: ')) throw error;
+      throw wrong(expression, error.message.slice('CronPattern: '.length));
+    }
+    const text = `${pattern} ${timeZone.toLowerCase()}`;
+    this.hash = hash32(text).toString(36) + hash32(text, 1).toString(36);
+  }
+
+  /** The first due time after `afterMs`; Infinity if there is none. */
+  next(afterMs: number): number {
+    if (afterMs !== this.#last.afterMs) {
+      const nextMs = this.#cron.nextRun(new Date(afterMs))?.getTime() ?? Infinity;
+      this.#last = { afterMs, nextMs };
+    }
+    return this.#last.nextMs;
+  }
+
+  /** The last due time after `afterMs` and until `untilMs`; null if there is none. */
+  latest(afterMs: number, untilMs: number): number | null {
+    let dueMs = this.next(afterMs);
+    if (dueMs > untilMs) return null;
+    // There may be millions, so halve the range. No due time lies after `endMs` and until `untilMs`.
+    let endMs = untilMs;
+    while (this.next(dueMs) <= endMs) {
+      const middleMs = Math.floor((dueMs + endMs) / 2);
+      const laterMs = this.next(middleMs);
+      if (laterMs <= endMs) dueMs = laterMs;
+      else endMs = middleMs;
+    }
+    return dueMs;
+  }
+}
+
+function fieldsOf(expression: string): readonly string[] {
+  const text = expression.trim().toLowerCase();
+  const fields = text.replace(LONG_NAMES, (name) => name.slice(0, 3)).split(/\s+/);
+  if (text === '') throw wrong(expression, 'it is empty');
+  if (text === '@reboot')
+    throw wrong(expression, 'it names no time; for work at start-up, use withLock or lead');
+  if (/^@(yearly|annually|monthly|weekly|daily|midnight|hourly)$/.test(text)) return fields;
+  if (text.startsWith('@'))
+    throw wrong(expression, 'the nicknames are @hourly, @daily, @weekly, @monthly and @yearly');
+  if (fields.length !== 5 && fields.length !== 6)
+    throw wrong(
+      expression,
+      `it must have five fields (minute, hour, day of month, month, day of week), or six with seconds first; it has ${fields.length}`,
+    );
+  // croner would take it for a date.
+  if (text.includes(':')) throw wrong(expression, 'no field may contain a colon');
+  return fields;
+}
+
+function zoneOf(timeZone: string): { readonly utcOffset: 0 } | { readonly timezone: string } {
+  // An offset needs no time zone data, whose first use blocks the event loop.
+  if (timeZone === 'UTC') return { utcOffset: 0 };
+  try {
+    new Intl.DateTimeFormat('en-US', { timeZone });
+  } catch {
+    throw optionsError(
+      `timeZone must be an IANA name such as 'Europe/Berlin'; it is ${JSON.stringify(timeZone)}`,
+    );
+  }
+  return { timezone: timeZone };
+}
+
+const wrong = (expression: string, why: string): Error =>
+  optionsError(`the cron expression ${JSON.stringify(expression)} is wrong: ${why}`);

@@ -1,0 +1,157 @@
+import { messageOf } from '../common/guard.ts';
+import type { Lease } from '../leadership/lease.ts';
+import type { LeaderEvent } from '../node/events.ts';
+import type { DistributionHost } from './host.ts';
+import { electionOf } from './items.ts';
+
+/**
+ * How many new items may wait for their first leader. Thousands of bids at once would block the
+ * event loop, and delay the renewals until all leases are lost.
+ */
+export const UNSETTLED_MAX = 64;
+/** If none of these items gets a leader for this long, the next ones are tried. */
+const STALLED_MS = 5_000;
+/** An item that could not be bid for is tried again after this time. */
+const RETRY_MS = 5_000;
+
+/** The part of a distribution that its bids report to. */
+export interface BidListener {
+  job(item: string, lease: Lease): unknown;
+  /** Called when this node has bid for all listed items. */
+  onComplete(): void;
+}
+
+/**
+ * Makes this node a candidate for each item of its list. So a takeover needs no plan, and a wrong
+ * plan cannot give an item two owners.
+ */
+export class ItemBids {
+  readonly #host: DistributionHost;
+  readonly #name: string;
+  readonly #listener: BidListener;
+  #list: ReadonlySet<string> = new Set();
+  /** Listed items without a bid, in their order. */
+  #queue: string[] = [];
+  /** The calls of `lead` that have not ended, by item. */
+  readonly #leads = new Map<string, { readonly stop: AbortController; ended: Promise<void> }>();
+  readonly #elections = new Set<string>();
+  /** Elections of new items whose leader is not known yet. */
+  readonly #unsettled = new Set<string>();
+  /** Items that could not be bid for, and were reported. */
+  readonly #refused = new Set<string>();
+  #cancelStalled = (): void => {};
+  #cancelRetry: (() => void) | null = null;
+
+  constructor(host: DistributionHost, name: string, listener: BidListener) {
+    this.#host = host;
+    this.#name = name;
+    this.#listener = listener;
+  }
+
+  /** How many elections the items take up. */
+  get size(): number {
+    return this.#leads.size;
+  }
+
+  get listed(): number {
+    return this.#list.size;
+  }
+
+  /** How many listed items have no election yet. */
+  get queued(): number {
+    return this.#queue.length;
+  }
+
+  has(election: string): boolean {
+    return this.#elections.has(election);
+  }
+
+  /** Bids for new items, and tells the jobs of removed ones to stop. */
+  setList(list: ReadonlySet<string>): void {
+    this.#list = list;
+    for (const [item, { stop }] of this.#leads) if (!list.has(item)) stop.abort(REMOVED);
+    for (const item of this.#refused) if (!list.has(item)) this.#refused.delete(item);
+    this.#queue = [...list].filter((item) => !this.#leads.has(item) && !this.#refused.has(item));
+    this.#bidForMore();
+  }
+
+  onLeader({ election, leader }: LeaderEvent): void {
+    if (leader === null || !this.#unsettled.delete(election)) return;
+    // Bids that are made together travel in one datagram.
+    if (this.#unsettled.size === UNSETTLED_MAX / 2 || this.#unsettled.size === 0)
+      void Promise.resolve().then(() => this.#bidForMore());
+  }
+
+  /** Tells all jobs to stop. @returns Resolves when they have ended. */
+  async end(): Promise<void> {
+    this.setList(new Set());
+    this.#cancelRetry?.();
+    await Promise.all([...this.#leads.values()].map(({ ended }) => ended));
+  }
+
+  #bidForMore(): void {
+    this.#cancelStalled();
+    for (const item of this.#queue.splice(0, UNSETTLED_MAX - this.#unsettled.size)) this.#bid(item);
+    if (this.#queue.length === 0) return this.#listener.onComplete();
+    const isStalled = this.#unsettled.size > UNSETTLED_MAX / 2;
+    this.#cancelStalled = this.#host.setTimer(isStalled ? STALLED_MS : 1, () => {
+      // Without a quorum, more bids would only be sent all at once when it is back.
+      if (isStalled && this.#hasQuorum()) this.#unsettled.clear();
+      this.#bidForMore();
+    });
+  }
+
+  #hasQuorum(): boolean {
+    const [election] = this.#unsettled;
+    const reason = election === undefined ? null : this.#host.leaderOf(election).reason;
+    return reason !== 'no-quorum' && reason !== 'recovering';
+  }
+
+  #bid(item: string): void {
+    const election = electionOf(this.#name, item);
+    const lead = { stop: new AbortController(), ended: Promise.resolve() };
+    this.#leads.set(item, lead);
+    this.#elections.add(election);
+    this.#unsettled.add(election);
+    const forget = (): void => {
+      this.#leads.delete(item);
+      this.#elections.delete(election);
+      this.#unsettled.delete(election);
+    };
+    const job = (lease: Lease): unknown => this.#listener.job(item, lease);
+    lead.ended = this.#host.leadItem(election, job, lead.stop.signal).then(
+      () => {
+        forget();
+        // It was listed again while its job stopped.
+        if (this.#list.has(item) && !this.#host.closing.aborted) this.#enqueue([item]);
+      },
+      (error: unknown) => {
+        forget();
+        this.#retryLater(item, election, error);
+      },
+    );
+    if (this.#host.leaderOf(election).name !== null) this.#unsettled.delete(election);
+  }
+
+  /** The application uses the item's election for something else, or the node has too many. */
+  #retryLater(item: string, election: string, error: unknown): void {
+    if (!this.#list.has(item) || this.#host.closing.aborted) return;
+    const message = messageOf(error);
+    if (!this.#refused.has(item))
+      this.#host.warn('item-refused', { distribution: this.#name, election, message });
+    this.#refused.add(item);
+    this.#cancelRetry ??= this.#host.setTimer(RETRY_MS, () => {
+      this.#cancelRetry = null;
+      const queued = new Set(this.#queue);
+      this.#enqueue([...this.#refused].filter((one) => !this.#leads.has(one) && !queued.has(one)));
+    });
+  }
+
+  #enqueue(items: readonly string[]): void {
+    for (const item of items) this.#queue.push(item);
+    this.#bidForMore();
+  }
+}
+
+/** Without a reason, each `abort` would make an exception with a stack trace. */
+const REMOVED = new Error('the item is no longer listed');

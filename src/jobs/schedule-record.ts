@@ -1,0 +1,92 @@
+import type { RunOutcome } from '../node/events.ts';
+
+/** A run that was begun and is not known to be finished. */
+export interface OpenRun {
+  readonly dueMs: number;
+  /** How many times the job was begun for this due time. */
+  readonly attempts: number;
+  /** Attempts of which nothing more was heard: the node crashed, was blocked or was cut off. */
+  readonly crashes: number;
+  /** Whether the last attempt is among `crashes`, so that nobody has reported its outcome. */
+  readonly isSilent: boolean;
+}
+
+export interface LastRun {
+  readonly dueMs: number;
+  readonly attempt: number;
+  readonly outcome: RunOutcome;
+}
+
+/** What the leaders of a schedule pass on to each other. Times are Unix milliseconds. */
+export interface ScheduleRecord {
+  /** `DueTimes.hash` of the expression and zone. */
+  readonly hash: string;
+  /** All due times until this one are dealt with, except that of `open`. */
+  readonly upToMs: number;
+  /** What `upToMs` was before the voters' time went back; null if it has not. */
+  readonly formerMs: number | null;
+  readonly open: OpenRun | null;
+  readonly last: LastRun | null;
+  /** When the job last returned. */
+  readonly successMs: number | null;
+}
+
+/**
+ * The record is saved as a JSON array of at most 160 bytes that begins with this text. Voters store
+ * it across upgrades: a later release may append to the array, but must not change what is there.
+ */
+const FORMAT = 'schedule';
+const OUTCOMES: readonly unknown[] = ['done', 'failed', 'interrupted', 'skipped'];
+
+export function encodeRecord(record: ScheduleRecord): string {
+  const { hash, upToMs, formerMs, open, last, successMs } = record;
+  return JSON.stringify([
+    FORMAT,
+    hash,
+    upToMs,
+    formerMs,
+    open && [open.dueMs, open.attempts, open.crashes, open.isSilent ? 1 : 0],
+    last && [last.dueMs, last.attempt, last.outcome],
+    successMs,
+  ]);
+}
+
+/** @returns Null if the text is no schedule's record: a job of `lead` may have saved it. */
+export function decodeRecord(text: string): ScheduleRecord | null {
+  const [format, hash, upToMs, formerMs, open, last, successMs] = listOf(parse(text));
+  if (format !== FORMAT || typeof hash !== 'string' || !isNumber(upToMs)) return null;
+  return {
+    hash,
+    upToMs,
+    formerMs: isNumber(formerMs) ? formerMs : null,
+    open: openOf(listOf(open)),
+    last: lastOf(listOf(last)),
+    successMs: isNumber(successMs) ? successMs : null,
+  };
+}
+
+function openOf([dueMs, attempts, crashes, isSilent]: readonly unknown[]): OpenRun | null {
+  return isNumber(dueMs) && isNumber(attempts) && isNumber(crashes)
+    ? { dueMs, attempts, crashes, isSilent: isSilent === 1 }
+    : null;
+}
+
+function lastOf([dueMs, attempt, outcome]: readonly unknown[]): LastRun | null {
+  return isNumber(dueMs) && isNumber(attempt) && OUTCOMES.includes(outcome)
+    ? { dueMs, attempt, outcome: outcome as RunOutcome }
+    : null;
+}
+
+function parse(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return null;
+  }
+}
+
+const listOf = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : []);
+
+/** Whether it is a whole number that a `Date` can hold. */
+const isNumber = (value: unknown): value is number =>
+  Number.isInteger(value) && Math.abs(value as number) <= 8.64e15;

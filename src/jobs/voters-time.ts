@@ -1,0 +1,55 @@
+import { majorityOf, reachedBy } from '../common/majority.ts';
+import type { ClusterTime, Details } from './host.ts';
+
+/** Clocks that differ by less than this agree. */
+export const AGREEMENT_MS = 60_000;
+
+/** The wall clocks that a node knows, in Unix milliseconds. */
+export interface Clocks {
+  readonly voters: readonly string[];
+  /** The present reading of each voter that has ever reported its clock. */
+  readonly readings: ReadonlyMap<string, number>;
+  /** Whether a majority of the voters answers. */
+  readonly hasQuorum: boolean;
+  readonly ownMs: number;
+}
+
+/**
+ * The latest time that a majority of the voters' wall clocks has reached. A minority of wrong
+ * clocks cannot bring it forward, so no run is early. Leases never use this time.
+ */
+export function votersTime({ voters, readings, hasQuorum, ownMs }: Clocks): ClusterTime {
+  const needed = majorityOf(voters.length);
+  const times = voters.flatMap((voter) => readings.get(voter) ?? []);
+  if (times.length < needed)
+    // If a majority answers without its clocks, those voters run 0.2.
+    return hasQuorum
+      ? { nowMs: ownMs, isAgreed: true, source: 'own' }
+      : { nowMs: null, isAgreed: false, source: 'voters' };
+  const nowMs = reachedBy(needed, times);
+  const agreeing = times.filter((time) => Math.abs(time - nowMs) < AGREEMENT_MS);
+  return { nowMs: Math.floor(nowMs), isAgreed: agreeing.length >= needed, source: 'voters' };
+}
+
+/** Reports each clock that is a minute or more from the voters' time, once until it is right. */
+export class WrongClocks {
+  readonly #self: string;
+  readonly #warn: (details: Details) => void;
+  readonly #reported = new Set<string>();
+
+  constructor(self: string, warn: (details: Details) => void) {
+    this.#self = self;
+    this.#warn = warn;
+  }
+
+  check({ readings, ownMs }: Clocks, nowMs: number): void {
+    for (const [member, wallMs] of new Map(readings).set(this.#self, ownMs)) {
+      const offsetMs = Math.round(wallMs - nowMs);
+      // A clock that stays near the limit is not reported again and again.
+      if (Math.abs(offsetMs) < AGREEMENT_MS / 2) this.#reported.delete(member);
+      if (Math.abs(offsetMs) < AGREEMENT_MS || this.#reported.has(member)) continue;
+      this.#reported.add(member);
+      this.#warn({ member, offsetMs });
+    }
+  }
+}
