@@ -4,14 +4,21 @@ import { BellwetherError } from '../../src/common/errors.ts';
 import { isName } from '../../src/common/read-fields.ts';
 import { checkedSettings } from '../../src/create-node.ts';
 import type { LeadOptions } from '../../src/leadership/lead.ts';
+import { isNeverEligible } from '../../src/options/election-options.ts';
 import type { NodeOptions, NodeSettings } from '../../src/options/options.ts';
 import { UsageError } from '../common/output.ts';
 import type { ConfigurableCommand } from '../common/environment.ts';
 import { pathProblem } from '../control/sockets.ts';
+import {
+  DEPRECATED_FLAG,
+  type DeprecatedAgentFlags,
+  addDeprecatedAgentFlags,
+  deprecatedOptionsOf,
+} from '../deprecated.ts';
 import { TUNING_OPTIONS, type TuningFlags, addTuningFlags, flagOf } from './tuning-flags.ts';
 
 /** The flags as commander read them: text, not yet checked. */
-export interface AgentFlags extends TuningFlags {
+export interface AgentFlags extends TuningFlags, DeprecatedAgentFlags {
   readonly name?: string;
   readonly bind?: string;
   readonly advertise?: string;
@@ -71,6 +78,7 @@ const FLAG: Readonly<Record<string, string>> = {
   priority: '--priority',
   preset: '--preset',
   tags: '--tag',
+  ...DEPRECATED_FLAG,
   ...Object.fromEntries(TUNING_OPTIONS.map((option) => [option, flagOf(option)])),
 };
 
@@ -102,7 +110,7 @@ export function addAgentOptions(
   command
     .option(
       '--http <HOST:PORT>',
-      'answer /members, /leader, /explain, /health and /metrics to everybody who can reach this address',
+      'answer /members, /leader, /voters, /explain, /health and /metrics to everybody who can reach this address',
     )
     .option(
       '--name <NAME>',
@@ -176,7 +184,7 @@ export function addAgentOptions(
     )
     .option('--group <NAME>', 'elections of one group are led by one node; the same on every node')
     .option('--preset <NAME>', 'all timings at once: loopback, lan, edge or wan (default: lan)');
-  return addTuningFlags(command)
+  addTuningFlags(command)
     .option('--tag <K=V>', 'a fact that every member sees; repeatable', list)
     .option('--json', 'one JSON object per line')
     .addOption(
@@ -185,6 +193,8 @@ export function addAgentOptions(
         .choices(LOG_LEVELS)
         .default('silent'),
     );
+  addDeprecatedAgentFlags(command);
+  return command;
 }
 
 /** Checks all flags together. @throws UsageError that lists every problem. */
@@ -242,6 +252,7 @@ export async function planAgent(flags: AgentFlags, extra: NodeOptions = {}): Pro
     preset: flags.preset as NodeOptions['preset'],
     tags: flags.tag === undefined ? undefined : Object.fromEntries(tags),
     ...Object.fromEntries(TUNING_OPTIONS.map((option) => [option, numberOf(flags[option])])),
+    ...deprecatedOptionsOf(flags, numberOf),
   };
   const options = {
     ...Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined)),
@@ -270,10 +281,13 @@ export async function planAgent(flags: AgentFlags, extra: NodeOptions = {}): Pro
 }
 
 /** The library has the same rule in `checkCandidacy`. */
-function whyNotLeadingOf({ role, election }: NodeSettings): string | null {
+function whyNotLeadingOf(settings: NodeSettings): string | null {
+  const { role, election } = settings;
   if (role !== 'candidate') return `--role ${role} never leads`;
   if (election.founded === null && !election.isDurable)
     return 'a node without --voters and --state-dir never leads';
+  if (isNeverEligible(settings))
+    return 'with --leaders voters, a node that is no voter never leads';
   return null;
 }
 

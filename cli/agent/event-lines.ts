@@ -23,6 +23,7 @@ export function writeEvents(node: ClusterNode, write: (line: Line) => void): voi
       ),
     );
   });
+  node.on('elect', (facts) => write(lineOf(node.name, 'elect', { ...facts })));
 }
 
 /** Used when a node loses its name while it runs, and when it is refused at its start. */
@@ -60,7 +61,7 @@ export function entryOf(line: Line): LogEntry {
       event as keyof EventFacts,
       line as unknown as EventFacts[keyof EventFacts],
     );
-  return { level: 'info', text: ownSentence(line) };
+  return { level: event === 'elect' ? 'debug' : 'info', text: ownSentence(line) };
 }
 
 /** The text of events that only the command line reports. */
@@ -81,6 +82,8 @@ function ownSentence(line: Line): string {
       if (line['code'] === null && line['signal'] === null)
         return 'the program was not started, because this node was about to stop leading';
       return `the program ${line['by'] === 'deadline' ? 'was stopped because the lease was ending' : 'has ended'}: ${line['signal'] === null ? `exit code ${text('code')}` : text('signal')}`;
+    case 'elect':
+      return `${line.node} is ${line['next'] === true ? 'now' : 'no longer'} the next leader of '${text('election')}'`;
     case 'http':
       return `${line.node} answers HTTP at ${text('address')}`;
     case 'socket':

@@ -37,10 +37,12 @@ export function clientCommand(name: string, { reads = false } = {}): Command {
   return command.option('--json', 'one JSON object per line');
 }
 
+/** Any local user can reach the port, so it takes no commands. */
+export const NOT_AT_PORT =
+  'This command is answered only by an agent on the same machine, through its Unix socket. Run it there, without --http. `exec` takes no commands. To make it give up its leadership, stop it. To change the voters, start an agent beside it.';
+
 function refusePort(): never {
-  throw new InvalidArgumentError(
-    'This command is answered only by an agent on the same machine. Run it there, without --http. `exec` takes no commands. To make it give up its leadership, stop it. To see or change the voters, start an agent beside it.',
-  );
+  throw new InvalidArgumentError(NOT_AT_PORT);
 }
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -210,7 +212,7 @@ function choose(agents: readonly LocalAgent[], name: string | undefined): LocalA
     ]);
   if (process.geteuid?.() === 0)
     throw new UsageError([
-      'no agent runs here; start one with `bellwether agent`. `exec` answers `members`, `leader`, `health` and `explain` at its --http address',
+      'no agent runs here; start one with `bellwether agent`. `exec` answers `members`, `leader`, `voters`, `health` and `explain` at its --http address',
     ]);
   throw new UsageError(['this user runs no agent here; if another user does, try it with sudo']);
 }

@@ -3,7 +3,13 @@ import type { Command } from 'commander';
 import type { VotersEvent } from '../../src/node/events.ts';
 import type { Health } from '../../src/node/status.ts';
 import type { VotersChanged, VotersView } from '../../src/node/voter-admin.ts';
-import { AgentClient, type ClientFlags, clientCommand, isObject } from './agent-client.ts';
+import {
+  AgentClient,
+  type ClientFlags,
+  NOT_AT_PORT,
+  clientCommand,
+  isObject,
+} from './agent-client.ts';
 import type { Answer, MemberLine, leaderOf } from '../control/control.ts';
 import { Exit, UsageError, printable, writeLine, writeNow } from '../common/output.ts';
 
@@ -94,7 +100,7 @@ agent answers. A node that knows no voters yet is ready, and says so: others can
 }
 
 export function votersCommand(): Command {
-  return clientCommand('voters')
+  return clientCommand('voters', { reads: true })
     .argument('[WORDS...]', 'list (default), add NAME…, remove NAME…, replace OLD NEW, force NAME…')
     .option(
       '--wait <SECONDS>',
@@ -106,6 +112,7 @@ export function votersCommand(): Command {
       'after',
       `
 Asks the agent that runs on this machine, which needs --state-dir to change the voters. Leaders keep their leases.
+With --http it can only list them.
 Exit code 0 when a majority has adopted the new voters; 1 if the change takes too long, with what it waits for; 2 for wrong arguments.
 
   bellwether voters
@@ -122,6 +129,8 @@ Exit code 0 when a majority has adopted the new voters; 1 if the change takes to
           throw new UsageError([
             `--wait must be seconds, more than 0 and at most a day; it is "${flags.wait}"`,
           ]);
+        if (flags.http !== undefined && (words[0] ?? 'list') !== 'list')
+          throw new UsageError([NOT_AT_PORT]);
         const agent = await AgentClient.find(flags);
         const line = [
           'voters',
@@ -130,7 +139,11 @@ Exit code 0 when a majority has adopted the new voters; 1 if the change takes to
           waitS,
           ...(flags.yes === true ? ['--yes'] : []),
         ].join(' ');
-        printAnswer(await agent.command(line, waitS * 1_000), flags, (result) => {
+        const answer =
+          flags.http === undefined
+            ? await agent.command(line, waitS * 1_000)
+            : { command: line, ok: true, result: await agent.view('/voters', areVoters) };
+        printAnswer(answer, flags, (result) => {
           if (!('after' in (result as object))) {
             const view = result as VotersView;
             if (view.voters.length === 0)
@@ -237,6 +250,7 @@ export const areMembers = (body: unknown): boolean =>
       isObject(one['tags']) &&
       ['name', 'state', 'address'].every((field) => typeof one[field] === 'string'),
   );
+const areVoters = (body: unknown): boolean => isObject(body) && Array.isArray(body['voters']);
 const isHealth = (body: unknown): boolean =>
   isObject(body) && typeof body['ready'] === 'boolean' && Array.isArray(body['reasons']);
 const isLeader = (body: unknown): boolean =>

@@ -33,7 +33,7 @@ export interface Answer {
 type Run = (on: Controlled, words: readonly string[]) => unknown;
 
 /** The commands, each with its usage, how many words it takes, and what it does. */
-const COMMANDS: Readonly<
+export const COMMANDS: Readonly<
   Record<
     string,
     { readonly usage: string; readonly least: number; readonly most: number; readonly run: Run }
@@ -144,7 +144,7 @@ const COMMANDS: Readonly<
 /** A member as commands and views show it. */
 export interface MemberLine extends Pick<
   Member,
-  'name' | 'state' | 'address' | 'incarnation' | 'tags'
+  'name' | 'state' | 'address' | 'incarnation' | 'tags' | 'version'
 > {
   readonly instance: string;
 }

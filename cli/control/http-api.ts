@@ -54,6 +54,7 @@ const VIEWS: Readonly<
     if (mayFollow(leader.election)) viewed.add(leader.election);
     return [200, leader];
   },
+  '/voters': ({ node }) => [200, node.voters],
   '/explain': ({ node }, query) => [200, node.explain(query.get('about') ?? undefined)],
   '/metrics': async (_on, _query, shared) => {
     const registry = await shared.registry();
@@ -64,6 +65,9 @@ const VIEWS: Readonly<
     return [health.ready ? 200 : 503, health];
   },
 };
+
+/** Every path that an agent answers. */
+export const ROUTES: readonly string[] = [...Object.keys(VIEWS), COMMAND];
 
 /**
  * The endpoints of an agent or an exec, for as long as its node runs. The port shows views to

@@ -1,6 +1,8 @@
 import { BellwetherError } from '../../src/common/errors.ts';
-import { type VotersChange, VOTERS_MAX } from '../../src/election/reconfiguration/configuration.ts';
+import type { VotersChange } from '../../src/deprecated/voters-change.ts';
+import { VOTERS_MAX } from '../../src/election/reconfiguration/configuration.ts';
 import type { ClusterNode } from '../../src/cluster-node.ts';
+import { DEPRECATED_CHANGES } from '../deprecated.ts';
 
 export const VOTERS_USAGE =
   'voters [list | add NAME… | remove NAME… | replace OLD NEW | force NAME… --yes] [--wait SECONDS]';
@@ -19,6 +21,7 @@ const CHANGES: Readonly<Record<string, (names: readonly string[]) => VotersChang
     before !== undefined && after !== undefined && more.length === 0
       ? { replace: { [before]: after } }
       : null,
+  ...DEPRECATED_CHANGES,
 };
 
 /**

@@ -16,6 +16,7 @@ import { openScreen } from './live.ts';
 import { DAYS_MAX, LONGEST_MS, type Step, durationMs, parseScript } from './script.ts';
 import { DemoActions } from './faults.ts';
 import { type Takeover, actionInWords, causeInWords, summarize, summaryText } from './summary.ts';
+import { withIgnoredFlags } from '../deprecated.ts';
 
 interface DemoFlags {
   readonly nodes: string;
@@ -32,7 +33,7 @@ const PATIENCE_MS = 10_000;
 const WAKING_MS = 1_000;
 
 export function demoCommand(): Command {
-  return new Command('demo')
+  return withIgnoredFlags('demo', new Command('demo'))
     .option('--nodes <N>', 'how many processes', '5')
     .option('--preset <NAME>', 'timings: loopback, lan, edge or wan', 'loopback')
     .option(

@@ -1,4 +1,6 @@
 import { Command } from 'commander';
+import { withIgnoredFlags } from '../deprecated.ts';
+import { benchCommand } from './bench.ts';
 import { exploreCommand } from './explore.ts';
 import { explainCommand, listCommand } from './list.ts';
 import { mutantsCommand } from './mutants.ts';
@@ -19,7 +21,8 @@ export function simCommand(): Command {
     pictureCommand(),
     listCommand(),
     explainCommand(),
-    exploreCommand(),
+    withIgnoredFlags('explore', exploreCommand()),
+    benchCommand(),
     checkDeterminismCommand(),
   ])
     sim.addCommand(command);

@@ -1,3 +1,5 @@
+import type { DeprecatedCampaignOptions } from '../../src/deprecated/options.ts';
+import type { DeprecatedPlan } from '../../src/deprecated/scenario.ts';
 import type { VotersChange } from '../../src/election/reconfiguration/configuration.ts';
 
 /** The preset whose settings the simulated nodes have. */
@@ -180,7 +182,7 @@ export interface Expectation {
  * A whole run as plain data. Runs are replayed, shrunk and shown by their plan, not by their seed.
  * `seed` still decides what no step names, such as the delay of each datagram.
  */
-export interface Plan {
+export interface Plan extends DeprecatedPlan {
   readonly seed: number;
   readonly timing: TimingName;
   readonly nodes: readonly NodePlan[];
@@ -211,7 +213,7 @@ export interface Plan {
    * How candidates of equal priority are ordered: each election belongs to one of so many groups.
    * Default: each election on its own, by rendezvous hashing.
    */
-  readonly order?: { readonly groups?: number };
+  readonly order?: { readonly groups?: number } & DeprecatedCampaignOptions;
   /**
    * Whether a majority of the voters is lost for good at the end, and the rest is forced to go on
    * without it (config.F1). Requires state directories.

@@ -1,6 +1,8 @@
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { basename } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { withoutEffect } from '../../src/deprecated/options.ts';
+import { currentScenario } from '../../src/deprecated/scenario.ts';
 import { type Named, ScenarioError, planOfScenario } from './scenario.ts';
 
 /** The URL of this file. A CommonJS bundle has none, and ships without scenarios. */
@@ -27,6 +29,9 @@ export function scenarioNames(folder = SCENARIOS): string[] {
     .sort();
 }
 
+/** Files with fields of release 0.1. A sweep reads its file once for each seed. */
+const warnedOf = new Set<string>();
+
 /** A scenario by its name, or by the path of its file. @throws ScenarioError */
 export function readScenario(nameOrPath: string, seed?: number): Named {
   const path = [nameOrPath, `${SCENARIOS}/${nameOrPath}.json`, `${BUGS}/${nameOrPath}.json`].find(
@@ -42,8 +47,13 @@ export function readScenario(nameOrPath: string, seed?: number): Named {
   } catch (error) {
     throw new ScenarioError(`${path}: ${error instanceof Error ? error.message : String(error)}`);
   }
+  const { scenario, ignored } = currentScenario(json);
+  if (ignored.length > 0 && !warnedOf.has(path)) {
+    warnedOf.add(path);
+    process.emitWarning(`${path}: ${withoutEffect(ignored.join(', '))}`, 'DeprecationWarning');
+  }
   try {
-    return planOfScenario(json, seed);
+    return planOfScenario(scenario, seed);
   } catch (error) {
     if (error instanceof ScenarioError) throw new ScenarioError(`${path}:\n${error.message}`);
     throw error;

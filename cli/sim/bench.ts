@@ -1,9 +1,11 @@
-import { missingLeaders, missingViews } from '../sim/invariants/liveness.ts';
-import { Observer } from '../sim/invariants/observer.ts';
-import { CALM_APPLICATION, NO_NOISE, type Plan, Trace } from '../sim/index.ts';
-import { byReference, throughCodec } from '../sim/run/transports.ts';
-import { clusterNode } from '../sim/world/cluster-node.ts';
-import { World } from '../sim/world/world.ts';
+import { Command, Option } from 'commander';
+import { missingLeaders, missingViews } from '../../sim/invariants/liveness.ts';
+import { Observer } from '../../sim/invariants/observer.ts';
+import { CALM_APPLICATION, NO_NOISE, type Plan, Trace } from '../../sim/index.ts';
+import { byReference, throughCodec } from '../../sim/run/transports.ts';
+import { clusterNode } from '../../sim/world/cluster-node.ts';
+import { World } from '../../sim/world/world.ts';
+import { writeLine, writeNow } from '../common/output.ts';
 
 interface Size {
   readonly nodes: number;
@@ -37,13 +39,20 @@ interface Row {
   readonly rssMb: number;
 }
 
-/**
- * Measures how fast the simulator runs on this machine: calm clusters with all checks on.
- * `npm run bench:simulator [-- 5]` runs only the cluster with that many nodes.
- */
-const only = process.argv[2];
-for (const size of SIZES.filter(({ nodes }) => only === undefined || String(nodes) === only)) {
-  for (const codec of [false, true]) process.stdout.write(tell(measure(size, codec)));
+export function benchCommand(): Command {
+  const sizes = SIZES.map(({ nodes }) => String(nodes));
+  return new Command('bench')
+    .description('measure how fast the simulator runs here: calm clusters with all checks on')
+    .addOption(new Option('--nodes <N>', 'only the cluster of this size').choices(sizes))
+    .option('--json', 'one JSON object per line')
+    .action(({ nodes: only, json }: { readonly nodes?: string; readonly json?: boolean }) => {
+      for (const size of SIZES.filter(({ nodes }) => only === undefined || String(nodes) === only))
+        for (const codec of [false, true]) {
+          const row = measure(size, codec);
+          if (json === true) writeLine({ event: 'bench', ...row });
+          else writeNow(tell(row));
+        }
+    });
 }
 
 /**
