@@ -13,6 +13,9 @@ import {
 const SAYS_NOTHING =
   TypeFlags.Any | TypeFlags.Unknown | TypeFlags.Void | TypeFlags.Undefined | TypeFlags.Never;
 
+/** Hooks for the simulator's own tests. Their types lead into the internals of a node. */
+const OPAQUE = /RunOptions\.(node|carriage)$/;
+
 /**
  * Lists what the entries export, one fact per line: each member, argument and result, the
  * primitive types and literals that it can have, and whether it is optional (`?`).
@@ -85,13 +88,14 @@ class Walk {
   /** @param above The types that contain this one. */
   spellOut(path: string, type: Type, above: readonly number[]): void {
     const checker = this.#checker;
-    if (type.flags & SAYS_NOTHING || type.isTypeParameter()) return;
+    if (type.flags & SAYS_NOTHING || type.isTypeParameter() || OPAQUE.test(path)) return;
     const visit = (suffix: string, inner: Type): void =>
       this.#visit(path + suffix, inner, [...above, type.id]);
     if (type.isUnionType() || type.isIntersectionType()) {
       for (const part of type.getTypes()) visit('', part);
     } else if (!type.isObjectType()) {
-      const isWord = type.isStringLiteralType();
+      // A sentence is for people, and may be reworded.
+      const isWord = type.isStringLiteralType() && !type.value.includes(' ');
       const shown = isWord ? type : checker.getBaseTypeOfLiteralType(type)!;
       this.lines.add(`${path}: ${checker.typeToString(shown)}`);
     } else if (
