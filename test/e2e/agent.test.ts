@@ -197,7 +197,7 @@ describe('an agent', () => {
     const { node, campaign, elections } = await startAgent(await planAgent(flags), ({ event }) =>
       told.push(event),
     );
-    const busy = node.lead('x', () => {}).catch(() => {});
+    const busy = node.lead('x', () => {});
     campaign('x');
     for (let i = 0; i < 100 && !told.includes('warning'); i += 1)
       await new Promise((resolve) => setTimeout(resolve, 10));

@@ -3,6 +3,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { createNode } from '../../src/index.ts';
 import type { ClusterNode } from '../../src/cluster-node.ts';
 import { freePorts } from '../support/ports.ts';
+import { tolerate } from '../support/promises.ts';
 
 const nodes: ClusterNode[] = [];
 afterEach(() => Promise.all(nodes.splice(0).map((node) => node.close({ timeoutMs: 500 }))));
@@ -33,7 +34,7 @@ describe('createNode over real UDP', () => {
     const lease = await Promise.any(leases);
     expect(lease.held).toBe(true);
     expect([a, b, c].filter((node) => node.isHeld('job'))).toHaveLength(1);
-    for (const campaign of leases) campaign.catch(() => {});
+    for (const campaign of leases) campaign.catch(tolerate('ERR_CLOSED'));
     await lease.release();
   });
 
@@ -71,7 +72,7 @@ describe('createNode over real UDP', () => {
     const a = await open('a', [], { signal: abort.signal });
     abort.abort();
     await expect.poll(() => a.isClosed, { timeout: 5_000 }).toBe(true);
-    await expect(open('a', [], { signal: abort.signal })).rejects.toThrow();
+    await expect(open('a', [], { signal: abort.signal })).rejects.toBe(abort.signal.reason);
   });
 
   it('rejects if its signal aborts meanwhile, and leaves no socket open', async () => {

@@ -34,7 +34,7 @@ function longest(
 /**
  * What users may expect of any implementation of SWIM: a list of numbered scenarios, made from
  * the literature. This file has those about failures and healing. 16 to 29 are in
- * conformance-life.test.ts, except for 24 in ../node/members.test.ts and 25 in
+ * conformance-life.long.test.ts, except for 24 in ../node/members.test.ts and 25 in
  * ../transport/hostile.test.ts.
  */
 describe('conformance', () => {

@@ -52,7 +52,9 @@ describe('schedules about the end of a tenure', () => {
     expect(stale).toBeGreaterThanOrEqual(1);
     expect(stale).toBeLessThanOrEqual(3); // each node finds out at most once
     // The present leader has written with a higher term.
-    expect(() => gate.admit({ name: 'job', term: 2 ** 45 })).toThrow();
+    expect(() => gate.admit({ name: 'job', term: 2 ** 45 })).toThrow(
+      expect.objectContaining({ code: 'ERR_STALE_TERM' }),
+    );
   });
 });
 

@@ -99,7 +99,9 @@ describe.each(kinds)('%s', (_, create, nobody) => {
     const second = bound.startsWith('10.')
       ? network.transport(bound)
       : createUdpTransport({ bind: bound });
-    await expect(second.open({ onDatagram: () => {}, onSendFailure: () => {} })).rejects.toThrow();
+    await expect(
+      second.open({ onDatagram: () => {}, onSendFailure: () => {} }),
+    ).rejects.toMatchObject({ code: 'ERR_BIND' });
   });
 });
 

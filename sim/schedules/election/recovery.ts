@@ -212,13 +212,14 @@ export const RECOVERY_SCHEDULES: readonly Directed[] = [
       for (const voter of 'abc') {
         const disk = world.stop(voter).disks.get(voter)!;
         const { job } = disk.records;
+        if (job === undefined) return 'the record was not saved';
         const later = names(4_145).slice(50);
-        const records = later.map((name, i) => [name, { ...job!, term: job!.term + 1 + i }]);
+        const records = later.map((name, i) => [name, { ...job, term: job.term + 1 + i }]);
         const highest = disk.highest + records.length;
         world.disks.set(voter, {
           ...disk,
           highest,
-          records: { job: job!, ...Object.fromEntries(records) },
+          records: { job, ...Object.fromEntries(records) },
         });
         world.start(voter).run(100);
       }

@@ -8,7 +8,8 @@ const alive = (pid: number): boolean => {
   try {
     process.kill(pid, 0);
     return true;
-  } catch {
+  } catch (error) {
+    expect(error).toMatchObject({ code: 'ESRCH' });
     return false;
   }
 };

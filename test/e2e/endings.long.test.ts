@@ -6,6 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { afterEach, describe, expect, it } from 'vitest';
 import type { NodeOptions } from '../../src/index.ts';
 import { freePorts } from '../support/ports.ts';
+import { tolerate } from '../support/promises.ts';
 
 const FIXTURE = fileURLToPath(new URL('fixtures/leader.mjs', import.meta.url));
 const PATIENCE_MS = 20_000;
@@ -134,7 +135,8 @@ function companionsOf({ child }: Leader): number[] {
   const isOurs = (pid: string): boolean => {
     try {
       return readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes(`of process ${child.pid} if`);
-    } catch {
+    } catch (error) {
+      tolerate('ENOENT', 'ESRCH')(error);
       return false; // it has ended
     }
   };

@@ -8,6 +8,12 @@ import { lie } from '../../sim/world/false-views.ts';
 // late. Half of the seeds of a swarm have such a view, too.
 const schedules = DIRECTED.filter((schedule) => !MEMBERSHIP_SCHEDULES.includes(schedule));
 
+/**
+ * What the election says when a schedule goes on with the leader that it expected, and the lies have
+ * chosen another. Any other error is a broken invariant or a bug.
+ */
+const OTHER_LEADER = /^BUG: (only the leader has the record|the node leads that name already)/;
+
 describe('X64: a membership view that lies does not break safety', () => {
   const { view } = ElectionWorld.prototype;
   afterEach(() => void vi.restoreAllMocks());
@@ -18,14 +24,13 @@ describe('X64: a membership view that lies does not break safety', () => {
       ) {
         return new Map(lie(seed, lies.mock.calls.length, this.nowUs, view.call(this)));
       });
-      let words: string | null;
       try {
-        words = run();
+        run();
       } catch (error) {
-        words = (error as Error).message;
+        const isExpected = error instanceof Error && OTHER_LEADER.test(error.message);
+        if (!isExpected) throw new Error(`with the lies of seed ${seed}`, { cause: error });
       }
-      expect(words ?? '', `lies of seed ${seed}`).not.toMatch(/^(safety|election)\./);
-      vi.restoreAllMocks();
+      lies.mockRestore();
     }
   });
 });

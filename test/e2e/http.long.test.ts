@@ -16,6 +16,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { Lan, needsHosts } from '../support/hosts.ts';
 import { scraped } from '../support/scrape.ts';
 import { MAIN, Started, addressOf, agent, endAll, run, socketOf } from '../support/processes.ts';
+import { tolerate } from '../support/promises.ts';
 
 afterEach(endAll);
 
@@ -158,7 +159,7 @@ describe('the HTTP port of an agent', () => {
         open += 1;
         socket
           .resume()
-          .on('error', () => {})
+          .on('error', tolerate('ECONNRESET', 'EPIPE'))
           .on('close', () => (open -= 1));
       });
     }
