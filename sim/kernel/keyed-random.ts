@@ -23,6 +23,8 @@ export const Domain = {
   damage: 14,
   lie: 15,
   ending: 16,
+  disk: 40,
+  records: 41,
 } as const;
 export type Domain = (typeof Domain)[keyof typeof Domain];
 

@@ -48,7 +48,11 @@ export type Step = { readonly atUs: number; readonly when?: Trigger } & (
       readonly node: Target;
       readonly downUs: number;
       readonly newAddress: boolean;
+      /** The node's network comes up so long after its process. */
+      readonly offlineUs?: number;
     }
+  /** Like `restart`, but the machine also loses every write that was not synced. */
+  | { readonly do: 'power-cut'; readonly node: Target; readonly downUs: number }
   /** Shuts the node down gracefully and starts it again `downUs` later. */
   | { readonly do: 'leave'; readonly node: Target; readonly downUs: number }
   /**
@@ -94,8 +98,18 @@ export type Step = { readonly atUs: number; readonly when?: Trigger } & (
    * name on another computer. Then the first process runs again.
    */
   | { readonly do: 'overlap'; readonly node: Target; readonly forUs: number }
-  /** Makes the node's state directory unwritable. */
-  | { readonly do: 'disk-full'; readonly node: Target; readonly forUs: number }
+  /** Gives the disk with the node's state directory a fault. `DiskFault` describes each. */
+  | {
+      readonly do: 'disk-full' | 'disk-read-only' | 'disk-stalled' | 'disk-flaky';
+      readonly node: Target;
+      readonly forUs: number;
+    }
+  | {
+      readonly do: 'disk-slow';
+      readonly node: Target;
+      readonly forUs: number;
+      readonly eachUs: number;
+    }
 );
 
 /**
@@ -199,6 +213,8 @@ export interface Plan extends DeprecatedPlan {
    * configuration. Changes of the configuration require them. Default: false.
    */
   readonly stateDirs?: boolean;
+  /** How long a write to a healthy disk takes on average. Default: no time. */
+  readonly diskUs?: number;
   /**
    * Whether a voter that shuts down gracefully tells its next process who holds which name
    * (restart.R5). Requires state directories.

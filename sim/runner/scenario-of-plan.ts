@@ -52,7 +52,10 @@ export function scenarioOfPlan(plan: Plan, name: string, question: string): Scen
           node: t(one.node),
           down: d(one.downUs),
           newAddress: one.newAddress,
+          ...(one.offlineUs === undefined ? {} : { offline: d(one.offlineUs) }),
         };
+      case 'power-cut':
+        return { ...time, do: 'power-cut', node: t(one.node), down: d(one.downUs) };
       case 'leave':
         return { ...time, do: 'leave', node: t(one.node), down: d(one.downUs) };
       case 'pause':
@@ -125,7 +128,12 @@ export function scenarioOfPlan(plan: Plan, name: string, question: string): Scen
       case 'overlap':
         return { ...time, do: 'overlap', node: t(one.node), for: d(one.forUs) };
       case 'disk-full':
-        return { ...time, do: 'disk-full', node: t(one.node), for: d(one.forUs) };
+      case 'disk-read-only':
+      case 'disk-stalled':
+      case 'disk-flaky':
+        return { ...time, do: one.do, node: t(one.node), for: d(one.forUs) };
+      case 'disk-slow':
+        return { ...time, do: one.do, node: t(one.node), for: d(one.forUs), each: d(one.eachUs) };
     }
   });
   const plainJobs =
@@ -164,6 +172,7 @@ export function scenarioOfPlan(plan: Plan, name: string, question: string): Scen
           },
         }),
     ...(plan.stateDirs === true ? { stateDirs: true } : {}),
+    ...(plan.diskUs === undefined ? {} : { diskWrite: d(plan.diskUs) }),
     ...(plan.turns === undefined
       ? {}
       : {

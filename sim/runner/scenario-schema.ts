@@ -140,7 +140,15 @@ const step = noList(
   v.variant('do', [
     strict({ ...when, do: v.literal('crash'), node: target }),
     strict({ ...when, do: v.literal('start'), node: nodeName, newAddress: no }),
-    strict({ ...when, do: v.literal('restart'), node: target, down: duration, newAddress: no }),
+    strict({
+      ...when,
+      do: v.literal('restart'),
+      node: target,
+      down: duration,
+      newAddress: no,
+      offline: v.optional(described(duration, 'its network comes up so long after its process')),
+    }),
+    strict({ ...when, do: v.literal('power-cut'), node: target, down: duration }),
     strict({ ...when, do: v.literal('leave'), node: target, down: duration }),
     strict({
       ...when,
@@ -203,6 +211,10 @@ const step = noList(
     strict({ ...when, do: v.literal('voters'), node: target, change: votersChange }),
     strict({ ...when, do: v.literal('overlap'), node: target, for: duration }),
     strict({ ...when, do: v.literal('disk-full'), node: target, for: duration }),
+    strict({ ...when, do: v.literal('disk-read-only'), node: target, for: duration }),
+    strict({ ...when, do: v.literal('disk-stalled'), node: target, for: duration }),
+    strict({ ...when, do: v.literal('disk-flaky'), node: target, for: duration }),
+    strict({ ...when, do: v.literal('disk-slow'), node: target, for: duration, each: duration }),
   ]),
 );
 export type StepIn = v.InferOutput<typeof step>;
@@ -277,6 +289,9 @@ export const scenarioSchema = v.pipe(
     stateDirs: described(
       no,
       'nodes have state directories: voters remember terms and records, and who votes can change',
+    ),
+    diskWrite: v.optional(
+      described(duration, 'how long a write to a healthy disk takes on average'),
     ),
     turns: v.optional(
       described(

@@ -60,6 +60,7 @@ export function planOfScenario(json: unknown, seed?: number): Named {
     ...(s.parts.length === 0 ? {} : { parts: s.parts }),
     calmUs,
     ...(s.stateDirs ? { stateDirs: true } : {}),
+    ...(s.diskWrite === undefined ? {} : { diskUs: us(s.diskWrite) }),
     ...(s.turns === undefined
       ? {}
       : {
@@ -246,7 +247,15 @@ function actionOf(s: StepIn): object {
     case 'start':
       return { do: 'start', node: who(s.node), newAddress: s.newAddress };
     case 'restart':
-      return { do: 'restart', node: who(s.node), downUs: us(s.down), newAddress: s.newAddress };
+      return {
+        do: 'restart',
+        node: who(s.node),
+        downUs: us(s.down),
+        newAddress: s.newAddress,
+        ...(s.offline === undefined ? {} : { offlineUs: us(s.offline) }),
+      };
+    case 'power-cut':
+      return { do: 'power-cut', node: who(s.node), downUs: us(s.down) };
     case 'leave':
       return { do: 'leave', node: who(s.node), downUs: us(s.down) };
     case 'pause':
@@ -315,7 +324,12 @@ function actionOf(s: StepIn): object {
     case 'overlap':
       return { do: 'overlap', node: who(s.node), forUs: us(s.for) };
     case 'disk-full':
-      return { do: 'disk-full', node: who(s.node), forUs: us(s.for) };
+    case 'disk-read-only':
+    case 'disk-stalled':
+    case 'disk-flaky':
+      return { do: s.do, node: who(s.node), forUs: us(s.for) };
+    case 'disk-slow':
+      return { do: s.do, node: who(s.node), forUs: us(s.for), eachUs: us(s.each) };
   }
 }
 

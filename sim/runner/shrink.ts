@@ -99,6 +99,7 @@ function simplifications(plan: Plan): ((plan: Plan) => Plan)[] {
     ({ order: _, ...p }) => p,
     (p) => (needsStateDirs(p) ? p : { ...p, stateDirs: false }),
     (p) => ({ ...p, silentHosts: false }),
+    ({ diskUs: _, ...p }) => p,
     ({ ownSeeds: _, ...p }) => p,
     ({ saves: _, ...p }) => p,
     ({ replacesVoters: _, ...p }) => p,
@@ -116,7 +117,7 @@ function simplifications(plan: Plan): ((plan: Plan) => Plan)[] {
 
 function needsStateDirs({ steps, disaster = false, handOn = false }: Plan): boolean {
   return (
-    disaster || handOn || steps.some((step) => step.do === 'voters' || step.do === 'disk-full')
+    disaster || handOn || steps.some((step) => step.do === 'voters' || step.do.startsWith('disk-'))
   );
 }
 
@@ -152,7 +153,7 @@ async function shorter(best: () => Plan, tryPlan: (plan: Plan) => Promise<boolea
     const rounded = Math.round(step.atUs / 100_000) * 100_000;
     if (rounded !== step.atUs && rounded < best().calmUs)
       await tryPlan(replaced({ atUs: rounded }));
-    for (const field of ['forUs', 'downUs'] as const) {
+    for (const field of ['forUs', 'downUs', 'offlineUs'] as const) {
       if (!(field in step)) continue;
       for (let value = (step as Record<string, unknown>)[field] as number; value > 20_000;) {
         value = Math.floor(value / 2 / 1_000) * 1_000;

@@ -13,7 +13,11 @@ const NAMES = [
   'cut-shape',
   'datagram-to-nobody',
   'disaster',
+  'disk-flaky',
   'disk-full',
+  'disk-read-only',
+  'disk-slow',
+  'disk-stalled',
   'drift-change',
   'elected',
   'held-failed',
@@ -21,6 +25,7 @@ const NAMES = [
   'inbox-overflow',
   'jam-released',
   'job-outlives-lease',
+  'late-network',
   'leader-crash',
   'leader-in-minority',
   'leader-paused',
@@ -48,6 +53,7 @@ const NAMES = [
   'part-merged',
   'paused',
   'planned-restart',
+  'power-cut',
   'priority-change',
   'record-found',
   'record-saved',
@@ -71,6 +77,7 @@ const NAMES = [
   'voters-settled',
   'voters-wanted',
   'wall-step',
+  'write-lost',
 ] as const;
 export type Mark = (typeof NAMES)[number] | `warning-${string}`;
 

@@ -2,6 +2,7 @@ import { majorityOf } from '../../src/common/majority.ts';
 import { Domain, keyed } from '../kernel/keyed-random.ts';
 import type { Cut, CutKind, Step, Target } from '../plan/plan.ts';
 import { timingOf } from '../plan/timings.ts';
+import { type DiskFault, describeDiskFault } from './disk.ts';
 import { type Machine, leaseEndOf } from './machine.ts';
 import type { World } from './world.ts';
 
@@ -34,7 +35,15 @@ export class Faults {
       case 'restart':
         if (machine.process === null) return;
         this.#crash(machine);
-        return this.#world.after(step.downUs, () => this.#start(machine, step.newAddress));
+        return this.#world.after(step.downUs, () => {
+          if (step.offlineUs !== undefined) this.#keepOffline(machine, step.offlineUs);
+          this.#start(machine, step.newAddress);
+        });
+      case 'power-cut':
+        marks.hit('power-cut');
+        if (machine.process === null) return this.#world.crash(machine, true);
+        this.#crash(machine, true);
+        return this.#world.after(step.downUs, () => this.#start(machine, false));
       case 'pause':
         if (step.why === 'blocked') marks.hit('blocked');
         return this.#stop(machine, 'paused', step.forUs, step.wakeFirst);
@@ -75,7 +84,15 @@ export class Faults {
       case 'overlap':
         return this.#overlap(machine, step.forUs);
       case 'disk-full':
-        return this.#fillDisk(machine, step.forUs);
+        return this.#harmDisk(machine, { kind: 'full' }, step.forUs);
+      case 'disk-read-only':
+        return this.#harmDisk(machine, { kind: 'read-only' }, step.forUs);
+      case 'disk-stalled':
+        return this.#harmDisk(machine, { kind: 'stalled' }, step.forUs);
+      case 'disk-flaky':
+        return this.#harmDisk(machine, { kind: 'flaky' }, step.forUs);
+      case 'disk-slow':
+        return this.#harmDisk(machine, { kind: 'slow', eachUs: step.eachUs }, step.forUs);
       case 'suspend':
         return this.#stop(machine, 'suspended', step.forUs, 'timers');
       case 'drift':
@@ -127,7 +144,7 @@ export class Faults {
     for (const machine of world.machines) {
       if (machine.eachUs > 0) machine.strainUntilUs = Math.max(world.nowUs, machine.busyUntilUs);
       machine.eachUs = 0;
-      machine.isDiskFull = false;
+      machine.disk.fault = null;
     }
     world.release();
     for (const machine of world.machines) {
@@ -165,11 +182,11 @@ export class Faults {
     });
   }
 
-  #crash(machine: Machine): void {
+  #crash(machine: Machine, isPowerCut = false): void {
     const { marks } = this.#world;
     marks.hit('crash');
     if (this.#leads(machine)) marks.hit('leader-crash');
-    this.#world.crash(machine);
+    this.#world.crash(machine, isPowerCut);
     if (this.#world.machines.every((m) => m.process === null)) marks.hit('all-down');
   }
 
@@ -242,20 +259,26 @@ export class Faults {
     });
   }
 
-  #fillDisk(machine: Machine, forUs: number): void {
+  #harmDisk(machine: Machine, fault: DiskFault, forUs: number): void {
     const world = this.#world;
+    const { disk, name } = machine;
     if (world.plan.stateDirs !== true) return;
-    world.marks.hit('disk-full');
+    world.marks.hit(`disk-${fault.kind}`);
     world.tell(
-      'disk-full',
+      `disk-${fault.kind}`,
       machine,
-      `the state directory of ${machine.name} cannot be written for ${Math.round(forUs / 1000)} ms`,
+      `the state directory of ${name} ${describeDiskFault(fault)} for ${Math.round(forUs / 1000)} ms`,
     );
-    machine.isDiskFull = true;
-    const spell = (machine.diskSpell += 1);
+    disk.fault = fault;
     world.after(forUs, () => {
-      if (machine.diskSpell === spell) machine.isDiskFull = false;
+      if (disk.fault === fault) disk.fault = null;
     });
+  }
+
+  #keepOffline(machine: Machine, forUs: number): void {
+    if (this.#world.isCalm || machine.process !== null) return;
+    this.#world.marks.hit('late-network');
+    this.#cut({ isolate: machine.index, company: 0, oneWay: 'no' }, forUs, 'stop');
   }
 
   /**
@@ -275,7 +298,7 @@ export class Faults {
     world.enter(machine, () => process.node.leave());
     world.after(LEAVING_US, () => {
       if (machine.process !== process) return;
-      if (world.plan.handOn === true && machine.state === 'running' && !machine.isDiskFull)
+      if (world.plan.handOn === true && machine.state === 'running' && machine.disk.isSound)
         machine.handedOn = process.node.handOn();
       world.crash(machine);
       if (world.isCalm) world.start(machine, false);

@@ -1,11 +1,7 @@
 import type { Address } from '../../src/common/address.ts';
 import { assert } from '../../src/common/assert.ts';
 import type { Member } from '../../src/common/member.ts';
-import type {
-  ElectionConfig,
-  PersistentState,
-  ShutdownState,
-} from '../../src/election/settings.ts';
+import type { ElectionConfig, ShutdownState } from '../../src/election/settings.ts';
 import type { ElectionChange } from '../../src/election/host.ts';
 import type { MembershipChange } from '../../src/membership/host.ts';
 import type { PartChange } from '../../src/election/per-partition/part-claim.ts';
@@ -14,6 +10,7 @@ import { namedVoters } from '../../src/election/reconfiguration/configuration.ts
 import { electionConfigOf, longestLeaseUs } from '../plan/timings.ts';
 import type { Payload } from '../run/transports.ts';
 import { MachineClock, type ProcessClock } from './clock.ts';
+import type { Disk } from './disk.ts';
 import type { SimulatedNode } from './node-interface.ts';
 
 /**
@@ -62,13 +59,10 @@ export class Machine {
   process: Process | null = null;
   address: Address;
   boots = 0;
-  /** Contents of the state directory. They survive every crash. */
-  disk: PersistentState | null = null;
+  /** The state directory. */
+  readonly disk: Disk;
   /** What the last instance left for the next one, which deletes it when it starts. */
   handedOn: ShutdownState | null = null;
-  /** Whether writes to the state directory fail. */
-  isDiskFull = false;
-  diskSpell = 0;
   /** The member that was started again on this computer while its earlier process still exists. */
   successorOf: string | null = null;
   /** The voters that an operator wrongly gave the next processes here, with no state directory. */
@@ -91,7 +85,8 @@ export class Machine {
   spell = 0;
   inbox: { readonly payload: Payload; readonly from: Address }[] = [];
 
-  constructor(index: number, plan: NodePlan) {
+  constructor(index: number, plan: NodePlan, disk: Disk) {
+    this.disk = disk;
     this.index = index;
     this.plan = plan;
     this.clock = new MachineClock(plan.ratePpm, plan.wallMs, plan.wallDrifts, plan);
@@ -109,9 +104,10 @@ export class Machine {
 
   /** The election settings of the next process, with what it finds on the disk. */
   electionConfig(plan: Plan): ElectionConfig {
+    const stored = this.disk.read();
     const config = {
       ...electionConfigOf(plan, this.boots),
-      persistent: this.disk,
+      persistent: stored && { ...stored, records: Object.fromEntries(stored.records) },
       shutdown: this.handedOn,
     };
     if (this.ownVoters === null && this.plan.hasNoStateDir !== true) return config;

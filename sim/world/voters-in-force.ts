@@ -20,7 +20,7 @@ export class VotersInForce {
         .filter(({ isGone }) => !isGone)
         .map(({ name, process, disk }) => [
           name,
-          process?.node.election.configuration ?? disk?.configuration ?? this.#first,
+          process?.node.election.configuration ?? disk.fields?.configuration ?? this.#first,
         ]),
     );
   }

@@ -3,6 +3,7 @@ import type { Address } from '../../src/common/address.ts';
 import type { Member } from '../../src/common/member.ts';
 import { createRandom } from '../../src/common/random.ts';
 import type { Runtime } from '../../src/common/runtime.ts';
+import type { Write } from '../../src/election/persistence.ts';
 import type { PersistentState } from '../../src/election/settings.ts';
 import type { Configuration } from '../../src/election/reconfiguration/configuration.ts';
 import type { ElectionChange } from '../../src/election/host.ts';
@@ -18,6 +19,7 @@ import type { MessagePath, Payload } from '../run/transports.ts';
 import { Addresses } from './addresses.ts';
 import { Application } from './application.ts';
 import { ProcessClock } from './clock.ts';
+import { Disk } from './disk.ts';
 import type { Datagram, Event, Prober } from './events.ts';
 import { Faults } from './faults.ts';
 import { INBOX_MAX, Machine, type Process, assertServed, leaseEndOf } from './machine.ts';
@@ -81,14 +83,14 @@ export class World {
     this.observer = options.observer;
     this.#node = options.node;
     this.messagePath = options.messagePath;
-    this.machines = plan.nodes.map((node, index) => new Machine(index, node));
+    this.machines = plan.nodes.map((node, index) => new Machine(index, node, this.#diskFor(index)));
     if (plan.steps.some((step) => step.do === 'overlap')) {
       const { length } = plan.nodes;
-      this.spare = new Machine(length, {
-        ...plan.nodes[0]!,
-        name: `n${length + 1}`,
-        witness: false,
-      });
+      this.spare = new Machine(
+        length,
+        { ...plan.nodes[0]!, name: `n${length + 1}`, witness: false },
+        this.#diskFor(length),
+      );
       this.machines.push(this.spare);
     }
     this.#voters = new VotersInForce(plan, this.machines);
@@ -238,13 +240,37 @@ export class World {
       );
   }
 
-  #keep(machine: Machine, kept: PersistentState): boolean {
-    if (machine.isDiskFull) {
+  #keep(machine: Machine, { records, ...fields }: PersistentState): boolean {
+    if (!machine.disk.isSound) {
       this.marks.hit('not-written');
       return false;
     }
-    machine.disk = kept;
+    const gone = [...(machine.disk.read()?.records.keys() ?? [])].map(
+      (name) => [name, null] as const,
+    );
+    machine.disk.apply({ fields, records: new Map([...gone, ...Object.entries(records)]) });
     return true;
+  }
+
+  #diskFor(index: number): Disk {
+    let draws = 0;
+    const disk = new Disk({
+      after: (delayUs, act) => this.after(delayUs, act),
+      draw: () => keyed(this.plan.seed, Domain.disk, index, (draws += 1)),
+    });
+    disk.latencyUs = this.plan.diskUs ?? 0;
+    return disk;
+  }
+
+  /** How a process writes to its disk. A stopped one hears of the outcome when it resumes. */
+  writerOf(machine: Machine, process: Process): Write {
+    return (change, done) =>
+      machine.disk.write(change, (failure) => {
+        if (failure !== null) this.marks.hit('not-written');
+        const tell = (): void => this.enter(machine, () => done(failure));
+        if (machine.state === 'running') tell();
+        else process.deferred.push(tell);
+      });
   }
 
   /** Gives the host another address, without telling the process. */
@@ -269,11 +295,13 @@ export class World {
   }
 
   /** Ends the process at once. What it has sent still arrives. */
-  crash(machine: Machine): void {
+  crash(machine: Machine, isPowerCut = false): void {
+    if (isPowerCut) machine.handedOn = null; // that file is not synced
     if (machine.process === null) return;
+    if (machine.disk.abandon(isPowerCut)) this.marks.hit('write-lost');
     // A machine stays suspended only while it has a process.
     if (machine.state === 'suspended') machine.clock.resume(this.nowUs);
-    this.tell('crash', machine, `${machine.name} crashes`);
+    this.tell('crash', machine, `${machine.name} ${isPowerCut ? 'loses its power' : 'crashes'}`);
     this.observer.crashed(machine, machine.process.boot, this.nowUs);
     this.#application.crashed?.(machine);
     machine.process = null;

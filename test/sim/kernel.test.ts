@@ -4,6 +4,7 @@ import { EventQueue } from '../../sim/kernel/event-queue.ts';
 import { Dice, Domain, chance, keyed } from '../../sim/kernel/keyed-random.ts';
 import { exponential } from '../../sim/kernel/quantiles.ts';
 import { planOf } from '../../sim/index.ts';
+import { Disk } from '../../sim/world/disk.ts';
 import { Machine } from '../../sim/world/machine.ts';
 import { decodeAddress, encodeAddress } from '../../src/common/address.ts';
 import { MachineClock, ProcessClock } from '../../sim/world/clock.ts';
@@ -129,14 +130,18 @@ describe('plans', () => {
 describe('machines', () => {
   it('have different addresses that can be encoded, even if there are more than 255', () => {
     const machine = (index: number): Machine =>
-      new Machine(index, {
-        name: 'n',
-        ratePpm: 0,
-        wallMs: 0,
-        wallDrifts: true,
-        priority: 0,
-        startUs: 0,
-      });
+      new Machine(
+        index,
+        {
+          name: 'n',
+          ratePpm: 0,
+          wallMs: 0,
+          wallDrifts: true,
+          priority: 0,
+          startUs: 0,
+        },
+        new Disk({ after: () => {}, draw: () => 0 }),
+      );
     const addresses = Array.from({ length: 1_100 }, (_, i) => [
       machine(i).addressFor(0),
       machine(i).addressFor(1),
