@@ -22,6 +22,13 @@ export type { Lease } from './leadership/lease.ts';
 /** The job that `lead` runs, and the options of `lead`. */
 export type { Job, LeadOptions } from './leadership/lead.ts';
 export type { StepDownOptions } from './leadership/step-down.ts';
+/** Jobs that run once: `schedule`, `distribute` and `withLock`. */
+export type { Run, ScheduleOptions, ScheduleStatus } from './jobs/schedule.ts';
+export type { Guarantee } from './jobs/schedule-runner.ts';
+export type { DistributeOptions, DistributionStatus, Items } from './jobs/distribute.ts';
+export type { LockOptions } from './jobs/with-lock.ts';
+export type { TryAcquireOptions } from './jobs/try-acquire.ts';
+export type { Unavailable } from './jobs/wait-limit.ts';
 /** One leader in each part of a split cluster, for work that may be done twice. */
 export type {
   PartitionLeader,
@@ -44,6 +51,9 @@ export type {
   NodeEvents,
   PartitionEvent,
   QuorumEvent,
+  RunEvent,
+  RunOutcome,
+  SkipReason,
   TakeoverRecord,
   VotersEvent,
 } from './node/events.ts';

@@ -1,0 +1,25 @@
+// echo a b c | xargs -n1 -P3 node examples/shared-devices.mjs
+//
+// Three nodes share six meters. Each meter has one reader. Kill a node, and the others take its meters.
+import { setTimeout as sleep } from 'node:timers/promises';
+import { createNode } from 'bellwether';
+
+const ports = { a: 4001, b: 4002, c: 4003 }; // here, all three nodes run on one machine
+const name = process.argv[2];
+
+const node = await createNode({
+  name,
+  bind: `127.0.0.1:${ports[name]}`,
+  voters: Object.keys(ports),
+  seeds: Object.values(ports).map((port) => `127.0.0.1:${port}`),
+  logger: console,
+});
+for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => node.close());
+
+const meters = ['hall-1', 'hall-2', 'hall-3', 'office', 'roof', 'yard'];
+await node.distribute('meters', meters, async (meter, { signal }) => {
+  while (!signal.aborted) {
+    console.log(`${name} reads ${meter}`);
+    await sleep(1_000, null, { signal });
+  }
+});
