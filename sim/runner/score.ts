@@ -71,6 +71,15 @@ export async function scoreMutants(
   return scores;
 }
 
+/**
+ * Whether a run failed because of the patch itself, which does not count as finding the mutant: it
+ * names something that is gone, or the error came from outside the nodes.
+ */
+export function isMisfit({ verdict, words }: Pick<RunSummary, 'verdict' | 'words'>): boolean {
+  const isBrokenCode = /ReferenceError|SyntaxError|TypeError: .* is not a (function|constructor)/;
+  return verdict === 'internal' || isBrokenCode.test(words ?? '');
+}
+
 async function scoreOne(mutant: Mutant, options: ScoreOptions): Promise<Score> {
   const { budget, sweeps } = options;
   const seeds: number[] = [];
@@ -79,8 +88,8 @@ async function scoreOne(mutant: Mutant, options: ScoreOptions): Promise<Score> {
     const from = 1 + sweep * BAND;
     const killed = (rows: readonly RunSummary[]): RunSummary | undefined =>
       rows.find(({ verdict }) => verdict !== 'pass');
-    const search = async (tasks: readonly Task[]): Promise<RunSummary | undefined> =>
-      killed(
+    const search = async (tasks: readonly Task[]): Promise<RunSummary | undefined> => {
+      const killer = killed(
         await runTasks(tasks, {
           jobs: 1,
           mutant,
@@ -88,6 +97,10 @@ async function scoreOne(mutant: Mutant, options: ScoreOptions): Promise<Score> {
           enough: (some) => killed(some) !== undefined,
         }),
       );
+      if (killer !== undefined && isMisfit(killer))
+        throw new Error(`mutant ${mutant.id} does not fit the code: ${killer.words}`);
+      return killer;
+    };
     const found = (killer: RunSummary, by: string): Score => ({
       id: mutant.id,
       bug: mutant.bug,
@@ -127,9 +140,6 @@ async function scoreOne(mutant: Mutant, options: ScoreOptions): Promise<Score> {
       if (budget > few)
         killer = await search(seedTasks(from + few, from + budget - 1, {}, 0, true));
     }
-    // If a node throws, that breaks an invariant. An error from elsewhere means that the patch does
-    // not fit, and does not count as finding the mutant.
-    if (killer?.verdict === 'internal') throw new Error(`mutant ${mutant.id}: ${killer.words}`);
     if (killer === undefined)
       return {
         id: mutant.id,

@@ -35,7 +35,7 @@ export function brokenSchedule(
     try {
       words = schedule.run();
     } catch (error) {
-      words = error instanceof Error ? error.message.split('\n')[0]! : String(error);
+      words = String(error).split('\n')[0]!;
     }
     if (words !== null) return { id: schedule.id, words };
   }

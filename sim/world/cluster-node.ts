@@ -7,6 +7,7 @@ import type { NodeFactory } from './node-interface.ts';
 /** The same node that applications run, driven synchronously. */
 export const clusterNode: NodeFactory = (setup) => {
   const { name, bound, tags, membership, election, wire, runtime, observer } = setup;
+  const caught: unknown[] = [];
   const driver = new NodeDriver(
     {
       name,
@@ -24,10 +25,14 @@ export const clusterNode: NodeFactory = (setup) => {
     },
     wire,
     runtime,
-    silentLogger,
+    { ...silentLogger, error: ({ err }: { err?: unknown }) => void (err && caught.push(err)) },
     setup.keep,
     observer,
   );
+  // A node survives a listener that throws. Here all listeners are its own, so that is a bug.
+  driver.afterRun(() => {
+    if (caught.length > 0) throw caught.shift();
+  });
   return {
     begin: () => {
       void wire.open(driver.handlers);

@@ -1,7 +1,8 @@
-import { expect, it } from 'vitest';
+import { runInThisContext } from 'node:vm';
+import { expect, it, vi } from 'vitest';
 import { MUTANTS } from '../../sim/mutants/index.ts';
-import { DIRECTED } from '../../sim/schedules/index.ts';
-import { type Score, checkMutants } from '../../sim/runner/score.ts';
+import { DIRECTED, brokenSchedule } from '../../sim/schedules/index.ts';
+import { type Score, checkMutants, isMisfit } from '../../sim/runner/score.ts';
 import { interruptible } from '../../cli/sim/options.ts';
 import { tableOf } from '../../cli/sim/mutants.ts';
 
@@ -36,6 +37,16 @@ it('all planted bugs that do not match the source any more are reported before a
   await expect(
     checkMutants([at('gone', 'three();'), at('fits', 'one();'), at('twice', 'two();')], read),
   ).rejects.toThrow(/gone.*matches 0 times\n.*twice.*matches 2 times/);
+});
+
+it('a patch that names something that is gone does not count as a bug that was found', () => {
+  const broken = (run) => {
+    vi.spyOn(DIRECTED[0]!, 'run').mockImplementationOnce(run);
+    return { verdict: 'safety', words: brokenSchedule(DIRECTED[0]!.id)!.words } as const;
+  };
+  expect(isMisfit(broken(() => runInThisContext('renamed.next()')))).toBe(true);
+  expect(isMisfit(broken(() => runInThisContext('[].renamed()')))).toBe(true);
+  expect(isMisfit(broken(() => 'two nodes lead'))).toBe(false);
 });
 
 it('the first Ctrl-C stops a sweep in good order, and none is caught after its end', () => {
