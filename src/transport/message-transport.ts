@@ -1,10 +1,10 @@
 // 'msgpackr' would also load streams and a native addon, which takes longer than all our own code.
-import { Packr } from 'msgpackr/pack';
 import { Unpackr } from 'msgpackr/unpack';
 import type { Address } from '../common/address.ts';
 import { Malformed, readList, readWhole } from '../common/read-fields.ts';
 import type { Logger } from '../common/logger.ts';
 import { isPlain } from './msgpack-guard.ts';
+import { writePlain } from './msgpack-writer.ts';
 import {
   decodeElection,
   ELECTION_KIND,
@@ -40,8 +40,6 @@ export interface MessageTransport {
   readonly counters: Readonly<Record<string, number>>;
 }
 
-/** Encodes only plain values, because the guard accepts nothing else. */
-const packr = new Packr({ useRecords: false });
 const unpackr = new Unpackr({ useRecords: false, int64AsType: 'number' });
 
 /** One in this many dropped datagrams is logged. */
@@ -148,12 +146,9 @@ export class DatagramMessageTransport implements MessageTransport {
   }
 }
 
-/** An option of msgpackr: leave space before the encoded message, here for the envelope. */
-const RESERVE_START_SPACE = 2_048;
-
 /** A message as a datagram. The bytes are a view of a larger buffer. */
 export function datagramOf(message: Message, tag: number): Uint8Array {
-  const datagram = packr.pack(encode(message), RESERVE_START_SPACE | ENVELOPE_BYTES);
+  const datagram = writePlain(encode(message), ENVELOPE_BYTES);
   writeEnvelope(datagram, tag);
   return datagram;
 }
