@@ -33,7 +33,7 @@ const SENTENCES: Readonly<Record<string, (details: Details) => string>> = {
         : `its state directory has only files for another name or cluster: ${othersFiles}`
     }`,
   'foreign-voters': ({ member, address }) =>
-    `${member} at ${address} belongs to another cluster of the same name, with voters and leaders of its own; stop the nodes of one of the two clusters`,
+    `${member} at ${address} belongs to another cluster of the same name, with voters and leaders of its own; stop the nodes of one of the two clusters, or give each its own cluster name`,
   'config-mismatch': ({ peer, leaseMs, ourLeaseMs, driftPpm, ourDriftPpm, voters }) => {
     const why =
       leaseMs !== ourLeaseMs
@@ -62,14 +62,20 @@ const SENTENCES: Readonly<Record<string, (details: Details) => string>> = {
     `this node leads '${election}' although it is not healthy, because no other node can take over`,
   'silent-seeds': ({ seeds, hint }) => `no answer from ${seeds}; ${hint}`,
   'nothing-received': ({ hint }) => String(hint),
-  'discovery-unavailable': ({ error }) =>
-    `others cannot be found on the local network, because another program keeps the port of multicast DNS to itself (${error}); name them as seeds, or let it share the port`,
+  'discovery-unavailable': ({ step, error }) =>
+    step === 'join'
+      ? `others are not heard on some local networks, because multicast DNS cannot be joined there (${error}); name them as seeds, or advertise one interface`
+      : step === 'send'
+        ? `others cannot be found on the local network, because multicast DNS cannot be sent on any interface (${error}); name them as seeds, or check the firewall`
+        : `others cannot be found on the local network, because the port of multicast DNS cannot be opened (${error}); name them as seeds, or let the program that holds it share it`,
   'interface-not-ready': ({ interface: name, advertised, interfaces }) =>
     `the interface ${name} has no address, so others are told ${advertised}; interfaces with an address: ${interfaces === '' ? 'none' : interfaces}`,
   'address-mismatch': ({ member, claimed, reached }) =>
     `${member} tells others the address ${claimed}, but is reached at ${reached}; correct the address that it advertises`,
   'state-dir-exposed': ({ directory, mode, advice }) =>
     `other users may enter the state directory ${directory} (mode ${mode}); ${advice}`,
+  'log-dropped': ({ lines }) =>
+    `${lines} lines of output were dropped, because their reader had stalled`,
   'no-socket': ({ message }) =>
     `commands such as \`bellwether leave\` cannot reach this agent: ${message}`,
   'job-failed': ({ election, retryMs, due, message }) =>

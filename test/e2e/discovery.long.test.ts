@@ -39,6 +39,41 @@ describe('without configured addresses,', () => {
     await Promise.any(agents.map((agent) => agent.line('elected')));
   });
 
+  it('hosts hear each other by a second address, on an interface behind 45 others', async () => {
+    const key = newKey();
+    const agents = [1, 2].map((last) => {
+      const host = lan.host(`n${last}`, null);
+      // The system lists interfaces in the order of their creation, so a bridge leads out.
+      host.run(`for i in $(seq 45); do
+          echo "link add d$i type veth peer name p$i"; echo "address add 172.2${last}.$i.1/24 dev d$i"
+          echo "link set d$i up"; echo "link set p$i up"
+        done | ip -batch -
+        ip link add last type bridge; ip link set eth0 master last; ip link set last up
+        ip address add 10.7${last}.0.1/24 dev last; ip address add 10.77.0.${last}/24 dev last`);
+      return host.agent('--no-election', ...key);
+    });
+    await Promise.all([sees(agents[0]!, 'n2'), sees(agents[1]!, 'n1')]);
+    expect(agents[0]!.lines.filter(({ code }) => code === 'discovery-unavailable')).toEqual([]);
+  });
+
+  it('a host warns if it may not join the group, or may not send to it', async () => {
+    const key = newKey();
+    const deaf = lan.host('deaf', 1);
+    deaf.run('echo 0 > /proc/sys/net/ipv4/igmp_max_memberships');
+    const mute = lan.host('mute', 2);
+    mute.run(`nft 'add table ip t; add chain ip t out { type filter hook output priority 0; };
+      add rule ip t out udp dport 5353 drop'`);
+    const warnings = await Promise.all(
+      [deaf, mute].map((host) =>
+        host.agent('--no-election', ...key).line('warning', { code: 'discovery-unavailable' }),
+      ),
+    );
+    expect(warnings.map(({ details }) => details)).toMatchObject([
+      { step: 'join' },
+      { step: 'send' },
+    ]);
+  });
+
   it('a host is found as soon as it has an address', async () => {
     const key = newKey();
     const first = lan.host('a', 1).agent('--no-election', ...key);

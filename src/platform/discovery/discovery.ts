@@ -33,6 +33,7 @@ const NEWCOMER_MS = 3_000;
 /** Announcements above this rate are ignored, so that a flood of forged ones costs little. */
 const ANNOUNCEMENTS_PER_SECOND = 100;
 
+type Step = 'open' | 'join' | 'send';
 type Settings = Pick<NodeSettings, 'bind' | 'advertise' | 'zone' | 'cluster'>;
 
 /**
@@ -62,7 +63,8 @@ export class Discovery {
   #pauseChecks = 0;
   #announcementsSinceCheck = 0;
   #isClosed = false;
-  #isWarned = false;
+  /** The steps whose failure was told. Sending is told again after it has worked. */
+  readonly #warned = new Set<Step>();
 
   constructor(
     settings: Settings,
@@ -140,13 +142,16 @@ export class Discovery {
       const socket = await this.#openSocket(group, (bytes, host) => this.#receive(bytes, host));
       if (this.#isClosed) socket.close();
       else this.#sockets.set(group.address, socket);
+      if (typeof socket.joinError === 'string') this.#warn('join', socket.joinError);
     } catch (error) {
-      if (this.#isWarned) return;
-      this.#isWarned = true;
-      this.#node.driver.events.warn('discovery-unavailable', {
-        error: error instanceof Error ? error.message : String(error),
-      });
+      this.#warn('open', error instanceof Error ? error.message : String(error));
     }
+  }
+
+  #warn(step: Step, error: string): void {
+    if (this.#isClosed || this.#warned.has(step)) return;
+    this.#warned.add(step);
+    this.#node.driver.events.warn('discovery-unavailable', { step, error });
   }
 
   #closeSockets(): void {
@@ -156,7 +161,12 @@ export class Discovery {
 
   #send(isQuestion: boolean): void {
     const bytes = encodeAnnouncement(this.#tag, { port: this.#port, isQuestion });
-    for (const socket of this.#sockets.values()) socket.send(bytes);
+    const sent = [...this.#sockets.values()].map((socket) => socket.send(bytes));
+    void Promise.all(sent).then((errors) => {
+      // A single interface may fail at any time, as when its container ends.
+      if (errors.some((error) => typeof error !== 'string')) this.#warned.delete('send');
+      else if (errors.length > 0) this.#warn('send', errors[0]!);
+    });
   }
 
   #receive(bytes: Uint8Array, host: string): void {

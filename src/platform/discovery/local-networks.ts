@@ -33,8 +33,14 @@ export function localNetworks({
     const usable = infos.filter(({ address, internal }) =>
       host === null ? !internal : address === host,
     );
-    const ipv4 = usable.find(({ family }) => family === 'IPv4');
-    if (ipv4?.cidr != null) subnets.addSubnet(ipv4.address, Number(ipv4.cidr.split('/')[1]));
+    const ipv4: string[] = [];
+    const reached = new BlockList();
+    for (const { family, address, cidr } of usable) {
+      if (family !== 'IPv4' || cidr === null) continue;
+      // One address for each network is enough. A second one may be virtual, and move away.
+      if (!reached.check(address)) ipv4.push(address);
+      for (const list of [reached, subnets]) list.addSubnet(address, Number(cidr.split('/')[1]));
+    }
     const linkLocal = usable
       .filter(({ address }) => familyOf(bind) === 6 && address.startsWith('fe80:'))
       // In addresses, Windows has the number of the interface instead of its name.
@@ -42,7 +48,7 @@ export function localNetworks({
         (info) => `${info.address}%${process.platform === 'win32' ? info.scopeid : interfaceName}`,
       )
       .filter((address) => zone === null || address.endsWith(`%${zone}`));
-    return [...(ipv4?.cidr == null ? [] : [ipv4.address]), ...linkLocal];
+    return [...ipv4, ...linkLocal];
   });
   return {
     own,

@@ -7,6 +7,7 @@ import {
 import { Discovery } from '../../../src/platform/discovery/discovery.ts';
 import {
   type MulticastGroup,
+  bindAddressOf,
   multicastGroups,
 } from '../../../src/platform/discovery/multicast-socket.ts';
 import type { ClusterNode } from '../../../src/cluster-node.ts';
@@ -193,6 +194,21 @@ describe('a node that looks for others on its network', () => {
     expect(node.sent.length).toBe(1);
   });
 
+  it('warns once when no send succeeds, and again only after one has', async () => {
+    const node = new Looking();
+    let error: string | null = 'send EPERM';
+    node.openSocket = async () => ({ send: async () => error, close: () => {} });
+    await node.start();
+    await vi.advanceTimersByTimeAsync(10_000);
+    expect(node.warnings).toEqual(['discovery-unavailable']);
+    error = null;
+    await vi.advanceTimersByTimeAsync(60_000);
+    expect(node.warnings).toHaveLength(1);
+    error = 'send EPERM';
+    await vi.advanceTimersByTimeAsync(60_000);
+    expect(node.warnings).toHaveLength(2);
+  });
+
   it('stops when it is closed', async () => {
     const node = await new Looking().start();
     node.hear('127.0.0.2:7946', true);
@@ -209,4 +225,12 @@ it('multicast by IPv4 needs one socket for all interfaces, and by IPv6 one for e
     { address: 'ff02::fb%eth0', interfaces: ['::%eth0'] },
     { address: 'ff02::fb%eth1', interfaces: ['::%eth1'] },
   ]);
+});
+
+it('only Linux binds the multicast group', () => {
+  expect(bindAddressOf('224.0.0.251', 'linux')).toBe('224.0.0.251');
+  for (const platform of ['darwin', 'freebsd', 'win32']) {
+    expect(bindAddressOf('224.0.0.251', platform)).toBe('0.0.0.0');
+    expect(bindAddressOf('ff02::fb%en0', platform)).toBe('::');
+  }
 });
