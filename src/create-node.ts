@@ -134,6 +134,7 @@ export async function openNode(
   node.on('closed', () => void directory?.close());
   const remembered = directory?.peers ?? null;
   const seeds = new Seeds(options.seeds ?? [], remembered, logger);
+  node.driver.originOf = (address) => seeds.originOf(address);
   const ownAddress = new OwnAddress(settings, seeds, zones, logger);
   const isDiscovering =
     options.discover ??

@@ -14,6 +14,13 @@ import { MemberTable } from './state/member-table.ts';
 import { RoundTripTimes } from './detection/round-trip-times.ts';
 import { packetBytes } from './wire/codec.ts';
 
+/**
+ * How a node knows an address. Only a `given` one was named by a user. An address that is
+ * `remembered` from an earlier run may have gone to another cluster since. One that is `discovered`
+ * may be anybody's.
+ */
+export type SeedOrigin = 'given' | 'remembered' | 'discovered';
+
 /** The stages of this node's membership. */
 export type Lifecycle =
   | 'joining' // no member has admitted this node yet, so it sends no news
@@ -59,6 +66,7 @@ export class Context {
   lifecycle: Lifecycle = 'joining';
   /** This node has had another member. Before that, no other node knows it by its name. */
   hasHadMembers = false;
+  originOf = (_address: Address): SeedOrigin => 'given';
   /** Members that answer relays, but not this node. */
   readonly oneWay = new Set<string>();
   /** When any member was last heard, and how many probes have failed since then. */

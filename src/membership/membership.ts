@@ -5,7 +5,7 @@ import type { Member, Tags } from '../common/member.ts';
 import { Admission } from './lifecycle/admission.ts';
 import { type MemberUpdate, isActive } from './state/member-update.ts';
 import type { MembershipConfig } from './config.ts';
-import { Context, type SelfIdentity } from './context.ts';
+import { Context, type SeedOrigin, type SelfIdentity } from './context.ts';
 import { FailureDetector } from './detection/failure-detector.ts';
 import { explain } from './explain.ts';
 import { Reconnect } from './lifecycle/reconnect.ts';
@@ -194,7 +194,12 @@ export class Membership {
    *
    * @param unresolved Seeds whose names have no address yet.
    */
-  join(seeds: readonly Address[], nowUs: number, unresolved: readonly string[] = []): void {
+  join(
+    seeds: readonly Address[],
+    nowUs: number,
+    unresolved: readonly string[] = [],
+    originOf: (address: Address) => SeedOrigin = () => 'given',
+  ): void {
     const ctx = this.#begin(nowUs);
     if (ctx.lifecycle === 'silenced') return;
     if (ctx.lifecycle === 'leaving') this.#stop('left');
@@ -207,6 +212,7 @@ export class Membership {
         'joins again',
       );
     }
+    ctx.originOf = originOf;
     this.#join.begin(seeds, unresolved);
     this.#finish();
   }
@@ -443,6 +449,7 @@ export class Membership {
   /** A node takes no news before it has joined and after it has left. */
   #receiveUpdates(from: Address, message: MembershipMessage): void {
     if (!('updates' in message) || !this.#isMember) return;
+    if (this.#senders.mayBeForeign(message)) return this.#ctx.count('news.foreign');
     for (const update of message.updates)
       this.#merge.receive(update, {
         channel: 'gossip',

@@ -8,6 +8,7 @@ import type { Runtime } from '../common/runtime.ts';
 import type { PersistentState } from '../election/settings.ts';
 import type { Election } from '../election/election.ts';
 import { ELECTION_KIND, type ElectionMessage } from '../election/messages.ts';
+import type { SeedOrigin } from '../membership/context.ts';
 import type { Membership } from '../membership/membership.ts';
 import type { MembershipMessage } from '../membership/wire/messages.ts';
 import { Arguments } from '../options/arguments.ts';
@@ -46,6 +47,8 @@ export class NodeDriver {
   readonly dispatch: Dispatch;
   /** Aborts when the node begins to close, after it has resigned its leases. */
   readonly closing = new AbortController();
+  /** Tells the seeds that a user gave from those that may lead to another cluster. */
+  originOf = (_address: Address): SeedOrigin => 'given';
   /** Pass these to `wire.open`. */
   readonly handlers: MessageHandlers = {
     onMessage: (message, from) => this.#receive(message, from),
@@ -245,7 +248,8 @@ export class NodeDriver {
    * other addresses.
    */
   join(seeds: readonly Address[], unresolved: readonly string[] = []): void {
-    if (!this.#isClosed) this.run((now) => this.membership.join(seeds, now.elapsedUs, unresolved));
+    if (!this.#isClosed)
+      this.run((now) => this.membership.join(seeds, now.elapsedUs, unresolved, this.originOf));
   }
 
   /**

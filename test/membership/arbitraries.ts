@@ -121,6 +121,7 @@ export const anyMessage: fc.Arbitrary<MembershipMessage> = fc.oneof(
     after: fc.oneof(fc.constant(''), anyName),
     buckets,
     ...founding,
+    isGuess: fc.boolean(),
   }),
   with_(Kind.syncReply, {
     status: fc.constantFrom(...SYNC_STATUS),

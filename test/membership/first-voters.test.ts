@@ -263,3 +263,68 @@ describe('a forged refusal', () => {
     },
   );
 });
+
+describe('another cluster at an address that no user gave', () => {
+  /** Starts a node that has no seeds but `guesses`, as `Seeds` would describe it. */
+  function start(
+    cluster: Cluster,
+    name: string,
+    list: string,
+    origin: 'remembered' | 'discovered',
+    guesses: string[],
+    address?: string,
+  ) {
+    const process = cluster.start(name, ['127.0.0.1:1'], { firstVoters: list, address });
+    process.core.join(guesses, cluster.nowUs, [], () => origin);
+    return process;
+  }
+
+  it.each([
+    ['remembered', 'n1,n2,n3', 'other', false],
+    ['remembered', 'n1,n2,n3', 'n3', false],
+    ['remembered', '#1 n1', '#2 other', false],
+    ['discovered', 'n1,n2,n3', 'other', false],
+    ['discovered', 'n1,n2', 'n1,n2,n3', true],
+    ['discovered', 'n1', '#2 n1', true],
+    ['discovered', '#1 n1', '#2 other', true],
+  ] as const)(
+    '%s, with %s here and %s there: a starting node leaves: %s',
+    (origin, ours, theirs, leaves) => {
+      const cluster = new Cluster();
+      const other = cluster.start('other', [], { firstVoters: theirs });
+      cluster.run(5_000);
+      const node = start(cluster, 'n1', ours, origin, [other.address]);
+      run(cluster, 10_000);
+      expect(met(node)[0]).toMatchObject({ theirs, leaves });
+      expect([hasLeft(node), node.joined, hasLeft(other)]).toEqual([leaves, !leaves, false]);
+      expect([node.core.others, other.core.others]).toEqual([0, 0]);
+    },
+  );
+
+  it('does not leave because an older cluster has guessed its address', () => {
+    const cluster = new Cluster();
+    const old = start(cluster, 'n1', 'n1', 'remembered', ['127.0.0.1:7000']);
+    cluster.run(20_000);
+    const young = cluster.start('other', [], { firstVoters: 'other', address: '127.0.0.1:7000' });
+    run(cluster, 20_000);
+    expect(met(old)[0]).toMatchObject({ by: 'other', leaves: false });
+    expect(hasLeft(young)).toBe(false);
+  });
+
+  it.each([0, 300, 1_000, 3_000, 10_000])(
+    'stays apart if it takes the address of a member that crashed %i ms ago',
+    (afterMs) => {
+      const cluster = new Cluster();
+      const all = founded(cluster, 'n1,n2,n3', 'n1', 'n2', 'n3', 'n4');
+      cluster.run(70_000);
+      const gone = all.pop()!;
+      cluster.kill(gone);
+      cluster.run(afterMs);
+      const young = start(cluster, 'other', 'other', 'discovered', [], gone.address);
+      run(cluster, 30_000);
+      expect([...all, young].filter(hasLeft)).toEqual([]);
+      expect([...young.core.members.keys()]).toEqual(['other']);
+      for (const { core } of all) expect(core.members.has('other')).toBe(false);
+    },
+  );
+});

@@ -102,6 +102,7 @@ export const syncRequest = (from: string, what: Partial<SyncRequest> = {}): Sync
   buckets: new Uint8Array(64),
   voters: null,
   ageMs: 0,
+  isGuess: false,
   ...what,
 });
 export const syncReply = (from: string, what: Partial<SyncReply> = {}): SyncReply => ({

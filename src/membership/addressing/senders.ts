@@ -30,6 +30,17 @@ export class Senders {
     this.recordSource(from, message.from, message.boot, message);
   }
 
+  /**
+   * Whether an unknown sender may be of another cluster, which had a member at this node's address.
+   * Its news would mix the two (member.J3). If it is of this cluster, a sync brings the same news.
+   */
+  mayBeForeign(message: MembershipMessage): boolean {
+    const { table, name, votersHash } = this.#ctx;
+    if (votersHash === 0 || table.get(message.from) !== undefined) return false;
+    if (message.kind === Kind.ping) return message.target !== name;
+    return message.kind === Kind.gossip && this.#firstVoters.isOther(message.votersHash);
+  }
+
   #readHeaderOf(peer: MemberRecord, from: Address, message: MembershipMessage): void {
     const ctx = this.#ctx;
     if (ctx.lifecycle !== 'joined') return;
@@ -89,6 +100,8 @@ export class Senders {
       (message === null ? boot !== dead.boot : compareIdentity(message, dead) > 0);
     if (!isNew || lifecycle !== 'joined' || nowUs < this.#introduceUs || this.#sync.busy) return;
     this.#introduceUs = nowUs + config.probePeriodUs;
-    this.#sync.start(from, name, 'introduce');
+    // Unless it calls this node by name, the sender may mean a former owner of this address.
+    const isCalled = message?.kind === Kind.ping && message.target === this.#ctx.name;
+    this.#sync.start(from, name, 'introduce', 0, isCalled ? 'given' : this.#ctx.originOf(from));
   }
 }

@@ -1,7 +1,7 @@
 import type { Address } from '../../common/address.ts';
 import { NAME_MAX } from '../../common/read-fields.ts';
 import { isActive } from '../state/member-update.ts';
-import type { Context } from '../context.ts';
+import type { Context, SeedOrigin } from '../context.ts';
 import { bucketCount } from './digest.ts';
 import { type FirstVoters, clusterOf } from '../lifecycle/first-voters.ts';
 import { PAGES_PER_PULL_MAX } from '../limits.ts';
@@ -26,6 +26,7 @@ export interface Pull {
   readonly seq: number;
   readonly address: Address;
   readonly reason: PullReason;
+  readonly origin: SeedOrigin;
   /** This node knew no other member when it asked, so all members know already what it learns. */
   readonly allKnow: boolean;
   /** Name of the other node; null until it answers. */
@@ -149,11 +150,17 @@ export class SyncClient {
     this.#pulls.delete(pull.seq);
   }
 
-  start(address: Address, peer: string | null, reason: PullReason, token = 0): Pull {
+  start(
+    address: Address,
+    peer: string | null,
+    reason: PullReason,
+    token = 0,
+    origin: SeedOrigin = 'given',
+  ): Pull {
     const { table, config } = this.#ctx;
     let seq = this.#ctx.nextSeq();
     while (this.#pulls.has(seq)) seq = this.#ctx.nextSeq();
-    const bare = this.#request(seq, 0xffff_ffff, '', new Uint8Array(0));
+    const bare = this.#request(seq, 0xffff_ffff, '', new Uint8Array(0), origin);
     // Leaves room for the longest name in `after`.
     const room = config.packetBudget - packetBytes(bare) - NAME_MAX - 8;
     const buckets = table.bucketDigests(bucketCount(table.activeCount, room));
@@ -161,6 +168,7 @@ export class SyncClient {
       seq,
       address,
       reason,
+      origin,
       peer,
       token,
       allKnow: table.active.length === 0,
@@ -252,7 +260,7 @@ export class SyncClient {
   #onVoters(pull: Pull, reply: SyncReply): void {
     const theirs = clusterOf(reply);
     if (theirs.voters === '') return;
-    const verdict = this.#firstVoters.judge(theirs);
+    const verdict = this.#firstVoters.judge(theirs, pull.origin);
     if (verdict === 'ask-again') {
       pull.tokens += 1;
       return pull.tokens > TRIES ? this.#end(pull, 'silent') : this.#ask(pull);
@@ -367,7 +375,7 @@ export class SyncClient {
     pull.deadlineUs = nowUs + waitUs + random.below(Math.max(1, Math.floor(waitUs / 8)));
     this.#ctx.send(
       pull.address,
-      this.#request(pull.seq, pull.token, pull.after, pull.buckets, pull.address),
+      this.#request(pull.seq, pull.token, pull.after, pull.buckets, pull.origin, pull.address),
     );
   }
 
@@ -376,6 +384,7 @@ export class SyncClient {
     token: number,
     after: string,
     buckets: Uint8Array,
+    origin: SeedOrigin,
     to: Address | null = null,
   ): SyncRequest {
     const offer = to === null ? 0xffff_ffff : this.#tokens.mint(to, this.#ctx.nowUs);
@@ -388,6 +397,7 @@ export class SyncClient {
       after,
       buckets,
       ...this.#firstVoters.founding,
+      isGuess: origin !== 'given',
     };
   }
 }

@@ -52,7 +52,8 @@ export class SyncServer {
     if (!wellFormed) return this.#ctx.count('sync.malformed');
     const theirs = clusterOf(request);
     const isForeign = this.#firstVoters.differFrom(theirs);
-    const mustAsk = isForeign && this.#firstVoters.mustAsk(theirs);
+    // A cluster that has only guessed this address says nothing about where this node belongs.
+    const mustAsk = isForeign && !request.isGuess && this.#firstVoters.mustAsk(theirs);
     if (!this.#tokens.valid(request.token, from, nowUs)) {
       const token: SyncReply = {
         ...this.#blank(request),

@@ -1,5 +1,5 @@
 import { hash32 } from '../../common/hash.ts';
-import type { Context } from '../context.ts';
+import type { Context, SeedOrigin } from '../context.ts';
 import { memberHash } from '../dissemination/digest.ts';
 import type { SyncReply, SyncRequest } from '../wire/messages.ts';
 
@@ -36,7 +36,10 @@ export type Verdict =
   | 'ask-again' // this node has taken over the other cluster's voters, and may join it
   | 'wait' // the other node is still joining, too, but has precedence
   | 'leave' // the other cluster is older
-  | 'stay'; // this node's cluster is older, or both have existed for long
+  | 'stay'; // this node's cluster is older, both have existed for long, or they met by chance
+
+/** The voters of a list, or the founder of a cluster that `init` has created. */
+const namesIn = (voters: string): readonly string[] => voters.split(/[, ]/);
 
 /**
  * Keeps clusters with different first voters apart (member.J3). Majorities of two different lists
@@ -132,7 +135,16 @@ export class FirstVoters {
     return this.#configured !== '' && isStarting && this.#isYoungerThan(theirs);
   }
 
-  judge(theirs: OtherCluster): Verdict {
+  /** Whether a cluster that was met in this way is the one that this node was meant to join. */
+  #isMeant({ voters }: Founding, origin: SeedOrigin): boolean {
+    if (origin !== 'discovered') return origin === 'given';
+    // A second `init` names nobody of the first. A mistaken list has a voter of the right one.
+    if (this.#voters.startsWith('#')) return true;
+    const ours = namesIn(this.#voters);
+    return namesIn(voters).some((name) => ours.includes(name));
+  }
+
+  judge(theirs: OtherCluster, origin: SeedOrigin = 'given'): Verdict {
     if (!this.differFrom(theirs) || this.#mayFollow(theirs)) {
       if (this.#voters !== theirs.voters) {
         this.#foundedUs = this.#ctx.nowUs;
@@ -140,7 +152,7 @@ export class FirstVoters {
       }
       return 'ask-again';
     }
-    if (!this.#yieldsTo(theirs)) return 'stay';
+    if (!this.#yieldsTo(theirs) || !this.#isMeant(theirs, origin)) return 'stay';
     if (theirs.ageMs === 0) return 'wait';
     this.#refusedByAgeMs = Math.max(this.#refusedByAgeMs, theirs.ageMs);
     return 'leave';

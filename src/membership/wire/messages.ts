@@ -137,6 +137,10 @@ const SYNC_REQUEST = new MessageTable(
       'the voters that the cluster was created with, as text; empty while the sender does not know any',
     ),
     ageMs,
+    isGuess: field(
+      optional(flag, false),
+      'the sender remembers or has discovered this address, and was not given it; a receiver with other voters does not give way',
+    ),
   },
 );
 const SYNC_REPLY = new MessageTable('Answers a sync request.', {

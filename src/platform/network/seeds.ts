@@ -1,6 +1,7 @@
 import { type Address, parseAddress, splitZone, withDefaultPort } from '../../common/address.ts';
 import type { Logger } from '../../common/logger.ts';
 import type { ClusterNode } from '../../cluster-node.ts';
+import type { SeedOrigin } from '../../membership/context.ts';
 import { type PeerCache, REMEMBERED_MAX } from '../storage/peer-cache.ts';
 import { type NameService, SystemNames } from './name-service.ts';
 
@@ -72,6 +73,15 @@ export class Seeds {
   get unresolved(): readonly string[] {
     const names = this.#given.filter((seed) => numeric(seed) === null && !this.#resolved.has(seed));
     return this.#proposed?.length === 0 ? [...names, LOCAL_NETWORK] : names;
+  }
+
+  /**
+   * How this node knows an address. A node that remembers members knows its cluster, so for it a
+   * discovered address counts no more than a remembered one.
+   */
+  originOf(address: Address): SeedOrigin {
+    if (this.#found.includes(address)) return 'given';
+    return this.#formerMembers.length > 0 ? 'remembered' : 'discovered';
   }
 
   /** Replaces the addresses found on the local network. */
