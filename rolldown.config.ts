@@ -32,6 +32,28 @@ export default defineConfig([
     plugins: [embedded()],
     output: { dir: 'dist', entryFileNames: '[name].js', chunkFileNames: '[name].js' },
   },
+  // For loaders that cannot require an ES module, such as Jest's. Node's own require() can.
+  {
+    input: {
+      index: 'src/index.ts',
+      sim: 'sim/index.ts',
+      metrics: 'src/platform/metrics.ts',
+      testing: 'sim/testing/index.ts',
+    },
+    platform: 'node',
+    external: [installed, ...Object.keys(manifest.peerDependencies)],
+    plugins: [embedded()],
+    output: {
+      dir: 'dist/cjs',
+      cleanDir: true,
+      format: 'cjs',
+      strict: true,
+      comments: false,
+      dynamicImportInCjs: false, // these loaders have no import() either
+      entryFileNames: '[name].cjs',
+      chunkFileNames: '[name].cjs',
+    },
+  },
   {
     input: ['cli/main.ts', 'cli/demo/child.ts', 'cli/exec/guard.ts'],
     platform: 'node',

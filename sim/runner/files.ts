@@ -9,10 +9,10 @@ import { type Named, ScenarioError, planOfScenario } from './scenario.ts';
 const self = (import.meta.url as string | undefined) ?? 'file:///';
 /**
  * The folder with the shipped scenarios (`SCENARIOS`) and with scenarios of fixed bugs (`BUGS`). It
- * is beside the sources.
+ * is beside the sources, and this file runs from there, from `dist/cjs` or from `dist/sim/runner`.
  */
 const here =
-  ['..', '../../../sim']
+  ['..', '../../sim', '../../../sim']
     .map((up) => fileURLToPath(new URL(up, self)))
     .find((folder) => existsSync(`${folder}/scenarios`)) ?? '';
 export const SCENARIOS = `${here}/scenarios`;

@@ -24,9 +24,12 @@ export type ErrorDetails = Readonly<
   Record<string, string | number | boolean | null | readonly string[]>
 >;
 
+/** The same symbol in every copy of this module, and in every realm. */
+const BRAND = Symbol.for('bellwether.error');
+
 /**
- * Every error that this library throws. Test `error.code`: `instanceof` fails if a process has
- * loaded the package twice.
+ * Every error that this library throws. `instanceof` also holds for errors from another copy of the
+ * package, such as its CommonJS build.
  */
 export class BellwetherError extends Error {
   readonly code: ErrorCode;
@@ -42,5 +45,17 @@ export class BellwetherError extends Error {
     this.name = 'BellwetherError';
     this.code = code;
     this.details = details;
+  }
+
+  /** @internal */
+  get [BRAND](): true {
+    return true;
+  }
+
+  /** @internal */
+  static override [Symbol.hasInstance](value: unknown): boolean {
+    // A subclass inherits this method, and must not claim all of our errors.
+    if (this !== BellwetherError) return Function.prototype[Symbol.hasInstance].call(this, value);
+    return typeof value === 'object' && value !== null && BRAND in value;
   }
 }
