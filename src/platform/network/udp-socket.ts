@@ -2,6 +2,7 @@ import { type Socket, createSocket } from 'node:dgram';
 import { type Address, familyOf, hostOf, portOf } from '../../common/address.ts';
 import { BellwetherError } from '../../common/errors.ts';
 import { addressOf, endpointOf, numericLookup } from './udp-address.ts';
+import { holdPort, isHeldHere } from './held-ports.ts';
 import { ProbeSockets } from './probe-sockets.ts';
 import type {
   SendFailure,
@@ -70,19 +71,15 @@ export function createUdpTransport(
       await new Promise<void>((resolve, reject) => {
         opening.once('error', (error: NodeJS.ErrnoException) => {
           opening.close();
-          reject(
-            new BellwetherError(
-              'ERR_BIND',
-              `cannot bind ${bind}: ${error.code === 'EADDRNOTAVAIL' ? `this host does not have that address; to start without it, bind ${family === 6 ? '[::]' : '0.0.0.0'}` : (error.code ?? error.message)}`,
-              { address: bind, code: error.code ?? 'unknown' },
-              { cause: error },
-            ),
-          );
+          reject(bindError(bind, error));
         });
         // Never reuseAddr: a second socket on the port would steal datagrams.
         opening.bind(
           { address: hostOf(bind) + zones.suffix(bind), port: portOf(bind), exclusive: true },
-          () => resolve(),
+          () => {
+            opening.once('close', holdPort(opening.address().port));
+            resolve();
+          },
         );
       });
       if (isClosed) {
@@ -146,6 +143,23 @@ export function createUdpTransport(
       if (closing !== null) await new Promise<void>((resolve) => closing.close(() => resolve()));
     },
   };
+}
+
+function bindError(bind: Address, error: NodeJS.ErrnoException): BellwetherError {
+  const { code = 'unknown' } = error;
+  const inThisProcess = code === 'EADDRINUSE' && isHeldHere(portOf(bind));
+  let why = error.code ?? error.message;
+  if (code === 'EADDRNOTAVAIL')
+    why = `this host does not have that address; to start without it, bind ${familyOf(bind) === 6 ? '[::]' : '0.0.0.0'}`;
+  if (inThisProcess)
+    why =
+      'EADDRINUSE: another node in this process holds the port. If a module was evaluated twice, as by a hot reload, keep the promise of createNode on globalThis; otherwise close that node first';
+  return new BellwetherError(
+    'ERR_BIND',
+    `cannot bind ${bind}: ${why}`,
+    { address: bind, code, inThisProcess },
+    { cause: error },
+  );
 }
 
 function classify(code: string): SendFailure {
