@@ -3,16 +3,11 @@ import { checkCandidacy, checkElectionName, checkPriority } from './options/elec
 import * as rules from './options/method-rules.ts';
 import { CAMPAIGN_OPTIONS, type CampaignOptions, Campaigns } from './leadership/campaigns.ts';
 import type { Address } from './common/address.ts';
-import type { BellwetherError } from './common/errors.ts';
-import type { Logger } from './common/logger.ts';
-import type { Runtime } from './common/runtime.ts';
+import { assert } from './common/assert.ts';
 import { ms } from './common/clocks.ts';
 import { type Member, type Tags, instanceOf } from './common/member.ts';
-import { NAMES_MAX } from './election/candidate/candidacies.ts';
-import type { PersistentState, ShutdownState } from './election/settings.ts';
 import { EVENT_NAMES, type NodeEvents } from './node/events.ts';
-import { explainNode } from './node/explain.ts';
-import { type Health, healthOf, metricsOf } from './node/status.ts';
+import type { Health } from './node/status.ts';
 import { type Job, LEAD_OPTIONS, type LeadOptions, lead } from './leadership/lead.ts';
 import type { Lease } from './leadership/lease.ts';
 import type { DistributeOptions, DistributionStatus, Items } from './jobs/distribute.ts';
@@ -22,29 +17,19 @@ import type { Run, ScheduleOptions, ScheduleStatus } from './jobs/schedule.ts';
 import type { TryAcquireOptions } from './jobs/try-acquire.ts';
 import type { LockOptions } from './jobs/with-lock.ts';
 import type { SelfState } from './membership/host.ts';
-import { NodeDriver } from './node/driver.ts';
+import type { NodeDriver } from './node/driver.ts';
+import { LeaderReaders } from './node/leader-readers.ts';
+import { LocalNode } from './node/local-node.ts';
+import type { NodePort } from './node/port.ts';
 import { LatestValueIterator, type LeaderInfo } from './node/leader-info.ts';
-import type { NodeSettings } from './options/options.ts';
-import { watchJeopardy } from './leadership/jeopardy.ts';
 import { PerPartition } from './leadership/per-partition.ts';
 import { Semaphores } from './leadership/semaphore.ts';
 import type { SilenceEvent } from './deprecated/events.ts';
 import { DeprecatedBehaviour } from './deprecated/node.ts';
 import { type VotersChange, checkWeights, currentChange } from './deprecated/voters-change.ts';
-import { VoterAdmin, type VotersChanged, type VotersView } from './node/voter-admin.ts';
-import { VoterReplacement } from './node/voter-replacement.ts';
-import type { MessageTransport } from './transport/message-transport.ts';
+import type { VotersChanged, VotersView } from './node/voter-admin.ts';
 
-/** Stores what a voter must remember after a restart. */
-export interface Store {
-  /**
-   * Writes the state to the disk before it returns.
-   *
-   * @returns False if that failed.
-   */
-  write(state: PersistentState): boolean;
-  writeShutdown(state: ShutdownState): boolean;
-}
+export type { Store } from './node/local-node.ts';
 
 const CLOSE_OPTIONS = { timeoutMs: is.millis() };
 const SIGNAL_OPTION = { signal: is.signal };
@@ -72,8 +57,8 @@ export class ClusterNode implements AsyncDisposable {
   readonly name: string;
   /** This start of the node. The log uses the same id, such as `n1#7cac8bcd`. */
   readonly instance: string;
-  /** @internal Runs the protocol cores of this node. */
-  readonly driver: NodeDriver;
+  /** @internal */
+  readonly port: NodePort;
   /** @internal */
   readonly campaigns: Campaigns;
   /** @internal */
@@ -83,37 +68,57 @@ export class ClusterNode implements AsyncDisposable {
    * are not exclusive, so they have a type of their own.
    */
   readonly perPartition: PerPartition;
-  readonly #store: Store | null;
+  readonly #local: LocalNode | null;
   readonly #semaphores: Semaphores;
-  readonly #voters: VoterAdmin;
+  readonly #readers = new LeaderReaders();
   readonly #deprecated: DeprecatedBehaviour;
-  #replacement: VoterReplacement | null = null;
-  #isWatchingJeopardy = false;
   /** @internal Null if this node has no key. */
   keys: { reload(now: boolean): Promise<void> } | null = null;
   #closing: Promise<void> | null = null;
 
-  constructor(
-    settings: NodeSettings,
-    wire: MessageTransport,
-    runtime: Runtime,
-    logger: Logger,
-    store: Store | null = null,
-  ) {
-    this.name = settings.name;
-    this.instance = instanceOf({ name: this.name, boot: runtime.boot });
-    this.#store = store;
-    this.driver = new NodeDriver(settings, wire, runtime, logger, (kept) =>
-      store === null ? false : store.write(kept),
-    );
-    this.campaigns = new Campaigns(this.driver);
-    this.jobs = new Jobs(nodeHost(this.driver, this.campaigns));
-    this.perPartition = new PerPartition(this.driver);
-    this.#semaphores = new Semaphores(this.campaigns);
-    this.#voters = new VoterAdmin(this.driver);
-    this.#deprecated = new DeprecatedBehaviour(this.driver, this.campaigns);
-    this.driver.dispatch.tenures = this.campaigns;
-    this.driver.dispatch.partitions = (change) => this.perPartition.onChange(change);
+  /**
+   * @internal Takes what a node in this thread is made of, or the port to a node elsewhere. A test
+   * that only pretends to have a thread may also pass the node behind that port.
+   */
+  constructor(...parts: ConstructorParameters<typeof LocalNode> | [NodePort, LocalNode?]) {
+    const isLocal = (all: typeof parts): all is ConstructorParameters<typeof LocalNode> =>
+      all.length > 2;
+    this.#local = isLocal(parts) ? new LocalNode(...parts) : (parts[1] ?? null);
+    const port = isLocal(parts) ? this.local : parts[0];
+    this.port = port;
+    this.name = port.settings.name;
+    this.instance = instanceOf({ name: this.name, boot: port.runtime.boot });
+    const campaigns = new Campaigns(port);
+    this.campaigns = campaigns;
+    this.jobs = new Jobs(nodeHost(port, campaigns));
+    this.perPartition = new PerPartition(port);
+    this.#semaphores = new Semaphores(campaigns);
+    this.#deprecated = new DeprecatedBehaviour(port, campaigns);
+    port.attach({
+      onElected: (name, term) => campaigns.onElected(name, term),
+      onLost: (name, term, loss) => campaigns.onLost(name, term, loss),
+      onEnded: (name, term) => campaigns.onEnded(name, term),
+      onRefused: (name, error) => campaigns.onRefused(name, error),
+      onPartChange: (change) => this.perPartition.onChange(change),
+      onLeader: (name, leader) => this.#readers.push(name, leader),
+      onDismissed: () => void this.close(),
+      onHalted: () => {
+        this.#readers.end();
+        campaigns.end();
+        void this.perPartition.close();
+      },
+    });
+  }
+
+  /** @internal The node's side, for code that runs in its thread. Other code uses `port`. */
+  get local(): LocalNode {
+    assert(this.#local !== null, 'BUG: the node runs in another thread');
+    return this.#local;
+  }
+
+  /** @internal Runs the protocol cores. Only for code in the node's thread. */
+  get driver(): NodeDriver {
+    return this.local.driver;
   }
 
   // ── opening and closing ──
@@ -135,50 +140,7 @@ export class ClusterNode implements AsyncDisposable {
     unresolved: readonly string[] = [],
     advertise?: (bound: Address) => Promise<Address>,
   ): Promise<void> {
-    const { settings, logger, wire, handlers, dispatch } = this.driver;
-    const info = await wire.open(handlers);
-    const { receiveBufferBytes } = info;
-    const asked = settings.receiveBufferBytes ?? 0;
-    // If the process is paused, the buffer keeps only the oldest datagrams that fit, so log its
-    // size.
-    if (receiveBufferBytes !== null && receiveBufferBytes < asked)
-      logger.warn(
-        { asked, given: receiveBufferBytes },
-        `the system gave a receive buffer of ${receiveBufferBytes} bytes instead of ${asked}`,
-      );
-    else logger.debug({ receiveBufferBytes }, 'receive buffer');
-    let address = info.bound;
-    try {
-      if (advertise !== undefined) address = await advertise(info.bound);
-    } catch (error) {
-      await this.#shut('refused'); // an open socket would keep the process alive
-      throw error;
-    }
-    let isMember = false;
-    const admitted = new Promise<void>((accepted, refused) => {
-      dispatch.admission = {
-        accepted: () => {
-          isMember = true;
-          accepted();
-        },
-        refused: (error) => (isMember ? this.#dismissed(error) : refused(error)),
-      };
-    });
-    this.driver.begin(address, seeds, unresolved);
-    if (settings.election.isDurable) this.#replacement = new VoterReplacement(this.driver);
-    try {
-      await admitted;
-    } catch (error) {
-      await this.#shut('refused'); // no member has accepted this node, so there is nothing to leave
-      throw error;
-    }
-  }
-
-  /** Closes a node that began alone, if the cluster refuses it when the two meet later. */
-  #dismissed({ code, message }: BellwetherError): void {
-    if (this.#closing !== null) return;
-    this.driver.events.warn(code, { message });
-    void this.close();
+    return this.local.open(seeds, unresolved, advertise);
   }
 
   /**
@@ -187,7 +149,7 @@ export class ClusterNode implements AsyncDisposable {
    */
   join(seeds: readonly Address[], unresolved: readonly string[] = []): void {
     // If a name is looked up while the node leaves, the node must not join again.
-    if (this.#closing === null) this.driver.join(seeds, unresolved);
+    if (!this.driver.closing.signal.aborted) this.driver.join(seeds, unresolved);
   }
 
   /** @internal Tells the members that this node is now reached at `address`. */
@@ -212,11 +174,11 @@ export class ClusterNode implements AsyncDisposable {
    */
   close(options: { readonly timeoutMs?: number } = {}): Promise<void> {
     try {
-      options = this.driver.check.options('close', options, CLOSE_OPTIONS);
+      options = this.port.check.options('close', options, CLOSE_OPTIONS);
     } catch (error) {
       return Promise.reject(error);
     }
-    const { timeoutMs = ms(this.driver.settings.election.drainTimeoutUs) + 1_000 } = options;
+    const { timeoutMs = ms(this.port.settings.election.drainTimeoutUs) + 1_000 } = options;
     if (this.#closing !== null) return this.#closing;
     let begun = (_: Promise<void>): void => {};
     // Set this first, because a listener may call `close` again.
@@ -230,21 +192,17 @@ export class ClusterNode implements AsyncDisposable {
   }
 
   async #close(timeoutMs: number): Promise<void> {
-    const { driver } = this;
-    if (driver.isClosed || !driver.isOpen) return this.#shut('closed');
-    const tooLate = new Promise<void>((resolve) => driver.setTimer(timeoutMs, resolve));
+    const { port } = this;
+    if (port.isClosed || this.#local?.driver.isOpen === false) return port.leave(0);
+    const endMs = ms(port.runtime.elapsedUs()) + timeoutMs;
+    const tooLate = new Promise<void>((resolve) => {
+      port.setTimer(timeoutMs, resolve);
+      port.events.on('closed', () => resolve()); // its timers stop with it
+    });
     const stopped = Promise.all([this.campaigns.close(), this.perPartition.close()]);
-    driver.closing.abort();
+    port.beginClosing();
     await Promise.race([tooLate, stopped]);
-    const left = new Promise<void>((resolve) =>
-      driver.events.on('self', ({ state }) => state === 'left' && resolve()),
-    );
-    driver.run((now) => driver.membership.leave(now.elapsedUs));
-    if (this.state !== 'left') await Promise.race([tooLate, left]);
-    // From here on, the election answers no message.
-    const state = driver.election.leave(driver.runtime.now());
-    if (state !== null) this.#store?.writeShutdown(state);
-    await this.#shut('closed');
+    await port.leave(Math.max(0, endMs - ms(port.runtime.elapsedUs())));
   }
 
   /**
@@ -253,17 +211,7 @@ export class ClusterNode implements AsyncDisposable {
    * @returns False if the node had ended before.
    */
   halt(): boolean {
-    if (!this.driver.stop()) return false;
-    this.#replacement?.end();
-    this.campaigns.end();
-    void this.perPartition.close();
-    return true;
-  }
-
-  async #shut(reason: string): Promise<void> {
-    if (!this.halt()) return;
-    await this.driver.wire.close();
-    this.driver.events.emit('closed', { reason });
+    return this.local.halt();
   }
 
   // ── members ──
@@ -273,21 +221,21 @@ export class ClusterNode implements AsyncDisposable {
    * that have failed or left. A frozen snapshot.
    */
   get members(): readonly Member[] {
-    return this.driver.members;
+    return this.port.members();
   }
 
   /** This node as a member. */
   get self(): Member {
-    return this.driver.membership.self;
+    return this.port.self();
   }
 
   /** What this node knows about its own place in the cluster. */
   get state(): SelfState {
-    return this.driver.isOpen ? this.driver.membership.selfState : 'joining';
+    return this.port.state();
   }
 
   get isClosed(): boolean {
-    return this.driver.isClosed;
+    return this.port.isClosed;
   }
 
   /**
@@ -297,8 +245,8 @@ export class ClusterNode implements AsyncDisposable {
    * more than 512 bytes.
    */
   setTags(tags: Tags): void {
-    this.driver.check.one('setTags', 'tags', tags, rules.tags);
-    this.driver.changeTags((all) => all.setTags(tags));
+    this.port.check.one('setTags', 'tags', tags, rules.tags);
+    this.port.setTags({ ...tags });
   }
 
   /**
@@ -312,14 +260,10 @@ export class ClusterNode implements AsyncDisposable {
     event: K,
     listener: (event: NodeEvents[K]) => unknown,
   ): () => void {
-    this.driver.check.one('on', 'event', event, eventName);
-    this.driver.check.one('on', 'listener', listener, is.callable);
-    if (event === 'jeopardy' && !this.#isWatchingJeopardy) {
-      this.#isWatchingJeopardy = true; // this costs timers, so begin only when there is a listener
-      watchJeopardy(this.driver, this.driver.dispatch.announced);
-    }
-    this.#deprecated.onListener(event);
-    return this.driver.events.on(event, listener);
+    this.port.check.one('on', 'event', event, eventName);
+    this.port.check.one('on', 'listener', listener, is.callable);
+    if (event === 'jeopardy' || event === 'elect') this.port.wantEvent(event);
+    return this.port.events.on(event, listener);
   }
 
   /**
@@ -330,7 +274,7 @@ export class ClusterNode implements AsyncDisposable {
    * @deprecated Use the events `suspected`, `failed`, `recovered`, `joined` and `left`.
    */
   onSilence(afterMs: number, listener: (event: SilenceEvent) => void): () => void {
-    this.driver.check.one('onSilence', 'listener', listener, is.callable);
+    this.port.check.one('onSilence', 'listener', listener, is.callable);
     return this.#deprecated.silences.watch(afterMs, listener);
   }
 
@@ -409,11 +353,11 @@ export class ClusterNode implements AsyncDisposable {
    * error.
    */
   async lead(name: string, job: Job, options: LeadOptions = {}): Promise<void> {
-    this.driver.check.one('lead', 'job', job, is.callable);
-    options = this.driver.check.options('lead', options, LEAD_OPTIONS);
-    const candidate = checkCandidacy(this.driver.settings, name, options);
+    this.port.check.one('lead', 'job', job, is.callable);
+    options = this.port.check.options('lead', options, LEAD_OPTIONS);
+    const candidate = checkCandidacy(this.port.settings, name, options);
     this.#deprecated.onCampaign(options);
-    return lead(this.driver, this.campaigns, name, job, candidate, options);
+    return lead(this.port, this.campaigns, name, job, candidate, options);
   }
 
   /**
@@ -424,8 +368,8 @@ export class ClusterNode implements AsyncDisposable {
    * reason of `options.signal` if it aborts.
    */
   async campaign(name: string, options: CampaignOptions = {}): Promise<Lease> {
-    options = this.driver.check.options('campaign', options, CAMPAIGN_OPTIONS);
-    const candidate = checkCandidacy(this.driver.settings, name, options);
+    options = this.port.check.options('campaign', options, CAMPAIGN_OPTIONS);
+    const candidate = checkCandidacy(this.port.settings, name, options);
     this.#deprecated.onCampaign(options);
     return (await this.campaigns.campaign(name, candidate, options.signal)).lease;
   }
@@ -438,8 +382,8 @@ export class ClusterNode implements AsyncDisposable {
    * @throws The same errors as `campaign`.
    */
   async tryAcquire(name: string, options: TryAcquireOptions = {}): Promise<Lease | null> {
-    options = this.driver.check.options('tryAcquire', options, TRY_OPTIONS);
-    const candidate = checkCandidacy(this.driver.settings, name, options);
+    options = this.port.check.options('tryAcquire', options, TRY_OPTIONS);
+    const candidate = checkCandidacy(this.port.settings, name, options);
     this.#deprecated.onCampaign(options);
     return this.jobs.tryAcquire(
       name,
@@ -458,9 +402,9 @@ export class ClusterNode implements AsyncDisposable {
    * or waits for one.
    */
   async acquireSlot(name: string, holders: number, options: CampaignOptions = {}): Promise<Lease> {
-    name = this.driver.check.one('acquireSlot', 'name', name, is.storedText);
-    options = this.driver.check.options('acquireSlot', options, CAMPAIGN_OPTIONS);
-    const candidate = checkCandidacy(this.driver.settings, `${name}#${holders}`, options);
+    name = this.port.check.one('acquireSlot', 'name', name, is.storedText);
+    options = this.port.check.options('acquireSlot', options, CAMPAIGN_OPTIONS);
+    const candidate = checkCandidacy(this.port.settings, `${name}#${holders}`, options);
     this.#deprecated.onCampaign(options);
     return this.#semaphores.acquire(name, holders, candidate, options.signal);
   }
@@ -471,22 +415,13 @@ export class ClusterNode implements AsyncDisposable {
    */
   leader(name: string): LeaderInfo {
     checkElectionName(name);
-    this.#follow(name);
+    this.port.follow(name);
     return this.knownLeader(name);
   }
 
   /** @internal Does the same as `leader`, but does not ask the voters about a new name. */
   knownLeader(name: string): LeaderInfo {
-    const { election, membership, runtime, dispatch } = this.driver;
-    return dispatch.leaders.beliefOf(name, election, membership.members, runtime.now());
-  }
-
-  #follow(name: string): void {
-    const { driver } = this;
-    const isFollowed = driver.dispatch.leaders.follow(name, () =>
-      driver.run(() => driver.election.watch(name)),
-    );
-    if (!isFollowed) driver.events.warn('names-limit', { limit: NAMES_MAX });
+    return this.port.knownLeader(name);
   }
 
   /**
@@ -500,10 +435,12 @@ export class ClusterNode implements AsyncDisposable {
     options: { readonly signal?: AbortSignal } = {},
   ): AsyncIterableIterator<LeaderInfo> {
     checkElectionName(name);
-    options = this.driver.check.options('observe', options, SIGNAL_OPTION);
+    options = this.port.check.options('observe', options, SIGNAL_OPTION);
+    this.port.catchUp(); // older changes must not follow the present state
     if (!this.isClosed && options.signal?.aborted !== true) {
-      this.#follow(name);
-      return this.driver.dispatch.leaders.read(name, this.knownLeader(name), options.signal);
+      const reader = this.#readers.read(name, this.leader(name), options.signal);
+      if (!this.port.isFollowed(name)) reader.end();
+      return reader;
     }
     const reader = new LatestValueIterator<LeaderInfo>(() => {});
     reader.end();
@@ -517,7 +454,7 @@ export class ClusterNode implements AsyncDisposable {
   get elections(): readonly { readonly name: string; readonly remainingMs: number | null }[] {
     return this.campaigns.names.map((name) => ({
       name,
-      remainingMs: this.isHeld(name) ? this.driver.remainingMs(name) : null,
+      remainingMs: this.isHeld(name) ? this.port.remainingMs(name) : null,
     }));
   }
 
@@ -526,7 +463,8 @@ export class ClusterNode implements AsyncDisposable {
    * `lost` is emitted before this returns.
    */
   isHeld(name: string): boolean {
-    return this.driver.isHeld(this.driver.check.one('isHeld', 'name', name, rules.askedName));
+    this.port.check.one('isHeld', 'name', name, rules.askedName);
+    return this.port.isHeld(name) && this.campaigns.isLeading(name);
   }
 
   /**
@@ -538,7 +476,7 @@ export class ClusterNode implements AsyncDisposable {
    * `name` and does not lead it.
    */
   setPriority(name: string, priority: number): void {
-    this.driver.check.one('setPriority', 'name', name, is.text);
+    this.port.check.one('setPriority', 'name', name, is.text);
     checkPriority(priority);
     this.campaigns.setPriority(name, priority);
   }
@@ -547,7 +485,7 @@ export class ClusterNode implements AsyncDisposable {
 
   /** The voters, as far as this node knows. */
   get voters(): VotersView {
-    return this.#voters.view;
+    return this.port.voters();
   }
 
   /**
@@ -567,10 +505,10 @@ export class ClusterNode implements AsyncDisposable {
     change: VotersChange,
     options: { readonly signal?: AbortSignal } = {},
   ): Promise<VotersChanged> {
-    this.driver.check.one('changeVoters', 'change', change, rules.object);
-    change = this.driver.check.options('changeVoters', change, VOTERS_CHANGE);
-    options = this.driver.check.options('changeVoters', options, SIGNAL_OPTION);
-    return this.#voters.change(currentChange(change), options.signal);
+    this.port.check.one('changeVoters', 'change', change, rules.object);
+    change = this.port.check.options('changeVoters', change, VOTERS_CHANGE);
+    options = this.port.check.options('changeVoters', options, SIGNAL_OPTION);
+    return this.port.changeVoters(currentChange(change), options.signal);
   }
 
   /**
@@ -587,7 +525,7 @@ export class ClusterNode implements AsyncDisposable {
    */
   forceVoters(voters: readonly string[], weights?: readonly number[]): VotersChanged {
     checkWeights(weights);
-    return this.#voters.force(this.driver.check.one('forceVoters', 'voters', voters, rules.names));
+    return this.port.forceVoters(this.port.check.one('forceVoters', 'voters', voters, rules.names));
   }
 
   /**
@@ -597,16 +535,16 @@ export class ClusterNode implements AsyncDisposable {
    */
   explain(about?: string): readonly string[] {
     if (about !== undefined)
-      about = this.driver.check.one('explain', 'about', about, is.lenient(is.text, String));
+      about = this.port.check.one('explain', 'about', about, is.lenient(is.text, String));
     const ofJobs = this.jobs.explain(about);
     // A distribution is no election, though its items are.
     if (about !== undefined && this.jobs.isDistribution(about)) return ofJobs;
-    return [...explainNode(this.driver, about), ...ofJobs];
+    return [...this.port.explain(about), ...ofJobs];
   }
 
   /** Returns the state of this node for health checks. */
   health(): Health {
-    return healthOf(this.driver);
+    return this.port.health();
   }
 
   /**
@@ -614,6 +552,6 @@ export class ClusterNode implements AsyncDisposable {
    * and `overruns.*`.
    */
   metrics(): Readonly<Record<string, number>> {
-    return metricsOf(this.driver);
+    return this.port.metrics();
   }
 }

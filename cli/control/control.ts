@@ -2,7 +2,7 @@ import { checkElectionName, checkPriority } from '../../src/options/election-opt
 import { BellwetherError } from '../../src/common/errors.ts';
 import { type Member, instanceOf } from '../../src/common/member.ts';
 import { keysOf } from '../../src/platform/storage/key-file.ts';
-import { type Lease, assertCanHandOver } from '../../src/leadership/lease.ts';
+import { type Lease, noSuccessor } from '../../src/leadership/lease.ts';
 import type { ClusterNode } from '../../src/cluster-node.ts';
 import type { LeaderInfo } from '../../src/node/leader-info.ts';
 import { isReservedTag } from '../../src/common/reserved-tags.ts';
@@ -53,10 +53,10 @@ export const COMMANDS: Readonly<
     least: 2,
     most: 2,
     run: async (on, [election, to]) => {
-      const { name } = leaseOf(on, election!);
-      const { driver } = on.node;
-      await assertCanHandOver(driver, name, to!);
-      driver.run((now) => driver.election.resign(name, 'handover', now));
+      const { name, term } = leaseOf(on, election!);
+      const { port } = on.node;
+      if (!(await port.prepareHandover(name, term, to!))) throw noSuccessor(name, to!);
+      port.resign(name, term, 'handover', to!);
       return `handed over to ${to}`;
     },
   },

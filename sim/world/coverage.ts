@@ -34,6 +34,7 @@ const NAMES = [
   'leader-suspended-past-T',
   'lease-shortened',
   'leave',
+  'lost-blocked',
   'lost-handover',
   'lost-no-quorum',
   'lost-preempted',

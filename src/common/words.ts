@@ -7,3 +7,9 @@ export function listed(names: readonly string[]): string {
 export function duration(ms: number): string {
   return ms < 1_000 ? `${Math.round(ms)} ms` : `${(ms / 1_000).toFixed(1)} s`;
 }
+
+/** What to add to the loss of a lease if the event loop was blocked for `blockedMs`. */
+export function blockedAdvice(blockedMs: number | undefined): string {
+  if (blockedMs === undefined) return '';
+  return `; the event loop was blocked for ${duration(blockedMs)}, and the option maxBlockMs keeps leases through such a block`;
+}

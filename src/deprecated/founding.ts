@@ -1,6 +1,6 @@
 import { ms } from '../common/clocks.ts';
-import { untilTrue } from '../leadership/waiting.ts';
 import type { NodeDriver } from '../node/driver.ts';
+import { untilStep } from '../node/until-step.ts';
 import { optionsError } from '../options/election-options.ts';
 
 /** How many renewal times a newcomer waits for the members to tell it who votes. */
@@ -15,7 +15,7 @@ const RENEWALS = 4;
 export async function assertFounded(driver: NodeDriver): Promise<void> {
   const isFounded = (): boolean => driver.election.configuration.voters.length > 0;
   if (!isFounded() && driver.members.length > 1)
-    await untilTrue(driver, isFounded, RENEWALS * ms(driver.settings.election.renewUs));
+    await untilStep(driver, isFounded, RENEWALS * ms(driver.settings.election.renewUs));
   if (isFounded()) return;
   throw optionsError(
     'bootstrapExpect (--bootstrap-expect) no longer creates a cluster, because two groups of nodes could each create one; ' +

@@ -1,28 +1,24 @@
 import type { Campaigns } from '../leadership/campaigns.ts';
-import type { NodeDriver } from '../node/driver.ts';
-import { watchElect } from './elect.ts';
+import type { NodePort } from '../node/port.ts';
 import type { DeprecatedCampaignOptions } from './options.ts';
 import { Silences } from './silence.ts';
 
 /** What one node does for programs that were written for release 0.1. */
 export class DeprecatedBehaviour {
   readonly silences: Silences;
-  readonly #driver: NodeDriver;
-  readonly #campaigns: Campaigns;
+  readonly #port: NodePort;
   #hasWarnedOfFair = false;
-  #isWatchingElect = false;
 
-  constructor(driver: NodeDriver, campaigns: Campaigns) {
-    this.#driver = driver;
-    this.#campaigns = campaigns;
-    this.silences = new Silences(driver);
-    const { events, settings } = driver;
+  constructor(port: NodePort, campaigns: Campaigns) {
+    this.#port = port;
+    this.silences = new Silences(port);
+    const { events, settings } = port;
     const { ignoredOptions = [], leaders, name } = settings;
     if (ignoredOptions.length > 0) events.on('started', () => this.#warn(ignoredOptions));
     if (leaders !== 'voters') return;
     const follow = ({ voters }: { readonly voters: readonly string[] }): void =>
       campaigns.setEligible(voters.includes(name));
-    events.on('started', () => follow(driver.election.configuration));
+    events.on('started', () => follow(port.voters()));
     events.on('voters', follow);
   }
 
@@ -33,14 +29,7 @@ export class DeprecatedBehaviour {
     this.#warn(['fair']);
   }
 
-  /** Call this when a listener is added. `elect` costs work at each step, so it begins only now. */
-  onListener(event: string): void {
-    if (event !== 'elect' || this.#isWatchingElect) return;
-    this.#isWatchingElect = true;
-    watchElect(this.#driver, () => this.#campaigns.names);
-  }
-
   #warn(options: readonly string[]): void {
-    this.#driver.events.warn('deprecated', { options: options.join(', ') });
+    this.#port.events.warn('deprecated', { options: options.join(', ') });
   }
 }

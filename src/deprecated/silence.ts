@@ -1,6 +1,6 @@
 import { ms } from '../common/clocks.ts';
 import type { Member } from '../common/member.ts';
-import type { NodeDriver } from '../node/driver.ts';
+import type { NodePort } from '../node/port.ts';
 import { optionsError } from '../options/election-options.ts';
 import type { SilenceEvent } from './events.ts';
 
@@ -8,38 +8,38 @@ const DAY_MS = 86_400_000;
 
 /** Implements `ClusterNode.onSilence` over the events about members. */
 export class Silences {
-  readonly #driver: NodeDriver;
+  readonly #port: NodePort;
   /** The suspected and failed members. A listener may be added after one fell silent. */
   readonly #silent = new Map<string, { readonly member: Member; readonly sinceMs: number }>();
 
-  constructor(driver: NodeDriver) {
-    this.#driver = driver;
-    driver.events.on('member', ({ member }) => {
+  constructor(port: NodePort) {
+    this.#port = port;
+    port.events.on('member', ({ member }) => {
       if (!isSilent(member)) return void this.#silent.delete(member.name);
       const sinceMs = this.#silent.get(member.name)?.sinceMs ?? this.#nowMs;
       this.#silent.set(member.name, { member, sinceMs });
     });
-    driver.events.on('forgotten', ({ member }) => void this.#silent.delete(member.name));
+    port.events.on('forgotten', ({ member }) => void this.#silent.delete(member.name));
   }
 
   get #nowMs(): number {
-    return ms(this.#driver.runtime.elapsedUs());
+    return ms(this.#port.runtime.elapsedUs());
   }
 
   /** @returns A function that removes the listener. */
   watch(afterMs: number, listener: (event: SilenceEvent) => void): () => void {
     if (typeof afterMs !== 'number' || !(afterMs >= 0 && afterMs <= DAY_MS))
       throw optionsError(`afterMs must be 0 to ${DAY_MS} ms; it is ${afterMs}`);
-    const driver = this.#driver;
+    const port = this.#port;
     const watched = new Map<string, { sinceMs: number; isTold: boolean; cancel(): void }>();
 
     const tell = (member: Member, sinceMs: number): void => {
       const event = { member, silentMs: this.#nowMs - sinceMs, silent: isSilent(member) };
-      driver.events.guard('silence', () => listener(event));
+      port.events.guard('silence', () => listener(event));
     };
     const begin = (name: string): void => {
       const sinceMs = this.#silent.get(name)!.sinceMs;
-      const cancel = driver.setTimer(Math.max(0, sinceMs + afterMs - this.#nowMs), () => {
+      const cancel = port.setTimer(Math.max(0, sinceMs + afterMs - this.#nowMs), () => {
         silence.isTold = true;
         tell(this.#silent.get(name)!.member, sinceMs);
       });
@@ -53,13 +53,13 @@ export class Silences {
 
     for (const name of this.#silent.keys()) begin(name);
     const stops = [
-      driver.events.on('member', ({ member }) => {
+      port.events.on('member', ({ member }) => {
         const silence = watched.get(member.name);
         if (isSilent(member)) return silence === undefined ? begin(member.name) : undefined;
         end(member.name);
         if (silence?.isTold === true) tell(member, silence.sinceMs);
       }),
-      driver.events.on('forgotten', ({ member }) => end(member.name)),
+      port.events.on('forgotten', ({ member }) => end(member.name)),
     ];
     return () => {
       for (const stop of stops) stop();

@@ -288,6 +288,10 @@ export class Election {
     this.#candidacies.resign(name, reason, now);
   }
 
+  letRunOut(name: string, reason: LostReason, now: Now): void {
+    this.#candidacies.letRunOut(name, reason, now);
+  }
+
   jobEnded(name: string, term: number): void {
     this.#candidacies.jobEnded(name, term);
   }
@@ -334,6 +338,13 @@ export class Election {
 
   get names(): Iterable<string> {
     return this.#candidacies.names;
+  }
+
+  /** A number that changes whenever a voter has renewed this node's leases. */
+  get renewals(): number {
+    let sum = 0;
+    for (const { supportsUntilUs } of this.#sessions.values()) sum += Math.max(0, supportsUntilUs);
+    return sum;
   }
 
   get nextLeaseUs(): number {

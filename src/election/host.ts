@@ -11,6 +11,7 @@ export type LostReason =
   | 'preempted' // a candidate of higher priority has waited for long enough
   | 'unhealthy' // the application reported that it is unhealthy
   | 'suspended' // the process or its host was paused: the lease had ended when it resumed
+  | 'blocked' // the application's event loop was blocked for longer than `maxBlockMs`
   | 'shutdown' // the node is closing
   | 'violation'; // a resource has seen a higher term: an assumption is broken
 

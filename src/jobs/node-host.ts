@@ -1,42 +1,24 @@
 import { ms } from '../common/clocks.ts';
-import { majorityOf } from '../common/majority.ts';
 import { SHARE_TAG } from '../common/reserved-tags.ts';
 import { NAMES_MAX } from '../election/candidate/candidacies.ts';
 import type { Campaigns } from '../leadership/campaigns.ts';
 import { lead } from '../leadership/lead.ts';
-import type { NodeDriver } from '../node/driver.ts';
+import type { NodePort } from '../node/port.ts';
 import { checkCandidacy } from '../options/election-options.ts';
 import type { Details, NodeHost } from './host.ts';
 import { QuorumWatch } from './quorum-watch.ts';
 import { type Clocks, WrongClocks, votersTime } from './voters-time.ts';
 
 /** Adapts a node to what the jobs need. No other file in this folder knows the node. */
-export function nodeHost(driver: NodeDriver, campaigns: Campaigns): NodeHost {
-  const { settings, runtime, events } = driver;
+export function nodeHost(port: NodePort, campaigns: Campaigns): NodeHost {
+  const { settings, runtime, events } = port;
   const warn = (code: string, details: Details): void => events.warn(code, details);
   const monotonicMs = (): number => ms(runtime.elapsedUs());
-  const setTimer: NodeHost['setTimer'] = (afterMs, callback) => driver.setTimer(afterMs, callback);
+  const setTimer: NodeHost['setTimer'] = (afterMs, callback) => port.setTimer(afterMs, callback);
   const leadName: NodeHost['lead'] = async (name, job, signal) =>
-    lead(
-      driver,
-      campaigns,
-      name,
-      job,
-      checkCandidacy(settings, name, {}),
-      signal ? { signal } : {},
-    );
+    lead(port, campaigns, name, job, checkCandidacy(settings, name, {}), signal ? { signal } : {});
 
-  const hasQuorum = (): boolean => {
-    const { configuration, quorum } = driver.election;
-    const { reachable } = quorum.reachable(runtime.now());
-    return reachable.length >= majorityOf(configuration.voters.length);
-  };
-  const clocks = (): Clocks => ({
-    voters: driver.election.configuration.voters,
-    readings: new Map(),
-    hasQuorum: hasQuorum(),
-    ownMs: runtime.now().wallMs,
-  });
+  const clocks = (): Clocks => ({ ...port.voterClocks(), ownMs: runtime.now().wallMs });
   const wrongClocks = new WrongClocks(settings.name, (details) => warn('clock-wrong', details));
   const quorumWatch = new QuorumWatch({
     leaseMs: ms(settings.election.leaseUs),
@@ -50,7 +32,7 @@ export function nodeHost(driver: NodeDriver, campaigns: Campaigns): NodeHost {
   return {
     name: settings.name,
     renewMs: ms(settings.election.renewUs),
-    closing: driver.closing.signal,
+    closing: port.closing.signal,
     monotonicMs,
     wallMs: () => runtime.now().wallMs,
     setTimer,
@@ -65,23 +47,22 @@ export function nodeHost(driver: NodeDriver, campaigns: Campaigns): NodeHost {
     lead: leadName,
     leadItem: leadName,
     freeElections: () => NAMES_MAX - campaigns.size,
-    isKept: ({ name, term }) =>
-      !driver.isClosed && driver.run(() => driver.election.termOf(name) === term),
+    isKept: ({ name, term }) => !port.isClosed && port.termOf(name) === term,
     mayHaveLostRecord: () => false,
-    leaderOf: (name) => {
-      const { leader, term, reason } = driver.election.leaderOf(name);
-      return { name: leader, term, reason };
+    leaderOf: (election) => {
+      const { name, term, reason } = port.knownLeader(election);
+      return { name, term, reason };
     },
     onLeader: (listener) => events.on('leader', listener),
-    quorum: () => (hasQuorum() ? 'held' : quorumWatch.isLost ? 'lost' : 'unsure'),
+    quorum: () => (port.hasQuorum() ? 'held' : quorumWatch.isLost ? 'lost' : 'unsure'),
 
     publishShare: (name, count) => {
       const text = count === null ? null : String(count === 'bidding' ? '' : count);
-      if (!driver.isClosed) driver.changeTags((tags) => tags.setShare(name, text));
+      if (!port.isClosed) port.setShare(name, text);
     },
     shares: (name) =>
       new Map(
-        driver.members.flatMap(({ name: member, state, tags }) => {
+        port.members().flatMap(({ name: member, state, tags }) => {
           const text = tags[SHARE_TAG + name] ?? '';
           return state === 'alive' && /^\d{1,6}$/.test(text) ? [[member, Number(text)]] : [];
         }),
@@ -90,9 +71,9 @@ export function nodeHost(driver: NodeDriver, campaigns: Campaigns): NodeHost {
 
     warn,
     warnOfNoQuorum: (election) => quorumWatch.warn(election),
-    callbackFailed: (callback, error) => driver.logger.error({ err: error }, `${callback} threw`),
+    callbackFailed: (callback, error) => port.logger.error({ err: error }, `${callback} threw`),
     jobFailed: (details, error) => events.jobFailed(details, error),
     reportRun: (event) => events.emit('run', event),
-    logShare: (details, text) => driver.logger.info({ node: settings.name, ...details }, text),
+    logShare: (details, text) => port.logger.info({ node: settings.name, ...details }, text),
   };
 }

@@ -1,12 +1,10 @@
 import * as is from '../options/arguments.ts';
 import { priority } from '../options/method-rules.ts';
-import { type CandidateOptions, optionsError } from '../options/election-options.ts';
+import type { CandidateOptions } from '../options/election-options.ts';
 import { ms } from '../common/clocks.ts';
 import { BellwetherError } from '../common/errors.ts';
 import type { DeprecatedCampaignOptions } from '../deprecated/options.ts';
-import { NAMES_MAX } from '../election/candidate/candidacies.ts';
-import type { LostReason } from '../election/host.ts';
-import type { NodeDriver } from '../node/driver.ts';
+import type { Loss, NodePort } from '../node/port.ts';
 import { type Tenure, createTenure } from './lease.ts';
 import { type Outcome, abortsWith, pause, untilElected } from './waiting.ts';
 
@@ -42,7 +40,7 @@ interface Campaign extends Outcome<Tenure> {
  * which lasts from the first bid to the end of the tenure.
  */
 export class Campaigns {
-  readonly #driver: NodeDriver;
+  readonly #port: NodePort;
   readonly #campaigns = new Map<string, Campaign>();
   /** Set when the node closes. Later campaigns are rejected with this error. */
   #closed: BellwetherError | null = null;
@@ -50,10 +48,12 @@ export class Campaigns {
   readonly #reserved = new Map<string, CandidateOptions>();
   /** Tenures whose lease has ended while the application still works under them. */
   readonly #overdue = new Map<string, Tenure>();
+  /** Tenures that were released, by token, until the node has confirmed that. */
+  readonly #released = new Map<string, Tenure>();
   #isEligible = true;
 
-  constructor(driver: NodeDriver) {
-    this.#driver = driver;
+  constructor(port: NodePort) {
+    this.#port = port;
   }
 
   /** The elections in which this node is a candidate or leads. */
@@ -89,9 +89,8 @@ export class Campaigns {
         throw busy(name);
       const campaign: Campaign = { name, candidate, tenure: null, givenUp: false, ...outcome };
       this.#campaigns.set(name, campaign);
-      if (this.#becomeCandidate(name, candidate)) return this.#endIfGivenUp(campaign);
-      this.#campaigns.delete(name);
-      throw optionsError(`a node can be a candidate for at most ${NAMES_MAX} elections`);
+      this.#becomeCandidate(name, candidate);
+      if (campaign.givenUp) this.#endGivenUp(campaign);
     };
     const giveUp = (): void => {
       const campaign = this.#campaigns.get(name);
@@ -129,7 +128,7 @@ export class Campaigns {
         election: name,
       });
     candidate.priority = priority;
-    this.#driver.run(() => this.#driver.election.setPriority(name, priority));
+    this.#port.setPriority(name, priority);
   }
 
   /** While this node is not eligible, its campaigns wait without bidding, and it leads nothing. */
@@ -142,41 +141,57 @@ export class Campaigns {
         if (campaign.tenure === null) this.#becomeCandidate(name, candidate);
         continue;
       }
-      this.#driver.run(() => this.#driver.election.withdraw(name));
+      this.#port.withdraw(name);
       campaign.tenure?.resign('released', null);
     }
   }
 
-  /**
-   * Whether the application may still work under that tenure. This can be true after its lease has
-   * ended.
-   */
-  isRunning(name: string, term: number): boolean {
-    // Check both: the node may lead a name again while the work of an earlier tenure still runs.
-    return [this.#overdue.get(name), this.#campaigns.get(name)?.tenure].some(
-      (tenure) => tenure?.term === term && tenure.isAtWork,
-    );
+  /** Whether the application has a lease of this name, and has not been told to stop. */
+  isLeading(name: string): boolean {
+    return this.#campaigns.get(name)?.tenure?.isLost === false;
   }
 
   onElected(name: string, term: number): void {
     const campaign = this.#campaigns.get(name);
-    if (campaign === undefined || campaign.tenure !== null) return;
-    campaign.tenure = createTenure(this.#driver, name, term, this.#reserved.has(name));
-    campaign.won(campaign.tenure);
+    if (campaign === undefined || !this.#isEligible) {
+      // A node in another thread was elected before it learned that the campaign was given up.
+      this.#port.resign(name, term, 'released', null);
+      return this.#port.jobEnded(name, term);
+    }
+    if (campaign.tenure !== null) return;
+    // The name is free for the next campaign at once, also if the node's answer takes a moment.
+    const onFinished = (): void => {
+      if (this.#campaigns.get(name) !== campaign) return;
+      this.#campaigns.delete(name);
+      this.#released.set(tenure.lease.token, tenure);
+    };
+    const tenure = createTenure(this.#port, name, term, this.#reserved.has(name), onFinished);
+    campaign.tenure = tenure;
+    campaign.won(tenure);
   }
 
-  onLost(name: string, reason: LostReason, overrunMs: number): void {
-    this.#campaigns.get(name)?.tenure?.lose(reason, overrunMs);
+  onLost(name: string, term: number, loss: Loss): void {
+    const tenure = this.#campaigns.get(name)?.tenure;
+    if (tenure?.term === term) tenure.lose(loss);
   }
 
-  /** @returns The tenure that ended; null if the application was never told of it. */
-  onEnded(name: string): Tenure | null {
+  onRefused(name: string, error: BellwetherError): void {
     const campaign = this.#campaigns.get(name);
-    if (campaign === undefined) return null;
+    if (campaign?.tenure !== null) return;
+    this.#campaigns.delete(name);
+    campaign.failed(error);
+  }
+
+  onEnded(name: string, term: number): void {
+    const token = `${name}@${term}`;
+    this.#released.get(token)?.end();
+    if (this.#released.delete(token)) return;
+    const campaign = this.#campaigns.get(name);
+    if (campaign === undefined) return;
     // The lease ended before the application was told that it had one, so the campaign goes on.
     if (campaign.tenure === null) {
       if (!campaign.givenUp) this.#becomeCandidate(name, campaign.candidate);
-      return null;
+      return;
     }
     this.#campaigns.delete(name);
     const { tenure } = campaign;
@@ -185,9 +200,13 @@ export class Campaigns {
       void tenure.workEnded.then(() => {
         if (this.#overdue.get(name) === tenure) this.#overdue.delete(name);
       });
+      // If the process was stopped, `lost` and `ended` come together. The job still gets the usual
+      // time to stop.
+      this.#port.setTimer(ms(this.#port.settings.election.stopBeforeUs), () => {
+        if (tenure.isAtWork) this.#port.events.warn('job-outlives-lease', { election: name, term });
+      });
     } else this.#overdue.delete(name);
     tenure.end();
-    return tenure;
   }
 
   /**
@@ -210,7 +229,7 @@ export class Campaigns {
     const inHand = tenures.filter(({ hasJob }) => !hasJob);
     const withJobs = tenures.filter(({ hasJob }) => hasJob);
     const overdue = [...this.#overdue.values()].filter(({ hasJob }) => hasJob);
-    const { stopBeforeUs, drainTimeoutUs } = this.#driver.settings.election;
+    const { stopBeforeUs, drainTimeoutUs } = this.#port.settings.election;
     await Promise.all([
       this.#allOf(
         inHand.map(({ ended }) => ended),
@@ -223,7 +242,7 @@ export class Campaigns {
       ...withJobs.map(({ ended }) => ended),
     ]);
     for (const { lease, term, isAtWork } of inHand)
-      if (isAtWork) this.#driver.events.warn('lease-not-released', { election: lease.name, term });
+      if (isAtWork) this.#port.events.warn('lease-not-released', { election: lease.name, term });
   }
 
   /**
@@ -231,8 +250,8 @@ export class Campaigns {
    * would otherwise never settle.
    */
   end(): void {
-    for (const tenure of this.#closeAll()) {
-      tenure.lose('shutdown', 0);
+    for (const tenure of [...this.#closeAll(), ...this.#released.values()]) {
+      tenure.lose({ reason: 'shutdown', overrunMs: 0 });
       tenure.end();
     }
   }
@@ -241,21 +260,18 @@ export class Campaigns {
   #allOf(promises: readonly Promise<void>[], mostUs: number): Promise<void> {
     const all = abortsWith();
     void Promise.all(promises).then(all.abort);
-    return pause(this.#driver, ms(mostUs), all.signal);
+    return pause(this.#port, ms(mostUs), all.signal);
   }
 
-  /** @returns False if this node already has as many elections as it may. */
-  #becomeCandidate(name: string, { priority, group }: CandidateOptions): boolean {
-    if (!this.#isEligible) return true;
-    const { election } = this.#driver;
-    return this.#driver.run(() => election.campaign(name, priority, group));
+  #becomeCandidate(name: string, candidate: CandidateOptions): void {
+    if (this.#isEligible) this.#port.campaign(name, candidate);
   }
 
   /**
    * Before a node becomes a candidate, it reports leases that have run out. If a listener then
    * aborts the signal of the new campaign, there is nothing to withdraw yet.
    */
-  #endIfGivenUp(campaign: Campaign): void {
+  #endGivenUp(campaign: Campaign): void {
     if (this.#campaigns.has(campaign.name)) return;
     this.#campaigns.set(campaign.name, campaign);
     void this.#withdraw(campaign)?.finish();
@@ -276,7 +292,7 @@ export class Campaigns {
   /**
    * Withdraws the bids of a campaign.
    *
-   * `driver.run` first handles everything that is due, and this node may be elected at that moment.
+   * The node first handles everything that is due, and this node may be elected at that moment.
    * So look for a tenure only after that call. If the campaign were deleted before it, nothing
    * would ever release the lease.
    *
@@ -284,7 +300,7 @@ export class Campaigns {
    */
   #withdraw(campaign: Campaign): Tenure | null {
     campaign.givenUp = true;
-    this.#driver.run(() => this.#driver.election.withdraw(campaign.name));
+    this.#port.withdraw(campaign.name);
     if (campaign.tenure === null) this.#campaigns.delete(campaign.name);
     return campaign.tenure;
   }

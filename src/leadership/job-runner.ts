@@ -1,6 +1,6 @@
 import * as is from '../options/arguments.ts';
 import { ms } from '../common/clocks.ts';
-import type { NodeDriver } from '../node/driver.ts';
+import type { NodePort } from '../node/port.ts';
 import { abortsWith, pause } from './waiting.ts';
 
 export interface JobOptions {
@@ -32,6 +32,7 @@ interface JobLease {
   readonly name: string;
   readonly token: string;
   readonly signal: AbortSignal;
+  readonly held: boolean;
   readonly resign: () => void;
 }
 
@@ -72,19 +73,19 @@ const LONGEST_DELAY_MS = 60_000;
  * latest when the node is closed.
  */
 export async function runJob<L extends JobLease>(
-  driver: NodeDriver,
+  port: NodePort,
   job: (lease: L) => unknown,
   { signal, onError = 'retry' }: JobOptions,
   campaign: (over: AbortSignal) => Promise<JobTenure<L> | null>,
 ): Promise<void> {
-  const over = abortsWith(signal, driver.closing.signal);
+  const over = abortsWith(signal, port.closing.signal);
   let failures = 0;
 
   /** @returns How long to wait before the job may run again. */
   const failed = ({ name, token }: L, error: unknown, ranMs: number): number => {
     failures = ranMs > LONGEST_DELAY_MS ? 1 : failures + 1;
     const retryMs = Math.min(FIRST_DELAY_MS * 2 ** (failures - 1), LONGEST_DELAY_MS);
-    driver.events.jobFailed({ election: name, token, retryMs }, error);
+    port.events.jobFailed({ election: name, token, retryMs }, error);
     return retryMs;
   };
 
@@ -94,8 +95,10 @@ export async function runJob<L extends JobLease>(
    * @returns How long this node waits before it becomes a candidate again, in milliseconds.
    */
   const lead = async ({ lease, jobReturned }: JobTenure<L>): Promise<number> => {
-    while (!lease.signal.aborted) {
-      const startedUs = driver.runtime.elapsedUs();
+    // Since the election, other jobs may have blocked the event loop past the lease.
+    while (lease.held) {
+      port.beat();
+      const startedUs = port.runtime.elapsedUs();
       try {
         await job(lease);
         failures = 0;
@@ -104,16 +107,16 @@ export async function runJob<L extends JobLease>(
         if (lease.signal.aborted) {
           // A job that was told to stop usually ends by throwing the reason of its signal.
           if (error !== lease.signal.reason)
-            driver.logger.debug(
+            port.logger.debug(
               { election: lease.name, token: lease.token, err: error },
               'a job threw after its lease was lost',
             );
           return 0;
         }
         if (onError === 'throw') throw error;
-        const retryMs = failed(lease, error, ms(driver.runtime.elapsedUs() - startedUs));
+        const retryMs = failed(lease, error, ms(port.runtime.elapsedUs() - startedUs));
         if (onError === 'resign') return retryMs;
-        await pause(driver, retryMs, lease.signal);
+        await pause(port, retryMs, lease.signal);
       }
     }
     return 0;
@@ -133,14 +136,14 @@ export async function runJob<L extends JobLease>(
         over.signal.removeEventListener('abort', resign);
         await tenure.finish();
       }
-      if (restMs > 0) await pause(driver, restMs, over.signal);
+      if (restMs > 0) await pause(port, restMs, over.signal);
     }
   };
 
   // If a job ignores its signal, `lead` must still end when the node has closed.
   let listenNoMore = (): void => {};
   const closed = new Promise<void>(
-    (resolve) => (listenNoMore = driver.events.on('closed', () => resolve())),
+    (resolve) => (listenNoMore = port.events.on('closed', () => resolve())),
   );
   try {
     await Promise.race([loop(), closed]);

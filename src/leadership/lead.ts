@@ -1,17 +1,12 @@
 import { ms } from '../common/clocks.ts';
-import type { NodeDriver } from '../node/driver.ts';
+import type { NodePort, Successor } from '../node/port.ts';
 import type { CandidateOptions } from '../options/election-options.ts';
 import type { Schema } from '../options/arguments.ts';
 import { CAMPAIGN_OPTIONS, type CampaignOptions, type Campaigns } from './campaigns.ts';
 import { HealthCheck } from './health-check.ts';
 import { JOB_OPTIONS, type JobOptions, runJob } from './job-runner.ts';
 import type { Lease, Tenure } from './lease.ts';
-import {
-  STEP_DOWN_OPTIONS,
-  type StepDownOptions,
-  StepDownPolicy,
-  type Successor,
-} from './step-down.ts';
+import { STEP_DOWN_OPTIONS, type StepDownOptions, StepDownPolicy } from './step-down.ts';
 import { abortsWith, pause } from './waiting.ts';
 
 /**
@@ -36,27 +31,27 @@ export const LEAD_OPTIONS: Schema<LeadOptions> = {
  * AsyncLocalStorage context of this call, and not in that of whichever call has set the one timer.
  */
 export async function lead(
-  driver: NodeDriver,
+  port: NodePort,
   campaigns: Campaigns,
   name: string,
   job: Job,
   candidate: CandidateOptions,
   options: LeadOptions,
 ): Promise<void> {
-  const renewMs = ms(driver.settings.election.renewUs);
-  const leaseMs = ms(driver.settings.election.leaseUs);
+  const renewMs = ms(port.settings.election.renewUs);
+  const leaseMs = ms(port.settings.election.leaseUs);
   const policy = new StepDownPolicy(candidate, options, renewMs, () =>
-    driver.events.warn('unhealthy-leader', { election: name }),
+    port.events.warn('unhealthy-leader', { election: name }),
   );
   const health =
     options.isHealthy === undefined
       ? null
-      : new HealthCheck(name, options.isHealthy, { renewMs, leaseMs }, driver.logger);
-  const nowMs = (): number => ms(driver.runtime.elapsedUs());
+      : new HealthCheck(name, options.isHealthy, { renewMs, leaseMs }, port.logger);
+  const nowMs = (): number => ms(port.runtime.elapsedUs());
 
   /** @returns False if `over` has aborted first. */
   const nextRenewal = async (over: AbortSignal): Promise<boolean> => {
-    await pause(driver, renewMs, over);
+    await pause(port, renewMs, over);
     return !over.aborted;
   };
 
@@ -69,7 +64,7 @@ export async function lead(
     check.onAnswer = () => judge(check.take());
     while (!waiting.signal.aborted) {
       judge(check.poll());
-      await pause(driver, renewMs, waiting.signal);
+      await pause(port, renewMs, waiting.signal);
     }
     check.onAnswer = () => {};
     waiting.end();
@@ -82,7 +77,7 @@ export async function lead(
 
   /** Steps down when the policy says so. */
   const checkWhileLeading = async ({ lease, resign }: Tenure): Promise<void> => {
-    const successorOf = (): Successor | null => driver.election.nextOf(name);
+    const successorOf = (): Successor | null => port.successor(name);
     while (await nextRenewal(lease.signal)) {
       const verdict = policy.check(successorOf, nowMs(), health === null || health.poll());
       if (verdict !== null) return resign(verdict.reason, verdict.to);
@@ -107,5 +102,5 @@ export async function lead(
     }
   };
   const free = campaigns.reserve(name, candidate);
-  return runJob(driver, job, options, campaign).finally(free);
+  return runJob(port, job, options, campaign).finally(free);
 }

@@ -1,6 +1,5 @@
-import { BellwetherError } from '../common/errors.ts';
-import { RECORD_MAX, type SavedRecord } from '../election/messages.ts';
-import type { NodeDriver } from '../node/driver.ts';
+import { RECORD_MAX } from '../election/messages.ts';
+import type { NodePort } from '../node/port.ts';
 import { storedText } from '../options/arguments.ts';
 import { optionsError } from '../options/election-options.ts';
 
@@ -35,62 +34,19 @@ const encoder = new TextEncoder();
 /** By default, a decoder drops a byte order mark at the start. */
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 
-/**
- * Creates the functions `save` and `saved` of a lease. They work until another node may lead, so
- * also while a job ends after its `signal` has aborted.
- *
- * @param atEnd These are called when another node may lead. A promise would keep the callback of
- * each call of `save` until then, and a leader may save a million times.
- */
-export function createLeaseRecord(
-  driver: NodeDriver,
-  name: string,
-  term: number,
-  atEnd: Set<() => void>,
-): LeaseRecord {
-  const { election } = driver;
-  // A closed node no longer learns that its lease has ended.
-  const leads = (): boolean => !driver.isClosed && election.termOf(name) === term;
-
-  /**
-   * @returns False if the tenure ended before a majority had confirmed this version or a later one.
-   */
-  const untilSaved = (version: number): Promise<boolean> =>
-    new Promise((resolve) => {
-      const check = (isOver: boolean): void => {
-        const isSaved = leads() && election.isSaved(name, version);
-        if (!isSaved && !isOver) return;
-        stop();
-        atEnd.delete(onEnd);
-        resolve(isSaved);
-      };
-      const onEnd = (): void => check(true); // a closed node calls no `afterRun`
-      const stop = driver.afterRun(() => check(!leads()));
-      atEnd.add(onEnd);
-      check(!leads()); // the voters may have it already
-    });
-
-  const confirmed = async (write: () => SavedRecord): Promise<SavedRecord> => {
-    const record = driver.run(() => (leads() ? write() : null));
-    if (record !== null && (await untilSaved(record.version))) return record;
-    throw new BellwetherError(
-      'ERR_NOT_LEADER',
-      `the lease of '${name}' in term ${term} ended before a majority of the voters had answered`,
-      { election: name, term },
-    );
-  };
-
+/** Creates the functions `save` and `saved` of a lease. `node/records.ts` does their work. */
+export function createLeaseRecord(port: NodePort, name: string, term: number): LeaseRecord {
   return {
     async save(value) {
-      const bytes = encoder.encode(driver.check.one('save', 'value', value, storedText));
+      const bytes = encoder.encode(port.check.one('save', 'value', value, storedText));
       if (bytes.length > RECORD_MAX)
         throw optionsError(
           `a saved value must have at most ${RECORD_MAX} bytes; it has ${bytes.length}`,
         );
-      await confirmed(() => election.save(name, bytes));
+      await port.save(name, term, bytes);
     },
     async saved() {
-      const { value } = await confirmed(() => election.load(name));
+      const value = await port.saved(name, term);
       return value === null ? null : decoder.decode(value);
     },
   };

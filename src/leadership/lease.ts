@@ -1,15 +1,15 @@
-import { ms } from '../common/clocks.ts';
 import { BellwetherError } from '../common/errors.ts';
 import { CLOCK_TERMS_END } from '../common/step-limit.ts';
+import { blockedAdvice } from '../common/words.ts';
 import type { LostReason } from '../election/host.ts';
-import type { NodeDriver } from '../node/driver.ts';
+import type { Loss, NodePort } from '../node/port.ts';
 import * as is from '../options/arguments.ts';
 import { optionsError } from '../options/election-options.ts';
 import * as rules from '../options/method-rules.ts';
-import { isInJeopardy } from './jeopardy.ts';
+import { isInJeopardy } from '../options/jeopardy.ts';
 import type { JobTenure } from './job-runner.ts';
 import { createLeaseRecord, type LeaseRecord } from './lease-record.ts';
-import { untilAborted, untilTrue } from './waiting.ts';
+import { untilAborted } from './waiting.ts';
 
 /**
  * Leadership of one election, for as long as it lasts. You may take its functions off the object:
@@ -121,24 +121,23 @@ export interface Tenure extends JobTenure<Lease> {
   readonly isAtWork: boolean;
   /** Steps down. Call `finish` when the work has ended. */
   readonly resign: (reason: LostReason, to: string | null) => void;
-  /**
-   * Tells the application to stop.
-   *
-   * @param overrunMs How long after the end of the lease this happens; 0: in time.
-   */
-  lose(reason: LostReason, overrunMs: number): void;
+  /** Whether the application has been told to stop. */
+  readonly isLost: boolean;
+  /** Tells the application to stop. */
+  lose(loss: Loss): void;
   end(): void;
 }
 
 const anyTime = is.numeric((value) => !Number.isNaN(value), 'must be a number of milliseconds');
 
+/** @param onFinished Called when the application has released the lease. */
 export function createTenure(
-  driver: NodeDriver,
+  port: NodePort,
   name: string,
   term: number,
   hasJob: boolean,
+  onFinished: () => void,
 ): Tenure {
-  const { election } = driver;
   const abort = new AbortController();
   let lostReason: LostReason | null = null;
   let isFinished = false;
@@ -147,13 +146,13 @@ export function createTenure(
   const ended = new Promise<void>((resolve) => (end = resolve));
   let endWork = (): void => {};
   const workEnded = new Promise<void>((resolve) => (endWork = resolve));
-  const atEnd = new Set<() => void>();
+  port.setAtWork(name, term, true);
 
-  // Ask the driver first, because it may report the loss.
-  const isHeld = (): boolean => driver.isHeld(name) && lostReason === null;
-  const remainingMs = (): number => (isHeld() ? Math.max(0, driver.remainingMs(name)) : 0);
+  // Ask the port first, because it may report the loss.
+  const isHeld = (): boolean => port.isHeld(name) && lostReason === null;
+  const remainingMs = (): number => (isHeld() ? Math.max(0, port.remainingMs(name)) : 0);
   const assertHeld = (least?: number): void => {
-    const minMs = driver.check.one('assertHeld', 'minMs', least ?? 0, anyTime);
+    const minMs = port.check.one('assertHeld', 'minMs', least ?? 0, anyTime);
     const leftMs = remainingMs();
     if (lostReason === null && leftMs > 0 && leftMs >= minMs) return;
     const why =
@@ -169,19 +168,33 @@ export function createTenure(
       },
     );
   };
+  const lose = ({ reason, overrunMs, blockedMs }: Loss): void => {
+    if (lostReason !== null) return;
+    lostReason = reason;
+    const late =
+      overrunMs > 0
+        ? `; the job learned this only ${Math.ceil(overrunMs)} ms after the lease had ended`
+        : '';
+    const what = `the lease of '${name}' in term ${term} was lost: ${reason}${late}${blockedAdvice(blockedMs)}`;
+    const blocked = blockedMs === undefined ? {} : { blockedMs };
+    const details = { election: name, term, reason, overrunMs, ...blocked };
+    abort.abort(new BellwetherError('ERR_LEASE_LOST', what, details));
+  };
+  // A node in another thread reports the loss later, and the signal must abort now.
+  const loseNow = (reason: LostReason): void =>
+    lose({ reason: port.isClosed ? 'shutdown' : reason, overrunMs: 0 });
   const resign = (reason: LostReason, to: string | null): void => {
     if (lostReason !== null) return;
-    driver.run((now) => {
-      election.setSuccessor(name, to ?? '');
-      election.resign(name, reason, now);
-    });
+    port.resign(name, term, reason, to);
+    loseNow(reason);
   };
   const finish = (): Promise<void> => {
     resign('released', null);
-    const wasFinished = isFinished;
+    if (isFinished) return ended;
     isFinished = true;
     endWork();
-    if (!wasFinished) driver.run(() => election.jobEnded(name, term));
+    onFinished();
+    port.jobEnded(name, term);
     return ended;
   };
   const release = async (): Promise<void> => {
@@ -189,39 +202,32 @@ export function createTenure(
     else await finish();
   };
   const handover = async (to: string | null = null): Promise<void> => {
-    if (to !== null) driver.check.one('handover', 'to', to, is.name);
+    if (to !== null) port.check.one('handover', 'to', to, is.name);
     assertHeld();
-    await assertCanHandOver(driver, name, to).finally(assertHeld); // it may be lost by now
+    const isReady = await port.prepareHandover(name, term, to);
+    assertHeld(); // it may be lost by now
+    if (!isReady) throw noSuccessor(name, to);
     resign('handover', to);
     await release();
   };
   const verify = async (): Promise<void> => {
     assertHeld();
-    const confirmedEndUs = driver.run((now) => driver.election.confirm(now));
-    await new Promise<void>((resolve) => {
-      const check = (): void => {
-        // When the lease lasts until this time, a majority has renewed it since the call.
-        if (lostReason === null && election.leaseEndUs(name) < confirmedEndUs) return;
-        stop();
-        resolve();
-      };
-      const stop = driver.afterRun(check);
-      check(); // a node that is the only voter has its answer already
-    });
+    await port.confirm(name, term);
     assertHeld();
   };
   const reportStale = (seen: number): boolean => {
-    const seenTerm = driver.check.one('reportStale', 'seenTerm', seen, rules.seenTerm);
+    const seenTerm = port.check.one('reportStale', 'seenTerm', seen, rules.seenTerm);
     if (seenTerm >= CLOCK_TERMS_END)
       throw optionsError(`no leader has ever had the term ${seenTerm}; correct it in the resource`);
     if (!(seenTerm > term)) return false;
-    driver.run((now) => election.requireHigherTerm(name, seenTerm, now));
+    port.requireHigherTerm(name, seenTerm);
+    loseNow('violation');
     return true;
   };
   const setPayload = (given: string): void => {
-    const payload = driver.check.one('setPayload', 'payload', given, is.storedText);
+    const payload = port.check.one('setPayload', 'payload', given, is.storedText);
     assertHeld();
-    driver.changeTags((tags) => tags.setPayload(name, term, payload));
+    port.setPayload(name, term, payload);
   };
   const lease: Lease = {
     exclusive: true,
@@ -234,7 +240,7 @@ export function createTenure(
     verify,
     reportStale,
     setPayload,
-    ...createLeaseRecord(driver, name, term, atEnd),
+    ...createLeaseRecord(port, name, term),
     resign: () => resign('released', null),
     release,
     handover,
@@ -242,7 +248,7 @@ export function createTenure(
       return isHeld();
     },
     get inJeopardy() {
-      return isInJeopardy(driver.settings.election, remainingMs());
+      return isInJeopardy(port.settings.election, remainingMs());
     },
     [Symbol.asyncDispose]: release,
   };
@@ -256,53 +262,23 @@ export function createTenure(
     finish,
     jobReturned: () => {
       hasReturned = true;
+      port.setAtWork(name, term, false);
       return untilAborted(abort.signal);
     },
     get isAtWork() {
       return !isFinished && !hasReturned;
     },
-    lose: (reason, overrunMs) => {
-      if (lostReason !== null) return;
-      lostReason = reason;
-      const late =
-        overrunMs > 0
-          ? `; the job learned this only ${Math.ceil(overrunMs)} ms after the lease had ended`
-          : '';
-      const what = `the lease of '${name}' in term ${term} was lost: ${reason}${late}`;
-      abort.abort(
-        new BellwetherError('ERR_LEASE_LOST', what, { election: name, term, reason, overrunMs }),
-      );
+    get isLost() {
+      return lostReason !== null;
     },
-    end: () => {
-      end();
-      for (const callback of [...atEnd]) callback();
-    },
+    lose,
+    end,
   };
 }
 
-/**
- * Tells the voters who leads next, and waits until a majority has confirmed that this node is a
- * candidate.
- *
- * @param to The name of the next leader; null: the best candidate.
- * @throws BellwetherError `ERR_HANDOVER`
- */
-export async function assertCanHandOver(
-  driver: NodeDriver,
-  name: string,
-  to: string | null,
-): Promise<void> {
-  const { election } = driver;
-  const isReady = (): boolean => {
-    const next = election.nextOf(name)?.name;
-    return to === null ? next !== undefined : next === to;
-  };
-  driver.run(() => election.setSuccessor(name, to ?? ''));
-  if (!isReady()) await untilTrue(driver, isReady, ms(driver.settings.election.renewUs));
-  if (isReady()) return;
-  driver.run(() => election.setSuccessor(name, ''));
+export function noSuccessor(name: string, to: string | null): BellwetherError {
   const who = to === null ? 'no other node is' : `${to} is not`;
-  throw new BellwetherError(
+  return new BellwetherError(
     'ERR_HANDOVER',
     `cannot hand '${name}' over: ${who} a candidate at a majority of the voters`,
     { election: name, to },

@@ -2,8 +2,8 @@ import * as is from '../options/arguments.ts';
 import { checkElectionName } from '../options/election-options.ts';
 import { priority } from '../options/method-rules.ts';
 import { BellwetherError } from '../common/errors.ts';
-import { ms, us } from '../common/clocks.ts';
-import type { NodeDriver } from '../node/driver.ts';
+import { ms } from '../common/clocks.ts';
+import type { NodePort } from '../node/port.ts';
 import { JOB_OPTIONS, type JobOptions, runJob } from './job-runner.ts';
 import type { MembershipConfig } from '../membership/config.ts';
 import { tokenOf } from '../election/per-partition/part-claim.ts';
@@ -74,7 +74,7 @@ const REST_RENEWALS = 4;
  * `node.lead('a', …)` are two different elections.
  */
 export class PerPartition {
-  readonly #driver: NodeDriver;
+  readonly #port: NodePort;
   readonly #candidacies = new Map<string, Candidacy>();
   /** Names that belong to a running `lead`, also between two tenures. */
   readonly #reserved = new Set<string>();
@@ -83,8 +83,8 @@ export class PerPartition {
   /** True once the node closes. New campaigns are then refused. */
   #isClosing = false;
 
-  constructor(driver: NodeDriver) {
-    this.#driver = driver;
+  constructor(port: NodePort) {
+    this.#port = port;
   }
 
   /**
@@ -95,7 +95,7 @@ export class PerPartition {
    * reason of `options.signal` if it aborts.
    */
   async campaign(name: string, options: PartitionOptions = {}): Promise<PartitionLease> {
-    options = this.#driver.check.options('perPartition.campaign', options, PARTITION_OPTIONS);
+    options = this.#port.check.options('perPartition.campaign', options, PARTITION_OPTIONS);
     return (await this.#campaign(name, options, false)).lease;
   }
 
@@ -111,12 +111,12 @@ export class PerPartition {
     job: (lease: PartitionLease) => unknown,
     options: PartitionOptions & JobOptions = {},
   ): Promise<void> {
-    this.#driver.check.one('perPartition.lead', 'job', job, is.callable);
-    options = this.#driver.check.options('perPartition.lead', options, LEAD_OPTIONS);
+    this.#port.check.one('perPartition.lead', 'job', job, is.callable);
+    options = this.#port.check.options('perPartition.lead', options, LEAD_OPTIONS);
     let former: PartitionTenure | null = null;
     const campaign = async (over: AbortSignal): Promise<PartitionTenure | null> => {
       if (former?.lostReason === 'released')
-        await pause(this.#driver, REST_RENEWALS * ms(this.#driver.settings.election.renewUs), over);
+        await pause(this.#port, REST_RENEWALS * ms(this.#port.settings.election.renewUs), over);
       try {
         return (former = await this.#campaign(name, { ...options, signal: over }, true));
       } catch (error) {
@@ -127,7 +127,7 @@ export class PerPartition {
     if (this.#candidacies.has(name) || this.#reserved.has(name)) throw busy(name);
     this.#reserved.add(name);
     try {
-      return await runJob(this.#driver, job, options, campaign);
+      return await runJob(this.#port, job, options, campaign);
     } finally {
       this.#reserved.delete(name);
     }
@@ -136,9 +136,7 @@ export class PerPartition {
   /** Returns the leader of `name` in this part, as far as this node knows. */
   leader(name: string): PartitionLeader {
     checkElectionName(name);
-    const { partition } = this.#driver;
-    this.#driver.run((now) => partition.follow(name, now));
-    const claim = partition.leaderOf(name);
+    const claim = this.#port.leaderInPart(name);
     return { name: claim?.holder ?? null, token: claim === null ? null : tokenOf(claim) };
   }
 
@@ -166,7 +164,7 @@ export class PerPartition {
         candidacy.tenure?.setClaim(change.claim);
         const { onMerge } = candidacy.options;
         if (onMerge !== undefined)
-          this.#driver.events.guard('onMerge', () =>
+          this.#port.events.guard('onMerge', () =>
             onMerge({
               loser: change.loser.holder,
               loserToken: tokenOf(change.loser),
@@ -176,9 +174,9 @@ export class PerPartition {
         return;
       }
       case 'lost':
-        if (change.reason !== 'merged') return; // this node has released it
+        if (change.reason !== 'merged' && change.reason !== 'blocked') return; // it was released
         this.#candidacies.delete(change.claim.name);
-        return candidacy.tenure?.stop('merged', change.winner?.holder ?? null);
+        return candidacy.tenure?.stop(change.reason, change.winner?.holder ?? null);
     }
   }
 
@@ -204,7 +202,8 @@ export class PerPartition {
   }
 
   #release(name: string, reason: PartLostReason): void {
-    this.#driver.run((now) => this.#driver.partition.release(name, reason, now));
+    this.#port.releaseInPart(name, reason);
+    this.#port.catchUp(); // the next candidacy must not get the changes of this one
   }
 
   async #campaign(
@@ -214,29 +213,28 @@ export class PerPartition {
   ): Promise<PartitionTenure> {
     const {
       signal,
-      priority = this.#driver.settings.priority,
-      stableAfterMs = stableAfterMsOf(this.#driver.settings.membership),
+      priority = this.#port.settings.priority,
+      stableAfterMs = stableAfterMsOf(this.#port.settings.membership),
     } = options;
     checkElectionName(name);
-    if (this.#driver.settings.role !== 'candidate')
+    if (this.#port.settings.role !== 'candidate')
       throw new BellwetherError(
         'ERR_NOT_CANDIDATE',
-        `this node cannot lead '${name}': its role is ${this.#driver.settings.role}`,
+        `this node cannot lead '${name}': its role is ${this.#port.settings.role}`,
         { election: name },
       );
-    if (this.#isClosing || !this.#driver.isOpen) throw closed();
+    if (this.#isClosing) throw closed();
     const begin = (outcome: Outcome<PartitionTenure>): void => {
       if (this.#candidacies.has(name) || (!hasJob && this.#reserved.has(name))) throw busy(name);
-      const { partition } = this.#driver;
-      // First, because listeners that `run` calls may campaign for the same name, or close the node.
+      // First, because listeners that the node calls may campaign for the same name, or close the node.
       this.#candidacies.set(name, { options, hasJob, tenure: null, ...outcome });
       try {
-        this.#driver.run((now) => partition.campaign(name, priority, us(stableAfterMs), now));
+        this.#port.campaignInPart(name, priority, stableAfterMs);
       } catch (error) {
         this.#candidacies.delete(name); // the tags are full
         throw error;
       }
-      // A listener that `run` called may have aborted `signal` before there was a candidacy to end.
+      // A listener that the node called may have aborted `signal` before there was a candidacy to end.
       if (!this.#candidacies.has(name)) this.#release(name, 'released');
     };
     const giveUp = (): void => {

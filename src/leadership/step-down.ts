@@ -1,5 +1,6 @@
 import * as is from '../options/arguments.ts';
 import type { LostReason } from '../election/host.ts';
+import type { Successor } from '../node/port.ts';
 import type { CandidateOptions } from '../options/election-options.ts';
 
 /** When a leader steps down although it could go on. By default, it never does. */
@@ -38,12 +39,6 @@ export interface StepDownOptions {
    * because an unhealthy leader is often better than none.
    */
   readonly resignAnyway?: boolean;
-}
-
-/** The node that would lead next. */
-export interface Successor {
-  readonly name: string;
-  readonly priority: number;
 }
 
 const tenureTime = is.millis(0, 2_147_483_647);

@@ -1,4 +1,4 @@
-import type { NodeDriver } from '../node/driver.ts';
+import type { NodePort } from '../node/port.ts';
 
 /** The callbacks that end a campaign. */
 export interface Outcome<T> {
@@ -83,7 +83,7 @@ export function untilAborted(signal: AbortSignal): Promise<void> {
 
 /** Waits for `forMs` milliseconds, or until `signal` aborts. */
 export function pause(
-  driver: Pick<NodeDriver, 'setTimer'>,
+  port: Pick<NodePort, 'setTimer'>,
   forMs: number,
   signal: AbortSignal,
 ): Promise<void> {
@@ -94,7 +94,7 @@ export function pause(
       signal.removeEventListener('abort', end);
       resolve();
     };
-    const cancel = driver.setTimer(forMs, end);
+    const cancel = port.setTimer(forMs, end);
     signal.addEventListener('abort', end, { once: true });
   });
 }
@@ -122,20 +122,4 @@ export function abortsWith(...signals: readonly (AbortSignal | undefined)[]): {
       for (const stop of stops) stop();
     },
   };
-}
-
-/**
- * Waits until `condition` is true, for at most `mostMs`, or until the node closes. It checks the
- * condition after each step of the node.
- */
-export async function untilTrue(
-  driver: NodeDriver,
-  condition: () => boolean,
-  mostMs: number,
-): Promise<void> {
-  const over = abortsWith(driver.closing.signal);
-  const stop = driver.afterRun(() => void (condition() && over.abort()));
-  await pause(driver, mostMs, over.signal);
-  stop();
-  over.end();
 }

@@ -3,8 +3,10 @@ import type { Logger } from '../common/logger.ts';
 import { ms, us } from '../common/clocks.ts';
 import type { Member } from '../common/member.ts';
 import type { Runtime } from '../common/runtime.ts';
-import type { ElectionChange, LostReason } from '../election/host.ts';
+import type { ElectionChange } from '../election/host.ts';
 import type { MembershipChange } from '../membership/host.ts';
+import { NAMES_MAX } from '../election/candidate/candidacies.ts';
+import { optionsError } from '../options/election-options.ts';
 import type { NodeSettings } from '../options/options.ts';
 import type { PartChange } from '../election/per-partition/part-claim.ts';
 import type { Cores } from './cores.ts';
@@ -23,25 +25,17 @@ import { MemberBatches } from './member-batches.ts';
 import { LateLosses } from './late-losses.ts';
 import { joinError } from './join-errors.ts';
 import { type NodeTags, votersTags } from './tags.ts';
+import type { NodeHandlers } from './handlers.ts';
 import type { Timers } from './timers.ts';
 
 type Changed<T extends ElectionChange['type']> = ElectionChange & { readonly type: T };
 type MemberChange = MembershipChange & { readonly type: 'member' };
 
 /** Called before the event listeners, so that a job is told to stop first. */
-export interface TenureHandlers {
-  onElected(name: string, term: number): void;
-  /**
-   * @param overrunMs How long after the end of the lease the loss is reported, in ms; 0: in time.
-   */
-  onLost(name: string, reason: LostReason, overrunMs: number): void;
-  /**
-   * Called when another node may lead.
-   *
-   * @returns The tenure that has ended; null if the application was never told of it.
-   */
-  onEnded(name: string): { readonly isAtWork: boolean } | null;
-}
+export type TenureHandlers = Pick<
+  NodeHandlers,
+  'onElected' | 'onLost' | 'onEnded' | 'onRefused' | 'onPartChange'
+>;
 
 /** Called when the cluster has accepted or refused this node. */
 export interface AdmissionHandlers {
@@ -58,9 +52,8 @@ const REPEATED_US = 90_000_000;
  * line.
  */
 export class Dispatch {
-  tenures: TenureHandlers | null = null;
+  handlers: TenureHandlers | null = null;
   admission: AdmissionHandlers | null = null;
-  partitions: ((change: PartChange) => void) | null = null;
   /** Tenures that the application was told of: election → term. */
   readonly announced = new Map<string, number>();
   readonly leaders = new LeaderObservers();
@@ -177,7 +170,7 @@ export class Dispatch {
       case 'lost':
         return this.#onLost(change, cores);
       case 'ended':
-        return this.#onEnded(change);
+        return this.handlers?.onEnded(change.name, change.term);
       case 'leader':
         return this.#events.emit(
           'leader',
@@ -221,7 +214,7 @@ export class Dispatch {
       return election.resign(name, 'released', now);
     this.announced.set(name, term);
     const remainingMs = ms(election.leaseEndUs(name) - now.leaderUs);
-    this.tenures?.onElected(name, term);
+    this.handlers?.onElected(name, term);
     this.#events.emit('elected', {
       election: name,
       term,
@@ -239,18 +232,19 @@ export class Dispatch {
     this.announced.delete(name);
     if (this.#tags.deletePayload(name)) membership.setTags(this.#tags.all, now.elapsedUs);
     const overrunMs = this.overruns.record(change.leaseEndUs, this.#runtime.now().leaderUs);
-    this.tenures?.onLost(name, reason, overrunMs);
-    this.#events.emit('lost', lostEvent(change, this.#runtime.now().leaderUs, overrunMs));
+    const { maxBlockMs, election: config } = this.#settings;
+    const mayBeBlocked = maxBlockMs === undefined && ['suspended', 'no-quorum'].includes(reason);
+    const blockedMs = mayBeBlocked ? this.overruns.blockedMs(now.elapsedUs, config.renewUs) : 0;
+    const blocked = blockedMs > 0 ? { blockedMs } : {};
+    this.handlers?.onLost(name, term, { reason, overrunMs, ...blocked });
+    const event = lostEvent(change, this.#runtime.now().leaderUs, overrunMs);
+    this.#events.emit('lost', { ...event, ...blocked });
   }
 
-  #onEnded({ name, term }: Changed<'ended'>): void {
-    const tenure = this.tenures?.onEnded(name);
-    if (tenure?.isAtWork !== true) return;
-    // If the process was stopped, `lost` and `ended` come together. The job still gets the usual
-    // time to stop.
-    this.#setTimer(ms(this.#settings.election.stopBeforeUs), () => {
-      if (tenure.isAtWork) this.#events.warn('job-outlives-lease', { election: name, term });
-    });
+  /** Tells the application that the node cannot bid for one more name. */
+  refuse(name: string): void {
+    const problem = `a node can be a candidate for at most ${NAMES_MAX} elections`;
+    this.handlers?.onRefused(name, optionsError(problem));
   }
 
   /** A new leader of the voters confirms the present list under its own term: that is no news. */
@@ -264,7 +258,7 @@ export class Dispatch {
   }
 
   partition(change: PartChange): void {
-    this.partitions?.(change);
+    this.handlers?.onPartChange(change);
     this.#events.emit('partition', partitionEvent(change));
   }
 

@@ -1,6 +1,6 @@
 import type { Logger } from '../common/logger.ts';
 import { type Member, instanceOf } from '../common/member.ts';
-import { duration, listed } from '../common/words.ts';
+import { blockedAdvice, duration, listed } from '../common/words.ts';
 import type { LostReason, NoLeaderReason } from '../election/host.ts';
 import type { Events, MemberEvent, NodeEvents } from './events.ts';
 import { warningInWords } from './warning-text.ts';
@@ -147,11 +147,12 @@ const ENTRIES: {
     info(
       `${self} leads '${election}'${former === null || former === self ? '' : ` after ${former}`} (term ${term})`,
     ),
-  lost: ({ election, term, reason, overrunMs }, self) => {
+  lost: ({ election, term, reason, overrunMs, blockedMs }, self) => {
     const late =
       overrunMs > 0 ? `; it noticed this ${duration(overrunMs)} after the lease had ended` : '';
-    const text = `${self} stops leading '${election}': ${LOST[reason]}${late} (term ${term})`;
-    return late !== '' || reason === 'violation' ? warn(text) : info(text);
+    const text = `${self} stops leading '${election}': ${LOST[reason]}${late}${blockedAdvice(blockedMs)} (term ${term})`;
+    const isFault = blockedMs !== undefined || reason === 'violation' || reason === 'blocked';
+    return late !== '' || isFault ? warn(text) : info(text);
   },
   quorum: ({ held, reachable, needed, missing }, self) =>
     held
@@ -239,6 +240,7 @@ const LOST: Readonly<Record<LostReason, string>> = {
   unhealthy: 'the application reported that it is not healthy',
   suspended: 'the process or its host was paused until the lease had ended',
   shutdown: 'it is shutting down',
+  blocked: 'its event loop was blocked for longer than maxBlockMs',
   violation: 'a database or service has seen a higher term, which must never happen',
 };
 

@@ -101,6 +101,11 @@ export interface LostEvent {
    * time. Time for which the host was suspended counts.
    */
   readonly overrunMs: number;
+  /**
+   * Only if the lease was lost because the event loop did not turn, in a node without `maxBlockMs`:
+   * for about how many milliseconds. A process that was stopped looks the same.
+   */
+  readonly blockedMs?: number;
 }
 
 /**

@@ -3,7 +3,7 @@ import type { Election } from '../election/election.ts';
 import type { ElectionChange } from '../election/host.ts';
 import type { Now } from '../common/clocks.ts';
 import type { LeaderEvent } from './events.ts';
-import { LatestValueIterator, type LeaderInfo } from './leader-info.ts';
+import type { LeaderInfo } from './leader-info.ts';
 import { payloadOf } from './tags.ts';
 
 /**
@@ -12,11 +12,12 @@ import { payloadOf } from './tags.ts';
  */
 export const BELIEFS_MAX = 8_192;
 
-/** Who leads each election, as far as this node knows, and the readers of `observe()`. */
+/** Who leads each election, as far as this node knows. */
 export class LeaderObservers {
   readonly #beliefs = new Map<string, LeaderInfo>();
-  /** Readers by election. The node goes on following an election when its last reader has ended. */
-  readonly #readers = new Map<string, Set<LatestValueIterator<LeaderInfo>>>();
+  readonly #followed = new Set<string>();
+  /** Gets each change of a name that is followed. */
+  onChange: (name: string, leader: LeaderInfo) => void = () => {};
   /**
    * True once there were too many names. The node reports this once and follows no further names.
    */
@@ -29,35 +30,22 @@ export class LeaderObservers {
    * @returns False if there are too many names and this was not reported before.
    */
   follow(name: string, watch: () => boolean): boolean {
-    if (this.#isFull || this.#readers.has(name)) return true;
+    if (this.#isFull || this.#followed.has(name)) return true;
     // First, because `watch` may call a listener that asks again.
-    this.#readers.set(name, new Set());
+    this.#followed.add(name);
     if (watch()) return true;
     this.#isFull = true;
-    this.#readers.delete(name);
+    this.#followed.delete(name);
     return false;
   }
 
-  /**
-   * Returns a reader whose first value is `first`. It ends when `signal` aborts, when it is closed,
-   * or at once if the node does not follow this name.
-   */
-  read(
-    name: string,
-    first: LeaderInfo,
-    signal: AbortSignal | undefined,
-  ): LatestValueIterator<LeaderInfo> {
-    const stop = (): void => reader.end();
-    const reader = new LatestValueIterator<LeaderInfo>(() => {
-      this.#readers.get(name)?.delete(reader);
-      signal?.removeEventListener('abort', stop);
-    });
-    signal?.addEventListener('abort', stop, { once: true });
-    const readers = this.#readers.get(name);
-    readers?.add(reader);
-    reader.push(first);
-    if (readers === undefined) reader.end();
-    return reader;
+  /** How many names are followed. */
+  get followed(): number {
+    return this.#followed.size;
+  }
+
+  isFollowed(name: string): boolean {
+    return this.#followed.has(name);
   }
 
   /** @returns The event for the listeners of `leader`. */
@@ -114,16 +102,16 @@ export class LeaderObservers {
     if (this.#beliefs.size >= BELIEFS_MAX && !this.#beliefs.has(name))
       this.#beliefs.delete(this.#beliefs.keys().next().value!);
     this.#beliefs.set(name, belief);
-    for (const reader of this.#readers.get(name) ?? []) reader.push(belief);
+    if (this.#followed.has(name)) this.onChange(name, belief);
   }
 
   /** The elections that the application has asked about or taken part in. */
   get names(): Set<string> {
-    return new Set([...this.#readers.keys(), ...this.#beliefs.keys()]);
+    return new Set([...this.#followed, ...this.#beliefs.keys()]);
   }
 
   end(): void {
-    for (const readers of this.#readers.values()) for (const reader of readers) reader.end();
+    this.onChange = () => {};
   }
 }
 

@@ -207,6 +207,8 @@ export interface NodeSettings {
    * created with.
    */
   readonly votersWanted: number | null;
+  /** Undefined: the node runs in the application's thread. */
+  readonly maxBlockMs?: number | undefined;
   readonly membership: MembershipConfig;
   readonly election: ElectionConfig;
 }

@@ -86,7 +86,7 @@ describe('the leases of a node', () => {
     await world.run(3_000);
     expect(terms).toHaveLength(2);
     // Otherwise `releaseOnExit` would release the name while its job runs.
-    expect(terms.map((term) => a.campaigns.isRunning('job', term))).toEqual([false, true]);
+    expect(terms.map((term) => a.local.isRunning('job', term))).toEqual([false, true]);
   });
 
   it('are all reported as lost, even if a thousand end at once and each is released when its signal aborts', async () => {

@@ -75,8 +75,9 @@ const MAY_IMPORT: Readonly<
       'src/transport/',
       'src/options/',
     ],
-    types: ['src/node/driver.ts'],
+    types: ['src/node/port.ts'],
   },
+  'src/thread/': { any: ['src/common/', 'src/election/', 'src/options/', 'src/node/'] },
   'src/jobs/': {
     any: ['src/common/', 'src/election/', 'src/options/', 'src/leadership/'],
     types: ['src/node/'],
@@ -105,7 +106,7 @@ const MAY_IMPORT: Readonly<
     types: ['src/'],
   },
   'src/deprecated/': {
-    any: ['src/common/', 'src/options/election-options.ts', 'src/leadership/waiting.ts'],
+    any: ['src/common/', 'src/options/election-options.ts', 'src/node/until-step.ts'],
     types: ['src/'],
   },
   'src/embedded/': { any: ['src/'] },
@@ -114,6 +115,7 @@ const MAY_IMPORT: Readonly<
   'src/index.ts': { any: ['src/'] },
   'sim/': {
     any: [
+      'src/thread/',
       'src/jobs/',
       'src/common/',
       'src/deprecated/',

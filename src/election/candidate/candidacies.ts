@@ -129,6 +129,17 @@ export class Candidacies {
     if (candidacy?.leads === true && !this.#drains.has(name)) this.#stop(candidacy, reason, now);
   }
 
+  /**
+   * Tells the application to stop, and makes no use of later renewals: the name is free at the
+   * present end of the lease, or after `jobEnded`. For an application that cannot be reached.
+   */
+  letRunOut(name: string, reason: LostReason, now: Now): void {
+    const candidacy = this.#candidacies.get(name);
+    if (candidacy?.leads !== true || this.#drains.has(name)) return;
+    this.#stop(candidacy, reason, now);
+    this.#drains.set(name, this.#leaseEndUs(candidacy));
+  }
+
   /** Call this when the application's job of that term has ended. */
   jobEnded(name: string, term: number): void {
     const candidacy = this.#candidacies.get(name);

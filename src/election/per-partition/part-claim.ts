@@ -22,6 +22,7 @@ export interface PartState extends Claim {
 export type PartLostReason =
   | 'merged' // this part met another one, whose leader stays
   | 'released' // the application gave the name up
+  | 'blocked' // the application's event loop was blocked for longer than `maxBlockMs`
   | 'shutdown'; // the node is closing
 
 export type PartChange =

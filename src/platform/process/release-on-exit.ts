@@ -10,26 +10,14 @@ const releaseAll = (): void => {
  * Releases this node's unused leases when the process ends without `close`: by an uncaught
  * exception, by `process.exit`, or because it has nothing left to do. After a SIGKILL, only the
  * companion process can release them.
- *
- * A lease under which a job may still run is not released here. When Node emits `exit`, other
- * listeners of that event and other threads still run.
  */
 export function releaseOnExit(node: ClusterNode): void {
-  const { campaigns, driver } = node;
+  const { port } = node;
   const release = (): void => {
     try {
-      driver.run((now) => {
-        const { election } = driver;
-        for (const [name, term] of [...driver.dispatch.announced]) {
-          if (campaigns.isRunning(name, term)) continue;
-          election.resign(name, 'shutdown', now);
-          election.jobEnded(name, term);
-        }
-        driver.election.advance(now);
-        driver.election.leave(now);
-      });
+      port.releaseAtExit();
     } catch (error) {
-      driver.logger.error(
+      port.logger.error(
         { err: error },
         'the leases could not be released at exit; the next leaders have to wait until they have run out',
       );

@@ -46,11 +46,11 @@ export class Watchdog {
 
   /** Updates the shared number from every lease whose job may still run. */
   #move(): void {
-    const { driver, campaigns } = this.#node;
+    const { driver, local } = this.#node;
     let earliest: bigint | null = null;
     for (const [election, lease] of this.#leases) {
       const leftMs = driver.remainingMs(election);
-      if (!campaigns.isRunning(election, lease.term)) {
+      if (!local.isRunning(election, lease.term)) {
         if (leftMs === -Infinity) this.#leases.delete(election);
         continue;
       }

@@ -1,0 +1,22 @@
+import type { BellwetherError } from '../common/errors.ts';
+import type { PartChange } from '../election/per-partition/part-claim.ts';
+import type { LostEvent } from './events.ts';
+import type { LeaderInfo } from './leader-info.ts';
+
+export type Loss = Pick<LostEvent, 'reason' | 'overrunMs' | 'blockedMs'>;
+
+/** What the node tells the application's side, each before the event that reports the same. */
+export interface NodeHandlers {
+  onElected(name: string, term: number): void;
+  onLost(name: string, term: number, loss: Loss): void;
+  /** Another node may lead. This can come without `onElected`, if the lease ended before that. */
+  onEnded(name: string, term: number): void;
+  /** The node cannot bid for this name. */
+  onRefused(name: string, error: BellwetherError): void;
+  onPartChange(change: PartChange): void;
+  onLeader(name: string, leader: LeaderInfo): void;
+  /** The cluster has refused this node after its start, so it must close. */
+  onDismissed(): void;
+  /** The node has stopped, and calls no other handler from now on. */
+  onHalted(): void;
+}

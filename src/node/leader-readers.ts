@@ -1,0 +1,33 @@
+import { LatestValueIterator, type LeaderInfo } from './leader-info.ts';
+
+/** The readers of `observe()`, by election. */
+export class LeaderReaders {
+  readonly #readers = new Map<string, Set<LatestValueIterator<LeaderInfo>>>();
+
+  /** Returns a reader whose first value is `first`. It ends when `signal` aborts or it is closed. */
+  read(
+    name: string,
+    first: LeaderInfo,
+    signal: AbortSignal | undefined,
+  ): LatestValueIterator<LeaderInfo> {
+    const readers = this.#readers.get(name) ?? new Set();
+    const stop = (): void => reader.end();
+    const reader = new LatestValueIterator<LeaderInfo>(() => {
+      readers.delete(reader);
+      if (readers.size === 0) this.#readers.delete(name);
+      signal?.removeEventListener('abort', stop);
+    });
+    signal?.addEventListener('abort', stop, { once: true });
+    this.#readers.set(name, readers.add(reader));
+    reader.push(first);
+    return reader;
+  }
+
+  push(name: string, leader: LeaderInfo): void {
+    for (const reader of this.#readers.get(name) ?? []) reader.push(leader);
+  }
+
+  end(): void {
+    for (const readers of this.#readers.values()) for (const reader of readers) reader.end();
+  }
+}

@@ -1,0 +1,433 @@
+import type { Address } from '../common/address.ts';
+import { ms } from '../common/clocks.ts';
+import type { BellwetherError } from '../common/errors.ts';
+import type { Logger } from '../common/logger.ts';
+import type { Member, Tags } from '../common/member.ts';
+import type { Runtime } from '../common/runtime.ts';
+import { watchElect } from '../deprecated/elect.ts';
+import { NAMES_MAX } from '../election/candidate/candidacies.ts';
+import type { LostReason } from '../election/host.ts';
+import type { Claim, PartLostReason } from '../election/per-partition/part-claim.ts';
+import type { VotersChange } from '../election/reconfiguration/configuration.ts';
+import type { PersistentState, ShutdownState } from '../election/settings.ts';
+import type { SelfState } from '../membership/host.ts';
+import type { Arguments } from '../options/arguments.ts';
+import type { CandidateOptions } from '../options/election-options.ts';
+import type { NodeSettings } from '../options/options.ts';
+import type { MessageTransport } from '../transport/message-transport.ts';
+import { Bids } from './bids.ts';
+import { BlockWatch } from './block-watch.ts';
+import { NodeDriver } from './driver.ts';
+import type { Events } from './events.ts';
+import { explainNode } from './explain.ts';
+import { watchJeopardy } from './jeopardy.ts';
+import type { LeaderInfo } from './leader-info.ts';
+import type { NodeHandlers, NodePort, Successor, VoterClocks } from './port.ts';
+import { confirmedRecord } from './records.ts';
+import { type Health, healthOf, metricsOf } from './status.ts';
+import { untilStep } from './until-step.ts';
+import { VoterAdmin, type VotersChanged, type VotersView } from './voter-admin.ts';
+import { VoterReplacement } from './voter-replacement.ts';
+
+/** Stores what a voter must remember after a restart. */
+export interface Store {
+  /**
+   * Writes the state to the disk before it returns.
+   *
+   * @returns False if that failed.
+   */
+  write(state: PersistentState): boolean;
+  writeShutdown(state: ShutdownState): boolean;
+}
+
+/**
+ * The node's side of the boundary; `port.ts` describes each method. An application without
+ * `maxBlockMs` calls it directly.
+ */
+export class LocalNode implements NodePort {
+  readonly driver: NodeDriver;
+  readonly settings: NodeSettings;
+  readonly runtime: Runtime;
+  readonly logger: Logger;
+  readonly events: Events;
+  readonly check: Arguments;
+  readonly closing: AbortController;
+  readonly #store: Store | null;
+  readonly #bids: Bids;
+  readonly #voters: VoterAdmin;
+  /** The tenures under which the application works, as `name@term`. */
+  readonly #atWork = new Set<string>();
+  readonly #wantedEvents = new Set<string>();
+  #handlers: NodeHandlers | null = null;
+  #replacement: VoterReplacement | null = null;
+  #blockWatch: BlockWatch | null = null;
+
+  constructor(
+    settings: NodeSettings,
+    wire: MessageTransport,
+    runtime: Runtime,
+    logger: Logger,
+    store: Store | null = null,
+  ) {
+    this.#store = store;
+    const driver = new NodeDriver(settings, wire, runtime, logger, (kept) =>
+      store === null ? false : store.write(kept),
+    );
+    this.driver = driver;
+    this.settings = settings;
+    this.runtime = runtime;
+    this.logger = driver.logger;
+    this.events = driver.events;
+    this.check = driver.check;
+    this.closing = driver.closing;
+    this.#bids = new Bids(driver);
+    this.#voters = new VoterAdmin(driver);
+  }
+
+  attach(handlers: NodeHandlers): void {
+    this.#handlers = handlers;
+    this.driver.dispatch.handlers = this.#bids.before(handlers);
+    this.driver.dispatch.leaders.onChange = (name, leader) => handlers.onLeader(name, leader);
+  }
+
+  /** Watches the heartbeat of an application in another thread. Call this once. */
+  watchApplication(maxBlockMs: number, lastBeatUs: () => number): void {
+    const begin = (): void => {
+      this.#blockWatch = new BlockWatch(this.driver, this.#bids, maxBlockMs, lastBeatUs);
+    };
+    if (this.driver.isOpen) begin();
+    else this.events.on('started', begin);
+  }
+
+  // ── opening and closing ──
+
+  /** See `ClusterNode.open`. */
+  async open(
+    seeds: readonly Address[],
+    unresolved: readonly string[] = [],
+    advertise?: (bound: Address) => Promise<Address>,
+  ): Promise<void> {
+    const { settings, logger, wire, handlers, dispatch } = this.driver;
+    const info = await wire.open(handlers);
+    const { receiveBufferBytes } = info;
+    const asked = settings.receiveBufferBytes ?? 0;
+    // If the process is paused, the buffer keeps only the oldest datagrams that fit, so log its
+    // size.
+    if (receiveBufferBytes !== null && receiveBufferBytes < asked)
+      logger.warn(
+        { asked, given: receiveBufferBytes },
+        `the system gave a receive buffer of ${receiveBufferBytes} bytes instead of ${asked}`,
+      );
+    else logger.debug({ receiveBufferBytes }, 'receive buffer');
+    let address = info.bound;
+    try {
+      if (advertise !== undefined) address = await advertise(info.bound);
+    } catch (error) {
+      await this.#shut('refused'); // an open socket would keep the process alive
+      throw error;
+    }
+    let isMember = false;
+    const admitted = new Promise<void>((accepted, refused) => {
+      dispatch.admission = {
+        accepted: () => {
+          isMember = true;
+          accepted();
+        },
+        refused: (error) => (isMember ? this.#dismissed(error) : refused(error)),
+      };
+    });
+    this.driver.begin(address, seeds, unresolved);
+    if (settings.election.isDurable) this.#replacement = new VoterReplacement(this.driver);
+    try {
+      await admitted;
+    } catch (error) {
+      await this.#shut('refused'); // no member has accepted this node, so there is nothing to leave
+      throw error;
+    }
+  }
+
+  /** Closes a node that began alone, if the cluster refuses it when the two meet later. */
+  #dismissed({ code, message }: BellwetherError): void {
+    if (this.closing.signal.aborted) return;
+    this.events.warn(code, { message });
+    this.#handlers?.onDismissed();
+  }
+
+  beginClosing(): void {
+    this.closing.abort();
+  }
+
+  async leave(timeoutMs: number): Promise<void> {
+    const { driver } = this;
+    if (driver.isClosed || !driver.isOpen) return this.#shut('closed');
+    driver.run((now) => driver.membership.leave(now.elapsedUs));
+    await untilStep(driver, () => this.state() === 'left', timeoutMs);
+    // From here on, the election answers no message.
+    const state = driver.election.leave(driver.runtime.now());
+    if (state !== null) this.#store?.writeShutdown(state);
+    await this.#shut('closed');
+  }
+
+  /**
+   * Ends everything at once, without telling the cluster.
+   *
+   * @returns False if the node had ended before.
+   */
+  halt(): boolean {
+    if (!this.driver.stop()) return false;
+    this.#replacement?.end();
+    this.#handlers?.onHalted();
+    return true;
+  }
+
+  async #shut(reason: string): Promise<void> {
+    if (!this.halt()) return;
+    await this.driver.wire.close();
+    this.events.emit('closed', { reason });
+  }
+
+  /**
+   * A lease under which a job may still run is not released. When Node emits `exit`, other
+   * listeners of that event and other threads still run.
+   */
+  releaseAtExit(): void {
+    const { election, dispatch } = this.driver;
+    this.driver.run((now) => {
+      for (const [name, term] of [...dispatch.announced]) {
+        if (this.isRunning(name, term)) continue;
+        election.resign(name, 'shutdown', now);
+        election.jobEnded(name, term);
+      }
+      election.advance(now);
+      election.leave(now);
+    });
+  }
+
+  get isClosed(): boolean {
+    return this.driver.isClosed;
+  }
+
+  // ── time ──
+
+  setTimer(afterMs: number, callback: () => void): () => void {
+    return this.driver.setTimer(afterMs, callback);
+  }
+
+  isHeld(name: string): boolean {
+    return this.driver.isHeld(name);
+  }
+
+  remainingMs(name: string): number {
+    return this.driver.remainingMs(name);
+  }
+
+  /** In one thread, nothing is ever on its way. */
+  catchUp(): void {}
+
+  /** In one thread, a blocked application blocks the node. */
+  beat(): void {}
+
+  // ── members ──
+
+  members(): readonly Member[] {
+    return this.driver.members;
+  }
+
+  self(): Member {
+    return this.driver.membership.self;
+  }
+
+  state(): SelfState {
+    return this.driver.isOpen ? this.driver.membership.selfState : 'joining';
+  }
+
+  setTags(tags: Tags): void {
+    this.driver.changeTags((all) => all.setTags(tags));
+  }
+
+  setShare(name: string, text: string | null): void {
+    this.driver.changeTags((tags) => tags.setShare(name, text));
+  }
+
+  wantEvent(event: 'jeopardy' | 'elect'): void {
+    if (this.#wantedEvents.has(event)) return;
+    this.#wantedEvents.add(event);
+    if (event === 'jeopardy') watchJeopardy(this.driver, this.driver.dispatch.announced);
+    else watchElect(this.driver, () => this.#bids.names);
+  }
+
+  // ── elections ──
+
+  campaign(name: string, candidate: CandidateOptions): void {
+    if (!this.#bids.campaign(name, candidate)) this.driver.dispatch.refuse(name);
+  }
+
+  withdraw(name: string): void {
+    this.#bids.withdraw(name);
+  }
+
+  setPriority(name: string, priority: number): void {
+    this.#bids.setPriority(name, priority);
+  }
+
+  setAtWork(name: string, term: number, isAtWork: boolean): void {
+    if (isAtWork) this.#atWork.add(`${name}@${term}`);
+    else this.#atWork.delete(`${name}@${term}`);
+  }
+
+  /** Whether the application may still work under that tenure, also after the end of its lease. */
+  isRunning(name: string, term: number): boolean {
+    return this.#atWork.has(`${name}@${term}`);
+  }
+
+  resign(name: string, term: number, reason: LostReason, to: string | null): void {
+    const { election } = this.driver;
+    this.driver.run((now) => {
+      if (election.termOf(name) !== term) return;
+      election.setSuccessor(name, to ?? '');
+      election.resign(name, reason, now);
+    });
+  }
+
+  jobEnded(name: string, term: number): void {
+    this.setAtWork(name, term, false);
+    this.driver.run(() => this.driver.election.jobEnded(name, term));
+  }
+
+  requireHigherTerm(name: string, seenTerm: number): void {
+    this.driver.run((now) => this.driver.election.requireHigherTerm(name, seenTerm, now));
+  }
+
+  setPayload(name: string, term: number, payload: string): void {
+    // Only the loss of a lease removes its payload, and that may have happened meanwhile.
+    if (this.#holds(name, term))
+      this.driver.changeTags((tags) => tags.setPayload(name, term, payload));
+  }
+
+  async save(name: string, term: number, value: Uint8Array): Promise<void> {
+    await confirmedRecord(this.driver, name, term, () => this.driver.election.save(name, value));
+  }
+
+  async saved(name: string, term: number): Promise<Uint8Array | null> {
+    const { election } = this.driver;
+    return (await confirmedRecord(this.driver, name, term, () => election.load(name))).value;
+  }
+
+  async confirm(name: string, term: number): Promise<void> {
+    const { election } = this.driver;
+    const confirmedEndUs = this.driver.run((now) => election.confirm(now));
+    // When the lease lasts until this time, a majority has renewed it since the call.
+    const isRenewed = (): boolean => election.leaseEndUs(name) >= confirmedEndUs;
+    await untilStep(this.driver, () => !this.#holds(name, term) || isRenewed());
+  }
+
+  async prepareHandover(name: string, term: number, to: string | null): Promise<boolean> {
+    const { driver } = this;
+    const setSuccessor = (successor: string): void =>
+      driver.run(() => {
+        if (this.#holds(name, term)) driver.election.setSuccessor(name, successor);
+      });
+    const isReady = (): boolean => {
+      const next = this.successor(name)?.name;
+      return to === null ? next !== undefined : next === to;
+    };
+    setSuccessor(to ?? '');
+    const isOver = (): boolean => !this.#holds(name, term) || isReady();
+    await untilStep(driver, isOver, ms(this.settings.election.renewUs));
+    if (isReady()) return true;
+    setSuccessor('');
+    return false;
+  }
+
+  termOf(name: string): number {
+    return this.driver.run(() => this.driver.election.termOf(name));
+  }
+
+  /** In how many elections this node bids, leads or follows the leader. */
+  get namesInUse(): number {
+    return this.#bids.size + this.driver.dispatch.leaders.followed;
+  }
+
+  successor(name: string): Successor | null {
+    return this.driver.election.nextOf(name);
+  }
+
+  /** Whether the application was told of this tenure, and has not been told to stop. */
+  #holds(name: string, term: number): boolean {
+    return this.driver.dispatch.announced.get(name) === term;
+  }
+
+  follow(name: string): void {
+    const { driver } = this;
+    const watch = (): boolean => driver.run(() => driver.election.watch(name));
+    if (!driver.dispatch.leaders.follow(name, watch))
+      this.events.warn('names-limit', { limit: NAMES_MAX });
+  }
+
+  isFollowed(name: string): boolean {
+    return this.driver.dispatch.leaders.isFollowed(name);
+  }
+
+  knownLeader(name: string): LeaderInfo {
+    const { election, membership, runtime, dispatch } = this.driver;
+    return dispatch.leaders.beliefOf(name, election, membership.members, runtime.now());
+  }
+
+  // ── one leader in each part ──
+
+  campaignInPart(name: string, priority: number, stableAfterMs: number): void {
+    this.#bids.campaignInPart(name, { priority, stableAfterMs });
+  }
+
+  releaseInPart(name: string, reason: PartLostReason): void {
+    this.#bids.releaseInPart(name, reason);
+  }
+
+  leaderInPart(name: string): Claim | null {
+    const { partition } = this.driver;
+    this.driver.run((now) => partition.follow(name, now));
+    return partition.leaderOf(name);
+  }
+
+  // ── voters ──
+
+  voters(): VotersView {
+    return this.#voters.view;
+  }
+
+  hasQuorum(): boolean {
+    const { quorum, needed } = this.driver.election;
+    return quorum.reachable(this.runtime.now()).reachable.length >= needed;
+  }
+
+  voterClocks(): VoterClocks {
+    const { voters } = this.driver.election.configuration;
+    return { voters, readings: new Map(), hasQuorum: this.hasQuorum() };
+  }
+
+  changeVoters(change: VotersChange, signal: AbortSignal | undefined): Promise<VotersChanged> {
+    return this.#voters.change(change, signal);
+  }
+
+  forceVoters(voters: readonly string[]): VotersChanged {
+    return this.#voters.force(voters);
+  }
+
+  // ── state ──
+
+  explain(about?: string): readonly string[] {
+    return explainNode(this.driver, about);
+  }
+
+  health(): Health {
+    const health = healthOf(this.driver);
+    const reason = this.#blockWatch?.reason ?? null;
+    if (reason === null) return health;
+    const ready = health.ready && this.#blockWatch?.isHung !== true;
+    return { ...health, ready, reasons: [...health.reasons, reason] };
+  }
+
+  metrics(): Readonly<Record<string, number>> {
+    return metricsOf(this.driver);
+  }
+}

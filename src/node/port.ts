@@ -1,0 +1,129 @@
+import type { Logger } from '../common/logger.ts';
+import type { Member, Tags } from '../common/member.ts';
+import type { Runtime } from '../common/runtime.ts';
+import type { LostReason } from '../election/host.ts';
+import type { Claim, PartLostReason } from '../election/per-partition/part-claim.ts';
+import type { VotersChange } from '../election/reconfiguration/configuration.ts';
+import type { SelfState } from '../membership/host.ts';
+import type { Arguments } from '../options/arguments.ts';
+import type { CandidateOptions } from '../options/election-options.ts';
+import type { NodeSettings } from '../options/options.ts';
+import type { Events } from './events.ts';
+import type { Loss, NodeHandlers } from './handlers.ts';
+import type { LeaderInfo } from './leader-info.ts';
+import type { Health } from './status.ts';
+import type { VotersChanged, VotersView } from './voter-admin.ts';
+
+/*
+ * The boundary between the application and the node. On the application's side is all that calls
+ * the user's code: jobs, `isHealthy`, listeners, the logger. On the node's side are the protocols,
+ * the sockets and the files. With `maxBlockMs` the two run in different threads.
+ *
+ * To add a call: declare it in one of the three interfaces below, write it in `LocalNode`, and name
+ * it in `thread/messages.ts`. Arguments and results must survive a structured clone. A request may
+ * also take an AbortSignal as one of its arguments.
+ */
+
+export type { Loss, NodeHandlers };
+
+/** The node that would lead next. */
+export interface Successor {
+  readonly name: string;
+  readonly priority: number;
+}
+
+/** What the voters' wall clocks show now, by voter, in Unix milliseconds. */
+export interface VoterClocks {
+  readonly voters: readonly string[];
+  readonly readings: ReadonlyMap<string, number>;
+  readonly hasQuorum: boolean;
+}
+
+/** Calls that nobody waits for. They take effect in their order, and must not throw. */
+export interface NodeCommands {
+  /** Bids until `withdraw`, or until a tenure has ended. Does nothing while this node leads. */
+  campaign(name: string, candidate: CandidateOptions): void;
+  withdraw(name: string): void;
+  setPriority(name: string, priority: number): void;
+  /** Says whether the application works under this tenure, also after the end of its lease. */
+  setAtWork(name: string, term: number, isAtWork: boolean): void;
+  /** Steps down. The lease is renewed until `jobEnded`. @param to The next leader. */
+  resign(name: string, term: number, reason: LostReason, to: string | null): void;
+  jobEnded(name: string, term: number): void;
+  requireHigherTerm(name: string, seenTerm: number): void;
+  /** Asks the voters who leads `name` from now on. `onLeader` gets each change. */
+  follow(name: string): void;
+  /** Some events cost work, so the node emits them only once somebody listens. */
+  wantEvent(event: 'jeopardy' | 'elect'): void;
+  beginClosing(): void;
+}
+
+/**
+ * Calls that answer at once, and may throw. The application's thread waits for the node's, so keep
+ * them off the path of each lock and each save.
+ */
+export interface NodeViews {
+  members(): readonly Member[];
+  self(): Member;
+  state(): SelfState;
+  voters(): VotersView;
+  health(): Health;
+  metrics(): Readonly<Record<string, number>>;
+  explain(about?: string): readonly string[];
+  knownLeader(name: string): LeaderInfo;
+  /** False if there were too many names to follow this one. */
+  isFollowed(name: string): boolean;
+  successor(name: string): Successor | null;
+  /** The term in which this node leads, until another node may; 0 if there is none. */
+  termOf(name: string): number;
+  hasQuorum(): boolean;
+  voterClocks(): VoterClocks;
+  setShare(name: string, text: string | null): void;
+  setTags(tags: Tags): void;
+  setPayload(name: string, term: number, payload: string): void;
+  forceVoters(voters: readonly string[]): VotersChanged;
+  campaignInPart(name: string, priority: number, stableAfterMs: number): void;
+  releaseInPart(name: string, reason: PartLostReason): void;
+  leaderInPart(name: string): Claim | null;
+  /** The process exits: releases the leases under which no work runs. */
+  releaseAtExit(): void;
+}
+
+/** Calls that take a round trip to other nodes. */
+export interface NodeRequests {
+  save(name: string, term: number, value: Uint8Array): Promise<void>;
+  saved(name: string, term: number): Promise<Uint8Array | null>;
+  /** Resolves when a majority has renewed the lease since the call, or the lease is lost. */
+  confirm(name: string, term: number): Promise<void>;
+  /** Tells the voters who leads next. @returns Whether a majority knows that node as a candidate. */
+  prepareHandover(name: string, term: number, to: string | null): Promise<boolean>;
+  changeVoters(change: VotersChange, signal: AbortSignal | undefined): Promise<VotersChanged>;
+  /** Leaves the cluster and closes the node. Waits for the members for at most `timeoutMs`. */
+  leave(timeoutMs: number): Promise<void>;
+}
+
+export interface NodeCalls extends NodeCommands, NodeViews, NodeRequests {}
+
+/** All that the application's side knows of its node. */
+export interface NodePort extends NodeCalls {
+  readonly settings: NodeSettings;
+  readonly runtime: Pick<Runtime, 'elapsedUs' | 'now' | 'random' | 'boot'>;
+  readonly logger: Logger;
+  readonly events: Events;
+  readonly check: Arguments;
+  /** Aborts at `beginClosing`, or when the node stops. */
+  readonly closing: AbortController;
+  readonly isClosed: boolean;
+  /** There is one receiver. A later call replaces it. */
+  attach(handlers: NodeHandlers): void;
+  /** Timers stop when the node does. @returns A function that cancels the timer. */
+  setTimer(afterMs: number, callback: () => void): () => void;
+  /** Reads the clock, never waits for the node, and reports a loss before it returns. */
+  isHeld(name: string): boolean;
+  /** What is left of a lease, in milliseconds; −Infinity if this node does not lead `name`. */
+  remainingMs(name: string): number;
+  /** Delivers now what the node has reported so far. */
+  catchUp(): void;
+  /** Shows the node that the application's event loop has turned. */
+  beat(): void;
+}
