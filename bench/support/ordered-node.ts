@@ -1,0 +1,69 @@
+import { monitorEventLoopDelay } from 'node:perf_hooks';
+import { type Lease, type NodeOptions, type VotersChange, createNode } from '../../src/index.ts';
+import { sleep } from './agents.ts';
+
+// The program of a `NodeProcess`: one node, which does what its parent orders.
+const RESOLUTION_MS = 5;
+
+const node = await createNode(JSON.parse(process.argv[2]!) as NodeOptions);
+const delay = monitorEventLoopDelay({ resolution: RESOLUTION_MS });
+let leases: Lease[] = [];
+let lost = 0;
+node.on('lost', () => (lost += 1));
+
+const valueOf = ({ name }: Lease, bytes: number): string => name.padEnd(bytes, '.');
+
+const orders = {
+  address: (): string => node.self.address,
+  async ready(): Promise<void> {
+    while (!node.health().ready) await sleep(20);
+  },
+  /** Resolves when this node leads all of the names. */
+  async take(prefix: string, count: number): Promise<void> {
+    const names = Array.from({ length: count }, (_, i) => prefix + i);
+    leases = await Promise.all(names.map((name) => node.campaign(name)));
+  },
+  async save(bytes: number): Promise<void> {
+    await Promise.all(leases.map((lease) => lease.save(valueOf(lease, bytes))));
+  },
+  /** How many names do not have the value that `save` gave them. */
+  async countWrong(bytes: number): Promise<number> {
+    const values = await Promise.all(leases.map((lease) => lease.saved()));
+    return leases.filter((lease, i) => values[i] !== valueOf(lease, bytes)).length;
+  },
+  async changeVoters(change: VotersChange): Promise<void> {
+    await node.changeVoters(change);
+  },
+  /** The delays are those since the last call, which also starts their measurement. */
+  figures() {
+    const beyondMs = (ns: number): number => Math.max(0, ns / 1e6 - RESOLUTION_MS);
+    const delays = { p99Ms: beyondMs(delay.percentile(99)), worstMs: beyondMs(delay.max) };
+    delay.reset();
+    delay.enable();
+    return { ...delays, lost, peakMb: process.resourceUsage().maxRSS / 1_024 };
+  },
+};
+
+export type Orders = typeof orders;
+export interface Order {
+  readonly id: number;
+  readonly name: keyof Orders;
+  readonly args: readonly unknown[];
+}
+export interface Answer {
+  readonly id: number;
+  readonly value?: unknown;
+  readonly error?: string;
+}
+
+async function answer({ id, name, args }: Order): Promise<Answer> {
+  try {
+    return { id, value: await Reflect.apply(orders[name], orders, args) };
+  } catch (error) {
+    return { id, error: String(error) };
+  }
+}
+
+process.on('message', (order: Order) => void answer(order).then((it) => process.send!(it)));
+// An exit, unlike a kill, writes the profile of `--cpu-prof`.
+process.on('disconnect', () => process.exit());
