@@ -4,6 +4,7 @@ import { createRandom } from '../../src/common/random.ts';
 import type { Runtime } from '../../src/common/runtime.ts';
 import type { Payload, Port } from '../run/transports.ts';
 import { type MachineClock, ProcessClock } from '../world/clock.ts';
+import { VirtualThread } from './virtual-thread.ts';
 
 /** What one start of a node consists of. */
 export interface MachineSetup {
@@ -29,6 +30,8 @@ export class Machine {
   readonly label: string;
   readonly address: Address;
   readonly node: ClusterNode;
+  /** Null without `maxBlockMs`. */
+  readonly thread: VirtualThread | null;
   isConnected = true;
   /** Takes the datagrams that arrive; null while the socket is closed. */
   receive: ((payload: Payload, from: Address) => void) | null = null;
@@ -40,26 +43,57 @@ export class Machine {
   #timer: { readonly localUs: number; readonly wake: () => void } | null = null;
   /** Since when the process stands still, and what has arrived meanwhile. */
   #pause: { readonly sinceUs: number; readonly inbox: [Payload, Address][] } | null = null;
+  /** When the application's event loop turns again; Infinity: it is not blocked. */
+  #blockedUntilUs = Infinity;
 
   constructor(setup: MachineSetup, surroundings: Surroundings) {
     this.label = setup.label;
     this.address = setup.address;
     this.#clock = setup.clock;
     this.#surroundings = surroundings;
-    this.node = setup.build(this.#portOf(setup), this.#runtimeOf(setup));
+    const node = setup.build(this.#portOf(setup), this.#runtimeOf(setup));
+    const { maxBlockMs } = node.port.settings;
+    this.thread = maxBlockMs === undefined ? null : new VirtualThread(node.local, maxBlockMs);
+    this.node = this.thread?.node ?? node;
   }
 
-  /** When the node's timer is due, in the time of all machines. */
+  /** When a timer of the process is due, or its block ends, in the time of all machines. */
   get wakeAtUs(): number {
-    if (this.#timer === null || this.#pause !== null) return Infinity;
-    return this.#clock.when(this.#timer.localUs) - this.#shiftUs;
+    const localUs = Math.min(this.#timer?.localUs ?? Infinity, this.thread?.wakeAtUs ?? Infinity);
+    return Math.min(this.#blockedUntilUs, this.#dueUs(localUs));
   }
 
   wakeIfDue(): void {
+    const nowUs = this.#surroundings.nowUs();
+    if (this.#blockedUntilUs <= nowUs) this.unblock();
     const timer = this.#timer;
-    if (timer === null || this.wakeAtUs > this.#surroundings.nowUs()) return;
-    this.#timer = null;
-    timer.wake();
+    if (timer !== null && this.#dueUs(timer.localUs) <= nowUs) {
+      this.#timer = null;
+      timer.wake();
+    }
+    if (this.thread !== null && this.#dueUs(this.thread.wakeAtUs) <= nowUs) this.thread.wake();
+  }
+
+  #dueUs(localUs: number): number {
+    if (localUs === Infinity || this.#pause !== null) return Infinity;
+    return this.#clock.when(localUs) - this.#shiftUs;
+  }
+
+  /** Blocks the application's event loop. Without a thread, that stops the node, too. */
+  block(forUs: number): void {
+    const untilUs = this.#surroundings.nowUs() + forUs;
+    const isBlocked = this.#blockedUntilUs !== Infinity;
+    this.#blockedUntilUs = isBlocked ? Math.max(this.#blockedUntilUs, untilUs) : untilUs;
+    if (this.thread === null) this.pause();
+    else this.thread.isBlocked = true;
+  }
+
+  unblock(): void {
+    if (this.#blockedUntilUs === Infinity) return;
+    this.#blockedUntilUs = Infinity;
+    if (this.thread === null) return this.resume();
+    this.thread.isBlocked = false;
+    this.thread.schedule();
   }
 
   deliver(payload: Payload, from: Address): void {

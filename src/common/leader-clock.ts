@@ -12,6 +12,20 @@ const SECOND_US = 1_000_000;
 export const LEADER_CLOCK_LAG_US = 2 * TICK_US;
 
 /**
+ * All that a `LeaderClock` has learned: what to add to the monotonic clock, the wall clock and the
+ * uptime. Each offset only grows, so another thread may read the three at different times.
+ */
+export type ClockOffsets = readonly [monotonicUs: number, wallUs: number, uptimeUs: number];
+
+/** What a `LeaderClock` with these offsets would show now. */
+export const leaderTimeOf = (
+  offsets: ClockOffsets,
+  monotonicUs: number,
+  wallUs: number,
+  uptimeUs: number,
+): number => Math.max(monotonicUs + offsets[0], wallUs + offsets[1], uptimeUs + offsets[2]);
+
+/**
  * The clock by which a leader measures its lease. It may run ahead of true time, which only ends
  * the lease early. It is never more than `LEADER_CLOCK_LAG_US` behind.
  *
@@ -42,6 +56,10 @@ export class LeaderClock {
     return nowUs;
   }
 
+  get offsets(): ClockOffsets {
+    return [this.#addedUs, this.#wall.offsetUs, this.#uptime.offsetUs];
+  }
+
   /** A clock with the same past, for an observer that must not change this one by reading it. */
   copy(): LeaderClock {
     const copy = new LeaderClock();
@@ -63,6 +81,10 @@ class SteadyClock {
   earliestUs(readingUs: number): number {
     if (this.#unitUs > TICK_US) this.#unitUs = greatestCommonDivisor(this.#unitUs, readingUs);
     return readingUs - this.#leadUs - Math.max(this.#unitUs, TICK_US);
+  }
+
+  get offsetUs(): number {
+    return -this.#leadUs - Math.max(this.#unitUs, TICK_US);
   }
 
   record(readingUs: number, nowUs: number): void {

@@ -7,6 +7,7 @@ import type { Member } from '../common/member.ts';
 import type { Runtime } from '../common/runtime.ts';
 import type { PersistentState } from '../election/settings.ts';
 import type { Election } from '../election/election.ts';
+import type { ElectionChange } from '../election/host.ts';
 import { ELECTION_KIND, type ElectionMessage } from '../election/messages.ts';
 import type { SeedOrigin } from '../membership/context.ts';
 import type { Membership } from '../membership/membership.ts';
@@ -60,6 +61,11 @@ export class NodeDriver {
   };
   /** When a write to the state directory failed last, on the monotonic clock. */
   diskFailedUs = -Infinity;
+  /**
+   * Called inside the transition in which a lease is lost, before any message can free its name. It
+   * must not call the node.
+   */
+  beforeLoss: ((change: ElectionChange & { readonly type: 'lost' }) => void) | null = null;
   readonly #persist: (kept: PersistentState) => boolean;
   readonly #observer: ChangeObserver | null;
   readonly #timers = new Timers();
@@ -154,6 +160,7 @@ export class NodeDriver {
     const { runtime } = this;
     this.#enter(() => {
       const nowUs = runtime.elapsedUs();
+      this.dispatch.overruns.turnedUs = nowUs;
       if (message.kind !== ELECTION_KIND)
         return membership.receive(from, message as MembershipMessage, nowUs);
       const bytes = (): number => datagramOf(message, 0).length;
@@ -166,6 +173,7 @@ export class NodeDriver {
     const { membership, election, partition } = this.#cores!;
     this.#enter(() => {
       const elapsedUs = this.runtime.elapsedUs();
+      this.dispatch.overruns.turnedUs = elapsedUs;
       this.#slowHost.record(elapsedUs - this.#wakeAtUs, elapsedUs, election, (voter) =>
         voter === this.settings.name ? 0 : membership.roundTripUs(voter),
       );
@@ -224,6 +232,7 @@ export class NodeDriver {
         this.#pending.push(() => this.dispatch.membership(change, cores));
       },
       onElection: (change) => {
+        if (change.type === 'lost') this.beforeLoss?.(change);
         this.#observer?.election(change);
         this.#pending.push(() => this.dispatch.election(change, cores));
       },

@@ -107,6 +107,11 @@ const SENTENCES: Readonly<Record<string, (details: Details) => string>> = {
     `this node closed while the lease of '${election}' was still held; no other node can lead until the lease has run out`,
   'no-companion': ({ problem }) =>
     `the process that releases leases after \`kill -9\` does not run (${problem}); after a kill, the next leader has to wait until the lease has run out`,
+  'doubtful-argument': ({ message }) => String(message),
+  'blocked-too-long': ({ maxBlockMs }) =>
+    `the event loop was blocked for longer than maxBlockMs (${duration(Number(maxBlockMs))}), so this node gave up its leases and was no candidate until the loop turned again`,
+  'events-dropped': ({ count }) =>
+    `${count} events and log lines were dropped while the event loop was blocked; read the present state from the node`,
   'job-outlives-lease': ({ election, term }) =>
     `the job of '${election}' still runs although its lease has ended (term ${term})`,
 };

@@ -140,6 +140,14 @@ export interface NodeOptions extends DeprecatedOptions {
    */
   readonly onOverrun?: 'report' | 'exit';
   /**
+   * For how long the event loop may be blocked, 100 to 86,400,000. With this option the node runs in
+   * a worker thread, and keeps its leases, its vote and its membership during such a block. After a
+   * longer one its leases run out. A process that dies is replaced as fast as without the option.
+   *
+   * Default: no thread, so a block that comes close to `leaseMs` costs the leases.
+   */
+  readonly maxBlockMs?: number;
+  /**
    * The longest `leaseMs` that this voter had before, if that was longer than now. It is needed for
    * one restart only.
    */
@@ -271,6 +279,7 @@ export function settingsOf(
     receiveBufferBytes: options.receiveBufferBytes ?? null,
     replaceVoterAfterMs: options.replaceVoterAfterMs ?? 600_000,
     votersWanted: options.votersWanted ?? null,
+    maxBlockMs: options.maxBlockMs,
     membership: {
       probePeriodUs: us(probePeriodMs),
       directTimeoutMinUs: us(preset.directTimeoutMs[0]),

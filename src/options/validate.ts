@@ -161,6 +161,7 @@ const entries = {
   releaseOnExit: flag,
   crashDrainMs: millis(0, 300_000),
   onOverrun: oneOf('report', 'exit'),
+  maxBlockMs: millis(100, DAY),
   previousLeaseMs: whole(0, 300_000),
   probePeriodMs: millis(50, 60_000),
   pauseToleranceMs: millis(100, 600_000),

@@ -1,5 +1,4 @@
 import { randomBytes } from 'node:crypto';
-import { type Logger, silentLogger } from '../common/logger.ts';
 import { createRandom } from '../common/random.ts';
 import type { Runtime } from '../common/runtime.ts';
 import { LeaderClock } from '../common/leader-clock.ts';
@@ -8,40 +7,39 @@ import { uptimeUs } from './process/uptime.ts';
 /** The longest delay that `setTimeout` accepts. Later deadlines take several timeouts. */
 const SLEEP_MAX_MS = 2 ** 31 - 1;
 
+export type Clocks = Pick<Runtime, 'elapsedUs' | 'now'>;
+
 /**
  * Creates a node's access to the clocks, the timer and the random numbers of the machine.
  *
  * @param boot See `drawBoot`.
  */
-export function createRuntime(boot: number): Runtime {
-  const leaderClock = new LeaderClock();
-  const timer = createTimer();
+export function createRuntime(boot: number, clocks: Clocks = ownClocks()): Runtime {
   return {
-    elapsedUs,
-    now: () => {
-      const wallMs = Date.now();
-      const hostUptimeUs = uptimeUs();
-      const monotonicUs = elapsedUs(); // read this clock last, as `LeaderClock.read` requires
-      return {
-        elapsedUs: monotonicUs,
-        leaderUs: leaderClock.read(monotonicUs, wallMs * 1000, hostUptimeUs),
-        wallMs,
-      };
-    },
+    ...clocks,
     random: createRandom(randomBytes(4).readInt32LE(0)),
     boot,
-    wakeAt: timer,
+    wakeAt: createTimer(() => clocks.elapsedUs()),
   };
 }
 
-/** The default logger. Without it, errors of a job would go unnoticed. */
-export const errorsToStderr: Logger = {
-  ...silentLogger,
-  error: (facts, text) => console.error(`bellwether: ${text}`, facts),
-};
+/** The clocks of a node that shares them with no other thread. */
+function ownClocks(): Clocks {
+  const leaderClock = new LeaderClock();
+  return {
+    elapsedUs: monotonicUs,
+    now: () => {
+      const wallMs = Date.now();
+      const hostUptimeUs = uptimeUs();
+      const elapsedUs = monotonicUs(); // read this clock last, as `LeaderClock.read` requires
+      const leaderUs = leaderClock.read(elapsedUs, wallMs * 1000, hostUptimeUs);
+      return { elapsedUs, leaderUs, wallMs };
+    },
+  };
+}
 
 /** Reads CLOCK_MONOTONIC, which stands still while the host is suspended. */
-function elapsedUs(): number {
+function monotonicUs(): number {
   return Math.floor(performance.now() * 1000);
 }
 
@@ -52,7 +50,7 @@ function elapsedUs(): number {
  * is set again. Otherwise a flood of datagrams, each of which sets a new deadline, could put off
  * the timer for ever.
  */
-function createTimer(): Runtime['wakeAt'] {
+function createTimer(elapsedUs: () => number): Runtime['wakeAt'] {
   let timeout: NodeJS.Timeout | null = null;
   let draining: NodeJS.Immediate | null = null;
   let dueUs = Infinity;

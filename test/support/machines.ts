@@ -11,6 +11,10 @@ import { DatagramMessageTransport } from '../../src/transport/message-transport.
 import type { Transport, TransportHandlers } from '../../src/transport/transport.ts';
 import { recordEvents } from './event-log.ts';
 
+/** The project `unit-thread` runs the tests of the API again, with a thread's boundary in each node. */
+export const IS_THREADED = process.env['TEST_THREAD'] === '1';
+const MODE = IS_THREADED ? { maxBlockMs: 60_000 } : {};
+
 /**
  * The machines of our own tests: any node with any options, the real codec, and disks. Each start
  * gets the next address. A second process of a running node's name is labelled `name#start`.
@@ -44,7 +48,12 @@ export class TestMachines extends Machines {
   ): { node: ClusterNode; opened: Promise<void> } {
     this.#starts += 1;
     const address = `10.0.0.${this.#starts}:7946`;
-    const settings = settingsOf({ preset: 'loopback', ...options, name }, 'host', address, null);
+    const settings = settingsOf(
+      { preset: 'loopback', ...MODE, ...options, name },
+      'host',
+      address,
+      null,
+    );
     const persistent = this.disks.get(name) ?? null;
     const shutdown = this.shutdowns.get(name) ?? null;
     this.shutdowns.delete(name);

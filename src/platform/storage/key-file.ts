@@ -34,7 +34,7 @@ export interface KeyedNode {
  * inherit them.
  */
 let fromEnvironment: string | undefined;
-function secretInEnvironment(): string | undefined {
+export function secretInEnvironment(): string | undefined {
   fromEnvironment = process.env['BELLWETHER_KEY'] ?? fromEnvironment;
   delete process.env['BELLWETHER_KEY'];
   return fromEnvironment;

@@ -1,0 +1,91 @@
+import { ClusterNode } from '../../src/cluster-node.ts';
+import type { Runtime } from '../../src/common/runtime.ts';
+import type { LocalNode } from '../../src/node/local-node.ts';
+import type { ApplicationChannel, Notice, Order } from '../../src/thread/messages.ts';
+import { Outbox } from '../../src/thread/outbox.ts';
+import { PortServer } from '../../src/thread/port-server.ts';
+import { type RemotePort, createRemotePort } from '../../src/thread/remote-port.ts';
+import { SharedMemory } from '../../src/thread/shared-memory.ts';
+
+/**
+ * What `maxBlockMs` builds, without a thread: the same two ends, with queues of cloned messages
+ * between them. The messages move in microtasks, so a call that needs no other node still needs no
+ * virtual time.
+ */
+export class VirtualThread {
+  /** What the application gets. */
+  readonly node: ClusterNode;
+  readonly #port: RemotePort;
+  readonly #server: PortServer;
+  #orders: Order[] = [];
+  #notices: Notice[] = [];
+  #timer: { readonly localUs: number; readonly wake: () => void } | null = null;
+  #isScheduled = false;
+  /** The application gets no notices and no timers. */
+  isBlocked = false;
+  /** The node gets no orders, as when its thread is behind. */
+  isStalled = false;
+
+  constructor(local: LocalNode, maxBlockMs: number) {
+    const memory = new SharedMemory(new ArrayBuffer(SharedMemory.BYTES));
+    const post = (notice: Notice): void => {
+      this.#notices.push(structuredClone(notice));
+      this.schedule();
+    };
+    this.#server = new PortServer(local, maxBlockMs, new Outbox({ post }, memory), memory);
+    const channel: ApplicationChannel = {
+      send: (order) => {
+        this.#orders.push(structuredClone(order));
+        this.schedule();
+      },
+      ask: (question) => {
+        this.#obey();
+        return structuredClone(this.#server.answer(structuredClone(question)));
+      },
+      take: () => this.#notices.splice(0),
+      close: () => {},
+    };
+    const runtime: Runtime = {
+      ...local.runtime,
+      wakeAt: (localUs, wake) =>
+        void (this.#timer = localUs === Infinity ? null : { localUs, wake }),
+    };
+    const { settings, logger } = local;
+    this.#port = createRemotePort({ settings, maxBlockMs, runtime, logger, channel, memory });
+    this.node = new ClusterNode(this.#port, local);
+  }
+
+  /** When the application's timer is due, on the clock of its process. */
+  get wakeAtUs(): number {
+    return this.isBlocked ? Infinity : (this.#timer?.localUs ?? Infinity);
+  }
+
+  wake(): void {
+    const timer = this.#timer;
+    this.#timer = null;
+    timer?.wake();
+  }
+
+  /** Moves the messages that wait. Call this after a block or a stall has ended. */
+  schedule(): void {
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    void Promise.resolve().then(() => {
+      this.#isScheduled = false;
+      if (!this.isStalled) this.#obey();
+      if (!this.isBlocked && this.#notices.length > 0) this.#port.receive([]);
+    });
+  }
+
+  /** Ends the node's side without a word, and tells the application's side what a worker would. */
+  die(reason: string): void {
+    this.#port.fail(reason);
+    this.node.halt();
+  }
+
+  #obey(): void {
+    const orders = this.#orders;
+    this.#orders = [];
+    for (const order of orders) this.#server.obey(order);
+  }
+}

@@ -1,0 +1,121 @@
+import { MessageChannel, type MessagePort, receiveMessageOnPort } from 'node:worker_threads';
+import type {
+  Answer,
+  ApplicationChannel,
+  NodeChannel,
+  Notice,
+  Order,
+  Question,
+} from '../../thread/messages.ts';
+
+/** One end of the connection between the two threads. */
+export interface ChannelEnd {
+  /** Orders and questions in one direction, lists of notices in the other. */
+  readonly messages: MessagePort;
+  /** Answers have a port of their own, so that a caller can take one before earlier notices. */
+  readonly answers: MessagePort;
+  /** The number of the last question that was answered, or `GONE`. */
+  readonly answered: Int32Array;
+}
+
+const GONE = -1;
+/** The wait is counted in slices, so that a stop of the whole process costs only one of them. */
+const SLICE_MS = 100;
+const SLICES_MAX = 100;
+/** How many lists of notices are taken at once. The node may post faster than they are read. */
+const LISTS_MAX = 1_000;
+
+export function createChannel(): readonly [application: ChannelEnd, node: ChannelEnd] {
+  const messages = new MessageChannel();
+  const answers = new MessageChannel();
+  const answered = new Int32Array(new SharedArrayBuffer(4));
+  return [
+    { messages: messages.port1, answers: answers.port1, answered },
+    { messages: messages.port2, answers: answers.port2, answered },
+  ];
+}
+
+export function applicationChannel({
+  messages,
+  answers,
+  answered,
+}: ChannelEnd): ApplicationChannel {
+  let questions = 0;
+  const waitFor = (id: number): boolean => {
+    for (let slices = 0; slices < SLICES_MAX; slices += 1) {
+      const last = Atomics.load(answered, 0);
+      if (last === id || last === GONE) return last === id;
+      Atomics.wait(answered, 0, last, SLICE_MS);
+    }
+    return false;
+  };
+  return {
+    send: (order) => messages.postMessage(order),
+    ask: (question) => {
+      const id = (questions = (questions + 1) % 2 ** 31);
+      messages.postMessage([...question, id]);
+      if (!waitFor(id)) return null;
+      // Answers that came too late for their callers are still in the port.
+      for (;;) {
+        const [of, answer] = receiveMessageOnPort(answers)!.message as [number, Answer];
+        if (of === id) return answer;
+      }
+    },
+    take: () => {
+      const notices: Notice[] = [];
+      for (let lists = 0; lists < LISTS_MAX; lists += 1) {
+        const list = receiveMessageOnPort(messages)?.message as Notice[] | undefined;
+        if (list === undefined) break;
+        for (const notice of list) notices.push(notice);
+      }
+      return notices;
+    },
+    close: () => {
+      messages.close();
+      answers.close();
+    },
+  };
+}
+
+interface Server {
+  obey(order: Order): void;
+  answer(question: Question): Answer;
+}
+
+/** The node's end. It posts the notices of one step as one message. */
+export class NodeEnd implements NodeChannel {
+  readonly #end: ChannelEnd;
+  #notices: Notice[] = [];
+
+  constructor(end: ChannelEnd) {
+    this.#end = end;
+    process.on('exit', () => this.#markAnswered(GONE));
+  }
+
+  post(notice: Notice): void {
+    if (this.#notices.push(notice) === 1) queueMicrotask(this.flush);
+  }
+
+  readonly flush = (): void => {
+    const notices = this.#notices;
+    if (notices.length === 0) return;
+    this.#notices = [];
+    this.#end.messages.postMessage(notices);
+  };
+
+  serve(server: Server): void {
+    this.#end.messages.on('message', (message: Order | readonly [...Question, id: number]) => {
+      if (message[0] !== 'view') return server.obey(message);
+      const [kind, method, args, id] = message;
+      const answer = server.answer([kind, method, args]);
+      this.flush();
+      this.#end.answers.postMessage([id, answer]);
+      this.#markAnswered(id);
+    });
+  }
+
+  #markAnswered(id: number): void {
+    Atomics.store(this.#end.answered, 0, id);
+    Atomics.notify(this.#end.answered, 0);
+  }
+}

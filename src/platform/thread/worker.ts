@@ -1,0 +1,50 @@
+import { Worker } from 'node:worker_threads';
+import { BellwetherError } from '../../common/errors.ts';
+import { messageOf } from '../../common/guard.ts';
+import type { NodeOptions, NodeSettings } from '../../options/options.ts';
+import type { PackedError } from '../../thread/messages.ts';
+import { secretInEnvironment } from '../storage/key-file.ts';
+import type { ChannelEnd } from './channel.ts';
+
+/** What `embedded/node.ts` gets. */
+export interface ThreadData {
+  readonly settings: NodeSettings;
+  readonly options: Omit<NodeOptions, 'logger' | 'signal'>;
+  readonly maxBlockMs: number;
+  readonly boot: number;
+  readonly memory: SharedArrayBuffer;
+  readonly end: ChannelEnd;
+}
+
+/** The thread's only message to its parent: the error with which the node did not open, or null. */
+export type StartReport = PackedError | 'signal' | null;
+
+/** The node's garbage is short-lived. With V8's default, the thread would take up to 48 MB for it. */
+const YOUNG_GENERATION_MB = 3;
+
+/** Starts the node's thread. Its code is loaded only now, so other services never parse it. */
+export async function startWorker(data: ThreadData): Promise<Worker> {
+  const { source } = await import('#embedded/node');
+  // The flags and NODE_OPTIONS may preload modules, such as a tracer, into every thread.
+  const keys = secretInEnvironment();
+  const { NODE_OPTIONS: _, ...env } = process.env;
+  return new Worker(source, {
+    eval: true,
+    name: `bellwether ${data.settings.name}`,
+    execArgv: [],
+    env: keys === undefined ? env : { ...env, BELLWETHER_KEY: keys },
+    resourceLimits: { maxYoungGenerationSizeMb: YOUNG_GENERATION_MB },
+    workerData: data,
+    transferList: [data.end.messages, data.end.answers],
+  });
+}
+
+export function cannotStart(cause: unknown): BellwetherError {
+  const problem = `maxBlockMs cannot be used here, because its thread does not start: ${messageOf(cause)}`;
+  return new BellwetherError(
+    'ERR_OPTIONS',
+    `Bad option: ${problem}`,
+    { problems: [problem] },
+    { cause },
+  );
+}

@@ -1,0 +1,158 @@
+import { optionsError } from './options/election-options.ts';
+import { isLoopback, portOf } from './common/address.ts';
+import type { Logger } from './common/logger.ts';
+import type { Runtime } from './common/runtime.ts';
+import { BellwetherError } from './common/errors.ts';
+import { assertFounded } from './deprecated/founding.ts';
+import { withGivenVoters } from './node/join-errors.ts';
+import { ms } from './common/clocks.ts';
+import { Discovery } from './platform/discovery/discovery.ts';
+import { PACKET_BUDGET_MIN } from './membership/limits.ts';
+import { ClusterNode } from './cluster-node.ts';
+import { Keys } from './platform/storage/key-file.ts';
+import type { NodeOptions, NodeSettings } from './options/options.ts';
+import { OwnAddress } from './platform/network/own-address.ts';
+import { StateDirectory } from './platform/storage/state-directory.ts';
+import { type ReleaseDatagrams, startCompanion } from './platform/process/companion.ts';
+import { updateReleaseDatagrams } from './platform/process/release-datagrams.ts';
+import { releaseOnExit } from './platform/process/release-on-exit.ts';
+import { VoterStateFile } from './platform/storage/voter-state-file.ts';
+import { LOCAL_NETWORK, Seeds } from './platform/network/seeds.ts';
+import type { Transport } from './transport/transport.ts';
+import { Zones } from './transport/zones.ts';
+import { SEAL_BYTES } from './transport/sealing/seal.ts';
+import { Watchdog } from './platform/process/watchdog.ts';
+import { warnOfNoVoters, warnOfSilence } from './platform/network/silence-warning.ts';
+import { startWatchdogThread } from './platform/process/watchdog-thread.ts';
+import { DatagramMessageTransport } from './transport/message-transport.ts';
+
+/** What the caller of `startNode` chooses. */
+export interface NodeParts {
+  readonly runtime: Runtime;
+  readonly logger: Logger;
+  readonly transportOf: (settings: NodeSettings, zones: Zones) => Transport;
+  /** Gets the node before it joins. */
+  readonly beforeOpen: (node: ClusterNode) => void;
+  /**
+   * For a caller that has a process of its own to release this node's leases. Gets the datagrams
+   * that this process must send.
+   */
+  readonly keepReleaseDatagrams: ((releaseDatagrams: ReleaseDatagrams) => void) | null;
+}
+
+/**
+ * Reduces the size of the packets that the protocols write, because sealing makes them longer.
+ *
+ * @throws BellwetherError `ERR_OPTIONS` if too little is left.
+ */
+function withRoomForSeal(settings: NodeSettings): NodeSettings {
+  const packetBudget = settings.membership.packetBudget - SEAL_BYTES;
+  if (packetBudget < PACKET_BUDGET_MIN)
+    throw optionsError(
+      `packetBudgetBytes must be at least ${PACKET_BUDGET_MIN + SEAL_BYTES} with a key; it is ${settings.membership.packetBudget}`,
+    );
+  return {
+    ...settings,
+    membership: { ...settings.membership, packetBudget },
+    election: { ...settings.election, packetBudget },
+  };
+}
+
+/**
+ * Builds a node from the platform's parts, and joins the cluster. With `maxBlockMs` this runs in the
+ * node's thread, so it must not call the user's code.
+ */
+export async function startNode(
+  settings: NodeSettings,
+  options: Omit<NodeOptions, 'logger' | 'signal'>,
+  { runtime, logger, transportOf, beforeOpen, keepReleaseDatagrams }: NodeParts,
+): Promise<ClusterNode> {
+  const keys = await Keys.find(options, settings.cluster);
+  const roomy = keys === null ? settings : withRoomForSeal(settings);
+  const directory =
+    options.stateDir === undefined
+      ? null
+      : await StateDirectory.open(options.stateDir, settings, logger);
+  const state =
+    options.stateDir === undefined
+      ? null
+      : new VoterStateFile(options.stateDir, settings.cluster, settings.name, logger);
+  const election = { ...roomy.election };
+  const zones = new Zones(settings.zone ?? null);
+  const unsealed = transportOf(settings, zones);
+  const transport = keys === null ? unsealed : keys.seal(unsealed, options.sealing ?? 'require');
+  const wire = new DatagramMessageTransport(transport, settings.cluster, logger);
+  const node = new ClusterNode({ ...roomy, election }, wire, runtime, logger, state);
+  beforeOpen(node);
+  if (directory !== null && directory.exposure !== null)
+    node.driver.events.warn('state-dir-exposed', { ...directory.exposure });
+  node.on('closed', () => void directory?.close());
+  const remembered = directory?.peers ?? null;
+  const seeds = new Seeds(options.seeds ?? [], remembered, logger);
+  node.driver.originOf = (address) => seeds.originOf(address);
+  const ownAddress = new OwnAddress(settings, seeds, zones, logger);
+  const isDiscovering =
+    options.discover ??
+    (keys !== null && (options.seeds ?? []).length === 0 && !isLoopback(settings.bind));
+  const discovery = isDiscovering ? new Discovery(settings, seeds, zones, node) : null;
+  const addresses = await seeds.find();
+  await node.open(addresses, seeds.unresolved, async (bound) => {
+    node.on('started', () => discovery?.start(portOf(bound)));
+    const address = await ownAddress.find(bound);
+    if (state !== null) {
+      // Only now is the port free, so the last process of this node has usually ended.
+      election.persistent = withGivenVoters(state.read(), election.founded, options.stateDir!);
+      const { name, role } = settings;
+      if (role === 'observer' && election.persistent?.configuration.voters.includes(name) === true)
+        throw optionsError(
+          `role is observer, which does not vote, but ${name} is a voter; first take its vote away: bellwether voters remove ${name}`,
+        );
+      election.shutdown = state.takeShutdown();
+    }
+    return address;
+  });
+  if (state?.isReplaced === true) {
+    // This node has answered nobody yet, and would forget what the last process has confirmed.
+    node.halt();
+    await wire.close();
+    node.driver.events.emit('closed', { reason: 'the state directory is in use' });
+    throw new BellwetherError(
+      'ERR_STATE',
+      `the last process of this node still used the state directory ${options.stateDir} when this one started; start this node again`,
+      { directory: options.stateDir! },
+    );
+  }
+  try {
+    if (options.bootstrapExpect !== undefined) await assertFounded(node.driver);
+    if (options.onOverrun === 'exit') {
+      const thread = await startWatchdogThread();
+      if (node.isClosed) thread.stop();
+      else new Watchdog(node, thread, ms(settings.election.renewUs) / 5);
+    }
+  } catch (error) {
+    await node.close(); // the caller never gets this node, so nothing else would close it
+    throw error;
+  }
+  if (node.isClosed) return node; // it was refused meanwhile, and the rest would never end
+  remembered?.follow(node);
+  if (keys?.exposedFile != null)
+    node.driver.events.warn('key-file-exposed', { file: keys.exposedFile });
+  if (keys !== null) keys.follow(node);
+  else if (!isLoopback(settings.bind)) node.driver.events.warn('no-key', {});
+  if (options.sealing === 'accept' || options.sealing === 'send')
+    node.driver.events.warn('unsealed', { sealing: options.sealing });
+  const crashDrainMs = Math.ceil(options.crashDrainMs ?? ms(settings.election.stopBeforeUs));
+  const releasesAll = options.releaseOnExit === true;
+  releaseOnExit(node);
+  const keep = keepReleaseDatagrams ?? (releasesAll ? startCompanion(node) : null);
+  if (keep !== null) updateReleaseDatagrams(node, { wire, zones, drainMs: crashDrainMs, keep });
+  seeds.follow(node);
+  ownAddress.follow(node);
+  warnOfNoVoters(node, directory?.othersFiles ?? []);
+  warnOfSilence(
+    node,
+    [...(options.seeds ?? addresses), ...(isDiscovering ? [LOCAL_NETWORK] : [])],
+    () => seeds.unresolved,
+  );
+  return node;
+}

@@ -1,0 +1,149 @@
+import { BellwetherError, type ErrorCode, type ErrorDetails } from '../common/errors.ts';
+import { messageOf } from '../common/guard.ts';
+import type { Logger } from '../common/logger.ts';
+import type { PartChange } from '../election/per-partition/part-claim.ts';
+import type { NodeEvents } from '../node/events.ts';
+import type { LeaderInfo } from '../node/leader-info.ts';
+import type { Loss, NodeCommands, NodeRequests, NodeViews } from '../node/port.ts';
+import type { Slot } from './shared-memory.ts';
+
+/** The argument must name every method of `Calls`, so the compiler reports a missing one. */
+const namesOf = <Calls>(all: Record<keyof Calls, 0>): readonly (keyof Calls)[] =>
+  Object.keys(all) as (keyof Calls)[];
+
+export const COMMANDS = namesOf<NodeCommands>({
+  campaign: 0,
+  withdraw: 0,
+  setPriority: 0,
+  setAtWork: 0,
+  resign: 0,
+  jobEnded: 0,
+  requireHigherTerm: 0,
+  follow: 0,
+  wantEvent: 0,
+  beginClosing: 0,
+});
+
+export const VIEWS = namesOf<NodeViews>({
+  members: 0,
+  self: 0,
+  state: 0,
+  voters: 0,
+  health: 0,
+  metrics: 0,
+  explain: 0,
+  knownLeader: 0,
+  isFollowed: 0,
+  successor: 0,
+  termOf: 0,
+  hasQuorum: 0,
+  voterClocks: 0,
+  setShare: 0,
+  setTags: 0,
+  setPayload: 0,
+  forceVoters: 0,
+  campaignInPart: 0,
+  releaseInPart: 0,
+  leaderInPart: 0,
+  releaseAtExit: 0,
+});
+
+export const REQUESTS = namesOf<NodeRequests>({
+  save: 0,
+  saved: 0,
+  confirm: 0,
+  prepareHandover: 0,
+  changeVoters: 0,
+  leave: 0,
+});
+
+/** These views keep their last value when the node has stopped. A closed stand-in answers others. */
+export const KEPT_VIEWS = ['members', 'self', 'state', 'voters', 'health', 'metrics'] as const;
+export type KeptViews = Partial<Record<keyof NodeViews, unknown>>;
+
+export type Question = readonly ['view', method: keyof NodeViews, args: unknown[]];
+
+export type Order =
+  | readonly ['command', method: keyof NodeCommands, args: unknown[]]
+  /** `signalAt`: which argument was an AbortSignal; −1: none. */
+  | readonly ['request', method: keyof NodeRequests, args: unknown[], id: number, signalAt: number]
+  | readonly ['abort', id: number];
+
+/** A structured clone of an error would lose its class and its properties. */
+export interface PackedError {
+  readonly message: string;
+  readonly stack: string | undefined;
+  readonly code: unknown;
+  /** Only a `BellwetherError` has them. */
+  readonly details: ErrorDetails | undefined;
+  readonly cause: PackedError | 'signal' | undefined;
+}
+
+export type Outcome =
+  | readonly ['value', unknown]
+  /** `signal`: the reason of the call's signal, which stays with the application. */
+  | readonly ['error', PackedError | 'signal'];
+
+/** `same`: the very object that this view returned last, such as an unchanged list of members. */
+export type Answer = Outcome | readonly ['same'];
+
+export type Notice =
+  | readonly ['elected', name: string, term: number, slot: Slot]
+  | readonly ['lost', name: string, term: number, loss: Loss, leaseEndUs: number]
+  | readonly ['ended', name: string, term: number]
+  | readonly ['refused', name: string, error: PackedError | 'signal']
+  | readonly ['part', change: PartChange]
+  | readonly ['leader', name: string, leader: LeaderInfo]
+  | readonly ['dismissed']
+  | readonly ['halted', views: KeptViews]
+  | readonly ['settled', id: number, outcome: Outcome]
+  | readonly ['event', event: keyof NodeEvents, payload: unknown]
+  | readonly [
+      'log',
+      level: keyof Logger,
+      facts: object,
+      text: string,
+      err?: PackedError | 'signal',
+    ];
+
+/** The application's end. Orders and questions reach the node in the order of their calls. */
+export interface ApplicationChannel {
+  send(order: Order): void;
+  /** Waits for the node. @returns Null if it does not answer. */
+  ask(question: Question): Answer | null;
+  /** Takes the notices that have arrived, without waiting. */
+  take(): Notice[];
+  close(): void;
+}
+
+/** The node's end. */
+export interface NodeChannel {
+  /** May collect the notices of one step. They arrive before the answer to a later question. */
+  post(notice: Notice): void;
+}
+
+export function packError(error: unknown, signal?: AbortSignal): PackedError | 'signal' {
+  if (signal?.aborted === true && error === signal.reason) return 'signal';
+  const { stack, code, cause } = Object(error) as Partial<BellwetherError>;
+  return {
+    message: messageOf(error),
+    stack,
+    code,
+    details: error instanceof BellwetherError ? error.details : undefined,
+    cause: cause === undefined ? undefined : packError(cause, signal),
+  };
+}
+
+export function unpackError(packed: PackedError | 'signal', signal?: AbortSignal): unknown {
+  if (packed === 'signal') return signal?.reason;
+  const { message, stack, code, details, cause } = packed;
+  const options = cause === undefined ? {} : { cause: unpackError(cause, signal) };
+  if (details !== undefined)
+    return new BellwetherError(code as ErrorCode, message, details, options);
+  // This error was not meant for the user, so the place where it was thrown matters.
+  return Object.assign(new Error(message, options), { stack }, code === undefined ? {} : { code });
+}
+
+/** Calls a method of the node by its name. */
+export const call = <Calls>(node: Calls, method: keyof Calls, args: readonly unknown[]): unknown =>
+  (node[method] as (...all: readonly unknown[]) => unknown).apply(node, [...args]);

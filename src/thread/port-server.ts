@@ -1,0 +1,122 @@
+import type { Logger } from '../common/logger.ts';
+import { EVENT_NAMES, type NodeEvents } from '../node/events.ts';
+import type { LocalNode } from '../node/local-node.ts';
+import { LeasePublisher } from './lease-publisher.ts';
+import {
+  type Answer,
+  KEPT_VIEWS,
+  type KeptViews,
+  type Order,
+  type Outcome,
+  type Question,
+  call,
+  packError,
+} from './messages.ts';
+import type { Outbox } from './outbox.ts';
+import type { SharedMemory } from './shared-memory.ts';
+
+/** The application's side acts on these events, and they are rare. */
+const NEVER_DROPPED: readonly (keyof NodeEvents)[] = ['started', 'voters', 'closed'];
+
+/** A logger for the node's side, which passes each line to the application's logger. */
+export function forwardingLogger(outbox: Outbox): Logger {
+  const at =
+    (level: keyof Logger) =>
+    ({ err, ...facts }: { readonly err?: unknown }, text: string): void => {
+      // Cloned here, where a field that cannot be cloned costs one line and not a whole batch.
+      const line = ['log', level, structuredClone(facts), text] as const;
+      outbox.postOrDrop(err === undefined ? line : [...line, packError(err)]);
+    };
+  return { debug: at('debug'), info: at('info'), warn: at('warn'), error: at('error') };
+}
+
+/** Serves a node to a `RemotePort`. It takes the place of the application in the node's thread. */
+export class PortServer {
+  readonly #node: LocalNode;
+  readonly #outbox: Outbox;
+  readonly #aborts = new Map<number, AbortController>();
+  readonly #lastAnswers = new Map<string, unknown>();
+
+  constructor(node: LocalNode, maxBlockMs: number, outbox: Outbox, memory: SharedMemory) {
+    this.#node = node;
+    this.#outbox = outbox;
+    const { driver, events } = node;
+    const leases = new LeasePublisher(driver, memory);
+    const leaseEnds = new Map<string, number>();
+    driver.beforeLoss = ({ name, term, reason, leaseEndUs }) => {
+      leases.lose(name, reason);
+      if (driver.dispatch.announced.get(name) === term) leaseEnds.set(name, leaseEndUs);
+    };
+    node.attach({
+      onElected: (name, term) => outbox.post(['elected', name, term, leases.open(name)]),
+      onLost: (name, term, loss) => {
+        outbox.post(['lost', name, term, loss, leaseEnds.get(name)!]);
+        leaseEnds.delete(name);
+      },
+      onEnded: (name, term) => outbox.post(['ended', name, term]),
+      onRefused: (name, error) => outbox.post(['refused', name, packError(error)]),
+      onPartChange: (change) => {
+        if (change.type !== 'leader') outbox.post(['part', change]);
+      },
+      onLeader: (name, leader) => outbox.postLeader(name, leader),
+      onDismissed: () => outbox.post(['dismissed']),
+      onHalted: () => {
+        leases.loseAll();
+        outbox.post(['halted', this.#lastViews()]);
+      },
+    });
+    for (const event of EVENT_NAMES) {
+      const post = NEVER_DROPPED.includes(event) ? 'post' : 'postOrDrop';
+      events.on(event, (payload) => outbox[post](['event', event, payload]));
+    }
+    driver.afterRun(() => {
+      const count = outbox.resume();
+      if (count > 0) events.warn('events-dropped', { count });
+    });
+    node.watchApplication(maxBlockMs, () => memory.beatUs);
+  }
+
+  obey(order: Order): void {
+    switch (order[0]) {
+      case 'command':
+        call(this.#node, order[1], order[2]);
+        return this.#outbox.makeRoomFor(this.#node.namesInUse);
+      case 'request':
+        return void this.#serve(order);
+      case 'abort':
+        return this.#aborts.get(order[1])?.abort();
+    }
+  }
+
+  answer([, method, args]: Question): Answer {
+    try {
+      const value = call(this.#node, method, args);
+      if (typeof value === 'object' && value === this.#lastAnswers.get(method)) return ['same'];
+      this.#lastAnswers.set(method, value);
+      return ['value', value];
+    } catch (error) {
+      return ['error', packError(error)];
+    }
+  }
+
+  async #serve([, method, args, id, signalAt]: Order & { readonly 0: 'request' }): Promise<void> {
+    const abort = signalAt < 0 ? undefined : new AbortController();
+    if (abort !== undefined) {
+      this.#aborts.set(id, abort);
+      args[signalAt] = abort.signal;
+    }
+    let outcome: Outcome;
+    try {
+      outcome = ['value', await call(this.#node, method, args)];
+    } catch (error) {
+      outcome = ['error', packError(error, abort?.signal)];
+    }
+    this.#aborts.delete(id);
+    this.#outbox.post(['settled', id, outcome]);
+  }
+
+  #lastViews(): KeptViews {
+    if (!this.#node.driver.isOpen) return {};
+    return Object.fromEntries(KEPT_VIEWS.map((view) => [view, call(this.#node, view, [])]));
+  }
+}

@@ -1,0 +1,118 @@
+import { BellwetherError } from '../common/errors.ts';
+import type { Member } from '../common/member.ts';
+import type { NodeCalls, NodeRequests, NodeViews } from '../node/port.ts';
+import { signal as signalRule } from '../options/arguments.ts';
+import {
+  type ApplicationChannel,
+  COMMANDS,
+  type KeptViews,
+  type Outcome,
+  REQUESTS,
+  VIEWS,
+  call,
+  unpackError,
+} from './messages.ts';
+
+interface Pending {
+  settle(outcome: Outcome): void;
+  /** Lets another node answer. */
+  redirect(node: NodeCalls): void;
+}
+
+/** Members are frozen, and a clone is not. */
+export const freezeMember = (member: Member): Member => (
+  Object.freeze(member.tags),
+  Object.freeze(member)
+);
+
+const isSignal = (value: unknown): boolean =>
+  typeof value === 'object' && signalRule(value) === null;
+
+/** Turns calls into messages to the node, and its answers into results. */
+export class RemoteCalls {
+  readonly calls: NodeCalls;
+  readonly #channel: ApplicationChannel;
+  readonly #pending = new Map<number, Pending>();
+  #lastAnswers: KeptViews = {};
+  #requests = 0;
+  /** Answers all calls once the node has stopped. */
+  #standIn: NodeCalls | null = null;
+
+  constructor(channel: ApplicationChannel) {
+    this.#channel = channel;
+    const methods = <M extends string>(
+      names: readonly M[],
+      forward: (method: M, args: unknown[]) => unknown,
+    ): [M, unknown][] => names.map((name) => [name, (...args: unknown[]) => forward(name, args)]);
+    this.calls = Object.fromEntries([
+      ...methods(COMMANDS, (method, args) => {
+        if (this.#standIn === null) channel.send(['command', method, args]);
+      }),
+      ...methods(VIEWS, (method, args) => this.#view(method, args)),
+      ...methods(REQUESTS, (method, args) => this.#request(method, args)),
+    ]) as unknown as NodeCalls;
+  }
+
+  settle(id: number, outcome: Outcome): void {
+    this.#pending.get(id)?.settle(outcome);
+  }
+
+  /** From now on, `standIn` answers, except for the views whose last value is known. */
+  stop(standIn: NodeCalls, views: KeptViews): void {
+    const { members, self } = this.#lastAnswers;
+    this.#standIn = standIn;
+    this.#lastAnswers = { members, self };
+    for (const view of VIEWS) if (view in views) this.#keep(view, views[view]);
+  }
+
+  /** Call this after `stop`, when no more answers can come. */
+  end(): void {
+    for (const pending of this.#pending.values()) pending.redirect(this.#standIn!);
+  }
+
+  #view(method: keyof NodeViews, args: unknown[]): unknown {
+    if (this.#standIn !== null)
+      return this.#lastAnswers[method] ?? call(this.#standIn, method, args);
+    const answer = this.#channel.ask(['view', method, args]);
+    if (answer === null)
+      throw new BellwetherError('ERR_CLOSED', "the node's thread does not answer");
+    if (answer[0] === 'error') throw unpackError(answer[1]);
+    if (answer[0] === 'value') this.#keep(method, answer[1]);
+    return this.#lastAnswers[method];
+  }
+
+  #keep(view: keyof NodeViews, value: unknown): void {
+    if (view === 'members') Object.freeze(value as Member[]).forEach(freezeMember);
+    if (view === 'self') freezeMember(value as Member);
+    this.#lastAnswers[view] = value;
+  }
+
+  #request(method: keyof NodeRequests, args: unknown[]): unknown {
+    if (this.#standIn !== null) return call(this.#standIn, method, args);
+    return new Promise((resolve, reject) => {
+      const signalAt = args.findIndex(isSignal);
+      const signal = args[signalAt] as AbortSignal | undefined;
+      if (signal?.aborted === true) return reject(signal.reason);
+      const id = (this.#requests += 1);
+      const plain = signal === undefined ? args : args.with(signalAt, null);
+      this.#channel.send(['request', method, plain, id, signalAt]);
+      const abort = (): void => this.#channel.send(['abort', id]);
+      signal?.addEventListener('abort', abort, { once: true });
+      const forget = (): void => {
+        this.#pending.delete(id);
+        signal?.removeEventListener('abort', abort);
+      };
+      this.#pending.set(id, {
+        settle: (outcome) => {
+          forget();
+          if (outcome[0] === 'value') resolve(outcome[1]);
+          else reject(unpackError(outcome[1], signal));
+        },
+        redirect: (node) => {
+          forget();
+          resolve(call(node, method, args));
+        },
+      });
+    });
+  }
+}

@@ -1,0 +1,296 @@
+import { ms, us } from '../common/clocks.ts';
+import type { BellwetherError } from '../common/errors.ts';
+import { GuardedLogger, type Logger } from '../common/logger.ts';
+import type { Runtime } from '../common/runtime.ts';
+import type { LostReason } from '../election/host.ts';
+import { beatPeriodMs } from '../node/block-watch.ts';
+import { Events, type NodeEvents } from '../node/events.ts';
+import { LateLosses } from '../node/late-losses.ts';
+import type { Loss, NodeCalls, NodeHandlers, NodePort } from '../node/port.ts';
+import { Timers } from '../node/timers.ts';
+import { Arguments } from '../options/arguments.ts';
+import type { NodeSettings } from '../options/options.ts';
+import { closedNode } from './closed-node.ts';
+import { readLease } from './lease-reader.ts';
+import { type ApplicationChannel, type KeptViews, type Notice, unpackError } from './messages.ts';
+import { RemoteCalls, freezeMember } from './remote-calls.ts';
+import type { SharedMemory, Slot } from './shared-memory.ts';
+
+/** As in `PendingChanges`: a listener may read a lease, which delivers the next notice. */
+const NESTED_MAX = 32;
+
+interface Parts {
+  readonly settings: NodeSettings;
+  readonly maxBlockMs: number;
+  /** Its clocks must be those of the node. Its timer is the application's own. */
+  readonly runtime: Runtime;
+  readonly logger: Logger;
+  readonly channel: ApplicationChannel;
+  readonly memory: SharedMemory;
+}
+
+/** The port to a node in another thread. Call `receive` when notices arrive. */
+export type RemotePort = NodePort & Pick<RemoteNode, 'receive' | 'fail'>;
+
+export function createRemotePort(parts: Parts): RemotePort {
+  const remote = new RemoteCalls(parts.channel);
+  const node = new RemoteNode(parts, remote);
+  const forwarded = Object.entries(remote.calls).filter(([method]) => !(method in node));
+  return Object.assign(node, Object.fromEntries(forwarded) as unknown as NodeCalls);
+}
+
+/** What the application's thread keeps for itself: listeners, timers, and the leases it holds. */
+class RemoteNode {
+  readonly settings: NodeSettings;
+  readonly runtime: Runtime;
+  readonly logger: GuardedLogger;
+  readonly events: Events;
+  readonly check: Arguments;
+  readonly closing = new AbortController();
+  isClosed = false;
+  readonly #channel: ApplicationChannel;
+  readonly #memory: SharedMemory;
+  readonly #remote: RemoteCalls;
+  readonly #calls: NodeCalls;
+  readonly #timers = new Timers();
+  readonly #beatUs: number;
+  readonly #leases = new Map<string, { readonly term: number; readonly slot: Slot }>();
+  readonly #overruns = new LateLosses();
+  /** How late the application has learned of the last loss. The event follows that notice. */
+  #lastLoss: { readonly name: string; readonly overrunMs: number } | null = null;
+  #handlers: NodeHandlers | null = null;
+  #notices: Notice[] = [];
+  #next = 0;
+  #delivered = 0;
+  #nested = 0;
+  #hasEnded = false;
+
+  constructor(
+    { settings, maxBlockMs, runtime, logger, channel, memory }: Parts,
+    remote: RemoteCalls,
+  ) {
+    this.settings = settings;
+    this.runtime = runtime;
+    this.logger = GuardedLogger.of(logger);
+    this.events = new Events(this.logger);
+    this.check = new Arguments(this.events.doubt);
+    this.#channel = channel;
+    this.#memory = memory;
+    this.#remote = remote;
+    this.#calls = remote.calls;
+    this.#beatUs = us(beatPeriodMs(settings, maxBlockMs));
+    this.#pulse();
+  }
+
+  attach(handlers: NodeHandlers): void {
+    this.#handlers = handlers;
+  }
+
+  // ── time ──
+
+  setTimer(afterMs: number, callback: () => void): () => void {
+    const cancel = this.#timers.set(this.runtime.elapsedUs() + us(afterMs), callback);
+    this.#setWakeUp();
+    return cancel;
+  }
+
+  beat(): void {
+    this.#memory.beatUs = this.runtime.elapsedUs();
+  }
+
+  #setWakeUp(): void {
+    this.runtime.wakeAt(this.isClosed ? Infinity : this.#timers.nextDeadlineUs, this.#onTimer);
+  }
+
+  readonly #onTimer = (): void => {
+    try {
+      this.receive([]); // as in one thread, a loss comes before any timer
+      if (!this.isClosed) this.#timers.advance(this.runtime.elapsedUs());
+    } finally {
+      this.#setWakeUp();
+    }
+  };
+
+  /** Beats, and aborts the signals in time even if the node's thread has stalled. */
+  #pulse(): void {
+    this.beat();
+    let waitUs = this.#beatUs;
+    if (this.#leases.size > 0) {
+      // Later than the node would, so that it usually reports the loss itself.
+      const stopUs = this.#memory.earliestEndUs - this.settings.election.stopBeforeUs / 2;
+      const leftUs = stopUs - this.runtime.now().leaderUs;
+      if (leftUs > 0) waitUs = Math.min(waitUs, leftUs);
+      else {
+        for (const name of this.#leases.keys()) this.isHeld(name);
+        waitUs = Math.min(waitUs, this.settings.election.stopBeforeUs / 2);
+      }
+    }
+    this.setTimer(ms(waitUs), () => this.#pulse());
+  }
+
+  // ── leases ──
+
+  isHeld(name: string): boolean {
+    return this.remainingMs(name) > 0;
+  }
+
+  remainingMs(name: string): number {
+    const lease = this.#leases.get(name);
+    if (lease === undefined) return -Infinity;
+    const { stopBeforeUs } = this.settings.election;
+    const reading = readLease(this.#memory, lease.slot, this.runtime, stopBeforeUs);
+    if (typeof reading === 'number') return reading;
+    this.catchUp();
+    if (this.#leases.get(name) === lease) {
+      // The node has not reported it yet. A lease that was seen as lost must stay lost.
+      this.resign(name, lease.term, reading.reason, null);
+      this.#handlers?.onLost(name, lease.term, reading);
+    }
+    return -Infinity;
+  }
+
+  resign(name: string, term: number, reason: LostReason, to: string | null): void {
+    if (this.#leases.get(name)?.term === term) this.#leases.delete(name);
+    this.#calls.resign(name, term, reason, to);
+  }
+
+  #onElected(name: string, term: number, slot: Slot): void {
+    const { stopBeforeUs } = this.settings.election;
+    const reading = readLease(this.#memory, slot, this.runtime, stopBeforeUs);
+    if (typeof reading !== 'number') {
+      // It ran out while the application was blocked. The campaign goes on when it has ended.
+      this.#calls.resign(name, term, reading.reason, null);
+      return this.#calls.jobEnded(name, term);
+    }
+    this.#leases.set(name, { term, slot });
+    this.#handlers?.onElected(name, term);
+  }
+
+  #onLost(name: string, term: number, loss: Loss, leaseEndUs: number): void {
+    this.#lastLoss = null;
+    if (this.#leases.get(name)?.term !== term) return;
+    this.#leases.delete(name);
+    const overrunMs = this.#overruns.record(leaseEndUs, this.runtime.now().leaderUs);
+    this.#lastLoss = { name, overrunMs };
+    this.#handlers?.onLost(name, term, { ...loss, overrunMs });
+  }
+
+  /** Adds what this side has counted to the node's counters. */
+  metrics(): Readonly<Record<string, number>> {
+    const all = { ...this.#calls.metrics() };
+    const add = (key: string, count: number): void => void (all[key] = (all[key] ?? 0) + count);
+    add('node.listenerFailures', this.events.failures);
+    add('node.loggerFailures', this.logger.failures);
+    for (const [code, count] of Object.entries(this.events.warnings))
+      add(`warnings.${code}`, count);
+    for (const [key, count] of Object.entries(this.#overruns.counters))
+      all[`overruns.${key}`] = Math.max(all[`overruns.${key}`] ?? 0, count);
+    return all;
+  }
+
+  // ── notices ──
+
+  /** Call this from the event loop, with the notices that it has brought. */
+  receive(notices: readonly Notice[]): void {
+    this.beat();
+    for (const notice of notices) this.#notices.push(notice);
+    this.catchUp();
+  }
+
+  catchUp(): void {
+    if (this.#nested >= NESTED_MAX) return; // the outer call delivers the rest
+    for (const notice of this.#channel.take()) this.#notices.push(notice);
+    if (this.#notices.length === 0) return;
+    this.#nested += 1;
+    try {
+      while (this.#next < this.#notices.length) {
+        this.#delivered += 1;
+        this.#deliver(this.#notices[this.#next++]!);
+      }
+      this.#notices = [];
+      this.#next = 0;
+    } finally {
+      this.#nested -= 1;
+      this.#memory.delivered = this.#delivered;
+    }
+  }
+
+  #deliver(notice: Notice): void {
+    if (this.#hasEnded) return;
+    const handlers = this.#handlers;
+    switch (notice[0]) {
+      case 'elected':
+        return this.#onElected(notice[1], notice[2], notice[3]);
+      case 'lost':
+        return this.#onLost(notice[1], notice[2], notice[3], notice[4]);
+      case 'ended':
+        return handlers?.onEnded(notice[1], notice[2]);
+      case 'refused':
+        return handlers?.onRefused(notice[1], unpackError(notice[2]) as BellwetherError);
+      case 'part':
+        return handlers?.onPartChange(notice[1]);
+      case 'leader':
+        return handlers?.onLeader(notice[1], notice[2]);
+      case 'dismissed':
+        return handlers?.onDismissed();
+      case 'halted':
+        return this.#halt(notice[1]);
+      case 'settled':
+        return this.#remote.settle(notice[1], notice[2]);
+      case 'event':
+        return this.#emit(notice[1], notice[2] as NodeEvents[keyof NodeEvents]);
+      case 'log': {
+        const [, level, facts, text, err] = notice;
+        return this.logger[level](
+          err === undefined ? facts : { ...facts, err: unpackError(err) },
+          text,
+        );
+      }
+    }
+  }
+
+  #emit(event: keyof NodeEvents, payload: NodeEvents[keyof NodeEvents]): void {
+    if (event === 'closed') return this.#end(payload as NodeEvents['closed']);
+    if ('member' in payload) freezeMember(payload.member);
+    const late = this.#lastLoss;
+    if ('overrunMs' in payload && late?.name === payload.election && late.overrunMs > 0)
+      return this.events.emit('lost', {
+        ...payload,
+        overrunMs: late.overrunMs,
+        remainingMs: -late.overrunMs,
+      });
+    this.events.emit<keyof NodeEvents>(event, payload);
+  }
+
+  // ── the end ──
+
+  beginClosing(): void {
+    this.#calls.beginClosing();
+    this.closing.abort();
+  }
+
+  /** Call this if the node's thread has died. Aborts all signals, and closes with this reason. */
+  fail(reason: string): void {
+    this.catchUp();
+    this.#end({ reason });
+  }
+
+  #halt(views: KeptViews): void {
+    if (this.isClosed) return;
+    this.isClosed = true;
+    this.#leases.clear();
+    this.#remote.stop(closedNode(this.settings, this.runtime), views);
+    this.#setWakeUp();
+    this.closing.abort();
+    this.#handlers?.onHalted();
+  }
+
+  #end(closed: NodeEvents['closed']): void {
+    if (this.#hasEnded) return;
+    this.#hasEnded = true;
+    this.#halt({});
+    this.#channel.close();
+    this.#remote.end();
+    this.events.emit('closed', closed);
+  }
+}
