@@ -50,6 +50,7 @@ const NODE_EVENTS: readonly string[] = [
   'lost',
   'quorum',
   'voters',
+  'run',
   'warning',
 ];
 
@@ -82,6 +83,8 @@ function ownSentence(line: Line): string {
       if (line['code'] === null && line['signal'] === null)
         return 'the program was not started, because this node was about to stop leading';
       return `the program ${line['by'] === 'deadline' ? 'was stopped because the lease was ending' : 'has ended'}: ${line['signal'] === null ? `exit code ${text('code')}` : text('signal')}`;
+    case 'schedule':
+      return `${line.node} runs the program ${text('guarantee')} at '${text('cron')}' in ${text('timeZone')}, next at ${text('next')}`;
     case 'elect':
       return `${line.node} is ${line['next'] === true ? 'now' : 'no longer'} the next leader of '${text('election')}'`;
     case 'http':

@@ -46,9 +46,7 @@ export function leaderCommand(): Command {
       `
 Asks the agent that runs on this machine who leads. Exit code 0 if a leader is known, 1 if not, 2 if no agent answers.
 
-In the crontab of every machine, this runs a job on the leader only:
-  PATH=/usr/local/bin:/usr/bin:/bin
-  0 3 * * *  bellwether leader --here >/dev/null && /usr/local/bin/nightly`,
+To run a job at fixed times on one machine, see --schedule in \`bellwether exec --help\`.`,
     )
     .action(async (election: string | undefined, flags: ClientFlags & { readonly here?: true }) => {
       const agent = await AgentClient.find(flags);

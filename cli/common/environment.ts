@@ -4,7 +4,7 @@ import { UsageError, writeNow } from './output.ts';
 
 const PREFIX = 'BELLWETHER_';
 /** The key, and what `exec` tells its program, which may be another node. */
-const OTHERS = ['KEY', 'TERM', 'TOKEN', 'NODE'].map((name) => PREFIX + name);
+const OTHERS = ['KEY', 'TERM', 'TOKEN', 'NODE', 'DUE', 'ATTEMPT'].map((name) => PREFIX + name);
 
 /**
  * A command whose flags can also be given as variables: `--state-dir` as `BELLWETHER_STATE_DIR`.

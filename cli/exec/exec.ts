@@ -19,14 +19,26 @@ import {
   writeNow,
 } from '../common/output.ts';
 import { type StopSignal, exitOnStopSignal, onStopSignal } from '../common/stop-signals.ts';
+import {
+  type RunProgram,
+  type ScheduleFlags,
+  addScheduleOptions,
+  canRun,
+  planSchedule,
+  runOnSchedule,
+} from './scheduled-command.ts';
 import { GuardedCommand, type Outcome } from './supervised-command.ts';
 
 /** Exit codes as shells use them. */
 const NOT_FOUND = 127;
 const SIGNAL_BASE = 128;
 
+interface ExecFlags extends AgentFlags, ScheduleFlags {
+  readonly verbose?: boolean;
+}
+
 export function execCommand(): ConfigurableCommand {
-  return addAgentOptions(new ConfigurableCommand('exec'), { control: false })
+  return addScheduleOptions(addAgentOptions(new ConfigurableCommand('exec'), { control: false }))
     .option(
       '--verbose',
       'print every event of the node to standard error, not only those that concern the program',
@@ -44,27 +56,28 @@ The program gets the variables BELLWETHER_ELECTION, BELLWETHER_TERM (a number th
 BELLWETHER_TOKEN, BELLWETHER_NODE and BELLWETHER_CLUSTER, and no other that begins with BELLWETHER_.
 Only the program writes to standard output.
 
+With --schedule, the program runs once at each due time, on one machine, and exec stays running whatever its
+exit code. The program also gets BELLWETHER_DUE (ISO 8601) and BELLWETHER_ATTEMPT (from 1). If it is stopped and
+does not end with exit code 0, or if its machine dies, the next leader repeats the run, unless --at-most-once is set.
+
 SIGTERM, SIGINT or SIGHUP to exec: the program gets SIGTERM and may take --drain-timeout-ms to end; then the
 lease is released. A second signal kills the program. All this includes the processes that the program started,
 also through a shell or npm.
 
-Example, the same on the machines n1, n2 and n3:
-  bellwether exec --election worker --voters n1,n2,n3 --join n1 --join n2 --join n3 -- /usr/local/bin/worker`,
+Examples, the same on the machines n1, n2 and n3:
+  bellwether exec --election worker --voters n1,n2,n3 --join n1 --join n2 --join n3 -- /usr/local/bin/worker
+  bellwether exec --election nightly --schedule '0 3 * * *' --voters n1,n2,n3 --join n1 --join n2 --join n3 -- ./nightly.sh`,
     )
-    .action(
-      async (command: readonly string[], flags: AgentFlags & { readonly verbose?: boolean }) => {
-        process.exitCode = await runExec(command, flags);
-      },
-    );
+    .action(async (command: readonly string[], flags: ExecFlags) => {
+      process.exitCode = await runExec(command, flags);
+    });
 }
 
-async function runExec(
-  command: readonly string[],
-  flags: AgentFlags & { readonly verbose?: boolean },
-): Promise<number> {
+async function runExec(command: readonly string[], flags: ExecFlags): Promise<number> {
   const opened = exitOnStopSignal(codeOfSignal);
   let dropped = (_lines: number): void => {};
   neverWaitForReaders((lines) => dropped(lines));
+  const schedule = planSchedule(flags);
   const plan = await planAgent(flags, { logger: await loggerOf(flags.logLevel) });
   const { stopBeforeUs, drainTimeoutUs } = plan.settings.election;
   const [election, ...more] = plan.elections;
@@ -76,7 +89,7 @@ async function runExec(
   const write = (line: Line): void =>
     writeNow(flags.json === true ? `${JSON.stringify(line)}\n` : `${humanLine(line)}\n`, 2);
   const isShown = ({ event }: Line): boolean =>
-    flags.verbose === true || ['elected', 'lost', 'warning', 'quorum'].includes(event);
+    flags.verbose === true || ['elected', 'lost', 'warning', 'quorum', 'run'].includes(event);
   const guarded = new GuardedCommand({
     command,
     stopBeforeMs: ms(stopBeforeUs),
@@ -134,7 +147,7 @@ async function runExec(
     over.abort();
   });
 
-  const job = async ({ term, token, signal, resign }: Lease): Promise<void> => {
+  const runProgram: RunProgram = async ({ term, token, signal }, more) => {
     const say = (action: string, facts: object): void =>
       write(lineOf(node.name, 'command', { action, election, term, ...facts }));
     const nowMs = (): number => ms(node.driver.runtime.now().leaderUs);
@@ -154,6 +167,7 @@ async function runExec(
       BELLWETHER_TOKEN: token,
       BELLWETHER_NODE: node.name,
       BELLWETHER_CLUSTER: plan.settings.cluster,
+      ...more,
     };
     const outcome = await guarded.run(env, leftMs, (pid) => {
       isRunning = true;
@@ -167,11 +181,20 @@ async function runExec(
       by: outcome.by,
       ...(outcome.error === null ? {} : { error: outcome.error }),
     });
+    if (outcome.by === 'guard-lost') {
+      ended = outcome;
+      over.abort();
+    }
+    return outcome;
+  };
+
+  const job = async (lease: Lease): Promise<void> => {
+    const outcome = await runProgram(lease, {});
     // If the command was stopped because the lead was lost, it runs again when this node leads
     // again. `signal` may not have aborted yet, because the guard stops the command at that very
     // moment. A command that ended by itself is done, even if the lead was lost meanwhile.
-    const lost = outcome.by !== null && (signal.aborted || outcome.by === 'deadline');
-    if (lost && !over.signal.aborted && outcome.by !== 'guard-lost') return resign();
+    const lost = outcome.by !== null && (lease.signal.aborted || outcome.by === 'deadline');
+    if (lost && !over.signal.aborted) return lease.resign();
     ended = outcome;
     over.abort();
   };
@@ -181,7 +204,27 @@ async function runExec(
       const server = new ControlServer({ node, elections: [election] });
       write(lineOf(node.name, 'http', { address: await server.openPort(plan.http) }));
     }
-    await node.lead(election, job, { ...plan.lead, signal: over.signal });
+    const lead = { ...plan.lead, signal: over.signal };
+    if (schedule === null) await node.lead(election, job, lead);
+    else {
+      const running = runOnSchedule(node, election, schedule, lead, runProgram);
+      for (const { cron, timeZone, guarantee, next } of node.schedules)
+        write(
+          lineOf(node.name, 'schedule', {
+            election,
+            cron,
+            timeZone,
+            guarantee,
+            next: next?.toISOString(),
+          }),
+        );
+      // Otherwise a misspelt path would show only at the first due time. It may be installed by then.
+      if (!canRun(command[0]!))
+        node.driver.events.warn('no-program', {
+          message: `the program ${command[0]} does not exist, or may not be run`,
+        });
+      await running;
+    }
   } finally {
     await node.close();
     guarded.close();
@@ -196,6 +239,7 @@ async function runExec(
   const differs = otherVoters as string | null;
   if (differs !== null && done?.by !== null)
     throw new BellwetherError('ERR_VOTERS_DIFFER', differs);
+  if (schedule !== null && done === null && stoppedBy !== null) return Exit.ok;
   return exitCodeOf(ended, stoppedBy);
 }
 
