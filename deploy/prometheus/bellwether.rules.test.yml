@@ -180,3 +180,44 @@ tests:
               description: The log of b:7947 has the details, and the list of warnings says what to do.
               runbook: docs/troubleshooting.md#warnings
       - { alertname: BellwetherWarning, eval_time: 35m }
+
+  - name: a job is overdue if its run hangs or nobody leads, but not if one follower is cut off
+    interval: 1m
+    input_series:
+      - series: 'bellwether_is_leader{job="app", instance="a", node="a", election="hangs"}'
+        values: 1x20
+      - series: 'bellwether_schedule_next_due_timestamp_seconds{job="app", instance="a", election="hangs"}'
+        values: 60x20
+      - series: 'bellwether_is_leader{job="app", instance="b", node="b", election="hangs"}'
+        values: 0x20
+      - series: 'bellwether_schedule_next_due_timestamp_seconds{job="app", instance="b", election="hangs"}'
+        values: 60+60x20
+      - series: 'bellwether_is_leader{job="app", instance="a", node="a", election="leaderless"}'
+        values: 0x20
+      - series: 'bellwether_schedule_next_due_timestamp_seconds{job="app", instance="a", election="leaderless"}'
+        values: 60x20
+      - series: 'bellwether_is_leader{job="app", instance="a", node="a", election="fine"}'
+        values: 1x20
+      - series: 'bellwether_schedule_next_due_timestamp_seconds{job="app", instance="a", election="fine"}'
+        values: 60+60x20
+      - series: 'bellwether_is_leader{job="app", instance="b", node="b", election="fine"}'
+        values: 0x20
+      - series: 'bellwether_schedule_next_due_timestamp_seconds{job="app", instance="b", election="fine"}'
+        values: 60x20
+    alert_rule_test:
+      - { alertname: BellwetherJobOverdue, eval_time: 5m }
+      - alertname: BellwetherJobOverdue
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: { severity: critical, job: app, election: hangs }
+            exp_annotations:
+              summary: The job 'hangs' is overdue
+              description: >-
+                Its run was due over five minutes ago, and has not begun. An earlier run may hang, or nobody may lead.
+              runbook: docs/monitoring.md#bellwetherjoboverdue
+          - exp_labels: { severity: critical, job: app, election: leaderless }
+            exp_annotations:
+              summary: The job 'leaderless' is overdue
+              description: >-
+                Its run was due over five minutes ago, and has not begun. An earlier run may hang, or nobody may lead.
+              runbook: docs/monitoring.md#bellwetherjoboverdue

@@ -64,6 +64,24 @@ groups:
             More than three takeovers in 15 minutes. Look for `stops leading` in the logs of the nodes: the line has the reason.
           runbook: docs/monitoring.md#bellwetherleaderkeepschanging
 
+      # Only the leader knows of a run that hangs. Without a leader, the others count from when they last knew one.
+      - alert: BellwetherJobOverdue
+        expr: >-
+          time() - (
+            max by (job, election) (
+              bellwether_schedule_next_due_timestamp_seconds and on (job, instance, election) bellwether_is_leader == 1
+            )
+            or
+            max by (job, election) (bellwether_schedule_next_due_timestamp_seconds)
+          ) > 300
+        labels:
+          severity: critical
+        annotations:
+          summary: The job '{{ $labels.election }}' is overdue
+          description: >-
+            Its run was due over five minutes ago, and has not begun. An earlier run may hang, or nobody may lead.
+          runbook: docs/monitoring.md#bellwetherjoboverdue
+
       # The second half finds the first warning of a kind, which `increase` misses because it needs an earlier value.
       - alert: BellwetherWarning
         expr: >-

@@ -14,10 +14,14 @@ const WARNINGS = 'warnings.';
  */
 export function registerMetrics(node: ClusterNode, registry: Registry): void {
   const names: string[] = [];
-  const named = (name: string, help: string) => {
+  const named: Naming = (name, help) => {
     names.push(name);
     return { name, help, registers: [registry] };
   };
+  // There may be thousands of items and lock names, and a lock's leader is meant to keep changing.
+  const hasSeries = (name: string): boolean => !node.jobs.isItem(name) && !node.jobs.isLock(name);
+  const elections = (): ClusterNode['elections'] =>
+    node.elections.filter(({ name }) => hasSeries(name));
 
   new Gauge({
     ...named('bellwether_ready', 'Whether this node takes part in the cluster (1) or not (0).'),
@@ -56,7 +60,7 @@ export function registerMetrics(node: ClusterNode, registry: Registry): void {
     labelNames: ['election', 'node'],
     collect() {
       this.reset();
-      for (const { name, remainingMs } of node.elections)
+      for (const { name, remainingMs } of elections())
         this.set({ election: name, node: node.name }, remainingMs === null ? 0 : 1);
     },
   });
@@ -68,15 +72,15 @@ export function registerMetrics(node: ClusterNode, registry: Registry): void {
     labelNames: ['election'],
     collect() {
       this.reset();
-      for (const { name, remainingMs } of node.elections)
+      for (const { name, remainingMs } of elections())
         if (remainingMs !== null) this.set({ election: name }, remainingMs / 1_000);
     },
   });
   const takeovers = new Map<string, number>();
   node.on('elected', ({ election, takeover: { leaderlessMs } }) => {
-    if (leaderlessMs === null) takeovers.delete(election);
-    else takeovers.set(election, leaderlessMs / 1_000);
+    if (leaderlessMs !== null) takeovers.set(election, leaderlessMs / 1_000);
   });
+  node.on('lost', ({ election }) => takeovers.delete(election));
   new Gauge({
     ...named(
       'bellwether_takeover_seconds',
@@ -85,7 +89,7 @@ export function registerMetrics(node: ClusterNode, registry: Registry): void {
     labelNames: ['election'],
     collect() {
       this.reset();
-      for (const { name, remainingMs } of node.elections)
+      for (const { name, remainingMs } of elections())
         if (remainingMs !== null && takeovers.has(name))
           this.set({ election: name }, takeovers.get(name)!);
     },
@@ -112,6 +116,7 @@ export function registerMetrics(node: ClusterNode, registry: Registry): void {
         if (name.startsWith(WARNINGS)) this.inc({ code: name.slice(WARNINGS.length) }, count);
     },
   });
+  registerJobMetrics(node, named);
   const lateness = new EventLoopLateness();
   new Gauge({
     ...named(
@@ -126,5 +131,50 @@ export function registerMetrics(node: ClusterNode, registry: Registry): void {
   node.on('closed', () => {
     lateness.stop();
     for (const name of names) registry.removeSingleMetric(name);
+  });
+}
+
+/** Gives a metric its name, its help text and its registry. */
+type Naming = (name: string, help: string) => { name: string; help: string; registers: Registry[] };
+
+/** Adds the metrics of a node's schedules and distributions. */
+function registerJobMetrics(node: ClusterNode, named: Naming): void {
+  const timestamp = (name: string, help: string, field: 'next' | 'lastSuccess'): Gauge =>
+    new Gauge({
+      ...named(name, help),
+      labelNames: ['election'],
+      collect() {
+        this.reset();
+        for (const { name: election, [field]: time } of node.schedules)
+          if (time !== null) this.set({ election }, time.getTime() / 1_000);
+      },
+    });
+  timestamp(
+    'bellwether_schedule_next_due_timestamp_seconds',
+    'The first due time of the schedule for which no run has begun.',
+    'next',
+  );
+  timestamp(
+    'bellwether_schedule_last_success_timestamp_seconds',
+    'When the job of the schedule last returned, as far as this node knows.',
+    'lastSuccess',
+  );
+  new Counter({
+    ...named('bellwether_schedule_runs_total', 'Outcomes of runs that this node has reported.'),
+    labelNames: ['election', 'outcome'],
+    collect() {
+      this.reset();
+      for (const { name: election, outcomes } of node.schedules)
+        for (const [outcome, count] of Object.entries(outcomes))
+          this.inc({ election, outcome }, count);
+    },
+  });
+  new Gauge({
+    ...named('bellwether_distribution_items', 'Items of the distribution that this node holds.'),
+    labelNames: ['distribution'],
+    collect() {
+      this.reset();
+      for (const { name, held } of node.distributions) this.set({ distribution: name }, held);
+    },
   });
 }

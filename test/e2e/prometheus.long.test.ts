@@ -1,7 +1,12 @@
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { afterEach, describe, expect, it } from 'vitest';
+import { Registry } from 'prom-client';
+import { afterEach, describe, expect, it, onTestFinished } from 'vitest';
+import { createNode } from '../../src/index.ts';
+import { registerMetrics } from '../../src/platform/metrics.ts';
 import { addressOf, agent, endAll } from '../support/processes.ts';
 import { Prometheus } from '../support/prometheus.ts';
 import { ROOT } from '../support/source.ts';
@@ -25,6 +30,22 @@ function boardQueries(): readonly (readonly [title: string, query: string])[] {
         .replaceAll('$__range', '5m'),
     ]),
   );
+}
+
+/** A cluster of one node with a schedule and a distribution. @returns Where its metrics are. */
+async function serviceWithJobs(): Promise<string> {
+  const node = await createNode({ name: 'app', voters: ['app'], bind: '127.0.0.1:0' });
+  void node.schedule('report', '* * * * * *', () => {});
+  void node.distribute('meters', ['hall'], () => {});
+  const registry = new Registry();
+  registerMetrics(node, registry);
+  const server = createServer((_, response) => {
+    response.setHeader('content-type', registry.contentType);
+    void registry.metrics().then((text) => response.end(text));
+  });
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  onTestFinished(() => (server.close(), node.close()));
+  return `127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
 // On Debian: apt-get install prometheus
@@ -52,10 +73,14 @@ describe.skipIf(isMissing)('Prometheus', () => {
     // All agents drop the datagrams of this one and warn. So an agent that has warned still runs
     // after the leader is killed.
     agent('stranger', '--cluster', 'another', ...agents.flatMap(({ seed }) => ['--join', seed]));
-    const server = await Prometheus.start(agents.map(({ instance }) => instance));
+    const server = await Prometheus.start([
+      ...agents.map(({ instance }) => instance),
+      await serviceWithJobs(),
+    ]);
     prometheus = server;
-    const leaders = async () => Object.keys(await server.values('bellwether_is_leader == 1'));
-    await expect.poll(() => server.values('sum(bellwether_ready)'), SOON).toEqual({ '': 3 });
+    const leaders = async () =>
+      Object.keys(await server.values('bellwether_is_leader{election="leader"} == 1'));
+    await expect.poll(() => server.values('sum(bellwether_ready)'), SOON).toEqual({ '': 4 });
     await expect.poll(leaders, SOON).toHaveLength(1);
     const warned = `BellwetherWarning ${first.instance}`;
     await expect.poll(() => server.firing(), SOON).toContain(warned);

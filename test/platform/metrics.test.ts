@@ -111,6 +111,31 @@ describe('the metrics of a node', () => {
     expect(scraped(await late.metrics())[warnings]).toBe(1);
   });
 
+  it('show schedules and distributions, with no series for an item or a lock', async () => {
+    const { world, nodes, read } = await cluster();
+    const a = nodes['a']!;
+    void a.schedule('report', '*/5 * * * * *', ({ due }) => {
+      if (due.getUTCSeconds() === 20) throw new Error('no luck');
+    });
+    void a.distribute('meters', ['x', 'y'], () => {});
+    void a.withLock('user:1', untilAborted);
+    await world.run(11_000);
+    const values = await read('a');
+    const start = Date.UTC(2026, 0, 1) / 1_000;
+    expect(values).toMatchObject({
+      'bellwether_schedule_next_due_timestamp_seconds{election="report"}': start + 25,
+      'bellwether_schedule_last_success_timestamp_seconds{election="report"}': expect.closeTo(
+        start + 15,
+        1,
+      ),
+      'bellwether_schedule_runs_total{election="report",outcome="done"}': 1,
+      'bellwether_schedule_runs_total{election="report",outcome="failed"}': 1,
+      'bellwether_schedule_runs_total{election="report",outcome="skipped"}': 0,
+      'bellwether_distribution_items{distribution="meters"}': 2,
+    });
+    expect(Object.keys(values).filter((series) => /meters\/|user:1/.test(series))).toEqual([]);
+  });
+
   it('are removed from the registry when the node closes, so that another node can use it', async () => {
     const { world, nodes } = await cluster();
     const registry = new Registry();
