@@ -3,8 +3,9 @@ import type { NodeOptions } from '../../src/options/options.ts';
 import { optionsError } from '../../src/options/election-options.ts';
 import { checkOptions } from '../../src/options/validate.ts';
 import { VoterMachines } from './voter-machines.ts';
+import { WallTime } from './wall-time.ts';
 
-/** Milliseconds, or a number with a unit: `'500ms'`, `'5s'`, `'10min'`, `'1h'`. */
+/** Milliseconds, or a number with a unit: `'500ms'`, `'5s'`, `'10min'`, `'1h'`, `'7d'`. */
 export type Duration = number | `${number}${keyof typeof UNITS}`;
 
 /** The options of `createNode` that matter in a test. Pass what your service uses in production. */
@@ -18,6 +19,7 @@ export interface TestClusterOptions extends Pick<
   | 'pauseToleranceMs'
   | 'probePeriodMs'
   | 'logger'
+  | 'stateDir'
 > {
   /** The names of the nodes. All of them vote. */
   readonly voters: readonly string[];
@@ -26,12 +28,16 @@ export interface TestClusterOptions extends Pick<
    * `(ms) => vi.advanceTimersByTimeAsync(ms)`.
    */
   readonly advanceTimers?: (ms: number) => unknown;
+  /** What the nodes' wall clock shows when they start, a few seconds before they are ready. Default: the real time. */
+  readonly now?: Date | string | number;
 }
 
 /** A cluster whose time passes only while one of the methods that return a promise is waiting. */
 export interface TestCluster extends AsyncDisposable {
   /** The running nodes, each as `createNode` returns it: a member of the cluster, and ready. */
   readonly nodes: readonly ClusterNode[];
+  /** What the nodes' wall clock shows. */
+  readonly now: Date;
   /** @throws Error if no node of that name is running. */
   node(name: string): ClusterNode;
   /**
@@ -42,6 +48,16 @@ export interface TestCluster extends AsyncDisposable {
   leader(election: string): Promise<string>;
   /** Lets this much time pass. */
   advance(time: Duration): Promise<void>;
+  /**
+   * Moves the wall clock ahead. Time really passes only around the due times of schedules, and
+   * while a run is at work, so a week of a nightly job takes under a second.
+   */
+  fastForward(time: Duration): Promise<void>;
+  /**
+   * Sets the wall clock, and lets a moment pass in which the schedules notice. Of the due times in
+   * between, only the latest runs.
+   */
+  setTime(time: Date | string | number): Promise<void>;
   /**
    * Lets time pass until `promise` settles: `await cluster.until(node.campaign('job'))`.
    *
@@ -65,7 +81,7 @@ export interface TestCluster extends AsyncDisposable {
   close(): Promise<void>;
 }
 
-const UNITS = { ms: 1, s: 1_000, min: 60_000, h: 3_600_000 } as const;
+const UNITS = { ms: 1, s: 1_000, min: 60_000, h: 3_600_000, d: 86_400_000 } as const;
 /** How long the cluster waits for anything, in its own time. */
 const PATIENCE_MS = 60_000;
 
@@ -75,12 +91,14 @@ const PATIENCE_MS = 60_000;
  * @throws BellwetherError `ERR_OPTIONS` listing every bad option.
  */
 export function createTestCluster(options: TestClusterOptions): TestCluster {
-  const { advanceTimers = () => {}, ...nodeOptions } = options;
+  const { advanceTimers = () => {}, now, ...nodeOptions } = options;
   checkOptions(nodeOptions);
   if (!(options.voters?.length > 0)) throw optionsError('voters must name at least one node');
-  const machines = new VoterMachines(nodeOptions, advanceTimers);
+  const startMs = now === undefined ? Date.now() : unixMsOf(now);
+  const machines = new VoterMachines(nodeOptions, advanceTimers, startMs);
   for (const name of options.voters) machines.start(name);
   machines.settle();
+  const wallTime = new WallTime(machines);
 
   const nodes = (): ClusterNode[] => machines.running.map(({ node }) => node);
   const close = async (): Promise<void> => {
@@ -89,6 +107,9 @@ export function createTestCluster(options: TestClusterOptions): TestCluster {
   return {
     get nodes() {
       return nodes();
+    },
+    get now() {
+      return new Date(machines.wallMs);
     },
     node: (name) => machines.machine(name).node,
     leader: async (election) => {
@@ -101,6 +122,8 @@ export function createTestCluster(options: TestClusterOptions): TestCluster {
       throw new Error(`nobody leads '${election}' after a minute of the cluster's time: ${why}`);
     },
     advance: async (time) => void (await machines.find(() => null, millisecondsOf(time))),
+    fastForward: async (time) => wallTime.fastForward(millisecondsOf(time)),
+    setTime: async (time) => wallTime.set(unixMsOf(time)),
     until: (promise) => machines.until(promise, PATIENCE_MS),
     kill: (name) => machines.kill(name),
     restart: async (name) => {
@@ -115,8 +138,16 @@ export function createTestCluster(options: TestClusterOptions): TestCluster {
   };
 }
 
+function unixMsOf(time: Date | string | number): number {
+  const ms = new Date(time).getTime();
+  if (ms >= 0) return ms;
+  throw optionsError(
+    `a point in time is a Date, or such as '2026-03-01T12:00:00Z', from 1970 on; it is ${String(time)}`,
+  );
+}
+
 function millisecondsOf(time: Duration): number {
-  const [, digits, unit] = /^([\d.]+)(ms|s|min|h)$/.exec(String(time)) ?? [];
+  const [, digits, unit] = /^([\d.]+)(ms|s|min|h|d)$/.exec(String(time)) ?? [];
   const ms = unit === undefined ? time : Number(digits) * UNITS[unit as keyof typeof UNITS];
   if (typeof ms === 'number' && ms >= 0 && Number.isFinite(ms)) return ms;
   throw new Error(

@@ -1,6 +1,11 @@
-import { ClusterNode } from '../../src/cluster-node.ts';
+import { ClusterNode, type Store } from '../../src/cluster-node.ts';
 import type { Address } from '../../src/common/address.ts';
 import { type Logger, loggerOfConsole, silentLogger } from '../../src/common/logger.ts';
+import type {
+  ElectionConfig,
+  PersistentState,
+  ShutdownState,
+} from '../../src/election/settings.ts';
 import { logEvents } from '../../src/node/event-text.ts';
 import { type NodeOptions, settingsOf } from '../../src/options/options.ts';
 import type { MessageTransport } from '../../src/transport/message-transport.ts';
@@ -13,16 +18,27 @@ import { Machines } from './machines.ts';
 /** Fixed, so that the same node leads first in every run of a test. */
 const SEED = 1;
 
+interface Disk {
+  persistent: PersistentState | null;
+  shutdown: ShutdownState | null;
+}
+
 /** The machines of `createTestCluster`: one for each voter, all with the same options. */
 export class VoterMachines extends Machines {
   readonly #options: NodeOptions & { readonly voters: readonly string[] };
   readonly #logger: Logger;
   readonly #clocks = new Map<string, MachineClock>();
+  /** What each node has in its state directory. */
+  readonly #disks = new Map<string, Disk>();
+  /** The wall clock when the cluster's time began, and how far it was moved since. */
+  readonly #startMs: number;
+  #movedMs = 0;
   #starts = 0;
 
   constructor(
     options: NodeOptions & { readonly voters: readonly string[] },
     advanceTimers: (ms: number) => unknown,
+    startMs: number,
   ) {
     super(advanceTimers);
     const toConsole = loggerOfConsole(console);
@@ -32,7 +48,23 @@ export class VoterMachines extends Machines {
     };
     const { logger = errorsOnly } = options;
     this.#options = options;
+    this.#startMs = startMs;
     this.#logger = logger === console ? toConsole : logger;
+  }
+
+  /** The settings that all nodes share. */
+  get election(): ElectionConfig {
+    return settingsOf(this.#options, 'any', '10.0.0.1:7946', null).election;
+  }
+
+  /** What the wall clocks of all machines show. */
+  get wallMs(): number {
+    return this.#startMs + this.#movedMs + Math.floor(this.nowUs / 1_000);
+  }
+
+  moveWallClocks(byMs: number): void {
+    this.#movedMs += byMs;
+    for (const machine of this.all) machine.moveWallClock(byMs);
   }
 
   machine(name: string): Machine {
@@ -57,6 +89,9 @@ export class VoterMachines extends Machines {
     const addressOf = (voter: string): Address => `10.0.0.${voters.indexOf(voter) + 1}:7946`;
     const address = addressOf(name);
     const settings = settingsOf({ ...this.#options, name }, name, address, address);
+    const disk = this.#disks.get(name) ?? { persistent: null, shutdown: null };
+    const election = { ...settings.election, ...disk };
+    const store = this.#options.stateDir === undefined ? null : this.#storeOf(name, disk);
     let wire!: MessageTransport;
     const machine = this.add({
       label: name,
@@ -67,9 +102,10 @@ export class VoterMachines extends Machines {
       seed: keyed(SEED, Domain.dice, this.#starts),
       build: (port, runtime) => {
         wire = byReference.wire(port);
-        return new ClusterNode(settings, wire, runtime, this.#logger);
+        return new ClusterNode({ ...settings, election }, wire, runtime, this.#logger, store);
       },
     });
+    machine.moveWallClock(this.#movedMs);
     logEvents(machine.node, this.#logger);
     void wire.open(machine.node.driver.handlers);
     machine.node.driver.begin(address, voters.map(addressOf));
@@ -84,9 +120,25 @@ export class VoterMachines extends Machines {
     machine.node.driver.events.emit('closed', { reason: 'killed' });
   }
 
+  /** What a node left at its shutdown holds for the next start only. */
+  #storeOf(name: string, { persistent }: Disk): Store {
+    const disk: Disk = { persistent, shutdown: null };
+    this.#disks.set(name, disk);
+    return {
+      write: (state) => {
+        disk.persistent = state;
+        return true;
+      },
+      writeShutdown: (state) => {
+        disk.shutdown = state;
+        return true;
+      },
+    };
+  }
+
   /** A host's clocks outlive its processes. */
   #clockOf(name: string): MachineClock {
-    const clock = this.#clocks.get(name) ?? new MachineClock(0, Date.now() - EPOCH_MS, false);
+    const clock = this.#clocks.get(name) ?? new MachineClock(0, this.#startMs - EPOCH_MS, false);
     this.#clocks.set(name, clock);
     return clock;
   }

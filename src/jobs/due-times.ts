@@ -59,6 +59,13 @@ export class DueTimes {
   }
 }
 
+/** @throws BellwetherError `ERR_OPTIONS` also if the expression is never due after `nowMs`. */
+export function dueTimesOf(expression: string, timeZone: string, nowMs: number): DueTimes {
+  const times = new DueTimes(expression, timeZone);
+  if (times.next(nowMs) === Infinity) throw wrong(expression, 'it is never due');
+  return times;
+}
+
 function fieldsOf(expression: string): readonly string[] {
   const text = expression.trim().toLowerCase();
   const fields = text.replace(LONG_NAMES, (name) => name.slice(0, 3)).split(/\s+/);

@@ -72,18 +72,25 @@ export class Jobs {
     return false;
   }
 
+  /** Whether a caller of `withLock` has or wants this name. Such names come and go. */
+  isLock(election: string): boolean {
+    return this.#locks.has(election);
+  }
+
+  /** @param lead For a caller that needs the lease itself, or other options of `lead`. */
   async schedule(
     name: string,
     cron: string,
     job: (run: Run) => unknown,
     given: ScheduleOptions | undefined,
+    lead: NodeHost['lead'] = (...args) => this.#host.lead(...args),
   ): Promise<void> {
     const host = this.#host;
     checkElectionName(name);
     check.one('schedule', 'cron', cron, text);
     check.one('schedule', 'job', job, callable);
     const options = check.options('schedule', given, SCHEDULE);
-    const schedule = new Schedule(host, name, cron, options);
+    const schedule = new Schedule({ ...host, lead }, name, cron, options);
     if (this.#schedules.has(name)) throw busy('schedule', name);
     this.#schedules.set(name, schedule);
     const stopListening = host.onLeader(({ election, leader }) => {

@@ -1,7 +1,6 @@
 import type { Lease } from '../leadership/lease.ts';
 import type { RunEvent, RunOutcome } from '../node/events.ts';
-import { optionsError } from '../options/election-options.ts';
-import { DueTimes } from './due-times.ts';
+import { type DueTimes, dueTimesOf } from './due-times.ts';
 import type { ScheduleHost, ScheduleLease } from './host.ts';
 import type { ScheduleRecord } from './schedule-record.ts';
 import { type Guarantee, ScheduleRunner } from './schedule-runner.ts';
@@ -75,10 +74,8 @@ export class Schedule<L extends ScheduleLease = ScheduleLease> {
     this.#name = name;
     this.#cron = cron;
     this.#options = { ...options, timeZone, guarantee };
-    this.#times = new DueTimes(cron, timeZone);
     this.#leaderlessMs = this.#nowMs();
-    if (this.#times.next(this.#leaderlessMs) === Infinity)
-      throw optionsError(`the cron expression ${JSON.stringify(cron)} is never due`);
+    this.#times = dueTimesOf(cron, timeZone, this.#leaderlessMs);
   }
 
   /**

@@ -27,6 +27,10 @@ export class Locks {
     this.#host = host;
   }
 
+  has(name: string): boolean {
+    return this.#queues.has(name);
+  }
+
   async withLock<T>(
     name: string,
     fn: (lease: Lease) => T,

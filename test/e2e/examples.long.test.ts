@@ -1,6 +1,6 @@
 import { execFileSync, spawn } from 'node:child_process';
-import { readFileSync } from 'node:fs';
-import { userInfo } from 'node:os';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { hasPostgres, postgresMissing, startPostgres } from '../support/postgres.ts';
@@ -63,7 +63,8 @@ function canHaveOwnNetwork(): boolean {
 
 it.each([
   ['worker.mjs', /^(\w) polls\n[^]*^\1 polls\n/m],
-  ['scheduled.mjs', /^(\w) writes the report\n[^]*^\1 writes the report\n/m],
+  ['scheduled.mjs', /^(\w) ran 'report', due[^]*^\1 writes the report for .*, attempt 1\n/m],
+  ['shared-devices.mjs', /(?:^\w holds 2 of 6 items[^]*){3}^\w reads roof\n/m],
   ['device.mjs', /^(\w) reads 21.5 °C\n[^]*^\1 reads 21.5 °C\n/m],
   ['two-boxes.mjs', /^box-\d is active\n/m],
   ['fastify.mjs', /^(\w) cleans up\n[^]*^\1 cleans up\n/m],
@@ -74,6 +75,18 @@ it.each([
     expect(printed.match(/ left the cluster$/gm)).toHaveLength(3);
     // Ctrl-C also ends the device. A node that takes over at this moment cannot reach it any more.
     expect(printed.replace(/^job-failed: .*ECONNREFUSED[^]*?^}\n/gm, '')).not.toMatch(/error/i);
+  },
+  PATIENCE_MS,
+);
+
+it(
+  'the example migration.mjs migrates once, before any node serves',
+  async () => {
+    const dir = mkdtempSync(join(tmpdir(), 'migration-'));
+    const command = `export MIGRATED=${dir}/migrated; ${commandOf('migration.mjs')}`;
+    const printed = await run(command, /(?:serves requests\n[^]*){3}/);
+    rmSync(dir, { recursive: true });
+    expect(printed.match(/migrates|serves/g)).toEqual(['migrates', 'serves', 'serves', 'serves']);
   },
   PATIENCE_MS,
 );

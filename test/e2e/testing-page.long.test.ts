@@ -33,6 +33,8 @@ function passes(file: string): void {
 
 it('the example in docs/testing.md passes', () => passes('worker.test.js'));
 
+it('the nightly job in docs/testing.md runs for a week', () => passes('nightly.test.js'));
+
 it('the worker in docs/testing.md polls in virtual time with the fake timers that the page shows', () => {
   const mock = block((_, text) => text.startsWith('vi.mock'));
   const timers = block((_, text) => text.startsWith('vi.useFakeTimers'));
