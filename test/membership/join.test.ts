@@ -4,6 +4,7 @@ import { Kind } from '../../src/membership/wire/messages.ts';
 import { Cluster, describeMessage } from '../../sim/schedules/membership/world.ts';
 import { SingleNode, addressOf, bootOf, update } from '../support/single-node.ts';
 import * as messages from '../support/messages.ts';
+import { M, grown, incarnationOf, texts } from '../support/membership-grown.ts';
 
 describe('joining', () => {
   it('takes four messages: a request, a token, the request with this token, and a page of members', () => {
@@ -244,6 +245,32 @@ describe('a restarted process', () => {
       expect(cluster.runUntil(() => cluster.agree(), 6_000)).toBe(true);
     }
   });
+
+  it('replaces its former instance although its clock was set back (member.I2)', () => {
+    const { cluster, all } = grown(5);
+    const [first, , , cut, victim] = all as [
+      (typeof all)[0],
+      (typeof all)[0],
+      (typeof all)[0],
+      (typeof all)[0],
+      (typeof all)[0],
+    ];
+    cluster.kill(victim);
+    // One member is cut off meanwhile, and still knows the former instance when it comes back.
+    cluster.drop = ({ from, to }) => from === cut.address || to === cut.address;
+    cluster.run(M + 3_000);
+    const again = cluster.start(victim.name, [first.address], {
+      incarnation: incarnationOf(victim) - 1_000_000,
+      address: victim.address,
+    });
+    cluster.run(3_000);
+    cluster.drop = () => false;
+    const living = [...all.slice(0, 4), again];
+    expect(cluster.runUntil(() => cluster.agree(living), 8_000)).toBe(true);
+    cluster.run(10_000);
+    expect(cluster.agree(living)).toBe(true);
+    expect(incarnationOf(again)).toBeGreaterThan(incarnationOf(victim));
+  });
 });
 
 describe('a second process with the same name', () => {
@@ -317,5 +344,19 @@ describe('a second process with the same name', () => {
       for (const process of all)
         expect(process.core.members.get('twin')).toMatchObject({ state: 'alive', boot: high.boot });
     }
+  });
+
+  it('does not replace the healthy one, although it is newer (member.I4)', () => {
+    const { cluster, all } = grown(5);
+    const second = cluster.start('n2', [all[3]!.address], {
+      incarnation: incarnationOf(all[1]!) + 1_000_000,
+    });
+    cluster.run(10_000);
+    expect(second.reported('refused')).toEqual([
+      { type: 'refused', by: 'n4', rival: all[1]!.address },
+    ]);
+    for (const observer of all)
+      expect(observer.core.members.get('n2')).toMatchObject({ boot: all[1]!.boot, state: 'alive' });
+    expect(all.flatMap(texts)).toEqual([]);
   });
 });

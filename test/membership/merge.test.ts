@@ -7,6 +7,7 @@ import { compareIdentity, mergeUpdates } from '../../src/membership/state/member
 import { Kind } from '../../src/membership/wire/messages.ts';
 import { SingleNode, addressOf, bootOf, update } from '../support/single-node.ts';
 import { anyUpdate } from './arbitraries.ts';
+import { M, T, forget, grown, texts } from '../support/membership-grown.ts';
 
 const HOUR_MS = 3_600_000;
 
@@ -289,6 +290,22 @@ describe('failed and left members', () => {
     node.from('b').gossips(...['p', 'q', 'r'].map((name) => update(name, { state: 'failed' })));
     expect(node.core.counters['tombstones.limit']).toBe(1);
   });
+
+  it('are forgotten although members learned of them at different times (merge.M4)', () => {
+    const { cluster, all } = grown(6, 1, { config: { retentionUs: 20_000_000 } });
+    const late = all[3]!;
+    cluster.drop = ({ from, to }) => from === late.address || to === late.address;
+    cluster.kill(all[5]!);
+    cluster.run(15_000);
+    cluster.drop = () => false;
+    cluster.run(2_000);
+    // `late` was cut off and detected the failure later than the others. So they report different
+    // ages.
+    const guest = cluster.start('guest', [late.address]);
+    cluster.run(8_000);
+    for (const observer of [...all.slice(0, 5), guest])
+      expect(observer.core.explain('n6', cluster.nowUs)).toEqual(['n6 is not known here.']);
+  });
 });
 
 describe('messages', () => {
@@ -458,5 +475,48 @@ describe('updates about the node itself', () => {
     expect(node.core.counters['incarnation-too-high']).toBe(1);
     suspect(2 ** 46 + INCARNATION_STEP);
     expect(own(node)).toBe(2 ** 46 + INCARNATION_STEP + 1);
+  });
+});
+
+describe('a message does not prove that its sender runs:', () => {
+  it('a member that can send but not receive is declared failed (merge.M6)', () => {
+    const { cluster, all } = grown(6);
+    const deaf = all[5]!;
+    cluster.drop = ({ to }) => to === deaf.address;
+    cluster.run((2 * 5 + 1) * T + M);
+    const others = all.slice(0, 5);
+    for (const observer of others) expect(observer.state(deaf.name)).toBe('failed');
+    forget(all);
+    cluster.run(10_000); // it still sends pings all the time
+    expect(others.flatMap(texts).filter((text) => text.endsWith(deaf.name))).toEqual([]);
+  });
+
+  it('neither the last acks of a leaving member nor replayed packets bring a member back (merge.M6)', () => {
+    const { cluster, all } = grown(5);
+    const [observer, , , leaver, dead] = all as [
+      (typeof all)[0],
+      (typeof all)[0],
+      (typeof all)[0],
+      (typeof all)[0],
+      (typeof all)[0],
+    ];
+    cluster.record = true;
+    cluster.run(20 * T);
+    const said = cluster.packets.filter(
+      ({ from, to }) =>
+        to === observer.address && (from === leaver.address || from === dead.address),
+    );
+    expect(new Set(said.map(({ message }) => message.kind)).size).toBeGreaterThan(1);
+    leaver.core.leave(cluster.nowUs);
+    cluster.kill(dead);
+    cluster.run(M + 3_000);
+    expect([observer.state(leaver.name), observer.state(dead.name)]).toEqual(['left', 'failed']);
+    forget(all);
+    for (let i = 0; i < 20; i += 1) {
+      for (const { from, to, message } of said) cluster.inject(from, to, message);
+      cluster.run(100);
+    }
+    expect([observer.state(leaver.name), observer.state(dead.name)]).toEqual(['left', 'failed']);
+    expect(texts(observer)).toEqual([]);
   });
 });

@@ -1,7 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { Kind } from '../../src/membership/wire/messages.ts';
-import { Cluster, type Process } from '../../sim/schedules/membership/world.ts';
+import { Cluster, type Process, lan } from '../../sim/schedules/membership/world.ts';
 import { SingleNode, addressOf, update } from '../support/single-node.ts';
+import { S, failures, grown as grownWith } from '../support/membership-grown.ts';
 
 /**
  * Tests of member.D5 with the preset `loopback`: a probe every 200 ms, direct timeouts of at least
@@ -195,5 +196,42 @@ describe('a firewall that refuses packets for running members', () => {
     cluster.runUntil(() => all.every((observer) => failedAt(observer, 'n9') < Infinity), 20_000);
     const ackedBy = all.filter((observer) => failedAt(observer, 'n9') - bornUs < 600_000);
     expect(ackedBy).toEqual([]);
+  });
+
+  it('makes no member fail if it refuses everything for 50 ms while it is reloaded (member.D5)', () => {
+    let refused = 0;
+    for (let seed = 1; seed <= 20; seed += 1) {
+      const { cluster, all } = grownWith(8, seed, { config: lan });
+      cluster.run(seed * 7);
+      // Without acks, all nodes probe a second time, with a connected socket.
+      cluster.drop = ({ message }) => message.kind === Kind.ack;
+      cluster.run(400);
+      cluster.refuses = () => true;
+      cluster.run(50);
+      cluster.refuses = () => false;
+      cluster.drop = () => false;
+      cluster.run(20_000);
+      expect(failures(all)).toEqual([]);
+      refused += all.reduce((sum, { core }) => sum + (core.counters['probe.refused'] ?? 0), 0);
+    }
+    expect(refused).toBeGreaterThan(20);
+  });
+
+  it('misleads a node about a member only once (member.D5)', () => {
+    const { cluster, all } = grownWith(8);
+    const victim = all[7]!;
+    for (let i = 0; i < 5; i += 1) {
+      cluster.refuses = (address) => address === victim.address;
+      cluster.through = (message, receiver) =>
+        // Pings arrive, but their acks match no probe.
+        receiver === victim ? { ...message, seq: 0 } : message;
+      cluster.run(S - 100);
+      cluster.refuses = () => false;
+      cluster.through = (message) => message;
+      cluster.run(10_000);
+      for (const observer of all) expect(observer.state(victim.name)).toBe('alive');
+    }
+    const verdicts = all.map(({ core }) => core.counters['failed.refused'] ?? 0);
+    expect(Math.max(...verdicts)).toBe(1);
   });
 });
