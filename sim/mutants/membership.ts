@@ -7,7 +7,7 @@ const PROBE = 'src/membership/detection/probe.ts';
 const PROBE_ORDER = 'src/membership/detection/probe-order.ts';
 const GOSSIP = 'src/membership/dissemination/gossip.ts';
 const GOSSIP_QUEUE = 'src/membership/dissemination/gossip-queue.ts';
-const MEMBERSHIP = 'src/membership/membership.ts';
+const HANDLERS = 'src/membership/handlers.ts';
 
 /** Planted bugs in the membership protocol. */
 export const MEMBERSHIP_BUGS: readonly Mutant[] = [
@@ -84,18 +84,18 @@ export const MEMBERSHIP_BUGS: readonly Mutant[] = [
   {
     id: 'relay-lies',
     bug: 'a relay answers for the target without asking it',
-    file: MEMBERSHIP,
-    find: 'return this.#isMember ? this.#relays.onPingReq(message, from) : undefined;',
+    file: HANDLERS,
+    find: 'return this.#ctx.isMember ? this.#parts.relays.onPingReq(message, from) : undefined;',
     replace:
       'return this.#ctx.sendWithNews(from, message.from, { kind: Kind.ack, ...this.#ctx.header(message.seq), answered: message.targetBoot, reachedAt: null, updates: [] });',
   },
   {
     id: 'any-message-clears',
     bug: 'any message from a suspect ends the suspicion',
-    file: MEMBERSHIP,
-    find: 'this.#senders.readHeader(from, message);',
+    file: HANDLERS,
+    find: 'this.#parts.senders.readHeader(from, message);',
     replace:
-      'const update = this.#ctx.table.get(message.from)?.update; this.#senders.readHeader(from, message); if (update?.boot === message.boot && update.state === "suspect") { this.#merge.receive({ ...update, state: "alive", incarnation: update.incarnation + 1, suspectedBy: [] }, { channel: "gossip", from: null, address: null, allKnow: false }); }',
+      'const update = this.#ctx.table.get(message.from)?.update; this.#parts.senders.readHeader(from, message); if (update?.boot === message.boot && update.state === "suspect") { this.#parts.merge.receive({ ...update, state: "alive", incarnation: update.incarnation + 1, suspectedBy: [] }, { channel: "gossip", from: null, address: null, allKnow: false }); }',
   },
   {
     id: 'no-refutation',
@@ -116,8 +116,8 @@ export const MEMBERSHIP_BUGS: readonly Mutant[] = [
     id: 'strangers-believed',
     bug: 'a node reads the messages of a stranger that has not answered a ping (member.J2)',
     schedule: 'forged-source',
-    file: MEMBERSHIP,
-    find: 'this.#strangers.isKnown(from, received) ||',
+    file: 'src/membership/inbox.ts',
+    find: 'this.#parts.strangers.isKnown(from, received) ||',
     replace: 'true ||',
   },
   {

@@ -130,6 +130,10 @@ export class Context {
     return this.table.self.update;
   }
 
+  get isMember(): boolean {
+    return this.lifecycle === 'joined' || this.lifecycle === 'leaving';
+  }
+
   /** A member was heard, so the network works. */
   onHeard(): void {
     this.lastHeardUs = this.nowUs;

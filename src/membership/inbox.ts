@@ -1,0 +1,107 @@
+import type { Address } from '../common/address.ts';
+import { isActive } from './state/member-update.ts';
+import type { Context } from './context.ts';
+import { STRANGERS_PER_SECOND } from './limits.ts';
+import { Kind } from './wire/messages.ts';
+import type { MembershipMessage } from './wire/messages.ts';
+import { answerTo } from './detection/ping-answer.ts';
+import { RateLimit } from '../common/rate-limit.ts';
+import type { Sender } from './addressing/strangers.ts';
+import { packetBytes } from './wire/codec.ts';
+import type { Parts } from './parts.ts';
+import { Handlers } from './handlers.ts';
+
+/** Decides which messages are read: those of members at once, those of strangers after a ping. */
+export class Inbox {
+  readonly #ctx: Context;
+  readonly #parts: Parts;
+  readonly #handlers: Handlers;
+  readonly #fromStrangers = new RateLimit(STRANGERS_PER_SECOND);
+
+  constructor(ctx: Context, parts: Parts) {
+    this.#ctx = ctx;
+    this.#parts = parts;
+    this.#handlers = new Handlers(ctx, parts);
+  }
+
+  receive(from: Address, received: MembershipMessage, nowUs: number): void {
+    const ctx = this.#ctx;
+    ctx.nowUs = nowUs;
+    if (received.from === ctx.name && received.boot === ctx.boot) {
+      if (received.kind === Kind.syncRequest) this.#parts.join.onOwnRequest(received.seq);
+      return this.#parts.finish();
+    }
+    const isKnown =
+      this.#parts.strangers.isKnown(from, received) ||
+      this.#parts.strangers.isAnswer(from, received);
+    if (!isKnown && !this.#fromStrangers.allow(nowUs)) {
+      ctx.countLimit('strangers', STRANGERS_PER_SECOND);
+      return;
+    }
+    // The member that admits this node knows better than a newcomer how high incarnations are.
+    const isTrusted =
+      received.kind === Kind.syncReply && this.#parts.sync.bySeq(received.seq)?.reason === 'join';
+    const message = this.#parts.incarnations.filter(received, isTrusted);
+    if (message !== null && isKnown) {
+      this.#handlers.read(from, message);
+      for (const read of this.#parts.strangers.release(from, message)) read();
+    } else if (message !== null) this.#receiveFromStranger(from, message);
+    this.#parts.finish();
+  }
+
+  /** @see Membership.receiveOther */
+  receiveOther(
+    from: Address,
+    sender: Sender,
+    bytes: () => number,
+    read: () => void,
+    nowUs: number,
+  ): void {
+    const peer = this.#ctx.table.get(sender.from);
+    if (peer?.source === from && peer.update.boot === sender.boot && isActive(peer.update.state))
+      return read(); // the usual case
+    const ctx = this.#ctx;
+    ctx.nowUs = nowUs;
+    if (sender.from === ctx.name || !ctx.isMember) return read();
+    const readAll = (): void => {
+      this.#parts.senders.recordSource(from, sender.from, sender.boot, null);
+      read();
+    };
+    // Gossip may have reported this member, and no message of its own has come yet. This node pings
+    // its members anyway, so nobody gains anything by forging this one's address.
+    const isMember =
+      peer?.address === from && peer.update.boot === sender.boot && isActive(peer.update.state);
+    if (this.#parts.strangers.isKnown(from, sender)) readAll();
+    else if (this.#fromStrangers.allow(nowUs))
+      this.#parts.strangers.ask(from, sender, isMember ? Infinity : bytes(), readAll);
+    else return ctx.countLimit('strangers', STRANGERS_PER_SECOND);
+    this.#parts.finish();
+  }
+
+  /**
+   * The sender's address may be forged. So it gets at most as many bytes as it sent, and this node
+   * reads its message only when it has answered a ping (member.J2).
+   */
+  #receiveFromStranger(from: Address, message: MembershipMessage): void {
+    let bytes = packetBytes(message);
+    switch (message.kind) {
+      case Kind.ack:
+        this.#parts.strangers.forget(from); // otherwise a sender could try all sequence numbers
+        return this.#handlers.dispatch(from, message);
+      case Kind.nack:
+      case Kind.syncRequest:
+      case Kind.syncReply:
+        return this.#handlers.dispatch(from, message);
+      case Kind.ping: {
+        const reply = answerTo(this.#ctx, message, null);
+        if (packetBytes(reply) > bytes) return;
+        this.#ctx.send(from, reply);
+        bytes -= packetBytes(reply);
+      }
+    }
+    if (this.#ctx.lifecycle !== 'joined') return;
+    this.#parts.strangers.ask(from, message, bytes, () =>
+      this.#handlers.read(from, message, message.kind === Kind.ping),
+    );
+  }
+}
