@@ -26,10 +26,11 @@ const orders = {
   async save(bytes: number): Promise<void> {
     await Promise.all(leases.map((lease) => lease.save(valueOf(lease, bytes))));
   },
-  /** How many names do not have the value that `save` gave them. */
+  /** How many of the names that this node still leads lack the value that `save` gave them. */
   async countWrong(bytes: number): Promise<number> {
-    const values = await Promise.all(leases.map((lease) => lease.saved()));
-    return leases.filter((lease, i) => values[i] !== valueOf(lease, bytes)).length;
+    const held = leases.filter((lease) => lease.held);
+    const values = await Promise.all(held.map((lease) => lease.saved()));
+    return held.filter((lease, i) => values[i] !== valueOf(lease, bytes)).length;
   },
   async changeVoters(change: VotersChange): Promise<void> {
     await node.changeVoters(change);
