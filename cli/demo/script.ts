@@ -1,3 +1,5 @@
+import { parseDurationUs } from '../../src/common/duration.ts';
+
 /** What a key or a script can do to a node. */
 export const VERBS = ['kill', 'pause', 'resume', 'restart', 'resign', 'partition', 'heal'] as const;
 export type Verb = (typeof VERBS)[number];
@@ -58,6 +60,6 @@ export function parseScript(text: string): { steps: Step[]; problems: string[] }
 
 /** Reads `4s`, `250ms` or `1.5` (seconds). Returns null for any other text. */
 export function durationMs(text: string): number | null {
-  const found = /^([0-9]+(?:\.[0-9]+)?)(ms|s)?$/.exec(text);
-  return found === null ? null : Number(found[1]) * (found[2] === 'ms' ? 1 : 1_000);
+  const us = parseDurationUs(text, 's');
+  return us === null ? null : us / 1_000;
 }

@@ -1,10 +1,10 @@
 import { writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
+import { parseDurationUs } from '../../src/common/duration.ts';
 import { MUTANTS } from '../../sim/mutants/index.ts';
 import type { Mutant } from '../../sim/mutants/mutant.ts';
 import type { SweepReport } from '../../sim/runner/summary.ts';
 import { NODES_DRAWN, type Wanted } from '../../sim/plan/generate.ts';
-import { durationMs } from '../demo/script.ts';
 import { rewriteLine, writeNow } from '../common/output.ts';
 import { SAME_REQUEST_MS } from '../common/stop-signals.ts';
 
@@ -115,11 +115,10 @@ export function writeText(path: string, text: string): void {
  */
 export function timeUs(text: string | undefined, flag = '--time'): number | undefined {
   if (text === undefined) return undefined;
-  const minutes = /^([0-9.]+)min$/.exec(text);
-  const ms = minutes === null ? durationMs(text) : Number(minutes[1]) * 60_000;
-  if (ms === null || !(ms >= 1_000 && ms <= 3_600_000))
+  const us = parseDurationUs(text, 's');
+  if (us === null || us < 1_000_000 || us > 3_600_000_000)
     throw new SimUsage(`${flag} must be from 1s to 60min; it is "${text}"`);
-  return Math.round(ms * 1_000);
+  return us;
 }
 
 export function jobsOf(text: string | undefined): number {

@@ -1,4 +1,5 @@
 import * as v from 'valibot';
+import { parseDurationUs } from '../../src/common/duration.ts';
 import {
   CALM_APPLICATION,
   type Expectation,
@@ -12,14 +13,6 @@ import { convergenceUs, timingOf } from '../plan/timings.ts';
 import { MEASURE_IN_ANSWER } from '../run/answer.ts';
 import { problemWith } from '../run/measures.ts';
 import { type StepIn, isUnknownKey, messageOf, node, scenarioSchema } from './scenario-schema.ts';
-
-const UNIT_US: Readonly<Record<string, number>> = {
-  us: 1,
-  ms: 1_000,
-  s: 1_000_000,
-  min: 60_000_000,
-  h: 3_600_000_000,
-};
 
 export interface Named {
   readonly name: string;
@@ -336,8 +329,8 @@ function actionOf(s: StepIn): object {
 const who = (name: string): Target =>
   /^n[0-9]+$/.test(name) ? Number(name.slice(1)) - 1 : (name as Target);
 const us = (text: string): number => {
-  const [, sign, number, unit] = /^([+-]?)([0-9.]+)([a-z]+)$/.exec(text)!;
-  return Math.round(Number(number) * UNIT_US[unit!]!) * (sign === '-' ? -1 : 1);
+  const sizeUs = parseDurationUs(text.replace(/^[+-]/, ''))!; // the schema has checked it
+  return text.startsWith('-') ? -sizeUs : sizeUs;
 };
 const ppm = (text: string): number => {
   const [, sign, number, unit] = /^([+-]?)([0-9.]+)(%|ppm)$/.exec(text)!;

@@ -1,3 +1,4 @@
+import { parseDurationUs } from '../../src/common/duration.ts';
 import type { ClusterNode } from '../../src/cluster-node.ts';
 import type { NodeOptions } from '../../src/options/options.ts';
 import { optionsError } from '../../src/options/election-options.ts';
@@ -6,7 +7,7 @@ import { VoterMachines } from './voter-machines.ts';
 import { WallTime } from './wall-time.ts';
 
 /** Milliseconds, or a number with a unit: `'500ms'`, `'5s'`, `'10min'`, `'1h'`, `'7d'`. */
-export type Duration = number | `${number}${keyof typeof UNITS}`;
+export type Duration = number | `${number}${'ms' | 's' | 'min' | 'h'}`;
 
 /** The options of `createNode` that matter in a test. Pass what your service uses in production. */
 export interface TestClusterOptions extends Pick<
@@ -81,7 +82,6 @@ export interface TestCluster extends AsyncDisposable {
   close(): Promise<void>;
 }
 
-const UNITS = { ms: 1, s: 1_000, min: 60_000, h: 3_600_000, d: 86_400_000 } as const;
 /** How long the cluster waits for anything, in its own time. */
 const PATIENCE_MS = 60_000;
 
@@ -147,9 +147,8 @@ function unixMsOf(time: Date | string | number): number {
 }
 
 function millisecondsOf(time: Duration): number {
-  const [, digits, unit] = /^([\d.]+)(ms|s|min|h|d)$/.exec(String(time)) ?? [];
-  const ms = unit === undefined ? time : Number(digits) * UNITS[unit as keyof typeof UNITS];
-  if (typeof ms === 'number' && ms >= 0 && Number.isFinite(ms)) return ms;
+  const ms = typeof time === 'number' ? time : (parseDurationUs(String(time)) ?? NaN) / 1_000;
+  if (ms >= 0 && Number.isFinite(ms)) return ms;
   throw new Error(
     `a time is a number of milliseconds, or such as '500ms', '5s', '10min', '1h'; it is ${JSON.stringify(time)}`,
   );

@@ -60,7 +60,7 @@ describe('a script', () => {
       durationMs('3'),
       durationMs('3s'),
       durationMs('3ms'),
-      durationMs('3h'),
+      durationMs('3x'),
       durationMs(''),
     ]).toEqual([3_000, 3_000, 3, null, null]);
   });
