@@ -31,7 +31,7 @@ describe('the source code', () => {
     }
   });
 
-  it('loads only three packages when a service imports the library', () => {
+  it('loads only these packages when a service imports the library', () => {
     const reached = reach(
       'src/index.ts',
       sources,
@@ -42,6 +42,7 @@ describe('the source code', () => {
       .map((name) => name.split('/')[0]);
     expect([...new Set(packages)].sort((a, b) => (a! < b! ? -1 : 1))).toEqual([
       'croner',
+      'fastest-levenshtein',
       'msgpackr',
       'pure-rand',
     ]);

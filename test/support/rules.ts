@@ -148,6 +148,7 @@ const MACHINE = [
 
 /** The folders and files that may import each package. */
 const PACKAGES: Readonly<Record<string, readonly string[]>> = {
+  'fastest-levenshtein': ['src/options/describe.ts'],
   'pure-rand': ['src/common/random.ts'],
   croner: ['src/jobs/due-times.ts'],
   msgpackr: ['src/transport/message-transport.ts'],
