@@ -7,7 +7,7 @@ import { VoterMachines } from './voter-machines.ts';
 import { WallTime } from './wall-time.ts';
 
 /** Milliseconds, or a number with a unit: `'500ms'`, `'5s'`, `'10min'`, `'1h'`, `'7d'`. */
-export type Duration = number | `${number}${'ms' | 's' | 'min' | 'h'}`;
+export type Duration = number | `${number}${'ms' | 's' | 'min' | 'h' | 'd'}`;
 
 /** The options of `createNode` that matter in a test. Pass what your service uses in production. */
 export interface TestClusterOptions extends Pick<

@@ -8,9 +8,10 @@ it.each([
   ['.5s', 500_000],
   ['10min', 600_000_000],
   ['2h', 7_200_000_000],
+  ['1d', 86_400_000_000],
 ])('reads %s', (text, us) => expect(parseDurationUs(text)).toBe(us));
 
-it.each(['', 's', '3', '-1s', '1.2.3s', '1e3s', '3 s', '3d', '3s\n'])('refuses %j', (text) =>
+it.each(['', 's', '3', '-1s', '1.2.3s', '1e3s', '3 s', '3w', '3s\n'])('refuses %j', (text) =>
   expect(parseDurationUs(text)).toBe(null),
 );
 
