@@ -1,6 +1,6 @@
 import { messageOf } from '../common/guard.ts';
 import type { Lease } from '../leadership/lease.ts';
-import { abortsWith, untilAborted } from '../leadership/waiting.ts';
+import { abortsWith, pause, untilAborted } from '../leadership/waiting.ts';
 import type { DistributionHost } from './host.ts';
 import { ItemBids } from './item-bids.ts';
 import { readItems } from './items.ts';
@@ -52,7 +52,7 @@ export class Distribution {
   #logged = 0;
   #isMoving = false;
   #isOver = false;
-  readonly #timers = new Map<'list' | 'publish' | 'balance', () => void>();
+  readonly #timers = new Map<'publish' | 'balance', () => void>();
 
   /**
    * @param room How many more items this node can have.
@@ -112,7 +112,8 @@ export class Distribution {
       this.#share.onLeader(event);
     });
     this.#bids.setList(this.#firstList);
-    this.#listLater();
+    const bidding = this.#bids.run();
+    void this.#followList(over.signal);
 
     await untilAborted(over.signal);
     this.#isOver = true;
@@ -122,7 +123,8 @@ export class Distribution {
     for (const cancel of this.#timers.values()) cancel();
     host.publishShare(this.#name, null);
     this.#share.end();
-    await this.#bids.end();
+    this.#bids.end();
+    await bidding;
     this.#logShare();
   }
 
@@ -138,10 +140,11 @@ export class Distribution {
     return readItems(list, this.#room());
   }
 
-  #listLater(): void {
+  async #followList(over: AbortSignal): Promise<void> {
     const listItems = this.#listItems;
-    if (listItems === null) return;
-    this.#after('list', LIST_MS, () => {
+    while (listItems !== null) {
+      await pause(this.#host, LIST_MS, over);
+      if (over.aborted) return;
       try {
         const room = this.#room() + this.#bids.size + this.#bids.queued;
         this.#bids.setList(readItems(listItems(), room));
@@ -149,8 +152,7 @@ export class Distribution {
       } catch (error) {
         this.#onListProblem(error);
       }
-      this.#listLater();
-    });
+    }
   }
 
   /** The function is called each second, so only the first of its failures in a row is reported. */
@@ -215,8 +217,8 @@ export class Distribution {
     );
   }
 
-  /** Sets one of the timers anew. At rest, only that of a function of items is set. */
-  #after(timer: 'list' | 'publish' | 'balance', afterMs: number, callback: () => void): void {
+  /** Sets one of the timers anew. At rest, none is set. */
+  #after(timer: 'publish' | 'balance', afterMs: number, callback: () => void): void {
     if (this.#isOver) return;
     this.#timers.get(timer)?.();
     const cancel = this.#host.setTimer(afterMs, () => {

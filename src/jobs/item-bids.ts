@@ -39,7 +39,9 @@ export class ItemBids {
   readonly #unsettled = new Set<string>();
   /** Items that could not be bid for, and were reported. */
   readonly #refused = new Set<string>();
-  #cancelStalled = (): void => {};
+  /** Ends the present wait of `run`. */
+  #wake = (): void => {};
+  #isOver = false;
   #cancelRetry: (() => void) | null = null;
 
   constructor(host: DistributionHost, name: string, listener: BidListener) {
@@ -72,32 +74,57 @@ export class ItemBids {
     for (const [item, { stop }] of this.#leads) if (!list.has(item)) stop.abort(REMOVED);
     for (const item of this.#refused) if (!list.has(item)) this.#refused.delete(item);
     this.#queue = [...list].filter((item) => !this.#leads.has(item) && !this.#refused.has(item));
-    this.#bidForMore();
+    this.#wake();
   }
 
   onLeader({ election, leader }: LeaderEvent): void {
-    if (leader === null || !this.#unsettled.delete(election)) return;
-    // Bids that are made together travel in one datagram.
-    if (this.#unsettled.size === UNSETTLED_MAX / 2 || this.#unsettled.size === 0)
-      void Promise.resolve().then(() => this.#bidForMore());
+    if (leader !== null) this.#settle(election);
   }
 
-  /** Tells all jobs to stop. @returns Resolves when they have ended. */
-  async end(): Promise<void> {
-    this.setList(new Set());
-    this.#cancelRetry?.();
+  #settle(election: string): void {
+    if (!this.#unsettled.delete(election)) return;
+    // Wait for room for many, because bids that are made together travel in one datagram. Without
+    // the timer, a node that is the only voter would never let the event loop turn.
+    if (this.#unsettled.size === UNSETTLED_MAX / 2) this.#host.setTimer(0, () => this.#wake());
+  }
+
+  /**
+   * Bids until `end` is called. All bids come from this loop and none from a callback, so each job
+   * runs in the AsyncLocalStorage context of the caller.
+   *
+   * @returns Resolves when all jobs have ended.
+   */
+  async run(): Promise<void> {
+    while (!this.#isOver) {
+      const batch = this.#queue.splice(0, UNSETTLED_MAX - this.#unsettled.size);
+      for (const item of batch) this.#bid(item);
+      if (this.#queue.length === 0) this.#listener.onComplete();
+      await this.#untilNextBatch();
+    }
     await Promise.all([...this.#leads.values()].map(({ ended }) => ended));
   }
 
-  #bidForMore(): void {
-    this.#cancelStalled();
-    for (const item of this.#queue.splice(0, UNSETTLED_MAX - this.#unsettled.size)) this.#bid(item);
-    if (this.#queue.length === 0) return this.#listener.onComplete();
-    const isStalled = this.#unsettled.size > UNSETTLED_MAX / 2;
-    this.#cancelStalled = this.#host.setTimer(isStalled ? STALLED_MS : 1, () => {
-      // Without a quorum, more bids would only be sent all at once when it is back.
-      if (isStalled && this.#hasQuorum()) this.#unsettled.clear();
-      this.#bidForMore();
+  /** Tells all jobs to stop. */
+  end(): void {
+    this.#isOver = true;
+    this.#cancelRetry?.();
+    this.setList(new Set());
+  }
+
+  #untilNextBatch(): Promise<void> {
+    return new Promise((resolve) => {
+      const isFull = this.#unsettled.size > UNSETTLED_MAX / 2;
+      const onTimer = (): void => {
+        // Without a quorum, more bids would only be sent all at once when it is back.
+        if (isFull && this.#hasQuorum()) this.#unsettled.clear();
+        resolve();
+      };
+      const cancel =
+        this.#queue.length === 0 ? null : this.#host.setTimer(isFull ? STALLED_MS : 1, onTimer);
+      this.#wake = () => {
+        cancel?.();
+        resolve();
+      };
     });
   }
 
@@ -116,7 +143,7 @@ export class ItemBids {
     const forget = (): void => {
       this.#leads.delete(item);
       this.#elections.delete(election);
-      this.#unsettled.delete(election);
+      this.#settle(election);
     };
     const job = (lease: Lease): unknown => this.#listener.job(item, lease);
     lead.ended = this.#host.leadItem(election, job, lead.stop.signal).then(
@@ -149,7 +176,7 @@ export class ItemBids {
 
   #enqueue(items: readonly string[]): void {
     for (const item of items) this.#queue.push(item);
-    this.#bidForMore();
+    this.#wake();
   }
 }
 
