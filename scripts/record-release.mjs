@@ -1,0 +1,138 @@
+// Freezes a release for the tests of compatibility: node scripts/record-release.mjs VERSION DIR
+//
+// DIR is a checkout of the release, after `npm ci`. The files go to test/compat/releases/VERSION, so
+// that the tests need neither the history of the repository nor the network:
+// - library.mjs.gz: the library in one file, without its dependencies.
+// - datagrams.json: the shortest and the longest datagram of each type that its nodes sent, each
+//   with the message that the release itself reads from it, and one sealed datagram.
+import { Socket } from 'node:dgram';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { pathToFileURL } from 'node:url';
+import { gzipSync } from 'node:zlib';
+import { build } from 'esbuild';
+import { format, resolveConfig } from 'prettier';
+
+const CLUSTER = 'recorded';
+const FIRST_PORT = 17_940;
+const KEY = Buffer.alloc(32, 7);
+
+const [version, checkout] = process.argv.slice(2);
+if (checkout === undefined) throw new Error('usage: record-release.mjs VERSION DIR');
+const { exports, dependencies } = JSON.parse(readFileSync(join(checkout, 'package.json'), 'utf8'));
+const load = (file) => import(pathToFileURL(resolve(checkout, file)).href);
+const target = join(import.meta.dirname, '../test/compat/releases', version);
+/** 0.1 has no keys and cannot talk to later releases, so only its plain datagrams are of use. */
+const isFirst = version === '0.1';
+
+let sent = [];
+/** The datagrams of n2 while it is cut off. They arrive late, when its sessions have ended. */
+let delayed = null;
+const send = Reflect.get(Socket.prototype, 'send');
+Socket.prototype.send = function (bytes, ...rest) {
+  const copy = Buffer.from(bytes);
+  sent.push(copy);
+  const deliver = () => send.call(this, copy, ...rest);
+  if (delayed !== null && this.address().port === FIRST_PORT + 2) delayed.push(deliver);
+  else deliver();
+};
+
+const { createNode } = await load(exports['.'].default);
+const stateDirs = mkdtempSync(join(tmpdir(), 'record-'));
+const addressOf = (i) => `127.0.0.1:${FIRST_PORT + i}`;
+const start = (i, options = {}) =>
+  createNode({
+    cluster: CLUSTER,
+    name: `n${i}`,
+    bind: addressOf(i),
+    seeds: [1, 2, 3].map(addressOf),
+    voters: ['n1', 'n2', 'n3'],
+    stateDir: join(stateDirs, `n${i}`),
+    preset: 'loopback',
+    tags: { zone: 'süd' },
+    ...options,
+  });
+
+/** Makes a cluster send each type of message. */
+async function exercise() {
+  const nodes = await Promise.all([1, 2, 3, 4].map((i) => start(i)));
+  const job = (lease) => lease.save?.('größe');
+  for (const [priority, node] of nodes.entries())
+    node.lead('job', job, { priority }).catch(unlessClosed);
+  await sleep(2_000);
+  delayed = [];
+  await sleep(3_000);
+  for (const deliver of delayed) deliver();
+  delayed = null;
+  await sleep(2_000);
+  await nodes[2].close();
+  rmSync(join(stateDirs, 'n3'), { recursive: true });
+  nodes[2] = await start(3);
+  await sleep(3_000);
+  await nodes[3].changeVoters({ add: ['n4'] });
+  for (const node of nodes) await node.close();
+}
+
+function unlessClosed(error) {
+  if (error.code !== 'ERR_CLOSED') throw error;
+}
+
+async function readerOf() {
+  if (isFirst) return () => undefined;
+  const { DatagramMessageTransport } = await load('dist/src/transport/message-transport.js');
+  let socket, message;
+  const transport = { open: (handlers) => void (socket = handlers) };
+  await new DatagramMessageTransport(transport, CLUSTER, console).open({
+    onMessage: (read) => void (message = read),
+  });
+  return (bytes) => {
+    socket.onDatagram(new Uint8Array(bytes), addressOf(1));
+    return message;
+  };
+}
+
+async function samples() {
+  const read = await readerOf();
+  const byType = new Map();
+  for (const bytes of sent.sort((a, b) => a.length - b.length)) {
+    const message = read(bytes);
+    const type = [bytes[7], message?.type, message?.status, message?.reason].join();
+    const sample = { hex: bytes.toString('hex'), message };
+    byType.set(type, [byType.get(type)?.[0] ?? sample, sample]);
+  }
+  return [...new Set([...byType.values()].flat())];
+}
+
+async function sealedSample() {
+  sent = [];
+  const node = await start(5, { keys: [KEY] });
+  await node.close();
+  return { key: KEY.toString('hex'), hex: sent[0].toString('hex') };
+}
+
+await exercise();
+const plain = await samples();
+const sealed = isFirst ? undefined : await sealedSample();
+rmSync(stateDirs, { recursive: true });
+
+mkdirSync(target, { recursive: true });
+const withHex = function (key, value) {
+  return this[key] instanceof Uint8Array ? Buffer.from(this[key]).toString('hex') : value;
+};
+const json = JSON.stringify({ cluster: CLUSTER, sealed, plain }, withHex);
+const file = join(target, 'datagrams.json');
+writeFileSync(file, await format(json, { ...(await resolveConfig(file)), filepath: file }));
+if (!isFirst) {
+  const { outputFiles } = await build({
+    entryPoints: [resolve(checkout, exports['.'].default)],
+    bundle: true,
+    minify: true,
+    write: false,
+    format: 'esm',
+    platform: 'node',
+    external: Object.keys(dependencies),
+  });
+  writeFileSync(join(target, 'library.mjs.gz'), gzipSync(outputFiles[0].contents, { level: 9 }));
+}
