@@ -2,15 +2,18 @@ import { write } from 'node:fs';
 import { setFlagsFromString } from 'node:v8';
 import { runInThisContext } from 'node:vm';
 import { workerData } from 'node:worker_threads';
+import { type WatchdogData, clockOriginUs } from '../platform/process/watchdog-data.ts';
 
 // The thread of `onOverrun: 'exit'`. It only reads one shared number, so nothing can delay it, and
 // kills the process when that time has come.
-const endUs = new BigInt64Array(workerData as SharedArrayBuffer);
+const { buffer, originUs } = workerData as WatchdogData;
+const endUs = new BigInt64Array(buffer);
+const behindUs = originUs === null ? 0n : clockOriginUs() - originUs;
 const pause = new Int32Array(new SharedArrayBuffer(4));
 
 function overUs(): number {
   const end = Atomics.load(endUs, 0);
-  return end === 0n ? 0 : Number(process.hrtime.bigint() / 1_000n - end);
+  return end === 0n ? 0 : Number(process.hrtime.bigint() / 1_000n + behindUs - end);
 }
 
 while (overUs() <= 0) Atomics.wait(pause, 0, 0, 5);

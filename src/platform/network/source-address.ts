@@ -1,5 +1,7 @@
 import { createSocket } from 'node:dgram';
-import { type Address, familyOf } from '../../common/address.ts';
+import { BlockList } from 'node:net';
+import { networkInterfaces } from 'node:os';
+import { type Address, familyOf, hostOf, isUnspecified } from '../../common/address.ts';
 import { addressOf, endpointOf, numericLookup } from './udp-address.ts';
 import type { Zones } from '../../transport/zones.ts';
 
@@ -11,7 +13,27 @@ import type { Zones } from '../../transport/zones.ts';
  * @returns An address whose port has no meaning; null if there is no route to `to`.
  * @throws If no file descriptor is left, which says nothing about the route.
  */
-export function sourceAddress(to: Address, zones: Zones): Promise<Address | null> {
+export async function sourceAddress(to: Address, zones: Zones): Promise<Address | null> {
+  const source = await routedSource(to, zones);
+  // Deno only pretends to connect, so its socket keeps the wildcard address.
+  return source !== null && isUnspecified(source) ? sourceOnNetworkOf(to) : source;
+}
+
+/** This host's address on the network of `to`; null if `to` is behind a router. */
+export function sourceOnNetworkOf(to: Address, interfaces = networkInterfaces()): Address | null {
+  const type = familyOf(to) === 6 ? 'ipv6' : 'ipv4';
+  const own = Object.values(interfaces)
+    .flatMap((infos = []) => infos)
+    .find(({ address, family, cidr }) => {
+      if (cidr === null || family.toLowerCase() !== type) return false;
+      const network = new BlockList();
+      network.addSubnet(address, Number(cidr.split('/')[1]), type);
+      return network.check(hostOf(to), type);
+    });
+  return own === undefined ? null : addressOf({ ...own, port: 1 });
+}
+
+function routedSource(to: Address, zones: Zones): Promise<Address | null> {
   const family = familyOf(to);
   const socket = createSocket({ type: family === 6 ? 'udp6' : 'udp4', lookup: numericLookup });
   return new Promise((resolve, reject) => {

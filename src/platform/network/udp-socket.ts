@@ -151,6 +151,7 @@ function bindError(bind: Address, error: NodeJS.ErrnoException): BellwetherError
   let why = error.code ?? error.message;
   if (code === 'EADDRNOTAVAIL')
     why = `this host does not have that address; to start without it, bind ${familyOf(bind) === 6 ? '[::]' : '0.0.0.0'}`;
+  if (code === 'ERR_ACCESS_DENIED') why = `${code}: the permission model needs --allow-net`;
   if (inThisProcess)
     why =
       'EADDRINUSE: another node in this process holds the port. If a module was evaluated twice, as by a hot reload, keep the promise of createNode on globalThis; otherwise close that node first';

@@ -2,6 +2,7 @@ import { spawn } from 'node:child_process';
 import type { Socket } from 'node:net';
 import { source } from '#embedded/companion';
 import type { ClusterNode } from '../../cluster-node.ts';
+import { jsRuntime } from './js-runtime.ts';
 import type { ReleaseDatagrams } from './release-when-gone.ts';
 
 export type { ReleaseDatagrams };
@@ -21,6 +22,11 @@ export function startCompanion(
   const warn = (problem: string): void => {
     if (!isClosed) node.driver.events.warn('no-companion', { problem });
   };
+  // Their executable may be the compiled application, which would then run a second time.
+  if (jsRuntime() !== 'Node.js') {
+    warn(`it needs Node.js, and this is ${jsRuntime()}`);
+    return null;
+  }
   if (process.getBuiltinModule('node:sea').isSea()) {
     warn('a single executable application cannot start it');
     return null;

@@ -2,6 +2,7 @@ import { Worker } from 'node:worker_threads';
 import { source } from '#embedded/watchdog';
 import { BellwetherError } from '../../common/errors.ts';
 import { jsRuntime } from './js-runtime.ts';
+import { type WatchdogData, clockOriginUs } from './watchdog-data.ts';
 
 export interface WatchdogThread {
   /**
@@ -18,6 +19,7 @@ export interface WatchdogThread {
  */
 export async function startWatchdogThread(): Promise<WatchdogThread> {
   const endUs = new BigInt64Array(new SharedArrayBuffer(8));
+  const originUs = jsRuntime() === 'Node.js' ? null : clockOriginUs();
   try {
     if (process.pid === 1 && jsRuntime() !== 'Node.js')
       throw new Error(`${jsRuntime()} cannot kill itself as process 1; use \`docker run --init\``);
@@ -27,7 +29,7 @@ export async function startWatchdogThread(): Promise<WatchdogThread> {
       eval: true,
       execArgv: [],
       env: {},
-      workerData: endUs.buffer,
+      workerData: { buffer: endUs.buffer, originUs } satisfies WatchdogData,
     });
     await new Promise((resolve, reject) => worker.once('online', resolve).once('error', reject));
     worker.unref();

@@ -17,6 +17,7 @@ import { type Start, stateOfFormat1, stateOfFormat2 } from './earlier-formats.ts
 import { Damaged, FORMAT, NewerFormat, type Part } from './journal-lines.ts';
 import { Journal, SecondWriter, isEmpty } from './journal.ts';
 import { PeerCache } from './peer-cache.ts';
+import { checkPermissions } from './permissions.ts';
 import { readShutdownFile, writeShutdownFile } from './shutdown-file.ts';
 import { unreadableState } from './state-errors.ts';
 import { MARKER_SUFFIX, type StateFiles, stateFilesOf } from './state-files.ts';
@@ -129,6 +130,8 @@ export class StateDirectory {
       const left = readShutdownFile(this.#disk, this.#files);
       await attempt(left);
       const persistent = accept(await this.#readState(start));
+      const voters = (persistent?.configuration ?? start.founded)?.voters ?? [];
+      if (voters.includes(this.#name)) await checkPermissions(this.#disk, this.#files);
       if (persistent !== null) await this.#journal.assume(persistent);
       return { persistent, shutdown: await this.#takeShutdown(left) };
     });
