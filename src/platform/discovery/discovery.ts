@@ -142,13 +142,13 @@ export class Discovery {
       const socket = await this.#openSocket(group, (bytes, host) => this.#receive(bytes, host));
       if (this.#isClosed) socket.close();
       else this.#sockets.set(group.address, socket);
-      if (typeof socket.joinError === 'string') this.#warn('join', socket.joinError);
+      if (typeof socket.joinError === 'string') this.#failed('join', socket.joinError);
     } catch (error) {
-      this.#warn('open', error instanceof Error ? error.message : String(error));
+      this.#failed('open', error instanceof Error ? error.message : String(error));
     }
   }
 
-  #warn(step: Step, error: string): void {
+  #failed(step: Step, error: string): void {
     if (this.#isClosed || this.#warned.has(step)) return;
     this.#warned.add(step);
     this.#node.driver.events.warn('discovery-unavailable', { step, error });
@@ -165,7 +165,7 @@ export class Discovery {
     void Promise.all(sent).then((errors) => {
       // A single interface may fail at any time, as when its container ends.
       if (errors.some((error) => typeof error !== 'string')) this.#warned.delete('send');
-      else if (errors.length > 0) this.#warn('send', errors[0]!);
+      else if (errors.length > 0) this.#failed('send', errors[0]!);
     });
   }
 
