@@ -80,7 +80,7 @@ class SteadyClock {
   /** The least that the leader's clock can show now, given this reading. */
   earliestUs(readingUs: number): number {
     if (this.#unitUs > TICK_US) this.#unitUs = greatestCommonDivisor(this.#unitUs, readingUs);
-    return readingUs - this.#leadUs - Math.max(this.#unitUs, TICK_US);
+    return readingUs + this.offsetUs;
   }
 
   get offsetUs(): number {

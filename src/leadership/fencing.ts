@@ -1,4 +1,6 @@
 import { BellwetherError } from '../common/errors.ts';
+import * as is from '../options/arguments.ts';
+import * as rules from '../options/method-rules.ts';
 import { optionsError } from '../options/election-options.ts';
 import { raiseTerm } from './fence-row.ts';
 import {
@@ -39,6 +41,24 @@ function stale(fence: Fence, seen: number | null): BellwetherError {
   );
 }
 
+const check = is.withoutWarnings;
+
+/**
+ * A term that has come from a database or a URL is a text, and as texts "10" is below "9".
+ *
+ * @throws BellwetherError `ERR_OPTIONS`
+ */
+function checkedFence(method: string, fence: Fence, term: is.Rule = rules.term): Fence {
+  check.one(method, 'fence', fence, rules.having());
+  return {
+    name: check.one(method, 'the name of the fence', fence.name, is.storedText),
+    term: check.one(method, 'the term of the fence', fence.term, term),
+  };
+}
+
+/** A gate takes a write without a usable term for one that is too late. */
+const anyTerm = is.lenient(rules.term, Number);
+
 /** Fences a resource inside one process: admits a term unless it has seen a higher one. */
 export class FencingGate {
   readonly #seen = new Map<string, number>();
@@ -47,7 +67,8 @@ export class FencingGate {
    * @throws BellwetherError `ERR_STALE_TERM` if the gate has seen a higher term. Pass
    * `details.seen` to the lease's `reportStale`.
    */
-  admit(fence: Fence): void {
+  admit(given: Fence): void {
+    const fence = checkedFence('admit', given, anyTerm);
     const seen = this.#seen.get(fence.name) ?? 0;
     if (!(fence.term >= seen)) throw stale(fence, seen); // also refuses NaN
     this.#seen.set(fence.name, fence.term);
@@ -96,6 +117,9 @@ export async function fencedTransaction<T>(
   fence: Fence,
   work: (client: never) => Promise<T>,
 ): Promise<T> {
+  check.one('fencedTransaction', 'database', database, rules.having('query'));
+  check.one('fencedTransaction', 'work', work, is.callable);
+  fence = checkedFence('fencedTransaction', fence);
   if (isPool(database) && work.length === 0)
     throw optionsError(
       'fencedTransaction was given a pool, so its callback must take the connection and write there: (client) => client.query(…); queries of the pool are not fenced',
@@ -137,7 +161,8 @@ export const FENCE_HEADER = 'bellwether-fence';
 
 /** The headers that a leader adds to its requests. */
 export function fenceHeaders(fence: Fence): Record<string, string> {
-  return { [FENCE_HEADER]: `${fence.name}@${fence.term}` };
+  const { name, term } = checkedFence('fenceHeaders', fence);
+  return { [FENCE_HEADER]: `${name}@${term}` };
 }
 
 type NodeHeaders = Readonly<Record<string, string | readonly string[] | undefined>>;
@@ -160,6 +185,8 @@ export function checkFenceHeader(
   gate: FencingGate,
   headers: NodeHeaders | FetchHeaders,
 ): { readonly status: 400 | 412; readonly body: string } | null {
+  check.one('checkFenceHeader', 'gate', gate, rules.having('admit'));
+  check.one('checkFenceHeader', 'headers', headers, rules.having());
   const value = isFetchHeaders(headers) ? headers.get(FENCE_HEADER) : headers[FENCE_HEADER];
   const match = typeof value === 'string' ? /^(.{1,64})@([0-9]{1,16})$/.exec(value) : null;
   if (match === null) return { status: 400, body: `the ${FENCE_HEADER} header must be NAME@TERM` };

@@ -180,13 +180,8 @@ export function createTenure(
     const details = { election: name, term, reason, overrunMs, ...blocked };
     abort.abort(new BellwetherError('ERR_LEASE_LOST', what, details));
   };
-  // A node in another thread reports the loss later, and the signal must abort now.
-  const loseNow = (reason: LostReason): void =>
-    lose({ reason: port.isClosed ? 'shutdown' : reason, overrunMs: 0 });
   const resign = (reason: LostReason, to: string | null): void => {
-    if (lostReason !== null) return;
-    port.resign(name, term, reason, to);
-    loseNow(reason);
+    if (lostReason === null) port.resign(name, term, reason, to);
   };
   const finish = (): Promise<void> => {
     resign('released', null);
@@ -221,7 +216,7 @@ export function createTenure(
       throw optionsError(`no leader has ever had the term ${seenTerm}; correct it in the resource`);
     if (!(seenTerm > term)) return false;
     port.requireHigherTerm(name, seenTerm);
-    loseNow('violation');
+    resign('violation', null);
     return true;
   };
   const setPayload = (given: string): void => {

@@ -36,10 +36,11 @@ export const tags: Rule = (value) => {
 
 /** A string is iterable, too, and would be taken for a list of one-letter names. */
 export const names: Rule = (value) => {
-  if (Array.isArray(value)) return null;
   const wrong = 'must be a list of names';
   const isIterable = typeof value === 'object' && value !== null && Symbol.iterator in value;
-  return isIterable ? { doubtful: wrong, use: [...(value as Iterable<unknown>)] } : { wrong };
+  const list = isIterable ? [...(value as Iterable<unknown>)] : null;
+  if (list === null || list.some((item) => typeof item !== 'string')) return { wrong };
+  return Array.isArray(value) ? null : { doubtful: wrong, use: list };
 };
 
 /** Not a list or a map, whose entries `Object.entries` would get wrong. */
@@ -53,3 +54,12 @@ export const seenTerm: Rule = (value) => {
   const isMissing = value === undefined || Number.isNaN(value);
   return isMissing ? { doubtful: 'must be a number', use: 0 } : term(value);
 };
+
+/** An object of the user's that we call, such as a database client. */
+export const having = (...methods: readonly string[]): Rule =>
+  rule(
+    (value) =>
+      Object(value) === value &&
+      methods.every((method) => typeof (value as Record<string, unknown>)[method] === 'function'),
+    `must be an object${methods.length === 0 ? '' : ` with ${methods.map((method) => `${method}()`).join(' and ')}`}`,
+  );

@@ -66,6 +66,7 @@ export class PortServer {
       },
     });
     for (const event of EVENT_NAMES) {
+      if (event === 'lost') continue; // the application's side makes it from the notice
       const post = NEVER_DROPPED.includes(event) ? 'post' : 'postOrDrop';
       events.on(event, (payload) => outbox[post](['event', event, payload]));
     }

@@ -4,9 +4,9 @@ import { GuardedLogger, type Logger } from '../common/logger.ts';
 import type { Runtime } from '../common/runtime.ts';
 import type { LostReason } from '../election/host.ts';
 import { beatPeriodMs } from '../node/block-watch.ts';
-import { Events, type NodeEvents } from '../node/events.ts';
+import { Events, type NodeEvents, lostEvent } from '../node/events.ts';
 import { LateLosses } from '../node/late-losses.ts';
-import type { Loss, NodeCalls, NodeHandlers, NodePort } from '../node/port.ts';
+import type { NodeCalls, NodeHandlers, NodePort } from '../node/port.ts';
 import { Timers } from '../node/timers.ts';
 import { Arguments } from '../options/arguments.ts';
 import type { NodeSettings } from '../options/options.ts';
@@ -56,8 +56,8 @@ class RemoteNode {
   readonly #beatUs: number;
   readonly #leases = new Map<string, { readonly term: number; readonly slot: Slot }>();
   readonly #overruns = new LateLosses();
-  /** How late the application has learned of the last loss. The event follows that notice. */
-  #lastLoss: { readonly name: string; readonly overrunMs: number } | null = null;
+  /** Tenures whose loss this side has reported before the node's notice came, by token. */
+  readonly #reported = new Set<string>();
   #handlers: NodeHandlers | null = null;
   #notices: Notice[] = [];
   #next = 0;
@@ -141,17 +141,39 @@ class RemoteNode {
     const reading = readLease(this.#memory, lease.slot, this.runtime, stopBeforeUs);
     if (typeof reading === 'number') return reading;
     this.catchUp();
-    if (this.#leases.get(name) === lease) {
-      // The node has not reported it yet. A lease that was seen as lost must stay lost.
-      this.resign(name, lease.term, reading.reason, null);
-      this.#handlers?.onLost(name, lease.term, reading);
-    }
+    // If the node has not reported it yet: a lease that was seen as lost must stay lost.
+    if (this.#leases.get(name) === lease) this.#giveUp(name, lease.term, reading.reason, null);
     return -Infinity;
   }
 
+  /** As in one thread, the signal has aborted and `lost` was emitted when this returns. */
   resign(name: string, term: number, reason: LostReason, to: string | null): void {
-    if (this.#leases.get(name)?.term === term) this.#leases.delete(name);
+    this.catchUp();
+    if (this.#leases.get(name)?.term === term) this.#giveUp(name, term, reason, to);
+    else this.#calls.resign(name, term, reason, to);
+  }
+
+  #giveUp(name: string, term: number, reason: LostReason, to: string | null): void {
+    const endUs = this.#memory.read(this.#leases.get(name)!.slot);
     this.#calls.resign(name, term, reason, to);
+    this.#reported.add(`${name}@${term}`);
+    this.#report(name, term, reason, typeof endUs === 'number' ? endUs : null);
+  }
+
+  /**
+   * The event is made here and not by the node, because it says how late the application has
+   * learned of the loss.
+   *
+   * @param endUs Null if the node has taken the end away, and its notice has not arrived.
+   */
+  #report(name: string, term: number, reason: LostReason, endUs: number | null): void {
+    this.#leases.delete(name);
+    const { leaderUs } = this.runtime.now();
+    const leaseEndUs = endUs ?? leaderUs;
+    const overrunMs = this.#overruns.record(leaseEndUs, leaderUs);
+    this.#handlers?.onLost(name, term, { reason, overrunMs });
+    const change = { type: 'lost', name, term, reason, leaseEndUs } as const;
+    this.events.emit('lost', lostEvent(change, leaderUs, overrunMs));
   }
 
   #onElected(name: string, term: number, slot: Slot): void {
@@ -166,13 +188,8 @@ class RemoteNode {
     this.#handlers?.onElected(name, term);
   }
 
-  #onLost(name: string, term: number, loss: Loss, leaseEndUs: number): void {
-    this.#lastLoss = null;
-    if (this.#leases.get(name)?.term !== term) return;
-    this.#leases.delete(name);
-    const overrunMs = this.#overruns.record(leaseEndUs, this.runtime.now().leaderUs);
-    this.#lastLoss = { name, overrunMs };
-    this.#handlers?.onLost(name, term, { ...loss, overrunMs });
+  #onLost(name: string, term: number, reason: LostReason, endUs: number): void {
+    if (!this.#reported.delete(`${name}@${term}`)) this.#report(name, term, reason, endUs);
   }
 
   /** Adds what this side has counted to the node's counters. */
@@ -184,7 +201,7 @@ class RemoteNode {
     for (const [code, count] of Object.entries(this.events.warnings))
       add(`warnings.${code}`, count);
     for (const [key, count] of Object.entries(this.#overruns.counters))
-      all[`overruns.${key}`] = Math.max(all[`overruns.${key}`] ?? 0, count);
+      all[`overruns.${key}`] = count;
     return all;
   }
 
@@ -222,7 +239,7 @@ class RemoteNode {
       case 'elected':
         return this.#onElected(notice[1], notice[2], notice[3]);
       case 'lost':
-        return this.#onLost(notice[1], notice[2], notice[3], notice[4]);
+        return this.#onLost(notice[1], notice[2], notice[3].reason, notice[4]);
       case 'ended':
         return handlers?.onEnded(notice[1], notice[2]);
       case 'refused':
@@ -252,13 +269,6 @@ class RemoteNode {
   #emit(event: keyof NodeEvents, payload: NodeEvents[keyof NodeEvents]): void {
     if (event === 'closed') return this.#end(payload as NodeEvents['closed']);
     if ('member' in payload) freezeMember(payload.member);
-    const late = this.#lastLoss;
-    if ('overrunMs' in payload && late?.name === payload.election && late.overrunMs > 0)
-      return this.events.emit('lost', {
-        ...payload,
-        overrunMs: late.overrunMs,
-        remainingMs: -late.overrunMs,
-      });
     this.events.emit<keyof NodeEvents>(event, payload);
   }
 

@@ -3,6 +3,7 @@ import { BellwetherError } from '../../common/errors.ts';
 import { messageOf } from '../../common/guard.ts';
 import type { NodeOptions, NodeSettings } from '../../options/options.ts';
 import type { PackedError } from '../../thread/messages.ts';
+import { heldPorts } from '../network/held-ports.ts';
 import { secretInEnvironment } from '../storage/key-file.ts';
 import type { ChannelEnd } from './channel.ts';
 
@@ -25,8 +26,9 @@ const YOUNG_GENERATION_MB = 3;
 /** Starts the node's thread. Its code is loaded only now, so other services never parse it. */
 export async function startWorker(data: ThreadData): Promise<Worker> {
   const { source } = await import('#embedded/node');
-  // The flags and NODE_OPTIONS may preload modules, such as a tracer, into every thread.
+  heldPorts(); // the thread shares this table only if it exists by now
   const keys = secretInEnvironment();
+  // The flags and NODE_OPTIONS may preload modules, such as a tracer, into every thread.
   const { NODE_OPTIONS: _, ...env } = process.env;
   return new Worker(source, {
     eval: true,
