@@ -3,6 +3,7 @@ import { Unpackr } from 'msgpackr/unpack';
 import type { Address } from '../common/address.ts';
 import { Malformed, readList, readWhole } from '../common/read-fields.ts';
 import type { Logger } from '../common/logger.ts';
+import { type MarkedStrings, restoreMarks } from './byte-order-mark.ts';
 import { isPlain } from './msgpack-guard.ts';
 import { writePlain } from './msgpack-writer.ts';
 import {
@@ -41,6 +42,8 @@ export interface MessageTransport {
 }
 
 const unpackr = new Unpackr({ useRecords: false, int64AsType: 'number' });
+/** Reused, because it is needed for every datagram and nearly always empty. */
+const marked: MarkedStrings = new Map();
 
 /** One in this many dropped datagrams is logged. */
 const LOG_EVERY = 1_000;
@@ -119,10 +122,12 @@ export class DatagramMessageTransport implements MessageTransport {
         this.#handlers?.onUnreadable?.(drop, from);
       return this.#drop(drop, from);
     }
-    if (!isPlain(datagram, ENVELOPE_BYTES)) return this.#drop('not-plain', from);
+    if (marked.size > 0) marked.clear();
+    if (!isPlain(datagram, ENVELOPE_BYTES, marked)) return this.#drop('not-plain', from);
     let message: Message;
     try {
-      const fields = readList(unpackr.unpack(datagram.subarray(ENVELOPE_BYTES)), 64, 'message');
+      const plain: unknown = unpackr.unpack(datagram.subarray(ENVELOPE_BYTES));
+      const fields = readList(restoreMarks(plain, marked), 64, 'message');
       const kind = readWhole(fields[0], 256, 'kind');
       message = kind === ELECTION_KIND ? decodeElection(fields) : decodeMembership(fields);
     } catch (error) {

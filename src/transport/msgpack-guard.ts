@@ -1,3 +1,5 @@
+import { type MarkedStrings, hasMarkAt } from './byte-order-mark.ts';
+
 /** Deepest nesting of lists in a message. */
 const DEPTH_MAX = 8;
 /** Values still to read at each depth. Reused, because this runs for every datagram. */
@@ -10,11 +12,14 @@ const pending = new Uint32Array(DEPTH_MAX + 1);
  * Runs before msgpackr, which would also build regular expressions, dates, errors and records (with
  * `new Function`) from network input, whatever its options say. Takes one pass, without allocation
  * or recursion.
+ *
+ * @param marked Gets the strings that `restoreMarks` must look at.
  */
-export function isPlain(bytes: Uint8Array, start = 0): boolean {
+export function isPlain(bytes: Uint8Array, start = 0, marked?: MarkedStrings): boolean {
   const end = bytes.length;
   let at = start;
   let depth = 0;
+  let values = 0;
   pending[0] = 1;
   for (;;) {
     while (pending[depth] === 0) {
@@ -78,6 +83,11 @@ export function isPlain(bytes: Uint8Array, start = 0): boolean {
           return false; // maps, extensions, and lengths of 32 bits
       }
     }
+    if (token === 0xd9 || token === 0xda) {
+      const head = token === 0xd9 ? 1 : 2;
+      if (hasMarkAt(bytes, at + head)) marked?.set(values, skip - head);
+    }
+    values += 1;
     at += skip;
     if (at > end) return false;
     if (children >= 0) {
