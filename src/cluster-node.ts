@@ -70,7 +70,9 @@ export class ClusterNode implements AsyncDisposable {
   readonly perPartition: PerPartition;
   readonly #local: LocalNode | null;
   readonly #semaphores: Semaphores;
-  readonly #readers = new LeaderReaders();
+  readonly #readers = new LeaderReaders((name, isObserved) =>
+    this.port.setObserved(name, isObserved),
+  );
   readonly #deprecated: DeprecatedBehaviour;
   /** @internal Null if this node has no key. */
   keys: { reload(now: boolean): Promise<void> } | null = null;
@@ -428,7 +430,7 @@ export class ClusterNode implements AsyncDisposable {
    * Yields the present leader of `name`, and then each change. A slow reader gets only the latest
    * state. Ends when `options.signal` aborts or the node closes.
    *
-   * A node can follow 4,096 names. For further ones, this yields only the present state and ends.
+   * A node can have 65,536 names. For further ones, this yields only the present state and ends.
    */
   observe(
     name: string,

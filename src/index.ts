@@ -19,6 +19,7 @@ export type { CampaignOptions } from './leadership/campaigns.ts';
 export type { Health } from './node/status.ts';
 /** What a leader holds. */
 export type { Lease } from './leadership/lease.ts';
+export type { SavedText, SaveOptions } from './leadership/lease-record.ts';
 /** The job that `lead` runs, and the options of `lead`. */
 export type { Job, LeadOptions } from './leadership/lead.ts';
 export type { StepDownOptions } from './leadership/step-down.ts';

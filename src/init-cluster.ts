@@ -2,8 +2,8 @@ import { randomInt } from 'node:crypto';
 import { BellwetherError } from './common/errors.ts';
 import { silentLogger } from './common/logger.ts';
 import { checkedSettings } from './create-node.ts';
-import type { PersistentState } from './election/settings.ts';
-import { VoterStateFile } from './platform/storage/voter-state-file.ts';
+import type { PersistentState } from './election/persistence.ts';
+import { StateDirectory } from './platform/storage/state-directory.ts';
 
 export interface InitOptions {
   /** The state directory of the first node. Created if necessary. */
@@ -26,8 +26,27 @@ export async function initCluster(options: InitOptions): Promise<void> {
   // An empty name is refused together with the other wrong options.
   const stateDir = (options as Partial<InitOptions>).stateDir ?? '';
   const { name, cluster } = await checkedSettings({ ...options, stateDir });
-  const file = new VoterStateFile(stateDir, cluster, name, silentLogger);
-  const present = file.read();
+  const directory = await StateDirectory.open(stateDir, { cluster, name }, silentLogger);
+  try {
+    // Refusing inside `read` leaves the files of a cluster as they are.
+    await directory.read({ founded: null, wallMs: Date.now() }, (present) => {
+      assertEmpty(present, name, stateDir);
+      return null;
+    });
+    const { records, ...fields } = foundedBy(name, randomInt(1, 2 ** 32));
+    const failure = await new Promise<string | null>((done) =>
+      directory.write({ fields, records }, done),
+    );
+    if (failure !== null)
+      throw new BellwetherError('ERR_STATE', `${stateDir} cannot be written: ${failure}`, {
+        directory: stateDir,
+      });
+  } finally {
+    await directory.close();
+  }
+}
+
+function assertEmpty(present: PersistentState | null, name: string, stateDir: string): void {
   if (present?.configuration.cluster === 0)
     throw new BellwetherError(
       'ERR_STATE',
@@ -40,10 +59,6 @@ export async function initCluster(options: InitOptions): Promise<void> {
       `${stateDir} already belongs to a cluster, whose voters are ${present.configuration.voters.join(', ')}; a cluster is created only once`,
       { directory: stateDir },
     );
-  if (!file.write(foundedBy(name, randomInt(1, 2 ** 32))))
-    throw new BellwetherError('ERR_STATE', `${stateDir} cannot be written`, {
-      directory: stateDir,
-    });
 }
 
 /**
@@ -58,6 +73,6 @@ export function foundedBy(name: string, cluster: number): PersistentState {
     leaseUs: 0,
     generation: 0,
     starts: [],
-    records: {},
+    records: new Map(),
   };
 }

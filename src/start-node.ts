@@ -16,7 +16,7 @@ import { StateDirectory } from './platform/storage/state-directory.ts';
 import { type ReleaseDatagrams, startCompanion } from './platform/process/companion.ts';
 import { updateReleaseDatagrams } from './platform/process/release-datagrams.ts';
 import { releaseOnExit } from './platform/process/release-on-exit.ts';
-import { VoterStateFile } from './platform/storage/voter-state-file.ts';
+import type { PersistentState } from './election/persistence.ts';
 import { LOCAL_NETWORK, Seeds } from './platform/network/seeds.ts';
 import type { Transport } from './transport/transport.ts';
 import { Zones } from './transport/zones.ts';
@@ -58,6 +58,18 @@ function withRoomForSeal(settings: NodeSettings): NodeSettings {
   };
 }
 
+/** @throws BellwetherError `ERR_OPTIONS` if this node is a voter, and its role does not allow that. */
+function checkedState(
+  state: PersistentState | null,
+  { name, role }: NodeSettings,
+): PersistentState | null {
+  if (role === 'observer' && state?.configuration.voters.includes(name) === true)
+    throw optionsError(
+      `role is observer, which does not vote, but ${name} is a voter; first take its vote away: bellwether voters remove ${name}`,
+    );
+  return state;
+}
+
 /**
  * Builds a node from the platform's parts, and joins the cluster. With `maxBlockMs` this runs in the
  * node's thread, so it must not call the user's code.
@@ -73,20 +85,15 @@ export async function startNode(
     options.stateDir === undefined
       ? null
       : await StateDirectory.open(options.stateDir, settings, logger);
-  const state =
-    options.stateDir === undefined
-      ? null
-      : new VoterStateFile(options.stateDir, settings.cluster, settings.name, logger);
   const election = { ...roomy.election };
   const zones = new Zones(settings.zone ?? null);
   const unsealed = transportOf(settings, zones);
   const transport = keys === null ? unsealed : keys.seal(unsealed, options.sealing ?? 'require');
   const wire = new DatagramMessageTransport(transport, settings.cluster, logger);
-  const node = new ClusterNode({ ...roomy, election }, wire, runtime, logger, state);
+  const node = new ClusterNode({ ...roomy, election }, wire, runtime, logger, directory);
   beforeOpen(node);
   if (directory !== null && directory.exposure !== null)
     node.driver.events.warn('state-dir-exposed', { ...directory.exposure });
-  node.on('closed', () => void directory?.close());
   const remembered = directory?.peers ?? null;
   const seeds = new Seeds(options.seeds ?? [], remembered, logger);
   node.driver.originOf = (address) => seeds.originOf(address);
@@ -99,21 +106,21 @@ export async function startNode(
   await node.open(addresses, seeds.unresolved, async (bound) => {
     node.on('started', () => discovery?.start(portOf(bound)));
     const address = await ownAddress.find(bound);
-    if (state !== null) {
+    if (directory !== null) {
       // Only now is the port free, so the last process of this node has usually ended.
-      election.persistent = withGivenVoters(state.read(), election.founded, options.stateDir!);
-      const { name, role } = settings;
-      if (role === 'observer' && election.persistent?.configuration.voters.includes(name) === true)
-        throw optionsError(
-          `role is observer, which does not vote, but ${name} is a voter; first take its vote away: bellwether voters remove ${name}`,
-        );
-      election.shutdown = state.takeShutdown();
+      const start = { founded: election.founded, wallMs: runtime.now().wallMs };
+      const { persistent, shutdown } = await directory.read(start, (stored) =>
+        checkedState(withGivenVoters(stored, election.founded, options.stateDir!), settings),
+      );
+      election.persistent = persistent;
+      election.shutdown = shutdown;
     }
     return address;
   });
-  if (state?.isReplaced === true) {
+  if (directory !== null && (await directory.isReplaced())) {
     // This node has answered nobody yet, and would forget what the last process has confirmed.
     node.halt();
+    await directory.close();
     await wire.close();
     node.driver.events.emit('closed', { reason: 'the state directory is in use' });
     throw new BellwetherError(

@@ -12,7 +12,7 @@ afterEach(() => rmSync(dir, { recursive: true, force: true }));
 
 it('`initCluster` founds a cluster only once', async () => {
   await initCluster({ stateDir: dir, name: 'n1', cluster: 'shop' });
-  expect(readdirSync(dir)).toEqual(['shop.n1.voter.json']);
+  expect(readdirSync(dir)).toEqual(['shop.n1.journal', 'shop.n1.voter.json']);
   await expect(initCluster({ stateDir: dir, name: 'n1', cluster: 'shop' })).rejects.toThrow(
     'already belongs to a cluster, whose voters are n1',
   );

@@ -1,7 +1,8 @@
 import type { Now } from '../../src/common/clocks.ts';
 import type { Member } from '../../src/common/member.ts';
 import type { Random } from '../../src/common/random.ts';
-import type { ElectionConfig, PersistentState } from '../../src/election/settings.ts';
+import { type PersistentState, withChange } from '../../src/election/persistence.ts';
+import type { ElectionConfig } from '../../src/election/settings.ts';
 import { namedVoters } from '../../src/election/reconfiguration/configuration.ts';
 import { Election } from '../../src/election/election.ts';
 import type { ElectionMessage } from '../../src/election/messages.ts';
@@ -83,6 +84,7 @@ interface Process {
   readonly election: Election;
   readonly random: Random;
   disk: PersistentState | null;
+  isWriting: boolean;
 }
 
 /**
@@ -143,9 +145,9 @@ export class Cores {
       random,
       {
         send: (to, message) => this.#send(name, to, message),
-        persist: (state) => {
-          process.disk = state;
-          return true;
+        persist: (change) => {
+          process.disk = withChange(process.disk, change);
+          process.isWriting = true;
         },
         notify: (change) => {
           if (change.type !== 'elected' || change.name !== JOB) return;
@@ -155,9 +157,10 @@ export class Cores {
       },
       nowOf(boot),
     );
-    const process: Process = { place, boot, election, random, disk };
+    const process: Process = { place, boot, election, random, disk, isWriting: false };
     election.onView({ members: this.#members });
     election.participate(nowOf(boot));
+    advance(process);
     return this.#finish(process);
   }
 
@@ -179,7 +182,7 @@ export class Cores {
     } else if (input === Input.resign) election.resign(JOB, 'released', nowOf(boot));
     else if (input === Input.endJob) election.jobEnded(JOB, election.termOf(JOB));
     else if (input === Input.change) election.changeVoters({ remove: ['a'] }, nowOf(boot));
-    if (input !== Input.age) election.advance(nowOf(boot));
+    if (input !== Input.age) advance(process);
     if (!isAnyLate) forgetNames(election);
     const outcome = this.#finish(process, input === Input.age);
     this.#outcomes[node]!.set(key, outcome);
@@ -238,12 +241,12 @@ export class Cores {
     const isCandidate = CANDIDATES.includes(NODES[place]!);
     if (!isPaused && isCandidate && candidacy?.isWanted !== true) {
       election.campaign(JOB, place === 0 ? 1 : 0, '');
-      election.advance(nowOf(boot));
+      advance(process);
     }
     const isHeld = election.isHeld(JOB, NOW_US);
     if (!isPaused && this.#options.savesRecords && isHeld && candidacy!.record === null) {
       election.save(JOB, null);
-      election.advance(nowOf(boot));
+      advance(process);
     }
     const leads = election.leaseEndUs(JOB) > NOW_US;
     const term = election.termOf(JOB);
@@ -308,6 +311,17 @@ export class Cores {
   }
 }
 
+/** Runs what is due. Writes take no time here. */
+function advance(process: Process): void {
+  const { election, boot } = process;
+  election.advance(nowOf(boot));
+  while (process.isWriting) {
+    process.isWriting = false;
+    election.persisted(null, nowOf(boot));
+    election.advance(nowOf(boot));
+  }
+}
+
 /**
  * Returns a new object each time, because cores keep it. A process that started later has a later
  * wall clock.
@@ -324,14 +338,22 @@ const nowOf = (boot: number): Now => ({
  */
 class Counter implements Random {
   readonly #own: number;
-  drawn = 0;
+  #drawn = 0;
 
   constructor(own: number) {
     this.#own = own;
   }
 
+  snapshot(): { readonly drawn: number } {
+    return { drawn: this.#drawn };
+  }
+
+  restore({ drawn }: { readonly drawn: number }): void {
+    this.#drawn = drawn;
+  }
+
   u32(): number {
-    return (this.drawn += 1);
+    return (this.#drawn += 1);
   }
 
   below(bound: number): number {

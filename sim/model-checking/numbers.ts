@@ -1,5 +1,6 @@
 import type { Election } from '../../src/election/election.ts';
-import type { ElectionMessage } from '../../src/election/messages.ts';
+import type { ElectionMessage, NodeState, VoterState } from '../../src/election/messages.ts';
+import type { Link } from '../../src/election/session/link.ts';
 
 /**
  * The datagrams of a session have numbers that grow for ever. Only the differences matter to the
@@ -37,43 +38,25 @@ export interface Shift {
 
 const UNCHANGED: Shift = { by: 0, from: -Infinity, readFrom: -Infinity };
 
-/** The fields of a `Link`, as `patch-loader` names them. */
-interface Link {
-  $private_number: number;
-  received: number;
-  $private_before: number;
-  readonly $private_flights: Map<number, { number: number }>;
-  readonly $private_carrier: Map<string, number>;
-  readonly $private_taken: Map<number, unknown>;
-}
+type AnyLink = Link<NodeState> | Link<VoterState>;
 
-interface Fields {
-  readonly $private_sessions: ReadonlyMap<
-    string,
-    { readonly $private_id: number; readonly $private_link: Link | null }
-  >;
-  readonly $private_voter: {
-    readonly $private_sessions: ReadonlyMap<number, { readonly link: Link }>;
-  };
-}
-
-function linksOf(election: Election): (readonly [sends: Direction, link: Link])[] {
-  const { $private_sessions, $private_voter } = election as unknown as Fields;
-  const links: (readonly [Direction, Link])[] = [];
-  for (const { $private_id, $private_link } of $private_sessions.values())
-    if ($private_link !== null) links.push([$private_id, $private_link]);
-  for (const [id, { link }] of $private_voter.$private_sessions) links.push([-id, link]);
+function linksOf(election: Election): (readonly [sends: Direction, link: AnyLink])[] {
+  const { sessions, voter } = election.snapshot();
+  const links: (readonly [Direction, AnyLink])[] = [];
+  for (const session of sessions.snapshot().sessions.values()) {
+    const { id, link } = session.snapshot();
+    if (link !== null) links.push([id, link]);
+  }
+  for (const [id, { link }] of voter.snapshot().voter.snapshot().sessions) links.push([-id, link]);
   return links;
 }
 
 export const endsOf = (election: Election): readonly End[] =>
-  linksOf(election).map(([sends, link]) => ({
-    sends,
-    receives: -sends,
-    sent: link.$private_number,
-    received: link.received,
-    openFrom: Math.min(...link.$private_flights.keys(), link.$private_number + 1),
-  }));
+  linksOf(election).map(([sends, link]) => {
+    const { number, received, flights } = link.snapshot();
+    const openFrom = Math.min(...flights.keys(), number + 1);
+    return { sends, receives: -sends, sent: number, received, openFrom };
+  });
 
 /** The direction of a datagram in a session; null: it belongs to none. */
 function directionOf(message: ElectionMessage): Direction | null {
@@ -134,21 +117,27 @@ const refill = <Value>(
 
 /** Removes what a node would look up only for a datagram that was overtaken. */
 export function forgetNames(election: Election): void {
-  for (const [, link] of linksOf(election)) link.$private_taken.clear();
+  for (const [, link] of linksOf(election)) link.snapshot().taken.clear();
 }
 
 /** Lowers the numbers in a core. */
 export function renumber(election: Election, shifts: ReadonlyMap<Direction, Shift>): void {
   for (const [sends, link] of linksOf(election)) {
     const [out, back] = [shifts.get(sends)!, shifts.get(-sends)!];
-    link.$private_before = beforeOf(link.received, link.$private_before, back) | 0;
-    link.$private_number -= out.by;
-    link.received -= back.by;
-    for (const flight of link.$private_flights.values()) flight.number -= out.by;
-    refill(link.$private_flights, moved(link.$private_flights, out));
-    for (const [name, number] of link.$private_carrier)
-      link.$private_carrier.set(name, number - out.by);
-    refill(link.$private_taken, moved(link.$private_taken, back, back.from));
+    const snapshot = link.snapshot();
+    const { number, received, before, flights, carrier, taken } = snapshot;
+    link.restore({
+      ...snapshot,
+      number: number - out.by,
+      received: received - back.by,
+      before: beforeOf(received, before, back) | 0,
+    });
+    const lowered = moved(flights, out).map(
+      ([lower, flight]) => [lower, { ...flight, number: lower }] as const,
+    );
+    refill(flights, lowered);
+    for (const [name, carried] of carrier) carrier.set(name, carried - out.by);
+    refill(taken, moved(taken, back, back.from));
   }
 }
 

@@ -3,37 +3,32 @@
  * older. So states that differ only in when they came about are the same state.
  */
 export const NOW_US = 1e12;
-/** Durations, terms and ids are smaller than this, and moments are larger. */
+/** Moments lie between these. Durations, terms and ids are smaller, and limits are larger. */
 const FIRST_MOMENT_US = 1e11;
+const LAST_MOMENT_US = 1e13;
 /** Earlier moments are all the same to a core, because no rule looks back this far. */
 const LONG_AGO_US = NOW_US - 7_000_000;
 
-/**
- * Fields that are not part of a state. They never change, each call sets them first, or they are
- * only reported to people.
- */
-const LEFT_OUT = new Set(
-  [
-    ...['options', 'config', 'self', 'host', 'members', 'now', 'rates', 'beliefs'],
-    ...['wasHeld', 'sinceUs', 'wasServing'],
-  ]
-    .map((name) => `$private_${name}`)
-    .concat('counters', 'nextDeadlineUs', 'waitsFor', 'wallMs'),
-);
+/** A part of the election, which says itself what its state is (src/election/snapshot.ts). */
+interface Part {
+  snapshot(): object;
+  /** Missing if the state is only in maps, sets and other parts. */
+  restore?(snapshot: object): void;
+}
+
 /**
  * Fields that get the same value before each step. They only move a repetition by milliseconds, or
- * are reported to people.
+ * test a disk that never fails here.
  */
 const RESET = new Map<string, unknown>([
-  ['$private_roundTripUs', 1_000],
-  ['vacancy', null],
-  ['nextLeaseUs', -Infinity],
+  ['roundTripUs', 1_000],
+  ['probeUs', Infinity],
 ]);
 /**
- * A ballot compares these sessions with those that bid now. If nothing else refers to such a
- * session, it has ended and can be forgotten.
+ * A ballot compares this session with those that bid now. If nothing else refers to it, it has
+ * ended and can be forgotten.
  */
-const WEAK = new Set(['$private_resigned']);
+const WEAK = 'resigned';
 
 /** The state of one object, and of everything that it refers to. */
 export interface StateSnapshot {
@@ -44,29 +39,33 @@ export interface StateSnapshot {
   readonly key: string;
 }
 
-/** The data fields of each class, and of plain objects with the same field names. */
-const known = new Map<unknown, readonly string[]>();
+/** Lists of field names, so that snapshots share them. */
+const known = new Map<string, readonly string[]>();
 
-/** The fields that hold data. Private fields are missing unless `patch-loader` has renamed them. */
-function fieldsOf(object: object): readonly string[] {
-  const kind = object.constructor === Object ? Object.keys(object).join() : object.constructor;
+const isPart = (object: object): object is Part => 'snapshot' in object;
+
+/** The state of a part, or a plain object itself. */
+function stateOf(object: object): Record<string, unknown> {
+  if (isPart(object)) return object.snapshot() as Record<string, unknown>;
+  if (object.constructor !== Object)
+    throw new Error(`${object.constructor.name} has no snapshot()`);
+  return object as Record<string, unknown>;
+}
+
+/** The fields that hold data. The wall clock stands still here, and is no moment. */
+function fieldsOf(state: Record<string, unknown>): readonly string[] {
+  const names = Object.keys(state);
+  const kind = names.join();
   let fields = known.get(kind);
-  if (fields !== undefined) return fields;
-  const isData = (value: unknown): boolean => {
-    if (typeof value !== 'object' || value === null) return typeof value !== 'function';
-    return Object.values(Object.getOwnPropertyDescriptors(value)).every(
-      (field) => 'value' in field,
-    );
-  };
-  fields = Object.entries(object)
-    .filter(([name, value]) => !LEFT_OUT.has(name) && isData(value))
-    .map(([name]) => name);
-  known.set(kind, fields);
+  if (fields === undefined) {
+    fields = names.filter((name) => name !== 'wallMs' && typeof state[name] !== 'function');
+    known.set(kind, fields);
+  }
   return fields;
 }
 
 const isMoment = (value: unknown): value is number =>
-  typeof value === 'number' && value >= FIRST_MOMENT_US && value !== Infinity;
+  typeof value === 'number' && value >= FIRST_MOMENT_US && value < LAST_MOMENT_US;
 
 /**
  * Copies the state of `root`. Functions count as constants, so they may not close over variables.
@@ -102,12 +101,13 @@ export function capture(root: object): StateSnapshot {
       contents.push(values.length);
       (object instanceof Set ? values.sort(compare) : values).forEach(note);
     } else {
-      const fields = fieldsOf(object);
+      const state = stateOf(object);
+      const fields = fieldsOf(state);
       contents.push(fields);
       for (const name of fields) {
-        const value = (object as Record<string, unknown>)[name];
+        const value = state[name];
         if (RESET.has(name)) note(RESET.get(name));
-        else note(WEAK.has(name) && !places.has(value) ? null : value);
+        else note(name === WEAK && !places.has(value) ? null : value);
       }
     }
   }
@@ -124,7 +124,9 @@ export function restore({ objects, contents }: StateSnapshot, laterUs: number): 
   for (const object of objects) {
     const head = contents[at++] as number | readonly string[];
     if (typeof head !== 'number') {
-      for (const name of head) (object as Record<string, unknown>)[name] = next();
+      const state = (isPart(object) ? {} : object) as Record<string, unknown>;
+      for (const name of head) state[name] = next();
+      if (isPart(object)) object.restore?.(state);
       continue;
     }
     if (Array.isArray(object)) object.length = 0;

@@ -2,12 +2,9 @@ import { register } from 'node:module';
 import { parentPort, workerData } from 'node:worker_threads';
 import type { ExploreTask, WorkerMessage } from './explorer.ts';
 
-/**
- * Explores from one start. The private fields of the election are made readable, so that the
- * explorer can tell its states apart.
- */
+/** Explores from one start. */
 const { start, bounds, mutant, stop } = workerData as ExploreTask;
-register('./patch-loader.js', import.meta.url, { data: { mutant, expose: true } });
+if (mutant !== null) register('./patch-loader.js', import.meta.url, { data: { mutant } });
 
 // The loader patches only modules that are imported after it was registered.
 const { explore } = (await import(

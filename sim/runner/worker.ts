@@ -9,8 +9,7 @@ import type { RunSummary } from './summary.ts';
  * that it gets.
  */
 const { mutant } = workerData as { readonly mutant: Mutant | null };
-if (mutant !== null)
-  register('./patch-loader.js', import.meta.url, { data: { mutant, expose: false } });
+if (mutant !== null) register('./patch-loader.js', import.meta.url, { data: { mutant } });
 
 // The loader must be registered before these imports, or it would not patch them.
 const { runPlan } = (await import('../run/run.js' as string)) as typeof import('../run/run.ts');

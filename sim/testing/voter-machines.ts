@@ -1,11 +1,12 @@
 import { ClusterNode, type Store } from '../../src/cluster-node.ts';
 import type { Address } from '../../src/common/address.ts';
 import { type Logger, loggerOfConsole, silentLogger } from '../../src/common/logger.ts';
-import type {
-  ElectionConfig,
-  PersistentState,
-  ShutdownState,
-} from '../../src/election/settings.ts';
+import {
+  type PersistentState,
+  type ShutdownState,
+  withChange,
+} from '../../src/election/persistence.ts';
+import type { ElectionConfig } from '../../src/election/settings.ts';
 import { logEvents } from '../../src/node/event-text.ts';
 import { type NodeOptions, settingsOf } from '../../src/options/options.ts';
 import type { MessageTransport } from '../../src/transport/message-transport.ts';
@@ -125,14 +126,14 @@ export class VoterMachines extends Machines {
     const disk: Disk = { persistent, shutdown: null };
     this.#disks.set(name, disk);
     return {
-      write: (state) => {
-        disk.persistent = state;
-        return true;
+      write: (change, done) => {
+        disk.persistent = withChange(disk.persistent, change);
+        this.machine(name).node.driver.setTimer(0, () => done(null));
       },
-      writeShutdown: (state) => {
+      writeShutdown: async (state) => {
         disk.shutdown = state;
-        return true;
       },
+      close: async () => {},
     };
   }
 

@@ -26,7 +26,7 @@ export const clusterNode: NodeFactory = (setup) => {
     wire,
     runtime,
     { ...silentLogger, error: ({ err }: { err?: unknown }) => void (err && caught.push(err)) },
-    setup.keep,
+    setup.write,
     observer,
   );
   // A node survives a listener that throws. Here all listeners are its own, so that is a bug.

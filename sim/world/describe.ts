@@ -11,6 +11,12 @@ function describeElection(change: ElectionChange): string {
       return `loses '${change.name}', term ${change.term}: ${change.reason}`;
     case 'ended':
       return `ends its tenure of '${change.name}', term ${change.term}`;
+    case 'saved':
+      return `has saved version ${change.version} for '${change.name}', term ${change.term}`;
+    case 'refused':
+      return `finds no room for '${change.name}'`;
+    case 'dropped':
+      return `forgets '${change.name}'`;
     case 'leader':
       return change.leader === null
         ? `knows no leader of '${change.name}': ${change.reason}`

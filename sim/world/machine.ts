@@ -1,7 +1,8 @@
 import type { Address } from '../../src/common/address.ts';
 import { assert } from '../../src/common/assert.ts';
 import type { Member } from '../../src/common/member.ts';
-import type { ElectionConfig, ShutdownState } from '../../src/election/settings.ts';
+import type { ShutdownState } from '../../src/election/persistence.ts';
+import type { ElectionConfig } from '../../src/election/settings.ts';
 import type { ElectionChange } from '../../src/election/host.ts';
 import type { MembershipChange } from '../../src/membership/host.ts';
 import type { PartChange } from '../../src/election/per-partition/part-claim.ts';
@@ -104,10 +105,9 @@ export class Machine {
 
   /** The election settings of the next process, with what it finds on the disk. */
   electionConfig(plan: Plan): ElectionConfig {
-    const stored = this.disk.read();
     const config = {
       ...electionConfigOf(plan, this.boots),
-      persistent: stored && { ...stored, records: Object.fromEntries(stored.records) },
+      persistent: this.disk.read(),
       shutdown: this.handedOn,
     };
     if (this.ownVoters === null && this.plan.hasNoStateDir !== true) return config;

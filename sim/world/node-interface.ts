@@ -1,11 +1,8 @@
 import type { Address } from '../../src/common/address.ts';
 import type { Runtime } from '../../src/common/runtime.ts';
 import type { Tags } from '../../src/common/member.ts';
-import type {
-  ElectionConfig,
-  PersistentState,
-  ShutdownState,
-} from '../../src/election/settings.ts';
+import type { ShutdownState, Write } from '../../src/election/persistence.ts';
+import type { ElectionConfig } from '../../src/election/settings.ts';
 import type { Order } from '../plan/plan.ts';
 import type { Election } from '../../src/election/election.ts';
 import type { LostReason } from '../../src/election/host.ts';
@@ -32,7 +29,7 @@ export interface NodeSetup {
   readonly wire: MessageTransport;
   readonly runtime: Runtime;
   readonly observer: ChangeObserver;
-  readonly keep: (kept: PersistentState) => boolean;
+  readonly write: Write;
 }
 
 /** The synchronous interface through which the simulator drives a node. */

@@ -4,7 +4,6 @@ import type { Member } from '../../src/common/member.ts';
 import { createRandom } from '../../src/common/random.ts';
 import type { Runtime } from '../../src/common/runtime.ts';
 import type { Write } from '../../src/election/persistence.ts';
-import type { PersistentState } from '../../src/election/settings.ts';
 import type { Configuration } from '../../src/election/reconfiguration/configuration.ts';
 import type { ElectionChange } from '../../src/election/host.ts';
 import type { MembershipChange } from '../../src/membership/host.ts';
@@ -204,7 +203,7 @@ export class World {
       votersWanted: this.plan.replacesVoters === true ? this.plan.voters : 0,
       membership: membershipConfigOf(this.plan),
       election: machine.electionConfig(this.plan),
-      keep: (kept) => this.#keep(machine, kept),
+      write: this.#writerOf(machine, process),
       runtime: this.#runtimeOf(machine, process),
       observer,
       wire: this.messagePath.wire({
@@ -240,18 +239,6 @@ export class World {
       );
   }
 
-  #keep(machine: Machine, { records, ...fields }: PersistentState): boolean {
-    if (!machine.disk.isSound) {
-      this.marks.hit('not-written');
-      return false;
-    }
-    const gone = [...(machine.disk.read()?.records.keys() ?? [])].map(
-      (name) => [name, null] as const,
-    );
-    machine.disk.apply({ fields, records: new Map([...gone, ...Object.entries(records)]) });
-    return true;
-  }
-
   #diskFor(index: number): Disk {
     let draws = 0;
     const disk = new Disk({
@@ -263,7 +250,7 @@ export class World {
   }
 
   /** How a process writes to its disk. A stopped one hears of the outcome when it resumes. */
-  writerOf(machine: Machine, process: Process): Write {
+  #writerOf(machine: Machine, process: Process): Write {
     return (change, done) =>
       machine.disk.write(change, (failure) => {
         if (failure !== null) this.marks.hit('not-written');

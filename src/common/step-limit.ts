@@ -1,8 +1,8 @@
 /**
  * Terms below this are always accepted. After a restart of all voters they come from a wall clock,
- * which may be wrong (restart.R3). Most of the range of terms is above.
+ * which may be wrong (restart.R3). Half of the range of terms is above.
  */
-export const CLOCK_TERMS_END = 2 ** 46;
+export const CLOCK_TERMS_END = 2 ** 49;
 /**
  * How far one packet may raise the highest term that this node knows. If an operator forces other
  * voters, terms rise by half of it.
@@ -27,6 +27,16 @@ export class StepLimit {
   constructor(highest: number, step: number) {
     this.#highest = highest;
     this.#step = step;
+  }
+
+  /** @internal For the model checker. */
+  snapshot(): { readonly highest: number } {
+    return { highest: this.#highest };
+  }
+
+  /** @internal */
+  restore({ highest }: { readonly highest: number }): void {
+    this.#highest = highest;
   }
 
   /** Raises the limit to a number that is trusted. */

@@ -1,5 +1,5 @@
 import type { Address } from '../common/address.ts';
-import type { PersistentState } from './settings.ts';
+import type { StateChange } from './persistence.ts';
 import type { Configuration } from './reconfiguration/configuration.ts';
 import type { ElectionMessage } from './messages.ts';
 
@@ -10,8 +10,8 @@ export type LostReason =
   | 'handover' // the application handed over to a named successor
   | 'preempted' // a candidate of higher priority has waited for long enough
   | 'unhealthy' // the application reported that it is unhealthy
+  | 'blocked' // the application has blocked its event loop for longer than `maxBlockMs`
   | 'suspended' // the process or its host was paused: the lease had ended when it resumed
-  | 'blocked' // the application's event loop was blocked for longer than `maxBlockMs`
   | 'shutdown' // the node is closing
   | 'violation'; // a resource has seen a higher term: an assumption is broken
 
@@ -35,6 +35,9 @@ export interface Takeover {
 export type ElectionWarning =
   | 'config-mismatch' // a node of another cluster, or with another lease time or drift bound
   | 'clock-rate' // another node's clock differs from this one by more than half the allowed rate
+  | 'disk-stalled' // a write to the state directory has taken longer than a lease
+  | 'record-evicted' // the voter keeps too many values, and has dropped the oldest unused one
+  | 'records-full' // the voter keeps too many tombstones, because another voter is away
   | 'not-kept'; // the state directory cannot be written, so the voter cannot confirm changes
 
 export type LeadershipChange =
@@ -55,6 +58,17 @@ export type LeadershipChange =
     }
   /** The name is free for others. This node may be a candidate for it again. */
   | { readonly type: 'ended'; readonly name: string; readonly term: number }
+  /** A majority of the voters has this leader's record up to `version`. */
+  | {
+      readonly type: 'saved';
+      readonly name: string;
+      readonly term: number;
+      readonly version: number;
+    }
+  /** The voters have no room for another name, so this node is no candidate for it any more. */
+  | { readonly type: 'refused'; readonly name: string }
+  /** The node has not needed this name for long, and no longer remembers it. */
+  | { readonly type: 'dropped'; readonly name: string }
   /** Another leader is known, or none. */
   | {
       readonly type: 'leader';
@@ -95,10 +109,15 @@ export type ElectionChange =
       readonly details: Readonly<Record<string, string | number | boolean>>;
     };
 
+export type Warn = (
+  code: ElectionWarning,
+  details: Readonly<Record<string, string | number | boolean>>,
+) => void;
+
 /** The functions that the election calls. They must not throw, and must not call the election. */
 export interface ElectionHost {
   send(to: Address, message: ElectionMessage): void;
   notify(change: ElectionChange): void;
-  /** Writes to the state directory before it returns. @returns False if that failed. */
-  persist(state: PersistentState): boolean;
+  /** Begins a write to the state directory. Report its end with `Election.persisted`. */
+  persist(change: StateChange): void;
 }

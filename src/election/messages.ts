@@ -1,6 +1,6 @@
 import type { Address } from '../common/address.ts';
 import { field, MessageTable, nested, type ValuesOf } from '../common/message-table.ts';
-import { Malformed, readInteger } from '../common/read-fields.ts';
+import { Malformed, readInteger, readList } from '../common/read-fields.ts';
 import { binaryBytes } from '../common/wire-size.ts';
 import {
   type Bytes,
@@ -29,6 +29,28 @@ const STATES_MAX = 256;
 /** The longest lease. Milliseconds. */
 export const LEASE_MAX_MS = 300_000;
 
+/**
+ * What a node can do beyond release 0.2, as bits. A node announces them when a session begins, and
+ * uses a feature only if no voter lacks it (wire.W1). Unknown bits are ignored.
+ */
+export const Ability = {
+  /** Repair and deletion of records, and 65,536 names. */
+  records: 1,
+  /** Bids of equal priority are ranked by their age. */
+  queue: 2,
+} as const;
+export const ABILITIES = Ability.records | Ability.queue;
+
+/** What keeps a voter from working fully, as bits. Unknown bits are ignored. */
+export const Trouble = {
+  /** Its disk fails or does not answer, so it confirms no records. */
+  disk: 1,
+  /** It cannot record another term, so it elects nobody. */
+  terms: 2,
+  /** It is still copying the records of another voter. */
+  copying: 4,
+} as const;
+
 const term = below('term', TERM_END);
 const u48 = below('u48', 2 ** 48);
 const priority: WireType<number> = {
@@ -47,19 +69,49 @@ const value: WireType<Bytes> = {
   bytesOf: (bytes) => binaryBytes(bytes.length),
 };
 
+/** Skips a state that a later release has extended, so that the datagram still renews (wire.W2). */
+const statesOf = <T>(type: WireType<T>): WireType<readonly T[]> => ({
+  ...listOf(type, STATES_MAX),
+  read(plain, fieldName) {
+    const states: T[] = [];
+    for (const state of readList(plain, STATES_MAX, fieldName)) {
+      try {
+        states.push(type.read(state, fieldName));
+      } catch (error) {
+        if (!(error instanceof Malformed)) throw error;
+      }
+    }
+    return states;
+  },
+});
+
 const savedRecord = new MessageTable(
   'A small value that a leader leaves for the next one. The record with the highest (term, version) is the latest.',
   {
     term: field(term, 'term of the leader that saved it; 0: nothing was saved'),
-    version: field(u32, 'counts the values that this leader has saved'),
+    version: field(u48, 'counts the values that this leader has saved'),
     value: field(
       orNull(value),
-      'the value; nil if the leader has cleared it, or if the receiver knows it already',
+      'the value; nil if there is none, or if the receiver knows it already',
+    ),
+    isDoubtful: field(
+      optional(flag, false, (isDoubtful) => isDoubtful !== true),
+      'a later value may have been lost',
     ),
   },
 );
-export type SavedRecord = ValuesOf<typeof savedRecord.fields>;
+export interface SavedRecord {
+  readonly term: number;
+  readonly version: number;
+  /** Null: a tombstone. */
+  readonly value: Bytes | null;
+  readonly isDoubtful?: boolean;
+}
+const record = nested(savedRecord, 'saved record') as WireType<SavedRecord>;
 export const NO_RECORD: SavedRecord = { term: 0, version: 0, value: null };
+
+export const isLater = (a: SavedRecord, b: SavedRecord): boolean =>
+  a.term > b.term || (a.term === b.term && a.version > b.version);
 
 const role = oneOf({
   none: 'the node wants nothing',
@@ -73,15 +125,16 @@ export type Role = ReturnType<(typeof role)['read']>;
 export const nodeState = new MessageTable('What a node tells a voter about one name.', {
   name: field(name, 'name of the election'),
   role: field(role, 'what the node wants'),
-  done: field(u32, 'the node has given up all grants up to this number'),
+  done: field(u48, 'the node has given up all grants up to this number'),
   order: field(u32, 'a hash that decides between equal priorities; the lowest goes first'),
-  grant: field(optional(u32, 0), 'number of the grant that the node commits; 0: none'),
+  grant: field(optional(u48, 0), 'number of the grant that the node commits; 0: none'),
   term: field(optional(term, 0), 'the term with which it commits the grant'),
   priority: field(optional(priority, 0), 'the highest goes first'),
   successor: field(optional(optionalName, ''), 'the node that should lead next'),
-  record: field(
-    optional(orNull(nested(savedRecord, 'saved record')), null),
-    'what the leader saves for the next one',
+  record: field(optional(orNull(record), null), 'what the leader saves for the next one'),
+  sinceMs: field(
+    optional(u48, 0),
+    "since when the node waits, by the voters' clocks; the lowest goes first, before `order`",
   ),
 });
 export type NodeState = ValuesOf<typeof nodeState.fields>;
@@ -89,7 +142,7 @@ export type NodeState = ValuesOf<typeof nodeState.fields>;
 export const voterState = new MessageTable('What a voter tells a node about one name.', {
   name: field(name, 'name of the election'),
   highest: field(term, 'the highest term that this voter ever recorded, over all names'),
-  grant: field(optional(u32, 0), 'number of the grant that the node has; 0: none'),
+  grant: field(optional(u48, 0), 'number of the grant that the node has; 0: none'),
   term: field(
     optional(term, 0),
     'the term with which the node has committed it; 0: the grant is still a promise',
@@ -104,20 +157,25 @@ export const voterState = new MessageTable('What a voter tells a node about one 
     optional(u32, 0),
     'with a promise: how long ago the last leader was heard, or gave the name up; 0: not known',
   ),
-  next: field(optional(optionalName, ''), 'with a hold: the node that would lead next'),
+  next: field(
+    optional(optionalName, ''),
+    'the node that would lead next, for the holder and for that node',
+  ),
   outranked: field(optional(flag, false), 'whether `next` has a better bid than the holder'),
   nextPriority: field(optional(priority, 0), 'the priority of `next`'),
-  record: field(
-    optional(orNull(nested(savedRecord, 'saved record')), null),
-    'with a grant: the record that the voter has',
+  record: field(optional(orNull(record), null), 'with a grant: the record that the voter has'),
+  doubtUpTo: field(
+    optional(term, 0),
+    'with a promise: the voter may have lost a record of this name, up to this term',
   ),
+  isRefused: field(optional(flag, false), 'the voter has no room for this name'),
 });
 export type VoterState = ValuesOf<typeof voterState.fields>;
 
 const session = {
   id: field(u48, 'id of the session'),
-  number: field(u32, 'number of this datagram; each side counts its own'),
-  received: field(u32, 'the highest number received from the other side'),
+  number: field(u48, 'number of this datagram; each side counts its own'),
+  received: field(u48, 'the highest number received from the other side'),
   before: field(
     u32,
     'which of the 32 numbers before `received` have arrived; the lowest bit is for the latest',
@@ -128,6 +186,13 @@ const session = {
   ),
 };
 const generation = field(u48, 'rises with every start of the voter that was not planned');
+
+const abilities = field(optional(u32, 0), 'bits for what the sender can do: 1 records, 2 queue');
+const troubles = field(
+  optional(u32, 0),
+  'bits for what hinders the voter: 1 its disk, 2 it can record no term, 4 it copies records',
+);
+const changes = field(optional(u48, 0), 'how many records this process of the voter has stored');
 
 const voterList = new MessageTable(
   'A list of voters and its number, which is (epoch, term, version).',
@@ -143,9 +208,9 @@ const voterStart = new MessageTable('The latest known start of one voter.', {
   voter: field(name, 'name of the voter'),
   generation,
 });
-const namedRecord = new MessageTable('The record of one name.', {
+export const namedRecord = new MessageTable('The record of one name.', {
   name: field(name, 'name of the election'),
-  record: field(nested(savedRecord, 'saved record'), 'the latest record that the sender knows'),
+  record: field(record, 'the latest record that the sender knows'),
 });
 
 const tables = {
@@ -155,16 +220,18 @@ const tables = {
       optional(u32, 0),
       'the boot of the last process of this node, if that one ended in good order',
     ),
+    abilities,
   }),
   offer: new MessageTable('answers a hello, and offers a session', {
     nonce: field(u48, 'the nonce of the hello'),
     id: field(u48, 'id of the session, which begins with the first packet that has it'),
     generation,
+    abilities,
   }),
   packet: new MessageTable('carries the states of a node to a voter, in a session', {
     ...session,
     states: field(
-      listOf(nested(nodeState, 'node state'), STATES_MAX),
+      statesOf(nested(nodeState, 'node state')),
       'the states of names that have changed',
     ),
   }),
@@ -175,9 +242,12 @@ const tables = {
       'the latest known start of each voter, in the order of the configuration',
     ),
     states: field(
-      listOf(nested(voterState, 'voter state'), STATES_MAX),
+      statesOf(nested(voterState, 'voter state')),
       'the states of names that have changed',
     ),
+    wallMs: field(optional(u48, 0), "the voter's wall clock, as Unix time; 0: not given"),
+    changes,
+    troubles,
   }),
   gone: new MessageTable('answers a packet of a session that the voter does not know', {
     id: field(u48, 'id of that session'),
@@ -188,6 +258,7 @@ const tables = {
   }),
   wait: new MessageTable('answers a hello if the sender does not serve', {
     forMs: field(below('ms', 4 * LEASE_MAX_MS), 'how long it still has to wait'),
+    troubles,
   }),
   voters: new MessageTable(
     'carries the configuration of the sender to a node that may have another one',
@@ -206,6 +277,8 @@ const tables = {
   recall: new MessageTable('asks another voter for terms and records that this one may lack', {
     nonce: field(u48, 'random, and new for each question'),
     after: field(optionalName, 'only records of names after this one are wanted'),
+    since: field(optional(u48, 0), 'the sender has stored the records up to this many `changes`'),
+    of: field(optional(u32, 0), 'boot of the process whose `changes` these are'),
   }),
   recalled: new MessageTable('answers recall', {
     nonce: field(u48, 'the nonce of the question'),
@@ -227,6 +300,12 @@ const tables = {
       'records, in alphabetical order of their names',
     ),
     isLast: field(flag, 'whether there are no more records after these'),
+    since: field(optional(u48, 0), '`since` of the question; 0: all records are sent'),
+    changes,
+    doubtUpTo: field(optional(term, 0), 'records up to this term may be missing or outdated'),
+    hasEvicted: field(optional(flag, false), 'a name without a record may have had one'),
+    isUnused: field(optional(flag, false), 'the sender knows of no election in this cluster'),
+    abilities,
   }),
 } as const;
 type Tables = typeof tables;
@@ -276,7 +355,7 @@ export function decodeElection(fields: readonly unknown[]): ElectionMessage {
   return table.read(fields, 1 + Object.keys(head.fields).length, message) as ElectionMessage;
 }
 
-/** For `docs/protocol.md`: a test compares the page with these tables. */
+/** For `docs/wire-format.md`: a test compares the page with these tables. */
 export const electionTables = {
   head,
   messages: tables,

@@ -1,7 +1,11 @@
 import { LEADER_CLOCK_LAG_US } from '../common/leader-clock.ts';
 import type { Configuration } from './reconfiguration/configuration.ts';
-export type { StateChange } from './persistence.ts';
-import type { Body, Instance, SavedRecord } from './messages.ts';
+import type { PersistentState, ShutdownState } from './persistence.ts';
+
+/** How many names a node can have, and for how many a voter keeps bids, or values. */
+export const NAMES_MAX = 65_536;
+/** The same while a voter runs release 0.2. */
+export const NAMES_MAX_OF_0_2 = 4_096;
 
 /** The settings of the election. Times are in microseconds. */
 export interface ElectionConfig {
@@ -21,46 +25,14 @@ export interface ElectionConfig {
   readonly previousLeaseUs: number;
   /** The largest datagram. Bytes. */
   readonly packetBudget: number;
+  /** Tests lower this. Default: `NAMES_MAX`. */
+  readonly namesMax?: number;
   /** This node has a state directory. Only then can it vote under a changed list (config.P8). */
   readonly isDurable: boolean;
   /** What is in the state directory. */
   readonly persistent: PersistentState | null;
   /** What the last process of this voter left when it ended in good order. */
   readonly shutdown: ShutdownState | null;
-}
-
-/** What a voter must not forget. It writes this before it sends anything that depends on it. */
-export interface PersistentState {
-  /** What the cluster was created with (`describeFounding`). */
-  readonly founding: string;
-  readonly configuration: Configuration;
-  /** The voter has asked the former voters for what it may lack (config.P7). */
-  readonly isAdopted: boolean;
-  /** No term above this one was recorded. */
-  readonly highest: number;
-  /** The longest lease that may run. */
-  readonly leaseUs: number;
-  /** The last start of this voter (restart.R6). */
-  readonly generation: number;
-  /** The last starts of all voters, as far as this one has confirmed them (restart.R6). */
-  readonly starts: Body<'recalled'>['generations'];
-  readonly records: Readonly<Record<string, SavedRecord>>;
-}
-
-/** What a process leaves to the next one of its name when it ends in good order. */
-export interface ShutdownState {
-  /** Boot of the process that ended. When voters hear of it, they free the names that it held. */
-  readonly boot: number;
-  /** Its generation. If another process has voted since then, this state is out of date. */
-  readonly generation: number;
-  /** The holders of names here. The next process keeps the names for them, and need not wait. */
-  readonly holds: readonly Hold[];
-}
-
-export interface Hold {
-  readonly name: string;
-  readonly term: number;
-  readonly instance: Instance;
 }
 
 const PPM = 1_000_000;

@@ -1,6 +1,6 @@
 import { ms } from '../common/clocks.ts';
 import { SHARE_TAG } from '../common/reserved-tags.ts';
-import { NAMES_MAX } from '../election/candidate/candidacies.ts';
+import { NAMES_MAX } from '../election/settings.ts';
 import type { Campaigns } from '../leadership/campaigns.ts';
 import { lead } from '../leadership/lead.ts';
 import type { NodePort } from '../node/port.ts';

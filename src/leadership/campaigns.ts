@@ -46,6 +46,8 @@ export class Campaigns {
   #closed: BellwetherError | null = null;
   /** Names that belong to a running `lead`, also between two tenures. */
   readonly #reserved = new Map<string, CandidateOptions>();
+  /** The calls of `lead` that have had a tenure. */
+  readonly #haveLed = new WeakSet<CandidateOptions>();
   /** Tenures whose lease has ended while the application still works under them. */
   readonly #overdue = new Map<string, Tenure>();
   /** Tenures that were released, by token, until the node has confirmed that. */
@@ -167,6 +169,7 @@ export class Campaigns {
     };
     const tenure = createTenure(this.#port, name, term, this.#reserved.has(name), onFinished);
     campaign.tenure = tenure;
+    if (this.#reserved.has(name)) this.#haveLed.add(campaign.candidate);
     campaign.won(tenure);
   }
 
@@ -264,7 +267,11 @@ export class Campaigns {
   }
 
   #becomeCandidate(name: string, candidate: CandidateOptions): void {
-    if (this.#isEligible) this.#port.campaign(name, candidate);
+    if (!this.#isEligible) return;
+    // Standby nodes share the names of a leader that fails. By age, one of them would get all.
+    const isStandby = this.#reserved.has(name) && !this.#haveLed.has(candidate);
+    const ranking = candidate.ranking ?? (isStandby ? 'hash' : 'age');
+    this.#port.campaign(name, { ...candidate, ranking });
   }
 
   /**

@@ -1,7 +1,24 @@
 import { RECORD_MAX } from '../election/messages.ts';
 import type { NodePort } from '../node/port.ts';
-import { storedText } from '../options/arguments.ts';
+import { type Schema, signal, storedText } from '../options/arguments.ts';
 import { optionsError } from '../options/election-options.ts';
+
+export interface SaveOptions {
+  /** Ends the wait. A text that was on its way may still be saved. */
+  readonly signal?: AbortSignal;
+}
+
+/** What a leader finds of the text that was saved last. */
+export interface SavedText {
+  /** Null if there is none. */
+  readonly value: string | null;
+  /**
+   * False: `value` is the last text, and null means that none was saved or it was deleted. True: a
+   * later text may have been lost, because it was evicted, too many voters without a state
+   * directory were down together, or voters were forced. The next `save` makes it false.
+   */
+  readonly mayBeLost: boolean;
+}
 
 /** A short text that the leaders of one election pass on to each other. The voters store it. */
 export interface LeaseRecord {
@@ -10,44 +27,57 @@ export interface LeaseRecord {
    * call replaces the text before. This works until another node may lead, so a job can still save
    * its position after `signal` has aborted.
    *
-   * The voters keep the text in memory, and also on disk if they have a state directory.
+   * The voters keep the text in memory, and also on disk if they have a state directory. If that
+   * takes longer than a lease, the node warns `save-waits`.
    *
    * @param value At most 256 bytes in UTF-8.
    * @returns Resolves when a majority of the voters has the text. The next leader will then find
    * it.
    * @throws BellwetherError `ERR_NOT_LEADER` if the lease ended before that. The next leader then
    * finds this text or the one before. `ERR_OPTIONS` if the text is too long, or if `value`
-   * could not be read back unchanged, like an object or binary data.
+   * could not be read back unchanged, like an object or binary data. The reason of
+   * `options.signal` if it aborts.
    */
-  readonly save: (value: string) => Promise<void>;
+  readonly save: (value: string, options?: SaveOptions) => Promise<void>;
   /**
    * Reads the text that was saved last for this election, by this leader or an earlier one. Takes
    * one round trip to the voters.
    *
-   * @returns Null if nothing was ever saved.
-   * @throws BellwetherError `ERR_NOT_LEADER` if the lease ended before the voters answered.
+   * @returns Null if there is none. `inspectSaved` tells whether one may have been lost.
+   * @throws BellwetherError `ERR_NOT_LEADER` if the lease ended before the voters answered. The
+   * reason of `options.signal` if it aborts.
    */
-  readonly saved: () => Promise<string | null>;
+  readonly saved: (options?: SaveOptions) => Promise<string | null>;
+  /** Does the same as `saved`, and also tells whether a text may have been lost. */
+  readonly inspectSaved: (options?: SaveOptions) => Promise<SavedText>;
+  /** Deletes the text, which frees its place at the voters. Resolves and throws as `save` does. */
+  readonly deleteSaved: (options?: SaveOptions) => Promise<void>;
 }
 
+const SAVE_OPTIONS: Schema<SaveOptions> = { signal };
 const encoder = new TextEncoder();
 /** By default, a decoder drops a byte order mark at the start. */
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 
-/** Creates the functions `save` and `saved` of a lease. `node/records.ts` does their work. */
+/** Creates the functions of a lease for its saved text. `node/records.ts` does their work. */
 export function createLeaseRecord(port: NodePort, name: string, term: number): LeaseRecord {
+  const signalOf = (method: string, options: SaveOptions | undefined): AbortSignal | undefined =>
+    port.check.options(method, options, SAVE_OPTIONS).signal;
+  const read = async (method: string, options: SaveOptions | undefined): Promise<SavedText> => {
+    const { value, mayBeLost } = await port.saved(name, term, signalOf(method, options));
+    return { value: value === null ? null : decoder.decode(value), mayBeLost };
+  };
   return {
-    async save(value) {
+    async save(value, options) {
       const bytes = encoder.encode(port.check.one('save', 'value', value, storedText));
       if (bytes.length > RECORD_MAX)
         throw optionsError(
           `a saved value must have at most ${RECORD_MAX} bytes; it has ${bytes.length}`,
         );
-      await port.save(name, term, bytes);
+      await port.save(name, term, bytes, signalOf('save', options));
     },
-    async saved() {
-      const value = await port.saved(name, term);
-      return value === null ? null : decoder.decode(value);
-    },
+    saved: async (options) => (await read('saved', options)).value,
+    inspectSaved: (options) => read('inspectSaved', options),
+    deleteSaved: async (options) => port.save(name, term, null, signalOf('deleteSaved', options)),
   };
 }

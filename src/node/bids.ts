@@ -3,6 +3,7 @@ import type { PartLostReason } from '../election/per-partition/part-claim.ts';
 import type { CandidateOptions } from '../options/election-options.ts';
 import type { TenureHandlers } from './dispatch.ts';
 import type { NodeDriver } from './driver.ts';
+import type { FollowedNames } from './followed-names.ts';
 
 /**
  * - `free`: the application's event loop turns.
@@ -26,13 +27,15 @@ interface PartBid {
  */
 export class Bids {
   readonly #driver: NodeDriver;
+  readonly #followed: FollowedNames;
   /** From `campaign` until `withdraw`, or the end of the tenure. */
   readonly #wanted = new Map<string, CandidateOptions>();
   readonly #wantedInPart = new Map<string, PartBid>();
   #state: ApplicationState = 'free';
 
-  constructor(driver: NodeDriver) {
+  constructor(driver: NodeDriver, followed: FollowedNames) {
     this.#driver = driver;
+    this.#followed = followed;
   }
 
   get size(): number {
@@ -117,11 +120,12 @@ export class Bids {
     return this.#state === 'free' ? priority : LAST;
   }
 
-  #bid(name: string, { priority, group }: CandidateOptions): boolean {
+  #bid(name: string, { priority, group, ranking }: CandidateOptions): boolean {
     const { election } = this.#driver;
     // An application in another thread may ask again before it has learned that the node leads.
-    if (this.#state === 'hung' || election.termOf(name) > 0) return true;
-    return election.campaign(name, this.#rank(priority), group);
+    if (this.#state === 'hung' || election.candidacyOf(name)?.leads === true) return true;
+    const bid = (): boolean => election.campaign(name, this.#rank(priority), group, ranking);
+    return this.#followed.withRoom(bid);
   }
 
   #bidInPart(name: string, { priority, stableAfterMs }: PartBid, now: Now): void {
@@ -138,7 +142,7 @@ export class Bids {
 
   #bidAgain(now: Now): void {
     for (const [name, candidate] of this.#wanted)
-      if (!this.#bid(name, candidate)) this.#driver.dispatch.refuse(name);
+      if (!this.#bid(name, candidate)) this.#driver.dispatch.refuse(name, this.#driver.election);
     for (const [name, bid] of this.#wantedInPart) {
       try {
         this.#bidInPart(name, bid, now);

@@ -1,7 +1,7 @@
 import type { Address } from '../common/address.ts';
 import { createRandom } from '../common/random.ts';
 import type { Runtime } from '../common/runtime.ts';
-import type { PersistentState } from '../election/settings.ts';
+import type { StateChange } from '../election/persistence.ts';
 import { Election } from '../election/election.ts';
 import { describeFounding } from '../election/reconfiguration/configuration.ts';
 import type { ElectionChange } from '../election/host.ts';
@@ -28,12 +28,8 @@ export interface CoreHandlers {
   onMembership(change: MembershipChange): void;
   onElection(change: ElectionChange): void;
   onPartition(change: PartChange): void;
-  /**
-   * Writes a voter's state to the disk before it returns.
-   *
-   * @returns False if that failed.
-   */
-  persist(state: PersistentState): boolean;
+  /** Begins a write to the state directory. */
+  persist(change: StateChange): void;
 }
 
 /** @param address The address to which other nodes send. */
@@ -71,12 +67,12 @@ export function createCores(
     createRandom(runtime.random.u32()),
     {
       send: (to, packet) => wire.send(packet, to),
-      persist: (state) => {
+      persist: ({ fields, records }) => {
         // A node learns which cluster it belongs to when it joins, and must still know it after a
         // restart.
-        const isMember = state.configuration.cluster !== 0;
-        const founding = state.founding || (isMember ? membership.founding : '');
-        return handlers.persist({ ...state, founding });
+        const hasLearned = fields.founding === '' && fields.configuration?.cluster !== 0;
+        const { founding } = membership;
+        handlers.persist({ fields: hasLearned ? { ...fields, founding } : fields, records });
       },
       notify: (change) => handlers.onElection(change),
     },

@@ -5,7 +5,8 @@ import type { Member } from '../common/member.ts';
 import type { Runtime } from '../common/runtime.ts';
 import type { ElectionChange } from '../election/host.ts';
 import type { MembershipChange } from '../membership/host.ts';
-import { NAMES_MAX } from '../election/candidate/candidacies.ts';
+import { NAMES_MAX } from '../election/settings.ts';
+import type { Election } from '../election/election.ts';
 import { optionsError } from '../options/election-options.ts';
 import type { NodeSettings } from '../options/options.ts';
 import type { PartChange } from '../election/per-partition/part-claim.ts';
@@ -37,6 +38,12 @@ export type TenureHandlers = Pick<
   'onElected' | 'onLost' | 'onEnded' | 'onRefused' | 'onPartChange'
 >;
 
+/** Called when a majority has a record, and when a tenure can save no more. */
+export interface RecordHandlers {
+  onSaved(name: string, term: number, version: number): void;
+  onEnded(name: string, term: number): void;
+}
+
 /** Called when the cluster has accepted or refused this node. */
 export interface AdmissionHandlers {
   accepted(): void;
@@ -54,6 +61,7 @@ const REPEATED_US = 90_000_000;
 export class Dispatch {
   handlers: TenureHandlers | null = null;
   admission: AdmissionHandlers | null = null;
+  records: RecordHandlers | null = null;
   /** Tenures that the application was told of: election → term. */
   readonly announced = new Map<string, number>();
   readonly leaders = new LeaderObservers();
@@ -158,7 +166,7 @@ export class Dispatch {
     if (event === null || change.after.name === this.#settings.name) return;
     const wasRunning = change.before?.state === 'alive' || change.before?.state === 'suspect';
     if (change.after.state === 'alive' && !wasRunning)
-      election.search.onAppeared(change.after, membership.members.size);
+      election.onAppeared(change.after, membership.members.size);
     this.#batches.record(event, change.before, membership.others);
     this.leaders.onMember(change.before, change.after);
   }
@@ -169,8 +177,18 @@ export class Dispatch {
         return this.#onElected(change, cores);
       case 'lost':
         return this.#onLost(change, cores);
+      case 'saved':
+        return this.records?.onSaved(change.name, change.term, change.version);
       case 'ended':
+        this.records?.onEnded(change.name, change.term);
         return this.handlers?.onEnded(change.name, change.term);
+      case 'dropped':
+        return this.leaders.forget(change.name);
+      case 'refused':
+        return this.#refuse(
+          change.name,
+          `the voters have no room for '${change.name}': a cluster can have at most ${this.#settings.election.namesMax ?? NAMES_MAX} elections at one time`,
+        );
       case 'leader':
         return this.#events.emit(
           'leader',
@@ -242,8 +260,13 @@ export class Dispatch {
   }
 
   /** Tells the application that the node cannot bid for one more name. */
-  refuse(name: string): void {
-    const problem = `a node can be a candidate for at most ${NAMES_MAX} elections`;
+  refuse(name: string, { namesMax, oldVoters }: Election): void {
+    const why =
+      oldVoters.length === 0 ? '' : ` until these voters are upgraded: ${oldVoters.join(', ')}`;
+    this.#refuse(name, `a node can be a candidate for at most ${namesMax} elections${why}`);
+  }
+
+  #refuse(name: string, problem: string): void {
     this.handlers?.onRefused(name, optionsError(problem));
   }
 

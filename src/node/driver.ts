@@ -5,7 +5,7 @@ import { BellwetherError } from '../common/errors.ts';
 import { GuardedLogger, type Logger } from '../common/logger.ts';
 import type { Member } from '../common/member.ts';
 import type { Runtime } from '../common/runtime.ts';
-import type { PersistentState } from '../election/settings.ts';
+import type { Write } from '../election/persistence.ts';
 import type { Election } from '../election/election.ts';
 import type { ElectionChange } from '../election/host.ts';
 import { ELECTION_KIND, type ElectionMessage } from '../election/messages.ts';
@@ -59,19 +59,20 @@ export class NodeDriver {
       if (!this.#isClosed) this.dispatch.foreign.datagram(reason, from, this.runtime.elapsedUs());
     },
   };
-  /** When a write to the state directory failed last, on the monotonic clock. */
-  diskFailedUs = -Infinity;
   /**
    * Called inside the transition in which a lease is lost, before any message can free its name. It
    * must not call the node.
    */
   beforeLoss: ((change: ElectionChange & { readonly type: 'lost' }) => void) | null = null;
-  readonly #persist: (kept: PersistentState) => boolean;
+  readonly #write: Write;
   readonly #observer: ChangeObserver | null;
   readonly #timers = new Timers();
   readonly #pending = new PendingChanges();
   readonly #slowHost: SlowHostWatch;
   readonly #afterRun = new Set<() => void>();
+  readonly #afterAdvance = new Set<() => void>();
+  /** A step has run that the callbacks of `afterAdvance` have not seen. */
+  #isAdvanceDue = false;
   /** Null until the node is open. */
   #cores: Cores | null = null;
   #members: readonly Member[] | null = null;
@@ -79,23 +80,20 @@ export class NodeDriver {
   #wakeAtUs = Infinity;
   #isClosed = false;
 
-  /**
-   * @param persist Writes a voter's state to the disk before it returns. Returns false if that
-   * failed.
-   */
+  /** @param write Only a node with a state directory writes. */
   constructor(
     settings: NodeSettings,
     wire: MessageTransport,
     runtime: Runtime,
     logger: Logger,
-    persist: (kept: PersistentState) => boolean = () => false,
+    write: Write = () => {},
     observer: ChangeObserver | null = null,
   ) {
     this.settings = settings;
     this.wire = wire;
     this.runtime = runtime;
     this.logger = GuardedLogger.of(logger);
-    this.#persist = persist;
+    this.#write = write;
     this.#observer = observer;
     this.events = new Events(this.logger);
     this.check = new Arguments(this.events.doubt);
@@ -131,17 +129,19 @@ export class NodeDriver {
    * Does the same as `run`, but does not read the clocks: reading all three takes 20 µs, and most
    * steps need only the monotonic one.
    */
-  #enter<T>(step: () => T): T {
+  #enter<T>(step: () => T, isTimer = false): T {
     if (this.#isClosed) return step();
     try {
       if (this.#cores !== null) this.#checkLeases(this.#cores);
       const result = step();
       this.#pending.dispatchAll();
       for (const callback of this.#afterRun) callback();
+      this.#isAdvanceDue = this.#afterAdvance.size > 0;
+      if (isTimer) this.#runAfterAdvance();
       return result;
     } finally {
       // Without its timer, a leader would never learn that its lease has ended.
-      this.#setWakeUp(this.#pending.isAbandoned ? -Infinity : Infinity);
+      this.#setWakeUp();
     }
   }
 
@@ -181,14 +181,14 @@ export class NodeDriver {
       if (membership.nextDeadlineUs <= elapsedUs) membership.advance(elapsedUs);
       if (partition.nextDeadlineUs <= elapsedUs) partition.advance(this.runtime.now());
       this.#timers.advance(elapsedUs);
-    });
+    }, true);
   };
 
-  #setWakeUp(latestUs = Infinity): void {
+  #setWakeUp(): void {
     if (this.#isClosed || this.#cores === null) return;
     const { membership, election, partition } = this.#cores;
     const nextUs = Math.min(
-      latestUs,
+      this.#pending.isAbandoned || this.#isAdvanceDue ? -Infinity : Infinity,
       membership.nextDeadlineUs,
       election.nextDeadlineUs,
       partition.nextDeadlineUs,
@@ -213,6 +213,22 @@ export class NodeDriver {
   afterRun(callback: () => void): () => void {
     this.#afterRun.add(callback);
     return () => void this.#afterRun.delete(callback);
+  }
+
+  /**
+   * Calls `callback` soon after each step, and when the node stops. One call serves all steps in a
+   * row, so thousands of callbacks do not make each of them slow.
+   *
+   * @returns A function that stops the calls.
+   */
+  afterAdvance(callback: () => void): () => void {
+    this.#afterAdvance.add(callback);
+    return () => void this.#afterAdvance.delete(callback);
+  }
+
+  #runAfterAdvance(): void {
+    this.#isAdvanceDue = false;
+    for (const callback of this.#afterAdvance) callback();
   }
 
   // ── opening and closing ──
@@ -240,11 +256,10 @@ export class NodeDriver {
         this.#observer?.partition?.(change);
         this.#pending.push(() => this.dispatch.partition(change));
       },
-      persist: (state) => {
-        const isKept = this.#persist(state);
-        this.diskFailedUs = isKept ? -Infinity : this.runtime.elapsedUs();
-        return isKept;
-      },
+      persist: (change) =>
+        this.#write(change, (failure) => {
+          if (!this.#isClosed) this.run((now) => cores.election.persisted(failure, now));
+        }),
     });
     this.#cores = cores;
     this.dispatch.begin(cores);
@@ -272,6 +287,7 @@ export class NodeDriver {
     this.closing.abort();
     this.runtime.wakeAt(Infinity, () => {});
     this.dispatch.leaders.end();
+    this.#runAfterAdvance();
     return true;
   }
 

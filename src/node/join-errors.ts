@@ -1,5 +1,5 @@
 import { BellwetherError } from '../common/errors.ts';
-import type { PersistentState } from '../election/settings.ts';
+import type { PersistentState } from '../election/persistence.ts';
 import { type Configuration, describeFounding } from '../election/reconfiguration/configuration.ts';
 import type { MembershipChange } from '../membership/host.ts';
 

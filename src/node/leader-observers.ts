@@ -6,47 +6,11 @@ import type { LeaderEvent } from './events.ts';
 import type { LeaderInfo } from './leader-info.ts';
 import { payloadOf } from './tags.ts';
 
-/**
- * For how many elections the leader is remembered. This is enough for all that a node can follow,
- * lead or be a candidate for.
- */
-export const BELIEFS_MAX = 8_192;
-
 /** Who leads each election, as far as this node knows. */
 export class LeaderObservers {
   readonly #beliefs = new Map<string, LeaderInfo>();
-  readonly #followed = new Set<string>();
-  /** Gets each change of a name that is followed. */
+  /** Gets each change. */
   onChange: (name: string, leader: LeaderInfo) => void = () => {};
-  /**
-   * True once there were too many names. The node reports this once and follows no further names.
-   */
-  #isFull = false;
-
-  /**
-   * Makes this node follow the leader of `name`.
-   *
-   * @param watch Tells the election to follow the name. Returns false if there are too many names.
-   * @returns False if there are too many names and this was not reported before.
-   */
-  follow(name: string, watch: () => boolean): boolean {
-    if (this.#isFull || this.#followed.has(name)) return true;
-    // First, because `watch` may call a listener that asks again.
-    this.#followed.add(name);
-    if (watch()) return true;
-    this.#isFull = true;
-    this.#followed.delete(name);
-    return false;
-  }
-
-  /** How many names are followed. */
-  get followed(): number {
-    return this.#followed.size;
-  }
-
-  isFollowed(name: string): boolean {
-    return this.#followed.has(name);
-  }
 
   /** @returns The event for the listeners of `leader`. */
   onLeader(
@@ -99,15 +63,17 @@ export class LeaderObservers {
   }
 
   #notify(name: string, belief: LeaderInfo): void {
-    if (this.#beliefs.size >= BELIEFS_MAX && !this.#beliefs.has(name))
-      this.#beliefs.delete(this.#beliefs.keys().next().value!);
     this.#beliefs.set(name, belief);
-    if (this.#followed.has(name)) this.onChange(name, belief);
+    this.onChange(name, belief);
   }
 
   /** The elections that the application has asked about or taken part in. */
   get names(): Set<string> {
-    return new Set([...this.#followed, ...this.#beliefs.keys()]);
+    return new Set(this.#beliefs.keys());
+  }
+
+  forget(name: string): void {
+    this.#beliefs.delete(name);
   }
 
   end(): void {

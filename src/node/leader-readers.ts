@@ -3,6 +3,12 @@ import { LatestValueIterator, type LeaderInfo } from './leader-info.ts';
 /** The readers of `observe()`, by election. */
 export class LeaderReaders {
   readonly #readers = new Map<string, Set<LatestValueIterator<LeaderInfo>>>();
+  readonly #setObserved: (name: string, isObserved: boolean) => void;
+
+  /** @param setObserved Called when a name gets its first reader, or loses its last. */
+  constructor(setObserved: (name: string, isObserved: boolean) => void) {
+    this.#setObserved = setObserved;
+  }
 
   /** Returns a reader whose first value is `first`. It ends when `signal` aborts or it is closed. */
   read(
@@ -13,11 +19,13 @@ export class LeaderReaders {
     const readers = this.#readers.get(name) ?? new Set();
     const stop = (): void => reader.end();
     const reader = new LatestValueIterator<LeaderInfo>(() => {
-      readers.delete(reader);
-      if (readers.size === 0) this.#readers.delete(name);
       signal?.removeEventListener('abort', stop);
+      if (!readers.delete(reader) || readers.size > 0) return;
+      this.#readers.delete(name);
+      this.#setObserved(name, false);
     });
     signal?.addEventListener('abort', stop, { once: true });
+    if (readers.size === 0) this.#setObserved(name, true);
     this.#readers.set(name, readers.add(reader));
     reader.push(first);
     return reader;

@@ -5,11 +5,10 @@ import type { Logger } from '../common/logger.ts';
 import type { Member, Tags } from '../common/member.ts';
 import type { Runtime } from '../common/runtime.ts';
 import { watchElect } from '../deprecated/elect.ts';
-import { NAMES_MAX } from '../election/candidate/candidacies.ts';
 import type { LostReason } from '../election/host.ts';
 import type { Claim, PartLostReason } from '../election/per-partition/part-claim.ts';
 import type { VotersChange } from '../election/reconfiguration/configuration.ts';
-import type { PersistentState, ShutdownState } from '../election/settings.ts';
+import type { ShutdownState, Write } from '../election/persistence.ts';
 import type { SelfState } from '../membership/host.ts';
 import type { Arguments } from '../options/arguments.ts';
 import type { CandidateOptions } from '../options/election-options.ts';
@@ -20,10 +19,11 @@ import { BlockWatch } from './block-watch.ts';
 import { NodeDriver } from './driver.ts';
 import type { Events } from './events.ts';
 import { explainNode } from './explain.ts';
+import { FollowedNames } from './followed-names.ts';
 import { watchJeopardy } from './jeopardy.ts';
 import type { LeaderInfo } from './leader-info.ts';
 import type { NodeHandlers, NodePort, Successor, VoterClocks } from './port.ts';
-import { confirmedRecord } from './records.ts';
+import { type Found, Records } from './records.ts';
 import { type Health, healthOf, metricsOf } from './status.ts';
 import { untilStep } from './until-step.ts';
 import { VoterAdmin, type VotersChanged, type VotersView } from './voter-admin.ts';
@@ -31,13 +31,10 @@ import { VoterReplacement } from './voter-replacement.ts';
 
 /** Stores what a voter must remember after a restart. */
 export interface Store {
-  /**
-   * Writes the state to the disk before it returns.
-   *
-   * @returns False if that failed.
-   */
-  write(state: PersistentState): boolean;
-  writeShutdown(state: ShutdownState): boolean;
+  readonly write: Write;
+  writeShutdown(state: ShutdownState): Promise<void>;
+  /** Resolves when the last write has ended, or when it has taken too long. */
+  close(): Promise<void>;
 }
 
 /**
@@ -54,6 +51,8 @@ export class LocalNode implements NodePort {
   readonly closing: AbortController;
   readonly #store: Store | null;
   readonly #bids: Bids;
+  readonly #followed: FollowedNames;
+  readonly #records: Records;
   readonly #voters: VoterAdmin;
   /** The tenures under which the application works, as `name@term`. */
   readonly #atWork = new Set<string>();
@@ -70,8 +69,8 @@ export class LocalNode implements NodePort {
     store: Store | null = null,
   ) {
     this.#store = store;
-    const driver = new NodeDriver(settings, wire, runtime, logger, (kept) =>
-      store === null ? false : store.write(kept),
+    const driver = new NodeDriver(settings, wire, runtime, logger, (change, done) =>
+      store?.write(change, done),
     );
     this.driver = driver;
     this.settings = settings;
@@ -80,14 +79,18 @@ export class LocalNode implements NodePort {
     this.events = driver.events;
     this.check = driver.check;
     this.closing = driver.closing;
-    this.#bids = new Bids(driver);
+    this.#followed = new FollowedNames(driver);
+    this.#bids = new Bids(driver, this.#followed);
+    this.#records = new Records(driver);
     this.#voters = new VoterAdmin(driver);
   }
 
   attach(handlers: NodeHandlers): void {
     this.#handlers = handlers;
     this.driver.dispatch.handlers = this.#bids.before(handlers);
-    this.driver.dispatch.leaders.onChange = (name, leader) => handlers.onLeader(name, leader);
+    this.driver.dispatch.leaders.onChange = (name, leader) => {
+      if (this.#followed.has(name)) handlers.onLeader(name, leader);
+    };
   }
 
   /** Watches the heartbeat of an application in another thread. Call this once. */
@@ -164,7 +167,8 @@ export class LocalNode implements NodePort {
     await untilStep(driver, () => this.state() === 'left', timeoutMs);
     // From here on, the election answers no message.
     const state = driver.election.leave(driver.runtime.now());
-    if (state !== null) this.#store?.writeShutdown(state);
+    // Closing the store waits for this write, and not for too long.
+    if (state !== null) void this.#store?.writeShutdown(state);
     await this.#shut('closed');
   }
 
@@ -176,12 +180,15 @@ export class LocalNode implements NodePort {
   halt(): boolean {
     if (!this.driver.stop()) return false;
     this.#replacement?.end();
+    this.#records.end();
     this.#handlers?.onHalted();
     return true;
   }
 
   async #shut(reason: string): Promise<void> {
     if (!this.halt()) return;
+    // The next process reads the state directory as soon as the port is free.
+    await this.#store?.close();
     await this.driver.wire.close();
     this.events.emit('closed', { reason });
   }
@@ -259,7 +266,8 @@ export class LocalNode implements NodePort {
   // ── elections ──
 
   campaign(name: string, candidate: CandidateOptions): void {
-    if (!this.#bids.campaign(name, candidate)) this.driver.dispatch.refuse(name);
+    if (!this.#bids.campaign(name, candidate))
+      this.driver.dispatch.refuse(name, this.driver.election);
   }
 
   withdraw(name: string): void {
@@ -304,13 +312,17 @@ export class LocalNode implements NodePort {
       this.driver.changeTags((tags) => tags.setPayload(name, term, payload));
   }
 
-  async save(name: string, term: number, value: Uint8Array): Promise<void> {
-    await confirmedRecord(this.driver, name, term, () => this.driver.election.save(name, value));
+  save(
+    name: string,
+    term: number,
+    value: Uint8Array | null,
+    signal: AbortSignal | undefined,
+  ): Promise<void> {
+    return this.#records.save(name, term, value, signal);
   }
 
-  async saved(name: string, term: number): Promise<Uint8Array | null> {
-    const { election } = this.driver;
-    return (await confirmedRecord(this.driver, name, term, () => election.load(name))).value;
+  saved(name: string, term: number, signal: AbortSignal | undefined): Promise<Found> {
+    return this.#records.read(name, term, signal);
   }
 
   async confirm(name: string, term: number): Promise<void> {
@@ -345,7 +357,7 @@ export class LocalNode implements NodePort {
 
   /** In how many elections this node bids, leads or follows the leader. */
   get namesInUse(): number {
-    return this.#bids.size + this.driver.dispatch.leaders.followed;
+    return this.#bids.size + this.#followed.size;
   }
 
   successor(name: string): Successor | null {
@@ -358,14 +370,15 @@ export class LocalNode implements NodePort {
   }
 
   follow(name: string): void {
-    const { driver } = this;
-    const watch = (): boolean => driver.run(() => driver.election.watch(name));
-    if (!driver.dispatch.leaders.follow(name, watch))
-      this.events.warn('names-limit', { limit: NAMES_MAX });
+    if (!this.isClosed) this.#followed.glance(name);
+  }
+
+  setObserved(name: string, isObserved: boolean): void {
+    this.#followed.setObserved(name, isObserved);
   }
 
   isFollowed(name: string): boolean {
-    return this.driver.dispatch.leaders.isFollowed(name);
+    return this.#followed.has(name);
   }
 
   knownLeader(name: string): LeaderInfo {
@@ -401,8 +414,9 @@ export class LocalNode implements NodePort {
   }
 
   voterClocks(): VoterClocks {
-    const { voters } = this.driver.election.configuration;
-    return { voters, readings: new Map(), hasQuorum: this.hasQuorum() };
+    const { election } = this.driver;
+    const readings = election.voterClocks(this.runtime.now());
+    return { voters: election.configuration.voters, readings, hasQuorum: this.hasQuorum() };
   }
 
   changeVoters(change: VotersChange, signal: AbortSignal | undefined): Promise<VotersChanged> {

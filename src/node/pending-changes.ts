@@ -8,11 +8,13 @@ const NESTED_MAX = 32;
 /** Changes in the protocol cores that have not been dispatched yet, in their order. */
 export class PendingChanges {
   readonly #changes: (() => void)[] = [];
+  /** The next change. Taking each from the front would move thousands of others. */
+  #next = 0;
   #nested = 0;
 
   /** Whether an exception has left changes behind that no running call will dispatch. */
   get isAbandoned(): boolean {
-    return this.#nested === 0 && this.#changes.length > 0;
+    return this.#nested === 0 && this.#next < this.#changes.length;
   }
 
   push(dispatch: () => void): void {
@@ -20,11 +22,16 @@ export class PendingChanges {
   }
 
   dispatchAll(): void {
+    if (this.#changes.length === 0) return;
     if (this.#nested >= NESTED_MAX) return; // the outer call dispatches the rest
     this.#nested += 1;
     try {
-      for (let next = this.#changes.shift(); next !== undefined; next = this.#changes.shift())
-        next();
+      while (this.#next < this.#changes.length) {
+        this.#next += 1;
+        this.#changes[this.#next - 1]!();
+      }
+      this.#changes.length = 0;
+      this.#next = 0;
     } finally {
       this.#nested -= 1;
     }

@@ -11,6 +11,7 @@ import type { NodeSettings } from '../options/options.ts';
 import type { Events } from './events.ts';
 import type { Loss, NodeHandlers } from './handlers.ts';
 import type { LeaderInfo } from './leader-info.ts';
+import type { Found } from './records.ts';
 import type { Health } from './status.ts';
 import type { VotersChanged, VotersView } from './voter-admin.ts';
 
@@ -51,8 +52,10 @@ export interface NodeCommands {
   resign(name: string, term: number, reason: LostReason, to: string | null): void;
   jobEnded(name: string, term: number): void;
   requireHigherTerm(name: string, seenTerm: number): void;
-  /** Asks the voters who leads `name` from now on. `onLeader` gets each change. */
+  /** Asks the voters who leads `name`, until its place is needed. `onLeader` gets each change. */
   follow(name: string): void;
+  /** A name that is followed keeps its place while it is observed. */
+  setObserved(name: string, isObserved: boolean): void;
   /** Some events cost work, so the node emits them only once somebody listens. */
   wantEvent(event: 'jeopardy' | 'elect'): void;
   beginClosing(): void;
@@ -91,8 +94,14 @@ export interface NodeViews {
 
 /** Calls that take a round trip to other nodes. */
 export interface NodeRequests {
-  save(name: string, term: number, value: Uint8Array): Promise<void>;
-  saved(name: string, term: number): Promise<Uint8Array | null>;
+  /** @param value Null deletes the record. */
+  save(
+    name: string,
+    term: number,
+    value: Uint8Array | null,
+    signal: AbortSignal | undefined,
+  ): Promise<void>;
+  saved(name: string, term: number, signal: AbortSignal | undefined): Promise<Found>;
   /** Resolves when a majority has renewed the lease since the call, or the lease is lost. */
   confirm(name: string, term: number): Promise<void>;
   /** Tells the voters who leads next. @returns Whether a majority knows that node as a candidate. */

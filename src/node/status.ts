@@ -1,5 +1,6 @@
 import type { Now } from '../common/clocks.ts';
 import type { Election } from '../election/election.ts';
+import { Trouble } from '../election/messages.ts';
 import type { NodeDriver } from './driver.ts';
 import type { QuorumEvent } from './events.ts';
 
@@ -8,12 +9,12 @@ export interface Health {
   readonly live: boolean;
   /**
    * True if the node is a member of the cluster. If there are voters, it must also reach a majority
-   * of them, and vote if it is a voter itself.
+   * of them that can elect a leader, and vote if it is a voter itself.
    */
   readonly ready: boolean;
   /**
    * Why the node is not ready, in sentences. Also says so if the node is alone, knows no voters, or
-   * cannot write to its state directory, although it may then be ready.
+   * knows of a state directory that cannot be written, although it may then be ready.
    */
   readonly reasons: readonly string[];
   /**
@@ -35,8 +36,26 @@ function quorumOf(election: Election, now: Now): QuorumEvent | null {
   return { held: reachable.length >= needed, reachable: reachable.length, needed, missing };
 }
 
-/** For how long a failed write to the state directory is reported. */
-const DISK_FAILED_US = 60_000_000;
+/** Why the voters that answer could not elect another leader; null: they could. */
+function whyNobodyIsElected(election: Election, now: Now): string | null {
+  const { quorum, needed } = election;
+  const blocked = quorum.troubled(Trouble.terms, now);
+  const able = quorum.reachable(now).reachable.filter((voter) => !blocked.includes(voter));
+  if (blocked.length === 0 || able.length >= needed) return null;
+  return `nobody can be elected, because these voters cannot write to their state directories: ${blocked.join(', ')}`;
+}
+
+/** Says which disks fail: this node's own, and those of other voters. */
+function diskReasons({ election, runtime, settings }: NodeDriver): readonly string[] {
+  const { diskTrouble, quorum } = election;
+  const others = quorum
+    .troubled(Trouble.disk, runtime.now())
+    .filter((name) => name !== settings.name);
+  const reasons = others.map((voter) => `the voter ${voter} cannot write to its state directory`);
+  if (diskTrouble !== null)
+    reasons.unshift(`the state directory could not be written: ${diskTrouble}`);
+  return reasons;
+}
 
 export function healthOf(driver: NodeDriver): Health {
   const reasons: string[] = [];
@@ -58,6 +77,8 @@ export function healthOf(driver: NodeDriver): Health {
     reasons.push(
       'this voter has just started; it votes when all leases that it may have granted before have ended',
     );
+  const blocked = isOpen ? whyNobodyIsElected(driver.election, driver.runtime.now()) : null;
+  if (blocked !== null) reasons.push(blocked);
   const ready = reasons.length === 0;
   // The first node of a cluster is ready, because scripts that start the nodes one by one wait for
   // that.
@@ -65,9 +86,7 @@ export function healthOf(driver: NodeDriver): Health {
   // cluster, and a cluster that elects no leaders has none.
   if (isOpen && !isClosed && quorum === null)
     reasons.push('no voters are known here, so nobody can lead');
-  // A node that needs to write tries again several times per second.
-  if (driver.runtime.elapsedUs() < driver.diskFailedUs + DISK_FAILED_US)
-    reasons.push('the state directory could not be written');
+  if (isOpen && !isClosed) reasons.push(...diskReasons(driver));
   if (state === 'alone') reasons.unshift('the node is alone: no seed has answered');
   if (!ready || state === 'alone') reasons.push(...driver.dispatch.misconfigured);
   const votes =

@@ -1,7 +1,7 @@
 import type { NodeDriver } from './driver.ts';
 
 /**
- * Waits until `condition` is true, checking it now and after each step of the node.
+ * Waits until `condition` is true, checking it now and whenever the protocols have run.
  *
  * @returns False if `mostMs` have passed, or the node has stopped, before that.
  */
@@ -13,7 +13,6 @@ export function untilStep(
   return new Promise((resolve) => {
     const end = (isTrue: boolean): void => {
       stopChecking();
-      stopListening();
       cancel?.();
       resolve(isTrue);
     };
@@ -21,8 +20,7 @@ export function untilStep(
       if (driver.isClosed) end(false);
       else if (condition()) end(true);
     };
-    const stopChecking = driver.afterRun(check);
-    const stopListening = driver.events.on('closed', check); // a closed node takes no steps
+    const stopChecking = driver.afterAdvance(check);
     const cancel = mostMs === Infinity ? null : driver.setTimer(mostMs, () => end(false));
     check();
   });

@@ -6,6 +6,7 @@ import {
   type VotersChange,
   VOTERS_MAX,
 } from '../election/reconfiguration/configuration.ts';
+import { Trouble } from '../election/messages.ts';
 import { optionsError } from '../options/election-options.ts';
 import type { NodeDriver } from './driver.ts';
 import { votersWithoutStateDir } from './tags.ts';
@@ -164,8 +165,25 @@ export class VoterAdmin {
       problems.push(
         `these nodes cannot vote after a change, because they have no state directory or are observers: ${incapable.join(', ')}`,
       );
+    else problems.push(...this.#firstStepProblems());
     if (problems.length > 0)
       throw new BellwetherError('ERR_VOTERS', problems.join('; '), { problems });
+  }
+
+  /** Each change begins by storing the present list again, and only voters that can do so go on. */
+  #firstStepProblems(): readonly string[] {
+    const { election, membership, runtime } = this.#driver;
+    const { voters } = election.configuration;
+    const { missing } = election.quorum.reachable(runtime.now());
+    const running = voters.filter((name) => !missing.includes(name));
+    const unable = new Set([
+      ...votersWithoutStateDir(running, membership.members),
+      ...election.quorum.troubled(Trouble.disk, runtime.now()),
+    ]);
+    if (unable.size === 0 || running.length - unable.size >= election.needed) return [];
+    return [
+      `a change needs ${election.needed} running voters that can write to a state directory, and these cannot: ${[...unable].join(', ')}. Give them one, or make room on their disks`,
+    ];
   }
 
   #assertDurable(): void {

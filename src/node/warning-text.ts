@@ -50,8 +50,18 @@ const SENTENCES: Readonly<Record<string, (details: Details) => string>> = {
   limit: ({ limit, value }) => `the limit '${limit}' (${value}) was reached`,
   'names-limit': ({ limit }) =>
     `this node was asked about more than ${limit} elections; it does not follow the rest`,
-  'not-kept': () =>
-    'the state directory cannot be written (is the disk full?); until it can be, this voter may refuse new leaders and changes of the voters',
+  'not-kept': ({ cause }) =>
+    `the state directory cannot be written (${cause}); until it can be, this voter confirms no saved values and no changes of the voters, and may refuse new leaders`,
+  'disk-stalled': ({ afterMs }) =>
+    `a write to the state directory has not ended after ${duration(Number(afterMs))}; leases go on, but this voter confirms no saved values meanwhile`,
+  'save-waits': ({ election, waitedMs, disks }) =>
+    `a saved value of '${election}' has waited for a majority of the voters for ${duration(Number(waitedMs))}${disks === '' ? '' : `; the disks of these voters fail or stall: ${disks}`}`,
+  'record-doubtful': ({ election, hasValue }) =>
+    `${hasValue === true ? `the saved value of '${election}' may not be the latest` : `'${election}' has no saved value, but one may have been lost`}; values can be lost when voters without a state directory start together, when voters are forced, and by eviction`,
+  'record-evicted': ({ election, limit }) =>
+    `this voter keeps ${limit} saved values, so it has evicted the oldest unused one, that of '${election}'; delete values that are no longer needed`,
+  'records-full': ({ limit }) =>
+    `this voter keeps ${limit} saved values and deletions, and takes none for further names; deletions stay until every voter has seen them, so bring back or replace the voter that is away`,
   'slow-host': ({ lateMs, allowedMs }) =>
     `this process was late three times within a minute, by up to ${duration(Number(lateMs))}; above ${duration(Number(allowedMs))} a leader may learn too late that its lease has ended`,
   'slow-network': ({ rttMs, allowedMs }) =>

@@ -1,3 +1,4 @@
+import type { Ranking } from '../election/candidate/candidacies.ts';
 import { BellwetherError } from '../common/errors.ts';
 import { isName } from '../common/read-fields.ts';
 import { VOTERS } from '../election/reconfiguration/configuration.ts';
@@ -10,6 +11,8 @@ export interface CandidateOptions {
   priority: number;
   /** An empty string if there is none. */
   readonly group: string;
+  /** Default: `age`, except in the first bid of `lead`. */
+  readonly ranking?: Ranking;
 }
 
 /** @throws BellwetherError `ERR_OPTIONS` */

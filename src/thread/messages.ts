@@ -20,6 +20,7 @@ export const COMMANDS = namesOf<NodeCommands>({
   jobEnded: 0,
   requireHigherTerm: 0,
   follow: 0,
+  setObserved: 0,
   wantEvent: 0,
   beginClosing: 0,
 });

@@ -1,5 +1,5 @@
 import type { ClockOffsets } from '../common/leader-clock.ts';
-import { NAMES_MAX } from '../election/candidate/candidacies.ts';
+import { NAMES_MAX } from '../election/settings.ts';
 import type { LostReason } from '../election/host.ts';
 
 /** Where the end of one tenure's lease lies. The serial tells it from later users of that place. */

@@ -19,12 +19,19 @@ afterAll(() => rmSync(dir, { recursive: true }));
  * interrupts the second write, as a full disk would.
  */
 const SCRIPT = `
-  const { VoterStateFile } = await import(process.argv[1]);
-  const file = new VoterStateFile(process.argv[2], 'shop', 'n1', { debug() {}, info() {}, warn() {}, error() {} });
-  const state = (count) => ({ founding: 'n1', isAdopted: true, highest: 100, leaseUs: 2000000, generation: 1, starts: [], records: {},
+  const { StateDirectory } = await import(process.argv[1]);
+  const logger = { debug() {}, info() {}, warn() {}, error() {} };
+  const open = () => StateDirectory.open(process.argv[2], { cluster: 'shop', name: 'n1' }, logger);
+  const start = { founded: null, wallMs: 0 };
+  const fields = (count) => ({ founding: 'n1', isAdopted: true, highest: 100, leaseUs: 2000000, generation: 1, starts: [],
     configuration: { cluster: 1, epoch: 0, term: 9, version: 2, before: null, voters: Array.from({ length: count }, (_, i) => String(i).padStart(64, 'n')) } });
-  const wrote = [file.write(state(1)), file.write(state(31))];
-  console.log(JSON.stringify({ wrote, voters: file.read().configuration.voters.length }));
+  const directory = await open();
+  await directory.read(start);
+  const write = (count) => new Promise((done) => directory.write({ fields: fields(count), records: new Map() }, done));
+  const wrote = [(await write(1)) === null, (await write(31)) === null];
+  await directory.close();
+  const { persistent } = await (await open()).read(start);
+  console.log(JSON.stringify({ wrote, voters: persistent.configuration.voters.length }));
 `;
 
 it('a state that was written only in part does not count as written, and the former one stays', async () => {
@@ -34,7 +41,7 @@ it('a state that was written only in part does not count as written, and the for
     command,
     process.execPath,
     SCRIPT,
-    join(ROOT, 'dist/src/platform/storage/voter-state-file.js'),
+    join(ROOT, 'dist/src/platform/storage/state-directory.js'),
     dir,
   ]);
   expect(JSON.parse(stdout)).toEqual({ wrote: [true, false], voters: 1 });

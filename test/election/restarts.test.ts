@@ -135,7 +135,7 @@ it('a voter that goes on although too few remember the last term reports this be
   const world = worldWithLeader(abc).kill('b', 'c').start('b').run(200).start('c');
   let answers = 0;
   world.network = ({ from, message }) => {
-    if (from !== 'a' && message.type === 'recalled' && message.remembers) {
+    if (from === 'b' && message.type === 'recalled' && message.remembers) {
       answers += 1;
       expect(world.changes(from).map(({ type }) => type)).toContain('terms-from-clock');
     }

@@ -1,5 +1,4 @@
 import { beforeEach, describe, expect, it } from 'vitest';
-import { NAMES_MAX } from '../../src/election/candidate/candidacies.ts';
 import type { Lease } from '../../src/leadership/lease.ts';
 import type { ClusterNode } from '../../src/cluster-node.ts';
 import { TestMachines, threeVoters, voters } from '../support/machines.ts';
@@ -89,25 +88,24 @@ describe('campaign', () => {
     expect((await other).held).toBe(true);
   });
 
-  it(
-    'rejects beyond the limit of names, and an aborted campaign makes room at once',
-    { timeout: 60_000 },
-    async () => {
-      const stops = Array.from({ length: NAMES_MAX }, () => new AbortController());
-      const waiting = stops.map(({ signal }, i) =>
-        a.campaign(`job-${i}`, { signal }).catch(tolerate('AbortError')),
-      );
-      const refused = { code: 'ERR_OPTIONS', message: expect.stringContaining('4096') as string };
-      await expect(a.campaign('one-more')).rejects.toMatchObject(refused);
-      await expect(a.tryAcquire('one-more')).rejects.toMatchObject(refused);
-      await expect(a.lead('one-more', () => {})).rejects.toMatchObject(refused);
-      for (const stop of stops) stop.abort();
-      await Promise.all(waiting);
-      const campaign = a.campaign('one-more');
-      await world.run(2_000);
-      expect((await campaign).held).toBe(true);
-    },
-  );
+  it('rejects beyond the limit of names, and an aborted campaign makes room at once', async () => {
+    world.namesMax = 100;
+    const x = world.start('x', { voters: ['a', 'b', 'c'] }).node;
+    await world.run(1_000);
+    const stops = Array.from({ length: 100 }, () => new AbortController());
+    const waiting = stops.map(({ signal }, i) =>
+      x.campaign(`job-${i}`, { signal }).catch(tolerate('AbortError')),
+    );
+    const refused = { code: 'ERR_OPTIONS', message: expect.stringContaining('at most 100') };
+    await expect(x.campaign('one-more')).rejects.toMatchObject(refused);
+    await expect(x.tryAcquire('one-more')).rejects.toMatchObject(refused);
+    await expect(x.lead('one-more', () => {})).rejects.toMatchObject(refused);
+    for (const stop of stops) stop.abort();
+    await Promise.all(waiting);
+    const campaign = x.campaign('one-more');
+    await world.run(2_000);
+    expect((await campaign).held).toBe(true);
+  });
 
   it('rejects without voters, on an observer, and with invalid options', async () => {
     const lone = world.start('m').node;

@@ -1,8 +1,6 @@
 import { beforeEach, describe, expect, it } from 'vitest';
-import type { Member } from '../../src/common/member.ts';
-import { NAMES_MAX } from '../../src/election/candidate/candidacies.ts';
 import type { ClusterNode } from '../../src/cluster-node.ts';
-import { BELIEFS_MAX, LeaderObservers } from '../../src/node/leader-observers.ts';
+import { GLANCED_KEPT } from '../../src/node/followed-names.ts';
 import { TestMachines, threeVoters } from '../support/machines.ts';
 import { settleMicrotasks, stateOf } from '../support/promises.ts';
 
@@ -37,12 +35,12 @@ describe('observe and leader', () => {
     expect(await stateOf(reading)).toBe('resolved');
   });
 
-  it('follow a limited number of names; beyond it they warn once, and do not know who leads', async () => {
-    // This node has not joined yet. It asks no voter about the names, so the test is fast.
+  it('observe a limited number of names; beyond it they warn once, and do not know who leads', async () => {
+    world.namesMax = 50;
     const x = world.start('x').node;
     await settleMicrotasks();
     const name = (i: number): string => `name-${i}`;
-    for (let i = 0; i < NAMES_MAX; i += 1) x.leader(name(i));
+    for (let i = 0; i < 50; i += 1) x.observe(name(i));
     expect(world.log('x')).not.toContain('warning names-limit');
     for (const one of ['more', 'more', 'still-more'])
       expect(x.leader(one)).toMatchObject({ known: false, name: null });
@@ -57,17 +55,24 @@ describe('observe and leader', () => {
     expect(await next).toMatchObject({ done: true });
   });
 
-  it('remember the leaders of a limited number of names', () => {
-    const watches = new LeaderObservers();
-    const none = new Map<string, Member>();
-    for (let i = 0; i < BELIEFS_MAX + 5; i += 1)
-      watches.onLeader(
-        { type: 'leader', name: `name-${i}`, leader: 'a', term: 1, reason: null },
-        none,
-        0,
-      );
-    expect(watches.names.size).toBe(BELIEFS_MAX);
-    expect(watches.names.has('name-4')).toBe(false);
+  it('give the place of a name that was only asked about to any other name', async () => {
+    world.namesMax = 50;
+    const x = world.start('x', { voters: ['a', 'b', 'c'] }).node;
+    await world.run(1_000);
+    for (let i = 0; i < 200; i += 1) x.leader(`order-${i}`);
+    const leases = Promise.all(Array.from({ length: 50 }, (_, i) => x.campaign(`job-${i}`)));
+    await world.run(500);
+    expect((await leases).filter(({ held }) => held)).toHaveLength(50);
+    expect(world.log('x')).not.toContain('warning names-limit');
+  });
+
+  it('forget names that nobody has asked about for a minute, but keep the latest', async () => {
+    for (let i = 0; i < 3 * GLANCED_KEPT; i += 1) a.leader(`order-${i}`);
+    await world.run(61_000);
+    a.leader('job');
+    expect(a.driver.dispatch.leaders.names.size).toBeLessThanOrEqual(2 * GLANCED_KEPT);
+    expect(a.port.isFollowed(`order-${2 * GLANCED_KEPT}`)).toBe(false);
+    expect(a.port.isFollowed(`order-${2 * GLANCED_KEPT + 1}`)).toBe(true);
   });
 
   it('give a slow reader only the latest leader', async () => {

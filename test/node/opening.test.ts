@@ -30,7 +30,7 @@ it('a node that cannot find its own address closes its socket, which would keep 
 it('a voter that cannot bind its address leaves what the last process wrote at its end to the next one', async () => {
   const stateDir = mkdtempSync(join(tmpdir(), 'opening-'));
   const options = { name: 'a', voters: ['a'], stateDir, preset: 'loopback' } as const;
-  const written = (): boolean => readdirSync(stateDir).some((file) => file.includes('.shutdown.'));
+  const written = (): boolean => readdirSync(stateDir).some((file) => file.endsWith('.shutdown'));
   try {
     const node = await createNode({ ...options, bind: '127.0.0.1:0' });
     await (await node.campaign('job')).release(); // it votes

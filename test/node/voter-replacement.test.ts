@@ -184,7 +184,7 @@ describe('a cluster with three named voters', () => {
     expect(world.leader('job')).toBe('d');
   });
 
-  it('can be changed by other nodes while the disk of one is full', async () => {
+  it('replaces a dead voter while the disk of the voter that does it is full', async () => {
     const five = { voters: ['a', 'b', 'c', 'd', 'e'] };
     const [, b] = [...five.voters, 'f'].map((name) =>
       join(name, { ...five, stateDir: name, replaceVoterAfterMs: name === 'a' ? GRACE_MS : 0 }),
@@ -192,10 +192,8 @@ describe('a cluster with three named voters', () => {
     await world.run(3_000);
     world.fullDisks.add('a');
     world.kill('e');
-    await world.run(10_000); // a tries to replace e
-    const changed = b!.changeVoters({ replace: { e: 'f' } });
     await world.run(10_000);
-    expect((await changed).after.voters).toEqual(['a', 'b', 'c', 'd', 'f']);
+    expect(b!.voters.voters).toEqual(['a', 'b', 'c', 'd', 'f']);
   });
 
   it('still replaces dead voters after a node has stopped that an operator wanted as a voter', async () => {

@@ -324,7 +324,11 @@ it('a voter with a full disk warns once, however often it tries to write, and he
   await world.run(50_000);
   expect([await stateOf(saved), warnings()]).toEqual(['resolved', 1]);
   const health = (): readonly string[] => nodeOf('b').health().reasons;
-  expect(health()).toEqual(['the state directory could not be written']);
+  expect(health()).toEqual(['the state directory could not be written: ENOSPC']);
+  expect(nodeOf('a').health()).toMatchObject({
+    ready: true,
+    reasons: ['the voter b cannot write to its state directory'],
+  });
   world.fullDisks.clear();
   await world.run(1_000);
   expect(health()).toEqual([]);

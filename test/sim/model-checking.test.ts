@@ -11,6 +11,14 @@ class Core {
   term = 4;
   queue = [1, 2];
   tell = (): number => this.term;
+
+  snapshot() {
+    return { sessions: this.sessions, holder: this.holder, term: this.term, queue: this.queue };
+  }
+
+  restore({ holder, term }) {
+    Object.assign(this, { holder, term });
+  }
 }
 
 describe('a snapshot of a core', () => {

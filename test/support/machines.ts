@@ -5,7 +5,12 @@ import { MachineClock } from '../../sim/world/clock.ts';
 import { ClusterNode, type Store } from '../../src/cluster-node.ts';
 import type { Address } from '../../src/common/address.ts';
 import { type Logger, silentLogger } from '../../src/common/logger.ts';
-import type { PersistentState, ShutdownState } from '../../src/election/settings.ts';
+import {
+  type PersistentState,
+  type ShutdownState,
+  withChange,
+} from '../../src/election/persistence.ts';
+import { NAMES_MAX } from '../../src/election/settings.ts';
 import { type NodeOptions, settingsOf } from '../../src/options/options.ts';
 import { DatagramMessageTransport } from '../../src/transport/message-transport.ts';
 import type { Transport, TransportHandlers } from '../../src/transport/transport.ts';
@@ -26,6 +31,10 @@ export class TestMachines extends Machines {
   readonly shutdowns = new Map<string, ShutdownState>();
   /** Nodes that cannot write to their state directories. */
   readonly fullDisks = new Set<string>();
+  /** How long the writes of a node take. Default: no time. */
+  readonly writeMs = new Map<string, number>();
+  /** The limit of names for nodes that start from now on. */
+  namesMax = NAMES_MAX;
   readonly #logs = new Map<string, string[]>();
   readonly #sockets = new Map<Address, TransportHandlers>();
   /** A node survives what a job or a listener throws, and only logs it: also a failed `expect`. */
@@ -58,8 +67,13 @@ export class TestMachines extends Machines {
     const shutdown = this.shutdowns.get(name) ?? null;
     this.shutdowns.delete(name);
     const store: Store = {
-      write: (state) => !this.fullDisks.has(name) && (this.disks.set(name, state), true),
-      writeShutdown: (state) => (this.shutdowns.set(name, state), true),
+      write: (change, done) => {
+        const isFull = this.fullDisks.has(name);
+        if (!isFull) this.disks.set(name, withChange(this.disks.get(name) ?? null, change));
+        node.driver.setTimer(this.writeMs.get(name) ?? 0, () => done(isFull ? 'ENOSPC' : null));
+      },
+      writeShutdown: async (state) => void this.shutdowns.set(name, state),
+      close: async () => {},
     };
     const isTaken = this.all.some(({ label }) => label === name);
     const { label, node } = this.add({
@@ -71,7 +85,10 @@ export class TestMachines extends Machines {
       seed: this.#starts,
       build: (port, runtime) =>
         new ClusterNode(
-          { ...settings, election: { ...settings.election, persistent, shutdown } },
+          {
+            ...settings,
+            election: { ...settings.election, persistent, shutdown, namesMax: this.namesMax },
+          },
           new DatagramMessageTransport(this.#socketOf(port), port.cluster, logger),
           runtime,
           logger,

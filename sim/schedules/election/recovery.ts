@@ -20,6 +20,9 @@ const grown = (...others: readonly string[]): ElectionWorld => {
 };
 const serves = (world: ElectionWorld, name: string): string | null =>
   world.election(name).isServing(world.now(name)) ? null : `${name} never votes again`;
+/** The limit of names in these schedules. */
+const LIMIT = 200;
+const SMALL = { isDurable: true, namesMax: LIMIT };
 const names = (count: number): string[] => Array.from({ length: count }, (_, i) => `n${i}`);
 
 /** Schedules about voters that forget, restart while others ask them, or have no room left. */
@@ -173,11 +176,11 @@ export const RECOVERY_SCHEDULES: readonly Directed[] = [
   },
   {
     id: 'records-full',
-    says: 'new names get leaders, even if 4,096 other names have saved records',
+    says: 'new names get leaders, even if as many other names have saved records as there can be',
     run: () => {
-      const world = worldWithoutLeader('y', { isDurable: true });
-      const records = Object.fromEntries(
-        names(4_096).map((name, i) => [name, { term: i + 1, version: 1, value: null }]),
+      const world = worldWithoutLeader('y', SMALL);
+      const records = new Map(
+        names(LIMIT).map((name, i) => [name, { term: i + 1, version: 1, value: bytes('') }]),
       );
       for (const voter of ['a', 'b', 'c']) {
         world.stop(voter);
@@ -189,18 +192,20 @@ export const RECOVERY_SCHEDULES: readonly Directed[] = [
   },
   {
     id: 'names-room',
-    says: 'a voter that had no room for a name takes the bid when there is room',
+    says: 'a candidate hears that the voters have no room for a name, and gets it when there is room (link.K10)',
     run: () => {
-      const world = worldWithoutLeader('xy');
-      for (const name of names(4_096)) world.election('x').campaign(name, 0, '');
-      return expectLeader(world.run(5_000).campaign('y').run(1_000).kill('x').run(5_000), 'y');
+      const world = worldWithoutLeader('xy', { namesMax: LIMIT });
+      for (const name of names(LIMIT)) world.election('x').campaign(name, 0, '');
+      const changes = world.run(1_000).campaign('y').run(100).changes('y');
+      if (!changes.some(({ type }) => type === 'refused')) return 'y waits in silence';
+      return expectLeader(world.kill('x').run(1_500).campaign('y').run(100), 'y');
     },
   },
   {
     id: 'records-forgotten',
     says: 'a node that gives up names that the voters do not know makes them forget no records',
     run: () => {
-      const world = worldWithoutLeader('xyz', { isDurable: true }).campaign('x').run(200);
+      const world = worldWithoutLeader('xyz', SMALL).campaign('x').run(200);
       world.election('x').save('job', bytes('page 7'));
       world.run(100).resign('x').endJob('x').run(300);
       const election = world.election('y');
@@ -211,15 +216,15 @@ export const RECOVERY_SCHEDULES: readonly Directed[] = [
       world.run(500);
       for (const voter of 'abc') {
         const disk = world.stop(voter).disks.get(voter)!;
-        const { job } = disk.records;
+        const job = disk.records.get('job')!;
         if (job === undefined) return 'the record was not saved';
-        const later = names(4_145).slice(50);
-        const records = later.map((name, i) => [name, { ...job, term: job.term + 1 + i }]);
+        const later = names(LIMIT + 49).slice(50);
+        const records = later.map((name, i) => [name, { ...job, term: job.term + 1 + i }] as const);
         const highest = disk.highest + records.length;
         world.disks.set(voter, {
           ...disk,
           highest,
-          records: { job, ...Object.fromEntries(records) },
+          records: new Map([['job', job], ...records]),
         });
         world.start(voter).run(100);
       }
@@ -230,10 +235,10 @@ export const RECOVERY_SCHEDULES: readonly Directed[] = [
   },
   {
     id: 'voters-full',
-    says: 'the voters can change while there are 4,096 names (config.P3)',
+    says: 'the voters can change while there are as many names as there can be (config.P3)',
     run: () => {
-      const world = worldWithoutLeader('xy', { isDurable: true });
-      for (const name of names(4_096)) world.election('x').campaign(name, 0, '');
+      const world = worldWithoutLeader('xy', SMALL);
+      for (const name of names(LIMIT)) world.election('x').campaign(name, 0, '');
       world
         .run(5_000)
         .election('a')
@@ -244,10 +249,10 @@ export const RECOVERY_SCHEDULES: readonly Directed[] = [
   },
   {
     id: 'restart-full',
-    says: 'a voter can restart in good order while 4,096 names are led and the voters change (restart.R5)',
+    says: 'a voter can restart in good order while all names that there can be are led and the voters change (restart.R5)',
     run: () => {
-      const world = worldWithoutLeader('x', { isDurable: true });
-      for (const name of names(4_096)) world.election('x').campaign(name, 0, '');
+      const world = worldWithoutLeader('x', SMALL);
+      for (const name of names(LIMIT)) world.election('x').campaign(name, 0, '');
       world
         .run(5_000)
         .election('a')
@@ -258,10 +263,10 @@ export const RECOVERY_SCHEDULES: readonly Directed[] = [
   },
   {
     id: 'watched-full',
-    says: 'a node that only asks about 4,096 names does not keep others from being led',
+    says: 'a node that only asks about as many names as it can does not keep others from being led',
     run: () => {
-      const world = worldWithoutLeader('xy');
-      for (const name of names(4_096)) world.election('x').watch(name);
+      const world = worldWithoutLeader('xy', { namesMax: LIMIT });
+      for (const name of names(LIMIT)) world.election('x').watch(name);
       return expectLeader(world.run(5_000).campaign('y').run(5_000), 'y');
     },
   },

@@ -48,16 +48,19 @@ export const RESTART_SCHEDULES: readonly Directed[] = [
     id: 'record-unseen',
     says: 'if a record reached only one voter, and the next leader did not find it, no later leader finds it (record.D1, D2)',
     run: () => {
-      const world = worldWithoutLeader('xyz').campaign('x').run(100).drop(sent('xb', 'xc'));
+      const world = worldWithoutLeader('xyz').campaign('x').run(100);
+      // Otherwise b and c would copy the record from a.
+      const repair: Rule = ({ message }) => message.type === 'recalled';
+      world.drop(sent('xb', 'xc'), repair);
       const election = world.election('x');
       const { version } = election.save('job', bytes('unseen'));
       world.run(5);
       if (election.isSaved('job', version))
         return 'the record counts as saved, although only one of three voters has it';
-      world.kill('x').drop(between('ya')).campaign('y').run(1_200);
+      world.kill('x').drop(between('ya'), repair).campaign('y').run(1_200);
       if (text(world.election('y').load('job').value) !== '')
         return 'y finds a record that neither b nor c has';
-      world.run(50).kill('y').drop(between('zc')).campaign('z').run(1_200);
+      world.run(50).kill('y').drop(between('zc'), repair).campaign('z').run(1_200);
       const found = text(world.election('z').load('job').value);
       return found === ''
         ? null

@@ -1,11 +1,13 @@
 import { createRandom } from '../../../src/common/random.ts';
 import type { Now } from '../../../src/common/clocks.ts';
 import type { Member } from '../../../src/common/member.ts';
-import type {
-  ElectionConfig,
-  PersistentState,
-  ShutdownState,
-} from '../../../src/election/settings.ts';
+import {
+  type PersistentState,
+  type ShutdownState,
+  type StateChange,
+  withChange,
+} from '../../../src/election/persistence.ts';
+import type { ElectionConfig } from '../../../src/election/settings.ts';
 import {
   type Configuration,
   namedVoters,
@@ -97,6 +99,8 @@ interface Process {
   readonly boot: number;
   readonly changes: ElectionChange[];
   isPaused: boolean;
+  /** The write under way. It is lost if the process is killed. */
+  write: { readonly change: StateChange; readonly sinceUs: number } | null;
 }
 
 /**
@@ -119,7 +123,12 @@ export class ElectionWorld {
   /** The contents of the state directories. */
   readonly disks = new Map<string, PersistentState>();
   readonly shutdowns = new Map<string, ShutdownState>();
+  /** No node can write. */
   isDiskFull = false;
+  /** These nodes cannot write. */
+  readonly fullDisks = new Set<string>();
+  /** How long a write of a node takes. Default: a millisecond. */
+  readonly writeUs = new Map<string, number>();
   /** How often a node wrote to its disk, or tried to. */
   writes = 0;
   /** How long a datagram takes, in microseconds; null: it is lost. */
@@ -228,6 +237,7 @@ export class ElectionWorld {
     for (const untilUs = this.nowUs + at(ms); this.nowUs < untilUs;) {
       this.nowUs += 1_000;
       this.#deliver();
+      this.#endWrites();
       for (const [name, { election, isPaused }] of this.processes)
         if (!isPaused && election.nextDeadlineUs <= this.now(name).elapsedUs)
           election.advance(this.now(name));
@@ -302,10 +312,9 @@ export class ElectionWorld {
       createRandom(boot),
       {
         send: (to, message) => this.#onSend({ from: name, to, message, sentUs: this.nowUs }),
-        persist: (state) => {
+        persist: (written) => {
           this.writes += 1;
-          if (!this.isDiskFull) this.disks.set(name, state);
-          return !this.isDiskFull;
+          process.write = { change: written, sinceUs: this.nowUs };
         },
         notify: (reported) => {
           changes.push(reported);
@@ -315,7 +324,8 @@ export class ElectionWorld {
       },
       this.now(name),
     );
-    this.processes.set(name, { election, boot, changes, isPaused: false });
+    const process: Process = { election, boot, changes, isPaused: false, write: null };
+    this.processes.set(name, process);
     for (const other of this.processes.values()) other.election.onView({ members: this.view() });
     election.participate(this.now(name));
   }
@@ -327,6 +337,18 @@ export class ElectionWorld {
       throw new Error(`${flight.message.type} has ${length} bytes`);
     const delayUs = this.network(flight);
     if (delayUs !== null) this.send(flight, delayUs);
+  }
+
+  #endWrites(): void {
+    for (const [name, process] of this.processes) {
+      const { write, isPaused } = process;
+      if (write === null || isPaused) continue;
+      if (this.nowUs < write.sinceUs + (this.writeUs.get(name) ?? 0)) continue;
+      process.write = null;
+      const isFull = this.isDiskFull || this.fullDisks.has(name);
+      if (!isFull) this.disks.set(name, withChange(this.disks.get(name) ?? null, write.change));
+      process.election.persisted(isFull ? 'ENOSPC' : null, this.now(name));
+    }
   }
 
   #deliver(): void {
@@ -395,6 +417,11 @@ function inWords(change: ElectionChange): string {
     case 'elected':
     case 'ended':
       return `${change.type} ${change.name} ${change.term}`;
+    case 'saved':
+      return `saved ${change.name} ${change.term} ${change.version}`;
+    case 'refused':
+    case 'dropped':
+      return `${change.type} ${change.name}`;
     case 'lost':
       return `lost ${change.name} ${change.term} ${change.reason}`;
     case 'leader':

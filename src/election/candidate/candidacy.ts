@@ -1,95 +1,199 @@
 import { reachedBy } from '../../common/majority.ts';
 import { CLOCK_TERMS_END, TERM_STEP } from '../../common/step-limit.ts';
-import { isLater } from '../voter/ballot.ts';
+import type { Takeover } from '../host.ts';
 import { type NodeState, NO_RECORD, type SavedRecord, type VoterState } from '../messages.ts';
+import { latestRecordOf, takeoverOf } from './promises.ts';
+import type { Snapshot } from '../snapshot.ts';
 
 /** This node's bid and grant for one name at one voter, in the present session. */
 interface Vote {
+  readonly voter: string;
   /** All grants up to this number are given up. */
-  readonly done: number;
-  readonly grant: number;
+  done: number;
+  grant: number;
   /** What the voter said first about this grant. */
-  readonly promise: VoterState | null;
+  promise: VoterState | null;
   /** The term that this node has committed the grant with; 0: none. */
   term: number;
   /** What the voter said last. */
   last: VoterState | null;
 }
 
-const newVote = (done = 0, last: VoterState | null = null): Vote => ({
-  done,
-  grant: 0,
-  promise: null,
-  term: 0,
-  last,
-});
+/** What the application wants of a name. */
+export interface Wish {
+  /** It wants to lead. */
+  readonly isWanted: boolean;
+  /** It wants to hear who leads. */
+  readonly isWatched: boolean;
+  readonly priority: number;
+  readonly order: number;
+  /** Among equal priorities, its bid is ranked by age (voter.V8). */
+  readonly isInLine: boolean;
+  readonly successor: string;
+}
+
+/** What all candidacies of a node share. */
+export interface Surroundings {
+  /** Makes the session send `voter` the present state of `name`. */
+  sendState(voter: string, name: string): void;
+  /** Whether a majority of the voters answers. */
+  mayBid(): boolean;
+  /** The time by which bids are ranked; 0: not all voters rank them so (voter.V8). */
+  queueMs(): number;
+}
+
+const NO_WISH: Wish = {
+  isWanted: false,
+  isWatched: false,
+  priority: 0,
+  order: 0,
+  isInLine: false,
+  successor: '',
+};
 
 /** One node in one election: as a candidate, then as the leader (candidate.C*, leader.L*). */
 export class Candidacy {
   readonly name: string;
-  /** The application wants to lead. */
-  isWanted = false;
-  /** The application wants to hear who leads. */
-  isWatched = false;
-  leads = false;
-  /** The term that this node leads with, or would lead with. */
-  term = 0;
-  /** A resource has seen this term, so the next one must be higher (leader.L6). */
-  seenTerm = 0;
-  priority = 0;
-  order = 0;
-  successor = '';
-  /** What the next leader will find; null until this leader has used the record. */
-  record: SavedRecord | null = null;
-  /** The latest record at the voters that elected this leader (record.D2). */
-  found = NO_RECORD;
-  /** When the lease ends that was won under an earlier configuration (config.L1). */
-  formerEndUs = -Infinity;
+  readonly #around: Surroundings;
   readonly #votes = new Map<string, Vote>();
-  /** Makes the session send `voter` the present state. */
-  readonly #sendState: (voter: string) => void;
+  #wish = NO_WISH;
+  #leads = false;
+  /** A leader whose lease is over only keeps the name (leader.L8). */
+  #hasLapsed = false;
+  #term = 0;
+  /** A resource has seen this term, so the next one must be higher (leader.L6). */
+  #seenTerm = 0;
+  #record: SavedRecord | null = null;
+  #found = NO_RECORD;
+  /** The age of the last bid, and whether it is that of the present one. */
+  #sinceMs = 0;
+  #hasPlace = false;
 
   /**
    * @param grants The highest grant of each voter so far, over all names. Grants up to it are
    * given up: the voter may not know yet that an earlier candidacy has ended (link.K2).
    */
-  constructor(name: string, grants: ReadonlyMap<string, number>, send: (voter: string) => void) {
+  constructor(name: string, grants: Iterable<readonly [string, number]>, around: Surroundings) {
     this.name = name;
-    this.#sendState = send;
-    for (const [voter, grant] of grants) this.#votes.set(voter, newVote(grant));
+    this.#around = around;
+    for (const [voter, grant] of grants) this.#voteAt(voter).done = grant;
+  }
+
+  get wish(): Wish {
+    return this.#wish;
+  }
+
+  get isWanted(): boolean {
+    return this.#wish.isWanted;
+  }
+
+  get leads(): boolean {
+    return this.#leads;
+  }
+
+  /** The term that this node leads with, or would lead with. */
+  get term(): number {
+    return this.#term;
+  }
+
+  /** What the next leader will find; null until this leader has used the record. */
+  get record(): SavedRecord | null {
+    return this.#record;
+  }
+
+  /** The latest record at the voters that elected this leader (record.D2). */
+  get found(): SavedRecord {
+    return this.#found;
   }
 
   /** The application no longer needs this name. */
   get isIdle(): boolean {
-    return !this.isWanted && !this.isWatched && !this.leads;
+    return !this.#wish.isWanted && !this.#wish.isWatched && !this.#leads;
   }
 
-  /** This node's present state for `voter`. `mayBid`: a majority of the voters answers. */
-  stateFor(voter: string, mayBid: boolean): NodeState {
-    const { done, grant, term } = this.#votes.get(voter) ?? newVote();
-    const { name, order, priority, successor } = this;
-    const role = this.leads
-      ? 'lead'
-      : this.isWanted && mayBid
-        ? 'bid'
-        : this.isWanted || this.isWatched
-          ? 'watch'
-          : 'none';
+  // ── the application ──
+
+  setWish(change: Partial<Wish>): void {
+    this.#wish = { ...this.#wish, ...change };
+    if (!this.#wish.isWanted) this.#hasPlace = false;
+  }
+
+  requireTermAbove(term: number): void {
+    this.#seenTerm = Math.max(this.#seenTerm, term);
+  }
+
+  setRecord(record: SavedRecord): void {
+    this.#record = record;
+  }
+
+  /**
+   * Drops what the voters have said about other nodes. They have sent no news while the name was
+   * idle here.
+   *
+   * @returns Whether there was something.
+   */
+  dropHearsay(): boolean {
+    let hadSome = false;
+    for (const vote of this.#votes.values()) {
+      if (vote.last === null || vote.last.grant > 0) continue;
+      vote.last = null;
+      hadSome = true;
+    }
+    return hadSome;
+  }
+
+  // ── the voters ──
+
+  /** This node's present state for `voter`. */
+  stateFor(voter: string): NodeState {
+    const { done = 0, grant = 0, term = 0 } = this.#votes.get(voter) ?? {};
+    const { name } = this;
+    const { order, priority, successor } = this.#wish;
+    const role = this.#role;
     const committed = term > 0 ? grant : 0;
-    const record = this.leads && term > 0 ? this.record : null;
-    return { name, role, done, order, grant: committed, term, priority, successor, record };
+    const record = this.#leads && term > 0 ? this.#record : null;
+    const sinceMs = role === 'bid' ? this.#takePlace() : 0;
+    return {
+      name,
+      role,
+      done,
+      order,
+      grant: committed,
+      term,
+      priority,
+      successor,
+      record,
+      sinceMs,
+    };
+  }
+
+  get #role(): NodeState['role'] {
+    const { isWanted, isWatched } = this.#wish;
+    if (this.#leads) return 'lead';
+    if (isWanted && this.#around.mayBid()) return 'bid';
+    return isWanted || isWatched ? 'watch' : 'none';
+  }
+
+  /** Each bid is younger than the one before, even if the clocks stand still or go back. */
+  #takePlace(): number {
+    const nowMs = this.#wish.isInLine ? this.#around.queueMs() : 0;
+    if (nowMs === 0) return 0;
+    if (!this.#hasPlace) this.#sinceMs = Math.max(nowMs, this.#sinceMs + 1);
+    this.#hasPlace = true;
+    return this.#sinceMs;
   }
 
   /** Takes what a voter says. Call `check` afterwards. */
   onVoterState(voter: string, state: VoterState): void {
-    const before = this.#votes.get(voter) ?? newVote();
-    const grant = state.grant > before.done ? state.grant : 0; // 0 if it was given up already
-    const isNew = grant !== before.grant;
-    const promise = grant > 0 ? state : null;
-    const vote = isNew ? { done: before.done, grant, promise, term: 0, last: null } : before;
+    const vote = this.#voteAt(voter);
+    const grant = state.grant > vote.done ? state.grant : 0; // 0 if it was given up already
+    if (grant !== vote.grant) {
+      vote.grant = grant;
+      vote.promise = grant > 0 ? state : null;
+      vote.term = 0;
+    }
     vote.last = state;
-    this.#votes.set(voter, vote);
-    if (!this.leads && grant > 0 && state.outranked) this.release(voter); // candidate.C4
+    if (!this.#leads && grant > 0 && state.outranked) this.release(voter); // candidate.C4
   }
 
   /** Drops the vote of `voter`, because the session with it has ended. */
@@ -99,22 +203,33 @@ export class Candidacy {
 
   /** Gives up the grant. It stops counting now, before the voter hears of it (leader.L5). */
   release(voter: string): void {
-    const { done, grant, last } = this.#votes.get(voter) ?? newVote();
-    this.#votes.set(voter, newVote(Math.max(done, grant), last));
-    this.#sendState(voter);
+    const vote = this.#voteAt(voter);
+    vote.done = Math.max(vote.done, vote.grant);
+    vote.grant = 0;
+    vote.promise = null;
+    vote.term = 0;
+    this.#around.sendState(voter, this.name);
   }
 
   /** Gives up all grants. The bids stay. */
   releaseAll(): void {
-    for (const [voter, { grant }] of this.#votes) if (grant > 0) this.release(voter);
+    for (const { voter, grant } of this.#votes.values()) if (grant > 0) this.release(voter);
+  }
+
+  isHeldAt(voter: string): boolean {
+    const vote = this.#votes.get(voter);
+    return vote !== undefined && this.#isHold(vote);
   }
 
   /** The voters at which this node holds the name with its term. */
   get holds(): readonly string[] {
     const voters: string[] = [];
-    for (const [voter, { grant, term, last }] of this.#votes)
-      if (grant > 0 && term === this.term && last?.term === term) voters.push(voter);
+    for (const vote of this.#votes.values()) if (this.#isHold(vote)) voters.push(vote.voter);
     return voters;
+  }
+
+  #isHold({ grant, term, last }: Vote): boolean {
+    return grant > 0 && term === this.#term && last?.term === term;
   }
 
   /**
@@ -125,48 +240,67 @@ export class Candidacy {
    * @returns Whether this node holds the name at a majority.
    */
   check(needed: number, all: number): boolean {
-    const known = this.answers.map(([, { highest }]) => highest);
-    const limit = Math.max(CLOCK_TERMS_END, reachedBy(needed, known)) + TERM_STEP;
-    const granted = [...this.#votes].filter(
-      ([, { grant, promise }]) => grant > 0 && promise!.highest <= limit, // candidate.C5
-    );
-    if (!this.leads) {
+    if (this.#hasLapsed) return false;
+    const granted = this.#credibleGrants(needed);
+    if (!this.#leads) {
       if (granted.length < needed) return false;
-      const highest = Math.max(
-        this.seenTerm,
-        ...granted.map(([, { promise }]) => promise!.highest),
-      );
-      if (this.term <= highest) this.term = highest + 1;
+      let highest = this.#seenTerm;
+      for (const { promise } of granted) highest = Math.max(highest, promise!.highest);
+      if (this.#term <= highest) this.#term = highest + 1;
     }
-    // If this node's clocks stood still, another one may have led meanwhile (leader.L3).
-    const mayCommit = !this.leads || this.holds.length > all - needed;
-    for (const [voter, vote] of granted) {
-      if (vote.term === this.term || (!mayCommit && vote.promise!.term !== this.term)) continue;
-      vote.term = this.term;
-      this.#sendState(voter);
+    for (const vote of granted) {
+      if (vote.term === this.#term) continue;
+      // If this node's clocks stood still, another one may have led meanwhile (leader.L3).
+      const mayCommit = !this.#leads || this.holds.length > all - needed;
+      if (!mayCommit && vote.promise!.term !== this.#term) continue;
+      vote.term = this.#term;
+      this.#around.sendState(vote.voter, this.name);
     }
     return this.holds.length >= needed;
   }
 
+  /** The grants, except those with a term that no majority has come near to (candidate.C5). */
+  #credibleGrants(needed: number): readonly Vote[] {
+    const granted: Vote[] = [];
+    for (const vote of this.#votes.values()) if (vote.grant > 0) granted.push(vote);
+    if (granted.every(({ promise }) => promise!.highest <= CLOCK_TERMS_END)) return granted;
+    const known = this.answers.map(([, { highest }]) => highest);
+    const limit = Math.max(CLOCK_TERMS_END, reachedBy(needed, known)) + TERM_STEP;
+    return granted.filter(({ promise }) => promise!.highest <= limit);
+  }
+
   /** Call this when a majority of the voters has confirmed the grants. */
-  lead(): void {
-    this.leads = true;
-    this.found = this.promises
-      .map(({ record }) => record ?? NO_RECORD)
-      .reduce((latest, record) => (isLater(record, latest) ? record : latest), NO_RECORD);
+  lead(): Takeover {
+    const promises = this.holds.map((voter) => this.#votes.get(voter)!.promise!);
+    this.#leads = true;
+    this.#found = latestRecordOf(promises);
+    return takeoverOf(promises);
   }
 
-  /** What the voters in `holds` said when they promised the name. */
-  get promises(): readonly VoterState[] {
-    return this.holds.map((voter) => this.#votes.get(voter)!.promise!);
+  /** From now on this leader commits nothing and saves nothing. */
+  lapse(): void {
+    this.#hasLapsed = true;
+    this.#record = null;
   }
 
-  /** How many voters have that version of this leader's record, or a later one. */
-  savedAt(version: number): number {
-    return this.holds.filter((voter) => {
-      const saved = this.#votes.get(voter)!.last?.record;
-      return saved?.term === this.term && saved.version >= version;
-    }).length;
+  /** The tenure is over. Release the grants, too. */
+  finish(): void {
+    this.#leads = false;
+    this.#hasLapsed = false;
+    this.#record = null;
+    this.#found = NO_RECORD;
+    this.setWish({ isWanted: false });
+  }
+
+  /** The latest version of this leader's record that `needed` voters have; −Infinity: none. */
+  savedVersion(needed: number): number {
+    if (this.#record === null) return -Infinity;
+    const versions: number[] = [];
+    for (const vote of this.#votes.values()) {
+      const saved = vote.last?.record;
+      if (this.#isHold(vote) && saved?.term === this.#term) versions.push(saved.version);
+    }
+    return reachedBy(needed, versions);
   }
 
   /** The value that `of` reads from what `needed` or more voters have said; null: none. */
@@ -182,6 +316,53 @@ export class Candidacy {
 
   /** The last answer of each voter. */
   get answers(): readonly (readonly [voter: string, state: VoterState])[] {
-    return [...this.#votes].flatMap(([voter, { last }]) => (last === null ? [] : [[voter, last]]));
+    const answers: (readonly [string, VoterState])[] = [];
+    for (const { voter, last } of this.#votes.values())
+      if (last !== null) answers.push([voter, last]);
+    return answers;
+  }
+
+  #voteAt(voter: string): Vote {
+    let vote = this.#votes.get(voter);
+    if (vote === undefined) {
+      vote = { voter, done: 0, grant: 0, promise: null, term: 0, last: null };
+      this.#votes.set(voter, vote);
+    }
+    return vote;
+  }
+
+  /** @internal See `Snapshot`. */
+  snapshot() {
+    return {
+      wish: this.#wish,
+      leads: this.#leads,
+      hasLapsed: this.#hasLapsed,
+      term: this.#term,
+      seenTerm: this.#seenTerm,
+      record: this.#record,
+      found: this.#found,
+      sinceMs: this.#sinceMs,
+      hasPlace: this.#hasPlace,
+      votes: this.#votes,
+    };
+  }
+
+  /** @internal */
+  restore(snapshot: Snapshot<Candidacy>): void {
+    this.#wish = snapshot.wish;
+    this.#leads = snapshot.leads;
+    this.#hasLapsed = snapshot.hasLapsed;
+    this.#term = snapshot.term;
+    this.#seenTerm = snapshot.seenTerm;
+    this.#record = snapshot.record;
+    this.#found = snapshot.found;
+    this.#sinceMs = snapshot.sinceMs;
+    this.#hasPlace = snapshot.hasPlace;
   }
 }
+
+/** What callers outside the election may know about a candidacy. */
+export type CandidacyView = Pick<
+  Candidacy,
+  'wish' | 'isWanted' | 'isIdle' | 'leads' | 'term' | 'record' | 'found' | 'holds' | 'answers'
+>;

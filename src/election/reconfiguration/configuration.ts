@@ -45,6 +45,13 @@ export function isNewer(a: VoterList, b: VoterList): boolean {
   return a.term > b.term || (a.term === b.term && a.version > b.version);
 }
 
+/** Whether the list is not a step of a change: the one before it names the same voters. */
+export const isFinal = ({ before, voters }: Configuration): boolean =>
+  before === null || before.voters.length === voters.length;
+
+/** Whether an operator has named these voters by force (config.F1). */
+export const isForced = ({ before, epoch }: Configuration): boolean => epoch > 0 && before === null;
+
 /** 32 bits that differ if two nodes have different voters, lease times or drift bounds. */
 export function digestOf(
   { cluster, epoch, term, version, voters }: Configuration,

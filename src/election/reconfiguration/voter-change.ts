@@ -8,6 +8,7 @@ import {
   type VoterList,
   type VotersChange,
 } from './configuration.ts';
+import type { Snapshot } from '../snapshot.ts';
 
 const PPM = 1_000_000;
 
@@ -22,8 +23,10 @@ interface Options {
   readonly hello: (name: string) => void;
   readonly campaign: () => void;
   readonly resign: () => void;
-  /** Puts a configuration in force here. False: it could not be written to the disk. */
-  readonly install: (configuration: Configuration, now: Now) => boolean;
+  /** Voters that are still copying the records of another one. */
+  readonly copying: () => readonly string[];
+  /** Puts a configuration in force here. */
+  readonly install: (configuration: Configuration, now: Now) => void;
 }
 
 /**
@@ -36,27 +39,39 @@ interface Options {
  */
 export class VoterChanger {
   readonly #options: Options;
-  /** The change that is under way; null: there is none. */
-  requested: VotersChange | null = null;
+  #requested: VotersChange | null = null;
   #agreedUs = Infinity;
   #helloUs = -Infinity;
   #newcomers: readonly string[] = [];
   /** When each newcomer last said that it could serve at once. */
   readonly #readyUs = new Map<string, number>();
-  /** Newcomers that could not serve yet, as far as this node knows. */
-  notReady: readonly string[] = [];
-  /** What the next step waits for, in words; null: nothing is under way. */
-  waitsFor: string | null = null;
+  #notReady: readonly string[] = [];
+  #waitsFor: string | null = null;
 
   constructor(options: Options) {
     this.#options = options;
   }
 
+  /** The change that is under way; null: there is none. */
+  get requested(): VotersChange | null {
+    return this.#requested;
+  }
+
+  /** Newcomers that could not serve yet, as far as this node knows. */
+  get notReady(): readonly string[] {
+    return this.#notReady;
+  }
+
+  /** What the next step waits for, in words; null: nothing is under way. */
+  get waitsFor(): string | null {
+    return this.#waitsFor;
+  }
+
   begin(requested: VotersChange): void {
-    this.requested = requested;
+    this.#requested = requested;
     this.#agreedUs = Infinity;
     this.#readyUs.clear();
-    this.waitsFor = 'the election of the node that may change the voters';
+    this.#waitsFor = 'the election of the node that may change the voters';
     this.#options.campaign();
   }
 
@@ -67,8 +82,10 @@ export class VoterChanger {
 
   /** Gives up the change, or ends it. @returns When to call `advance` again: Infinity. */
   abandon(): number {
-    const { requested } = this;
-    [this.requested, this.waitsFor, this.notReady] = [null, null, []];
+    const requested = this.#requested;
+    this.#requested = null;
+    this.#waitsFor = null;
+    this.#notReady = [];
     if (requested !== null) this.#options.resign();
     return Infinity;
   }
@@ -77,14 +94,15 @@ export class VoterChanger {
   advance(now: Now): number {
     const { agreeing, config, configuration, term } = this.#options;
     const { renewUs } = config;
-    const [requested, present] = [this.requested, configuration()];
+    const requested = this.#requested;
     if (requested === null || term() === 0) return Infinity;
+    const present = configuration();
     const { voters } = present;
     if (present.term !== term()) return this.#save({ term: term(), version: 0 }, now);
     const missing = majorityOf(voters.length) - agreeing().length;
     if (missing > 0) {
       this.#agreedUs = Infinity;
-      this.waitsFor = `${missing} more of the voters ${voters.join(', ')} to adopt this list`;
+      this.#waitsFor = `${missing} more of the voters ${voters.join(', ')} to adopt this list`;
       return Infinity; // the next answer leads to another call
     }
     this.#agreedUs = Math.min(this.#agreedUs, now.elapsedUs);
@@ -96,16 +114,16 @@ export class VoterChanger {
     if (next === null && present.before?.voters.length === voters.length) return this.abandon();
     const nextUs = this.#agreedUs + (next === null ? renewUs : this.#leasesUs);
     if (now.elapsedUs < nextUs) {
-      this.waitsFor = `the last step to take effect, in ${ms(nextUs - now.elapsedUs).toFixed(0)} ms`;
+      this.#waitsFor = `the last step to take effect, in ${ms(nextUs - now.elapsedUs).toFixed(0)} ms`;
       return nextUs;
     }
     // A new voter that did not serve would only raise the majority (config.P3).
     const sinceUs = now.elapsedUs - renewUs;
     const isReady = (name: string): boolean => (this.#readyUs.get(name) ?? -Infinity) > sinceUs;
     this.#newcomers = goal.filter((name) => !voters.includes(name));
-    this.notReady = this.#newcomers.filter((name) => !isReady(name));
-    if (this.notReady.length > 0) {
-      this.waitsFor = `${this.notReady.join(' and ')} to run, to adopt this list and to answer this node`;
+    this.#notReady = this.#newcomers.filter((name) => !isReady(name));
+    if (this.#notReady.length > 0) {
+      this.#waitsFor = `${this.#notReady.join(' and ')} to run, to adopt this list and to answer this node`;
       if (now.elapsedUs < this.#helloUs) return this.#helloUs;
       for (const name of this.#newcomers) this.#options.hello(name);
       return (this.#helloUs = now.elapsedUs + renewUs / 4); // or an answer leads to another call
@@ -113,7 +131,7 @@ export class VoterChanger {
     const list = next ?? voters;
     const dead = list.filter((name) => voters.includes(name) && !agreeing().includes(name));
     if (list.length - dead.length < majorityOf(list.length)) {
-      this.waitsFor = `${dead.join(' or ')} to answer: without them, nobody could lead`;
+      this.#waitsFor = `${dead.join(' or ')} to answer: without them, nobody could lead`;
       return Infinity; // the next answer leads to another call
     }
     return this.#save({ version: present.version + 1, voters: list }, now);
@@ -121,16 +139,44 @@ export class VoterChanger {
 
   /** Makes the changed list the present one. @returns When to call `advance` again. */
   #save(change: Partial<VoterList>, now: Now): number {
-    const { configuration, install } = this.#options;
+    const { configuration, copying, install } = this.#options;
+    // Voters do not serve a new list until they have each other's records (config.P11).
+    const behind = copying();
+    if (behind.length > 0) {
+      this.#waitsFor = `${behind.join(' and ')} to copy the saved values`;
+      return Infinity; // the next answer leads to another call
+    }
     const { before: _, cluster, ...list } = configuration();
     const next = { cluster, ...list, ...change, before: list };
     this.#agreedUs = Infinity;
-    return install(next, now) ? now.elapsedUs : this.abandon(); // another node may have room
+    install(next, now);
+    return now.elapsedUs;
   }
 
   /** How long a lease that was won two lists ago may still run (config.P6). */
   get #leasesUs(): number {
     const { leaseUs, driftPpm } = this.#options.config;
     return Math.ceil((leaseUs * (PPM + driftPpm)) / (PPM - driftPpm));
+  }
+
+  /** @internal See `Snapshot`. */
+  snapshot() {
+    return {
+      requested: this.#requested,
+      agreedUs: this.#agreedUs,
+      helloUs: this.#helloUs,
+      newcomers: this.#newcomers,
+      notReady: this.#notReady,
+      readyUs: this.#readyUs,
+    };
+  }
+
+  /** @internal */
+  restore(snapshot: Snapshot<VoterChanger>): void {
+    this.#requested = snapshot.requested;
+    this.#agreedUs = snapshot.agreedUs;
+    this.#helloUs = snapshot.helloUs;
+    this.#newcomers = snapshot.newcomers;
+    this.#notReady = snapshot.notReady;
   }
 }

@@ -2,6 +2,7 @@ import type { Address } from '../../common/address.ts';
 import type { Now } from '../../common/clocks.ts';
 import type { Member } from '../../common/member.ts';
 import type { Random } from '../../common/random.ts';
+import type { Snapshot } from '../snapshot.ts';
 
 /** How many members are told at a time while too few voters answer. */
 const FAN_OUT = 5;
@@ -52,5 +53,17 @@ export class VoterSearch {
     this.#sentUs = now.elapsedUs;
     this.#doubled = Math.min(this.#doubled + 1, SLOWER_MAX);
     return now.elapsedUs + (renewUs / 8) * 2 ** (isUrgent ? this.#doubled : SLOWER_MAX);
+  }
+
+  /** @internal See `Snapshot`. */
+  snapshot() {
+    return { sentUs: this.#sentUs, doubled: this.#doubled, next: this.#next };
+  }
+
+  /** @internal */
+  restore(snapshot: Snapshot<VoterSearch>): void {
+    this.#sentUs = snapshot.sentUs;
+    this.#doubled = snapshot.doubled;
+    this.#next = snapshot.next;
   }
 }

@@ -1,4 +1,5 @@
 import type { Now } from '../../common/clocks.ts';
+import type { Snapshot } from '../snapshot.ts';
 
 /** How soon a changed state has to be sent. */
 export const Urgency = { lost: 0, now: 1, bid: 2, news: 3 } as const;
@@ -13,7 +14,7 @@ const REORDER = 3;
 const REORDER_US = 5_000;
 const RESEND_MIN_US = 20_000;
 /** Bytes before the states, if the sender's name has 64 characters. */
-const HEAD_BYTES = 128;
+const HEAD_BYTES = 136;
 /** Datagrams whose time of sending is remembered. */
 const FLIGHTS_MAX = 64;
 
@@ -41,7 +42,7 @@ interface Options<State> {
   readonly budget: () => number;
   readonly stateOf: (name: string, now: Now) => State;
   readonly sizeOf: (state: State) => number;
-  readonly send: (part: Numbered & { readonly states: readonly State[] }) => void;
+  readonly send: (part: Numbered & { readonly states: readonly State[] }, now: Now) => void;
 }
 
 /**
@@ -61,7 +62,7 @@ export class Link<State> {
   #newsAtUs = Infinity;
   /** How many datagrams with names may be without an answer now. */
   #window = WINDOW;
-  received = 0;
+  #received = 0;
   #before = 0;
   /** The names in the last datagrams received, by number. */
   readonly #taken = new Map<number, readonly string[]>();
@@ -77,12 +78,19 @@ export class Link<State> {
     this.#options = options;
   }
 
+  /** The highest number of a datagram from the other end. */
+  get received(): number {
+    return this.#received;
+  }
+
   /** Marks `name` as changed, so that the other end gets its present state. */
   mark(name: string, urgency: Urgency): void {
     this.#carrier.delete(name);
-    for (const [place, queue] of this.#queues.entries()) {
-      if (place <= urgency && queue.has(name)) return;
+    for (let place = 0; place < this.#queues.length; place += 1) {
+      const queue = this.#queues[place]!;
+      if (queue.size === 0) continue;
       if (place > urgency) queue.delete(name);
+      else if (queue.has(name)) return;
     }
     this.#queues[urgency]!.add(name);
   }
@@ -131,13 +139,16 @@ export class Link<State> {
       this.#remember({ number: this.#number, sentAt: now, hadNames: names.length > 0, names });
       this.#owesAnswer = false;
       this.#sentUs = now.elapsedUs;
-      this.#options.send({
-        number: this.#number,
-        received: this.received,
-        before: this.#before >>> 0,
-        clockMs: Math.floor(now.elapsedUs / 1_000) >>> 0,
-        states,
-      });
+      this.#options.send(
+        {
+          number: this.#number,
+          received: this.#received,
+          before: this.#before >>> 0,
+          clockMs: Math.floor(now.elapsedUs / 1_000) >>> 0,
+          states,
+        },
+        now,
+      );
     }
     if (this.#queues[Urgency.news]!.size === 0) this.#newsAtUs = Infinity;
   }
@@ -174,10 +185,10 @@ export class Link<State> {
     number: number,
     states: readonly In[],
   ): readonly In[] | null {
-    const ahead = number - this.received;
+    const ahead = number - this.#received;
     if (ahead > 0) {
       this.#before = ahead > SPAN ? 0 : ((this.#before << 1) | 1) << (ahead - 1);
-      this.received = number;
+      this.#received = number;
       for (const older of this.#taken.keys()) if (older < number - SPAN) this.#taken.delete(older);
     } else {
       const bit = -ahead - 1;
@@ -273,5 +284,43 @@ export class Link<State> {
     this.#lost(this.#oldestWithNames!);
     this.#probedUs = now.elapsedUs;
     this.#tries += 1;
+  }
+
+  /** @internal See `Snapshot`. */
+  snapshot() {
+    return {
+      number: this.#number,
+      busy: this.#busy,
+      newsAtUs: this.#newsAtUs,
+      window: this.#window,
+      received: this.#received,
+      before: this.#before,
+      owesAnswer: this.#owesAnswer,
+      sentUs: this.#sentUs,
+      progressUs: this.#progressUs,
+      roundTripUs: this.#roundTripUs,
+      tries: this.#tries,
+      probedUs: this.#probedUs,
+      flights: this.#flights,
+      carrier: this.#carrier,
+      queues: this.#queues,
+      taken: this.#taken,
+    };
+  }
+
+  /** @internal */
+  restore(snapshot: Snapshot<Link<State>>): void {
+    this.#number = snapshot.number;
+    this.#busy = snapshot.busy;
+    this.#newsAtUs = snapshot.newsAtUs;
+    this.#window = snapshot.window;
+    this.#received = snapshot.received;
+    this.#before = snapshot.before;
+    this.#owesAnswer = snapshot.owesAnswer;
+    this.#sentUs = snapshot.sentUs;
+    this.#progressUs = snapshot.progressUs;
+    this.#roundTripUs = snapshot.roundTripUs;
+    this.#tries = snapshot.tries;
+    this.#probedUs = snapshot.probedUs;
   }
 }

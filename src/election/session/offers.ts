@@ -49,6 +49,11 @@ export class Offers {
     this.#byId.delete(offer.id);
     this.#idOf.delete(keyOf(offer.instance));
   }
+
+  /** @internal See `Snapshot`. */
+  snapshot() {
+    return { byId: this.#byId, idOf: this.#idOf };
+  }
 }
 
 /** 48 random bits: they cannot be guessed, and no two sessions have the same ones. */

@@ -2,6 +2,7 @@ import type { Now } from '../../common/clocks.ts';
 import { majorityOf, reachedBy } from '../../common/majority.ts';
 import type { ElectionChange } from '../host.ts';
 import type { Session } from './session.ts';
+import type { Snapshot } from '../snapshot.ts';
 
 interface Options {
   readonly renewUs: number;
@@ -21,7 +22,7 @@ export interface Reachable {
 /** Watches whether a majority of the voters answers this node. */
 export class Quorum {
   readonly #options: Options;
-  isHeld = false;
+  #isHeld = false;
   /** Until when a majority counts as reachable. */
   #endUs = -Infinity;
   /** Until when new voters have time to answer. */
@@ -35,6 +36,10 @@ export class Quorum {
     this.#options = options;
   }
 
+  get isHeld(): boolean {
+    return this.#isHeld;
+  }
+
   /** Number of voters that make a majority. */
   get needed(): number {
     return majorityOf(this.#options.voters().length);
@@ -43,7 +48,7 @@ export class Quorum {
   /** Counts answers anew, and gives the voters some time to send them. */
   begin(now: Now): void {
     this.#sinceUs = now.elapsedUs;
-    if (this.isHeld) this.#graceUs = this.#lossUs;
+    if (this.#isHeld) this.#graceUs = this.#lossUs;
   }
 
   /** @returns Whether `isHeld` has changed. */
@@ -52,15 +57,16 @@ export class Quorum {
     const heard = voters().map((voter) => sessionWith(voter)?.heardUs ?? -Infinity);
     this.#endUs = Math.max(this.#graceUs, reachedBy(this.needed, heard) + 2 * renewUs);
     const isHeld = now.elapsedUs < this.#endUs;
-    const hasChanged = isHeld !== this.isHeld;
-    if (hasChanged) [this.isHeld, this.#sinceUs] = [isHeld, now.elapsedUs];
+    const hasChanged = isHeld !== this.#isHeld;
+    if (hasChanged) this.#sinceUs = now.elapsedUs;
+    this.#isHeld = isHeld;
     this.#notify(now);
     return hasChanged;
   }
 
   /** When to call `check` again, unless a voter answers before. */
   nextUs(now: Now): number {
-    if (this.isHeld) return this.#endUs;
+    if (this.#isHeld) return this.#endUs;
     return this.#wasHeld && now.elapsedUs < this.#lossUs ? this.#lossUs : Infinity;
   }
 
@@ -77,9 +83,18 @@ export class Quorum {
     return { reachable, starting, missing };
   }
 
+  /** The voters that have answered lately, or said that they wait, and have this `Trouble`. */
+  troubled(trouble: number, now: Now): readonly string[] {
+    const { reachable, starting } = this.reachable(now);
+    const { sessionWith } = this.#options;
+    return [...reachable, ...starting].filter(
+      (voter) => (sessionWith(voter)!.troubles & trouble) !== 0,
+    );
+  }
+
   /** Why no election is possible; null: a majority answers, or this node knows no voters. */
   obstacle(now: Now): 'no-quorum' | 'recovering' | null {
-    if (this.isHeld || this.#options.voters().length === 0) return null;
+    if (this.#isHeld || this.#options.voters().length === 0) return null;
     const { reachable, starting } = this.reachable(now);
     return starting.length > 0 && starting.length + reachable.length >= this.needed
       ? 'recovering'
@@ -87,14 +102,14 @@ export class Quorum {
   }
 
   #notify(now: Now): void {
-    if (this.isHeld === this.#wasHeld) return;
+    if (this.#isHeld === this.#wasHeld) return;
     const isLost = now.elapsedUs >= this.#lossUs && this.obstacle(now) === 'no-quorum';
-    if (!this.isHeld && !isLost) return;
-    this.#wasHeld = this.isHeld;
+    if (!this.#isHeld && !isLost) return;
+    this.#wasHeld = this.#isHeld;
     const { reachable, missing } = this.reachable(now);
     this.#options.notify({
       type: 'quorum',
-      held: this.isHeld,
+      held: this.#isHeld,
       reachable: reachable.length,
       needed: this.needed,
       missing,
@@ -103,5 +118,17 @@ export class Quorum {
 
   get #lossUs(): number {
     return this.#sinceUs + 2 * this.#options.renewUs;
+  }
+
+  /** @internal See `Snapshot`. */
+  snapshot() {
+    return { isHeld: this.#isHeld, endUs: this.#endUs, graceUs: this.#graceUs };
+  }
+
+  /** @internal */
+  restore(snapshot: Snapshot<Quorum>): void {
+    this.#isHeld = snapshot.isHeld;
+    this.#endUs = snapshot.endUs;
+    this.#graceUs = snapshot.graceUs;
   }
 }

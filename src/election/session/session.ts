@@ -1,8 +1,10 @@
-import type { Now } from '../../common/clocks.ts';
+import type { Snapshot } from '../snapshot.ts';
+import { ms, type Now } from '../../common/clocks.ts';
 import type { Random } from '../../common/random.ts';
 import { type ElectionConfig, reliedOnUs, safeDurationUs } from '../settings.ts';
 import { Link, type Urgency } from './link.ts';
 import {
+  ABILITIES,
   type Body,
   type ElectionBody,
   type NodeState,
@@ -24,20 +26,6 @@ interface Options {
  * gives it up before the voter can end it (session.S*).
  */
 export class Session {
-  /** When the voter last answered a new packet, on the monotonic clock. */
-  heardUs = -Infinity;
-  /** Until when this node relies on the session, on the leader's clock. */
-  untilUs = -Infinity;
-  /** Like `untilUs`, but counts only answers under the present configuration (config.L1). */
-  supportsUntilUs = -Infinity;
-  /** When the voter, which has just started, begins to answer. On the monotonic clock. */
-  waitsUntilUs = -Infinity;
-  /** Which start of the voter this session is with. */
-  generation = 0;
-  /** Boot of the voter's process that this session is with. */
-  voterBoot = 0;
-  /** The highest number of a grant that the voter has reported, over all names. */
-  lastGrant = 0;
   readonly #options: Options;
   #link: Link<NodeState> | null = null;
   #id = 0;
@@ -47,6 +35,18 @@ export class Session {
   /** How long to wait for an offer: doubled each time. */
   #offerUs = 0;
   #mustSend = false;
+  #heardUs = -Infinity;
+  #untilUs = -Infinity;
+  #supportsUntilUs = -Infinity;
+  #keptUntilUs = -Infinity;
+  #waitsUntilUs = -Infinity;
+  #generation = 0;
+  #voterBoot = 0;
+  #lastGrant = 0;
+  /** What the voter announced in its last offer; null: it has made none. */
+  #abilities: number | null = null;
+  #troubles = 0;
+  #wallAheadMs: number | null = null;
 
   constructor(options: Options) {
     this.#options = options;
@@ -55,6 +55,61 @@ export class Session {
 
   get isOpen(): boolean {
     return this.#link !== null;
+  }
+
+  /** When the voter last answered a new packet, on the monotonic clock. */
+  get heardUs(): number {
+    return this.#heardUs;
+  }
+
+  /** Until when this node relies on the session, on the leader's clock. */
+  get untilUs(): number {
+    return this.#untilUs;
+  }
+
+  /** Like `untilUs`, but counts only answers under the present configuration (config.L1). */
+  get supportsUntilUs(): number {
+    return this.#supportsUntilUs;
+  }
+
+  /** Like `supportsUntilUs`, but on the monotonic clock, which does not jump (leader.L8). */
+  get keptUntilUs(): number {
+    return this.#keptUntilUs;
+  }
+
+  /** When the voter, which has just started, begins to answer. On the monotonic clock. */
+  get waitsUntilUs(): number {
+    return this.#waitsUntilUs;
+  }
+
+  /** Which start of the voter this session is with. */
+  get generation(): number {
+    return this.#generation;
+  }
+
+  /** Boot of the voter's process that this session is with. */
+  get voterBoot(): number {
+    return this.#voterBoot;
+  }
+
+  /** The highest number of a grant that the voter has reported, over all names. */
+  get lastGrant(): number {
+    return this.#lastGrant;
+  }
+
+  /** The bits of `Trouble` that the voter reported last. */
+  get troubles(): number {
+    return this.#troubles;
+  }
+
+  /** Whether the voter is known to lack an `Ability`. */
+  lacks(ability: number): boolean {
+    return this.#abilities !== null && (this.#abilities & ability) === 0;
+  }
+
+  /** The voter's wall clock, carried forward from its last answer; null: it has sent none. */
+  wallMs(now: Now): number | null {
+    return this.#wallAheadMs === null ? null : this.#wallAheadMs + ms(now.elapsedUs);
   }
 
   /** Makes the next `flush` send the voter the present state of `name`. */
@@ -85,9 +140,10 @@ export class Session {
   }
 
   /** The voter has said that it does not serve yet. It gets the next hello when it does. */
-  wait({ forMs }: Body<'wait'>, now: Now): void {
+  wait({ forMs, troubles }: Body<'wait'>, now: Now): void {
     if (this.#link !== null) return;
-    this.waitsUntilUs = now.elapsedUs + forMs * 1_000;
+    this.#troubles = troubles;
+    this.#waitsUntilUs = now.elapsedUs + forMs * 1_000;
     if (forMs === 0) return;
     const { leaseUs, driftPpm } = this.#options.config;
     this.#helloUs = now.elapsedUs + safeDurationUs(Math.min(forMs * 1_000, leaseUs), driftPpm);
@@ -95,14 +151,15 @@ export class Session {
   }
 
   /** @returns Whether a session begins with this offer. */
-  offered({ nonce, id, generation, boot }: Received<'offer'>, now: Now): boolean {
+  offered({ nonce, id, generation, boot, abilities }: Received<'offer'>, now: Now): boolean {
     if (this.#link !== null || nonce !== this.#nonce) return false;
     const { config, random, send, stateOf } = this.#options;
     this.#nonce = drawId(random); // used once, or a late offer could revive a session (session.S3)
     this.#id = id;
-    this.generation = generation;
-    this.voterBoot = boot;
-    this.untilUs = now.leaderUs + reliedOnUs(config);
+    this.#generation = generation;
+    this.#voterBoot = boot;
+    this.#abilities = abilities;
+    this.#untilUs = now.leaderUs + reliedOnUs(config);
     this.#link = new Link<NodeState>({
       renewUs: config.renewUs,
       budget: () => config.packetBudget,
@@ -120,13 +177,18 @@ export class Session {
     const sentAt = link.acknowledged(answer.received, answer.before, now);
     if (sentAt !== null) {
       // Counted from when the packet was sent: the voter may have read it at any time since then.
-      this.untilUs = Math.max(this.untilUs, sentAt.leaderUs + reliedOnUs(this.#options.config));
-      this.supportsUntilUs = this.untilUs;
-      this.heardUs = now.elapsedUs;
+      this.#untilUs = Math.max(this.#untilUs, sentAt.leaderUs + reliedOnUs(this.#options.config));
+      this.#supportsUntilUs = this.#untilUs;
+      const keptUntilUs = sentAt.elapsedUs + reliedOnUs(this.#options.config);
+      this.#keptUntilUs = Math.max(this.#keptUntilUs, keptUntilUs);
+      this.#heardUs = now.elapsedUs;
+      this.#troubles = answer.troubles;
+      // Counted from now, so the result is never ahead of the voter's clock.
+      this.#wallAheadMs = answer.wallMs === 0 ? null : answer.wallMs - ms(now.elapsedUs);
     }
     if (answer.states.length > 0) link.oweAnswer();
     const news = link.take(answer.number, answer.states);
-    for (const { grant } of news ?? []) this.lastGrant = Math.max(this.lastGrant, grant);
+    for (const { grant } of news ?? []) this.#lastGrant = Math.max(this.#lastGrant, grant);
     return news;
   }
 
@@ -145,15 +207,16 @@ export class Session {
     const bye = this.releaseMessage(drainMs);
     this.#link = null;
     this.reconfigure();
-    this.untilUs = -Infinity;
-    this.lastGrant = 0; // the next session counts from 1 again
+    this.#untilUs = -Infinity;
+    this.#lastGrant = 0; // the next session counts from 1 again
     if (bye !== null) this.#options.send(bye);
   }
 
   /** Call this when another configuration is in force: earlier answers do not count under it. */
   reconfigure(): void {
-    this.supportsUntilUs = -Infinity;
-    this.heardUs = -Infinity;
+    this.#supportsUntilUs = -Infinity;
+    this.#keptUntilUs = -Infinity;
+    this.#heardUs = -Infinity;
     this.#mustSend = true;
   }
 
@@ -166,11 +229,11 @@ export class Session {
         this.#helloUs = now.elapsedUs;
         this.#offerUs = Math.min(Math.max(renewUs / 32, 2 * this.#offerUs), renewUs / 2);
         const former = this.#options.config.shutdown?.boot ?? 0;
-        this.#options.send({ type: 'hello', nonce: this.#nonce, former });
+        this.#options.send({ type: 'hello', nonce: this.#nonce, former, abilities: ABILITIES });
       }
       return this.#helloUs + this.#offerUs;
     }
-    const isPrompt = this.heardUs === -Infinity || now.elapsedUs - this.heardUs < 2 * renewUs;
+    const isPrompt = this.#heardUs === -Infinity || now.elapsedUs - this.#heardUs < 2 * renewUs;
     // The link remembers only some packets, and an answer to a forgotten one renews nothing.
     const mustSend = this.#mustSend && !link.last.areMany;
     link.flush(now, mustSend || now.elapsedUs >= this.#keepaliveUs(link), isPrompt);
@@ -186,5 +249,49 @@ export class Session {
     const { renewUs } = this.#options.config;
     if (last.isOpen) return last.sentUs + renewUs / 4;
     return (Math.floor(last.sentUs / renewUs) + 1) * renewUs;
+  }
+
+  /** @internal See `Snapshot`. */
+  snapshot() {
+    return {
+      link: this.#link,
+      id: this.#id,
+      nonce: this.#nonce,
+      heardBoot: this.#heardBoot,
+      helloUs: this.#helloUs,
+      offerUs: this.#offerUs,
+      mustSend: this.#mustSend,
+      heardUs: this.#heardUs,
+      untilUs: this.#untilUs,
+      supportsUntilUs: this.#supportsUntilUs,
+      keptUntilUs: this.#keptUntilUs,
+      waitsUntilUs: this.#waitsUntilUs,
+      generation: this.#generation,
+      voterBoot: this.#voterBoot,
+      lastGrant: this.#lastGrant,
+      abilities: this.#abilities,
+      troubles: this.#troubles,
+    };
+  }
+
+  /** @internal */
+  restore(snapshot: Snapshot<Session>): void {
+    this.#link = snapshot.link;
+    this.#id = snapshot.id;
+    this.#nonce = snapshot.nonce;
+    this.#heardBoot = snapshot.heardBoot;
+    this.#helloUs = snapshot.helloUs;
+    this.#offerUs = snapshot.offerUs;
+    this.#mustSend = snapshot.mustSend;
+    this.#heardUs = snapshot.heardUs;
+    this.#untilUs = snapshot.untilUs;
+    this.#supportsUntilUs = snapshot.supportsUntilUs;
+    this.#keptUntilUs = snapshot.keptUntilUs;
+    this.#waitsUntilUs = snapshot.waitsUntilUs;
+    this.#generation = snapshot.generation;
+    this.#voterBoot = snapshot.voterBoot;
+    this.#lastGrant = snapshot.lastGrant;
+    this.#abilities = snapshot.abilities;
+    this.#troubles = snapshot.troubles;
   }
 }

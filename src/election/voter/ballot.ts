@@ -1,11 +1,6 @@
 import type { Now } from '../../common/clocks.ts';
-import {
-  type Instance,
-  type NodeState,
-  NO_RECORD,
-  type Role,
-  type SavedRecord,
-} from '../messages.ts';
+import type { Instance, NodeState, Role } from '../messages.ts';
+import type { Snapshot } from '../snapshot.ts';
 
 /** What a ballot needs of a node's session. */
 export interface Bidder {
@@ -23,6 +18,7 @@ export interface Bidder {
 export interface Bid {
   readonly role: Role;
   readonly priority: number;
+  readonly sinceMs: number;
   readonly order: number;
 }
 
@@ -50,8 +46,7 @@ export interface Vacancy {
 /** What a voter knows of one name: the nodes' bids, and at most one grant (voter.V1 to V5). */
 export class Ballot {
   readonly name: string;
-  record: SavedRecord = NO_RECORD;
-  vacancy: Vacancy | null = null;
+  #vacancy: Vacancy | null = null;
   readonly #bids = new Map<Bidder, Bid>();
   #grant: Grant | null = null;
   /** The node that the holder, or the last one, has named to follow it. */
@@ -63,6 +58,10 @@ export class Ballot {
     this.name = name;
   }
 
+  get vacancy(): Vacancy | null {
+    return this.#vacancy;
+  }
+
   /** No node asks for the name. */
   get isIdle(): boolean {
     return this.#bids.size === 0;
@@ -70,10 +69,12 @@ export class Ballot {
 
   /** How many nodes want to lead. */
   get bids(): number {
-    return [...this.#bids.values()].filter(wantsToLead).length;
+    let count = 0;
+    for (const bid of this.#bids.values()) if (wantsToLead(bid)) count += 1;
+    return count;
   }
 
-  grantOf(bidder: Bidder): Grant | null {
+  grantOf(bidder: Bidder): Readonly<Grant> | null {
     return this.#grant?.to === bidder ? this.#grant : null;
   }
 
@@ -92,15 +93,10 @@ export class Ballot {
     return this.#bids.get(bidder)?.priority ?? 0;
   }
 
-  /** Takes a record from another voter. */
-  remember(record: SavedRecord): void {
-    if (isLater(record, this.record)) this.record = record;
-  }
-
   /** Keeps the name for the node that held it in an earlier session (session.S2, restart.R5). */
   keepFor(bidder: Bidder, term: number): void {
     if (this.lead === null) this.#notifyOthers(bidder); // until now it was a candidate
-    this.#bids.set(bidder, { role: 'lead', priority: 0, order: 0 });
+    this.#bids.set(bidder, { role: 'lead', priority: 0, sinceMs: 0, order: 0 });
     this.#grant = { to: bidder, number: 0, term, next: null, isOutranked: false };
     bidder.sendState(this.name, false);
   }
@@ -112,7 +108,7 @@ export class Ballot {
    */
   take(bidder: Bidder, state: NodeState, now: Now): number {
     const { lead } = this;
-    const grant = this.grantOf(bidder);
+    const grant = this.#grant?.to === bidder ? this.#grant : null;
     const isHolder = grant !== null && grant.term > 0;
     const isKept = grant?.number === 0;
     // A leader that bids anew has given up its grants, also those that it has not heard of yet.
@@ -126,9 +122,11 @@ export class Ballot {
     }
     if (state.role === 'none') this.#bids.delete(bidder);
     else {
-      const { role, priority, order } = state;
-      if (!this.#bids.has(bidder)) bidder.sendState(this.name, true);
-      this.#bids.set(bidder, { role, priority, order });
+      const { role, priority, sinceMs, order } = state;
+      // A node that asks anew has dropped the last answer, even if this voter missed its pause.
+      if (!this.#bids.has(bidder)) bidder.sendState(this.name, false);
+      else if (this.grantOf(bidder) === null) bidder.sendState(this.name, true);
+      this.#bids.set(bidder, { role, priority, sinceMs, order });
     }
     const term = this.#commit(bidder, state);
     // A candidate that has not won yet names no successor: the last leader's choice still counts.
@@ -171,13 +169,9 @@ export class Ballot {
     best.sendState(this.name, false);
   }
 
-  #commit(bidder: Bidder, { grant, term, record }: NodeState): number {
+  #commit(bidder: Bidder, { grant, term }: NodeState): number {
     const own = this.#grant;
     if (term === 0 || own === null || own.to !== bidder || own.number !== grant) return 0;
-    if (record !== null && isLater(record, this.record)) {
-      this.record = record;
-      bidder.sendState(this.name, false);
-    }
     if (own.term === term) return term;
     own.term = term;
     bidder.sendState(this.name, false);
@@ -187,7 +181,7 @@ export class Ballot {
   #free(sinceUs: number): void {
     const { lead } = this;
     if (lead !== null) {
-      this.vacancy = { leader: lead.to.instance.name, term: lead.term, sinceUs };
+      this.#vacancy = { leader: lead.to.instance.name, term: lead.term, sinceUs };
       this.#notifyOthers(lead.to);
     }
     this.#grant = null;
@@ -205,6 +199,10 @@ export class Ballot {
     const isOutranked =
       next !== null && this.#goesBefore(next, this.#bids.get(next)!, grant.to, own);
     if (next === grant.next && isOutranked === grant.isOutranked) return;
+    if (next !== grant.next) {
+      grant.next?.sendState(this.name, true);
+      next?.sendState(this.name, true);
+    }
     grant.next = next;
     grant.isOutranked = isOutranked;
     grant.to.sendState(this.name, false);
@@ -228,14 +226,30 @@ export class Ballot {
     const isSuccessor = a.instance.name === this.#successor;
     if (isSuccessor !== (b.instance.name === this.#successor)) return isSuccessor;
     if (aBid.priority !== bBid.priority) return aBid.priority > bBid.priority;
+    if (aBid.sinceMs !== bBid.sinceMs) return aBid.sinceMs < bBid.sinceMs;
     if (aBid.order !== bBid.order) return aBid.order < bBid.order;
     if (a.instance.name !== b.instance.name) return a.instance.name < b.instance.name;
     return a.instance.boot < b.instance.boot;
   }
+
+  /** @internal See `Snapshot`. */
+  snapshot() {
+    return {
+      grant: this.#grant,
+      successor: this.#successor,
+      resigned: this.#resigned,
+      bids: this.#bids,
+    };
+  }
+
+  /** @internal */
+  restore(snapshot: Snapshot<Ballot>): void {
+    this.#grant = snapshot.grant;
+    this.#successor = snapshot.successor;
+    this.#resigned = snapshot.resigned;
+    this.#vacancy = null;
+  }
 }
 
-const wantsToLead = ({ role }: { readonly role: Role }): boolean =>
+export const wantsToLead = ({ role }: { readonly role: Role }): boolean =>
   role === 'bid' || role === 'lead';
-
-export const isLater = (a: SavedRecord, b: SavedRecord): boolean =>
-  a.term > b.term || (a.term === b.term && a.version > b.version);

@@ -1,32 +1,57 @@
 import type { Now } from '../../common/clocks.ts';
-import type { ElectionConfig, PersistentState } from '../settings.ts';
-import {
-  type Configuration,
-  describeFounding,
-  namedVoters,
-} from '../reconfiguration/configuration.ts';
-import type { ElectionHost } from '../host.ts';
+import type { Warn } from '../host.ts';
+import type { SavedRecord } from '../messages.ts';
+import type { StateChange, StateFields } from '../persistence.ts';
+import { describeFounding, namedVoters } from '../reconfiguration/configuration.ts';
+import type { ElectionConfig } from '../settings.ts';
+import type { Snapshot } from '../snapshot.ts';
 
-/** How far the limit on disk is above the present term, so that few elections have to write. */
-const TERMS_AHEAD = 1_024;
+/** How far the bound on disk is above the present term. It is raised when half is used up. */
+const TERMS_AHEAD = 32_768;
+/** After this many leases without a write, a voter tests its disk (restart.R7). */
+const PROBE_LEASES = 15;
+
+interface Options {
+  readonly config: ElectionConfig;
+  readonly persist: (change: StateChange) => void;
+  readonly warn: Warn;
+}
+
+interface WriteUnderWay {
+  readonly change: StateChange;
+  readonly ticket: number;
+  readonly sinceUs: number;
+  isStalled: boolean;
+}
 
 /**
- * What this node keeps in its state directory, if it has one. The voter writes each change before
- * it sends anything that depends on it (restart.R4, config.P8).
+ * What this node keeps in its state directory. Nothing waits here: callers ask for changes, and
+ * hold back only the answers that depend on them until they are stored (restart.R4). One write is
+ * under way at a time, and the next one carries all changes that were asked for meanwhile.
+ *
+ * Without a state directory, every change counts as stored at once.
  */
-export class Memory {
-  readonly #config: ElectionConfig;
-  readonly #host: ElectionHost;
-  readonly #now: () => Now;
-  state: PersistentState;
-  /** When to write again after a failure, because each attempt blocks the process. */
+export class DurableState {
+  readonly #options: Options;
+  #wanted: StateFields;
+  #stored: StateFields;
+  /** The first write of a process carries all fields. */
+  #hasNewFields = true;
+  #records = new Map<string, SavedRecord | null>();
+  #write: WriteUnderWay | null = null;
+  /** Numbers of writes: the last that was asked for, that has ended, and that has succeeded. */
+  #askedTicket = 0;
+  #triedTicket = 0;
+  #storedTicket = 0;
+  #failure: string | null = null;
   #retryUs = -Infinity;
+  #pauseUs = 0;
+  #probeUs = -Infinity;
 
-  constructor(config: ElectionConfig, host: ElectionHost, now: () => Now) {
-    this.#config = config;
-    this.#host = host;
-    this.#now = now;
-    this.state = config.persistent ?? {
+  constructor(options: Options) {
+    this.#options = options;
+    const { config } = options;
+    const { records: _, ...fields } = config.persistent ?? {
       founding: describeFounding(config),
       configuration: config.founded ?? namedVoters([]),
       isAdopted: false,
@@ -34,60 +59,172 @@ export class Memory {
       leaseUs: Math.max(config.leaseUs, config.previousLeaseUs),
       generation: 0,
       starts: [],
-      records: {},
+      isUnused: true,
+      records: null,
+    };
+    this.#wanted = fields;
+    this.#stored = fields;
+  }
+
+  /** The fields with all changes that were asked for. */
+  get wanted(): StateFields {
+    return this.#wanted;
+  }
+
+  /** The fields that would survive a crash. */
+  get stored(): StateFields {
+    return this.#stored;
+  }
+
+  /** Why writes do not succeed, in words; null: they do. */
+  get trouble(): string | null {
+    return this.#failure ?? (this.#write?.isStalled === true ? 'the disk does not answer' : null);
+  }
+
+  /** Stands for all changes so far. `has` tells when they are stored. */
+  get ticket(): number {
+    return this.#askedTicket;
+  }
+
+  has(ticket: number): boolean {
+    return this.#storedTicket >= ticket;
+  }
+
+  /** Whether a write with these changes has ended, even if it has failed. */
+  hasTried(ticket: number): boolean {
+    return this.#triedTicket >= ticket;
+  }
+
+  /** @returns The ticket of this change. */
+  set(fields: Partial<StateFields>): number {
+    this.#wanted = { ...this.#wanted, ...fields };
+    this.#hasNewFields = true;
+    if (!this.#options.config.isDurable) this.#stored = this.#wanted;
+    return this.probe();
+  }
+
+  /** Null removes the record. */
+  setRecord(name: string, record: SavedRecord | null): void {
+    if (!this.#options.config.isDurable) return;
+    this.#records.set(name, record);
+    this.probe();
+  }
+
+  /** Asks for a write, even if nothing has changed. @returns Its ticket. */
+  probe(): number {
+    if (!this.#options.config.isDurable) return 0;
+    this.#askedTicket = (this.#write?.ticket ?? this.#triedTicket) + 1;
+    return this.#askedTicket;
+  }
+
+  /** Whether the disk allows this voter to confirm a hold with `term`. */
+  covers(term: number): boolean {
+    // The next process waits for as long as the leases of this one may run (restart.R1).
+    return term <= this.#stored.highest && this.#stored.leaseUs === this.#options.config.leaseUs;
+  }
+
+  /**
+   * Raises the bound on disk long before terms reach it, so that no election waits for a write.
+   * Call it only after the wait of restart.R1, because it also stores the present lease time.
+   */
+  reserveAbove(term: number): void {
+    const { highest, leaseUs: storedLeaseUs } = this.#wanted;
+    const { leaseUs } = this.#options.config;
+    if (highest >= term + TERMS_AHEAD / 2 && storedLeaseUs === leaseUs) return;
+    this.set({ highest: Math.max(highest, term + TERMS_AHEAD), leaseUs });
+  }
+
+  /**
+   * Begins the next write, if there is one and the last has ended.
+   *
+   * @param isVoter Only a voter tests its disk.
+   * @returns When to call again.
+   */
+  advance(isVoter: boolean, now: Now): number {
+    const { config, persist } = this.#options;
+    if (!config.isDurable) return Infinity;
+    if (this.#write !== null) return this.#watch(this.#write, now);
+    if (isVoter && now.elapsedUs >= this.#probeUs) this.probe();
+    if (this.has(this.#askedTicket)) return isVoter ? this.#probeUs : Infinity;
+    if (now.elapsedUs < this.#retryUs) return this.#retryUs;
+    const change = { fields: this.#hasNewFields ? this.#wanted : {}, records: this.#records };
+    this.#hasNewFields = false;
+    this.#records = new Map();
+    this.#write = { change, ticket: this.#askedTicket, sinceUs: now.elapsedUs, isStalled: false };
+    persist(change);
+    return now.elapsedUs + config.leaseUs;
+  }
+
+  /** Call this when the write under way has ended. @returns What is stored now; null: nothing. */
+  written(failure: string | null, now: Now): StateChange | null {
+    const { change, ticket } = this.#write!;
+    this.#write = null;
+    this.#triedTicket = ticket;
+    if (failure !== null) {
+      this.#tryAgain(change, failure, now);
+      return null;
+    }
+    this.#stored = { ...this.#stored, ...change.fields };
+    this.#storedTicket = ticket;
+    this.#failure = null;
+    this.#pauseUs = 0;
+    this.#probeUs = now.elapsedUs + PROBE_LEASES * this.#options.config.leaseUs;
+    return change;
+  }
+
+  #tryAgain({ fields, records }: StateChange, failure: string, now: Now): void {
+    const { config, warn } = this.#options;
+    if (this.#failure === null) warn('not-kept', { cause: failure });
+    this.#failure = failure;
+    this.#hasNewFields ||= fields.configuration !== undefined;
+    for (const [name, record] of records)
+      if (!this.#records.has(name)) this.#records.set(name, record);
+    this.#pauseUs = Math.min(Math.max(config.renewUs / 4, 2 * this.#pauseUs), 2 * config.renewUs);
+    this.#retryUs = now.elapsedUs + this.#pauseUs;
+  }
+
+  /** Reports a write that takes longer than a lease. @returns When to call again. */
+  #watch(write: WriteUnderWay, now: Now): number {
+    const { config, warn } = this.#options;
+    if (write.isStalled) return Infinity;
+    const stalledUs = write.sinceUs + config.leaseUs;
+    if (now.elapsedUs < stalledUs) return stalledUs;
+    write.isStalled = true;
+    warn('disk-stalled', { afterMs: config.leaseUs / 1_000 });
+    return Infinity;
+  }
+
+  /** @internal See `Snapshot`. */
+  snapshot() {
+    return {
+      wanted: this.#wanted,
+      stored: this.#stored,
+      hasNewFields: this.#hasNewFields,
+      records: this.#records,
+      write: this.#write,
+      askedTicket: this.#askedTicket,
+      triedTicket: this.#triedTicket,
+      storedTicket: this.#storedTicket,
+      failure: this.#failure,
+      retryUs: this.#retryUs,
+      pauseUs: this.#pauseUs,
+      probeUs: this.#probeUs,
     };
   }
 
-  /** @returns Whether `term` may be recorded. `mustWrite`: only if the disk has room now. */
-  reserve(term: number, mustWrite = false): boolean {
-    const [{ highest }, { leaseUs }] = [this.state, this.#config];
-    if (!mustWrite && term <= highest && leaseUs === this.state.leaseUs) return true;
-    // The next process waits for as long as the leases of this one may run (restart.R1).
-    return this.#keep({ highest: Math.max(highest, term + TERMS_AHEAD), leaseUs });
-  }
-
-  /** @returns Whether the voter may confirm these records. */
-  save(records: PersistentState['records']): boolean {
-    return this.#keep({ records: { ...this.state.records, ...records } });
-  }
-
-  /** Removes the record of `name` from the disk with the next write. */
-  forget(name: string): void {
-    const { [name]: _, ...records } = this.state.records;
-    this.state = { ...this.state, records };
-  }
-
-  /** Call this before this process tells others of its start. */
-  setGeneration(generation: number): void {
-    this.#keep({ generation });
-  }
-
-  /** @returns Whether this voter may confirm these starts of voters. */
-  setStarts(starts: PersistentState['starts']): boolean {
-    const known = this.state.starts;
-    const isKnown = starts.every(({ generation }, i) => generation === known[i]?.generation);
-    return isKnown || this.#keep({ starts });
-  }
-
-  /** @returns Whether this node may use `configuration`. */
-  install(configuration: Configuration): boolean {
-    return this.#keep({ configuration, isAdopted: false });
-  }
-
-  /** Takes what the voter has learned from others. @returns Whether it may serve. */
-  adopt(highest: number, records: PersistentState['records'], leaseUs: number): boolean {
-    return this.#keep({ isAdopted: true, highest: highest + TERMS_AHEAD, records, leaseUs });
-  }
-
-  #keep(change: Partial<PersistentState>): boolean {
-    const { elapsedUs } = this.#now();
-    if (elapsedUs < this.#retryUs) return false;
-    const state = { ...this.state, ...change };
-    const isKept = !this.#config.isDurable || this.#host.persist(state);
-    if (isKept) this.state = state;
-    else if (this.#retryUs === -Infinity)
-      this.#host.notify({ type: 'warning', code: 'not-kept', details: {} });
-    this.#retryUs = isKept ? -Infinity : elapsedUs + this.#config.renewUs / 4;
-    return isKept;
+  /** @internal */
+  restore(snapshot: Snapshot<DurableState>): void {
+    this.#wanted = snapshot.wanted;
+    this.#stored = snapshot.stored;
+    this.#hasNewFields = snapshot.hasNewFields;
+    this.#records = snapshot.records;
+    this.#write = snapshot.write;
+    this.#askedTicket = snapshot.askedTicket;
+    this.#triedTicket = snapshot.triedTicket;
+    this.#storedTicket = snapshot.storedTicket;
+    this.#failure = snapshot.failure;
+    this.#retryUs = snapshot.retryUs;
+    this.#pauseUs = snapshot.pauseUs;
+    this.#probeUs = snapshot.probeUs;
   }
 }

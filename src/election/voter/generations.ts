@@ -3,6 +3,7 @@ import type { Random } from '../../common/random.ts';
 import { majorityOf } from '../../common/majority.ts';
 import { StepLimit } from '../../common/step-limit.ts';
 import type { Body, Received } from '../messages.ts';
+import type { Snapshot } from '../snapshot.ts';
 
 /** Nodes whose latest start is remembered. */
 const KNOWN_MAX = 4_096;
@@ -31,8 +32,7 @@ export class Generations {
   /** All generations that come from a clock are below 2^47 (restart.R6). */
   readonly #limit = new StepLimit(2 ** 47, 2 ** 20);
   readonly #accepted = new Set<string>();
-  /** The generation of this process. */
-  own = 0;
+  #own = 0;
   #drawnUs = 0;
   #acceptedUs = Infinity;
   #askUs = -Infinity;
@@ -44,6 +44,11 @@ export class Generations {
 
   constructor(options: Options) {
     this.#options = options;
+  }
+
+  /** The generation of this process. */
+  get own(): number {
+    return this.#own;
   }
 
   /** Whether this process may vote, as far as other processes of its name are concerned. */
@@ -59,7 +64,7 @@ export class Generations {
   }
 
   get #isOutdated(): boolean {
-    return this.of(this.#options.self) > this.own;
+    return this.of(this.#options.self) > this.#own;
   }
 
   /**
@@ -75,8 +80,9 @@ export class Generations {
   /** @param former The generation of the last process, as far as it is known. */
   begin(former: number, isSuccessor: boolean, now: Now): void {
     this.#isSuccessor = isSuccessor;
-    if (isSuccessor && former > 0) this.learn(this.#options.self, (this.own = former));
-    else this.#draw(former, now);
+    if (!isSuccessor || former === 0) return this.#draw(former, now);
+    this.#own = former;
+    this.learn(this.#options.self, former);
   }
 
   /** The latest generation that is known for `voter`; 0: none. */
@@ -87,7 +93,7 @@ export class Generations {
   /** The latest generations of the present voters; for this voter, that of this process. */
   get all(): Body<'recalled'>['generations'] {
     const { self, voters } = this.#options;
-    const generationOf = (voter: string): number => (voter === self ? this.own : this.of(voter));
+    const generationOf = (voter: string): number => (voter === self ? this.#own : this.of(voter));
     return voters().map((voter) => ({ voter, generation: generationOf(voter) }));
   }
 
@@ -107,7 +113,7 @@ export class Generations {
 
   registered({ from, generation }: Received<'registered'>, now: Now): void {
     this.learn(this.#options.self, generation);
-    if (generation !== this.own) return;
+    if (generation !== this.#own) return;
     this.#accepted.add(from);
     const voters = this.#options.voters();
     const missing = voters.filter((name) => !this.#accepted.has(name));
@@ -136,7 +142,7 @@ export class Generations {
     if (others.length === 0) return Infinity;
     if (now.elapsedUs >= this.#askUs) {
       this.#askUs = now.elapsedUs + (this.#acceptedUs === Infinity ? renewUs / 4 : renewUs);
-      for (const other of others) send(other, { type: 'register', generation: this.own });
+      for (const other of others) send(other, { type: 'register', generation: this.#own });
     }
     return this.#askUs;
   }
@@ -149,13 +155,40 @@ export class Generations {
     this.#drawnUs = now.elapsedUs;
     const seconds = Math.floor(since2025Ms(now) / 1_000) % 2 ** 31;
     const high = Math.max(Math.floor(above / 0x1_0000) + 1, seconds);
-    this.own = high * 0x1_0000 + this.#options.random.below(0x1_0000);
-    this.#limit.raise(this.own);
-    this.#options.remember(this.own);
-    this.learn(this.#options.self, this.own);
+    this.#own = high * 0x1_0000 + this.#options.random.below(0x1_0000);
+    this.#limit.raise(this.#own);
+    this.#options.remember(this.#own);
+    this.learn(this.#options.self, this.#own);
     this.#accepted.clear();
     this.#acceptedUs = Infinity;
     this.#replacedUs = Infinity;
     this.#hasServed = false;
+  }
+
+  /** @internal See `Snapshot`. */
+  snapshot() {
+    return {
+      own: this.#own,
+      drawnUs: this.#drawnUs,
+      acceptedUs: this.#acceptedUs,
+      askUs: this.#askUs,
+      isSuccessor: this.#isSuccessor,
+      hasServed: this.#hasServed,
+      replacedUs: this.#replacedUs,
+      known: this.#known,
+      limit: this.#limit,
+      accepted: this.#accepted,
+    };
+  }
+
+  /** @internal */
+  restore(snapshot: Snapshot<Generations>): void {
+    this.#own = snapshot.own;
+    this.#drawnUs = snapshot.drawnUs;
+    this.#acceptedUs = snapshot.acceptedUs;
+    this.#askUs = snapshot.askUs;
+    this.#isSuccessor = snapshot.isSuccessor;
+    this.#hasServed = snapshot.hasServed;
+    this.#replacedUs = snapshot.replacedUs;
   }
 }

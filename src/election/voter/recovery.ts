@@ -1,76 +1,84 @@
 import { type Now, since2025Ms } from '../../common/clocks.ts';
-import type { Random } from '../../common/random.ts';
 import { majorityOf } from '../../common/majority.ts';
-import { type Configuration, isNewer, type VoterList } from '../reconfiguration/configuration.ts';
-import { TERM_STEP } from '../../common/step-limit.ts';
+import { CLOCK_TERMS_END, TERM_STEP } from '../../common/step-limit.ts';
+import type { Received } from '../messages.ts';
+import { isForced } from '../reconfiguration/configuration.ts';
+import type { ElectionConfig } from '../settings.ts';
+import { type Copier, isRead } from './copier.ts';
+import type { DurableState } from './durable-state.ts';
 import type { Generations } from './generations.ts';
-import type { Body, Received } from '../messages.ts';
-import { drawId } from '../session/offers.ts';
-import { RECALL_PARTS, type Voter } from './voter.ts';
+import type { Records } from './records.ts';
+import type { Voter } from './voter.ts';
+import type { Snapshot } from '../snapshot.ts';
 
-/** Comes after all names, which consist of printable ASCII characters. */
-const ALL_NAMES = '\x7f';
+/**
+ * Terms that come from the wall clock rise by this much each millisecond. Elections follow one
+ * another far more slowly, so they never get ahead of the clock (restart.R3).
+ */
+const TERMS_PER_MS = 256;
 
-/** The answers of one voter so far. */
-interface RecallProgress {
-  /** The voter's records of names up to this one were read; `ALL_NAMES`: all. */
-  after: string;
-  /** The answers to the last question: after which name each begins → its last name. */
-  readonly parts: Map<string, string>;
-  remembers: boolean;
-  /** The generation of the process that answered. */
-  generation: number;
+/** So many of these voters must answer, not counting this one. */
+interface Need {
+  readonly voters: readonly string[];
+  readonly count: number;
 }
 
 interface Question {
-  readonly nonce: number;
-  /** The voters of this list are asked, except this one. */
-  readonly list: VoterList;
-  readonly needed: number;
+  readonly needs: readonly Need[];
+  /** All voters that are asked. */
+  readonly others: readonly string[];
   /** After a restart without memory, the voter may go on with too few answers (restart.R3). */
   readonly isRestart: boolean;
-  readonly progress: Map<string, RecallProgress>;
-  /** When an answer came last, or this voter began to ask. */
-  heardUs: number;
+  /** When this voter began to ask; null: not yet. */
+  sinceUs: number | null;
 }
 
 interface Options {
+  readonly config: ElectionConfig;
   readonly self: string;
-  readonly leaseUs: number;
-  readonly renewUs: number;
+  readonly durable: DurableState;
   readonly voter: Voter;
+  readonly records: Records;
+  readonly copier: Copier;
   readonly generations: Generations;
-  readonly random: Random;
-  readonly ask: (voter: string, message: Body<'recall'>) => void;
   /** Too few voters remember the last term, so terms go on from the wall clock (restart.R3). */
   readonly onForgotten: () => void;
-  /** Writes down what was learned. False: that failed, and the voter may not serve. */
-  readonly remember: () => boolean;
+  /** Whether `voter` is known to run release 0.2. */
+  readonly isOld: (voter: string) => boolean;
 }
 
 /**
  * What a voter does before it serves. After a start it waits until no lease can rest on what it
  * granted before (restart.R1). Then, and after each change of the voters, it asks other voters for
- * the terms and records that it may lack (restart.R2, config.P7).
+ * the terms and records that it may lack (restart.R2, config.P7). A node that is to become a voter
+ * copies the records beforehand, while the voters serve (config.P11).
  */
 export class Recovery {
   readonly #options: Options;
   #waitsUntilUs = -Infinity;
   #question: Question | null = null;
-  #askUs = -Infinity;
-  /** This voter knows every term and record that it ever confirmed. */
-  remembers: boolean;
-  /** This node has a vote, or is to get one. Others ask nothing: there may be hundreds of them. */
-  isNeeded = false;
+  /** The write that has what was learned. */
+  #ticket = 0;
+  #answeredUs = -Infinity;
+  #remembers: boolean;
+  /** This node is to become a voter. Others ask nothing: there may be hundreds of them. */
+  #isNeeded = false;
 
-  constructor(options: Options, remembers: boolean) {
+  constructor(options: Options) {
     this.#options = options;
-    this.remembers = remembers;
+    const { isAdopted, highest } = options.durable.stored;
+    this.#remembers = isAdopted || highest > 0;
+  }
+
+  /** This voter knows every term and record that it ever confirmed, and has no deleted ones. */
+  get remembers(): boolean {
+    return this.#remembers && this.#options.durable.wanted.isOutsider !== true;
   }
 
   /** Whether the voter may answer, if it has a vote. */
   isReady(now: Now): boolean {
-    return this.#question === null && now.elapsedUs >= this.#waitsUntilUs;
+    if (this.#question !== null || now.elapsedUs < this.#waitsUntilUs) return false;
+    return this.#options.durable.has(this.#ticket);
   }
 
   /** How much of the wait after the start is left. Microseconds. */
@@ -83,121 +91,187 @@ export class Recovery {
     this.#waitsUntilUs = Math.max(this.#waitsUntilUs, now.elapsedUs + waitUs);
   }
 
-  /**
-   * Asks for what this voter may lack. After a change of the voters, a majority of the former ones
-   * must answer; after a start without memory, so many that one is in every majority.
-   */
-  ask(configuration: Configuration, now: Now): void {
-    const { before, epoch, voters } = configuration;
-    const { self, voter } = this.#options;
-    // The lost voters may have recorded higher terms than any of the forced ones (config.F1).
-    if (epoch > 0 && before === null)
-      voter.remember(Math.max(voter.highest, since2025Ms(now)) + TERM_STEP / 2, []);
-    const wasVoter = before?.voters.includes(self) === true;
-    // Without its own memory, a voter of an even list might never find a majority of that list. The
-    // question to the present voters then reaches a voter of every majority of either list.
-    if (before !== null && (this.remembers || !wasVoter || before.voters.length % 2 === 1)) {
-      const knowsItself = this.remembers && wasVoter;
-      const needed = majorityOf(before.voters.length) - (knowsItself ? 1 : 0);
-      this.#begin(before, needed, wasVoter && !knowsItself);
-    } else if (epoch > 0 || !this.remembers) {
-      // Only one of the forced voters may know the latest, so each asks all others (config.F1).
-      const unasked = epoch > 0 ? 1 : majorityOf(voters.length) - 1;
-      this.#begin(configuration, voters.length - unasked, true);
+  /** Call this if another process of this voter may have confirmed something. */
+  forget(): void {
+    this.#remembers = false;
+  }
+
+  /** Call this when another node wants to make this one a voter. Its copy must be fresh then. */
+  prepare(now: Now): void {
+    const isStale = now.elapsedUs > this.#answeredUs + this.#options.config.leaseUs;
+    if (this.#question === null && isStale) this.ask(now);
+    this.#isNeeded = true;
+  }
+
+  /** Asks for what this node may lack under the present list of voters. */
+  ask(now: Now): void {
+    const { durable, self, voter } = this.#options;
+    const { configuration } = durable.wanted;
+    const { before, voters } = configuration;
+    this.#isNeeded = false;
+    this.#ticket = durable.ticket; // the list itself must be stored first (config.P8)
+    if (!voters.includes(self)) return this.#begin([majority(voters)], false);
+    if (isForced(configuration)) {
+      // The lost voters may have recorded higher terms than any of the forced ones, and only one
+      // of these may know the latest record (config.F1).
+      voter.raiseHighest(Math.max(voter.highest, this.#clockTerm(now)) + TERM_STEP / 2);
+      this.#doubt();
+      return this.#begin([{ voters, count: voters.length - 1 }], true);
     }
+    if (before === null) {
+      if (this.remembers) this.#question = null;
+      else this.#begin([oneOfEveryMajority(voters)], true);
+    } else if (!before.voters.includes(self)) this.#begin([majority(before.voters)], false);
+    else if (this.remembers) {
+      const count = majorityOf(before.voters.length) - 1;
+      this.#begin([{ voters: before.voters, count }], false);
+    } else this.#begin([oneOfEveryMajority(before.voters), oneOfEveryMajority(voters)], true);
+  }
+
+  /** Takes what an answer says about terms and starts, even if it does not count. */
+  hear({ from, remembers, highest, generations }: Received<'recalled'>): void {
+    if (!remembers || this.#question?.others.includes(from) !== true) return;
+    for (const { voter, generation } of generations)
+      this.#options.generations.learn(voter, generation);
+    this.#options.voter.raiseHighest(highest);
+  }
+
+  get isAsking(): boolean {
+    return this.#question !== null;
   }
 
   /** @returns When to call again. */
-  advance(now: Now): number {
+  advance(hasVote: boolean, now: Now): number {
     if (now.elapsedUs < this.#waitsUntilUs) return this.#waitsUntilUs;
     const question = this.#question;
-    if (question === null || !this.isNeeded) return Infinity;
-    question.heardUs = Math.min(question.heardUs, now.elapsedUs);
-    this.#judge(question, now);
+    if (question === null || !(hasVote || this.#isNeeded)) return Infinity;
+    const { config, copier } = this.#options;
+    if (question.sinceUs === null) {
+      question.sinceUs = now.elapsedUs;
+      for (const voter of question.others) copier.begin(voter, now);
+    }
+    this.#judge(question, hasVote, now);
     if (this.#question === null) return Infinity;
-    if (now.elapsedUs >= this.#askUs) {
-      this.#askUs = now.elapsedUs + this.#options.renewUs / 4;
-      for (const voter of this.#others(question)) this.#ask(question, voter);
-    }
-    return this.#askUs;
+    return Math.min(copier.advance(question.others, now), now.elapsedUs + config.renewUs / 4);
   }
 
-  /** Takes an answer. There are several if the records do not fit into one datagram. */
-  recalled(answer: Received<'recalled'>, now: Now): void {
-    const question = this.#question;
-    if (question === null || answer.nonce !== question.nonce) return;
-    if (!question.list.voters.includes(answer.from) || isOlder(answer, question.list)) return;
-    const progress = question.progress.get(answer.from) ?? {
-      after: '',
-      parts: new Map(),
-      remembers: false,
-      generation: Infinity,
-    };
-    question.progress.set(answer.from, progress);
-    if (progress.after === ALL_NAMES) return;
-    progress.remembers = answer.remembers;
-    if (!answer.remembers) return;
-    const { voter, generations } = this.#options;
-    for (const known of answer.generations) {
-      generations.learn(known.voter, known.generation);
-      if (known.voter === answer.from) progress.generation = known.generation;
-    }
-    voter.remember(answer.highest, answer.records);
-    question.heardUs = now.elapsedUs;
-    const { parts } = progress;
-    parts.set(answer.after, answer.isLast ? ALL_NAMES : (answer.records.at(-1)?.name ?? ''));
-    for (let end = ''; (end = parts.get(progress.after) ?? '') > progress.after;)
-      progress.after = end;
-    if (parts.size === RECALL_PARTS) this.#ask(question, answer.from);
+  #begin(needs: readonly Need[], isRestart: boolean): void {
+    const asked = new Set(needs.flatMap(({ voters }) => voters));
+    asked.delete(this.#options.self);
+    this.#question = { needs, others: [...asked], isRestart, sinceUs: null };
   }
 
-  #begin(list: VoterList, needed: number, isRestart: boolean): void {
-    this.#question = {
-      nonce: drawId(this.#options.random),
-      list,
-      needed,
-      isRestart,
-      progress: new Map(),
-      heardUs: Infinity,
-    };
-    this.#askUs = -Infinity;
-  }
-
-  #others({ list }: Question): readonly string[] {
-    return list.voters.filter((name) => name !== this.#options.self);
-  }
-
-  #ask({ nonce, progress }: Question, voter: string): void {
-    const known = progress.get(voter);
-    if (known?.after === ALL_NAMES) return;
-    known?.parts.clear();
-    this.#options.ask(voter, { type: 'recall', nonce, after: known?.after ?? '' });
-  }
-
-  #judge(question: Question, now: Now): void {
-    const { generations } = this.#options;
+  #judge(question: Question, hasVote: boolean, now: Now): void {
+    const { config, copier, generations, voter, onForgotten } = this.#options;
     // A process that was replaced may lack what the later one has confirmed (restart.R6).
-    for (const [voter, { generation }] of question.progress)
-      if (generation < generations.of(voter)) question.progress.delete(voter);
-    const all = [...question.progress.values()];
-    const complete = all.filter(({ after }) => after === ALL_NAMES);
-    if (complete.length >= question.needed) return this.#end();
+    for (const other of question.others) {
+      const answer = copier.passOf(other)!.answer;
+      const generation = answer?.generations.find((start) => start.voter === other)?.generation;
+      if (answer?.remembers === true && (generation ?? Infinity) < generations.of(other))
+        copier.begin(other, now);
+    }
+    const complete = question.others.filter((other) => isRead(copier.passOf(other)));
+    const isMet = ({ voters, count }: Need): boolean =>
+      complete.filter((other) => voters.includes(other)).length >= count;
+    if (question.needs.every(isMet)) {
+      if (hasVote) this.#dropDeleted(complete);
+      return this.#end(complete, hasVote, now);
+    }
     if (!question.isRestart) return;
     // If too few voters remember, the order of terms rests on wall clocks (restart.R3).
-    const answered = complete.length + all.filter(({ remembers }) => !remembers).length;
-    const isLate = now.elapsedUs >= question.heardUs + this.#options.leaseUs;
-    if (answered < this.#others(question).length && !isLate) return;
-    this.#options.voter.remember(since2025Ms(now), []);
-    this.#end();
-    if (this.#question === null) this.#options.onForgotten();
+    const passes = question.others.map((other) => copier.passOf(other)!);
+    const haveAllAnswered = passes.every(
+      (pass) => pass.answer?.remembers === false || isRead(pass),
+    );
+    const heard = passes.filter(({ answer }) => answer?.remembers === true);
+    const heardUs = Math.max(question.sinceUs!, ...heard.map((pass) => pass.heardUs));
+    if (!haveAllAnswered && now.elapsedUs < heardUs + config.leaseUs) return;
+    voter.raiseHighest(this.#clockTerm(now));
+    if (!this.#isNewCluster(heard.map(({ answer }) => answer!))) this.#doubt();
+    this.#end(complete, hasVote, now);
+    onForgotten();
   }
 
-  #end(): void {
-    if (!this.#options.remember()) return;
+  /** Voters without a state directory cannot tell their first start from a restart (record.D7). */
+  #isNewCluster(answers: readonly Received<'recalled'>[]): boolean {
+    const { config, durable } = this.#options;
+    const { configuration, isUnused } = durable.wanted;
+    if (!config.isDurable || isUnused !== true || configuration.before !== null) return false;
+    return answers.every((answer) => answer.isUnused);
+  }
+
+  /** All records so far may be missing here, or outdated (record.D7). */
+  #doubt(): void {
+    const { durable, voter } = this.#options;
+    durable.set({ doubtUpTo: voter.highest });
+  }
+
+  /** A record that none of these voters has was deleted, or never confirmed (record.D9). */
+  #dropDeleted(sources: readonly string[]): void {
+    const { copier, durable, records } = this.#options;
+    if (durable.wanted.isOutsider === true)
+      records.keepOnly((name) => sources.some((source) => copier.hasSent(source, name)));
+  }
+
+  #end(sources: readonly string[], hasVote: boolean, now: Now): void {
+    const { copier, durable, voter } = this.#options;
     this.#question = null;
-    this.remembers = true;
+    this.#answeredUs = now.elapsedUs;
+    if (hasVote) {
+      const all = [durable.wanted, ...sources.map((source) => copier.passOf(source)!.answer!)];
+      durable.set({
+        isAdopted: true,
+        isOutsider: false,
+        doubtUpTo: Math.max(...all.map(({ doubtUpTo = 0 }) => doubtUpTo)),
+        hasEvicted: all.some(({ hasEvicted }) => hasEvicted === true),
+        isUnused: all.every(({ isUnused }) => isUnused === true),
+      });
+      durable.reserveAbove(voter.highest);
+      this.#remembers = true;
+    }
+    // Even with nothing to store, a newcomer must show that its disk works (config.P3).
+    this.#ticket = durable.probe();
+    copier.keepOnly(durable.wanted.configuration.voters);
+  }
+
+  /** While voters of release 0.2 could elect alone, terms keep their scale of one a millisecond. */
+  #clockTerm(now: Now): number {
+    const { durable, isOld } = this.#options;
+    const { voters } = durable.wanted.configuration;
+    const perMs = voters.filter(isOld).length >= majorityOf(voters.length) ? 1 : TERMS_PER_MS;
+    return Math.min(since2025Ms(now) * perMs, CLOCK_TERMS_END);
+  }
+
+  /** @internal See `Snapshot`. */
+  snapshot() {
+    return {
+      waitsUntilUs: this.#waitsUntilUs,
+      question: this.#question,
+      ticket: this.#ticket,
+      answeredUs: this.#answeredUs,
+      remembers: this.#remembers,
+      isNeeded: this.#isNeeded,
+    };
+  }
+
+  /** @internal */
+  restore(snapshot: Snapshot<Recovery>): void {
+    this.#waitsUntilUs = snapshot.waitsUntilUs;
+    this.#question = snapshot.question;
+    this.#ticket = snapshot.ticket;
+    this.#answeredUs = snapshot.answeredUs;
+    this.#remembers = snapshot.remembers;
+    this.#isNeeded = snapshot.isNeeded;
   }
 }
 
-const isOlder = ({ epoch, listTerm: term, version }: Body<'recalled'>, list: VoterList): boolean =>
-  isNewer(list, { epoch, term, version, voters: [] });
+const majority = (voters: readonly string[]): Need => ({
+  voters,
+  count: majorityOf(voters.length),
+});
+
+/** So many others that every majority with this voter has one of them (restart.R2). */
+export const oneOfEveryMajority = (voters: readonly string[]): Need => ({
+  voters,
+  count: voters.length - majorityOf(voters.length) + 1,
+});

@@ -1,39 +1,40 @@
 import type { Address } from '../../common/address.ts';
-import { ms, type Now } from '../../common/clocks.ts';
+import type { Now } from '../../common/clocks.ts';
 import type { Random } from '../../common/random.ts';
 import { StepLimit, TERM_STEP, CLOCK_TERMS_END } from '../../common/step-limit.ts';
-import { Ballot, type Bidder, isLater } from './ballot.ts';
-import type { ElectionConfig, Hold, PersistentState } from '../settings.ts';
-import { VOTERS } from '../reconfiguration/configuration.ts';
-import type { Generations } from './generations.ts';
-import { Link, Urgency } from '../session/link.ts';
-import type { Memory } from './durable-state.ts';
 import {
+  ABILITIES,
   type Body,
-  type Instance,
   type NodeState,
   type Received,
-  type SavedRecord,
-  type Send,
   type VoterState,
   voterState,
 } from '../messages.ts';
+import type { Hold, ShutdownState } from '../persistence.ts';
+import type { Post } from '../post.ts';
+import { VOTERS } from '../reconfiguration/configuration.ts';
+import { Link, Urgency } from '../session/link.ts';
 import { keyOf, type Offer, Offers } from '../session/offers.ts';
+import { type ElectionConfig, NAMES_MAX } from '../settings.ts';
+import { Ballot, type Bidder, wantsToLead } from './ballot.ts';
+import type { DurableState } from './durable-state.ts';
+import type { Generations } from './generations.ts';
+import type { Records } from './records.ts';
+import { voterStateOf } from './voter-state.ts';
+import type { Snapshot } from '../snapshot.ts';
 
-/** Names that one voter keeps, besides the one for changes of the voters. */
-const NAMES_MAX = 4_096;
 /** For this many quarters of R, the last leader of a free name still matters (voter.V6). */
 const VACANCY_CHECKS = 8;
-/** Bytes of a record in a datagram, beside its name and value. */
-const RECORD_BYTES = 32;
-/** How many datagrams answer one question for records. */
-export const RECALL_PARTS = 16;
+/** How many states of a session that could not be taken are tried again each R/4. */
+const RETRIES = 64;
+/** Bytes that an answer has beyond the fields of a link and the generations. */
+const ANSWER_BYTES = 24;
 
 /** One node's session. It ends at `untilUs` on the voter's monotonic clock. */
 interface Session extends Bidder {
   readonly id: number;
   readonly names: Set<string>;
-  /** States that could not be taken, or only in part (voter.V7, restart.R4). */
+  /** States that could not be taken, or only in part (voter.V7, restart.R4, link.K10). */
   readonly refused: Map<string, NodeState>;
   readonly link: Link<VoterState>;
   address: Address;
@@ -47,11 +48,12 @@ interface Session extends Bidder {
 interface Options {
   readonly config: ElectionConfig;
   readonly random: Random;
-  readonly memory: Memory;
+  readonly durable: DurableState;
+  readonly records: Records;
   readonly generations: Generations;
-  readonly send: Send;
-  /** Whether this very process has failed or left, according to the membership. */
-  readonly isGone: (instance: Instance) => boolean;
+  readonly post: Post;
+  /** The bits of `Trouble` that answers report. */
+  readonly troubles: (now: Now) => number;
 }
 
 /** A voter's half of all sessions, and the names that it grants (session.S*, voter.V*). */
@@ -64,24 +66,30 @@ export class Voter {
   /** Names that were given up lately, and how many checks they have left. */
   readonly #vacated = new Map<string, number>();
   readonly #terms: StepLimit;
-  /** States whose records were not written yet. They are in `refused`, too. */
-  readonly #unsaved: { readonly session: Session; readonly state: NodeState }[] = [];
+  readonly #namesMax: number;
+  /** The names that some node leads or wants to lead. Watched ones take no place (link.K10). */
+  readonly #inUse = new Set<string>();
+  /** The write that shows that this voter can store the next list of voters (config.P8). */
+  #proof = { term: 0, ticket: 0 };
+  #isWaitingForDisk = false;
   #checkUs = -Infinity;
-  /** The highest term that was ever recorded here, over all names. */
-  highest: number;
+  #highest: number;
 
   constructor(options: Options) {
     this.#options = options;
     this.#offers = new Offers(options.random);
-    const { highest, records } = options.memory.state;
-    this.highest = highest;
-    this.#terms = new StepLimit(Math.max(CLOCK_TERMS_END, highest), TERM_STEP);
-    for (const [name, record] of Object.entries(records)) this.#ballotFor(name)?.remember(record);
+    this.#namesMax = options.config.namesMax ?? NAMES_MAX;
+    this.#highest = options.durable.stored.highest;
+    this.#terms = new StepLimit(Math.max(CLOCK_TERMS_END, this.#highest), TERM_STEP);
   }
 
-  get records(): PersistentState['records'] {
-    const saved = [...this.#ballots.values()].filter(({ record }) => record.term > 0);
-    return Object.fromEntries(saved.map(({ name, record }) => [name, record]));
+  /** The highest term that was ever recorded here, over all names. */
+  get highest(): number {
+    return this.#highest;
+  }
+
+  isInUse(name: string): boolean {
+    return this.#inUse.has(name);
   }
 
   /** The holders of all names. */
@@ -94,7 +102,9 @@ export class Voter {
   // ── after a start ──
 
   /** Keeps names for their holders after a planned restart. `forUs`: the former lease time. */
-  resume(holds: readonly Hold[], forUs: number, now: Now): void {
+  resume({ holds, highest }: ShutdownState, forUs: number, now: Now): void {
+    // Going on from the bound on disk would make the other voters write (restart.R4).
+    this.#highest = highest ?? this.#highest;
     const untilUs = now.elapsedUs + forUs;
     for (const { name, term, instance } of holds) {
       const offer = { instance, nonce: 0, id: -1 - this.#sessions.size, untilUs }; // not a real id
@@ -105,51 +115,55 @@ export class Voter {
     }
   }
 
-  /** Takes what another voter remembers. */
-  remember(highest: number, records: Body<'recalled'>['records']): void {
-    this.highest = Math.max(this.highest, highest);
-    this.#terms.raise(highest);
-    for (const { name, record } of records) this.#ballotFor(name)?.remember(record);
+  /** Takes a term that is trusted. */
+  raiseHighest(term: number): void {
+    this.#highest = Math.max(this.#highest, term);
+    this.#terms.raise(term);
   }
 
-  /** The highest term and the records of names above `after`, in parts that fit into a datagram. */
-  *recall(
-    after: string,
-  ): Iterable<Pick<Body<'recalled'>, 'after' | 'highest' | 'records' | 'isLast'>> {
-    const later = Object.entries(this.records)
-      .filter(([name]) => name > after)
-      .sort(([a], [b]) => (a < b ? -1 : 1));
-    const [highest, budget] = [this.highest, this.#options.config.packetBudget / 2];
-    let part = { after, highest, records: [] as { name: string; record: SavedRecord }[] };
-    let [room, parts] = [budget, 1];
-    for (const [name, record] of later) {
-      const bytes = RECORD_BYTES + name.length + (record.value?.length ?? 0);
-      if (bytes > room) {
-        yield { ...part, isLast: false };
-        if (parts === RECALL_PARTS) return;
-        part = { after: part.records.at(-1)!.name, highest, records: [] };
-        [room, parts] = [budget, parts + 1];
-      }
-      room -= bytes;
-      part.records.push({ name, record });
-    }
-    yield { ...part, isLast: true };
+  /** Takes the highest term of another voter. @returns False if it is too high (voter.V7). */
+  followHighest(term: number): boolean {
+    const isAdmitted = this.#admits(term);
+    if (isAdmitted) this.#highest = Math.max(this.#highest, term);
+    return isAdmitted;
+  }
+
+  // ── the disk ──
+
+  /** Tells the holder of `name` that its record is stored. */
+  confirmRecord(name: string): void {
+    this.#ballots.get(name)?.hold?.to.sendState(name, false);
+  }
+
+  /** Takes the commits that have waited for the disk. Call this after each write. */
+  retryCommits(now: Now): void {
+    if (!this.#isWaitingForDisk) return;
+    this.#isWaitingForDisk = false;
+    for (const session of this.#sessions.values())
+      for (const state of [...session.refused.values()])
+        if (state.term > 0) this.#take(session, state, now);
   }
 
   // ── sessions ──
 
   hello(from: Address, hello: Received<'hello'>, now: Now): void {
-    const { config, generations, send } = this.#options;
+    const { config, generations, post } = this.#options;
     const instance = { name: hello.from, boot: hello.boot };
     const former = this.#ofInstance.get(keyOf({ name: hello.from, boot: hello.former }));
     if (former !== undefined && hello.former !== hello.boot) this.#end(former);
     const { nonce, id } = this.#offers.to(instance, hello.nonce, config.leaseUs, now);
-    send(from, { type: 'offer', nonce, id, generation: generations.own });
+    post.send(from, {
+      type: 'offer',
+      nonce,
+      id,
+      generation: generations.own,
+      abilities: ABILITIES,
+    });
   }
 
   packet(from: Address, packet: Received<'packet'>, now: Now): void {
     const session = this.#sessions.get(packet.id) ?? this.#begin(from, packet.id, now);
-    if (session === null) return this.#options.send(from, { type: 'gone', id: packet.id });
+    if (session === null) return this.#options.post.send(from, { type: 'gone', id: packet.id });
     if (packet.number > session.link.received) {
       session.untilUs = now.elapsedUs + this.#options.config.leaseUs;
       session.heardUs = now.elapsedUs;
@@ -157,8 +171,10 @@ export class Voter {
     }
     session.link.oweAnswer();
     session.link.acknowledged(packet.received, packet.before, now);
-    for (const state of session.link.take(packet.number, packet.states) ?? [])
+    for (const state of session.link.take(packet.number, packet.states) ?? []) {
       this.#take(session, state, now);
+      if (this.#hasNoRoomFor(state)) session.sendState(state.name, false);
+    }
     this.#checkPromptness(session, now);
   }
 
@@ -178,7 +194,6 @@ export class Voter {
   /** Sends what is owed. @returns When to call again. */
   flush(now: Now): number {
     if (this.#sessions.size === 0) return Infinity;
-    this.#saveRecords(now);
     const isTime = now.elapsedUs >= this.#checkUs;
     if (isTime) {
       this.#checkUs = now.elapsedUs + this.#options.config.renewUs / 4;
@@ -187,8 +202,7 @@ export class Voter {
     let nextUs = this.#checkUs;
     for (const session of this.#sessions.values()) {
       if (isTime) {
-        for (const state of [...session.refused.values()].slice(0, 64))
-          this.#take(session, state, now);
+        this.#retrySome(session, now);
         this.#checkPromptness(session, now);
       }
       if (session.id >= 0) session.link.flush(now, false, session.isPrompt);
@@ -213,22 +227,30 @@ export class Voter {
 
   #keep(name: string, session: Session, term: number): void {
     session.names.add(name);
-    this.#ballotFor(name)?.keepFor(session, term);
+    const ballot = this.#ballotFor(name);
+    ballot.keepFor(session, term);
+    this.#tidy(ballot);
   }
 
   #open(from: Address | null, { id, instance }: Offer, now: Now): Session {
-    const { config, memory, generations, send } = this.#options;
+    const { config, durable, generations, post, records, troubles } = this.#options;
+    const voters = (): readonly string[] => durable.wanted.configuration.voters;
     const link = new Link<VoterState>({
       renewUs: config.renewUs,
       // Each answer also has the generation of every voter, which takes 9 bytes.
-      budget: () => config.packetBudget - 9 * memory.state.configuration.voters.length,
+      budget: () => config.packetBudget - ANSWER_BYTES - 9 * voters().length,
       stateOf: (name, at) => this.#stateFor(session, name, at),
       sizeOf: (state) => voterState.bytesOf(state) + 1,
-      send: (part) => {
-        const { voters } = memory.state.configuration;
-        const latest = voters.map((voter) => generations.of(voter));
-        send(session.address, { type: 'answer', id, generations: latest, ...part });
-      },
+      send: (part, at) =>
+        post.send(session.address, {
+          type: 'answer',
+          id,
+          ...part,
+          generations: voters().map((voter) => generations.of(voter)),
+          wallMs: Math.min(Math.max(Math.floor(at.wallMs), 0), 2 ** 48 - 1),
+          changes: records.changes,
+          troubles: troubles(at),
+        }),
     });
     const session: Session = {
       id,
@@ -257,78 +279,87 @@ export class Voter {
     for (const name of session.names) {
       const ballot = this.#ballots.get(name)!;
       ballot.leave(session);
-      this.#recordVacancy(ballot);
-      this.#forget(ballot);
+      this.#tidy(ballot);
     }
   }
 
   // ── names ──
 
   #take(session: Session, state: NodeState, now: Now): void {
-    if (state.role === 'none' && !this.#ballots.has(state.name))
-      return void session.refused.delete(state.name);
-    const ballot = this.#ballotFor(state.name, state.role === 'watch');
-    const kept = ballot === null ? null : this.#kept(session, ballot, state);
-    session.refused.delete(state.name);
-    if (kept !== state && state.role !== 'none' && session.refused.size < NAMES_MAX)
-      session.refused.set(state.name, state);
-    if (ballot === null || kept === null) return;
-    if (state.role === 'none') session.names.delete(state.name);
-    else session.names.add(state.name);
-    const term = ballot.take(session, kept, now);
-    this.highest = Math.max(this.highest, term);
-    this.#recordVacancy(ballot);
-    this.#forget(ballot);
-  }
-
-  /** Writes all new records at once, because each write takes milliseconds (restart.R4). */
-  #saveRecords(now: Now): void {
-    const unsaved = this.#unsaved.splice(0).filter(({ session, state }) => {
-      const ballot = this.#ballots.get(state.name); // gone if the leader has released the name
-      const isPresent = session.refused.get(state.name) === state && ballot?.hold?.to === session;
-      return isPresent && isLater(state.record!, ballot.record); // of the present leader (record.D1)
-    });
-    if (unsaved.length === 0) return;
-    const records = unsaved.map(({ state: { name, record } }) => [name, record!] as const);
-    if (!this.#options.memory.save(Object.fromEntries(records))) return; // tried again each R/4
-    for (const { session, state } of unsaved) this.#take(session, state, now);
-  }
-
-  /** The state without a term that is too high, and without what is not on the disk. */
-  #kept(session: Session, ballot: Ballot, state: NodeState): NodeState {
-    const { memory } = this.#options;
-    const { name, record, term } = state;
-    if (term === 0) return state;
-    // A node that may change the voters needs a majority that can write the next list (config.P8).
-    const mustWrite = name === VOTERS && ballot.hold?.term !== term;
-    if (this.#terms.filter([term], (of) => of).length === 0 || !memory.reserve(term, mustWrite))
-      return { ...state, grant: 0, term: 0 };
-    if (record === null || !isLater(record, ballot.record)) return state;
-    if (memory.state.records[name] === record) return state;
-    this.#unsaved.push({ session, state });
-    return { ...state, record: null };
-  }
-
-  /** @param isWatched A node only wants to hear who leads. That takes no place from candidates. */
-  #ballotFor(name: string, isWatched = false): Ballot | null {
-    let ballot = this.#ballots.get(name);
-    if (ballot !== undefined) return ballot;
-    if (isWatched && this.#ballots.size >= NAMES_MAX / 2) return null;
-    if (this.#ballots.size >= NAMES_MAX + Number(this.#ballots.has(VOTERS)) && name !== VOTERS) {
-      const unused = [...this.#ballots.values()].filter(({ isIdle }) => isIdle);
-      if (unused.length === 0) return null;
-      const oldest = unused.reduce((a, b) => (b.record.term < a.record.term ? b : a));
-      this.#ballots.delete(oldest.name);
-      this.#options.memory.forget(oldest.name);
+    const { name, role } = state;
+    session.refused.delete(name);
+    if (role === 'none' && !session.names.has(name)) return;
+    // A node has no more names than this, unless its datagrams are forged.
+    const isOneTooMany = !session.names.has(name) && session.names.size > 2 * this.#namesMax;
+    if (isOneTooMany || this.#hasNoRoomFor(state)) return this.#refuse(session, state);
+    const ballot = this.#ballotFor(name);
+    const mayCommit = state.term === 0 || this.#mayRecord(ballot, state.term);
+    if (role === 'none') session.names.delete(name);
+    else session.names.add(name);
+    const term = ballot.take(session, mayCommit ? state : withoutCommit(state), now);
+    this.#tidy(ballot);
+    if (!mayCommit) {
+      this.#isWaitingForDisk = true;
+      return this.#refuse(session, state);
     }
-    ballot = new Ballot(name);
-    this.#ballots.set(name, ballot);
+    if (term === 0) return;
+    const { durable, records } = this.#options;
+    this.#highest = Math.max(this.#highest, term);
+    if (durable.wanted.isUnused === true) durable.set({ isUnused: false });
+    // Only the holder saves, and only under its own term (record.D1).
+    if (state.record?.term === term && !records.save(name, state.record, now))
+      this.#refuse(session, state);
+  }
+
+  #refuse(session: Session, state: NodeState): void {
+    if (session.refused.size <= this.#namesMax) session.refused.set(state.name, state);
+  }
+
+  #retrySome(session: Session, now: Now): void {
+    const some: NodeState[] = [];
+    for (const state of session.refused.values()) if (some.push(state) === RETRIES) break;
+    for (const state of some) this.#take(session, state, now);
+  }
+
+  /** The name for changes of the voters always has room. */
+  #hasNoRoomFor(state: NodeState): boolean {
+    if (!wantsToLead(state) || state.name === VOTERS || this.#inUse.has(state.name)) return false;
+    return this.#inUse.size >= this.#namesMax + Number(this.#inUse.has(VOTERS));
+  }
+
+  #admits(term: number): boolean {
+    return term <= this.#highest || this.#terms.filter([term], (of) => of).length > 0;
+  }
+
+  /** Whether a hold may get this term now. If only the disk is in the way, it asks for a write. */
+  #mayRecord(ballot: Ballot, term: number): boolean {
+    const { durable } = this.#options;
+    if (!this.#admits(term)) return false; // voter.V7
+    durable.reserveAbove(term);
+    if (!durable.covers(term)) return false; // restart.R4
+    if (ballot.name !== VOTERS || ballot.hold?.term === term) return true;
+    // A node that may change the voters needs a majority that can write the next list (config.P8).
+    if (this.#proof.term < term) this.#proof = { term, ticket: durable.probe() };
+    return durable.has(this.#proof.ticket);
+  }
+
+  #ballotFor(name: string): Ballot {
+    let ballot = this.#ballots.get(name);
+    if (ballot === undefined) {
+      ballot = new Ballot(name);
+      this.#ballots.set(name, ballot);
+    }
     return ballot;
   }
 
-  #recordVacancy(ballot: Ballot): void {
-    if (ballot.remembersFormer && !this.#vacated.has(ballot.name))
-      this.#vacated.set(ballot.name, VACANCY_CHECKS);
+  /** Call this after a ballot has changed. */
+  #tidy(ballot: Ballot): void {
+    const { name } = ballot;
+    if (ballot.bids > 0) this.#inUse.add(name);
+    else this.#inUse.delete(name);
+    if (ballot.isIdle) this.#ballots.delete(name);
+    else if (ballot.remembersFormer && !this.#vacated.has(name))
+      this.#vacated.set(name, VACANCY_CHECKS);
   }
 
   /** What the last leader did counts for a short time only (voter.V6). */
@@ -343,42 +374,12 @@ export class Voter {
     }
   }
 
-  #forget(ballot: Ballot): void {
-    if (ballot.isIdle && ballot.record.term === 0) this.#ballots.delete(ballot.name);
-  }
-
   #stateFor(session: Session, name: string, now: Now): VoterState {
     const ballot = this.#ballots.get(name) ?? new Ballot(name);
-    const { lead, vacancy, record, bids } = ballot;
-    const grant = ballot.grantOf(session);
-    const state: VoterState = {
-      name,
-      highest: this.highest,
-      grant: grant?.number ?? 0,
-      term: grant?.term ?? 0,
-      bids,
-      leader: '',
-      leaderTerm: 0,
-      vacantMs: 0,
-      next: '',
-      outranked: false,
-      nextPriority: 0,
-      record: grant === null || record.term === 0 ? null : record,
-    };
-    if (grant === null) {
-      if (lead === null) return state;
-      return { ...state, leader: lead.to.instance.name, leaderTerm: lead.term };
-    }
-    if (grant.term === 0) {
-      if (vacancy === null) return state;
-      const agoMs = Math.max(1, Math.round(ms(now.elapsedUs - vacancy.sinceUs)));
-      const vacantMs = agoMs === Infinity ? 0 : Math.min(agoMs, 0xffff_ffff);
-      return { ...state, leader: vacancy.leader, leaderTerm: vacancy.term, vacantMs };
-    }
-    const next = grant.next?.instance.name ?? '';
-    const nextPriority = grant.next === null ? 0 : ballot.priorityOf(grant.next);
-    const known = state.record === null ? null : { ...state.record, value: null };
-    return { ...state, next, outranked: grant.isOutranked, nextPriority, record: known };
+    const state = voterStateOf(ballot, session, this.#highest, this.#options.records, now);
+    const refused = session.refused.get(name);
+    const isRefused = refused !== undefined && this.#hasNoRoomFor(refused);
+    return isRefused ? { ...state, isRefused } : state;
   }
 
   /** A node that may be dead should get no promises (voter.V2). */
@@ -387,9 +388,36 @@ export class Voter {
     const isPrompt =
       now.elapsedUs - session.heardUs < patienceUs &&
       session.link.stalledUs(now) <= patienceUs &&
-      !this.#options.isGone(session.instance);
+      !this.#options.post.isGone(session.instance);
     if (isPrompt === session.isPrompt) return;
     session.isPrompt = isPrompt;
     for (const name of session.names) this.#ballots.get(name)!.choose();
   }
+
+  /** @internal See `Snapshot`. */
+  snapshot() {
+    return {
+      proof: this.#proof,
+      isWaitingForDisk: this.#isWaitingForDisk,
+      checkUs: this.#checkUs,
+      highest: this.#highest,
+      offers: this.#offers,
+      sessions: this.#sessions,
+      ofInstance: this.#ofInstance,
+      ballots: this.#ballots,
+      vacated: this.#vacated,
+      terms: this.#terms,
+      inUse: this.#inUse,
+    };
+  }
+
+  /** @internal */
+  restore(snapshot: Snapshot<Voter>): void {
+    this.#proof = snapshot.proof;
+    this.#isWaitingForDisk = snapshot.isWaitingForDisk;
+    this.#checkUs = snapshot.checkUs;
+    this.#highest = snapshot.highest;
+  }
 }
+
+const withoutCommit = (state: NodeState): NodeState => ({ ...state, grant: 0, term: 0 });

@@ -1,8 +1,11 @@
-import { CLOCK_TERMS_END, StepLimit } from '../../common/step-limit.ts';
+import { StepLimit } from '../../common/step-limit.ts';
 import type { Context } from '../context.ts';
 import { INCARNATION_STEP } from '../limits.ts';
 import type { MemberUpdate } from './member-update.ts';
 import type { MembershipMessage } from '../wire/messages.ts';
+
+/** The first incarnation comes from a wall clock, which may be wrong but stays below this. */
+const CLOCK_INCARNATIONS_END = 2 ** 46;
 
 /**
  * Bounds how far one message raises incarnations (member.I6). If a forged update had the highest
@@ -11,7 +14,7 @@ import type { MembershipMessage } from '../wire/messages.ts';
  */
 export class IncarnationLimit {
   readonly #ctx: Context;
-  readonly #limit = new StepLimit(CLOCK_TERMS_END, INCARNATION_STEP);
+  readonly #limit = new StepLimit(CLOCK_INCARNATIONS_END, INCARNATION_STEP);
 
   constructor(ctx: Context) {
     this.#ctx = ctx;

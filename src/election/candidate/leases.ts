@@ -1,0 +1,235 @@
+import type { Now } from '../../common/clocks.ts';
+import { reachedBy } from '../../common/majority.ts';
+import type { LeadershipChange, LostReason } from '../host.ts';
+import { VOTERS } from '../reconfiguration/configuration.ts';
+import type { ElectionConfig } from '../settings.ts';
+import type { Candidacy } from './candidacy.ts';
+import type { VoterSessions } from './voter-sessions.ts';
+
+/** One tenure of this node. */
+interface Lease {
+  readonly candidacy: Candidacy;
+  /** Its end under sessions that are gone, on the leader's and the monotonic clock (config.L1). */
+  pinnedEndUs: number;
+  pinnedKeptUs: number;
+  /** When the job must have ended, on the monotonic clock; null: it was not told to stop. */
+  drainUs: number | null;
+  /** It has ended at `pinnedEndUs`, and the name is kept until `pinnedKeptUs` (leader.L8). */
+  hasLapsed: boolean;
+  /** The latest version of the record that was reported as saved. */
+  savedVersion: number;
+}
+
+interface Options {
+  readonly config: ElectionConfig;
+  readonly sessions: VoterSessions;
+  readonly notify: (change: LeadershipChange) => void;
+  /** Gives up the name, because its tenure is over. */
+  readonly release: (candidacy: Candidacy) => void;
+}
+
+/** The names that this node leads, and when each lease ends (leader.L*). */
+export class Leases {
+  readonly #options: Options;
+  readonly #leases = new Map<string, Lease>();
+  #nextUs = Infinity;
+
+  constructor(options: Options) {
+    this.#options = options;
+  }
+
+  /** No lease needs to be checked before this time, on the leader's clock. */
+  get nextUs(): number {
+    return this.#nextUs;
+  }
+
+  /** The application may still work under a lease of this node. */
+  get isAtWork(): boolean {
+    return this.#leases.size > Number(this.#leases.has(VOTERS));
+  }
+
+  /** Until when this node leads `name`, on the leader's clock; −Infinity: it does not. */
+  endUs(name: string): number {
+    const lease = this.#leases.get(name);
+    return lease === undefined ? -Infinity : this.#endUs(lease);
+  }
+
+  /** Whether the application may act as the leader at this reading of the leader's clock. */
+  isHeld(name: string, leaderUs: number): boolean {
+    const lease = this.#leases.get(name);
+    return lease?.drainUs === null && this.#endUs(lease) > leaderUs;
+  }
+
+  /** This node's term as the leader; 0: it does not lead. */
+  termOf(name: string): number {
+    const lease = this.#leases.get(name);
+    return lease?.hasLapsed === false ? lease.candidacy.term : 0;
+  }
+
+  /**
+   * Call this when the node holds the name at a majority.
+   *
+   * @returns False if too little of the lease would be left (candidate.C3).
+   */
+  begin(candidacy: Candidacy, now: Now): boolean {
+    const { config, notify } = this.#options;
+    if (now.leaderUs >= this.#supportedUs(candidacy) - config.stopBeforeUs) return false;
+    const { name, term } = candidacy;
+    const takeover = candidacy.lead();
+    this.#leases.set(name, {
+      candidacy,
+      pinnedEndUs: -Infinity,
+      pinnedKeptUs: -Infinity,
+      drainUs: null,
+      hasLapsed: false,
+      savedVersion: -1,
+    });
+    notify({ type: 'elected', name, term, takeover });
+    return true;
+  }
+
+  /** Tells the application to stop. The name is free after `jobEnded` or `drainTimeoutUs`. */
+  resign(name: string, reason: LostReason, now: Now): void {
+    const lease = this.#leases.get(name);
+    if (lease?.drainUs !== null) return;
+    this.#stop(lease, reason, now);
+    this.#checkAt(now.leaderUs + this.#options.config.drainTimeoutUs);
+  }
+
+  /** Tells the application to stop, and keeps the name until the present end of the lease. */
+  letRunOut(name: string, reason: LostReason, now: Now): void {
+    const lease = this.#leases.get(name);
+    if (lease === undefined || lease.hasLapsed) return;
+    if (lease.drainUs === null) this.#stop(lease, reason, now);
+    lease.drainUs = this.#keptUs(lease);
+    this.#checkAt(now.leaderUs + lease.drainUs - now.elapsedUs);
+  }
+
+  /** Call this when the application's job of that term has ended. */
+  jobEnded(name: string, term: number): void {
+    const lease = this.#leases.get(name);
+    if (lease?.candidacy.term === term && lease.drainUs !== null) this.#finish(lease);
+  }
+
+  /** Call this before a voter or a list is replaced: leases end when they would have (config.L1). */
+  pinDeadlines(): void {
+    for (const lease of this.#leases.values()) this.#pin(lease);
+    this.checkSoon();
+  }
+
+  /** This node's clocks have stood still, so no earlier end counts any more. */
+  clearPinnedDeadlines(): void {
+    for (const lease of this.#leases.values()) {
+      lease.pinnedEndUs = -Infinity;
+      lease.pinnedKeptUs = -Infinity;
+    }
+    this.checkSoon();
+  }
+
+  /** Call this when a lease may have become shorter. */
+  checkSoon(): void {
+    if (this.#leases.size > 0) this.#nextUs = -Infinity;
+  }
+
+  /** Ends leases that are over, and tells applications in time that they must stop. */
+  checkAll(now: Now): void {
+    if (now.leaderUs < this.#nextUs) return;
+    this.#nextUs = Infinity;
+    for (const lease of this.#leases.values()) this.#check(lease, now);
+  }
+
+  /** Call this when voters have said something about a name that this node leads. */
+  check(name: string, now: Now): void {
+    const lease = this.#leases.get(name)!;
+    const { term } = lease.candidacy;
+    const version = lease.candidacy.savedVersion(this.#options.sessions.needed);
+    if (version > lease.savedVersion) {
+      lease.savedVersion = version;
+      this.#options.notify({ type: 'saved', name, term, version });
+    }
+    if (this.#leases.get(name) === lease) this.#check(lease, now);
+  }
+
+  #check(lease: Lease, now: Now): void {
+    const endUs = this.#endUs(lease);
+    const stopUs = endUs - this.#options.config.stopBeforeUs;
+    if (lease.drainUs === null && now.leaderUs >= stopUs) {
+      const isLate = endUs > -Infinity && now.leaderUs >= endUs;
+      this.#stop(lease, isLate ? 'suspended' : 'no-quorum', now);
+      if (this.#leases.get(lease.candidacy.name) !== lease) return; // it had no job
+    }
+    if (lease.drainUs === null) return this.#checkAt(stopUs);
+    if (now.leaderUs >= endUs && !lease.hasLapsed) this.#lapse(lease);
+    const freeUs = Math.min(lease.drainUs, lease.hasLapsed ? lease.pinnedKeptUs : Infinity);
+    if (now.elapsedUs >= freeUs) return this.#finish(lease);
+    this.#checkAt(now.leaderUs + freeUs - now.elapsedUs);
+    if (!lease.hasLapsed) this.#checkAt(endUs);
+  }
+
+  #checkAt(leaderUs: number): void {
+    this.#nextUs = Math.min(this.#nextUs, leaderUs);
+  }
+
+  /** A lease lasts as long as a majority of the sessions in which the name is held (leader.L1). */
+  #supportedUs({ holds }: Candidacy): number {
+    const { sessions } = this.#options;
+    const ends = holds.map((voter) => sessions.supportsUntilUs(voter));
+    return reachedBy(sessions.needed, ends);
+  }
+
+  #endUs({ candidacy, pinnedEndUs, hasLapsed }: Lease): number {
+    return hasLapsed ? pinnedEndUs : Math.max(this.#supportedUs(candidacy), pinnedEndUs);
+  }
+
+  /** The latest end that the application may have been told, on the monotonic clock. */
+  #keptUs({ candidacy, pinnedKeptUs }: Lease): number {
+    const { sessions } = this.#options;
+    const ends = candidacy.holds.map((voter) => sessions.keptUntilUs(voter));
+    return Math.max(reachedBy(sessions.needed, ends), pinnedKeptUs);
+  }
+
+  #pin(lease: Lease): void {
+    if (lease.hasLapsed) return;
+    lease.pinnedEndUs = this.#endUs(lease);
+    lease.pinnedKeptUs = this.#keptUs(lease);
+  }
+
+  /**
+   * The lease is over, and never comes back (leader.L2). If a jump of the leader's clock has ended
+   * it early, the application may still rely on the time that it was told (leader.L8).
+   */
+  #lapse(lease: Lease): void {
+    this.#pin(lease);
+    lease.hasLapsed = true;
+    lease.candidacy.lapse();
+  }
+
+  #stop(lease: Lease, reason: LostReason, now: Now): void {
+    const { config, notify } = this.#options;
+    const { name, term } = lease.candidacy;
+    // A job that goes on may rely on the time that it was told, however short the drain is.
+    lease.drainUs = Math.max(now.elapsedUs + config.drainTimeoutUs, this.#keptUs(lease));
+    const endUs = this.#endUs(lease);
+    const leaseEndUs = endUs === -Infinity ? now.leaderUs : endUs; // its sessions are gone
+    notify({ type: 'lost', name, term, reason, leaseEndUs });
+  }
+
+  #finish({ candidacy }: Lease): void {
+    const { notify, release } = this.#options;
+    const { name, term } = candidacy;
+    this.#leases.delete(name);
+    candidacy.finish();
+    release(candidacy);
+    notify({ type: 'ended', name, term });
+  }
+
+  /** @internal See `Snapshot`. */
+  snapshot() {
+    return { leases: this.#leases };
+  }
+
+  /** @internal */
+  restore(): void {
+    this.#nextUs = -Infinity;
+  }
+}

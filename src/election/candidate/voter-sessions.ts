@@ -1,0 +1,20 @@
+import type { Urgency } from '../session/link.ts';
+
+/** What candidates and leaders need of the node's sessions with the voters. */
+export interface VoterSessions {
+  readonly voters: readonly string[];
+  /** Number of voters that make a majority. */
+  readonly needed: number;
+  /** Why no election is possible; null: a majority of the voters answers. */
+  readonly obstacle: 'no-quorum' | 'recovering' | null;
+  /** The time by which bids are ranked; 0: not all voters rank them so (voter.V8). */
+  readonly queueMs: number;
+  /** How many names this node may have. */
+  readonly namesMax: number;
+  mark(voter: string, name: string, urgency: Urgency): void;
+  lastGrant(voter: string): number;
+  /** Until when a session supports a lease, on the leader's clock. */
+  supportsUntilUs(voter: string): number;
+  /** The same on the monotonic clock. */
+  keptUntilUs(voter: string): number;
+}

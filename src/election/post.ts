@@ -1,0 +1,99 @@
+import type { Address } from '../common/address.ts';
+import type { Member } from '../common/member.ts';
+import type { ElectionHost } from './host.ts';
+import {
+  ELECTION_KIND,
+  type ElectionBody,
+  type ElectionMessage,
+  type Instance,
+} from './messages.ts';
+import { type Configuration, digestOf } from './reconfiguration/configuration.ts';
+import type { ElectionConfig } from './settings.ts';
+
+/** The address of this node's own voter: messages to it never leave the process. */
+export const OWN: Address = '';
+
+/** Gives messages their head, and finds the addresses of voters. */
+export class Post {
+  readonly #config: ElectionConfig;
+  readonly #self: Instance;
+  readonly #host: ElectionHost;
+  readonly #configuration: () => Configuration;
+  readonly #ownMail: ElectionMessage[] = [];
+  #members: ReadonlyMap<string, Member> = new Map();
+  #digested: { readonly of: Configuration; readonly digest: number } | null = null;
+
+  constructor(
+    config: ElectionConfig,
+    self: Instance,
+    host: ElectionHost,
+    configuration: () => Configuration,
+  ) {
+    this.#config = config;
+    this.#self = self;
+    this.#host = host;
+    this.#configuration = configuration;
+  }
+
+  get members(): ReadonlyMap<string, Member> {
+    return this.#members;
+  }
+
+  setMembers(members: ReadonlyMap<string, Member>): void {
+    this.#members = members;
+  }
+
+  /** The hash of this node's configuration, lease time and drift bound (config.P5). */
+  get digest(): number {
+    const of = this.#configuration();
+    if (this.#digested?.of !== of)
+      this.#digested = { of, digest: digestOf(of, this.#config.leaseUs, this.#config.driftPpm) };
+    return this.#digested.digest;
+  }
+
+  get hasOwnMail(): boolean {
+    return this.#ownMail.length > 0;
+  }
+
+  /** The messages between this node and its own voter that are still to be read. */
+  takeOwnMail(): readonly ElectionMessage[] {
+    return this.#ownMail.splice(0);
+  }
+
+  send(to: Address, body: ElectionBody): void {
+    const message = this.signed(body);
+    if (to === OWN) this.#ownMail.push(message);
+    else this.#host.send(to, message);
+  }
+
+  /** Sends nothing if the address of that node is not known. */
+  sendTo(name: string, body: ElectionBody): void {
+    const address = this.addressOf(name);
+    if (address !== null) this.send(address, body);
+  }
+
+  sendVoters(to: Address): void {
+    const { leaseUs, driftPpm } = this.#config;
+    this.send(to, { type: 'voters', ...this.#configuration(), leaseMs: leaseUs / 1_000, driftPpm });
+  }
+
+  signed(body: ElectionBody): ElectionMessage {
+    const { name: from, boot } = this.#self;
+    return { kind: ELECTION_KIND, from, boot, digest: this.digest, ...body };
+  }
+
+  addressOf(name: string): Address | null {
+    return name === this.#self.name ? OWN : (this.#members.get(name)?.address ?? null);
+  }
+
+  /** Whether this very process has failed or left, according to the membership. */
+  isGone({ name, boot }: Instance): boolean {
+    const member = this.#members.get(name);
+    return member?.boot === boot && (member.state === 'failed' || member.state === 'left');
+  }
+
+  /** @internal See `Snapshot`. */
+  snapshot() {
+    return { ownMail: this.#ownMail };
+  }
+}

@@ -1,0 +1,164 @@
+import type { Address } from '../../common/address.ts';
+import type { Now } from '../../common/clocks.ts';
+import type { Random } from '../../common/random.ts';
+import type { Candidacies } from '../candidate/candidacies.ts';
+import type { ElectionChange, LeadershipChange, Warn } from '../host.ts';
+import { ABILITIES, type Received, Trouble } from '../messages.ts';
+import type { Post } from '../post.ts';
+import { drawId } from '../session/offers.ts';
+import type { Sessions } from '../session/sessions.ts';
+import type { ElectionConfig } from '../settings.ts';
+import type { DurableState } from '../voter/durable-state.ts';
+import type { LocalVoter } from '../voter/local-voter.ts';
+import { type Configuration, isNewer, VOTERS } from './configuration.ts';
+import { VoterChanger } from './voter-change.ts';
+import { VoterSearch } from './voter-search.ts';
+import type { Snapshot } from '../snapshot.ts';
+
+/** A node with other settings goes on sending, so there is only one warning a minute. */
+const WARN_AGAIN_US = 60_000_000;
+
+interface Options {
+  readonly config: ElectionConfig;
+  readonly self: string;
+  readonly random: Random;
+  readonly post: Post;
+  readonly durable: DurableState;
+  readonly voter: LocalVoter;
+  readonly sessions: Sessions;
+  readonly candidacies: Candidacies;
+  /** The time of the present step. */
+  readonly now: () => Now;
+  readonly notify: (change: ElectionChange) => void;
+  readonly warn: Warn;
+}
+
+/** Puts lists of voters in force: those that this node makes, is told of, or is given by force. */
+export class VoterLists {
+  readonly change: VoterChanger;
+  readonly search: VoterSearch;
+  readonly #options: Options;
+  #isSettled = true;
+  /** When the last warning about a node with other settings came. */
+  #mismatchUs = -Infinity;
+
+  constructor(options: Options) {
+    this.#options = options;
+    const { config, self, random, post, sessions, candidacies, now } = options;
+    const { leases } = candidacies;
+    const sendVoters = (to: Address): void => post.sendVoters(to);
+    this.search = new VoterSearch({ self, renewUs: config.renewUs, random, sendVoters });
+    this.change = new VoterChanger({
+      config,
+      configuration: () => this.#configuration,
+      term: () => leases.termOf(VOTERS),
+      agreeing: () => sessions.agreeing,
+      copying: () => sessions.quorum.troubled(Trouble.copying, now()),
+      hello: (name) =>
+        post.sendTo(name, {
+          type: 'hello',
+          nonce: drawId(random),
+          former: 0,
+          abilities: ABILITIES,
+        }),
+      campaign: () => this.#campaign(),
+      resign: () => {
+        candidacies.withdraw(VOTERS);
+        leases.resign(VOTERS, 'released', now());
+      },
+      install: (configuration, at) => this.#install(configuration, at),
+    });
+  }
+
+  /** A majority of the voters uses this configuration, as far as this node knows. */
+  get isSettled(): boolean {
+    return this.#isSettled;
+  }
+
+  /** Takes the changes of the name whose leader may change the voters. It has no job. */
+  onLeadership(change: LeadershipChange): void {
+    if (change.type === 'lost') this.#options.candidacies.leases.jobEnded(VOTERS, change.term);
+    else if (change.type === 'ended' && this.change.requested !== null) this.#campaign();
+  }
+
+  /** Begins a new epoch with these voters (config.F1). */
+  force(voters: readonly string[], now: Now): void {
+    const { cluster, epoch } = this.#configuration;
+    const chance = this.#options.random.below(0x1_0000);
+    const next = (Math.floor(epoch / 0x1_0000) + 1) * 0x1_0000 + chance;
+    this.#install({ cluster, epoch: next, term: 0, version: 0, voters, before: null }, now);
+  }
+
+  /** The older side takes the newer configuration. If the times differ, both sides only warn. */
+  onVoters(from: Address, message: Received<'voters'>, now: Now): void {
+    const { config, post } = this.#options;
+    const { cluster, epoch, term, version, voters, before, leaseMs, driftPpm } = message;
+    const theirs: Configuration = { cluster, epoch, term, version, voters, before };
+    const own = this.#configuration;
+    const isOther = own.cluster !== 0 && cluster !== 0 && cluster !== own.cluster;
+    if (isOther || leaseMs * 1_000 !== config.leaseUs || driftPpm !== config.driftPpm)
+      return this.#warnOfMismatch(message, now);
+    if (cluster !== 0 && (own.cluster === 0 || isNewer(theirs, own))) this.#install(theirs, now);
+    else if (own.cluster !== 0 && (cluster === 0 || isNewer(own, theirs))) post.sendVoters(from);
+  }
+
+  checkSettled(): void {
+    const { sessions, notify } = this.#options;
+    if (this.#isSettled || sessions.agreeing.length < sessions.needed) return;
+    this.#isSettled = true;
+    notify({ type: 'voters', configuration: this.#configuration, settled: true });
+  }
+
+  /** @returns When to call again. */
+  advance(now: Now): number {
+    const { post, sessions } = this.#options;
+    const nextUs = this.change.advance(now);
+    return Math.min(nextUs, this.search.advance(post.members, !sessions.quorum.isHeld, now));
+  }
+
+  get #configuration(): Configuration {
+    return this.#options.durable.wanted.configuration;
+  }
+
+  #campaign(): void {
+    const { candidacies } = this.#options;
+    if (candidacies.leases.termOf(VOTERS) === 0) candidacies.campaign(VOTERS, 0, '', 'hash');
+  }
+
+  /** Sessions use the list at once. Only this node's voter waits until it is stored (config.P8). */
+  #install(configuration: Configuration, now: Now): void {
+    const { candidacies, sessions, voter, notify } = this.#options;
+    candidacies.leases.pinDeadlines();
+    if (configuration.epoch > this.#configuration.epoch) this.change.abandon();
+    voter.install(configuration, now);
+    sessions.reconfigure(configuration.voters);
+    candidacies.forgetPromises();
+    this.#isSettled = false;
+    sessions.quorum.begin(now);
+    notify({ type: 'voters', configuration, settled: false });
+  }
+
+  #warnOfMismatch({ from, leaseMs, driftPpm, voters }: Received<'voters'>, now: Now): void {
+    const { config, warn } = this.#options;
+    if (now.elapsedUs < this.#mismatchUs + WARN_AGAIN_US) return;
+    this.#mismatchUs = now.elapsedUs;
+    warn('config-mismatch', {
+      peer: from,
+      leaseMs,
+      ourLeaseMs: config.leaseUs / 1_000,
+      driftPpm,
+      ourDriftPpm: config.driftPpm,
+      voters: voters.join(', '),
+    });
+  }
+
+  /** @internal See `Snapshot`. */
+  snapshot() {
+    return { isSettled: this.#isSettled, change: this.change, search: this.search };
+  }
+
+  /** @internal */
+  restore(snapshot: Snapshot<VoterLists>): void {
+    this.#isSettled = snapshot.isSettled;
+  }
+}

@@ -1,0 +1,288 @@
+import type { Address } from '../../common/address.ts';
+import type { Now } from '../../common/clocks.ts';
+import { majorityOf, reachedBy } from '../../common/majority.ts';
+import type { Member } from '../../common/member.ts';
+import type { Random } from '../../common/random.ts';
+import type { Candidacies } from '../candidate/candidacies.ts';
+import type { VoterSessions } from '../candidate/voter-sessions.ts';
+import { ClockRates } from '../clock-rates.ts';
+import type { ElectionChange, Warn } from '../host.ts';
+import { Ability, type Body, type ElectionMessage, type Received } from '../messages.ts';
+import { OWN, type Post } from '../post.ts';
+import { VOTERS } from '../reconfiguration/configuration.ts';
+import { type ElectionConfig, NAMES_MAX, NAMES_MAX_OF_0_2 } from '../settings.ts';
+import type { Generations } from '../voter/generations.ts';
+import { Urgency } from './link.ts';
+import { Quorum } from './quorum.ts';
+import { Session } from './session.ts';
+import type { Snapshot } from '../snapshot.ts';
+
+interface Options {
+  readonly config: ElectionConfig;
+  readonly random: Random;
+  readonly post: Post;
+  readonly generations: Generations;
+  readonly candidacies: () => Candidacies;
+  /** The time of the present step. */
+  readonly now: () => Now;
+  /** Called when there is something to send. */
+  readonly wake: () => void;
+  readonly notify: (change: ElectionChange) => void;
+  readonly warn: Warn;
+}
+
+/** A datagram that another process can send for this one. */
+export interface Addressed {
+  readonly to: Address;
+  readonly message: ElectionMessage;
+}
+
+/** This node's sessions, one with each voter. */
+export class Sessions implements VoterSessions {
+  readonly quorum: Quorum;
+  readonly #options: Options;
+  readonly #sessions = new Map<string, Session>();
+  readonly #rates: ClockRates;
+  #voters: readonly string[] = [];
+  #ended = 0;
+
+  constructor(options: Options) {
+    this.#options = options;
+    const { config, notify, warn } = options;
+    this.#rates = new ClockRates(config.driftPpm, (peer, ppm) =>
+      warn('clock-rate', { peer, ppm, allowed: config.driftPpm }),
+    );
+    this.quorum = new Quorum({
+      renewUs: config.renewUs,
+      voters: () => this.#voters,
+      sessionWith: (voter) => this.#sessions.get(voter),
+      notify,
+    });
+  }
+
+  // ── for candidates and leaders ──
+
+  get voters(): readonly string[] {
+    return this.#voters;
+  }
+
+  get needed(): number {
+    return majorityOf(this.#voters.length);
+  }
+
+  get obstacle(): 'no-quorum' | 'recovering' | null {
+    return this.quorum.obstacle(this.#options.now());
+  }
+
+  /** The middle one of the voters' clocks, which all nodes read alike. */
+  get queueMs(): number {
+    if (this.#lacks(Ability.queue)) return 0;
+    const clocks = [...this.clocks(this.#options.now()).values()];
+    return clocks.length === 0 ? 0 : Math.floor(reachedBy(majorityOf(clocks.length), clocks));
+  }
+
+  get namesMax(): number {
+    const { namesMax = NAMES_MAX } = this.#options.config;
+    return this.#lacks(Ability.records) ? Math.min(namesMax, NAMES_MAX_OF_0_2) : namesMax;
+  }
+
+  mark(voter: string, name: string, urgency: Urgency): void {
+    this.#sessions.get(voter)?.mark(name, urgency);
+    this.#options.wake();
+  }
+
+  lastGrant(voter: string): number {
+    return this.#sessions.get(voter)?.lastGrant ?? 0;
+  }
+
+  supportsUntilUs(voter: string): number {
+    return this.#sessions.get(voter)?.supportsUntilUs ?? -Infinity;
+  }
+
+  keptUntilUs(voter: string): number {
+    return this.#sessions.get(voter)?.keptUntilUs ?? -Infinity;
+  }
+
+  // ── what the voters have said ──
+
+  /** How many sessions were given up. */
+  get ended(): number {
+    return this.#ended;
+  }
+
+  get isAnyOpen(): boolean {
+    return [...this.#sessions.values()].some(({ isOpen }) => isOpen);
+  }
+
+  /** The voters that have answered under the present configuration. */
+  get agreeing(): readonly string[] {
+    const { leaderUs } = this.#options.now();
+    return this.#voters.filter((voter) => this.supportsUntilUs(voter) > leaderUs);
+  }
+
+  /** The wall clock of each voter that has sent one, carried forward to now. */
+  clocks(now: Now): ReadonlyMap<string, number> {
+    const clocks = new Map<string, number>();
+    for (const [voter, session] of this.#sessions) {
+      const wallMs = session.wallMs(now);
+      if (wallMs !== null) clocks.set(voter, wallMs);
+    }
+    return clocks;
+  }
+
+  /** The voters that are known to lack an `Ability`. One that never answered is not among them. */
+  lacking(ability: number): readonly string[] {
+    return this.#voters.filter((voter) => this.#sessions.get(voter)!.lacks(ability));
+  }
+
+  #lacks(ability: number): boolean {
+    for (const session of this.#sessions.values()) if (session.lacks(ability)) return true;
+    return false;
+  }
+
+  // ── changes ──
+
+  /** Keeps one session with each of these voters. */
+  reconfigure(voters: readonly string[]): void {
+    const { candidacies, config, post, random } = this.#options;
+    const wasQueue = !this.#lacks(Ability.queue);
+    this.#voters = voters;
+    for (const [voter, session] of this.#sessions) {
+      session.reconfigure();
+      if (voters.includes(voter)) continue;
+      this.#sessions.delete(voter); // without a `bye`, so it keeps this node's names (config.L1)
+      candidacies().forget(voter);
+    }
+    for (const voter of voters) {
+      if (this.#sessions.has(voter)) continue;
+      const session = new Session({
+        config,
+        random,
+        send: (message) => post.sendTo(voter, message),
+        stateOf: (name) => candidacies().stateFor(name, voter),
+      });
+      this.#sessions.set(voter, session);
+    }
+    if (wasQueue === this.#lacks(Ability.queue)) candidacies().bidAgain();
+  }
+
+  /** Greets voters that were just found or started again. */
+  onView(before: ReadonlyMap<string, Member>, after: ReadonlyMap<string, Member>): void {
+    for (const [voter, session] of this.#sessions)
+      if (after.get(voter)?.boot !== before.get(voter)?.boot) session.helloNow();
+  }
+
+  /** Makes the next `flush` renew all sessions. */
+  renewNow(): void {
+    for (const session of this.#sessions.values()) session.sendNow();
+  }
+
+  /** Gives up all sessions. The voters keep this node's names for `drainMs`. */
+  end(drainMs: number): void {
+    for (const session of this.#sessions.values()) session.end(drainMs);
+  }
+
+  releaseMessages(drainMs: number): readonly Addressed[] {
+    const { post } = this.#options;
+    return [...this.#sessions].flatMap(([voter, session]) => {
+      const to = post.addressOf(voter);
+      const bye = session.releaseMessage(drainMs);
+      if (to === null || to === OWN || bye === null) return [];
+      return [{ to, message: post.signed(bye) }];
+    });
+  }
+
+  // ── messages ──
+
+  /** Call this with every message. */
+  receivedFrom({ from, boot }: ElectionMessage): void {
+    this.#sessions.get(from)?.receivedFrom(boot);
+  }
+
+  wait(message: Received<'wait'>, now: Now): void {
+    this.#sessions.get(message.from)?.wait(message, now);
+  }
+
+  offer(offer: Received<'offer'>, now: Now): void {
+    const { candidacies, generations } = this.#options;
+    const session = this.#sessions.get(offer.from);
+    if (session === undefined || offer.generation < generations.of(offer.from)) return;
+    const wasQueue = !this.#lacks(Ability.queue);
+    if (!session.offered(offer, now)) return;
+    for (const name of candidacies().names) session.mark(name, Urgency.bid);
+    if (wasQueue === this.#lacks(Ability.queue)) candidacies().bidAgain();
+  }
+
+  /** @returns Whether the answer belongs to a session with a voter that can repair records. */
+  answer(answer: Received<'answer'>, now: Now): boolean {
+    const { from: name, boot, clockMs, generations } = answer;
+    const session = this.#sessions.get(name);
+    if (session?.has(answer.id) !== true) return false;
+    this.#rates.record({ name, boot }, clockMs, now.elapsedUs);
+    this.learn(generations.map((generation, i) => ({ voter: this.#voters[i] ?? '', generation })));
+    const states = session.answered(answer, now);
+    this.#options.candidacies().onAnswer(name, states ?? [], now);
+    return states !== null && !session.lacks(Ability.records);
+  }
+
+  /**
+   * If the voter was started again, leases still end at the same time: the voter has waited for one
+   * lease, or keeps this node's names for one. If it is the same process, it has ended a session
+   * that this node relies on. Then this node's clocks have stood still, as in a frozen guest.
+   */
+  gone({ from, id, boot }: Received<'gone'>): void {
+    const session = this.#sessions.get(from); // only that voter can know that the session is gone
+    if (session?.has(id) !== true) return;
+    const { leases } = this.#options.candidacies();
+    const voterRestarted = session.voterBoot !== boot;
+    if (voterRestarted) leases.pinDeadlines();
+    else leases.clearPinnedDeadlines();
+    this.#giveUp(from, session);
+  }
+
+  /** Gives up sessions with earlier processes of a voter (restart.R6). */
+  learn(starts: Body<'recalled'>['generations']): void {
+    const { candidacies, generations } = this.#options;
+    for (const { voter, generation } of starts) {
+      const latest = generations.learn(voter, generation);
+      const session = this.#sessions.get(voter);
+      if (session?.isOpen !== true || session.generation >= latest) continue;
+      candidacies().leases.pinDeadlines(); // the later process waits until they are over
+      this.#giveUp(voter, session);
+    }
+  }
+
+  // ── time ──
+
+  /** Gives up the sessions that this node can no longer rely on. */
+  expire(now: Now): void {
+    for (const [voter, session] of this.#sessions)
+      if (session.isOpen && now.leaderUs >= session.untilUs) this.#giveUp(voter, session);
+  }
+
+  /** Sends what is due. @returns When to call again. */
+  flush(now: Now): number {
+    let nextUs = Infinity;
+    for (const session of this.#sessions.values()) nextUs = Math.min(nextUs, session.flush(now));
+    return nextUs;
+  }
+
+  #giveUp(voter: string, session: Session): void {
+    const { candidacies, config } = this.#options;
+    const { leases } = candidacies();
+    this.#ended += 1;
+    const leads = leases.isAtWork || leases.termOf(VOTERS) > 0;
+    session.end(leads ? config.leaseUs / 1_000 : 0);
+    candidacies().forget(voter);
+  }
+
+  /** @internal See `Snapshot`. */
+  snapshot() {
+    return { voters: this.#voters, quorum: this.quorum, sessions: this.#sessions };
+  }
+
+  /** @internal */
+  restore(snapshot: Snapshot<Sessions>): void {
+    this.#voters = snapshot.voters;
+  }
+}

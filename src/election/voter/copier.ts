@@ -1,0 +1,171 @@
+import type { Now } from '../../common/clocks.ts';
+import type { Random } from '../../common/random.ts';
+import type { Body, Received } from '../messages.ts';
+import { drawId } from '../session/offers.ts';
+import type { DurableState } from './durable-state.ts';
+import { RECALL_PARTS } from './recall.ts';
+import type { Records } from './records.ts';
+
+/** Comes after all names, which consist of printable ASCII characters. */
+const ALL_NAMES = '\x7f';
+
+/** One walk through the names of another voter, which brings what has changed since the last. */
+export interface Pass {
+  readonly nonce: number;
+  /** The other voter's changes up to this one are stored here already. */
+  readonly since: number;
+  /** The records of names up to this one were read; `ALL_NAMES`: all. */
+  after: string;
+  /** The answers to the last question: after which name each begins → its last name. */
+  readonly parts: Map<string, string>;
+  /** The latest answer that counts, without its records; null: there is none yet. */
+  answer: Received<'recalled'> | null;
+  /** The other voter's count of changes when this pass began there. */
+  changes: number;
+  /** The write that has all records of this pass; null until they are read. */
+  ticket: number | null;
+  askUs: number;
+  /** When records came last, or the pass began. */
+  heardUs: number;
+}
+
+interface Source {
+  boot: number | null;
+  since: number;
+  pass: Pass;
+  /** The names that it has sent. Only an outsider needs them (record.D9). */
+  readonly names: Set<string>;
+}
+
+interface Options {
+  readonly renewUs: number;
+  readonly random: Random;
+  readonly durable: DurableState;
+  readonly records: Records;
+  readonly ask: (voter: string, message: Body<'recall'>) => void;
+}
+
+/**
+ * Copies the records of other voters. It remembers how far it has read each, so the first pass
+ * brings all records and later ones only what has changed (record.D10).
+ */
+export class Copier {
+  readonly #options: Options;
+  readonly #sources = new Map<string, Source>();
+
+  constructor(options: Options) {
+    this.#options = options;
+  }
+
+  /** The last pass that was begun with `voter`. */
+  passOf(voter: string): Readonly<Pass> | null {
+    return this.#sources.get(voter)?.pass ?? null;
+  }
+
+  /** Whether `voter` has sent a record of `name`. */
+  hasSent(voter: string, name: string): boolean {
+    return this.#sources.get(voter)?.names.has(name) === true;
+  }
+
+  /** Begins a pass, in place of one that is under way. `advance` sends its questions. */
+  begin(voter: string, now: Now): void {
+    const source = this.#sources.get(voter);
+    if (source === undefined) {
+      const pass = this.#newPass(0, now);
+      this.#sources.set(voter, { boot: null, since: 0, pass, names: new Set() });
+      return;
+    }
+    const { ticket, changes } = source.pass;
+    // The other voter takes `since` as proof that its tombstones are stored here (record.D8).
+    if (ticket !== null && this.#options.durable.has(ticket)) source.since = changes;
+    source.pass = this.#newPass(source.since, now);
+  }
+
+  /** Forgets how far all other voters were read. */
+  keepOnly(voters: readonly string[]): void {
+    for (const [voter, { names }] of this.#sources)
+      if (!voters.includes(voter)) this.#sources.delete(voter);
+      else if (this.#options.durable.wanted.isOutsider !== true) names.clear();
+  }
+
+  /** Asks those of `voters` whose pass is under way. @returns When to call again. */
+  advance(voters: readonly string[], now: Now): number {
+    let nextUs = Infinity;
+    for (const voter of voters) {
+      const source = this.#sources.get(voter);
+      if (source === undefined || source.pass.ticket !== null) continue;
+      if (now.elapsedUs >= source.pass.askUs) this.#ask(voter, source, now);
+      nextUs = Math.min(nextUs, source.pass.askUs);
+    }
+    return nextUs;
+  }
+
+  /** Whether `answer` belongs to a pass that is under way. */
+  expects({ from, nonce }: Received<'recalled'>): boolean {
+    const pass = this.passOf(from);
+    return pass?.nonce === nonce && pass.ticket === null;
+  }
+
+  /** Takes an answer that it `expects`. There are several if they do not fit into one datagram. */
+  take(answer: Received<'recalled'>, now: Now): void {
+    const { durable, records } = this.#options;
+    const source = this.#sources.get(answer.from)!;
+    source.boot ??= answer.boot;
+    if (answer.boot !== source.boot || answer.since !== source.pass.since)
+      return this.#startOver(source, answer.boot, now);
+    if (!records.hasRoomToCopy) return;
+    const { pass } = source;
+    pass.answer = { ...answer, records: [] };
+    if (!answer.remembers) return;
+    const isOutsider = durable.wanted.isOutsider === true;
+    for (const { name, record } of answer.records) {
+      records.copy(name, record);
+      if (isOutsider) source.names.add(name);
+    }
+    pass.heardUs = now.elapsedUs;
+    pass.changes = Math.min(pass.changes, answer.changes);
+    const { parts } = pass;
+    parts.set(answer.after, answer.isLast ? ALL_NAMES : (answer.records.at(-1)?.name ?? ''));
+    while ((parts.get(pass.after) ?? '') > pass.after) pass.after = parts.get(pass.after)!;
+    if (pass.after === ALL_NAMES) pass.ticket = durable.ticket;
+    else if (parts.size === RECALL_PARTS) this.#ask(answer.from, source, now);
+  }
+
+  /** Another process answers, or this node has missed tombstones that are gone. */
+  #startOver(source: Source, boot: number, now: Now): void {
+    source.boot = boot;
+    source.since = 0;
+    source.names.clear();
+    source.pass = this.#newPass(0, now);
+  }
+
+  #newPass(since: number, now: Now): Pass {
+    return {
+      nonce: drawId(this.#options.random),
+      since,
+      after: '',
+      parts: new Map(),
+      answer: null,
+      changes: Infinity,
+      ticket: null,
+      askUs: -Infinity,
+      heardUs: now.elapsedUs,
+    };
+  }
+
+  #ask(voter: string, { pass, boot }: Source, now: Now): void {
+    const { nonce, after, since } = pass;
+    pass.parts.clear();
+    pass.askUs = now.elapsedUs + this.#options.renewUs / 4;
+    this.#options.ask(voter, { type: 'recall', nonce, after, since, of: boot ?? 0 });
+  }
+
+  /** @internal See `Snapshot`. */
+  snapshot() {
+    return { sources: this.#sources };
+  }
+}
+
+/** Whether all records of the pass were read. */
+export const isRead = (pass: Readonly<Pass> | null): pass is Readonly<Pass> =>
+  pass !== null && pass.ticket !== null;

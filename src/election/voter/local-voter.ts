@@ -1,0 +1,362 @@
+import type { Address } from '../../common/address.ts';
+import type { Now } from '../../common/clocks.ts';
+import type { Random } from '../../common/random.ts';
+import type { ElectionChange, Warn } from '../host.ts';
+import { ABILITIES, type Body, type Instance, type Received, Trouble } from '../messages.ts';
+import type { ShutdownState } from '../persistence.ts';
+import type { Post } from '../post.ts';
+import { type Configuration, isForced } from '../reconfiguration/configuration.ts';
+import type { ElectionConfig } from '../settings.ts';
+import { Copier } from './copier.ts';
+import type { DurableState } from './durable-state.ts';
+import { Generations } from './generations.ts';
+import { recalledParts } from './recall.ts';
+import { Records } from './records.ts';
+import { Recovery } from './recovery.ts';
+import { Repair } from './repair.ts';
+import { Voter } from './voter.ts';
+import type { Snapshot } from '../snapshot.ts';
+
+interface Options {
+  readonly config: ElectionConfig;
+  readonly self: Instance;
+  readonly random: Random;
+  readonly post: Post;
+  readonly durable: DurableState;
+  readonly notify: (change: ElectionChange) => void;
+  readonly warn: Warn;
+  /** Takes the latest starts of voters, and gives up sessions with earlier ones (restart.R6). */
+  readonly learn: (starts: Body<'recalled'>['generations']) => void;
+}
+
+/** This node as a voter: its start, whether it serves, and its messages with other voters. */
+export class LocalVoter {
+  readonly generations: Generations;
+  readonly #options: Options;
+  readonly #records: Records;
+  readonly #voter: Voter;
+  readonly #copier: Copier;
+  readonly #recovery: Recovery;
+  readonly #repair: Repair;
+  /** Voters whose start is confirmed as soon as it is stored → their addresses. */
+  readonly #registering = new Map<string, Address>();
+  /** Voters whose last answer to a question for records was that of release 0.2. */
+  readonly #old = new Set<string>();
+  /** The write with this process's generation. */
+  #generationTicket = 0;
+  #isActive = false;
+  #wasServing = false;
+
+  constructor(options: Options) {
+    this.#options = options;
+    const { config, durable, post, random, notify, warn } = options;
+    const { leaseUs, renewUs } = config;
+    const self = options.self.name;
+    this.generations = new Generations({
+      self,
+      leaseUs,
+      renewUs,
+      random,
+      voters: () => this.#configuration.voters,
+      send: (voter, message) => post.sendTo(voter, message),
+      remember: (generation) => {
+        this.#generationTicket = durable.set({ generation });
+      },
+    });
+    const { generations } = this;
+    const records = new Records({
+      config,
+      durable,
+      isInUse: (name) => this.#voter.isInUse(name),
+      onStored: (name) => this.#voter.confirmRecord(name),
+      warn,
+    });
+    const troubles = (now: Now): number => this.#troubles(now);
+    const voter = new Voter({ config, random, durable, records, generations, post, troubles });
+    const copier = new Copier({
+      renewUs,
+      random,
+      durable,
+      records,
+      ask: (other, message) => post.sendTo(other, message),
+    });
+    this.#records = records;
+    this.#voter = voter;
+    this.#copier = copier;
+    this.#repair = new Repair({ config, self, durable, records, copier });
+    this.#recovery = new Recovery({
+      config,
+      self,
+      durable,
+      voter,
+      records,
+      copier,
+      generations,
+      onForgotten: () => notify({ type: 'terms-from-clock' }),
+      isOld: (other) => this.#old.has(other),
+    });
+  }
+
+  // ── start and end ──
+
+  start(now: Now): void {
+    const { config, durable, learn } = this.#options;
+    const { shutdown, persistent, leaseUs, previousLeaseUs } = config;
+    this.#isActive = true;
+    learn(durable.stored.starts);
+    if (durable.wanted.isOutsider !== true && this.#isOutside(this.#configuration))
+      durable.set({ isOutsider: true });
+    const waitUs = Math.max(leaseUs, previousLeaseUs, persistent?.leaseUs ?? 0);
+    const generation = Math.max(persistent?.generation ?? 0, shutdown?.generation ?? 0);
+    // The shutdown state is useless if another process has voted since, or if leases were longer.
+    const isPlanned = shutdown?.generation === generation && waitUs === leaseUs;
+    this.generations.begin(generation, isPlanned, now);
+    this.#recovery.begin(isPlanned ? 0 : waitUs, now);
+    if (isPlanned) this.#voter.resume(shutdown, waitUs, now);
+    if (!durable.stored.isAdopted) this.#recovery.ask(now);
+  }
+
+  /** From now on this node does not vote. */
+  stop(): void {
+    this.#isActive = false;
+  }
+
+  /** What the next process needs to vote without a wait (restart.R5); null: it must wait. */
+  shutdownState(now: Now): ShutdownState | null {
+    const { config, self } = this.#options;
+    if (!config.isDurable || !this.isServing(now)) return null;
+    const { holds, highest } = this.#voter;
+    return { boot: self.boot, generation: this.generations.own, holds, highest };
+  }
+
+  /** Puts another list in force. This voter serves it once it is stored (config.P7, P8). */
+  install(configuration: Configuration, now: Now): void {
+    const { config, durable } = this.#options;
+    const { configuration: former, isOutsider: wasOutsider = false } = durable.wanted;
+    // Forced voters keep even old records, because nobody may have better ones.
+    const isOutsider = this.#isOutside(configuration) || (wasOutsider && !isForced(configuration));
+    durable.set({ configuration, isAdopted: false, isOutsider });
+    if (isOutsider && !wasOutsider) this.#copier.keepOnly([]);
+    if (former.cluster === 0) this.generations.begin(this.generations.own, false, now);
+    if (configuration.before === null) this.#recovery.begin(config.leaseUs, now);
+    this.#repair.reset();
+    this.#recovery.ask(now);
+  }
+
+  // ── whether it serves ──
+
+  get mayVote(): boolean {
+    if (!this.#isActive) return false;
+    const { config, self } = this.#options;
+    const { voters, epoch, term, version } = this.#configuration;
+    const isFirst = epoch === 0 && term === 0 && version === 0;
+    return voters.includes(self.name) && (isFirst || config.isDurable);
+  }
+
+  isServing(now: Now): boolean {
+    return this.mayVote && this.#isPrepared(now) && this.generations.mayServe(now);
+  }
+
+  /** How long this voter still waits after its start. Microseconds. */
+  waitsUs(now: Now): number {
+    if (!this.mayVote || this.isServing(now)) return 0;
+    return Math.max(this.#recovery.waitsUs(now), this.generations.serveUs - now.elapsedUs, 0);
+  }
+
+  #isPrepared(now: Now): boolean {
+    // A stored generation makes the shutdown state of an earlier process useless (restart.R5).
+    return this.#recovery.isReady(now) && this.#options.durable.hasTried(this.#generationTicket);
+  }
+
+  /** If this node became a voter now, it would serve at once. */
+  #wouldServe(now: Now): boolean {
+    const { config, durable } = this.#options;
+    if (!config.isDurable || durable.trouble !== null) return false;
+    return this.#isPrepared(now) && now.elapsedUs >= this.generations.serveUs;
+  }
+
+  get #configuration(): Configuration {
+    return this.#options.durable.wanted.configuration;
+  }
+
+  /** Whether no voter waits for this node before it drops a tombstone (record.D9). */
+  #isOutside({ voters, before }: Configuration): boolean {
+    const { name } = this.#options.self;
+    return !voters.includes(name) && before?.voters.includes(name) !== true;
+  }
+
+  #troubles(now: Now): number {
+    const { durable } = this.#options;
+    if (durable.trouble === null) return this.#repair.isCopying(now) ? Trouble.copying : 0;
+    const canElect = this.isServing(now) && durable.covers(this.#voter.highest + 1);
+    return canElect ? Trouble.disk : Trouble.disk | Trouble.terms;
+  }
+
+  // ── messages of sessions ──
+
+  hello(from: Address, hello: Received<'hello'>, now: Now): void {
+    if (this.isServing(now)) return this.#voter.hello(from, hello, now);
+    if (!this.mayVote) {
+      this.#recovery.prepare(now);
+      if (!this.#wouldServe(now)) return;
+    }
+    const forMs = Math.ceil(this.waitsUs(now) / 1_000);
+    this.#options.post.send(from, { type: 'wait', forMs, troubles: this.#troubles(now) });
+  }
+
+  packet(from: Address, packet: Received<'packet'>, now: Now): void {
+    if (this.isServing(now)) this.#voter.packet(from, packet, now);
+  }
+
+  bye(bye: Body<'bye'>, now: Now): void {
+    this.#voter.bye(bye, now);
+  }
+
+  /** Call this with each answer from another voter that can repair records. */
+  heard(answer: Received<'answer'>, now: Now): void {
+    if (this.mayVote) this.#repair.heard(answer, now);
+  }
+
+  // ── messages between voters ──
+
+  /** Confirms the start of another voter once it is stored (restart.R6). */
+  register(from: Address, { from: voter, generation }: Received<'register'>): void {
+    const { durable, learn } = this.#options;
+    learn([{ voter, generation }]);
+    const starts = this.generations.all;
+    if (!areEqual(starts, durable.wanted.starts)) durable.set({ starts });
+    if (areEqual(starts, durable.stored.starts)) this.#confirmStart(voter, from);
+    else if (this.#configuration.voters.includes(voter)) this.#registering.set(voter, from);
+  }
+
+  #confirmStart(voter: string, to: Address): void {
+    this.#options.post.send(to, { type: 'registered', generation: this.generations.of(voter) });
+  }
+
+  recall(from: Address, question: Received<'recall'>, now: Now): void {
+    const { config, durable, post, self } = this.#options;
+    const { remembers } = this.#recovery;
+    const isUpToDate = question.of === self.boot && question.since >= this.#records.droppedUpTo;
+    const since = isUpToDate ? question.since : 0;
+    if (question.digest === post.digest) this.#repair.asked(question, since, now);
+    // The asker relies on this voter never going back to an earlier list (config.P7).
+    const { epoch, term: listTerm, version } = durable.stored.configuration;
+    const { doubtUpTo = 0, hasEvicted = false, isUnused = false } = durable.wanted;
+    const first: Body<'recalled'> = {
+      type: 'recalled',
+      nonce: question.nonce,
+      after: question.after,
+      epoch,
+      listTerm,
+      version,
+      remembers,
+      highest: remembers ? this.#voter.highest : 0,
+      generations: this.generations.all,
+      records: [],
+      isLast: true,
+      since,
+      changes: this.#records.changes,
+      doubtUpTo,
+      hasEvicted,
+      isUnused,
+      abilities: ABILITIES,
+    };
+    const parts = remembers ? recalledParts(first, this.#records, config.packetBudget) : [first];
+    for (const part of parts) post.send(from, part);
+  }
+
+  recalled(from: Address, answer: Received<'recalled'>, now: Now): void {
+    if (!this.#copier.expects(answer)) return;
+    if (answer.abilities === 0) this.#old.add(answer.from);
+    else this.#old.delete(answer.from);
+    const { post } = this.#options;
+    if (answer.digest !== post.digest) post.sendVoters(from);
+    this.#recovery.hear(answer);
+    const { epoch, term, version } = this.#configuration;
+    if (answer.epoch !== epoch || answer.listTerm !== term || answer.version !== version) return;
+    if (this.#recovery.isAsking || this.#voter.followHighest(answer.highest))
+      this.#copier.take(answer, now);
+  }
+
+  // ── time and disk ──
+
+  /** Call this when a write has ended. */
+  persisted(failure: string | null, now: Now): void {
+    const { durable } = this.#options;
+    const change = durable.written(failure, now);
+    if (change === null) return;
+    this.#records.written(change.records);
+    if (
+      change.fields.starts !== undefined &&
+      areEqual(this.generations.all, durable.stored.starts)
+    ) {
+      for (const [voter, address] of this.#registering) this.#confirmStart(voter, address);
+      this.#registering.clear();
+    }
+    if (this.isServing(now)) this.#voter.retryCommits(now);
+  }
+
+  /** Ends the sessions whose time is over. Call this before anything else. */
+  expire(now: Now): void {
+    this.#voter.expire(now);
+  }
+
+  /** @returns When to call again. */
+  advance(now: Now): number {
+    const { config, durable } = this.#options;
+    const { mayVote, generations } = this;
+    if (!mayVote && !config.isDurable) return Infinity;
+    if (generations.hasOutlivedSuccessor(now)) this.#beginAnew(now);
+    let nextUs = Math.min(this.#recovery.advance(mayVote, now), generations.advance(now));
+    if (mayVote) nextUs = Math.min(nextUs, this.#serve(now));
+    return Math.min(nextUs, durable.advance(mayVote, now));
+  }
+
+  /** A later process of this name has come and gone (restart.R6). */
+  #beginAnew(now: Now): void {
+    const { config, self } = this.#options;
+    this.generations.begin(this.generations.of(self.name), false, now);
+    this.#recovery.begin(config.leaseUs, now);
+    this.#recovery.forget();
+    this.#recovery.ask(now);
+  }
+
+  #serve(now: Now): number {
+    const { durable, notify } = this.#options;
+    const { isRegistered, serveUs } = this.generations;
+    const isServing = this.isServing(now);
+    if (isServing !== this.#wasServing) notify({ type: 'voter', isServing, isRegistered });
+    this.#wasServing = isServing;
+    if (!isServing) return serveUs > now.elapsedUs ? serveUs : Infinity;
+    durable.reserveAbove(this.#voter.highest);
+    this.#records.evict(now);
+    return Math.min(this.#repair.advance(now), this.#voter.flush(now));
+  }
+
+  /** @internal See `Snapshot`. */
+  snapshot() {
+    return {
+      generationTicket: this.#generationTicket,
+      isActive: this.#isActive,
+      generations: this.generations,
+      records: this.#records,
+      voter: this.#voter,
+      copier: this.#copier,
+      recovery: this.#recovery,
+      repair: this.#repair,
+      registering: this.#registering,
+      old: this.#old,
+    };
+  }
+
+  /** @internal */
+  restore(snapshot: Snapshot<LocalVoter>): void {
+    this.#generationTicket = snapshot.generationTicket;
+    this.#isActive = snapshot.isActive;
+  }
+}
+
+type Starts = Body<'recalled'>['generations'];
+
+const areEqual = (a: Starts, b: Starts): boolean =>
+  a.every(({ generation }, i) => generation === b[i]?.generation);
