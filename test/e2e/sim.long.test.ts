@@ -24,7 +24,9 @@ describe('sim', { timeout: 120_000 }, () => {
 
   it('gives the same report with any number of workers', async () => {
     const report = async (jobs: string) =>
-      verdictOf((await run('sim', 'swarm', '--seeds', '1..12', '--jobs', jobs, '--json')).stdout);
+      verdictOf(
+        (await run('sim', 'swarm', '--seeds', '1..12', ...SHORT, '--jobs', jobs, '--json')).stdout,
+      );
     const one = await report('1');
     // Not at the same time: together, the two might exceed the time limit of a command.
     const three = await report('3');
@@ -102,7 +104,7 @@ describe('sim', { timeout: 120_000 }, () => {
     ['explain', 'constructor'],
     ['run', 'isolate-leader-heals', '--voters', 'abc'],
     ['run', '--mutant', 'none'],
-    ['shrink', '1'],
+    ['shrink', '1', ...SHORT],
     ['fly'],
   ])('reports wrong arguments with exit code 64: %s', async (...args) => {
     const { code, stderr } = await run('sim', ...args);
