@@ -539,9 +539,10 @@ export class ClusterNode implements AsyncDisposable {
     if (about !== undefined)
       about = this.port.check.one('explain', 'about', about, is.lenient(is.text, String));
     const ofJobs = this.jobs.explain(about);
+    const distributions = this.jobs.distributions.map(({ name }) => name);
     // A distribution is no election, though its items are.
-    if (about !== undefined && this.jobs.isDistribution(about)) return ofJobs;
-    return [...this.port.explain(about), ...ofJobs];
+    if (about !== undefined && distributions.includes(about)) return ofJobs;
+    return [...this.port.explain(about, distributions), ...ofJobs];
   }
 
   /** Returns the state of this node for health checks. */

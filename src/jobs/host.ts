@@ -38,7 +38,7 @@ export type ScheduleLease = Pick<
   | 'assertHeld'
   | 'verify'
   | 'save'
-  | 'saved'
+  | 'inspectSaved'
 >;
 
 export interface ScheduleHost<L extends ScheduleLease = ScheduleLease> extends Host {
@@ -47,8 +47,6 @@ export interface ScheduleHost<L extends ScheduleLease = ScheduleLease> extends H
   time(): ClusterTime;
   /** The machine's own wall clock, in Unix milliseconds. No run depends on it. */
   wallMs(): number;
-  /** Whether the voters may have forgotten a text that was saved before this tenure. */
-  mayHaveLostRecord(lease: L): boolean;
   warn(code: string, details: Details): void;
   /** Logs what a job threw, and raises the warning `job-failed`. */
   jobFailed(details: Details, error: unknown): void;
@@ -78,7 +76,8 @@ export interface WaitHost extends LeaderHost {
 }
 
 export interface LockHost extends WaitHost {
-  lead(name: string, job: (lease: Lease) => unknown, signal: AbortSignal): Promise<void>;
+  /** Like `lead`, but the bid that has waited longest goes first. */
+  leadInTurn(name: string, job: (lease: Lease) => unknown, signal: AbortSignal): Promise<void>;
   /** Whether no other node may lead yet. This is also true while a lease that was resigned drains. */
   isKept(lease: Lease): boolean;
 }
@@ -105,11 +104,6 @@ export interface DistributionHost extends LeaderHost {
 
 /** All that a node provides. */
 export interface NodeHost extends ScheduleHost<Lease>, LockHost, DistributionHost {
-  lead(
-    name: string,
-    job: (lease: Lease) => unknown,
-    signal: AbortSignal | undefined,
-  ): Promise<void>;
   /** @throws BellwetherError `ERR_NOT_CANDIDATE` if this node may not lead. */
   checkCandidacy(name: string): void;
 }

@@ -61,10 +61,6 @@ export class Jobs {
     return [...this.#distributions.values()].map(({ status }) => status);
   }
 
-  isDistribution(name: string): boolean {
-    return this.#distributions.has(name);
-  }
-
   /** Whether this election is that of an item. Logs and metrics show the distribution instead. */
   isItem(election: string): boolean {
     for (const distribution of this.#distributions.values())

@@ -4,7 +4,7 @@ import { NAMES_MAX } from '../election/settings.ts';
 import type { Campaigns } from '../leadership/campaigns.ts';
 import { lead } from '../leadership/lead.ts';
 import type { NodePort } from '../node/port.ts';
-import { checkCandidacy } from '../options/election-options.ts';
+import { type CandidateOptions, checkCandidacy } from '../options/election-options.ts';
 import type { Details, NodeHost } from './host.ts';
 import { QuorumWatch } from './quorum-watch.ts';
 import { type Clocks, WrongClocks, votersTime } from './voters-time.ts';
@@ -15,8 +15,12 @@ export function nodeHost(port: NodePort, campaigns: Campaigns): NodeHost {
   const warn = (code: string, details: Details): void => events.warn(code, details);
   const monotonicMs = (): number => ms(runtime.elapsedUs());
   const setTimer: NodeHost['setTimer'] = (afterMs, callback) => port.setTimer(afterMs, callback);
-  const leadName: NodeHost['lead'] = async (name, job, signal) =>
-    lead(port, campaigns, name, job, checkCandidacy(settings, name, {}), signal ? { signal } : {});
+  const leadBy =
+    (rank: Pick<CandidateOptions, 'ranking'>): NodeHost['lead'] =>
+    async (name, job, signal) => {
+      const candidate = { ...checkCandidacy(settings, name, {}), ...rank };
+      return lead(port, campaigns, name, job, candidate, signal ? { signal } : {});
+    };
 
   const clocks = (): Clocks => ({ ...port.voterClocks(), ownMs: runtime.now().wallMs });
   const wrongClocks = new WrongClocks(settings.name, (details) => warn('clock-wrong', details));
@@ -44,11 +48,11 @@ export function nodeHost(port: NodePort, campaigns: Campaigns): NodeHost {
     },
 
     checkCandidacy: (name) => void checkCandidacy(settings, name, {}),
-    lead: leadName,
-    leadItem: leadName,
+    lead: leadBy({}),
+    leadItem: leadBy({ ranking: 'hash' }),
+    leadInTurn: leadBy({ ranking: 'age' }),
     freeElections: () => NAMES_MAX - campaigns.size,
     isKept: ({ name, term }) => !port.isClosed && port.termOf(name) === term,
-    mayHaveLostRecord: () => false,
     leaderOf: (election) => {
       const { name, term, reason } = port.knownLeader(election);
       return { name, term, reason };

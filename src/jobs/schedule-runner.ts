@@ -66,11 +66,13 @@ export class ScheduleRunner<L extends ScheduleLease> {
     while (!this.#lease.signal.aborted) await this.#step();
   }
 
+  /** If the record may be lost or outdated, the node has warned of that. */
   async #load(): Promise<void> {
-    const text = await this.#lease.saved();
-    this.#record = text === null ? null : decodeRecord(text);
-    const isLost = text === null ? this.#host.mayHaveLostRecord(this.#lease) : !this.#record;
-    if (isLost) this.#host.warn('schedule-record-lost', { election: this.#lease.name });
+    const { value, mayBeLost } = await this.#lease.inspectSaved();
+    // By an outdated record, a time that has run would be due again.
+    if (value === null || (mayBeLost && this.#settings.guarantee === 'at-most-once')) return;
+    this.#record = decodeRecord(value);
+    if (this.#record === null) this.#host.warn('record-replaced', { election: this.#lease.name });
   }
 
   #step(): Promise<void> {

@@ -65,7 +65,7 @@ export class Locks {
     };
     try {
       await place.turn;
-      if (!stop.signal.aborted) await host.lead(name, job, stop.signal);
+      if (!stop.signal.aborted) await host.leadInTurn(name, job, stop.signal);
     } finally {
       endWait();
       place.leave();

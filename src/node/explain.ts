@@ -5,7 +5,11 @@ import type { NodeDriver } from './driver.ts';
  * Explains an election or a member in sentences. Without `about`, it explains this node and all
  * elections that the application has used.
  */
-export function explainNode(driver: NodeDriver, about: string | undefined): readonly string[] {
+export function explainNode(
+  driver: NodeDriver,
+  about: string | undefined,
+  distributions: readonly string[] = [],
+): readonly string[] {
   const { membership, election, partition } = driver;
   const self = driver.settings.name;
   const asked = driver.dispatch.leaders.names;
@@ -18,7 +22,9 @@ export function explainNode(driver: NodeDriver, about: string | undefined): read
     about !== undefined && !isMember && !asked.has(about) && !partition.names.includes(about);
   const chosen = (names: Iterable<string>): readonly string[] =>
     isUnknown ? [about] : [...names].filter((name) => about === undefined || name === about);
-  const elections = chosen(asked);
+  const isItem = (name: string): boolean =>
+    distributions.some((one) => name.startsWith(`${one}/`) || name.startsWith(`${one}#`));
+  const elections = chosen(asked).filter((name) => name === about || !isItem(name));
   const parts = chosen(partition.names).flatMap((name) => partition.explain(name, now.elapsedUs));
   return [
     ...(isUnknown ? [`This node knows neither a member nor an election called '${about}'.`] : []),

@@ -16,6 +16,7 @@ import type { NodeSettings } from '../options/options.ts';
 import type { MessageTransport } from '../transport/message-transport.ts';
 import { Bids } from './bids.ts';
 import { BlockWatch } from './block-watch.ts';
+import type { ChangeObserver } from './change-observer.ts';
 import { NodeDriver } from './driver.ts';
 import type { Events } from './events.ts';
 import { explainNode } from './explain.ts';
@@ -67,10 +68,16 @@ export class LocalNode implements NodePort {
     runtime: Runtime,
     logger: Logger,
     store: Store | null = null,
+    observer: ChangeObserver | null = null,
   ) {
     this.#store = store;
-    const driver = new NodeDriver(settings, wire, runtime, logger, (change, done) =>
-      store?.write(change, done),
+    const driver = new NodeDriver(
+      settings,
+      wire,
+      runtime,
+      logger,
+      (change, done) => store?.write(change, done),
+      observer,
     );
     this.driver = driver;
     this.settings = settings;
@@ -429,8 +436,8 @@ export class LocalNode implements NodePort {
 
   // ── state ──
 
-  explain(about?: string): readonly string[] {
-    return explainNode(this.driver, about);
+  explain(about: string | undefined, distributions: readonly string[]): readonly string[] {
+    return explainNode(this.driver, about, distributions);
   }
 
   health(): Health {

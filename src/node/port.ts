@@ -72,7 +72,8 @@ export interface NodeViews {
   voters(): VotersView;
   health(): Health;
   metrics(): Readonly<Record<string, number>>;
-  explain(about?: string): readonly string[];
+  /** @param distributions Their items are explained only if asked for by name. */
+  explain(about: string | undefined, distributions: readonly string[]): readonly string[];
   knownLeader(name: string): LeaderInfo;
   /** False if there were too many names to follow this one. */
   isFollowed(name: string): boolean;

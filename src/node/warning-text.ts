@@ -99,8 +99,8 @@ const SENTENCES: Readonly<Record<string, (details: Details) => string>> = {
           : `is given up after ${attempts} attempts, of which three ended with the loss of the node or its lease; the job may crash the process, or block the event loop for too long (see maxBlockMs)`;
     return `the run of '${election}' due at ${due} ${why}`;
   },
-  'schedule-record-lost': ({ election }) =>
-    `the voters may have lost the record of the schedule '${election}', so it starts anew with the next due time, and a run may be missed; give the voters state directories`,
+  'record-replaced': ({ election }) =>
+    `the saved text of '${election}' was not written by a schedule; the schedule replaces it, and starts with the next due time`,
   'clock-wrong': ({ member, election, offsetMs }) => {
     const by = `${longDuration(Math.abs(Number(offsetMs)))} ${Number(offsetMs) < 0 ? 'behind' : 'ahead of'}`;
     return member === undefined

@@ -94,7 +94,8 @@ it('a leader that is cut off logs which members it misses and that it no longer 
   expect(cut).toContain(`${leader} stops leading 'job': too few voters answered`);
   expect(cut.filter((line) => line.startsWith(`${leader} is isolated`))).toHaveLength(1);
   expect(cut.filter((line) => line.includes(' failed: '))).toHaveLength(2);
-  expect(cut).toHaveLength(5);
+  expect(cut.filter((line) => line.startsWith('no-quorum: '))).toHaveLength(1);
+  expect(cut).toHaveLength(6);
 
   world.link = () => true;
   await world.run(10_000);
