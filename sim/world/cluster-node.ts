@@ -1,38 +1,60 @@
-import { silentLogger } from '../../src/common/logger.ts';
+import { type Logger, silentLogger } from '../../src/common/logger.ts';
 import { us } from '../../src/common/clocks.ts';
 import { NodeDriver } from '../../src/node/driver.ts';
 import { VoterReplacement } from '../../src/node/voter-replacement.ts';
-import type { NodeFactory } from './node-interface.ts';
+import type { NodeSettings } from '../../src/options/options.ts';
+import type { NodeFactory, NodeSetup, SimulatedNode } from './node-interface.ts';
 
 /** The same node that applications run, driven synchronously. */
 export const clusterNode: NodeFactory = (setup) => {
-  const { name, bound, tags, membership, election, wire, runtime, observer } = setup;
+  const { wire, runtime, write, observer } = setup;
+  const { logger, rethrow } = errorTrap();
+  const driver = new NodeDriver(settingsFor(setup), wire, runtime, logger, write, observer);
+  driver.afterRun(rethrow);
+  return simulatedNode(driver, setup);
+};
+
+export function settingsFor(setup: NodeSetup): NodeSettings {
+  const { name, bound, tags, membership, election, replaceVoterAfterMs, votersWanted } = setup;
+  return {
+    name,
+    cluster: 'simulated',
+    bind: bound,
+    advertise: null,
+    tags,
+    priority: 0,
+    role: 'candidate',
+    receiveBufferBytes: null,
+    replaceVoterAfterMs,
+    votersWanted,
+    membership,
+    election,
+  };
+}
+
+/**
+ * A node survives a listener that throws, and logs the error. Here that is a bug, so `rethrow` throws
+ * it again after the step.
+ *
+ * @param expected An error that is thrown on purpose.
+ */
+export function errorTrap(expected?: Error): {
+  readonly logger: Logger;
+  readonly rethrow: () => void;
+} {
   const caught: unknown[] = [];
-  const driver = new NodeDriver(
-    {
-      name,
-      cluster: 'simulated',
-      bind: bound,
-      advertise: null,
-      tags,
-      priority: 0,
-      role: 'candidate',
-      receiveBufferBytes: null,
-      replaceVoterAfterMs: setup.replaceVoterAfterMs,
-      votersWanted: setup.votersWanted,
-      membership,
-      election,
+  const error = ({ err }: { err?: unknown }): void =>
+    void (err && err !== expected && caught.push(err));
+  return {
+    logger: { ...silentLogger, error },
+    rethrow: () => {
+      if (caught.length > 0) throw caught.shift();
     },
-    wire,
-    runtime,
-    { ...silentLogger, error: ({ err }: { err?: unknown }) => void (err && caught.push(err)) },
-    setup.write,
-    observer,
-  );
-  // A node survives a listener that throws. Here all listeners are its own, so that is a bug.
-  driver.afterRun(() => {
-    if (caught.length > 0) throw caught.shift();
-  });
+  };
+}
+
+export function simulatedNode(driver: NodeDriver, setup: NodeSetup): SimulatedNode {
+  const { bound, wire, runtime } = setup;
   return {
     begin: () => {
       void wire.open(driver.handlers);
@@ -82,4 +104,4 @@ export const clusterNode: NodeFactory = (setup) => {
       return driver.election;
     },
   };
-};
+}

@@ -20,6 +20,7 @@ const NAMES = [
   'disk-stalled',
   'drift-change',
   'elected',
+  'expression-changed',
   'held-failed',
   'held-suspect',
   'inbox-overflow',
@@ -80,10 +81,12 @@ const NAMES = [
   'wall-step',
   'write-lost',
 ] as const;
-export type Mark = (typeof NAMES)[number] | `warning-${string}`;
+/** Marks whose names end in the code of a warning, the outcome of a run, or that of a lock. */
+const FAMILIES = ['warning-', 'run-', 'lock-'] as const;
+export type Mark = (typeof NAMES)[number] | `${(typeof FAMILIES)[number]}${string}`;
 
 export const isMark = (name: string): name is Mark =>
-  (NAMES as readonly string[]).includes(name) || name.startsWith('warning-');
+  (NAMES as readonly string[]).includes(name) || FAMILIES.some((family) => name.startsWith(family));
 
 /**
  * Counts how often each rare situation ("mark") occurred. The counts show what a run has tested.
