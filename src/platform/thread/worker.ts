@@ -4,6 +4,7 @@ import { messageOf } from '../../common/guard.ts';
 import type { NodeOptions, NodeSettings } from '../../options/options.ts';
 import type { PackedError } from '../../thread/messages.ts';
 import { heldPorts } from '../network/held-ports.ts';
+import { jsRuntime } from '../process/js-runtime.ts';
 import { secretInEnvironment } from '../storage/key-file.ts';
 import type { ChannelEnd } from './channel.ts';
 
@@ -25,6 +26,9 @@ const YOUNG_GENERATION_MB = 3;
 
 /** Starts the node's thread. Its code is loaded only now, so other services never parse it. */
 export async function startWorker(data: ThreadData): Promise<Worker> {
+  // The application compares its clock with deadlines that the thread has written.
+  if (jsRuntime() !== 'Node.js')
+    throw new Error(`it needs Node.js, as each thread of ${jsRuntime()} has a clock of its own`);
   const { source } = await import('#embedded/node');
   heldPorts(); // the thread shares this table only if it exists by now
   const keys = secretInEnvironment();
