@@ -103,7 +103,7 @@ export async function startNode(
     (keys !== null && (options.seeds ?? []).length === 0 && !isLoopback(settings.bind));
   const discovery = isDiscovering ? new Discovery(settings, seeds, zones, node) : null;
   const addresses = await seeds.find();
-  await node.open(addresses, seeds.unresolved, async (bound) => {
+  const opening = node.open(addresses, seeds.unresolved, async (bound) => {
     node.on('started', () => discovery?.start(portOf(bound)));
     const address = await ownAddress.find(bound);
     if (directory !== null) {
@@ -116,6 +116,11 @@ export async function startNode(
       election.shutdown = shutdown;
     }
     return address;
+  });
+  node.on('closed', () => seeds.close());
+  await opening.catch((error: unknown) => {
+    seeds.close();
+    throw error;
   });
   if (directory !== null && (await directory.isReplaced())) {
     // This node has answered nobody yet, and would forget what the last process has confirmed.

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { type Host, Lan, needsHosts } from '../support/hosts.ts';
 import { Started, endAll } from '../support/processes.ts';
 
@@ -61,6 +61,13 @@ describe('a name server that never answers', () => {
     service.useNameServer('10.77.0.53');
     service.writeHostsFile([`${peer.address} peer`]);
     await expectNoDelay('n1', 'n2.example.org', 'n3.svc.cluster.local', '_b._udp.org', 'peer');
+  });
+
+  it('does not delay the exit of an agent that cannot start', async () => {
+    service.useNameServer('10.77.0.53');
+    const started = service.agent('--bind', '10.77.0.99:7946', '--join', 'n1');
+    await vi.waitFor(() => expect(started.stderr).toContain('ERR_BIND'), { timeout: 20_000 });
+    expect((await started.ended(1_500)).code).toBe(1);
   });
 
   it('is passed over for the next one, with the search domains', async () => {

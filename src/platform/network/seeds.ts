@@ -117,10 +117,12 @@ export class Seeds {
       });
     }, ALONE_MS);
     timer.unref();
-    node.on('closed', () => {
-      clearInterval(timer);
-      this.#names.cancel?.();
-    });
+    node.on('closed', () => clearInterval(timer));
+  }
+
+  /** Ends the look-ups that still wait for a name server, which would delay the exit. */
+  close(): void {
+    this.#names.cancel?.();
   }
 
   async #resolve(seed: string): Promise<readonly Address[]> {
