@@ -2,7 +2,8 @@ import { execFileSync, spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
-import { expect, it } from 'vitest';
+import pg from 'pg';
+import { expect, it, vi } from 'vitest';
 import { hasPostgres, postgresMissing, startPostgres } from '../support/postgres.ts';
 import { ROOT } from '../support/source.ts';
 
@@ -92,11 +93,22 @@ it(
 );
 
 it.skipIf(!hasPostgres)(
-  `the example postgres.mjs writes to PostgreSQL${postgresMissing}`,
+  `the example postgres.mjs writes to PostgreSQL, also after it has lost its connection${postgresMissing}`,
   async () => {
     const server = await startPostgres();
     const command = commandOf('postgres.mjs').replace('PGHOST=localhost', `PGHOST=${server.dir}`);
-    await run(command, /^(\w) wrote an invoice in term (\d+)\n[^]*^\1 wrote .* \2\n/m);
+    const printed = run(command, /^(\w) lost a connection[^]*^\1 wrote an invoice in term \d+\n/m);
+    const admin = new pg.Client({ host: server.dir, database: 'postgres', user: 'postgres' });
+    await admin.connect();
+    // As a restart of the server does, between two writes.
+    const endIdle = `SELECT pg_terminate_backend(pid) FROM pg_stat_activity
+      WHERE state = 'idle' AND query = 'COMMIT' AND clock_timestamp() - state_change > '0.1 s'`;
+    await vi.waitFor(
+      async () => expect((await admin.query(endIdle)).rowCount).toBe(1),
+      PATIENCE_MS,
+    );
+    await printed;
+    await admin.end();
     await server.stop();
   },
   PATIENCE_MS,
