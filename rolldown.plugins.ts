@@ -7,6 +7,23 @@ const PREFIX = '#embedded/';
 const VIRTUAL = '\0embedded/';
 const FOLDER = join(import.meta.dirname, 'src/embedded');
 
+/**
+ * A thread's program lies in memory several times: as a module, as a string, and in the thread.
+ * Functions and classes keep their names for stack traces.
+ */
+const MINIFY = {
+  compress: false,
+  mangle: { keepNames: true },
+  codegen: { removeWhitespace: true },
+};
+
+/** One other character makes V8 store the whole text with two bytes for each. */
+const inAscii = (code: string): string =>
+  code.replace(
+    /[\u0080-\uffff]/g,
+    (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`,
+  );
+
 /** The modules inside each embedded program, for `licences`. */
 const embeddedModules = new Map<string, readonly string[]>();
 
@@ -38,14 +55,20 @@ export function embedded(within: readonly string[] = []) {
         platform: 'node',
         plugins: [embedded([...within, name])],
         write: false,
-        output: { format: 'cjs', strict: true, codeSplitting: false, comments: false },
+        output: {
+          format: 'cjs',
+          strict: true,
+          codeSplitting: false,
+          comments: false,
+          minify: MINIFY,
+        },
       });
       const [{ code, moduleIds }] = output;
       embeddedModules.set(
         id,
         moduleIds.flatMap((inner) => embeddedModules.get(inner) ?? [inner]),
       );
-      return `export const source = ${JSON.stringify(code)};`;
+      return `export const source = ${JSON.stringify(inAscii(code))};`;
     },
   };
 }
