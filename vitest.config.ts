@@ -24,6 +24,18 @@ const e2e = {
 
 const projects = [
   { ...unit, name: 'unit', include: ['test/**/*.test.ts'], exclude: ['test/e2e/**', LONG] },
+  {
+    ...unit,
+    // The tests of the API once more, across the boundary that `maxBlockMs` puts into each node.
+    name: 'unit-thread',
+    env: { TEST_THREAD: '1' },
+    include: [
+      'test/{leadership,jobs}/**/*.test.ts',
+      'test/guest/{arguments,user-code}.test.ts',
+      'test/node/{close,cluster-node,leader-info,status,voters}.test.ts',
+    ],
+    exclude: [LONG, '**/fencing*.test.ts'],
+  },
   { ...unit, name: 'unit-long', include: [`test/${LONG}`], exclude: ['test/e2e/**'] },
   { ...e2e, name: 'e2e', include: ['test/e2e/**/*.test.ts'], exclude: [LONG] },
   { ...e2e, name: 'e2e-long', include: [`test/e2e/${LONG}`] },

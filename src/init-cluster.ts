@@ -1,6 +1,8 @@
 import { randomInt } from 'node:crypto';
 import { BellwetherError } from './common/errors.ts';
 import { silentLogger } from './common/logger.ts';
+import { withoutWarnings } from './options/arguments.ts';
+import { object } from './options/method-rules.ts';
 import { checkedSettings } from './create-node.ts';
 import type { PersistentState } from './election/persistence.ts';
 import { StateDirectory } from './platform/storage/state-directory.ts';
@@ -23,6 +25,7 @@ export interface InitOptions {
  * directory already belongs to a cluster or cannot be written.
  */
 export async function initCluster(options: InitOptions): Promise<void> {
+  withoutWarnings.one('initCluster', 'options', options, object);
   // An empty name is refused together with the other wrong options.
   const stateDir = (options as Partial<InitOptions>).stateDir ?? '';
   const { name, cluster } = await checkedSettings({ ...options, stateDir });

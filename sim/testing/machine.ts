@@ -102,6 +102,10 @@ export class Machine {
     else this.#pause.inbox.push([payload, from]);
   }
 
+  get isPaused(): boolean {
+    return this.#pause !== null;
+  }
+
   /** Stops the process, as SIGSTOP does. */
   pause(): void {
     this.#pause ??= { sinceUs: this.#surroundings.nowUs(), inbox: [] };

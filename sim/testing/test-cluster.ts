@@ -1,6 +1,10 @@
+import { us } from '../../src/common/clocks.ts';
 import { parseDurationUs } from '../../src/common/duration.ts';
 import type { ClusterNode } from '../../src/cluster-node.ts';
 import type { NodeOptions } from '../../src/options/options.ts';
+import { callable, withoutWarnings as check } from '../../src/options/arguments.ts';
+import { show } from '../../src/options/describe.ts';
+import { having, object } from '../../src/options/method-rules.ts';
 import { optionsError } from '../../src/options/election-options.ts';
 import { checkOptions } from '../../src/options/validate.ts';
 import { VoterMachines } from './voter-machines.ts';
@@ -19,6 +23,7 @@ export interface TestClusterOptions extends Pick<
   | 'drainTimeoutMs'
   | 'pauseToleranceMs'
   | 'probePeriodMs'
+  | 'maxBlockMs'
   | 'logger'
   | 'stateDir'
 > {
@@ -42,7 +47,7 @@ export interface TestCluster extends AsyncDisposable {
   /** @throws Error if no node of that name is running. */
   node(name: string): ClusterNode;
   /**
-   * Waits until a node leads `election`. Disconnected nodes do not count.
+   * Waits until a node leads `election`. Nodes that are disconnected or stand still do not count.
    * @returns The leader's name.
    * @throws Error if there is no leader after a minute.
    */
@@ -73,6 +78,12 @@ export interface TestCluster extends AsyncDisposable {
   kill(name: string): void;
   /** Starts a node again that was killed or closed. @returns The new node, once it is ready. */
   restart(name: string): Promise<ClusterNode>;
+  /**
+   * Blocks the event loop of the node's process for this much of the cluster's time, from now on.
+   * Its listeners get no events and its signals do not abort until then. Without `maxBlockMs` the
+   * node stands still, too. Code of your test that is already running is not held up.
+   */
+  block(name: string, time: Duration): void;
   /** Pulls the node's network cable: nothing gets in or out. */
   disconnect(name: string): void;
   reconnect(name: string): void;
@@ -91,7 +102,9 @@ const PATIENCE_MS = 60_000;
  * @throws BellwetherError `ERR_OPTIONS` listing every bad option.
  */
 export function createTestCluster(options: TestClusterOptions): TestCluster {
+  check.one('createTestCluster', 'options', options, object);
   const { advanceTimers = () => {}, now, ...nodeOptions } = options;
+  check.one('createTestCluster', 'advanceTimers', advanceTimers, callable);
   checkOptions(nodeOptions);
   if (!(options.voters?.length > 0)) throw optionsError('voters must name at least one node');
   const startMs = now === undefined ? Date.now() : unixMsOf(now);
@@ -114,7 +127,10 @@ export function createTestCluster(options: TestClusterOptions): TestCluster {
     node: (name) => machines.machine(name).node,
     leader: async (election) => {
       const leader = await machines.find(
-        () => machines.running.find((m) => m.isConnected && m.node.isHeld(election)),
+        () =>
+          machines.running.find(
+            (m) => m.isConnected && !m.isPaused && m.node.driver.isHeld(election),
+          ),
         PATIENCE_MS,
       );
       if (leader !== null) return leader.node.name;
@@ -124,13 +140,15 @@ export function createTestCluster(options: TestClusterOptions): TestCluster {
     advance: async (time) => void (await machines.find(() => null, millisecondsOf(time))),
     fastForward: async (time) => wallTime.fastForward(millisecondsOf(time)),
     setTime: async (time) => wallTime.set(unixMsOf(time)),
-    until: (promise) => machines.until(promise, PATIENCE_MS),
+    until: async (promise) =>
+      machines.until(check.one('until', 'promise', promise, having('then')), PATIENCE_MS),
     kill: (name) => machines.kill(name),
     restart: async (name) => {
       const { node } = machines.start(name);
       await machines.find(() => (node.health().ready ? node : null), PATIENCE_MS);
       return node;
     },
+    block: (name, time) => machines.machine(name).block(us(millisecondsOf(time))),
     disconnect: (name) => void (machines.machine(name).isConnected = false),
     reconnect: (name) => void (machines.machine(name).isConnected = true),
     close,
@@ -149,7 +167,7 @@ function unixMsOf(time: Date | string | number): number {
 function millisecondsOf(time: Duration): number {
   const ms = typeof time === 'number' ? time : (parseDurationUs(String(time)) ?? NaN) / 1_000;
   if (ms >= 0 && Number.isFinite(ms)) return ms;
-  throw new Error(
-    `a time is a number of milliseconds, or such as '500ms', '5s', '10min', '1h'; it is ${JSON.stringify(time)}`,
+  throw optionsError(
+    `a time is a number of milliseconds, or such as '500ms', '5s', '10min', '1h'; it is ${show(time)}`,
   );
 }

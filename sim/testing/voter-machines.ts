@@ -1,6 +1,12 @@
 import { ClusterNode, type Store } from '../../src/cluster-node.ts';
 import type { Address } from '../../src/common/address.ts';
-import { type Logger, loggerOfConsole, silentLogger } from '../../src/common/logger.ts';
+import {
+  GuardedLogger,
+  type Logger,
+  adaptLogger,
+  loggerOfConsole,
+  silentLogger,
+} from '../../src/common/logger.ts';
 import {
   type PersistentState,
   type ShutdownState,
@@ -50,7 +56,7 @@ export class VoterMachines extends Machines {
     const { logger = errorsOnly } = options;
     this.#options = options;
     this.#startMs = startMs;
-    this.#logger = logger === console ? toConsole : logger;
+    this.#logger = GuardedLogger.of(adaptLogger(logger));
   }
 
   /** The settings that all nodes share. */
@@ -119,6 +125,7 @@ export class VoterMachines extends Machines {
     machine.isConnected = false;
     machine.node.halt();
     machine.node.driver.events.emit('closed', { reason: 'killed' });
+    machine.node.port.catchUp();
   }
 
   /** What a node left at its shutdown holds for the next start only. */

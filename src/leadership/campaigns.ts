@@ -157,7 +157,7 @@ export class Campaigns {
     const campaign = this.#campaigns.get(name);
     if (campaign === undefined || !this.#isEligible) {
       // A node in another thread was elected before it learned that the campaign was given up.
-      this.#port.resign(name, term, 'released', null);
+      this.#port.resign(name, term, this.#closed === null ? 'released' : 'shutdown', null);
       return this.#port.jobEnded(name, term);
     }
     if (campaign.tenure !== null) return;

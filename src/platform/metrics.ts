@@ -1,5 +1,6 @@
 import { Counter, Gauge, type Registry } from 'prom-client';
 import type { ClusterNode } from '../cluster-node.ts';
+import { BellwetherError } from '../common/errors.ts';
 import { EventLoopLateness } from './process/event-loop-lateness.ts';
 
 const DROPPED = 'wire.dropped.';
@@ -13,6 +14,11 @@ const WARNINGS = 'warnings.';
  * of its own.
  */
 export function registerMetrics(node: ClusterNode, registry: Registry): void {
+  if (typeof node?.metrics !== 'function' || typeof registry?.registerMetric !== 'function') {
+    const problem =
+      'registerMetrics takes a node from createNode, and then a registry of prom-client';
+    throw new BellwetherError('ERR_OPTIONS', problem, { problems: [problem] });
+  }
   const names: string[] = [];
   const named: Naming = (name, help) => {
     names.push(name);

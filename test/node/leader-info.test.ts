@@ -44,6 +44,7 @@ describe('observe and leader', () => {
     expect(world.log('x')).not.toContain('warning names-limit');
     for (const one of ['more', 'more', 'still-more'])
       expect(x.leader(one)).toMatchObject({ known: false, name: null });
+    await settleMicrotasks();
     expect(world.log('x').filter((line) => line === 'warning names-limit')).toHaveLength(1);
     const read: (string | null)[] = [];
     for await (const info of x.observe('more')) read.push(info.name);
