@@ -159,7 +159,9 @@ async function blocks(seconds: number): Promise<void> {
   console.table(counts.map((one) => ({ ...one, blockedMs: Math.round(one.blockedMs) })));
 }
 
-const wanted = new Map(process.argv.slice(2).map((word) => word.split('=') as [string, string | undefined]));
+const wanted = new Map(
+  process.argv.slice(2).map((word) => word.split('=') as [string, string | undefined]),
+);
 if (wanted.size === 0) for (const part of ['cost', 'failover']) wanted.set(part, undefined);
 if (wanted.has('blocks')) await blocks(Number(wanted.get('blocks') ?? 300));
 if (['cost', 'failover', 'names'].some((part) => wanted.has(part))) {
