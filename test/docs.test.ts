@@ -4,7 +4,6 @@ import { describe, expect, it, vi } from 'vitest';
 import { INVARIANTS, JUDGED_AFTER } from '../sim/invariants/invariants.ts';
 import * as library from '../src/index.ts';
 import { ClusterNode } from '../src/cluster-node.ts';
-import { warningInWords } from '../src/node/warning-text.ts';
 import { ROOT, filesBelow } from './support/source.ts';
 
 const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
@@ -76,26 +75,12 @@ describe('the documents', () => {
     ['src/common/errors.ts', 'ErrorCode'],
     ['src/election/host.ts', 'LostReason'],
     ['src/election/host.ts', 'NoLeaderReason'],
-    ['src/election/host.ts', 'ElectionWarning'],
+    ['src/common/warning-code.ts', 'WordedWarning'],
   ])('explain every name of %s %s', (file, type) => {
     const names = union(file, type);
     expect(names.length).toBeGreaterThan(2);
     const page = read('docs/troubleshooting.md');
     expect(names.filter((name) => !page.includes(`\n| \`${name}\` |`))).toEqual([]);
-  });
-
-  it('explain every warning, and the log has a sentence for each', () => {
-    const codes = new Set(
-      code
-        .filter(({ path }) => path.startsWith('src/') && !path.startsWith('cli/demo/'))
-        .flatMap(({ text }) =>
-          [...text.matchAll(/(?:warn\(|code: )'([a-z-]+)'/g)].map(([, name]) => name!),
-        ),
-    );
-    expect(codes.size).toBeGreaterThan(20);
-    const page = read('docs/troubleshooting.md');
-    expect([...codes].filter((name) => !page.includes(`\n| \`${name}\` |`))).toEqual([]);
-    expect([...codes].filter((name) => warningInWords(name, {}) === '')).toEqual([]);
   });
 
   it('name every option, event and method of the library', () => {

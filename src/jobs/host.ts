@@ -1,3 +1,4 @@
+import type { WarningCode } from '../common/warning-code.ts';
 import type { Lease } from '../leadership/lease.ts';
 import type { LeaderEvent, RunEvent } from '../node/events.ts';
 import type { LeaderInfo } from '../node/leader-info.ts';
@@ -47,7 +48,7 @@ export interface ScheduleHost<L extends ScheduleLease = ScheduleLease> extends H
   time(): ClusterTime;
   /** The machine's own wall clock, in Unix milliseconds. No run depends on it. */
   wallMs(): number;
-  warn(code: string, details: Details): void;
+  warn(code: WarningCode, details: Details): void;
   /** Logs what a job threw, and raises the warning `job-failed`. */
   jobFailed(details: Details, error: unknown): void;
   reportRun(event: RunEvent): void;
@@ -60,7 +61,7 @@ export interface LeaderHost extends Host {
   leaderOf(name: string): Pick<LeaderInfo, 'name' | 'term' | 'reason'>;
   /** @returns A function that removes the listener. */
   onLeader(listener: (event: LeaderEvent) => void): () => void;
-  warn(code: string, details: Details): void;
+  warn(code: WarningCode, details: Details): void;
 }
 
 /** What a caller needs that waits for a name for a limited time. */

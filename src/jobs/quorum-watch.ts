@@ -1,3 +1,4 @@
+import type { WarningCode } from '../common/warning-code.ts';
 import type { QuorumEvent } from '../node/events.ts';
 import type { Details } from './host.ts';
 
@@ -10,7 +11,7 @@ export interface QuorumWatchHost {
   setTimer(afterMs: number, callback: () => void): () => void;
   /** The elections in which this node is a candidate and does not lead. */
   waiting(): readonly string[];
-  warn(code: string, details: Details): void;
+  warn(code: WarningCode, details: Details): void;
 }
 
 /** Warns a node that waits for a name without a quorum. It would wait in silence, maybe for ever. */

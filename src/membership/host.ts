@@ -1,5 +1,6 @@
 import type { Address } from '../common/address.ts';
 import type { Member } from '../common/member.ts';
+import type { WarningCode } from '../common/warning-code.ts';
 import type { MembershipMessage } from './wire/messages.ts';
 
 /** The condition of this node. */
@@ -53,7 +54,7 @@ export type MembershipChange =
     }
   | {
       readonly type: 'warning';
-      readonly code: string;
+      readonly code: WarningCode;
       readonly details: Readonly<Record<string, string | number | boolean>>;
     };
 

@@ -3,6 +3,7 @@ import type { Logger } from '../common/logger.ts';
 import { ms, us } from '../common/clocks.ts';
 import type { Member } from '../common/member.ts';
 import type { Runtime } from '../common/runtime.ts';
+import type { WarningCode } from '../common/warning-code.ts';
 import type { ElectionChange } from '../election/host.ts';
 import type { MembershipChange } from '../membership/host.ts';
 import { NAMES_MAX } from '../election/settings.ts';
@@ -122,7 +123,7 @@ export class Dispatch {
     return warnings.filter(({ atUs }) => atUs > sinceUs).map(({ text }) => text);
   }
 
-  #warnOfSettings(code: string, details: Parameters<typeof warningInWords>[1]): void {
+  #warnOfSettings(code: WarningCode, details: Parameters<typeof warningInWords>[1]): void {
     const text = warningInWords(code, details);
     this.#misconfigured.set(code, { text, atUs: this.#runtime.elapsedUs() });
     this.#events.warn(code, details);

@@ -4,6 +4,7 @@ import type { Logger } from '../common/logger.ts';
 import type { Address } from '../common/address.ts';
 import type { Member, MemberState } from '../common/member.ts';
 import { ms } from '../common/clocks.ts';
+import type { WarningCode } from '../common/warning-code.ts';
 import type { DeprecatedEvents } from '../deprecated/events.ts';
 import type { ElectionConfig } from '../election/settings.ts';
 import type { ElectionChange, LostReason, NoLeaderReason, Takeover } from '../election/host.ts';
@@ -213,7 +214,8 @@ export interface NodeEvents extends DeprecatedEvents {
   partition: PartitionEvent;
   run: RunEvent;
   warning: {
-    readonly code: string;
+    /** Later releases add codes, so any other text is possible, too. */
+    readonly code: WarningCode | (string & {});
     readonly details: Readonly<Record<string, string | number | boolean>>;
   };
   closed: { readonly reason: string };
@@ -307,7 +309,7 @@ export class Events {
       this.guard(event, () => listener(payload));
   }
 
-  warn(code: string, details: NodeEvents['warning']['details']): void {
+  warn(code: WarningCode, details: NodeEvents['warning']['details']): void {
     this.warnings[code] = (this.warnings[code] ?? 0) + 1;
     this.emit('warning', { code, details });
   }

@@ -1,4 +1,5 @@
 import { ms } from '../common/clocks.ts';
+import type { WarningCode } from '../common/warning-code.ts';
 import type { ElectionConfig } from '../election/settings.ts';
 import type { Election } from '../election/election.ts';
 
@@ -16,7 +17,7 @@ const CHECK_US = 10_000_000;
  */
 export class SlowHostWatch {
   readonly #config: ElectionConfig;
-  readonly #warn: (code: string, details: Readonly<Record<string, number>>) => void;
+  readonly #warn: (code: WarningCode, details: Readonly<Record<string, number>>) => void;
   #late: { readonly atUs: number; readonly us: number }[] = [];
   #checkAtUs = 0;
   #lateWarnedUs = -Infinity;
@@ -24,7 +25,7 @@ export class SlowHostWatch {
 
   constructor(
     config: ElectionConfig,
-    warn: (code: string, details: Readonly<Record<string, number>>) => void,
+    warn: (code: WarningCode, details: Readonly<Record<string, number>>) => void,
   ) {
     this.#config = config;
     this.#warn = warn;

@@ -1,10 +1,11 @@
 import { withoutEffect } from '../deprecated/options.ts';
 import { duration } from '../common/words.ts';
+import type { WordedWarning } from '../common/warning-code.ts';
 
 type Details = Readonly<Record<string, string | number | boolean>>;
 
 /** Each warning as a sentence. docs/troubleshooting.md says what to do about it. */
-const SENTENCES: Readonly<Record<string, (details: Details) => string>> = {
+const SENTENCES: Readonly<Record<WordedWarning, (details: Details) => string>> = {
   'foreign-cluster': ({ from }) =>
     `${from} sends datagrams of another cluster; check the seeds there and here`,
   'other-version': ({ from }) =>
@@ -86,6 +87,7 @@ const SENTENCES: Readonly<Record<string, (details: Details) => string>> = {
     `other users may enter the state directory ${directory} (mode ${mode}); ${advice}`,
   'log-dropped': ({ lines }) =>
     `${lines} lines of output were dropped, because their reader had stalled`,
+  'no-program': ({ message }) => String(message),
   'no-socket': ({ message }) =>
     `commands such as \`bellwether leave\` cannot reach this agent: ${message}`,
   'job-failed': ({ election, retryMs, due, message }) =>
@@ -137,8 +139,7 @@ const percent = (ppm: number): string => `${(Math.abs(ppm) / 10_000).toFixed(1)}
 
 /** Returns a warning as a sentence: ours, the `message` in its details, or a list of the details. */
 export function warningInWords(code: string, details: Details): string {
-  const sentence = SENTENCES[code];
-  if (sentence !== undefined) return sentence(details);
+  if (Object.hasOwn(SENTENCES, code)) return SENTENCES[code as WordedWarning](details);
   if (typeof details['message'] === 'string') return details['message'];
   return Object.entries(details)
     .map(([name, value]) => `${name} ${value}`)

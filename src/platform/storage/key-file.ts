@@ -5,6 +5,7 @@ import type { ClusterNode } from '../../cluster-node.ts';
 import type { Sealing } from '../../common/sealing.ts';
 import type { Member } from '../../common/member.ts';
 import { KEYS_TAG } from '../../common/reserved-tags.ts';
+import type { WarningCode } from '../../common/warning-code.ts';
 import type { Transport } from '../../transport/transport.ts';
 import { SealedTransport } from '../../transport/sealing/sealed-transport.ts';
 import {
@@ -187,7 +188,7 @@ export class Keys {
 
   /** Logs a warning unless it repeats the last one, because the file is read every few seconds. */
   #warn(
-    code: string,
+    code: WarningCode,
     node: KeyedNode,
     subject: string,
     details: Readonly<Record<string, string>>,

@@ -1,0 +1,60 @@
+import type { ErrorCode } from './errors.ts';
+
+/** The warnings that have a sentence in `node/warning-text.ts`. */
+export type WordedWarning =
+  | 'address-mismatch'
+  | 'blocked-too-long'
+  | 'clock-rate'
+  | 'clock-wrong'
+  | 'config-mismatch'
+  | 'deprecated'
+  | 'discovery-unavailable'
+  | 'disk-stalled'
+  | 'doubtful-argument'
+  | 'events-dropped'
+  | 'foreign-cluster'
+  | 'foreign-voters'
+  | 'interface-not-ready'
+  | 'item-refused'
+  | 'items-failed'
+  | 'job-failed'
+  | 'job-outlives-lease'
+  | 'key-file'
+  | 'key-file-exposed'
+  | 'key-in-use'
+  | 'lease-not-released'
+  | 'limit'
+  | 'log-dropped'
+  | 'name-conflict'
+  | 'names-limit'
+  | 'no-companion'
+  | 'no-key'
+  | 'no-program'
+  | 'no-quorum'
+  | 'no-socket'
+  | 'no-voters'
+  | 'not-kept'
+  | 'nothing-received'
+  | 'one-way-link'
+  | 'other-version'
+  | 'plain-peer'
+  | 'record-doubtful'
+  | 'record-evicted'
+  | 'record-replaced'
+  | 'records-full'
+  | 'run-skipped'
+  | 'save-waits'
+  | 'sealed-peer'
+  | 'silent-seeds'
+  | 'slow-host'
+  | 'slow-network'
+  | 'state-dir-exposed'
+  | 'unhealthy-leader'
+  | 'unknown-key'
+  | 'unsealed';
+
+/**
+ * What a warning is about. Users test these codes, so never rename one. A node that its cluster
+ * dismisses warns with the code of that error. `docs/troubleshooting.md` explains each.
+ */
+export type WarningCode = WordedWarning | ErrorCode;
