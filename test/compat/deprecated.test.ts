@@ -147,6 +147,30 @@ describe('onSilence', () => {
   });
 });
 
+it('the event `elect` tells the next leader so while the present one still leads', async () => {
+  const { world, a, b, c } = await threeVoters();
+  const seen = [];
+  for (const node of [a, b, c])
+    node.on('elect', ({ next, withinMs }) => void seen.push([node.name, next, withinMs]));
+  void a.lead('job', () => {});
+  await world.run(2_000);
+  void b.lead('job', () => {});
+  await world.run(1_000);
+  expect(seen.splice(0)).toEqual([['b', true, 600]]);
+
+  void c.lead('job', () => {}, { priority: 5 });
+  await world.run(1_000);
+  expect(seen.splice(0).sort((x, y) => x[0].localeCompare(y[0]))).toEqual([
+    ['b', false, 0],
+    ['c', true, 600],
+  ]);
+
+  world.kill('a');
+  await world.run(2_000);
+  expect(world.leader('job')).toBe('c');
+  expect(seen).toEqual([['b', true, 600]]);
+});
+
 describe('a scenario file of 0.1', () => {
   const former = {
     name: 'former',
