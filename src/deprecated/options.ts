@@ -20,7 +20,7 @@ export interface DeprecatedOptions {
 }
 
 export interface DeprecatedCampaignOptions {
-  /** @deprecated Has no effect. Use `priority` for an order, or `maxTenureMs` to take turns. */
+  /** @deprecated Has no effect: among equal priorities, the longest wait goes first anyway. */
   readonly fair?: boolean;
 }
 
