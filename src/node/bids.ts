@@ -1,5 +1,6 @@
 import { type Now, us } from '../common/clocks.ts';
 import type { PartLostReason } from '../election/per-partition/part-claim.ts';
+import { VOTERS } from '../election/reconfiguration/configuration.ts';
 import type { CandidateOptions } from '../options/election-options.ts';
 import type { TenureHandlers } from './dispatch.ts';
 import type { NodeDriver } from './driver.ts';
@@ -134,9 +135,11 @@ export class Bids {
 
   /** The leases are not released, because a job may still act on the time that it has read. */
   #giveUp(now: Now): void {
-    const { election, partition, dispatch } = this.#driver;
+    const { election, partition } = this.#driver;
     for (const name of this.#wanted.keys()) election.withdraw(name);
-    for (const name of dispatch.announced.keys()) election.letRunOut(name, 'blocked', now);
+    // Also a name that was won in this very step, and one whose campaign was given up too late.
+    for (const name of election.names)
+      if (name !== VOTERS) election.letRunOut(name, 'blocked', now);
     for (const name of this.#wantedInPart.keys()) partition.release(name, 'blocked', now);
   }
 
