@@ -92,7 +92,7 @@ describe('the documents', () => {
         ([, name]) => name!,
       );
     };
-    const internal = ['constructor', 'open', 'join', 'halt', 'knownLeader'];
+    const internal = ['constructor', 'open', 'join', 'halt', 'knownLeader', 'local', 'driver'];
     const names = {
       options: members('src/options/options.ts', 'NodeOptions'),
       events: members('src/node/events.ts', 'NodeEvents'),
