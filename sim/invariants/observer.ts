@@ -2,7 +2,7 @@ import type { Address } from '../../src/common/address.ts';
 import type { ElectionChange } from '../../src/election/host.ts';
 import type { MembershipChange } from '../../src/membership/host.ts';
 import type { PartChange } from '../../src/election/per-partition/part-claim.ts';
-import type { Plan } from '../plan/plan.ts';
+import { type Plan, lockNamesOf } from '../plan/plan.ts';
 import { partUs, timingOf } from '../plan/timings.ts';
 import type { Machine, Process } from '../world/machine.ts';
 import { type CloseCall, LeaseCheck } from './leases.ts';
@@ -11,7 +11,8 @@ import { ConfigurationCheck } from './configuration.ts';
 import { FencingCheck } from './fencing.ts';
 import { PartCheck } from './parts.ts';
 import { NotificationCheck } from './notifications.ts';
-import { RecordCheck } from './records.ts';
+import { PromiseCheck } from './promises.ts';
+import { type Losses, RecordCheck } from './records.ts';
 import { Vacancies } from './vacancies.ts';
 import { ViewCheck } from './member-views.ts';
 import { Violations, placeOf } from './invariants.ts';
@@ -31,6 +32,7 @@ interface Watched {
   readonly leases: LeaseCheck;
   readonly vacancies: Vacancies;
   readonly fencing: FencingCheck;
+  readonly promises: PromiseCheck;
   readonly record: RecordCheck;
 }
 
@@ -43,6 +45,11 @@ export class Observer {
   readonly violations = new Violations();
   readonly #plan: Plan;
   readonly #elections: ReadonlyMap<string, Watched>;
+  /** The plan's elections, and the names of its locks. */
+  readonly #names: ReadonlyMap<string, Watched>;
+  /** The locks that each process has led since it was last checked. Others need no check. */
+  readonly #locks = new WeakMap<Process, Map<string, Watched>>();
+  readonly #losses: Losses = { count: 0, mayEvict: false };
   readonly #views: ViewCheck;
   readonly #notifications: NotificationCheck;
   readonly #parts: readonly PartCheck[];
@@ -61,17 +68,19 @@ export class Observer {
       (name) => new PartCheck(name, partUs(plan), this.violations),
     );
     this.#electorate = new ConfigurationCheck(this.violations);
-    this.#elections = new Map(
-      plan.elections.map((name) => [
-        name,
-        {
-          leases: new LeaseCheck(name, this.violations),
-          vacancies: new Vacancies(),
-          fencing: new FencingCheck(name, this.violations),
-          record: new RecordCheck(name, this.violations),
-        },
-      ]),
-    );
+    const { driftPpm } = timingOf(plan.timing).election;
+    const watch = (name: string): [string, Watched] => [
+      name,
+      {
+        leases: new LeaseCheck(name, this.violations),
+        vacancies: new Vacancies(),
+        fencing: new FencingCheck(name, this.violations),
+        promises: new PromiseCheck(name, driftPpm, this.violations),
+        record: new RecordCheck(name, this.violations, this.#losses),
+      },
+    ];
+    this.#elections = new Map(plan.elections.map(watch));
+    this.#names = new Map([...this.#elections, ...lockNamesOf(plan).map(watch)]);
     this.#wallsDisagree =
       plan.nodes.some(
         ({ wallMs, wallDrifts, ratePpm }) =>
@@ -115,7 +124,7 @@ export class Observer {
   }
 
   recordOf(election: string): RecordCheck {
-    return this.#elections.get(election)!.record;
+    return this.#names.get(election)!.record;
   }
 
   /** Records where an instance is reached from now on. It may advertise another address. */
@@ -130,20 +139,25 @@ export class Observer {
       process.claimed = membership.self;
       this.#views.own(process.claimed);
     }
-    const leaseEndUs = (election: string): number =>
-      process.clock.when(held.leaseEndUs(election), nowUs);
-    for (const [election, { leases, fencing }] of this.#elections) {
-      const term = held.termOf(election);
-      const endUs = term === 0 ? -Infinity : canAct ? leaseEndUs(election) : Infinity;
-      leases.check(machine.name, process.boot, term, endUs, canAct, nowUs);
-      if (term > 0 && canAct && endUs > nowUs) fencing.write(machine.name, term, nowUs);
+    for (const [name, watched] of this.#elections)
+      checkLease(name, watched, machine, process, canAct, nowUs);
+    const locks = this.#names.size > this.#elections.size ? this.#locks.get(process) : undefined;
+    if (locks === undefined) return;
+    for (const [name, watched] of locks) {
+      checkLease(name, watched, machine, process, canAct, nowUs);
+      if (held.termOf(name) === 0) locks.delete(name);
     }
+  }
+
+  /** The application reports that its job of that tenure has ended. */
+  jobEnded(process: Process, election: string, term: number): void {
+    this.#names.get(election)?.promises.released(process, term);
   }
 
   /** Starts anew for a new process. */
   started(node: string): void {
     this.#views.started(node);
-    this.#notifications.started(node, this.#elections.keys());
+    this.#notifications.started(node, this.#names.keys());
   }
 
   /**
@@ -195,14 +209,12 @@ export class Observer {
   ): void {
     const { name } = machine;
     if (change.type === 'terms-from-clock' && this.#wallsDisagree) {
-      for (const { leases, fencing } of this.#elections.values()) {
+      for (const { leases, fencing } of this.#names.values()) {
         leases.termOrderRestsOnClocks = true;
         fencing.reset();
       }
     }
-    const isForced = change.type === 'voters' && change.configuration.before === null;
-    if (isForced || change.type === 'terms-from-clock')
-      for (const { record } of this.#elections.values()) record.forget();
+    this.#countLosses(machine, change);
     if (change.type === 'elected' || change.type === 'lost') {
       const notified = {
         node: name,
@@ -214,12 +226,15 @@ export class Observer {
       const vacancies = this.#elections.get(change.name)?.vacancies;
       if (change.type === 'elected') {
         vacancies?.began(name, nowUs);
-        this.#elections.get(change.name)?.record.elected(change.term);
-      } else vacancies?.ended(name, nowUs);
+        this.#elected(process, change.name, change.term);
+      } else {
+        vacancies?.ended(name, nowUs);
+        this.#names.get(change.name)?.promises.lost(process, change.term);
+      }
       this.#notifications.onChange(
         notified,
         change,
-        this.#elections.get(change.name)?.leases.termOrderRestsOnClocks ?? false,
+        this.#names.get(change.name)?.leases.termOrderRestsOnClocks ?? false,
         nowUs,
       );
     }
@@ -235,7 +250,7 @@ export class Observer {
   crashed({ name: node, member }: Machine, boot: number, nowUs: number): void {
     for (const part of this.#parts) part.crashed(node);
     this.#views.ended(member, boot);
-    for (const { leases } of this.#elections.values()) leases.crashed(node, nowUs);
+    for (const { leases } of this.#names.values()) leases.crashed(node, nowUs);
     this.stopped(node, nowUs);
   }
 
@@ -263,9 +278,46 @@ export class Observer {
     for (const part of this.#parts) part.check(machines, isCut, nowUs);
   }
 
+  #elected(process: Process, name: string, term: number): void {
+    const watched = this.#names.get(name);
+    watched?.record.elected(term);
+    if (watched === undefined || this.#elections.has(name)) return;
+    this.#locks.set(process, (this.#locks.get(process) ?? new Map()).set(name, watched));
+  }
+
+  /**
+   * Counts what may lose a saved value by docs/guarantees.md. A voter that has kept its disk is not
+   * excused if it goes on with too few answers: it still has all that it ever confirmed.
+   */
+  #countLosses(machine: Machine, change: MembershipChange | ElectionChange): void {
+    const losses = this.#losses;
+    if (change.type === 'terms-from-clock' && !machine.hasStateDir(this.#plan)) losses.count += 1;
+    else if (change.type === 'voters' && change.configuration.epoch > 0) losses.count += 1;
+    else if (change.type === 'warning' && change.code === 'record-evicted') losses.mayEvict = true;
+  }
+
   #sum(of: (leases: LeaseCheck) => number): number {
     let sum = 0;
     for (const { leases } of this.#elections.values()) sum += of(leases);
     return sum;
   }
+}
+
+function checkLease(
+  name: string,
+  { leases, fencing, promises }: Watched,
+  machine: Machine,
+  process: Process,
+  canAct: boolean,
+  nowUs: number,
+): void {
+  const { election } = process.node;
+  const term = election.termOf(name);
+  if (term === 0) return leases.check(machine.name, process.boot, 0, -Infinity, canAct, nowUs);
+  const leaseEndUs = election.leaseEndUs(name);
+  const endUs = canAct ? process.clock.when(leaseEndUs, nowUs) : Infinity;
+  leases.check(machine.name, process.boot, term, endUs, canAct, nowUs);
+  if (!canAct || endUs <= nowUs) return;
+  fencing.write(machine.name, term, nowUs);
+  promises.asked(machine.name, process, term, leaseEndUs, nowUs);
 }

@@ -1,58 +1,114 @@
 import type { Violations } from './invariants.ts';
 
+/** A leader's attempt to change or confirm the record of a name. */
+export interface Attempt {
+  /** Counts the attempts for one name. A saved value is the number of its attempt. */
+  readonly number: number;
+  /** Null: the record is deleted, or was found empty. */
+  readonly value: number | null;
+  /** `Losses.count` when the attempt began. */
+  readonly losses: number;
+}
+
+/** The events after which docs/guarantees.md allows that a value is lost, if the reader is told. */
+export interface Losses {
+  /** How often a voter without a disk went on without a quorum, or voters were forced. */
+  count: number;
+  /** Whether a voter has had more records than it keeps. */
+  mayEvict: boolean;
+}
+
 /**
- * Checks which value a new leader finds. It is the value that was saved or found last, or one that
- * a leader tried to save after that (safety.S12). Values are numbers that count up; 0: nothing was
- * ever saved.
+ * Checks the promise of `save()` for one name. A leader finds the value that was acknowledged or
+ * read last, or one that a leader tried to save or delete after that (safety.S12). If it finds
+ * anything else, it must be told, and one of the {@link Losses} must be the reason (safety.S14).
  */
 export class RecordCheck {
   readonly #election: string;
   readonly #violations: Violations;
+  readonly #losses: Readonly<Losses>;
   #attempts = 0;
-  #last = 0;
-  /** Of the values up to this one, only `#last` may still be found. */
-  #settled = 0;
+  #last: Attempt = { number: 0, value: null, losses: 0 };
+  /** The values of later attempts. Each may have reached a voter. */
+  #open: Attempt[] = [];
+  /** A value is gone, and no leader has saved one since. */
+  #isLost = false;
   #highestTerm = 0;
   #isInOrder = true;
+  /** `#last` was confirmed under a term that had fallen. */
+  #isOutranked = false;
 
-  constructor(election: string, violations: Violations) {
+  constructor(election: string, violations: Violations, losses: Readonly<Losses>) {
     this.#election = election;
     this.#violations = violations;
+    this.#losses = losses;
   }
 
   /**
-   * If terms have fallen, a record of an earlier leader with a higher term may still turn up, and it
-   * counts as the later one (A12 in docs/assumptions.md). So this leader's records may be lost.
+   * Terms fall only as docs/guarantees.md describes; safety.S3 sees to that. A record of an earlier
+   * leader with a higher term may then turn up, and counts as the later one.
    */
   elected(term: number): void {
     this.#isInOrder = term > this.#highestTerm;
     this.#highestTerm = Math.max(this.#highestTerm, term);
   }
 
-  /** A leader tries to save a value. @returns That value. */
-  begin(): number {
-    return (this.#attempts += 1);
+  /** A leader begins to save the value that this returns, or to delete the record. */
+  begin(isDeletion: boolean): Attempt {
+    const attempt = this.#attempt(isDeletion ? null : this.#attempts + 1);
+    this.#open.push(attempt);
+    return attempt;
   }
 
-  /** A majority of the voters has confirmed `value`. */
-  saved(value: number): void {
-    this.#last = value;
-    this.#settled = this.#isInOrder ? this.#attempts : -1;
+  /** A leader begins to read. It shows `value` to the application once a quorum has confirmed it. */
+  beginRead(value: number | null): Attempt {
+    return this.#attempt(value);
   }
 
-  found(node: string, value: number, nowUs: number): void {
-    this.#violations.check(
-      'safety.S12',
-      value === this.#last || value > this.#settled,
-      nowUs,
-      () =>
-        `${node} finds the value ${value} for '${this.#election}', but the last one was ${this.#last}`,
-    );
-    this.saved(value);
+  /** A quorum has confirmed a save or a deletion. */
+  saved(attempt: Attempt): void {
+    this.#isLost = false;
+    this.#settle(attempt);
   }
 
-  /** Too few voters remember what was saved (restart.R3, config.F1), so anything may be found. */
-  forget(): void {
-    this.#settled = -1;
+  /** A quorum has confirmed a read. */
+  found(node: string, read: Attempt, isDoubtful: boolean, nowUs: number): void {
+    const isLater = this.#open.some(({ value }) => value === read.value);
+    const isRight = isLater || read.value === this.#last.value;
+    const finds = `${node} finds ${wordsFor(read.value)} for '${this.#election}'`;
+    const last = `the last one was ${wordsFor(this.#last.value)}`;
+    if (isLater) this.#isLost = false;
+    if (!this.#isOutranked) {
+      this.#violations.check('safety.S12', isDoubtful || (isRight && !this.#isLost), nowUs, () =>
+        isRight
+          ? `${finds}, and is not told that a value was lost before`
+          : `${finds}, but ${last}, and it is not told that a value may be lost`,
+      );
+      const { count, mayEvict } = this.#losses;
+      const hasReason = count > this.#last.losses || (mayEvict && read.value === null);
+      if (isDoubtful)
+        this.#violations.check(
+          'safety.S14',
+          isRight || hasReason,
+          nowUs,
+          () => `${finds}, but ${last}, and nothing has happened that allows a value to be lost`,
+        );
+      this.#isLost ||= !isRight;
+    }
+    this.#settle(read);
+  }
+
+  #attempt(value: number | null): Attempt {
+    this.#attempts += 1;
+    return { number: this.#attempts, value, losses: this.#losses.count };
+  }
+
+  #settle(attempt: Attempt): void {
+    this.#last = attempt;
+    this.#open = this.#open.filter(({ number }) => number > attempt.number);
+    this.#isOutranked = !this.#isInOrder;
+    if (this.#isOutranked) this.#isLost = false;
   }
 }
+
+const wordsFor = (value: number | null): string => (value === null ? 'no value' : `value ${value}`);

@@ -34,6 +34,11 @@ export const Part = {
   noStateDirs: 80,
   saves: 81,
   replacesVoters: 82,
+  diskLatency: 200,
+  records: 201,
+  queues: 202,
+  /** The first number of a range: `sickMachinesOf` adds the index of each fault. */
+  sickSteps: 210,
 } as const;
 
 /**

@@ -10,6 +10,7 @@ import {
   type TimingName,
 } from './plan.ts';
 import { type Extra, FEATURES, type Feature, HALF, MS, Part } from './features.ts';
+import { sickMachinesOf } from './sick-machines.ts';
 import { stepsOf } from './steps.ts';
 import { convergenceUs, timingOf } from './timings.ts';
 
@@ -86,6 +87,19 @@ export function planOf(seed: number, wanted: Wanted = {}): Plan {
   if (mayReplace && new Dice(seed, Part.replacesVoters).chance(HALF))
     extras.add('voter-replacement');
   if (new Dice(seed, Part.moves).chance(HALF / 4)) extras.add('moves');
+  const queues = new Dice(seed, Part.queues).chance(HALF);
+  const hasWallSteps = present.has('wall-steps');
+  const sick = sickMachinesOf(seed, {
+    nodes,
+    voters,
+    stateDirs,
+    leaseUs,
+    calmUs,
+    hasWallSteps,
+    elections: elections.length,
+  });
+  const scale = { leaseUs, driftPpm, calmUs, elections };
+  const steps = stepsOf(seed, nodes, voters, new Set([...present, ...extras]), scale);
   const plan: Omit<Plan, 'endUs'> = {
     seed,
     timing,
@@ -104,12 +118,9 @@ export function planOf(seed: number, wanted: Wanted = {}): Plan {
     ...(extras.has('voter-replacement') ? { replacesVoters: true } : {}),
     noise: noiseOf(seed, present, leaseUs),
     application: applicationOf(seed, present, leaseUs),
-    steps: stepsOf(seed, nodes, voters, new Set([...present, ...extras]), {
-      leaseUs,
-      driftPpm,
-      calmUs,
-      elections,
-    }),
+    steps: [...steps, ...sick.steps].sort((a, b) => a.atUs - b.atUs),
+    ...sick.options,
+    ...(queues ? { queues } : {}),
     ...(stateDirs ? { stateDirs: true } : {}),
     ...more,
     ...(turns === null ? {} : { turns }),
@@ -122,6 +133,8 @@ export function planOf(seed: number, wanted: Wanted = {}): Plan {
       ...(turns === null ? [] : [turns.preemptAfterUs === undefined ? 'rotation' : 'turns']),
       ...MORE.filter(([, isIn]) => isIn(more)).map(([name]) => name),
       ...extras,
+      ...sick.features,
+      ...(queues ? ['queues'] : []),
     ],
   };
   const { viewUs, leaderUs } = convergenceUs({ ...plan, endUs: 0 });

@@ -253,6 +253,13 @@ export interface Plan extends DeprecatedPlan {
   readonly replacesVoters?: boolean;
   /** Whether leaders save values for each other. */
   readonly saves?: boolean;
+  /**
+   * All nodes take short locks on so many further names, and read, save and delete their records.
+   * With `limit`, voters keep only so many names and values.
+   */
+  readonly records?: { readonly names: number; readonly limit?: number };
+  /** Whether candidates of equal priority queue by the age of their bids. Default: by a hash. */
+  readonly queues?: boolean;
   /** Whether each node finds itself among its seeds, at an address that it does not advertise. */
   readonly ownSeeds?: boolean;
   /**
@@ -294,11 +301,19 @@ export const ELECTIONS = [
 /** How candidates of equal priority are ordered. */
 export interface Order {
   readonly group?: string;
+  readonly ranking?: 'age' | 'hash';
 }
 
-export function orderOf({ order, elections }: Plan, election: string): Order {
+export function orderOf({ order, elections, queues }: Plan, election: string): Order {
   const { groups = 0 } = order ?? {};
-  return groups > 0 ? { group: `group-${elections.indexOf(election) % groups}` } : {};
+  const index = elections.indexOf(election);
+  if (groups > 0 && index >= 0) return { group: `group-${index % groups}` };
+  return queues === true ? { ranking: 'age' } : {};
+}
+
+/** The names of `Plan.records`. */
+export function lockNamesOf({ records }: Plan): readonly string[] {
+  return Array.from({ length: records?.names ?? 0 }, (_, i) => `lock-${i + 1}`);
 }
 
 /** The names in `Plan.parts`, in plans that have any. */

@@ -39,6 +39,7 @@ export function electionConfigOf(plan: Plan, life: number): ElectionConfig {
     // option, as from an operator.
     previousLeaseUs: stateDirs ? 0 : (earlierGrantUs ?? 0),
     isDurable: stateDirs,
+    ...(plan.records?.limit !== undefined && { namesMax: plan.records.limit }),
     drainTimeoutUs: 2 * election.leaseUs,
   };
 }

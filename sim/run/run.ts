@@ -7,6 +7,7 @@ import type { Plan } from '../plan/plan.ts';
 import { convergenceUs, partUs } from '../plan/timings.ts';
 import { checkOtherVoters } from './other-voters.ts';
 import { checkCore, checkDisaster, checkShortPause, checkSteady } from './phases.ts';
+import { auditRecords, checkLocksEnd, checkSickDisks } from './record-phases.ts';
 import type { Convergence, RunResult } from './run-result.ts';
 import { type MessagePath, messagePathOf, throughCodec } from './transports.ts';
 import { clusterNode } from '../world/cluster-node.ts';
@@ -51,15 +52,18 @@ export function runPlan(plan: Plan, options: RunOptions = {}): RunResult {
   if ((plan.parts ?? []).length > 0 && views.us !== null)
     world.run(plan.calmUs + partUs(plan) + PARTS_MARGIN_US, broken);
   if (!broken() && views.us !== null && leaders.us !== null) {
-    checkSteady(world, observer);
+    checkLocksEnd(world);
+    if (!broken()) checkSteady(world, observer);
     if ((plan.expect ?? []).length === 0) {
       // Scenarios with expectations ask their own question, and these phases would be part of the
       // answer.
+      if (!broken()) checkSickDisks(world);
       if (!broken()) checkShortPause(world, observer);
       if (!broken()) checkOtherVoters(world, observer);
       if (!broken()) checkCore(world, observer);
       if (!broken() && world.marks.of('core-alone') === 0) checkDisaster(world, observer);
     }
+    if (!broken()) auditRecords(world);
   }
   observer.finish(world.machines, world.nowUs);
   const missed = broken() ? [] : missedBy(plan, world, observer);

@@ -191,6 +191,8 @@ export function scenarioOfPlan(plan: Plan, name: string, question: string): Scen
     ...(plan.disaster === true ? { disaster: true } : {}),
     ...(plan.ownSeeds === true ? { ownSeeds: true } : {}),
     ...(plan.saves === true ? { saves: true } : {}),
+    ...(plan.records === undefined ? {} : { records: { ...plan.records } }),
+    ...(plan.queues === true ? { queues: true } : {}),
     ...(plan.replacesVoters === true ? { replacesVoters: true } : {}),
     ...(plan.otherVoters === true ? { otherVoters: true } : {}),
     lyingView: plan.lyingView,

@@ -321,6 +321,13 @@ export const scenarioSchema = v.pipe(
       'each node finds itself among its seeds, at an address that it does not claim',
     ),
     saves: described(no, 'leaders save values for the next leader'),
+    records: v.optional(
+      described(
+        allOf({ names: between(1, 10_000), limit: v.optional(atLeast(16)) }),
+        'all nodes read, save and delete values under short locks on so many names; voters keep at most `limit`',
+      ),
+    ),
+    queues: described(no, 'candidates of equal priority queue by the age of their bids'),
     replacesVoters: described(
       no,
       'the cluster replaces dead voters by itself; needs stateDirs on all nodes',

@@ -76,6 +76,15 @@ export function planOfScenario(json: unknown, seed?: number): Named {
     ...(s.disaster ? { disaster: true } : {}),
     ...(s.ownSeeds ? { ownSeeds: true } : {}),
     ...(s.saves ? { saves: true } : {}),
+    ...(s.records === undefined
+      ? {}
+      : {
+          records: {
+            names: s.records.names,
+            ...(s.records.limit === undefined ? {} : { limit: s.records.limit }),
+          },
+        }),
+    ...(s.queues ? { queues: true } : {}),
     ...(s.replacesVoters ? { replacesVoters: true } : {}),
     ...(s.otherVoters ? { otherVoters: true } : {}),
     lyingView: s.lyingView,

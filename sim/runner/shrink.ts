@@ -101,6 +101,9 @@ function simplifications(plan: Plan): ((plan: Plan) => Plan)[] {
     (p) => ({ ...p, silentHosts: false }),
     ({ diskUs: _, ...p }) => p,
     ({ ownSeeds: _, ...p }) => p,
+    ({ queues: _, ...p }) => p,
+    ({ records: _, ...p }) => p,
+    withFewerRecords,
     ({ saves: _, ...p }) => p,
     ({ replacesVoters: _, ...p }) => p,
     (p) => ({ ...p, nodes: p.nodes.map(({ hasWrongAddress: _, ...node }) => node) }),
@@ -113,6 +116,13 @@ function simplifications(plan: Plan): ((plan: Plan) => Plan)[] {
     (p) => ({ ...p, nodes: p.nodes.map((node) => ({ ...node, priority: 0 })) }),
     (p) => ({ ...p, nodes: p.nodes.map((node, i) => ({ ...node, startUs: i * 1_000 })) }),
   ];
+}
+
+function withFewerRecords(plan: Plan): Plan {
+  const { records } = plan;
+  return records === undefined
+    ? plan
+    : { ...plan, records: { ...records, names: Math.ceil(records.names / 2) } };
 }
 
 function needsStateDirs({ steps, disaster = false, handOn = false }: Plan): boolean {

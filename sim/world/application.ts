@@ -31,12 +31,12 @@ export class Application implements ApplicationPort {
   }
 
   onChange(machine: Machine, process: Process, change: MembershipChange | ElectionChange): void {
-    const { marks, plan } = this.#world;
+    const { marks, plan, records } = this.#world;
+    if (records.onChange(machine, process, change)) return;
     switch (change.type) {
       case 'elected':
         marks.hit('elected');
         this.#watchStepDown(machine, process, change.name);
-        if (plan.saves === true) this.#useRecord(machine, process, change.name, change.term);
         break;
       case 'lost':
         marks.hit(`lost-${change.reason}`);
@@ -50,10 +50,7 @@ export class Application implements ApplicationPort {
           plan.application.standMaxUs === 0 || this.#world.isCalm
             ? 0
             : draw % plan.application.standMaxUs;
-        this.#later(machine, process, delayUs, () => {
-          if (!process.isLeaving)
-            process.node.campaign(change.name, machine.plan.priority, orderOf(plan, change.name));
-        });
+        this.#campaignLater(machine, process, change.name, delayUs);
         break;
       }
       case 'terms-from-clock':
@@ -75,6 +72,11 @@ export class Application implements ApplicationPort {
         this.#world.after(0, () => machine.process === process && this.#world.crash(machine));
         break;
       case 'refused':
+        if ('name' in change) {
+          marks.hit('names-full');
+          this.#campaignLater(machine, process, change.name, START_AGAIN_US);
+          break;
+        }
         marks.hit('refused');
         this.#startAgain(machine, process);
         break;
@@ -87,6 +89,15 @@ export class Application implements ApplicationPort {
         break;
       default:
     }
+  }
+
+  #campaignLater(machine: Machine, process: Process, name: string, delayUs: number): void {
+    const world = this.#world;
+    world.later(machine, process, delayUs, () => {
+      if (process.isLeaving) return;
+      if (!process.node.campaign(name, machine.plan.priority, orderOf(world.plan, name)))
+        this.#campaignLater(machine, process, name, START_AGAIN_US);
+    });
   }
 
   /** Whether another process has the same name, or leases may still depend on its votes. */
@@ -112,7 +123,7 @@ export class Application implements ApplicationPort {
   onPartChange(machine: Machine, process: Process, change: PartChange): void {
     if (change.type !== 'lost' || process.isLeaving) return;
     const { plan } = this.#world;
-    this.#later(machine, process, 0, () =>
+    this.#world.later(machine, process, 0, () =>
       process.node.campaignInPart(change.claim.name, machine.plan.priority, stableAfterMs(plan)),
     );
   }
@@ -136,46 +147,6 @@ export class Application implements ApplicationPort {
     stepDown.end = this.#stepDown(machine, process, election, stepDown.policy);
   }
 
-  /** Loads what the last leader has saved, then saves one value after the other. */
-  #useRecord(machine: Machine, process: Process, election: string, term: number): void {
-    const world = this.#world;
-    const { node } = process;
-    const { leaseUs, renewUs } = timingOf(world.plan.timing).election;
-    const record = world.observer.recordOf(election);
-    const step = (act: () => void) => (): void => {
-      node.catchUp(); // first ends a lease that has run out
-      if (node.election.termOf(election) === term) act();
-    };
-    const wait = (version: number, confirmed: () => void): void =>
-      this.#later(
-        machine,
-        process,
-        renewUs / 4,
-        step(() =>
-          node.election.isSaved(election, version) ? confirmed() : wait(version, confirmed),
-        ),
-      );
-    const save = (): void => {
-      if (world.isCalm) return;
-      const value = record.begin();
-      const { version } = node.save(election, Uint8Array.of(value >> 8, value));
-      wait(version, () => {
-        record.saved(value);
-        world.marks.hit('record-saved');
-        this.#later(machine, process, this.#draw(machine) % leaseUs, step(save));
-      });
-    };
-    const load = (): void => {
-      const { version, value } = node.load(election);
-      wait(version, () => {
-        record.found(machine.name, value === null ? 0 : (value[0]! << 8) + value[1]!, world.nowUs);
-        world.marks.hit('record-found');
-        save();
-      });
-    };
-    this.#later(machine, process, 0, step(load));
-  }
-
   /**
    * Checks the policy once per renewal time, as `lead` does.
    *
@@ -193,10 +164,10 @@ export class Application implements ApplicationPort {
     const check = (): void => {
       if (isOver) return;
       const verdict = policy.check(() => process.node.successor(election), nowMs());
-      if (verdict === null) this.#later(machine, process, renewUs, check);
+      if (verdict === null) this.#world.later(machine, process, renewUs, check);
       else if (!this.#world.isCalm) process.node.resign(election, verdict.reason, verdict.to);
     };
-    this.#later(machine, process, renewUs, check);
+    this.#world.later(machine, process, renewUs, check);
     return () => void (isOver = true);
   }
 
@@ -223,24 +194,12 @@ export class Application implements ApplicationPort {
     { name, term }: { readonly name: string; readonly term: number },
   ): void {
     const endJob = (): void => this.#world.jobEnded(process, name, term);
-    if (process.isLeaving) return this.#later(machine, process, 0, endJob);
+    if (process.isLeaving) return this.#world.later(machine, process, 0, endJob);
     const { settleNowPpm, settleNeverPpm, settleMaxUs } = this.#world.plan.application;
     const draw = this.#draw(machine);
     if (chance(draw, settleNeverPpm)) return this.#world.marks.hit('job-outlives-lease');
     const now = chance(draw, settleNeverPpm + settleNowPpm) || settleMaxUs === 0;
-    this.#later(machine, process, now ? 0 : this.#draw(machine) % settleMaxUs, endJob);
-  }
-
-  /**
-   * Runs `act` later, if the same process still exists. A stopped process runs it when it resumes.
-   */
-  #later(machine: Machine, process: Process, delayUs: number, act: () => void): void {
-    const run = (): void => {
-      if (machine.process !== process) return;
-      if (machine.state === 'running') this.#world.enter(machine, act);
-      else process.deferred.push(run);
-    };
-    this.#world.after(delayUs, run);
+    this.#world.later(machine, process, now ? 0 : this.#draw(machine) % settleMaxUs, endJob);
   }
 
   #draw(machine: Machine): number {

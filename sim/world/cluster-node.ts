@@ -63,8 +63,8 @@ export function simulatedNode(driver: NodeDriver, setup: NodeSetup): SimulatedNo
     },
     join: (seeds) => driver.join(seeds),
     catchUp: () => driver.run(() => {}),
-    campaign: (name, priority, { group = '' }) =>
-      void driver.run(() => driver.election.campaign(name, priority, group)),
+    campaign: (name, priority, { group = '', ranking }) =>
+      driver.run(() => driver.election.campaign(name, priority, group, ranking)) === true,
     watch: (name) => void driver.run(() => driver.election.watch(name)),
     campaignInPart: (name, priority, stableAfterMs) =>
       driver.run((now) => driver.partition.campaign(name, priority, us(stableAfterMs), now)),

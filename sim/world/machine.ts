@@ -122,6 +122,10 @@ export class Machine {
     };
   }
 
+  hasStateDir({ stateDirs }: Plan): boolean {
+    return stateDirs === true && this.ownVoters === null && this.plan.hasNoStateDir !== true;
+  }
+
   /** Whether leases may depend on the votes of the last process here. */
   isTrusted(plan: Plan, nowUs: number): boolean {
     return this.process !== null || nowUs - this.downSinceUs < 2 * longestLeaseUs(plan);

@@ -39,7 +39,8 @@ export interface SimulatedNode {
   join(seeds: readonly Address[]): void;
   /** Runs overdue timers, as each of the other methods does first. */
   catchUp(): void;
-  campaign(election: string, priority: number, order: Order): void;
+  /** @returns False if the node has too many names. */
+  campaign(election: string, priority: number, order: Order): boolean;
   /** Follows who leads, without becoming a candidate. */
   watch(election: string): void;
   /** Becomes a candidate for the leadership of its part. */
@@ -54,7 +55,8 @@ export interface SimulatedNode {
    * The value that earlier leaders saved. It counts once a majority of the voters has confirmed it.
    */
   load(election: string): SavedRecord;
-  save(election: string, value: Uint8Array): SavedRecord;
+  /** @param value Null deletes the record. */
+  save(election: string, value: Uint8Array | null): SavedRecord;
   setPriority(election: string, priority: number): void;
   setTags(tags: Tags): void;
   /** Advertises another address. */

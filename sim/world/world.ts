@@ -12,7 +12,7 @@ import type { Observer } from '../invariants/observer.ts';
 import { EventQueue } from '../kernel/event-queue.ts';
 import { Domain, keyed } from '../kernel/keyed-random.ts';
 import type { Trace } from '../kernel/trace.ts';
-import { type Plan, isStill, orderOf } from '../plan/plan.ts';
+import { type Plan, isStill, lockNamesOf, orderOf } from '../plan/plan.ts';
 import { membershipConfigOf, stableAfterMs } from '../plan/timings.ts';
 import type { MessagePath, Payload } from '../run/transports.ts';
 import { Addresses } from './addresses.ts';
@@ -28,6 +28,7 @@ import { Network } from './network.ts';
 import type { ApplicationPort } from './application-port.ts';
 import type { NodeFactory } from './node-interface.ts';
 import { describeChange, describePartition } from './describe.ts';
+import { RecordUsers } from './record-users.ts';
 import { Triggers } from './triggers.ts';
 import { VotersInForce } from './voters-in-force.ts';
 
@@ -54,6 +55,7 @@ export class World {
   /** Another computer, where a supervisor may start a process again; null if no step does that. */
   readonly spare: Machine | null = null;
   readonly network: Network;
+  readonly records: RecordUsers;
   readonly marks = new Marks();
   readonly trace: Trace;
   nowUs = 0;
@@ -95,6 +97,7 @@ export class World {
     this.#voters = new VotersInForce(plan, this.machines);
     this.#addresses = new Addresses(this.machines);
     this.network = new Network(plan.seed, this.machines.length, plan.noise);
+    this.records = new RecordUsers(this);
     this.#application = options.application?.(this) ?? new Application(this);
     this.#faults = new Faults(this);
     for (const machine of this.machines)
@@ -153,6 +156,16 @@ export class World {
     this.#queue.push(this.nowUs + delayUs, { kind: 'act', act });
   }
 
+  /** Runs a transition later, if the process still exists. A stopped one runs it when it resumes. */
+  later(machine: Machine, process: Process, delayUs: number, act: () => void): void {
+    const run = (): void => {
+      if (machine.process !== process) return;
+      if (machine.state === 'running') this.enter(machine, act);
+      else process.deferred.push(run);
+    };
+    this.after(delayUs, run);
+  }
+
   /** Starts a new instance on a machine without a process. */
   start(machine: Machine, newAddress: boolean): void {
     if (machine.process !== null || machine.isGone) return;
@@ -197,7 +210,7 @@ export class World {
           : machine.address,
       seeds: this.#addresses.seedsFor(machine, this.plan.ownSeeds === true),
       tags: {},
-      elections: this.plan.elections,
+      elections: [...this.plan.elections, ...lockNamesOf(this.plan)],
       replaceVoterAfterMs:
         this.plan.replacesVoters === true ? 4 * ms(machine.electionConfig(this.plan).leaseUs) : 0,
       votersWanted: this.plan.replacesVoters === true ? this.plan.voters : 0,
@@ -223,6 +236,7 @@ export class World {
     this.observer.started(machine.name);
     this.observer.reachedAt(machine.member, boot, machine.address);
     this.tell('start', machine, `${machine.name} starts at ${machine.address}`);
+    this.records.started(machine, process);
     this.enter(machine, () => process.node.begin());
     if (machine.plan.witness === true) {
       for (const election of this.plan.elections)
@@ -354,6 +368,7 @@ export class World {
 
   /** Reports that the application's job of that tenure has ended. */
   jobEnded(process: Process, election: string, term: number): void {
+    this.observer.jobEnded(process, election, term);
     process.node.jobEnded(election, term);
   }
 

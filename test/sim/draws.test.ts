@@ -29,6 +29,15 @@ const SELDOM: Readonly<Record<string, number>> = {
   saves: 0.6,
   'voter-replacement': 0.45,
   'other-voters': 0.2,
+  'disk-latency': 0.45,
+  'slow-disks': 0.35,
+  'stalled-disks': 0.35,
+  'failing-disks': 0.35,
+  'power-cuts': 0.35,
+  'late-networks': 0.3,
+  'clock-jumps': 0.3,
+  'many-records': 0.3,
+  evictions: 0.1,
 };
 
 describe('the plans of the seeds', () => {
@@ -42,7 +51,7 @@ describe('the plans of the seeds', () => {
       expect(count, feature).toBeLessThanOrEqual(share * SEEDS);
     }
     const others = [...counts].filter(([feature]) => !(feature in SELDOM));
-    expect(others).toHaveLength(40);
+    expect(others).toHaveLength(41);
     for (const [feature, count] of others)
       expect(Math.abs(count / SEEDS - 0.5), feature).toBeLessThan(0.1);
   });
@@ -74,6 +83,11 @@ describe('the plans of the seeds', () => {
         moves: steps.some((step) => step.do === 'move'),
         'own-seeds': plan.ownSeeds === true,
         saves: plan.saves === true,
+        queues: plan.queues === true,
+        'disk-latency': plan.diskUs !== undefined,
+        'slow-disks': steps.some((step) => step.do === 'disk-slow'),
+        'many-records': plan.records !== undefined,
+        evictions: plan.records?.limit !== undefined,
         'voter-replacement': plan.replacesVoters === true,
         'wrong-addresses': plan.nodes.some(({ hasWrongAddress }) => hasWrongAddress === true),
       };

@@ -4,8 +4,9 @@ import { FencingCheck } from '../../sim/invariants/fencing.ts';
 import { type InvariantId, Violations } from '../../sim/invariants/invariants.ts';
 import { type NotifiedProcess, NotificationCheck } from '../../sim/invariants/notifications.ts';
 import { PartCheck } from '../../sim/invariants/parts.ts';
-import { RecordCheck } from '../../sim/invariants/records.ts';
-import type { Machine } from '../../sim/world/machine.ts';
+import { PromiseCheck } from '../../sim/invariants/promises.ts';
+import { type Losses, RecordCheck } from '../../sim/invariants/records.ts';
+import type { Machine, Process } from '../../sim/world/machine.ts';
 import { namedVoters } from '../../src/election/reconfiguration/configuration.ts';
 import type { Claim, PartChange } from '../../src/election/per-partition/part-claim.ts';
 
@@ -100,42 +101,122 @@ describe('the check of safety.S8', () => {
   it('accepts terms that never fall', () => expect(writes(5, 5, 6)).toEqual([]));
 });
 
-describe('the check of saved records', () => {
-  /**
-   * Leaders try to save 1, 2 and 3, and only `confirmed` is confirmed. Later leaders find `found`.
-   */
-  const finds = (confirmed: number, ...found: readonly number[]): InvariantId[] =>
+describe('the check of saved values', () => {
+  type History = (it: {
+    /** Tries to save the next value, or with null to delete. The values are 1, 2, 3 … */
+    save: (isConfirmed?: boolean, isDeletion?: boolean) => void;
+    find: (value: number | null, isDoubtful?: boolean) => void;
+    losses: Losses;
+    check: RecordCheck;
+  }) => void;
+  const after = (history: History) =>
     breaks((violations) => {
-      const check = new RecordCheck('job', violations);
-      for (const value of [1, 2, 3]) {
-        check.begin();
-        if (value === confirmed) check.saved(value);
-      }
-      for (const value of found) check.found('a', value, 0);
+      const losses = { count: 0, mayEvict: false };
+      const check = new RecordCheck('job', violations, losses);
+      const save = (isConfirmed = true, isDeletion = false) => {
+        const attempt = check.begin(isDeletion);
+        if (isConfirmed) check.saved(attempt);
+      };
+      const find = (value: number | null, isDoubtful = false) =>
+        check.found('a', check.beginRead(value), isDoubtful, 0);
+      history({ save, find, losses, check });
     });
+  /** Values 1 and 2 are confirmed, 3 is not. */
+  const finds = (...found: readonly (number | null)[]) =>
+    after(({ save, find }) => {
+      for (const isConfirmed of [true, true, false]) save(isConfirmed);
+      for (const value of found) find(value);
+    });
+
   it('accepts the last saved value, and one that a leader tried to save after it', () => {
-    expect(finds(2, 2, 2)).toEqual([]);
-    expect(finds(2, 3, 3)).toEqual([]);
-    expect(finds(0, 0)).toEqual([]);
+    expect(finds(2, 2)).toEqual([]);
+    expect(finds(3, 3)).toEqual([]);
+    expect(after(({ find }) => find(null))).toEqual([]);
   });
-  it('reports safety.S12 for an older value, and for one that an earlier leader did not find', () => {
-    expect(finds(2, 1)).toEqual(['safety.S12']);
-    expect(finds(2, 0)).toEqual(['safety.S12']);
-    expect(finds(2, 2, 3)).toEqual(['safety.S12']);
+
+  it('reports an older value, none, and one that an earlier leader did not find', () => {
+    for (const found of [[1], [null], [2, 3], [3, 2]])
+      expect(finds(...found)).toEqual(['safety.S12']);
   });
+
+  it('reports a deleted value that comes back, unless the deletion was not confirmed', () => {
+    const deleted = (isConfirmed: boolean, value: number | null) =>
+      after(({ save, find }) => (save(), save(isConfirmed, true), find(value)));
+    expect([deleted(false, 1), deleted(false, null), deleted(true, null)].flat()).toEqual([]);
+    expect(deleted(true, 1)).toEqual(['safety.S12']);
+  });
+
+  it('accepts a loss only if the reader is told, and voters have forgotten since the save', () => {
+    const lost = (before: number, since: number, isDoubtful: boolean) =>
+      after(({ save, find, losses }) => {
+        losses.count += before;
+        save();
+        save();
+        losses.count += since;
+        find(1, isDoubtful);
+      });
+    expect(lost(0, 1, true)).toEqual([]);
+    expect(lost(0, 1, false)).toEqual(['safety.S12']);
+    expect(lost(1, 0, true)).toEqual(['safety.S14']);
+  });
+
+  it('accepts after an eviction that a value is gone, but no older one and no silence', () => {
+    const evicted = (...reads: readonly [number | null, boolean][]) =>
+      after(({ save, find, losses }) => {
+        save();
+        save();
+        losses.mayEvict = true;
+        for (const read of reads) find(...read);
+      });
+    expect(evicted([null, true], [null, true])).toEqual([]);
+    expect(evicted([1, true])).toEqual(['safety.S14']);
+    expect(evicted([null, true], [null, false])).toEqual(['safety.S12']);
+  });
+
   it('accepts that the records of a leader are lost whose term was not the highest', () => {
-    const found = (...terms: readonly number[]): readonly InvariantId[] =>
-      breaks((violations) => {
-        const check = new RecordCheck('job', violations);
+    const found = (...terms: readonly number[]) =>
+      after(({ save, find, check }) => {
         for (const term of terms) {
           check.elected(term);
-          check.saved(check.begin());
+          save();
         }
         check.elected(9);
-        check.found('a', 1, 0);
+        find(1);
       });
     expect(found(7, 5)).toEqual([]);
     expect(found(5, 7)).toEqual(['safety.S12']);
+  });
+});
+
+describe('the check of what remainingMs() has promised', () => {
+  const process = (boot: number) =>
+    ({ boot, clock: { peek: (nowUs: number) => ({ leaderUs: nowUs }) } }) as unknown as Process;
+  const [a, b] = [process(1), process(2)];
+  /** Node a has a lease until 2 s. Then something happens, and b leads at `nextUs`. */
+  const nextAt = (nextUs: number, then: (check: PromiseCheck) => void = () => {}) =>
+    breaks((violations) => {
+      const check = new PromiseCheck('job', 0, violations);
+      check.asked('a', a, 1, 2_000_000, 0);
+      then(check);
+      check.asked('b', b, 2, nextUs + 2_000_000, nextUs);
+    });
+
+  it('reports a leader that comes too early, even if the first has given up since', () => {
+    expect(nextAt(2_000_000)).toEqual([]);
+    expect(nextAt(1_000_000)).toEqual(['safety.S13']);
+    expect(nextAt(1_000_000, (check) => check.lost(a, 1))).toEqual(['safety.S13']);
+    expect(nextAt(1_000_000, (check) => check.asked('a', a, 1, 500_000, 100))).toEqual([
+      'safety.S13',
+    ]);
+  });
+
+  it('accepts one after the work has ended, and counts no renewal after the loss', () => {
+    expect(nextAt(1_000_000, (check) => check.released(a, 1))).toEqual([]);
+    const drains = (check: PromiseCheck) => (
+      check.lost(a, 1),
+      check.asked('a', a, 1, 3_000_000, 1_000_000)
+    );
+    expect(nextAt(2_000_000, drains)).toEqual([]);
   });
 });
 
