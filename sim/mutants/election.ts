@@ -5,6 +5,7 @@ const CANDIDACIES = 'src/election/candidate/candidacies.ts';
 const CANDIDACY = 'src/election/candidate/candidacy.ts';
 const LINK = 'src/election/session/link.ts';
 const OFFERS = 'src/election/session/offers.ts';
+const LEASES = 'src/election/candidate/leases.ts';
 const SESSION = 'src/election/session/session.ts';
 const VOTER = 'src/election/voter/voter.ts';
 
@@ -101,7 +102,7 @@ export const ELECTION_BUGS: readonly Mutant[] = [
     bug: 'a node takes a grant that it has given up for a new one (link.K2)',
     schedule: 'given-up',
     file: CANDIDACY,
-    find: 'state.grant > before.done ? state.grant : 0',
+    find: 'state.grant > vote.done ? state.grant : 0',
     replace: 'state.grant',
   },
   {
@@ -210,7 +211,7 @@ export const ELECTION_BUGS: readonly Mutant[] = [
     bug: 'a voter accepts any term, however high (voter.V7)',
     schedule: 'forged-term',
     file: VOTER,
-    find: 'this.#terms.filter([term], (of) => of).length === 0 ||',
+    find: 'if (!this.#admits(term)) return false;',
     replace: '',
   },
 
@@ -228,24 +229,24 @@ export const ELECTION_BUGS: readonly Mutant[] = [
     bug: 'a candidate keeps its term although a later grant comes with a higher one (candidate.C2)',
     schedule: 'grant-late',
     file: CANDIDACY,
-    find: 'if (this.term <= highest)',
-    replace: 'if (this.term === 0)',
+    find: 'if (this.#term <= highest)',
+    replace: 'if (this.#term === 0)',
   },
   {
     id: 'term-alone',
     bug: 'a candidate ignores the highest terms that the voters have recorded (candidate.C2)',
     schedule: 'leader-cut',
     file: CANDIDACY,
-    find: '...granted.map(([, { promise }]) => promise.highest)',
-    replace: '0',
+    find: 'Math.max(highest, promise.highest)',
+    replace: 'highest',
   },
   {
     id: 'term-endless',
     bug: 'a candidate goes above its own term, again and again (candidate.C2)',
     schedule: 'calm',
     file: CANDIDACY,
-    find: '...granted.map(([, { promise }]) => promise.highest)',
-    replace: '...granted.map(([, { last }]) => last.highest)',
+    find: 'for (const { promise } of granted) highest',
+    replace: 'for (const { last: promise } of granted) highest',
   },
   {
     id: 'former-session-counts',
@@ -259,8 +260,8 @@ export const ELECTION_BUGS: readonly Mutant[] = [
     id: 'lease-too-short',
     bug: 'a node is elected when its lease is almost over (candidate.C3)',
     schedule: 'lease-short',
-    file: CANDIDACIES,
-    find: 'now.leaderUs >= this.#leaseEndUs(candidacy) - this.#config.stopBeforeUs',
+    file: LEASES,
+    find: 'now.leaderUs >= this.#supportedUs(candidacy) - config.stopBeforeUs',
     replace: 'false',
   },
   {
@@ -276,7 +277,7 @@ export const ELECTION_BUGS: readonly Mutant[] = [
     bug: 'a candidate does not give way to a better one (candidate.C4)',
     schedule: 'X38',
     file: CANDIDACY,
-    find: 'if (!this.leads && grant > 0 && state.outranked) this.release(voter);',
+    find: 'if (!this.#leads && grant > 0 && state.outranked) this.release(voter);',
     replace: '',
   },
 
@@ -285,24 +286,24 @@ export const ELECTION_BUGS: readonly Mutant[] = [
     id: 'one-is-enough',
     bug: 'a lease lasts as long as one of its sessions, not as long as a majority of them (leader.L1)',
     schedule: 'leader-cut',
-    file: CANDIDACIES,
-    find: 'reachedBy(this.#sessions.needed(), ends)',
-    replace: 'reachedBy(1, ends)',
+    file: LEASES,
+    find: 'return reachedBy(sessions.needed, ends);',
+    replace: 'return reachedBy(1, ends);',
   },
   {
     id: 'lease-returns',
     bug: 'a lease that has ended comes back when the voters answer again (leader.L2)',
     schedule: 'lease-over',
-    file: CANDIDACIES,
-    find: 'now.leaderUs >= Math.min(leaseEndUs, drainUs)',
-    replace: 'now.leaderUs >= drainUs',
+    file: LEASES,
+    find: 'now.leaderUs >= endUs && !lease.hasLapsed',
+    replace: 'false',
   },
   {
     id: 'grants-of-former-session',
     bug: 'a new candidate counts the grants of a session that has ended as given up, and ignores those of the next one (link.K2)',
     schedule: 'bid-while-voter-down',
     file: SESSION,
-    find: 'this.lastGrant = 0;',
+    find: 'this.#lastGrant = 0;',
     replace: '',
   },
   {
@@ -310,33 +311,31 @@ export const ELECTION_BUGS: readonly Mutant[] = [
     bug: 'a node leads with a grant that it has given up (leader.L5)',
     schedule: 'release-and-bid',
     file: CANDIDACY,
-    find: 'this.#votes.set(voter, newVote(Math.max(done, grant), last));',
-    replace:
-      'this.#votes.set(voter, { ...(this.#votes.get(voter) ?? newVote()), done: Math.max(done, grant) });',
+    find: 'vote.grant = 0; vote.promise = null; vote.term = 0;',
+    replace: '',
   },
   {
     id: 'room-for-anybody',
     bug: 'a leader makes room for a candidate that only one voter has named (leader.L4)',
     schedule: 'room-early',
     file: CANDIDACIES,
-    find: 'agreed(this.#sessions.needed(), (state) => state.next || null)',
+    find: 'agreed(this.#sessions.needed, (state) => state.next || null)',
     replace: 'agreed(1, (state) => state.next || null)',
   },
   {
     id: 'resigns-at-once',
     bug: 'a node releases a name while its job still runs (leader.L5)',
     schedule: 'job-first',
-    file: CANDIDACIES,
-    find: 'if (candidacy?.leads === true && !this.#drains.has(name)) this.#stop(candidacy, reason, now);',
-    replace:
-      'if (candidacy?.leads === true && !this.#drains.has(name)) { this.#stop(candidacy, reason, now); this.#finish(candidacy); }',
+    file: LEASES,
+    find: 'this.#checkAt(now.leaderUs + this.#options.config.drainTimeoutUs);',
+    replace: 'if (this.#leases.has(name)) this.#finish(lease);',
   },
   {
     id: 'resource-ignored',
     bug: 'the next term of a node is not above the one that a resource has seen (leader.L6)',
     schedule: 'resource-ahead',
-    file: CANDIDACIES,
-    find: 'candidacy.seenTerm = Math.max(candidacy.seenTerm, term);',
+    file: CANDIDACY,
+    find: 'this.#seenTerm = Math.max(this.#seenTerm, term);',
     replace: '',
   },
   {

@@ -1,4 +1,5 @@
 import type { Mutant } from './mutant.ts';
+import { DURABILITY_BUGS } from './durability.ts';
 import { ELECTION_BUGS } from './election.ts';
 import { MEMBERSHIP_BUGS } from './membership.ts';
 import { PART_BUGS } from './parts.ts';
@@ -11,6 +12,7 @@ import { VOTER_BUGS } from './voters.ts';
 export const MUTANTS: readonly Mutant[] = [
   ...ELECTION_BUGS,
   ...VOTER_BUGS,
+  ...DURABILITY_BUGS,
   ...MEMBERSHIP_BUGS,
   ...PART_BUGS,
 ];

@@ -7,6 +7,8 @@ import { LEADER_CLOCK_SCHEDULES } from './election/leader-clock.ts';
 import { MEMBERSHIP_SCHEDULES } from './membership/membership.ts';
 import { NUMBER_SCHEDULES } from './election/numbers.ts';
 import { PART_SCHEDULES } from './election/parts.ts';
+import { MACHINE_SCHEDULES } from './election/machines.ts';
+import { RECORD_SCHEDULES } from './election/records.ts';
 import { RESTART_SCHEDULES } from './election/restarts.ts';
 import { SESSION_SCHEDULES } from './election/sessions.ts';
 import { VOTER_SCHEDULES } from './election/voters.ts';
@@ -19,6 +21,8 @@ export const DIRECTED: readonly Directed[] = [
   ...RESTART_SCHEDULES,
   ...MEMORY_SCHEDULES,
   ...RECOVERY_SCHEDULES,
+  ...RECORD_SCHEDULES,
+  ...MACHINE_SCHEDULES,
   ...VOTER_SCHEDULES,
   ...NUMBER_SCHEDULES,
   ...LEADER_CLOCK_SCHEDULES,

@@ -3,8 +3,10 @@ import {
   at,
   between,
   bytes,
+  copies,
   ElectionWorld,
   expectLeader,
+  type Rule,
   text,
   worldWithoutLeader,
 } from './world.ts';
@@ -21,11 +23,11 @@ const setAside = (world: ElectionWorld, name: string): (() => void) => {
   };
 };
 
-/** x leads 300 names and `job`, and has saved a value of 256 bytes for each. */
-const withRecords = (world: ElectionWorld): ElectionWorld => {
+/** x leads many names and `job`, and has saved a value of 256 bytes for each. */
+const withRecords = (world: ElectionWorld, count = 300): ElectionWorld => {
   world.network = () => at(5);
   const election = world.election('x');
-  const names = Array.from({ length: 300 }, (_, i) => `a${i}`);
+  const names = Array.from({ length: count }, (_, i) => `a${i}`);
   for (const name of names) election.campaign(name, 0, '');
   world.campaign('x').run(2_000);
   for (const name of [...names, 'job']) election.save(name, new Uint8Array(256));
@@ -54,11 +56,18 @@ export const MEMORY_SCHEDULES: readonly Directed[] = [
     id: 'first-start-twice',
     says: 'a voter that gets a state directory, and starts twice within a lease, still asks the others for terms and records (restart.R2)',
     run: () => {
-      const world = worldWithoutLeader('xy').drop(between('ya')).campaign('y').run(100);
+      const world = worldWithoutLeader('xy')
+        .drop(between('ya'), copies('a'))
+        .campaign('y')
+        .run(100);
       world.election('y').save('job', bytes('page 7'));
       world.run(50).resign('y').endJob('y').run(50);
+      // Once b serves, repair would bring it the record in any case.
+      const isRepair: Rule = (flight) =>
+        copies('b')(flight) && world.election('b').isServing(world.now('b'));
       for (let i = 0; i < 2; i += 1) world.kill('b').startWith('b', { isDurable: true }).run(500);
-      world.run(2_000).drop(between('xc')).campaign('x').run(500);
+      world.drop(copies('a'), isRepair).run(2_000);
+      world.drop(between('xc'), copies()).campaign('x').run(500);
       const found = text(world.election('x').load('job').value);
       return found === 'page 7' ? null : 'the saved record is lost';
     },
@@ -225,9 +234,11 @@ export const MEMORY_SCHEDULES: readonly Directed[] = [
     id: 'record-pages',
     says: 'voters that restart one after the other keep all records, however many there are (record.D4)',
     run: () => {
-      const world = withRecords(worldWithoutLeader('xy')).kill('x').run(2_000);
+      const world = withRecords(worldWithoutLeader('xy'), 600).kill('x').run(2_000);
       world.network = ({ message }) => at(message.type === 'recalled' ? 150 : 5);
-      for (const voter of ['a', 'b', 'c']) world.kill(voter).start(voter).run(10_000);
+      for (const voter of ['a', 'b', 'c']) world.kill(voter).start(voter).run(4_000);
+      if (world.changes('c').some(({ type }) => type === 'terms-from-clock'))
+        return 'c has gone on while records were still coming';
       const election = world.campaign('y').run(1_000).election('y');
       return election.load('job').value === null ? 'the saved record is lost' : null;
     },
@@ -245,12 +256,11 @@ export const MEMORY_SCHEDULES: readonly Directed[] = [
   },
   {
     id: 'disk-generation',
-    says: 'a planned restart costs no lease, even if the disk was full when the last process started (restart.R5)',
+    says: 'a planned restart costs no lease, even if the disk has been full since the last process started (restart.R5)',
     run: () => {
-      const world = worldWithoutLeader('', { isDurable: true }).run(500);
-      world.isDiskFull = true;
-      world.kill('b').start('b').run(50).isDiskFull = false;
-      world.run(3_000).campaign('a').run(100).kill('c').run(500);
+      const world = worldWithoutLeader('', { isDurable: true }).campaign('a').run(500);
+      world.fullDisks.add('b');
+      world.kill('b').start('b').run(3_000).kill('c').run(500);
       world.stop('b').start('b').run(3_000);
       return world.log.some((line) => line.includes('lost job')) ? 'a has lost its lease' : null;
     },

@@ -59,7 +59,7 @@ export const NUMBER_SCHEDULES: readonly Directed[] = [
     says: 'a candidate does without a voter that reports an impossible term (candidate.C5)',
     run: () => {
       const world = worldWithoutLeader('x', { isDurable: true }).kill('a');
-      world.disks.set('a', { ...world.disks.get('a')!, highest: 2 ** 49 });
+      world.disks.set('a', { ...world.disks.get('a')!, highest: 2 ** 49 + 2 ** 48 });
       return expectLeader(world.start('a').run(3_000).campaign('x').run(3_000), 'x');
     },
   },

@@ -3,6 +3,7 @@ import {
   at,
   between,
   bytes,
+  copies,
   ElectionWorld,
   expectLeader,
   type Flight,
@@ -53,9 +54,13 @@ export const RECOVERY_SCHEDULES: readonly Directed[] = [
         .changeVoters({ add: ['b'] }, world.now('a')); // is one already
       world.run(4_000).kill('a').run(1_500).campaign('x').run(500);
       world.election('x').save('job', bytes('page 7'));
-      world.run(500).kill('x', 'c').start('a').run(3_000).disks.delete('c');
+      world.run(500).kill('x', 'c').drop(copies('a')).start('a').run(3_000).disks.delete('c');
       world.startWith('c', { founded: null }).run(300).kill('c');
-      world.network = ({ from, to }) => at([from, to].sort().join('') === 'bc' ? 100 : 1);
+      // b answers late. Once c serves, repair would bring it the record in any case.
+      const lateUs = world.nowUs + at(1_400);
+      const isOpen = (): boolean =>
+        world.nowUs > lateUs && !world.election('c').isServing(world.now('c'));
+      world.drop(copies('a'), (flight) => flight.from === 'b' && copies('c')(flight) && !isOpen());
       world.startWith('c', { founded: null }).run(3_000).kill('b').run(1_500).campaign('y');
       const found = text(world.run(2_000).election('y').load('job').value);
       return found === 'page 7' ? null : 'the saved record is lost';
@@ -274,11 +279,11 @@ export const RECOVERY_SCHEDULES: readonly Directed[] = [
     id: 'record-lead-again',
     says: 'a leader that resigns while a voter restarts finds the saved record when it leads again (record.D2)',
     run: () => {
-      const world = worldWithoutLeader('x', { isDurable: true }).drop(between('xc'));
+      const world = worldWithoutLeader('x', { isDurable: true }).drop(between('xc'), copies());
       world.campaign('x').run(100).election('x').save('job', bytes('page 7'));
       // b keeps the name for x, but x hears of that only after it has resigned.
-      world.run(20).drop(between('xc'), holds('bx')).stop('b').start('b').run(50);
-      world.resign('x').endJob('x').campaign('x').drop(between('xa')).run(3_000);
+      world.run(20).drop(between('xc'), holds('bx'), copies()).stop('b').start('b').run(50);
+      world.resign('x').endJob('x').campaign('x').drop(between('xa'), copies()).run(3_000);
       if (expectLeader(world, 'x') !== null) return 'x does not lead again';
       const found = text(world.election('x').load('job').value);
       return found === 'page 7' ? null : 'the saved record is lost';

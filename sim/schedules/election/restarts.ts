@@ -3,6 +3,7 @@ import {
   at,
   between,
   bytes,
+  copies,
   ElectionWorld,
   expectLeader,
   holds,
@@ -49,8 +50,7 @@ export const RESTART_SCHEDULES: readonly Directed[] = [
     says: 'if a record reached only one voter, and the next leader did not find it, no later leader finds it (record.D1, D2)',
     run: () => {
       const world = worldWithoutLeader('xyz').campaign('x').run(100);
-      // Otherwise b and c would copy the record from a.
-      const repair: Rule = ({ message }) => message.type === 'recalled';
+      const repair = copies(); // otherwise b and c would copy the record from a
       world.drop(sent('xb', 'xc'), repair);
       const election = world.election('x');
       const { version } = election.save('job', bytes('unseen'));
@@ -72,14 +72,14 @@ export const RESTART_SCHEDULES: readonly Directed[] = [
     says: 'a voter that restarts finds the saved record in its state directory (restart.R4)',
     run: () => {
       const world = worldWithoutLeader('xy', { isDurable: true })
-        .drop(between('xc', 'ya'))
+        .drop(between('xc', 'ya'), copies())
         .campaign('x')
         .run(100);
       const election = world.election('x');
       const { version } = election.save('job', bytes('page 7'));
       world.run(20);
       if (!election.isSaved('job', version)) return 'a and b have not saved the record';
-      world.kill('x', 'b').drop(between('ya', 'ab')).start('b').campaign('y').run(3_000);
+      world.kill('x', 'b').drop(between('ya', 'ab'), copies()).start('b').campaign('y').run(3_000);
       const found = text(world.election('y').load('job').value);
       return found === 'page 7' ? null : 'the saved record is lost';
     },
@@ -102,7 +102,7 @@ export const RESTART_SCHEDULES: readonly Directed[] = [
     says: 'if the only voter restarts during a lease, it waits until that lease is over (restart.R1)',
     run: () => {
       const world = new ElectionWorld(['a']).start('a', 'x', 'y').run(1_500).campaign('x').run(100);
-      world.kill('a').start('a').campaignWithPriority('y', 5).run(2_000);
+      world.kill('a').drop(between('xa')).start('a').campaignWithPriority('y', 5).run(2_000);
       return world.leaders().length === 1 ? null : 'nobody leads';
     },
   },

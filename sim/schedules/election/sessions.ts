@@ -38,7 +38,10 @@ export const SESSION_SCHEDULES: readonly Directed[] = [
     run: () => {
       const world = worldWithLeader(abc);
       const { leader } = world;
-      world.drop(({ from, to }) => from === leader || to === leader).run(2_000);
+      world
+        .run(100)
+        .drop(({ from, to }) => from === leader || to === leader)
+        .run(2_000);
       return world.leaders().length === 1 ? null : 'nobody leads after the leader was cut off';
     },
   },

@@ -86,6 +86,12 @@ export const holds =
   (flight) =>
     sent(...ways)(flight) && statesIn(flight.message).some(({ term }) => term > 0);
 
+/** Selects the answers by which voters copy records, to these nodes or to all. */
+export const copies =
+  (...nodes: readonly string[]): Rule =>
+  ({ to, message }) =>
+    message.type === 'recalled' && (nodes.length === 0 || nodes.includes(to));
+
 /** The states that a datagram carries. */
 export const statesIn = (message: ElectionMessage): readonly { readonly term: number }[] =>
   message.type === 'packet' || message.type === 'answer' ? message.states : [];
