@@ -1,4 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import { Input } from '../../sim/model-checking/cores.ts';
+import { begin } from '../../sim/model-checking/starts.ts';
 import { capture, NOW_US, restore } from '../../sim/model-checking/snapshot.ts';
 
 /** Has all that the election core has: maps, sets, times, and objects that refer to each other. */
@@ -20,6 +22,33 @@ class Core {
     Object.assign(this, { holder, term });
   }
 }
+
+describe('snapshots of the election', () => {
+  it('have all that decides what it does next', () => {
+    const { cores, world } = begin('other-voters', 0)!;
+    const [node] = world.nodes;
+    // The second time, the result is not looked up, and the objects have been in other states.
+    const twice = [true, false].map((isAnyLate) => {
+      let state = node;
+      const sent = [];
+      for (const input of [
+        Input.age,
+        Input.run,
+        Input.resign,
+        Input.endJob,
+        Input.age,
+        Input.run,
+      ]) {
+        const outcome = cores.step(state, input, isAnyLate);
+        sent.push(...outcome.sent.map((at) => cores.datagrams[at].text));
+        state = outcome.node;
+      }
+      return sent;
+    });
+    expect(twice[0].length).toBeGreaterThan(4);
+    expect(twice[1]).toEqual(twice[0]);
+  });
+});
 
 describe('a snapshot of a core', () => {
   it('restores all values into the same objects', () => {

@@ -1,8 +1,11 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { STRANGERS_ASKED_MAX, STRANGER_MESSAGES_MAX } from '../../src/membership/limits.ts';
 import { createRandom } from '../../src/common/random.ts';
 import { containersOf } from '../support/containers.ts';
 import { TestMachines } from '../support/machines.ts';
+import { filesBelow, ROOT } from '../support/source.ts';
 
 /**
  * Conformance scenario 25: malformed datagrams from strangers take a limited time and change
@@ -75,7 +78,12 @@ it('conformance 25, hostile input: malformed datagrams do not affect a node', as
   const after = nodes[1]!.metrics();
   const sum = (metrics: typeof after): number => metrics['wire.dropped'] ?? 0;
   // Senders cannot create new counters, because the reasons are a fixed set of words.
-  expect(Object.keys(after).length).toBeLessThan(Object.keys(before).length + 40);
+  const source = filesBelow('src').map((path) => readFileSync(join(ROOT, path), 'utf8'));
+  const words = new Set(source.join(' ').split(/[^\w-]+/));
+  const added = Object.keys(after).filter((counter) => !(counter in before));
+  expect(added.flatMap((counter) => counter.split('.')).filter((word) => !words.has(word))).toEqual(
+    [],
+  );
   expect(after['wire.received']! - before['wire.received']!).toBe(COUNT);
   expect(sum(after) - sum(before)).toBeGreaterThan(0.7 * COUNT);
   await world.run(10_000);
