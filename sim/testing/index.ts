@@ -3,4 +3,4 @@
  * waiting, because its time is virtual. Start with `createTestCluster`.
  */
 export { createTestCluster } from './test-cluster.ts';
-export type { Duration, TestCluster, TestClusterOptions } from './test-cluster.ts';
+export type { DiskCondition, Duration, TestCluster, TestClusterOptions } from './test-cluster.ts';

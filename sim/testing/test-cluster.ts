@@ -7,11 +7,16 @@ import { show } from '../../src/options/describe.ts';
 import { having, object } from '../../src/options/method-rules.ts';
 import { optionsError } from '../../src/options/election-options.ts';
 import { checkOptions } from '../../src/options/validate.ts';
+import type { DiskFault } from '../world/disk.ts';
 import { VoterMachines } from './voter-machines.ts';
 import { WallTime } from './wall-time.ts';
 
 /** Milliseconds, or a number with a unit: `'500ms'`, `'5s'`, `'10min'`, `'1h'`, `'7d'`. */
 export type Duration = number | `${number}${'ms' | 's' | 'min' | 'h' | 'd'}`;
+
+/** With `writeTime`, each write to the disk takes that long. */
+export type DiskCondition =
+  'healthy' | 'full' | 'read-only' | 'stalled' | { readonly writeTime: Duration };
 
 /** The options of `createNode` that matter in a test. Pass what your service uses in production. */
 export interface TestClusterOptions extends Pick<
@@ -88,6 +93,12 @@ export interface TestCluster extends AsyncDisposable {
   disconnect(name: string): void;
   reconnect(name: string): void;
   /**
+   * Gives the disk with the node's state directory a fault, or repairs it.
+   *
+   * @throws Error if the cluster has no `stateDir`.
+   */
+  setDisk(name: string, condition: DiskCondition): void;
+  /**
    * Closes all nodes. Their jobs have ended when this resolves. Call it at the end of each test.
    */
   close(): Promise<void>;
@@ -151,6 +162,11 @@ export function createTestCluster(options: TestClusterOptions): TestCluster {
     block: (name, time) => machines.machine(name).block(us(millisecondsOf(time))),
     disconnect: (name) => void (machines.machine(name).isConnected = false),
     reconnect: (name) => void (machines.machine(name).isConnected = true),
+    setDisk: (name, condition) => {
+      if (options.stateDir === undefined)
+        throw new Error('the nodes have no disks; pass stateDir to createTestCluster');
+      machines.diskOf(name).fault = faultOf(condition);
+    },
     close,
     [Symbol.asyncDispose]: close,
   };
@@ -161,6 +177,17 @@ function unixMsOf(time: Date | string | number): number {
   if (ms >= 0) return ms;
   throw optionsError(
     `a point in time is a Date, or such as '2026-03-01T12:00:00Z', from 1970 on; it is ${String(time)}`,
+  );
+}
+
+function faultOf(condition: DiskCondition): DiskFault | null {
+  if (condition === 'healthy') return null;
+  if (condition === 'full' || condition === 'read-only' || condition === 'stalled')
+    return { kind: condition };
+  if (Object(condition).writeTime !== undefined)
+    return { kind: 'slow', eachUs: us(millisecondsOf(condition.writeTime)) };
+  throw new Error(
+    `a disk is 'healthy', 'full', 'read-only', 'stalled' or { writeTime }; it is ${JSON.stringify(condition)}`,
   );
 }
 

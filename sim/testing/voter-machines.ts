@@ -1,5 +1,6 @@
 import { ClusterNode, type Store } from '../../src/cluster-node.ts';
 import type { Address } from '../../src/common/address.ts';
+import { ms } from '../../src/common/clocks.ts';
 import {
   GuardedLogger,
   type Logger,
@@ -7,11 +8,7 @@ import {
   loggerOfConsole,
   silentLogger,
 } from '../../src/common/logger.ts';
-import {
-  type PersistentState,
-  type ShutdownState,
-  withChange,
-} from '../../src/election/persistence.ts';
+import type { ShutdownState } from '../../src/election/persistence.ts';
 import type { ElectionConfig } from '../../src/election/settings.ts';
 import { logEvents } from '../../src/node/event-text.ts';
 import { type NodeOptions, settingsOf } from '../../src/options/options.ts';
@@ -19,16 +16,12 @@ import type { MessageTransport } from '../../src/transport/message-transport.ts'
 import { Domain, keyed } from '../kernel/keyed-random.ts';
 import { byReference } from '../run/transports.ts';
 import { EPOCH_MS, MachineClock } from '../world/clock.ts';
+import { Disk } from '../world/disk.ts';
 import type { Machine } from './machine.ts';
 import { Machines } from './machines.ts';
 
 /** Fixed, so that the same node leads first in every run of a test. */
 const SEED = 1;
-
-interface Disk {
-  persistent: PersistentState | null;
-  shutdown: ShutdownState | null;
-}
 
 /** The machines of `createTestCluster`: one for each voter, all with the same options. */
 export class VoterMachines extends Machines {
@@ -37,6 +30,8 @@ export class VoterMachines extends Machines {
   readonly #clocks = new Map<string, MachineClock>();
   /** What each node has in its state directory. */
   readonly #disks = new Map<string, Disk>();
+  /** What a node left at its shutdown. It holds for the next start only. */
+  readonly #shutdowns = new Map<string, ShutdownState>();
   /** The wall clock when the cluster's time began, and how far it was moved since. */
   readonly #startMs: number;
   #movedMs = 0;
@@ -88,16 +83,17 @@ export class VoterMachines extends Machines {
    */
   start(name: string): Machine {
     const { voters } = this.#options;
-    if (!voters.includes(name))
-      throw new Error(`there is no node '${name}'; the voters are ${voters.join(', ')}`);
+    const disk = this.diskOf(name);
     if (this.running.some(({ label }) => label === name))
       throw new Error(`the node '${name}' is running already`);
     this.#starts += 1;
     const addressOf = (voter: string): Address => `10.0.0.${voters.indexOf(voter) + 1}:7946`;
     const address = addressOf(name);
     const settings = settingsOf({ ...this.#options, name }, name, address, address);
-    const disk = this.#disks.get(name) ?? { persistent: null, shutdown: null };
-    const election = { ...settings.election, ...disk };
+    disk.abandon(false);
+    const shutdown = this.#shutdowns.get(name) ?? null;
+    this.#shutdowns.delete(name);
+    const election = { ...settings.election, persistent: disk.read(), shutdown };
     const store = this.#options.stateDir === undefined ? null : this.#storeOf(name, disk);
     let wire!: MessageTransport;
     const machine = this.add({
@@ -128,17 +124,31 @@ export class VoterMachines extends Machines {
     machine.node.port.catchUp();
   }
 
-  /** What a node left at its shutdown holds for the next start only. */
-  #storeOf(name: string, { persistent }: Disk): Store {
-    const disk: Disk = { persistent, shutdown: null };
+  /**
+   * A disk outlives the processes of its machine.
+   *
+   * @throws Error if no voter has that name.
+   */
+  diskOf(name: string): Disk {
+    const { voters } = this.#options;
+    if (!voters.includes(name))
+      throw new Error(`there is no node '${name}'; the voters are ${voters.join(', ')}`);
+    const disk =
+      this.#disks.get(name) ??
+      new Disk({
+        after: (delayUs, act) =>
+          this.running.find(({ label }) => label === name)?.node.driver.setTimer(ms(delayUs), act),
+        draw: () => 1, // a write that was under way when its process ended is kept
+      });
     this.#disks.set(name, disk);
+    return disk;
+  }
+
+  #storeOf(name: string, disk: Disk): Store {
     return {
-      write: (change, done) => {
-        disk.persistent = withChange(disk.persistent, change);
-        this.machine(name).node.driver.setTimer(0, () => done(null));
-      },
+      write: disk.write,
       writeShutdown: async (state) => {
-        disk.shutdown = state;
+        if (disk.isSound) this.#shutdowns.set(name, state);
       },
       close: async () => {},
     };

@@ -118,3 +118,36 @@ describe('a test cluster with fake timers', () => {
     await cluster.close();
   });
 });
+
+describe('the disks of a test cluster', () => {
+  async function leading() {
+    await cluster.close();
+    cluster = createTestCluster({ voters: ['a', 'b', 'c'], stateDir: 'state' });
+    return cluster.until(cluster.node('a').campaign('job'));
+  }
+
+  it.each(['full', 'read-only', 'stalled', { writeTime: '20s' }] as const)(
+    'hold up a save when most are %j, but cost no lease',
+    async (condition) => {
+      const lease = await leading();
+      const warnings: string[] = [];
+      cluster.node('a').on('warning', ({ code }) => void warnings.push(code));
+      for (const name of ['b', 'c']) cluster.setDisk(name, condition);
+      const saved = vi.fn();
+      const saving = lease.save('42').then(saved);
+      await cluster.advance('10s');
+      expect(saved).not.toHaveBeenCalled();
+      expect([lease.held, warnings]).toEqual([true, ['save-waits']]);
+      cluster.setDisk('b', 'healthy');
+      await cluster.until(saving);
+      await lease.release();
+    },
+  );
+
+  it('need a stateDir, a known node and a known condition', async () => {
+    expect(() => cluster.setDisk('a', 'full')).toThrow(/pass stateDir/);
+    await (await leading()).release();
+    expect(() => cluster.setDisk('x', 'full')).toThrow(/there is no node 'x'/);
+    expect(() => cluster.setDisk('a', 'broken' as 'full')).toThrow(/it is "broken"/);
+  });
+});
