@@ -4,7 +4,7 @@ import type { MembershipChange } from '../../src/membership/host.ts';
 import { exponential } from '../kernel/quantiles.ts';
 import { Domain, keyed } from '../kernel/keyed-random.ts';
 import { orderOf } from '../plan/plan.ts';
-import type { Machine, Process } from '../world/machine.ts';
+import { type Machine, type Process, canRun } from '../world/machine.ts';
 import type { ApplicationPort } from '../world/application-port.ts';
 import type { World } from '../world/world.ts';
 import type { Resource } from './resources.ts';
@@ -240,7 +240,7 @@ export class Jobs<R extends Record<string, Resource<unknown>>> implements Applic
     return new Promise((resolve) => {
       const wake = (): void => {
         if (machine.process !== process) return;
-        if (machine.state === 'running') resolve();
+        if (canRun(machine, process)) resolve();
         else process.deferred.push(wake);
       };
       this.#world.after(delayUs, wake);
@@ -249,7 +249,7 @@ export class Jobs<R extends Record<string, Resource<unknown>>> implements Applic
 
   #enter(machine: Machine, process: Process, act: () => void): void {
     if (machine.process !== process) return;
-    if (machine.state === 'running') this.#world.enter(machine, act);
+    if (canRun(machine, process)) this.#world.enter(machine, act);
     else process.deferred.push(() => this.#enter(machine, process, act));
   }
 }

@@ -3,6 +3,7 @@ import { DURABILITY_BUGS } from './durability.ts';
 import { ELECTION_BUGS } from './election.ts';
 import { MEMBERSHIP_BUGS } from './membership.ts';
 import { PART_BUGS } from './parts.ts';
+import { THREAD_BUGS } from './thread.ts';
 import { VOTER_BUGS } from './voters.ts';
 
 /**
@@ -15,4 +16,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...DURABILITY_BUGS,
   ...MEMBERSHIP_BUGS,
   ...PART_BUGS,
+  ...THREAD_BUGS,
 ];

@@ -37,6 +37,7 @@ export const Part = {
   diskLatency: 200,
   records: 201,
   queues: 202,
+  blocks: 203,
   /** The first number of a range: `sickMachinesOf` adds the index of each fault. */
   sickSteps: 210,
 } as const;

@@ -9,6 +9,7 @@ import {
   type Plan,
   type TimingName,
 } from './plan.ts';
+import { blocksOf } from './blocks.ts';
 import { type Extra, FEATURES, type Feature, HALF, MS, Part } from './features.ts';
 import { sickMachinesOf } from './sick-machines.ts';
 import { stepsOf } from './steps.ts';
@@ -98,6 +99,7 @@ export function planOf(seed: number, wanted: Wanted = {}): Plan {
     hasWallSteps,
     elections: elections.length,
   });
+  const blocks = blocksOf(seed, leaseUs, calmUs);
   const scale = { leaseUs, driftPpm, calmUs, elections };
   const steps = stepsOf(seed, nodes, voters, new Set([...present, ...extras]), scale);
   const plan: Omit<Plan, 'endUs'> = {
@@ -118,8 +120,9 @@ export function planOf(seed: number, wanted: Wanted = {}): Plan {
     ...(extras.has('voter-replacement') ? { replacesVoters: true } : {}),
     noise: noiseOf(seed, present, leaseUs),
     application: applicationOf(seed, present, leaseUs),
-    steps: [...steps, ...sick.steps].sort((a, b) => a.atUs - b.atUs),
+    steps: [...steps, ...sick.steps, ...blocks.steps].sort((a, b) => a.atUs - b.atUs),
     ...sick.options,
+    ...blocks.options,
     ...(queues ? { queues } : {}),
     ...(stateDirs ? { stateDirs: true } : {}),
     ...more,
@@ -134,6 +137,7 @@ export function planOf(seed: number, wanted: Wanted = {}): Plan {
       ...MORE.filter(([, isIn]) => isIn(more)).map(([name]) => name),
       ...extras,
       ...sick.features,
+      ...blocks.features,
       ...(queues ? ['queues'] : []),
     ],
   };

@@ -57,7 +57,7 @@ export type Step = { readonly atUs: number; readonly when?: Trigger } & (
   | { readonly do: 'leave'; readonly node: Target; readonly downUs: number }
   /**
    * Stops the process, as SIGSTOP or a long garbage collection does, or (`why`) application code
-   * that blocks the event loop.
+   * that blocks the event loop. With `Plan.maxBlockUs`, such a block does not stop the node.
    */
   | {
       readonly do: 'pause';
@@ -251,6 +251,8 @@ export interface Plan extends DeprecatedPlan {
    * again. Requires state directories on all nodes. Never combined with `earlierGrantUs`.
    */
   readonly replacesVoters?: boolean;
+  /** The nodes' option `maxBlockMs`. Default: none. */
+  readonly maxBlockUs?: number;
   /** Whether leaders save values for each other. */
   readonly saves?: boolean;
   /**
@@ -349,7 +351,7 @@ export const CALM_APPLICATION: ApplicationPlan = {
  * Whether a plan has no faults but cuts, crashes and stops: every datagram that is not cut off
  * arrives in time.
  */
-export function isStill({ noise, steps }: Plan): boolean {
+export function isStill({ noise, steps, maxBlockUs }: Plan): boolean {
   const noisy =
     noise.lossPpm +
       noise.burstPpm +
@@ -361,6 +363,7 @@ export function isStill({ noise, steps }: Plan): boolean {
     0;
   return (
     !noisy &&
+    maxBlockUs === undefined && // a running node whose application hangs does not lead its part
     steps.every((step) => step.do !== 'slow' && (step.do !== 'cut' || step.kind !== 'slow'))
   );
 }

@@ -172,6 +172,7 @@ export function scenarioOfPlan(plan: Plan, name: string, question: string): Scen
           },
         }),
     ...(plan.stateDirs === true ? { stateDirs: true } : {}),
+    ...(plan.maxBlockUs === undefined ? {} : { maxBlock: d(plan.maxBlockUs) }),
     ...(plan.diskUs === undefined ? {} : { diskWrite: d(plan.diskUs) }),
     ...(plan.turns === undefined
       ? {}

@@ -290,6 +290,9 @@ export const scenarioSchema = v.pipe(
       no,
       'nodes have state directories: voters remember terms and records, and who votes can change',
     ),
+    maxBlock: v.optional(
+      described(duration, "the nodes' maxBlockMs: the step block then stops only the application"),
+    ),
     diskWrite: v.optional(
       described(duration, 'how long a write to a healthy disk takes on average'),
     ),

@@ -53,6 +53,7 @@ export function planOfScenario(json: unknown, seed?: number): Named {
     ...(s.parts.length === 0 ? {} : { parts: s.parts }),
     calmUs,
     ...(s.stateDirs ? { stateDirs: true } : {}),
+    ...(s.maxBlock === undefined ? {} : { maxBlockUs: us(s.maxBlock) }),
     ...(s.diskWrite === undefined ? {} : { diskUs: us(s.diskWrite) }),
     ...(s.turns === undefined
       ? {}

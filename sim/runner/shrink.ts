@@ -101,6 +101,7 @@ function simplifications(plan: Plan): ((plan: Plan) => Plan)[] {
     (p) => ({ ...p, silentHosts: false }),
     ({ diskUs: _, ...p }) => p,
     ({ ownSeeds: _, ...p }) => p,
+    ({ maxBlockUs: _, ...p }) => p,
     ({ queues: _, ...p }) => p,
     ({ records: _, ...p }) => p,
     withFewerRecords,

@@ -4,6 +4,7 @@ import { NodeDriver } from '../../src/node/driver.ts';
 import { VoterReplacement } from '../../src/node/voter-replacement.ts';
 import type { NodeSettings } from '../../src/options/options.ts';
 import type { NodeFactory, NodeSetup, SimulatedNode } from './node-interface.ts';
+import { withThread } from './threaded-node.ts';
 
 /** The same node that applications run, driven synchronously. */
 export const clusterNode: NodeFactory = (setup) => {
@@ -11,7 +12,8 @@ export const clusterNode: NodeFactory = (setup) => {
   const { logger, rethrow } = errorTrap();
   const driver = new NodeDriver(settingsFor(setup), wire, runtime, logger, write, observer);
   driver.afterRun(rethrow);
-  return simulatedNode(driver, setup);
+  const node = simulatedNode(driver, setup);
+  return setup.thread === undefined ? node : withThread(node, driver, setup.thread);
 };
 
 export function settingsFor(setup: NodeSetup): NodeSettings {

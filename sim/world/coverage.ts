@@ -20,6 +20,7 @@ const NAMES = [
   'disk-stalled',
   'drift-change',
   'elected',
+  'elected-while-blocked',
   'expression-changed',
   'held-failed',
   'held-suspect',

@@ -46,6 +46,8 @@ export class Faults {
         return this.#world.after(step.downUs, () => this.#start(machine, false));
       case 'pause':
         if (step.why === 'blocked') marks.hit('blocked');
+        if (step.why === 'blocked' && machine.process?.node.readLease !== undefined)
+          return this.#world.blocks?.block(machine, step.forUs);
         return this.#stop(machine, 'paused', step.forUs, step.wakeFirst);
       case 'slow':
         return this.#slow(machine, step.forUs, step.eachUs);
@@ -151,6 +153,7 @@ export class Faults {
       if (machine.state === 'suspended') machine.clock.resume(world.nowUs);
       if (machine.state === 'paused' || machine.state === 'suspended')
         world.resume(machine, 'timers');
+      if (machine.process !== null) world.blocks?.unblock(machine, machine.process);
       // A restart gives all nodes the later lease time.
       if (world.plan.earlierGrantUs !== undefined && machine.boots === 1) world.crash(machine);
       world.start(machine, false);

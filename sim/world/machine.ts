@@ -43,6 +43,8 @@ export interface Process {
   claimed: Member | null;
   /** Whether the node is shutting down. It is not a candidate any more. */
   isLeaving: boolean;
+  /** Since when the application is blocked while its node runs on; null if it is not. */
+  blockedSinceUs: number | null;
   /** Changes that the current transition reported, for the trace and the application. */
   readonly changes: (MembershipChange | ElectionChange)[];
   /** The same for leaders of parts. */
@@ -141,6 +143,10 @@ export class Machine {
     this.spell += 1;
   }
 }
+
+/** Whether the application's code can run now. Otherwise it waits in `Process.deferred`. */
+export const canRun = (machine: Machine, process: Process): boolean =>
+  machine.state === 'running' && process.blockedSinceUs === null;
 
 /** Fails if a deadline is still due after the timer has run: it would be due for ever. */
 export function assertServed({ node, clock }: Process, nowUs: number): void {

@@ -1,4 +1,5 @@
 import type { Address } from '../../src/common/address.ts';
+import type { Now } from '../../src/common/clocks.ts';
 import type { Runtime } from '../../src/common/runtime.ts';
 import type { Tags } from '../../src/common/member.ts';
 import type { ShutdownState, Write } from '../../src/election/persistence.ts';
@@ -13,6 +14,12 @@ import type { Membership } from '../../src/membership/membership.ts';
 import type { PartElection } from '../../src/election/per-partition/part-election.ts';
 import type { ChangeObserver } from '../../src/node/change-observer.ts';
 import type { MessageTransport } from '../../src/transport/message-transport.ts';
+
+/** What a node with `maxBlockMs` knows of its application. */
+export interface ThreadSetup {
+  readonly maxBlockMs: number;
+  readonly lastBeatUs: () => number;
+}
 
 /** What a simulated process passes to its node at the start. */
 export interface NodeSetup {
@@ -29,6 +36,7 @@ export interface NodeSetup {
   readonly wire: MessageTransport;
   readonly runtime: Runtime;
   readonly observer: ChangeObserver;
+  readonly thread?: ThreadSetup | undefined;
   readonly write: Write;
 }
 
@@ -51,6 +59,8 @@ export interface SimulatedNode {
   /** Reports that the application's job of that tenure has ended. */
   jobEnded(election: string, term: number): void;
   isHeld(election: string): boolean;
+  /** With `maxBlockMs`: the milliseconds that the application reads as left; null: not held. */
+  readLease?(election: string, now: Now): number | null;
   /**
    * The value that earlier leaders saved. It counts once a majority of the voters has confirmed it.
    */

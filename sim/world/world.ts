@@ -17,11 +17,12 @@ import { membershipConfigOf, stableAfterMs } from '../plan/timings.ts';
 import type { MessagePath, Payload } from '../run/transports.ts';
 import { Addresses } from './addresses.ts';
 import { Application } from './application.ts';
+import { Blocks } from './blocks.ts';
 import { ProcessClock } from './clock.ts';
 import { Disk } from './disk.ts';
 import type { Datagram, Event, Prober } from './events.ts';
 import { Faults } from './faults.ts';
-import { INBOX_MAX, Machine, type Process, assertServed, leaseEndOf } from './machine.ts';
+import { INBOX_MAX, Machine, type Process, assertServed, canRun, leaseEndOf } from './machine.ts';
 import { lie } from './false-views.ts';
 import { Marks } from './coverage.ts';
 import { Network } from './network.ts';
@@ -66,6 +67,8 @@ export class World {
   readonly #node: NodeFactory;
   readonly messagePath: MessagePath;
   readonly #application: ApplicationPort;
+  /** Null if the nodes have no `maxBlockMs`. */
+  readonly blocks: Blocks | null;
   readonly #faults: Faults;
   readonly #addresses: Addresses;
   readonly #triggers = new Triggers((delayUs, run) => this.after(delayUs, run));
@@ -98,7 +101,10 @@ export class World {
     this.#addresses = new Addresses(this.machines);
     this.network = new Network(plan.seed, this.machines.length, plan.noise);
     this.records = new RecordUsers(this);
-    this.#application = options.application?.(this) ?? new Application(this);
+    const application = options.application?.(this) ?? new Application(this);
+    const { maxBlockUs } = plan;
+    this.blocks = maxBlockUs === undefined ? null : new Blocks(this, application, maxBlockUs);
+    this.#application = this.blocks ?? application;
     this.#faults = new Faults(this);
     for (const machine of this.machines)
       if (machine !== this.spare)
@@ -160,7 +166,7 @@ export class World {
   later(machine: Machine, process: Process, delayUs: number, act: () => void): void {
     const run = (): void => {
       if (machine.process !== process) return;
-      if (machine.state === 'running') this.enter(machine, act);
+      if (canRun(machine, process)) this.enter(machine, act);
       else process.deferred.push(run);
     };
     this.after(delayUs, run);
@@ -188,6 +194,7 @@ export class World {
       timers: 0,
       claimed: null,
       isLeaving: false,
+      blockedSinceUs: null,
       changes: [],
       partChanges: [],
       deferred: [],
@@ -219,6 +226,7 @@ export class World {
       write: this.#writerOf(machine, process),
       runtime: this.#runtimeOf(machine, process),
       observer,
+      thread: this.blocks?.setupFor(process),
       wire: this.messagePath.wire({
         address: machine.address,
         cluster: 'simulated',
@@ -340,6 +348,7 @@ export class World {
   #entered(machine: Machine, process: Process, receiving: boolean, failure: unknown): void {
     this.observer.stepped(machine.name, receiving, failure, this.nowUs);
     if (failure !== null) return;
+    this.blocks?.checks.check(machine, process, this.nowUs);
     if (process.changes.length + process.partChanges.length === 0)
       return this.observer.check(machine, process, true, this.nowUs); // the usual case
     const changes = process.changes.splice(0);
@@ -377,6 +386,7 @@ export class World {
     const { process } = machine;
     if (process === null) return;
     this.observer.check(machine, process, machine.state !== 'suspended', this.nowUs);
+    if (machine.state !== 'suspended') this.blocks?.checks.check(machine, process, this.nowUs);
   }
 
   /** Updates when the timer is due and the lease ends, after a change of the clocks. */
@@ -465,6 +475,7 @@ export class World {
     const target = this.#addresses.at(to);
     const bytes = this.messagePath.sizeOf(payload);
     this.observer.sent(machine.name, bytes, machine.process !== process, this.nowUs);
+    this.blocks?.checks.sends(machine, process, this.nowUs);
     if (machine.process !== process || target === undefined) return;
     const { network, messagePath } = this;
     const fate = network.send(machine.index, target.index, bytes, this.nowUs);

@@ -53,7 +53,8 @@ export function nodeHost(port: NodePort, campaigns: Campaigns): NodeHost {
     leadItem: leadBy({ ranking: 'hash' }),
     leadInTurn: leadBy({ ranking: 'age' }),
     freeElections: () => NAMES_MAX - campaigns.size,
-    isKept: ({ name, term }) => !port.isClosed && port.termOf(name) === term,
+    // `held` first: it is true for nearly every lock, and never waits for the node's thread.
+    isKept: ({ held, name, term }) => held || (!port.isClosed && port.termOf(name) === term),
     leaderOf: (election) => {
       const { name, term, reason } = port.knownLeader(election);
       return { name, term, reason };

@@ -64,6 +64,8 @@ class RemoteNode {
   #delivered = 0;
   #nested = 0;
   #hasEnded = false;
+  /** True while the application is told of a tenure, before the event `elected`. */
+  #isElecting = false;
 
   constructor(
     { settings, maxBlockMs, runtime, logger, channel, memory }: Parts,
@@ -148,7 +150,9 @@ class RemoteNode {
 
   /** As in one thread, the signal has aborted and `lost` was emitted when this returns. */
   resign(name: string, term: number, reason: LostReason, to: string | null): void {
-    this.catchUp();
+    // The loss of an unwanted lease is left to the node's notice, which follows `elected`.
+    if (this.#isElecting) this.#leases.delete(name);
+    else this.catchUp();
     if (this.#leases.get(name)?.term === term) this.#giveUp(name, term, reason, to);
     else this.#calls.resign(name, term, reason, to);
   }
@@ -185,7 +189,9 @@ class RemoteNode {
       return this.#calls.jobEnded(name, term);
     }
     this.#leases.set(name, { term, slot });
+    this.#isElecting = true;
     this.#handlers?.onElected(name, term);
+    this.#isElecting = false;
   }
 
   #onLost(name: string, term: number, reason: LostReason, endUs: number): void {

@@ -38,6 +38,7 @@ const SELDOM: Readonly<Record<string, number>> = {
   'clock-jumps': 0.3,
   'many-records': 0.3,
   evictions: 0.1,
+  threads: 0.3,
 };
 
 describe('the plans of the seeds', () => {
@@ -84,6 +85,7 @@ describe('the plans of the seeds', () => {
         'own-seeds': plan.ownSeeds === true,
         saves: plan.saves === true,
         queues: plan.queues === true,
+        threads: plan.maxBlockUs !== undefined,
         'disk-latency': plan.diskUs !== undefined,
         'slow-disks': steps.some((step) => step.do === 'disk-slow'),
         'many-records': plan.records !== undefined,

@@ -1,0 +1,80 @@
+import type { Mutant } from './mutant.ts';
+
+const BIDS = 'src/node/bids.ts';
+const WATCH = 'src/node/block-watch.ts';
+const PUBLISHER = 'src/thread/lease-publisher.ts';
+
+/** Planted bugs in what `maxBlockMs` adds to a node. */
+export const THREAD_BUGS: readonly Mutant[] = [
+  {
+    id: 'hang-keeps-leases',
+    bug: 'a node goes on renewing the leases of an application that hangs',
+    file: BIDS,
+    find: "election.letRunOut(name, 'blocked', now);",
+    replace: ';',
+  },
+  {
+    id: 'hang-releases',
+    bug: 'a node releases the leases of an application that hangs, although its job may still act',
+    file: BIDS,
+    find: "election.letRunOut(name, 'blocked', now);",
+    replace:
+      "{ election.resign(name, 'blocked', now); election.jobEnded(name, election.termOf(name)); }",
+  },
+  {
+    id: 'hang-still-bids',
+    bug: 'a node stays a candidate while its application hangs',
+    file: BIDS,
+    find: 'for (const name of this.#wanted.keys()) election.withdraw(name);',
+    replace: '',
+  },
+  {
+    id: 'hang-for-good',
+    bug: 'a node does not bid again when the event loop turns after a hang',
+    file: BIDS,
+    find: 'return this.#bidAgain(now);',
+    replace: 'return;',
+  },
+  {
+    id: 'blocked-keeps-rank',
+    bug: 'a blocked candidate is elected before a free one',
+    file: BIDS,
+    find: "this.#state === 'free' ? priority : LAST",
+    replace: 'priority',
+  },
+  {
+    id: 'hang-too-early',
+    bug: 'a block is counted from the last heartbeat, so one below `maxBlockMs` costs the leases',
+    file: WATCH,
+    find: 'nowUs - beatUs - this.#periodUs - this.#excusedUs',
+    replace: 'nowUs - beatUs - this.#excusedUs',
+  },
+  {
+    id: 'stop-is-a-hang',
+    bug: 'a stop of the whole process is taken for a hang of the application',
+    file: WATCH,
+    find: 'if (lateUs > this.#periodUs)',
+    replace: 'if (false)',
+  },
+  {
+    id: 'end-not-lowered',
+    bug: 'a lost lease keeps its end in shared memory',
+    file: PUBLISHER,
+    find: 'this.#memory.lose(slot, reason);',
+    replace: '',
+  },
+  {
+    id: 'end-not-renewed',
+    bug: 'renewals do not reach shared memory',
+    file: PUBLISHER,
+    find: 'this.#memory.renew(slot, endUs);',
+    replace: '',
+  },
+  {
+    id: 'reader-ignores-suspend',
+    bug: 'the application measures a lease by the monotonic clock, which stands still in a suspend',
+    file: 'src/thread/lease-reader.ts',
+    find: 'const { leaderUs } = runtime.now();',
+    replace: 'const leaderUs = runtime.now().elapsedUs;',
+  },
+];

@@ -1,0 +1,53 @@
+import type { Now } from '../../src/common/clocks.ts';
+import { Bids } from '../../src/node/bids.ts';
+import { BlockWatch } from '../../src/node/block-watch.ts';
+import type { NodeDriver } from '../../src/node/driver.ts';
+import { FollowedNames } from '../../src/node/followed-names.ts';
+import { LeasePublisher } from '../../src/thread/lease-publisher.ts';
+import { readLease } from '../../src/thread/lease-reader.ts';
+import { SharedMemory, type Slot } from '../../src/thread/shared-memory.ts';
+import type { SimulatedNode, ThreadSetup } from './node-interface.ts';
+
+/** Gives a simulated node what the thread of `maxBlockMs` adds to a real one. */
+export function withThread(
+  node: SimulatedNode,
+  driver: NodeDriver,
+  { maxBlockMs, lastBeatUs }: ThreadSetup,
+): SimulatedNode {
+  const memory = new SharedMemory(new ArrayBuffer(SharedMemory.BYTES));
+  const leases = new LeasePublisher(driver, memory);
+  const bids = new Bids(driver, new FollowedNames(driver));
+  const slots = new Map<string, Slot>();
+  const nothing = (): void => {};
+  driver.beforeLoss = ({ name, reason }) => leases.lose(name, reason);
+  driver.dispatch.handlers = bids.before({
+    onElected: (name) => void slots.set(name, leases.open(name)),
+    onLost: nothing,
+    onEnded: nothing,
+    onRefused: nothing,
+    onPartChange: nothing,
+  });
+  const plain = { begin: node.begin.bind(node), leave: node.leave.bind(node) };
+  const overrides: Partial<SimulatedNode> = {
+    begin: () => {
+      plain.begin();
+      new BlockWatch(driver, bids, maxBlockMs, lastBeatUs);
+    },
+    campaign: (name, priority, order) => bids.campaign(name, { priority, group: '', ...order }),
+    campaignInPart: (name, priority, stableAfterMs) =>
+      bids.campaignInPart(name, { priority, stableAfterMs }),
+    setPriority: (name, priority) => bids.setPriority(name, priority),
+    leave: () => {
+      plain.leave();
+      for (const name of bids.names) bids.withdraw(name);
+    },
+    readLease: (name: string, now: Now) => {
+      const slot = slots.get(name);
+      if (slot === undefined) return null;
+      const { stopBeforeUs } = driver.settings.election;
+      const reading = readLease(memory, slot, { now: () => now }, stopBeforeUs);
+      return typeof reading === 'number' ? reading : null;
+    },
+  };
+  return Object.assign(node, overrides);
+}
