@@ -6,17 +6,15 @@ root=$PWD
 temp=$(mktemp -d)
 trap 'rm -rf "$temp"' EXIT
 tarball=$temp/$(npm pack --silent --ignore-scripts --pack-destination "$temp")
-# Programs in CommonJS get types for CommonJS and load the ES modules, which Node's require() can do. Both tools object to that.
 node --input-type=module - "$tarball" <<'JS'
 import { readFileSync } from 'node:fs';
 import { publint } from 'publint';
 import { formatMessage } from 'publint/utils';
 const { messages, pkg } = await publint({ pack: { tarball: new Uint8Array(readFileSync(process.argv[2])).buffer }, strict: true });
-const wrong = messages.filter(({ code, path }) => !(code === 'EXPORTS_TYPES_INVALID_FORMAT' && path.includes('require')));
-for (const message of wrong) console.error(`publint: ${formatMessage(message, pkg)}`);
-process.exitCode = wrong.length === 0 ? 0 : 1;
+for (const message of messages) console.error(`publint: ${formatMessage(message, pkg)}`);
+process.exitCode = messages.length === 0 ? 0 : 1;
 JS
-npx attw --ignore-rules cjs-resolves-to-esm false-cjs --format ascii "$tarball"
+npx attw --format ascii "$tarball"
 echo "packed: $(du -k "$tarball" | cut -f1) KiB, $(tar -tzf "$tarball" | wc -l) files"
 mkdir "$temp/user" && cd "$temp/user"
 echo '{ "name": "user", "private": true, "type": "module" }' > package.json
@@ -83,6 +81,7 @@ for how in 'commonjs node10' 'node16 node16' 'nodenext nodenext'; do
   npx tsc --strict --target es2022 --types node --module "${how% *}" --moduleResolution "${how#* }" use.cts
 done
 node use.cjs
+node --no-experimental-require-module use.cjs # the CommonJS build
 cp use.cts use.mts
 for how in 'nodenext nodenext' 'esnext bundler'; do
   npx tsc --strict --target es2022 --types node --module "${how% *}" --moduleResolution "${how#* }" use.mts
