@@ -8,6 +8,8 @@ export interface Mutant {
    * tried first.
    */
   readonly schedule?: string;
+  /** The same for a scenario. */
+  readonly scenario?: string;
   readonly file: string;
   /**
    * The code to replace, without type annotations. It must match exactly once; white space does not

@@ -9,6 +9,7 @@ export const THREAD_BUGS: readonly Mutant[] = [
   {
     id: 'hang-keeps-leases',
     bug: 'a node goes on renewing the leases of an application that hangs',
+    scenario: 'hung-with-thread',
     file: BIDS,
     find: "election.letRunOut(name, 'blocked', now);",
     replace: ';',
@@ -16,6 +17,7 @@ export const THREAD_BUGS: readonly Mutant[] = [
   {
     id: 'hang-releases',
     bug: 'a node releases the leases of an application that hangs, although its job may still act',
+    scenario: 'hung-with-thread',
     file: BIDS,
     find: "election.letRunOut(name, 'blocked', now);",
     replace:
@@ -24,6 +26,7 @@ export const THREAD_BUGS: readonly Mutant[] = [
   {
     id: 'hang-still-bids',
     bug: 'a node stays a candidate while its application hangs',
+    scenario: 'all-hang',
     file: BIDS,
     find: 'for (const name of this.#wanted.keys()) election.withdraw(name);',
     replace: '',
@@ -31,6 +34,7 @@ export const THREAD_BUGS: readonly Mutant[] = [
   {
     id: 'hang-for-good',
     bug: 'a node does not bid again when the event loop turns after a hang',
+    scenario: 'all-hang',
     file: BIDS,
     find: 'return this.#bidAgain(now);',
     replace: 'return;',
@@ -38,6 +42,7 @@ export const THREAD_BUGS: readonly Mutant[] = [
   {
     id: 'blocked-keeps-rank',
     bug: 'a blocked candidate is elected before a free one',
+    scenario: 'blocked-candidate',
     file: BIDS,
     find: "this.#state === 'free' ? priority : LAST",
     replace: 'priority',
@@ -45,6 +50,7 @@ export const THREAD_BUGS: readonly Mutant[] = [
   {
     id: 'hang-too-early',
     bug: 'a block is counted from the last heartbeat, so one below `maxBlockMs` costs the leases',
+    scenario: 'blocked-with-thread',
     file: WATCH,
     find: 'nowUs - beatUs - this.#periodUs - this.#excusedUs',
     replace: 'nowUs - beatUs - this.#excusedUs',
@@ -52,6 +58,7 @@ export const THREAD_BUGS: readonly Mutant[] = [
   {
     id: 'stop-is-a-hang',
     bug: 'a stop of the whole process is taken for a hang of the application',
+    scenario: 'stopped-with-thread',
     file: WATCH,
     find: 'if (lateUs > this.#periodUs)',
     replace: 'if (false)',
@@ -59,6 +66,7 @@ export const THREAD_BUGS: readonly Mutant[] = [
   {
     id: 'end-not-lowered',
     bug: 'a lost lease keeps its end in shared memory',
+    scenario: 'hung-with-thread',
     file: PUBLISHER,
     find: 'this.#memory.lose(slot, reason);',
     replace: '',
@@ -66,6 +74,7 @@ export const THREAD_BUGS: readonly Mutant[] = [
   {
     id: 'end-not-renewed',
     bug: 'renewals do not reach shared memory',
+    scenario: 'blocked-with-thread',
     file: PUBLISHER,
     find: 'this.#memory.renew(slot, endUs);',
     replace: '',
@@ -73,6 +82,7 @@ export const THREAD_BUGS: readonly Mutant[] = [
   {
     id: 'reader-ignores-suspend',
     bug: 'the application measures a lease by the monotonic clock, which stands still in a suspend',
+    scenario: 'suspended-with-thread',
     file: 'src/thread/lease-reader.ts',
     find: 'const { leaderUs } = runtime.now();',
     replace: 'const leaderUs = runtime.now().elapsedUs;',

@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import type { Plan } from '../plan/plan.ts';
 import { type Mutant, applyMutant } from '../mutants/mutant.ts';
+import { readScenario } from './files.ts';
 import { type Task, runTasks, seedTasks } from './pool.ts';
 import type { RunSummary } from './summary.ts';
 
@@ -115,6 +116,18 @@ async function scoreOne(mutant: Mutant, options: ScoreOptions): Promise<Score> {
       ]);
       return killer === undefined ? null : found(killer, `schedule ${killer.words!.split(':')[0]}`);
     };
+    // Scenarios also have expectations about what users see.
+    const byScenarios = async (plans: readonly Plan[]): Promise<Score | null> => {
+      const task = { id: 0, seeds: [], wanted: {}, codecEvery: 0, untilFailure: true };
+      const killer = await search(plans.map((plan) => ({ ...task, plans: [plan] })));
+      if (killer === undefined) return null;
+      return found(killer, `scenario (${killer.invariant ?? killer.verdict})`);
+    };
+    const named =
+      mutant.scenario === undefined
+        ? null
+        : await byScenarios([readScenario(mutant.scenario).plan]);
+    if (named !== null) return named;
     const own = mutant.schedule === undefined ? null : await bySchedule({ id: mutant.schedule });
     if (own !== null) return own;
     // A few seeds find most mutants. The others are tried with schedules and scenarios before more
@@ -124,19 +137,8 @@ async function scoreOne(mutant: Mutant, options: ScoreOptions): Promise<Score> {
     if (killer === undefined) {
       const directed = await bySchedule('all');
       if (directed !== null) return directed;
-      // Scenarios also have expectations about what users see.
-      const scenario = await search(
-        options.scenarios.map((plan) => ({
-          id: 0,
-          seeds: [],
-          wanted: {},
-          plans: [plan],
-          codecEvery: 0,
-          untilFailure: true,
-        })),
-      );
-      if (scenario !== undefined)
-        return found(scenario, `scenario (${scenario.invariant ?? scenario.verdict})`);
+      const scenario = await byScenarios(options.scenarios);
+      if (scenario !== null) return scenario;
       if (budget > few)
         killer = await search(seedTasks(from + few, from + budget - 1, {}, 0, true));
     }
