@@ -1,3 +1,4 @@
+import { Option } from 'commander';
 import { writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { parseDurationUs } from '../../src/common/duration.ts';
@@ -52,6 +53,28 @@ export interface SeedFlags {
   readonly voters?: string;
   readonly preset?: 'loopback' | 'lan';
   readonly time?: string;
+  readonly workload?: 'elections' | 'jobs';
+}
+
+export const workloadOption = (): Option =>
+  new Option(
+    '--workload <NAME>',
+    'what the nodes do: plain elections (default), or jobs: schedule, distribute and withLock',
+  ).choices(['elections', 'jobs']);
+
+/**
+ * @param others The flags that were given and work only with plain elections.
+ * @throws SimUsage
+ */
+export function workloadOf(
+  { workload }: SeedFlags,
+  others: Readonly<Record<string, unknown>> = {},
+): 'jobs' | undefined {
+  if (workload !== 'jobs') return undefined;
+  const given = Object.keys(others).filter((flag) => others[flag] !== undefined);
+  if (given.length > 0)
+    throw new SimUsage(`--workload jobs cannot be combined with ${given.join(', ')}`);
+  return workload;
 }
 
 /**
@@ -78,7 +101,7 @@ export function wantedOf(flags: SeedFlags): (seed: number) => Wanted {
 
 /** @throws SimUsage if a flag that is only for seeds comes with a scenario. */
 export function refuseSeedFlags(flags: SeedFlags): void {
-  const given = (['nodes', 'voters', 'preset', 'time'] as const)
+  const given = (['nodes', 'voters', 'preset', 'time', 'workload'] as const)
     .filter((flag) => flags[flag] !== undefined)
     .map((flag) => `--${flag}`);
   if (given.length > 0)

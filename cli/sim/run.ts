@@ -1,4 +1,5 @@
 import { Command, Option } from 'commander';
+import { runJobs } from '../../sim/jobs/run-jobs.ts';
 import { answerOf } from '../../sim/run/answer.ts';
 import { readScenario } from '../../sim/runner/files.ts';
 import { openWorker } from '../../sim/runner/pool.ts';
@@ -13,6 +14,8 @@ import {
   refuseSeedFlags,
   wantedOf,
   wholeNumber,
+  workloadOf,
+  workloadOption,
 } from './options.ts';
 
 interface RunFlags extends SeedFlags {
@@ -43,6 +46,7 @@ export function runCommand(): Command {
       new Option('--preset <NAME>', 'timings (default: random)').choices(['loopback', 'lan']),
     )
     .option('--time <D>', 'how long things go wrong, such as 60s or 10min (default: 40 leases)')
+    .addOption(workloadOption())
     .addHelpText(
       'after',
       `
@@ -92,7 +96,7 @@ async function simRun(name: string | undefined, flags: RunFlags): Promise<number
     ...(name === undefined
       ? [`--seed ${plan.seed}`]
       : [name, ...(seed === undefined ? [] : [`--seed ${seed}`])]),
-    ...(['nodes', 'voters', 'preset', 'time', 'mutant'] as const).flatMap((flag) =>
+    ...(['nodes', 'voters', 'preset', 'time', 'workload', 'mutant'] as const).flatMap((flag) =>
       flags[flag] === undefined ? [] : [`--${flag} ${flags[flag]}`],
     ),
     '--story',
@@ -107,10 +111,12 @@ async function simRun(name: string | undefined, flags: RunFlags): Promise<number
       );
     return mutantRun(plan, flags);
   }
-  const result = runPlan(plan, {
-    codec: flags.codec === true,
-    trace: flags.story === true ? 'story' : 'hash',
-  });
+  const trace = flags.story === true ? 'story' : 'hash';
+  const others = { '--codec': flags.codec, '--check-determinism': flags.checkDeterminism };
+  const result =
+    workloadOf(flags, others) === 'jobs'
+      ? await runJobs(plan, trace)
+      : runPlan(plan, { codec: flags.codec === true, trace });
   const differs = flags.checkDeterminism === true ? differences(plan, result) : [];
   const question = scenario?.question ?? null;
   const answer =
@@ -137,7 +143,7 @@ async function simRun(name: string | undefined, flags: RunFlags): Promise<number
 async function mutantRun(plan: Plan, flags: RunFlags): Promise<number> {
   const worker = openWorker(mutantOf(flags.mutant)!);
   try {
-    const [row] = await worker.run([plan]);
+    const [row] = await worker.run([plan], workloadOf(flags));
     if (flags.json === true)
       writeLine({
         event: 'verdict',

@@ -24,6 +24,8 @@ import {
   ruleOfThree,
   wantedOf,
   wholeNumber,
+  workloadOf,
+  workloadOption,
 } from './options.ts';
 
 interface SweepFlags extends SeedFlags {
@@ -84,6 +86,23 @@ const REQUIRED = [
   'other-voters',
 ];
 
+const VACUOUS_JOBS_FROM = 50;
+const REQUIRED_OF_JOBS = [
+  'leader-crash',
+  'run-done',
+  'run-failed',
+  'run-interrupted',
+  'run-repeated',
+  'run-superseded',
+  'run-at-most-once',
+  'expression-changed',
+  'warning-clock-wrong',
+  'lost-handover',
+  'lock-turn',
+  'lock-ERR_TIMEOUT',
+  'lock-ERR_LEASE_LOST',
+];
+
 export function swarmCommand(): Command {
   return common(new Command('swarm').description('many runs from seeds, each with other faults'))
     .option('--seeds <A..B>', 'which runs', '1..200')
@@ -96,6 +115,7 @@ export function swarmCommand(): Command {
       new Option('--preset <NAME>', 'timings (default: random)').choices(['loopback', 'lan']),
     )
     .option('--time <D>', 'how long things go wrong in each, such as 10min (default: 40 leases)')
+    .addOption(workloadOption())
     .option('--replays', 'seal all datagrams, while an attacker delivers recorded ones again')
     .addHelpText(
       'after',
@@ -108,10 +128,10 @@ export function swarmCommand(): Command {
         flags.nodes === undefined
           ? seedTasks(from, to, wanted(from), CODEC_EVERY)
           : sizedTasks(from, to, wanted);
-      const tasks =
-        flags.replays === true
-          ? plain.map((task) => ({ ...task, replays: true, codecEvery: 0 }))
-          : plain;
+      const workload = workloadOf(flags, { '--replays': flags.replays, '--keep': flags.keep });
+      const tasks = plain.map((task) =>
+        flags.replays === true ? { ...task, replays: true, codecEvery: 0 } : { ...task, workload },
+      );
       process.exitCode = await sweep(
         tasks,
         to - from + 1,
@@ -238,7 +258,7 @@ function sizedTasks(from: number, to: number, wanted: ReturnType<typeof wantedOf
 }
 
 function extra(flags: SweepFlags): string {
-  return ` ${flags.voters === undefined ? '' : `--voters ${flags.voters} `}${flags.preset === undefined ? '' : `--preset ${flags.preset} `}${flags.time === undefined ? '' : `--time ${flags.time} `}${toldBy(flags)}`;
+  return ` ${flags.voters === undefined ? '' : `--voters ${flags.voters} `}${flags.preset === undefined ? '' : `--preset ${flags.preset} `}${flags.time === undefined ? '' : `--time ${flags.time} `}${flags.workload === undefined ? '' : `--workload ${flags.workload} `}${toldBy(flags)}`;
 }
 
 /** A run with a planted bug has no story. */
@@ -274,9 +294,11 @@ async function sweep(
   interrupt.done();
   const report = sweepReport(rows);
   const missing = total - report.seeds;
+  const [required, fromSeeds] =
+    flags.workload === 'jobs' ? [REQUIRED_OF_JOBS, VACUOUS_JOBS_FROM] : [REQUIRED, VACUOUS_FROM];
   const unhit =
-    isSwarm && missing === 0 && report.seeds >= VACUOUS_FROM && report.failures.length === 0
-      ? REQUIRED.filter((mark) => report.marks[mark] === undefined)
+    isSwarm && missing === 0 && report.seeds >= fromSeeds && report.failures.length === 0
+      ? required.filter((mark) => report.marks[mark] === undefined)
       : [];
   const code =
     report.failures.length > 0

@@ -37,6 +37,11 @@ export const INVARIANTS = {
   'thread.T2': 'an application read a lease as lost that its node was renewing',
   'thread.T3': 'a node gave up a lease after a block that was shorter than `maxBlockMs`',
   'thread.T4': 'a node led or was a candidate long after its application had begun to hang',
+  'jobs.J1': 'two jobs worked on one item, lock or schedule while the first still had its lease',
+  'jobs.J2': 'a due time was begun again, although its guarantee forbids that',
+  'jobs.J3': 'a run began before its due time, although most clocks were right',
+  'jobs.J4': 'a due time was lost under at-least-once',
+  'jobs.J5': 'withLock resolved although another node had the lock meanwhile',
   'live.L1': 'a failed member was not detected in time',
   'live.L3': 'a majority whose nodes reach each other had no leader in time',
   'live.L4': 'a minority had a leader',
@@ -63,6 +68,8 @@ export type InvariantId = keyof typeof INVARIANTS;
 export const JUDGED_AFTER = {
   'live.L2':
     'after the faults, some node did not learn in time that every running process is alive',
+  'jobs.J6':
+    'after the faults, a schedule did not run, a node did not get the lock, or items were not shared evenly in time',
   'resource.R2': 'two runs of the same plan differed',
 } as const;
 

@@ -1,6 +1,7 @@
 import type { Mutant } from './mutant.ts';
 import { DURABILITY_BUGS } from './durability.ts';
 import { ELECTION_BUGS } from './election.ts';
+import { JOB_BUGS } from './jobs.ts';
 import { MEMBERSHIP_BUGS } from './membership.ts';
 import { PART_BUGS } from './parts.ts';
 import { THREAD_BUGS } from './thread.ts';
@@ -17,4 +18,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...MEMBERSHIP_BUGS,
   ...PART_BUGS,
   ...THREAD_BUGS,
+  ...JOB_BUGS,
 ];

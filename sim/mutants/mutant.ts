@@ -10,6 +10,8 @@ export interface Mutant {
   readonly schedule?: string;
   /** The same for a scenario. */
   readonly scenario?: string;
+  /** `jobs`: only runs whose nodes use `schedule`, `distribute` and `withLock` can find it. */
+  readonly workload?: 'jobs';
   readonly file: string;
   /**
    * The code to replace, without type annotations. It must match exactly once; white space does not

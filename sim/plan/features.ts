@@ -34,6 +34,7 @@ export const Part = {
   noStateDirs: 80,
   saves: 81,
   replacesVoters: 82,
+  jobs: 100,
   diskLatency: 200,
   records: 201,
   queues: 202,

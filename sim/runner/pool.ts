@@ -9,6 +9,8 @@ export interface Task {
   readonly id: number;
   readonly seeds: readonly number[];
   readonly wanted: Wanted;
+  /** `jobs`: the nodes run `schedule`, `distribute` and `withLock`. Default: plain elections. */
+  readonly workload?: 'jobs' | undefined;
   /** Plans to run instead of seeds. */
   readonly plans?: readonly Plan[];
   /** One seed in this many runs again through the codec, and both hashes must be equal; 0: none. */
@@ -56,19 +58,20 @@ const startWorker = (mutant: Mutant | null): Worker =>
 
 /** Opens one worker that runs plans on request. */
 export function openWorker(mutant: Mutant | null): {
-  run(plans: readonly Plan[]): Promise<readonly RunSummary[]>;
+  run(plans: readonly Plan[], workload?: 'jobs'): Promise<readonly RunSummary[]>;
   close(): Promise<void>;
 } {
   const worker = startWorker(mutant);
   let id = 0;
   return {
-    run: async (plans) =>
+    run: async (plans, workload) =>
       (
         await ask(worker, {
           id: (id += 1),
           seeds: [],
           wanted: {},
           plans,
+          workload,
           codecEvery: 0,
           untilFailure: false,
         })

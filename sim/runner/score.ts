@@ -91,12 +91,15 @@ async function scoreOne(mutant: Mutant, options: ScoreOptions): Promise<Score> {
       rows.find(({ verdict }) => verdict !== 'pass');
     const search = async (tasks: readonly Task[]): Promise<RunSummary | undefined> => {
       const killer = killed(
-        await runTasks(tasks, {
-          jobs: 1,
-          mutant,
-          patienceMs: 300_000,
-          enough: (some) => killed(some) !== undefined,
-        }),
+        await runTasks(
+          tasks.map((task) => ({ ...task, workload: mutant.workload })),
+          {
+            jobs: 1,
+            mutant,
+            patienceMs: 300_000,
+            enough: (some) => killed(some) !== undefined,
+          },
+        ),
       );
       if (killer !== undefined && isMisfit(killer))
         throw new Error(`mutant ${mutant.id} does not fit the code: ${killer.words}`);
@@ -132,9 +135,9 @@ async function scoreOne(mutant: Mutant, options: ScoreOptions): Promise<Score> {
     if (own !== null) return own;
     // A few seeds find most mutants. The others are tried with schedules and scenarios before more
     // seeds.
-    const few = Math.min(budget, FEW);
+    const few = mutant.workload === undefined ? Math.min(budget, FEW) : budget;
     let killer = await search(seedTasks(from, from + few - 1, {}, 0, true));
-    if (killer === undefined) {
+    if (killer === undefined && mutant.workload === undefined) {
       const directed = await bySchedule('all');
       if (directed !== null) return directed;
       const scenario = await byScenarios(options.scenarios);

@@ -1,6 +1,7 @@
 import { register } from 'node:module';
 import { parentPort, workerData } from 'node:worker_threads';
 import type { Mutant } from '../mutants/mutant.ts';
+import type { Plan } from '../plan/plan.ts';
 import type { Task, TaskResult } from './pool.ts';
 import type { RunSummary } from './summary.ts';
 
@@ -13,6 +14,9 @@ if (mutant !== null) register('./patch-loader.js', import.meta.url, { data: { mu
 
 // The loader must be registered before these imports, or it would not patch them.
 const { runPlan } = (await import('../run/run.js' as string)) as typeof import('../run/run.ts');
+const { runJobs } = (await import(
+  '../jobs/run-jobs.js' as string
+)) as typeof import('../jobs/run-jobs.ts');
 const { planOf } = (await import(
   '../plan/generate.js' as string
 )) as typeof import('../plan/generate.ts');
@@ -25,7 +29,27 @@ const { brokenSchedule } = (await import(
   '../schedules/index.js' as string
 )) as typeof import('../schedules/index.ts');
 
-parentPort!.on('message', (task: Task) => {
+parentPort!.on(
+  'message',
+  (task: Task) => void (task.workload === 'jobs' ? runJobsOf(task) : run(task)),
+);
+
+async function runJobsOf(task: Task): Promise<void> {
+  const rows: RunSummary[] = [];
+  for (const plan of plansOf(task)) {
+    const row = await runJobs(plan).then(summaryOf, (error: unknown) =>
+      internalError(plan.seed, error),
+    );
+    rows.push(row);
+    if (task.untilFailure && row.verdict !== 'pass') break;
+  }
+  parentPort!.postMessage({ id: task.id, rows } satisfies TaskResult);
+}
+
+const plansOf = ({ plans, seeds, wanted }: Task): readonly Plan[] =>
+  plans ?? seeds.map((seed) => planOf(seed, wanted));
+
+function run(task: Task): void {
   const rows: RunSummary[] = [];
   if (task.directed !== undefined) {
     const broken = brokenSchedule(task.directed === 'all' ? undefined : task.directed.id);
@@ -38,8 +62,7 @@ parentPort!.on('message', (task: Task) => {
     parentPort!.postMessage({ id: task.id, rows } satisfies TaskResult);
     return;
   }
-  const plans = task.plans ?? task.seeds.map((seed) => planOf(seed, task.wanted));
-  for (const plan of plans) {
+  for (const plan of plansOf(task)) {
     let row: RunSummary;
     try {
       row = summaryOf(
@@ -70,4 +93,4 @@ parentPort!.on('message', (task: Task) => {
     if (task.untilFailure && row.verdict !== 'pass') break;
   }
   parentPort!.postMessage({ id: task.id, rows } satisfies TaskResult);
-});
+}

@@ -1,0 +1,134 @@
+import type { DueTimes } from '../../src/jobs/due-times.ts';
+import type { Guarantee } from '../../src/jobs/schedule-runner.ts';
+import type { SkipReason } from '../../src/node/events.ts';
+import { EPOCH_MS } from '../world/clock.ts';
+import { type InvariantId, type Violations, seconds } from './invariants.ts';
+
+/** A run, as its job sees it. */
+export interface Begun {
+  readonly node: string;
+  readonly term: number;
+  readonly dueMs: number;
+  readonly attempt: number;
+}
+
+/** A leader may give up a run after this many attempts. */
+const ATTEMPTS = 3;
+
+const named = (dueMs: number): string => seconds((dueMs - EPOCH_MS) * 1_000);
+
+/**
+ * Checks the runs of one schedule: none is begun twice (jobs.J2), none is early (jobs.J3), and
+ * at-least-once loses none (jobs.J4). Each exception is one that docs/jobs.md names.
+ */
+export class ScheduleCheck {
+  /** False once a majority of the clocks may have been wrong. */
+  areClocksRight = true;
+  /** The due time of a run whose job began, and has neither returned nor failed. */
+  unfinishedMs: number | null = null;
+  readonly #name: string;
+  readonly #guarantee: Guarantee;
+  readonly #toleranceMs: number;
+  readonly #violations: Violations;
+  /** The last attempt of each due time. */
+  readonly #begun = new Map<number, Begun>();
+  readonly #skipped = new Set<number>();
+  /** The expression of the last leader, and the last time that began under it. */
+  #times: DueTimes | null = null;
+  #lastMs: number | null = null;
+
+  constructor(name: string, guarantee: Guarantee, toleranceMs: number, violations: Violations) {
+    this.#name = name;
+    this.#guarantee = guarantee;
+    this.#toleranceMs = toleranceMs;
+    this.#violations = violations;
+  }
+
+  /** With another expression, nothing runs for the past. */
+  elected(times: DueTimes): void {
+    if (times.hash !== this.#times?.hash) this.#lastMs = null;
+    this.#times = times;
+  }
+
+  /** A leader was told that the record may be lost. A loss in silence is not excused. */
+  recordLost(): void {
+    this.#begun.clear();
+    this.#lastMs = null;
+    this.unfinishedMs = null;
+  }
+
+  began(run: Begun, nowUs: number): void {
+    const { node, term, dueMs, attempt } = run;
+    const check = (id: InvariantId, holds: boolean, words: () => string): void =>
+      this.#violations.check(
+        id,
+        holds,
+        nowUs,
+        () => `${node} began ${this.#run(dueMs)} ${words()}`,
+      );
+    const before = this.#begun.get(dueMs);
+    const mayRepeat = this.#guarantee === 'at-least-once';
+    check(
+      'jobs.J2',
+      before === undefined || (mayRepeat && attempt > before.attempt && term !== before.term),
+      () =>
+        `as attempt ${attempt} in term ${term}, after attempt ${before!.attempt} on ${before!.node}`,
+    );
+    // A time that ran early under wrong clocks may run again when it really comes.
+    if (this.#hasCome(dueMs, nowUs)) this.#begun.set(dueMs, run);
+    if (this.areClocksRight)
+      check('jobs.J3', this.#hasCome(dueMs, nowUs), () => `at ${seconds(nowUs)}`);
+    if (!mayRepeat) return;
+
+    const { unfinishedMs } = this;
+    check(
+      'jobs.J4',
+      unfinishedMs === null || unfinishedMs === dueMs,
+      () => `although the run due at ${named(unfinishedMs!)} was never finished`,
+    );
+    if (this.areClocksRight && this.#lastMs !== null) {
+      const nextMs = this.#times!.next(this.#lastMs);
+      check(
+        'jobs.J4',
+        nextMs >= dueMs || this.#skipped.has(nextMs),
+        () => `although the time ${named(nextMs)} was neither run nor reported`,
+      );
+    }
+    this.unfinishedMs = dueMs;
+    // A repeated run may belong to an earlier expression.
+    if (attempt === 1 && this.#times!.next(dueMs - 1) === dueMs) this.#lastMs = dueMs;
+    else if (dueMs !== this.#lastMs) this.#lastMs = null;
+  }
+
+  /** The job has returned, or has thrown while it held its lease. */
+  finished(dueMs: number): void {
+    if (this.unfinishedMs === dueMs) this.unfinishedMs = null;
+  }
+
+  skipped(
+    dueMs: number,
+    attempts: number,
+    reason: SkipReason,
+    times: DueTimes,
+    nowUs: number,
+  ): void {
+    this.#skipped.add(dueMs);
+    if (reason === 'given-up') this.finished(dueMs);
+    if (this.#guarantee === 'at-most-once' || !this.areClocksRight) return;
+    const isSuperseded = reason === 'superseded' && this.#hasCome(times.next(dueMs), nowUs);
+    this.#violations.check(
+      'jobs.J4',
+      isSuperseded || (reason === 'given-up' && attempts >= ATTEMPTS),
+      nowUs,
+      () => `${this.#run(dueMs)} was skipped as ${reason} after ${attempts} attempts`,
+    );
+  }
+
+  #hasCome(dueMs: number, nowUs: number): boolean {
+    return dueMs <= EPOCH_MS + nowUs / 1_000 + this.#toleranceMs;
+  }
+
+  #run(dueMs: number): string {
+    return `the run of '${this.#name}' due at ${named(dueMs)}`;
+  }
+}

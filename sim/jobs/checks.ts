@@ -1,0 +1,92 @@
+import type { Violations } from '../invariants/invariants.ts';
+import { OwnerCheck } from '../invariants/owners.ts';
+import { ScheduleCheck } from '../invariants/schedules.ts';
+import type { Machine } from '../world/machine.ts';
+import type { World } from '../world/world.ts';
+import { AT_LEAST_ONCE, AT_MOST_ONCE, LOCK, type Workload } from './workload.ts';
+
+/** After the chaos, each schedule must run and each node must get the lock this often. */
+const TIMES = 2;
+
+/** The invariants of the jobs in one run, and what is missing for their recovery. */
+export class JobChecks {
+  readonly owners: OwnerCheck;
+  readonly schedules: ReadonlyMap<string, ScheduleCheck>;
+  readonly #workload: Workload;
+  readonly #violations: Violations;
+  /** Runs by schedule, and turns by machine, since the chaos has ended. */
+  readonly #sinceCalm = new Map<string | Machine, number>();
+  /** With fewer than three voters, one clock that stays wrong can stop the schedules. */
+  #mayStall = false;
+
+  constructor(workload: Workload, violations: Violations) {
+    const { toleranceMs, wrongClocks, plan } = workload;
+    this.#workload = workload;
+    this.#violations = violations;
+    this.owners = new OwnerCheck(violations);
+    this.schedules = new Map([
+      [AT_LEAST_ONCE, new ScheduleCheck(AT_LEAST_ONCE, 'at-least-once', toleranceMs, violations)],
+      [AT_MOST_ONCE, new ScheduleCheck(AT_MOST_ONCE, 'at-most-once', toleranceMs, violations)],
+    ]);
+    if (wrongClocks === 'most') this.#distrustClocks();
+    this.noteVoters(plan.voters);
+  }
+
+  noteVoters(count: number): void {
+    if (count >= 3 || this.#workload.wrongClocks !== 'one') return;
+    this.#mayStall = true;
+    this.#distrustClocks();
+  }
+
+  noteRun(schedule: string, world: World): void {
+    this.#count(schedule, world);
+  }
+
+  /** Call this when `withLock` has resolved. */
+  noteTurn(machine: Machine, wasOvertaken: boolean, world: World): void {
+    this.#violations.check(
+      'jobs.J5',
+      !wasOvertaken,
+      world.nowUs,
+      () => `withLock resolved on ${machine.name}, although another node had '${LOCK}' meanwhile`,
+    );
+    world.marks.hit('lock-turn');
+    this.#count(machine, world);
+  }
+
+  /** What the jobs have not done yet since the chaos, in words. */
+  missing(world: World): string[] {
+    const { versions, changeUs } = this.#workload;
+    const { items } = versions[changeUs[0] === Infinity ? 0 : 1];
+    const machines = world.machines.filter(({ plan }) => plan.witness !== true);
+    const isBehind = (who: string | Machine): boolean => (this.#sinceCalm.get(who) ?? 0) < TIMES;
+    const ownersOf = (item: string): readonly Machine[] =>
+      this.owners.of(`item ${item}`).map(({ machine }) => machine);
+    const all = items.flatMap(ownersOf);
+    const shares = machines.map((machine) => all.filter((owner) => owner === machine).length);
+    const removed = versions[0].items.filter((item) => !items.includes(item));
+    return [
+      ...[...this.schedules.keys()]
+        .filter((name) => isBehind(name) && !this.#mayStall)
+        .map((name) => `the schedule '${name}' does not run`),
+      ...machines.filter(isBehind).map(({ name }) => `${name} does not get the lock`),
+      ...items
+        .filter((item) => ownersOf(item).length !== 1)
+        .map((item) => `'${item}' has no owner`),
+      ...removed
+        .filter((item) => ownersOf(item).length > 0)
+        .map((item) => `'${item}' is still led`),
+      ...(Math.max(...shares) - Math.min(...shares) > 1
+        ? [`the shares are ${shares.join(', ')}`]
+        : []),
+    ];
+  }
+
+  #count(who: string | Machine, { isCalm }: World): void {
+    if (isCalm) this.#sinceCalm.set(who, (this.#sinceCalm.get(who) ?? 0) + 1);
+  }
+
+  #distrustClocks(): void {
+    for (const check of this.schedules.values()) check.areClocksRight = false;
+  }
+}

@@ -1,0 +1,39 @@
+import { ClusterNode } from '../../src/cluster-node.ts';
+import type { ShutdownState } from '../../src/election/persistence.ts';
+import type { Store } from '../../src/node/local-node.ts';
+import { errorTrap, settingsFor, simulatedNode } from '../world/cluster-node.ts';
+import type { NodeSetup, SimulatedNode } from '../world/node-interface.ts';
+import { PLANNED_FAILURE } from './program.ts';
+
+/**
+ * A whole node as an application has it. Its program decides what it leads.
+ *
+ * @param start Starts the program.
+ */
+export function nodeWithProgram(
+  setup: NodeSetup,
+  start: (node: ClusterNode) => void,
+): SimulatedNode {
+  let shutdown: ShutdownState | null = null;
+  const store: Store = {
+    write: setup.write,
+    writeShutdown: async (state) => void (shutdown = state),
+    close: async () => {},
+  };
+  const { logger, rethrow } = errorTrap(PLANNED_FAILURE);
+  const { wire, runtime, observer } = setup;
+  const node = new ClusterNode(settingsFor(setup), wire, runtime, logger, store, observer);
+  node.driver.afterRun(rethrow);
+  const plain = simulatedNode(node.driver, setup);
+  const own: Partial<SimulatedNode> = {
+    begin: () => {
+      plain.begin();
+      start(node);
+    },
+    campaign: () => true,
+    leave: () => void node.close(),
+    handOn: () => shutdown,
+  };
+  // Not a copy: the getters of `plain` throw until the node has begun.
+  return Object.assign(Object.create(plain) as SimulatedNode, own);
+}

@@ -1,0 +1,202 @@
+import type { ClusterNode } from '../../src/cluster-node.ts';
+import { BellwetherError } from '../../src/common/errors.ts';
+import { DueTimes } from '../../src/jobs/due-times.ts';
+import type { Run } from '../../src/jobs/schedule.ts';
+import { Domain, chance, keyed } from '../kernel/keyed-random.ts';
+import { timingOf } from '../plan/timings.ts';
+import type { Machine, Process } from '../world/machine.ts';
+import type { World } from '../world/world.ts';
+import type { JobChecks } from './checks.ts';
+import { AT_LEAST_ONCE, AT_MOST_ONCE, DISTRIBUTION, LOCK } from './workload.ts';
+import type { Version, Workload } from './workload.ts';
+
+/** What the simulated jobs throw on purpose. */
+export const PLANNED_FAILURE = new Error('this job fails on purpose');
+
+/** The errors with which `withLock` may reject. */
+const LOCK_ERRORS: readonly string[] = ['ERR_TIMEOUT', 'ERR_LEASE_LOST', 'ERR_CLOSED'];
+
+/** The program in one process: two schedules, a distribution, and two callers of one lock. */
+export class Program {
+  readonly #world: World;
+  readonly #workload: Workload;
+  readonly #checks: JobChecks;
+  readonly #machine: Machine;
+  readonly #process: Process;
+  readonly #node: ClusterNode;
+  readonly #leaseUs: number;
+  /** The expression that each schedule has here. */
+  readonly #times = new Map<string, DueTimes>();
+  #draws = 0;
+
+  constructor(
+    world: World,
+    workload: Workload,
+    checks: JobChecks,
+    machine: Machine,
+    node: ClusterNode,
+  ) {
+    this.#world = world;
+    this.#workload = workload;
+    this.#checks = checks;
+    this.#machine = machine;
+    this.#process = machine.process!;
+    this.#node = node;
+    this.#leaseUs = timingOf(world.plan.timing).election.leaseUs;
+  }
+
+  start(): void {
+    const node = this.#node;
+    const world = this.#world;
+    const { schedules } = this.#checks;
+    node.on('elected', ({ election }) =>
+      schedules.get(election)?.elected(this.#times.get(election)!),
+    );
+    node.on('warning', ({ code }) => world.marks.hit(`warning-${code}`));
+    // The warning of a record that may be lost comes only once a minute, so look at the answer.
+    const saved = node.port.saved.bind(node.port);
+    node.port.saved = async (election, ...rest) => {
+      const found = await saved(election, ...rest);
+      if (found.mayBeLost) schedules.get(election)?.recordLost();
+      return found;
+    };
+    node.on('run', ({ election, due, attempt, outcome, reason }) => {
+      world.marks.hit(`run-${reason ?? outcome}`);
+      this.#tell(`reports ${reason ?? outcome} for '${election}', due at ${due.toISOString()}`);
+      if (reason === null) return;
+      const times = this.#times.get(election)!;
+      schedules.get(election)!.skipped(due.getTime(), attempt, reason, times, world.nowUs);
+    });
+    const calls = [
+      this.#schedule(AT_LEAST_ONCE),
+      this.#schedule(AT_MOST_ONCE),
+      node.distribute(
+        DISTRIBUTION,
+        () => this.#version.items,
+        (item, lease) => this.#hold(item, lease),
+      ),
+      this.#takeTurns(),
+      this.#takeTurns(),
+    ];
+    for (const call of calls)
+      call.catch((error: unknown) => world.observer.stepped(node.name, false, error, world.nowUs));
+  }
+
+  get #changeUs(): number {
+    return this.#workload.changeUs[this.#machine.index]!;
+  }
+
+  get #version(): Version {
+    return this.#workload.versions[this.#world.nowUs < this.#changeUs ? 0 : 1];
+  }
+
+  /** Runs the first expression until this machine's change, and then the second. */
+  async #schedule(name: string): Promise<void> {
+    const guarantee = name === AT_MOST_ONCE ? 'at-most-once' : 'at-least-once';
+    const run = (signal: AbortSignal): Promise<void> => {
+      const { cron } = this.#version;
+      this.#times.set(name, new DueTimes(cron, 'UTC'));
+      return this.#node.schedule(name, cron, (each) => this.#run(each), { guarantee, signal });
+    };
+    const untilUs = this.#changeUs - this.#world.nowUs;
+    if (untilUs > 0 && untilUs < Infinity) {
+      const first = new AbortController();
+      void this.#sleep(untilUs).then(() => first.abort());
+      await run(first.signal);
+      this.#world.marks.hit('expression-changed');
+    }
+    await run(new AbortController().signal);
+  }
+
+  /** Most runs are short. Some last for several due times, some throw, and some ignore the signal. */
+  async #run(run: Run): Promise<void> {
+    const { name, term, due, attempt, signal } = run;
+    const check = this.#checks.schedules.get(name)!;
+    const dueMs = due.getTime();
+    this.#tell(`begins '${name}', due at ${due.toISOString()}, attempt ${attempt}`);
+    if (attempt > 1) this.#world.marks.hit('run-repeated');
+    check.began({ node: this.#machine.name, term, dueMs, attempt }, this.#world.nowUs);
+    const isLong = !this.#world.isCalm && chance(this.#draw(), 200_000);
+    const ignoresSignal = chance(this.#draw(), 200_000);
+    await this.#work(name, run, async () => {
+      const forUs = this.#draw() % ((isLong ? 8 : 1) * this.#leaseUs);
+      await this.#sleep(forUs, ignoresSignal ? undefined : signal);
+      if (signal.aborted && !ignoresSignal) await this.#windDown();
+    });
+    if (!ignoresSignal) signal.throwIfAborted();
+    const fails = !signal.aborted && chance(this.#draw(), 100_000);
+    check.finished(dueMs);
+    this.#checks.noteRun(name, this.#world);
+    if (fails) throw PLANNED_FAILURE;
+  }
+
+  async #hold(item: string, lease: Pick<Run, 'name' | 'signal'>): Promise<void> {
+    await this.#work(`item ${item}`, lease, async () => {
+      await this.#sleep(Infinity, lease.signal);
+      await this.#windDown();
+    });
+  }
+
+  async #takeTurns(): Promise<void> {
+    const world = this.#world;
+    for (;;) {
+      await this.#sleep(this.#draw() % (4 * this.#leaseUs));
+      const isImpatient = !world.isCalm && chance(this.#draw(), 300_000);
+      const options = isImpatient ? { waitMs: (this.#draw() % this.#leaseUs) / 1_000 } : {};
+      const fn = (lease: Pick<Run, 'name' | 'signal'>): Promise<boolean> =>
+        this.#work(LOCK, lease, () => this.#sleep(this.#draw() % (this.#leaseUs / 2)));
+      try {
+        const wasOvertaken = await this.#node.withLock(LOCK, fn, options);
+        this.#checks.noteTurn(this.#machine, wasOvertaken, world);
+      } catch (error) {
+        if (!(error instanceof BellwetherError && LOCK_ERRORS.includes(error.code))) throw error;
+        world.marks.hit(`lock-${error.code}`);
+        if (error.code === 'ERR_CLOSED') return;
+      }
+    }
+  }
+
+  /** @returns Whether other work on the same thing began meanwhile. */
+  async #work(
+    thing: string,
+    { name, signal }: Pick<Run, 'name' | 'signal'>,
+    body: () => Promise<void>,
+  ): Promise<boolean> {
+    const { owners } = this.#checks;
+    const work = owners.began(thing, this.#machine, name, this.#world.nowUs);
+    const toldToStop = (): void => owners.toldToStop(work, this.#world.nowUs);
+    signal.addEventListener('abort', toldToStop);
+    await body();
+    signal.removeEventListener('abort', toldToStop);
+    owners.ended(thing, work);
+    return work.wasOvertaken;
+  }
+
+  /** The time that a job needs to stop. */
+  #windDown(): Promise<void> {
+    return this.#sleep(this.#draw() % (this.#leaseUs / 2));
+  }
+
+  /** Never resolves if the process ends, and not while it is stopped. */
+  #sleep(forUs: number, signal?: AbortSignal): Promise<void> {
+    return new Promise((resolve) => {
+      const wake = (): void => {
+        if (this.#machine.process !== this.#process) return;
+        if (this.#machine.state !== 'running') return void this.#process.deferred.push(wake);
+        signal?.removeEventListener('abort', wake);
+        resolve();
+      };
+      signal?.addEventListener('abort', wake);
+      if (forUs < Infinity) this.#world.after(forUs, wake);
+    });
+  }
+
+  #tell(text: string): void {
+    this.#world.tell('job', this.#machine, `${this.#machine.name} ${text}`);
+  }
+
+  #draw(): number {
+    const { boot } = this.#process;
+    return keyed(this.#world.plan.seed, Domain.application, boot, (this.#draws += 1));
+  }
+}

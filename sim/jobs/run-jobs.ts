@@ -1,0 +1,102 @@
+import { excuseFor } from '../invariants/excuses.ts';
+import { Observer } from '../invariants/observer.ts';
+import { Trace, type TraceLevel } from '../kernel/trace.ts';
+import type { Plan } from '../plan/plan.ts';
+import { convergenceUs, timingOf } from '../plan/timings.ts';
+import type { RunResult } from '../run/run-result.ts';
+import { messagePathOf } from '../run/transports.ts';
+import type { ApplicationPort } from '../world/application-port.ts';
+import { Application } from '../world/application.ts';
+import { World } from '../world/world.ts';
+import { JobChecks } from './checks.ts';
+import { nodeWithProgram } from './node.ts';
+import { Program } from './program.ts';
+import { workloadOf } from './workload.ts';
+
+/** Saved before a test replaces it with a fake. */
+const { setImmediate } = globalThis;
+
+/** How often recovery is checked. */
+const PIECE_US = 100_000;
+/** Beyond the recovery of members and leaders: time for two turns of each caller, and two runs. */
+const RECOVERY_LEASES = 30;
+
+/**
+ * Executes the faults of a plan while every node runs `schedule`, `distribute` and `withLock`. Unlike
+ * `runPlan` it is asynchronous, because these are. Equal plans still give equal hashes.
+ */
+export async function runJobs(base: Plan, traceLevel?: TraceLevel): Promise<RunResult> {
+  const workload = workloadOf(base);
+  const { plan } = workload;
+  const trace = new Trace(traceLevel);
+  const observer = new Observer(plan);
+  const checks = new JobChecks(workload, observer.violations);
+  const world: World = new World({
+    plan,
+    messagePath: messagePathOf(plan),
+    trace,
+    observer,
+    application: (made) => supervisorOf(made, checks),
+    node: (setup) =>
+      nodeWithProgram(setup, (node) => {
+        const machine = world.machines.find(({ process }) => process?.boot === setup.runtime.boot)!;
+        if (machine.plan.witness !== true)
+          new Program(world, workload, checks, machine, node).start();
+      }),
+  });
+  const isBroken = (): boolean => observer.violations.list.length > 0;
+  const runUntil = async (untilUs: number): Promise<void> => {
+    while (!isBroken() && world.step(untilUs)) {
+      // The programs go on at this moment of simulated time, until all of them wait.
+      await new Promise((resolve) => setImmediate(resolve));
+      for (const machine of world.machines)
+        if ((machine.process?.changes.length ?? 0) > 0) world.enter(machine, () => {});
+    }
+    if (!isBroken()) world.nowUs = Math.max(world.nowUs, untilUs);
+  };
+
+  await runUntil(plan.calmUs);
+  const { viewUs, leaderUs } = convergenceUs(plan);
+  const boundUs = viewUs + leaderUs + RECOVERY_LEASES * timingOf(plan.timing).election.leaseUs;
+  let missing = checks.missing(world);
+  while (!isBroken() && missing.length > 0 && world.nowUs < plan.calmUs + boundUs) {
+    await runUntil(world.nowUs + PIECE_US);
+    missing = checks.missing(world);
+  }
+  const excuse = isBroken() || missing.length === 0 ? null : excuseFor(world);
+  const isLate = missing.length > 0 && excuse === null;
+  const us = missing.length === 0 ? world.nowUs - plan.calmUs : null;
+  return {
+    plan,
+    verdict: isBroken() ? 'safety' : isLate ? 'liveness' : 'pass',
+    missed: [],
+    excuse,
+    violations: observer.violations.list,
+    checks: observer.violations.checks,
+    views: { us, boundUs, missing: [] },
+    leaders: { us, boundUs, missing },
+    acquisitions: observer.acquisitions,
+    takeovers: observer.takeovers,
+    gaps: observer.gaps,
+    closest: observer.closest,
+    marks: world.marks.all,
+    network: world.network.counters,
+    events: trace.count,
+    simulatedUs: world.nowUs,
+    traceHash: trace.hash,
+    story: trace.story,
+  };
+}
+
+/** The programs lead and resign by themselves. All else is left to the usual application. */
+function supervisorOf(world: World, checks: JobChecks): ApplicationPort {
+  const usual = new Application(world);
+  return {
+    onChange: (machine, process, change) => {
+      if (change.type === 'voters') checks.noteVoters(change.configuration.voters.length);
+      if (change.type === 'lost') world.marks.hit(`lost-${change.reason}`);
+      if (!['elected', 'lost', 'ended'].includes(change.type))
+        usual.onChange(machine, process, change);
+    },
+  };
+}

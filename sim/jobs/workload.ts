@@ -1,0 +1,107 @@
+import { electionOf } from '../../src/jobs/items.ts';
+import { Dice } from '../kernel/keyed-random.ts';
+import { HALF, MS, Part } from '../plan/features.ts';
+import { ELECTIONS, type Plan, type Step } from '../plan/plan.ts';
+import { timingOf } from '../plan/timings.ts';
+
+/** The faults of a plan aim at the leaders of its first two elections. */
+export const [AT_LEAST_ONCE, AT_MOST_ONCE] = ELECTIONS;
+export const LOCK = 'lock';
+export const DISTRIBUTION = 'items';
+
+const HOUR_MS = 3_600_000;
+/** How far clocks that count as right may be from true time. */
+const SKEW_MS = 300;
+
+/** What the program on a node asks for. A rolling change replaces one version by the next. */
+export interface Version {
+  readonly cron: string;
+  readonly items: readonly string[];
+}
+
+/** A plan whose nodes run `schedule`, `distribute` and `withLock`. */
+export interface Workload {
+  readonly plan: Plan;
+  readonly versions: readonly [Version, Version];
+  /** When each machine changes to the second version; Infinity: never. */
+  readonly changeUs: readonly number[];
+  /** `most`: for a part of the chaos, all clocks are hours or years off. */
+  readonly wrongClocks: 'none' | 'one' | 'most';
+  /** How far the voters' time may be from true time while most clocks are right. */
+  readonly toleranceMs: number;
+}
+
+/** Keeps the faults of a plan, but gives its clocks errors that the invariants can judge. */
+export function workloadOf(base: Plan): Workload {
+  const dice = new Dice(base.seed, Part.jobs);
+  const { driftPpm } = timingOf(base.timing).election;
+  const { calmUs } = base;
+  // A little more than a failover, so that some due times are passed over and most are not.
+  const seconds = base.timing === 'loopback' ? 2 : 5;
+  const versions: Workload['versions'] = [
+    { cron: `*/${seconds} * * * * *`, items: ['a', 'b', 'c', 'd', 'hall 1', 'hall 2'] },
+    { cron: `1-59/${seconds + 1} * * * * *`, items: ['hall 2', 'e', 'd', 'hall 3', 'c', 'f', 'a'] },
+  ];
+  const wrongClocks = dice.pick(['none', 'none', 'one', 'one', 'most'] as const);
+  const isRolling = dice.chance(HALF);
+  const hasSkew = base.features.includes('wall-errors');
+  const smallSteps = base.steps.filter(
+    (step) => step.do !== 'wall' || Math.abs(step.stepMs) <= SKEW_MS,
+  );
+  const steppedMs = smallSteps.reduce(
+    (sum, step) => sum + (step.do === 'wall' ? Math.abs(step.stepMs) : 0),
+    0,
+  );
+  const drifts = base.nodes.some(({ ratePpm }) => ratePpm !== 0) || base.steps.some(isDrift);
+  const items = new Set(versions.flatMap((version) => version.items));
+  // The programs take the place of all that the usual application does.
+  const { parts: _parts, turns: _turns, saves: _saves, records: _records, ...kept } = base;
+  return {
+    plan: {
+      ...kept,
+      elections: [
+        AT_LEAST_ONCE,
+        AT_MOST_ONCE,
+        LOCK,
+        ...[...items].map((item) => electionOf(DISTRIBUTION, item)),
+      ],
+      nodes: base.nodes.map((node) => ({
+        ...node,
+        wallMs: hasSkew ? dice.between(-SKEW_MS, SKEW_MS) : 0,
+        // With an uptime in whole seconds, a wall clock must not be set back during a suspend.
+        uptimeTickUs: 10 * MS,
+      })),
+      steps: [...smallSteps, ...clockErrors(dice, wrongClocks, base)],
+    },
+    versions,
+    changeUs: [...base.nodes, null].map(() =>
+      isRolling ? dice.between(Math.floor(calmUs / 4), calmUs - 1) : Infinity,
+    ),
+    wrongClocks,
+    // A reading drifts with its voter's clock, and then with the clock that carries it forward.
+    toleranceMs:
+      20 +
+      (hasSkew ? SKEW_MS : 0) +
+      steppedMs +
+      (drifts ? Math.ceil((2 * driftPpm * base.endUs) / 1e9) : 0),
+  };
+}
+
+const isDrift = (step: Step): boolean => step.do === 'drift';
+
+function clockErrors(dice: Dice, which: Workload['wrongClocks'], { nodes, calmUs }: Plan): Step[] {
+  const stepMs = dice.pick([-1, 1]) * dice.pick([2 * HOUR_MS, 365 * 24 * HOUR_MS]);
+  const tenth = Math.floor(calmUs / 10);
+  const at = (from: number, to: number): number => dice.between(from * tenth, to * tenth);
+  if (which === 'none') return [];
+  if (which === 'one') {
+    // Not the first: the spare computer is a copy of it.
+    const node = Math.min(nodes.length - 1, dice.between(1, 2));
+    const byMs = dice.chance(HALF) ? stepMs : dice.between(-5_000, 5_000);
+    return [{ atUs: dice.chance(HALF) ? 0 : at(0, 5), do: 'wall', node, stepMs: byMs }];
+  }
+  return nodes.flatMap((_, node): Step[] => [
+    { atUs: at(3, 4), do: 'wall', node, stepMs },
+    { atUs: at(6, 7), do: 'wall', node, stepMs: -stepMs },
+  ]);
+}

@@ -1,0 +1,114 @@
+import type { Mutant } from './mutant.ts';
+
+const RUNNER = 'src/jobs/schedule-runner.ts';
+
+const BUGS: readonly Omit<Mutant, 'workload'>[] = [
+  {
+    id: 'run-not-saved',
+    bug: 'a run begins before the voters have it as open',
+    file: RUNNER,
+    find: 'await this.#save({ open: { ...open, isSilent: true } });',
+    replace: 'await this.#lease.verify();',
+  },
+  {
+    id: 'run-record-ignored',
+    bug: 'a new leader of a schedule does not read its record',
+    file: RUNNER,
+    find: 'await this.#load();',
+    replace: '',
+  },
+  {
+    id: 'run-repeats-at-most-once',
+    bug: 'an interrupted run is repeated under at-most-once',
+    file: RUNNER,
+    find: "attempts > 0 && this.#settings.guarantee === 'at-most-once'",
+    replace: 'false',
+  },
+  {
+    id: 'run-stopped-is-finished',
+    bug: 'a job that throws after its signal has aborted counts as finished',
+    file: RUNNER,
+    find: "outcome === 'interrupted' ? stopped : null",
+    replace: 'null',
+  },
+  {
+    id: 'run-failed-again',
+    bug: 'a job that throws is run again for the same due time',
+    file: RUNNER,
+    find: "outcome === 'interrupted' ? stopped : null",
+    replace: "outcome === 'done' ? null : stopped",
+  },
+  {
+    id: 'run-given-up-at-once',
+    bug: 'a run is given up after its first crash',
+    file: RUNNER,
+    find: 'crashes >= CRASHES_MAX',
+    replace: 'crashes >= 1',
+  },
+  {
+    id: 'run-starts-anew',
+    bug: 'each leader starts the schedule from now, so a time that passes during a failover is lost',
+    file: RUNNER,
+    find: 'await this.#load();',
+    replace: "await this.#load(); if (this.#record !== null) this.#change({ hash: '' });",
+  },
+  {
+    id: 'run-never-goes-back',
+    bug: 'after all clocks were ahead, a schedule waits for the time that they showed',
+    file: RUNNER,
+    find: 'isAgreed && record.upToMs > nowMs + AHEAD_MS',
+    replace: 'false',
+  },
+  {
+    id: 'run-fastest-clock',
+    bug: 'schedules go by the fastest clock of a voter',
+    file: 'src/jobs/voters-time.ts',
+    find: 'reachedBy(needed, times)',
+    replace: 'reachedBy(1, times)',
+  },
+  {
+    id: 'item-by-position',
+    bug: "an item's election is named by its place in the list",
+    file: 'src/jobs/item-bids.ts',
+    find: 'electionOf(this.#name, item)',
+    replace: 'electionOf(this.#name, String([...this.#list].indexOf(item)))',
+  },
+  {
+    id: 'item-not-drained',
+    bug: 'an item is released before its job has ended',
+    file: 'src/jobs/distribute.ts',
+    find: 'return job(item, lease);',
+    replace: 'void job(item, lease);',
+  },
+  {
+    id: 'item-stays-removed',
+    bug: 'the job of an item that is no longer listed goes on',
+    file: 'src/jobs/item-bids.ts',
+    find: 'if (!list.has(item)) stop.abort(REMOVED);',
+    replace: 'if (this.#isOver) stop.abort(REMOVED);',
+  },
+  {
+    id: 'item-never-moves',
+    bug: 'no node hands over its surplus',
+    file: 'src/jobs/distribute.ts',
+    find: 'void this.#balance();',
+    replace: '',
+  },
+  {
+    id: 'lock-loss-hidden',
+    bug: 'withLock resolves although its lease has run out',
+    file: 'src/jobs/with-lock.ts',
+    find: 'if (lease.held) return value;',
+    replace: 'return value;',
+  },
+  {
+    id: 'lock-released-early',
+    bug: 'withLock releases the lock while its function runs',
+    file: 'src/jobs/with-lock.ts',
+    find: 'await Promise.allSettled([result]);',
+    replace: 'void Promise.allSettled([result]);',
+  },
+];
+
+/** Planted bugs in `schedule`, `distribute` and `withLock`. */
+export const JOB_BUGS: readonly Mutant[] = BUGS.map((bug) => ({ ...bug, workload: 'jobs' }));
