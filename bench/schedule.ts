@@ -36,6 +36,7 @@ class Service {
   readonly system: InstanceOptions['system'];
   readonly #ports: InstanceOptions['ports'];
   readonly #folder: string;
+  #starts = 0;
   readonly #children = new Map<string, ChildProcess>();
 
   constructor(system: InstanceOptions['system'], ports: InstanceOptions['ports'], folder: string) {
@@ -43,6 +44,11 @@ class Service {
     this.#ports = ports;
     this.#folder = folder;
     for (const name of NAMES) this.#start(name);
+  }
+
+  /** Whether all instances have started. With one still down, the next kill would end the quorum. */
+  get isWhole(): boolean {
+    return this.lines.filter(({ is }) => is === 'ready').length === this.#starts;
   }
 
   /** Kills the instance that has begun a run or become the leader last. */
@@ -59,6 +65,7 @@ class Service {
   }
 
   #start(name: string): void {
+    this.#starts += 1;
     const options: InstanceOptions = {
       system: this.system,
       name,
@@ -123,23 +130,28 @@ process.on('exit', () => {
   rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
 });
 
-const isUp = ({ lines }: Service): boolean =>
-  lines.filter(({ is }) => is === 'ready').length === NAMES.length &&
-  lines.some(({ is }) => is === 'done');
+const isUp = ({ isWhole, lines }: Service): boolean =>
+  isWhole && lines.some(({ is }) => is === 'done');
 for (let waitedMs = 0; !services.every(isUp); waitedMs += 100) {
   if (waitedMs > 60_000) throw new Error('the instances have not run their job within a minute');
   await sleep(100);
 }
 const firstMs = (Math.floor(Date.now() / PERIOD_MS) + 1) * PERIOD_MS;
-const dueTimes = Array.from({ length: kills }, (_, i) => firstMs + i * PERIOD_MS);
-for (const [i, dueMs] of dueTimes.entries()) {
-  await sleepUntil(dueMs - AROUND_MS + ((i + 0.5) / kills) * (JOB_MS + 2 * AROUND_MS));
+/** All of them count, also those without a kill. */
+const dueTimes: number[] = [];
+for (let killed = 0; killed < kills;) {
+  if (dueTimes.length > 10 * kills) throw new Error('killed instances do not come back');
+  const dueMs = firstMs + dueTimes.length * PERIOD_MS;
+  dueTimes.push(dueMs);
+  await sleepUntil(dueMs - AROUND_MS + ((killed + 0.5) / kills) * (JOB_MS + 2 * AROUND_MS));
+  if (!services.every(({ isWhole }) => isWhole)) continue;
   await Promise.all(services.map((service) => service.killRunner()));
+  killed += 1;
 }
 await sleepUntil(dueTimes.at(-1)! + PERIOD_MS);
 
 console.log(
-  `| ${kills} kills | missed | completed twice | cut short and repeated | over 1 s late | latest |`,
+  `| ${kills} kills, ${dueTimes.length} due times | missed | completed twice | cut short and repeated | over 1 s late | latest |`,
 );
 console.log('|---|---|---|---|---|---|');
 for (const service of services) console.log(rowOf(service, dueTimes));

@@ -53,13 +53,7 @@ export class Program {
       schedules.get(election)?.elected(this.#times.get(election)!),
     );
     node.on('warning', ({ code }) => world.marks.hit(`warning-${code}`));
-    // The warning of a record that may be lost comes only once a minute, so look at the answer.
-    const saved = node.port.saved.bind(node.port);
-    node.port.saved = async (election, ...rest) => {
-      const found = await saved(election, ...rest);
-      if (found.mayBeLost) schedules.get(election)?.recordLost();
-      return found;
-    };
+    this.#tapPort();
     node.on('run', ({ election, due, attempt, outcome, reason }) => {
       world.marks.hit(`run-${reason ?? outcome}`);
       this.#tell(`reports ${reason ?? outcome} for '${election}', due at ${due.toISOString()}`);
@@ -80,6 +74,22 @@ export class Program {
     ];
     for (const call of calls)
       call.catch((error: unknown) => world.observer.stepped(node.name, false, error, world.nowUs));
+  }
+
+  /** Shows the checks two things that pass between the library and its node, and have no event. */
+  #tapPort(): void {
+    const { port } = this.#node;
+    const saved = port.saved.bind(port);
+    const jobEnded = port.jobEnded.bind(port);
+    port.saved = async (election, ...rest) => {
+      const found = await saved(election, ...rest);
+      if (found.mayBeLost) this.#checks.schedules.get(election)?.recordLost();
+      return found;
+    };
+    port.jobEnded = (election, term) => {
+      this.#world.observer.jobEnded(this.#process, election, term);
+      jobEnded(election, term);
+    };
   }
 
   get #changeUs(): number {
