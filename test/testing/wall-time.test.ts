@@ -22,7 +22,7 @@ function start(options: Partial<TestClusterOptions> = {}) {
 describe('fastForward', () => {
   it('runs each night of a week on time, across summer time, and ends no lease', async () => {
     let simulatedMs = 0;
-    const { dues, job } = start({ advanceTimers: (ms) => (simulatedMs += ms) });
+    const { dues, job } = start({ stateDir: 'state', advanceTimers: (ms) => (simulatedMs += ms) });
     const lost: unknown[] = [];
     for (const node of cluster.nodes) {
       node.on('lost', (event) => lost.push(event));
