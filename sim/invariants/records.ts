@@ -60,7 +60,7 @@ export class RecordCheck {
     return attempt;
   }
 
-  /** A leader begins to read. It shows `value` to the application once a quorum has confirmed it. */
+  /** A leader begins to read. The application gets `value` once a quorum has confirmed it. */
   beginRead(value: number | null): Attempt {
     return this.#attempt(value);
   }

@@ -45,7 +45,7 @@ export function auditRecords(world: World): void {
 
 /**
  * Makes the disks of all machines sick at once, for three leases, while every leader saves a value.
- * No leader may lose its lease (live.L11), and the saves must end when the disks recover (live.L12).
+ * No leader may lose its lease (live.L11), and the saves must end afterwards (live.L12).
  */
 export function checkSickDisks(world: World): void {
   const { plan, machines } = world;

@@ -162,7 +162,7 @@ export class World {
     this.#queue.push(this.nowUs + delayUs, { kind: 'act', act });
   }
 
-  /** Runs a transition later, if the process still exists. A stopped one runs it when it resumes. */
+  /** Runs a transition later, if the process still exists. A stopped one must resume first. */
   later(machine: Machine, process: Process, delayUs: number, act: () => void): void {
     const run = (): void => {
       if (machine.process !== process) return;

@@ -245,6 +245,14 @@ describe('a disk that fails', () => {
     },
   );
 
+  it('leaves no lines of a failed write behind a shorter one that takes its place', async () => {
+    const { disk, directory } = await inUse();
+    disk.capacity = disk.used + 250_000;
+    expect(await write(directory, manyRecords(800, 1, 'x'.repeat(256)))).toBe('ENOSPC');
+    expect(await write(directory, manyRecords(800, 2))).toBeNull();
+    expect(await stateOn(disk)).toEqual(applied(STATE, manyRecords(800, 2)));
+  });
+
   it('is found full by each probe, while small writes still fit into the reserve', async () => {
     const { disk, directory } = await inUse();
     await write(directory, saving('job', record(2)));
