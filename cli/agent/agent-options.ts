@@ -43,6 +43,7 @@ export interface AgentFlags extends TuningFlags, DeprecatedAgentFlags {
   readonly control?: boolean;
   readonly http?: string;
   readonly socket?: string;
+  readonly leaseSocket?: string;
   readonly logLevel: string;
 }
 
@@ -56,6 +57,8 @@ export interface AgentPlan {
   readonly http: Address | null;
   /** The Unix socket for commands, as an absolute path; null: the default one. */
   readonly socket: string | null;
+  /** A second socket, without commands, as an absolute path; null if there is none. */
+  readonly leaseSocket: string | null;
   /** The options of `lead` for all these elections. */
   readonly lead: LeadOptions;
 }
@@ -105,6 +108,10 @@ export function addAgentOptions(
     command.option(
       '--socket <PATH>',
       'the Unix socket for commands such as `bellwether leave` (default: one that these commands find)',
+    );
+    command.option(
+      '--lease-socket <PATH>',
+      "a second Unix socket, open to the agent's group, with leases and views but no commands",
     );
   }
   command
@@ -225,6 +232,11 @@ export async function planAgent(flags: AgentFlags, extra: NodeOptions = {}): Pro
   const socket = flags.socket === undefined ? null : resolve(flags.socket);
   const tooLong = socket === null ? null : pathProblem(socket);
   if (tooLong !== null) problems.push(`--socket: ${tooLong}`);
+  const leaseSocket = flags.leaseSocket === undefined ? null : resolve(flags.leaseSocket);
+  const leaseProblem = leaseSocket === null ? null : pathProblem(leaseSocket);
+  if (leaseProblem !== null) problems.push(`--lease-socket: ${leaseProblem}`);
+  if (leaseSocket !== null && leaseSocket === socket)
+    problems.push('--lease-socket must differ from --socket, which serves leases too');
   const preemptAfterMs = flags.preempt === true ? PREEMPT_DEFAULT_MS : Number(flags.preempt);
   if (flags.preempt !== undefined && !(preemptAfterMs >= 0 && preemptAfterMs <= 2_147_483_647))
     problems.push(`--preempt must be a time in milliseconds; it is "${flags.preempt}"`);
@@ -276,6 +288,7 @@ export async function planAgent(flags: AgentFlags, extra: NodeOptions = {}): Pro
     whyNotLeading,
     http,
     socket,
+    leaseSocket,
     lead: { ...preempt, ...group },
   };
 }

@@ -3,11 +3,11 @@ import { checkCandidacy } from '../../src/options/election-options.ts';
 import { BellwetherError } from '../../src/common/errors.ts';
 import { openNode } from '../../src/create-node.ts';
 import type { Lease } from '../../src/leadership/lease.ts';
-import type { ClusterNode } from '../../src/cluster-node.ts';
 import type { NodeSettings } from '../../src/options/options.ts';
 import type { Transport } from '../../src/transport/transport.ts';
 import { type AgentFlags, type AgentPlan, addAgentOptions, planAgent } from './agent-options.ts';
 import { type Controlled, runControl } from '../control/control.ts';
+import { LeaseDesk } from '../control/lease-desk.ts';
 import { openEndpoints } from '../control/listen.ts';
 import { ConfigurableCommand } from '../common/environment.ts';
 import { loggerOf } from './logger.ts';
@@ -35,6 +35,8 @@ tag K=V, priority N.
 Commands such as \`bellwether members\` or \`bellwether leave\` find the agent by themselves. They work for the user that
 runs the agent and for root. With --http, everybody who can reach the port can GET /members,
 /leader?election=, /explain?about= and /health as JSON, and /metrics for Prometheus.
+Programs in any language take leases through the agent's Unix socket: POST /v1/leases. So do \`bellwether lock\` and
+\`bellwether exec --agent\`. An agent that is asked to end first waits for them to stop, for one lease at most.
 
 Examples (three voters on one machine):
   bellwether agent --name n1 --bind 127.0.0.1:7001 --voters n1,n2,n3
@@ -87,6 +89,7 @@ Examples (three voters on one machine):
 }
 
 export interface Agent extends Omit<Controlled, 'leave'> {
+  readonly leases: LeaseDesk;
   write(line: Line): void;
 }
 
@@ -100,7 +103,7 @@ export async function startAgent(
 ): Promise<Agent> {
   const leading = new Map<string, Lease>();
   const elections = [...plan.elections];
-  const node = await openNode(plan.settings, plan.options, transportOf, (opening) =>
+  const node = await openNode(withFullDrain(plan.settings), plan.options, transportOf, (opening) =>
     writeEvents(opening, write),
   );
   const stand = (election: string): void => {
@@ -135,9 +138,10 @@ export async function startAgent(
     node,
     leading,
     elections,
+    leases: new LeaseDesk(node),
     write,
     campaign: (election) => {
-      if (elections.includes(election))
+      if (elections.includes(election) || node.jobs.isLock(election))
         throw new BellwetherError(
           'ERR_BUSY',
           `this node is already a candidate for '${election}', or leads it`,
@@ -151,20 +155,25 @@ export async function startAgent(
   };
 }
 
+/** A client of a lease may work for up to `leaseMs` without hearing that the node has resigned. */
+function withFullDrain(settings: NodeSettings): NodeSettings {
+  const { election } = settings;
+  const drainTimeoutUs = Math.max(election.drainTimeoutUs, election.leaseUs);
+  return { ...settings, election: { ...election, drainTimeoutUs } };
+}
+
 /**
- * Resigns, leaves the cluster and exits. A second request exits at once. An error on the way out is
- * not a second request.
+ * Waits for the clients of leases to stop, resigns, leaves the cluster and exits. A second request
+ * exits at once. An error on the way out is not a second request.
  */
-export function stopper(agent: {
-  readonly node: ClusterNode;
-  write(line: Line): void;
-}): (reason: string, code?: number) => void {
+export function stopper(agent: Agent): (reason: string, code?: number) => void {
   let stopping = false;
   return (reason, code = Exit.ok) => {
     if (stopping && code !== Exit.ok) return;
     if (stopping) process.exit(reason === 'SIGINT' ? Exit.interrupted : Exit.failed);
     stopping = true;
-    void agent.node.close().then(() => {
+    void agent.leases.close().then(async () => {
+      await agent.node.close();
       agent.write(lineOf(agent.node.name, 'stopped', { reason }));
       process.exit(code);
     });

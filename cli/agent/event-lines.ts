@@ -91,6 +91,8 @@ function ownSentence(line: Line): string {
       return `${line.node} answers HTTP at ${text('address')}`;
     case 'socket':
       return `${line.node} takes commands at ${text('path')}`;
+    case 'lease-socket':
+      return `${line.node} serves leases at ${text('path')}`;
     case 'stopped':
       return `${line.node} stopped: ${text('reason')}`;
     case 'answer':

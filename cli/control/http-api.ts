@@ -11,6 +11,7 @@ import type { Registry } from 'prom-client';
 import { type Address, hostOf, parseAddress, portOf } from '../../src/common/address.ts';
 import { BellwetherError } from '../../src/common/errors.ts';
 import { type Controlled, type Viewed, leaderOf, membersOf, runControl } from './control.ts';
+import { type Lending, OPERATIONS, answerLease, isLeasePath } from './lease-api.ts';
 import { registryOf } from './registry.ts';
 import { listenAt } from './sockets.ts';
 
@@ -28,10 +29,15 @@ const REQUEST_WITHIN_MS = 5_000;
 const VIEWED_MAX = 64;
 
 const COMMAND = '/command';
+/** Load balancers check with any of these. HAProxy's default is OPTIONS. */
+const VIEW_METHODS = ['GET', 'HEAD', 'OPTIONS'];
+/** The system limits who can open a Unix socket, so a client may take its time there. */
+const TRUSTED: ServerOptions = { headersTimeout: 0, requestTimeout: 0 };
 
 /** The body is sent as JSON, unless the reply gives another type. */
-type Reply = readonly [status: number, body: unknown, type?: string];
-type Answerer = (request: IncomingMessage, url: URL) => Reply | Promise<Reply>;
+type Reply = readonly [status: number, body?: unknown, type?: string];
+/** @param hangUp Aborts if the client closes the connection before it has the answer. */
+type Answerer = (request: IncomingMessage, url: URL, hangUp: AbortSignal) => Reply | Promise<Reply>;
 
 /** State that all views share. */
 interface Shared {
@@ -67,12 +73,17 @@ const VIEWS: Readonly<
 };
 
 /** Every path that an agent answers. */
-export const ROUTES: readonly string[] = [...Object.keys(VIEWS), COMMAND];
+export const ROUTES: readonly string[] = [
+  ...Object.keys(VIEWS),
+  COMMAND,
+  ...Object.keys(OPERATIONS),
+];
 
 /**
  * The endpoints of an agent or an exec, for as long as its node runs. The port shows views to
- * anybody who can reach it. The Unix socket also takes commands, and the system opens it only to
- * the agent's user and to root.
+ * anybody who can reach it. The Unix socket also serves leases and takes commands, and the system
+ * opens it only to the agent's user and to root. The lease socket is open to the agent's group too,
+ * and takes no commands.
  */
 export class ControlServer {
   readonly #on: Viewed;
@@ -126,14 +137,27 @@ export class ControlServer {
   }
 
   /** @param on What commands act on. @throws BellwetherError `ERR_BIND` */
-  async openSocket(path: string, on: Controlled): Promise<void> {
-    const isTrusted = { headersTimeout: 0, requestTimeout: 0 };
-    await listenAt(
-      this.#serve(isTrusted, (request, url) =>
-        url.pathname === COMMAND ? command(on, request) : this.#view(request, url),
-      ),
-      path,
-    );
+  async openSocket(path: string, on: Controlled & Lending): Promise<void> {
+    const server = this.#serveLeases(on, (request) => command(on, request));
+    await listenAt(server, path);
+  }
+
+  /** @throws BellwetherError `ERR_BIND` */
+  async openLeaseSocket(path: string, on: Lending): Promise<void> {
+    const message = "this socket serves leases and views; commands go to the agent's --socket";
+    const server = this.#serveLeases(on, () => [403, { code: 'ERR_OPTIONS', message }]);
+    await listenAt(server, path, '--lease-socket');
+  }
+
+  #serveLeases(on: Lending, answerCommand: Answerer): Server {
+    return this.#serve(TRUSTED, async (request, url, hangUp) => {
+      if (url.pathname === COMMAND) return answerCommand(request, url, hangUp);
+      if (!isLeasePath(url.pathname)) return this.#view(request, url);
+      const body = await readBody(request);
+      if (body === null)
+        return [413, { code: 'ERR_OPTIONS', message: `a body is at most ${BODY_MAX} bytes` }];
+      return answerLease(on, { method: request.method!, url, body, hangUp });
+    });
   }
 
   #close(): void {
@@ -159,10 +183,11 @@ export class ControlServer {
       return [
         404,
         {
-          message: `there are ${Object.keys(VIEWS).join(', ')} and, through the agent's Unix socket, ${COMMAND}`,
+          message: `there are ${Object.keys(VIEWS).join(', ')} and, through the agent's Unix socket, ${COMMAND} and /v1/leases`,
         },
       ];
-    if (request.method !== 'GET') return [405, { message: 'views are read with GET' }];
+    if (!VIEW_METHODS.includes(request.method!))
+      return [405, { message: 'views are read with GET' }];
     return view(this.#on, searchParams, this.#shared);
   }
 }
@@ -182,11 +207,13 @@ async function respond(
   response: ServerResponse,
   answer: Answerer,
 ): Promise<void> {
+  const hangUp = new AbortController();
+  response.once('close', () => response.writableEnded || hangUp.abort());
   let reply: Reply;
   try {
     const { url = '/' } = request;
     reply = URL.canParse(url, 'http://agent')
-      ? await answer(request, new URL(url, 'http://agent'))
+      ? await answer(request, new URL(url, 'http://agent'), hangUp.signal)
       : [400, { message: 'the request names no valid path' }];
   } catch (error) {
     if (error instanceof BellwetherError)
@@ -198,6 +225,7 @@ async function respond(
       ];
   }
   const [status, body, type = 'application/json'] = reply;
+  if (status === 204) return void response.writeHead(status).end();
   response.writeHead(status, { 'content-type': type, 'cache-control': 'no-store' });
   response.end(type === 'application/json' ? `${JSON.stringify(body)}\n` : body);
 }
@@ -240,6 +268,11 @@ function refusal(request: IncomingMessage, { pathname }: URL): Reply | null {
         message:
           "commands are taken through the agent's Unix socket only, as `bellwether` sends them on its machine",
       },
+    ];
+  if (isLeasePath(pathname))
+    return [
+      403,
+      { code: 'ERR_OPTIONS', message: "leases are served through the agent's Unix sockets only" },
     ];
   const { remoteAddress = '', localAddress } = request.socket;
   const host = (request.headers.host ?? '').replace(/:[0-9]*$/, '').toLowerCase();

@@ -1,19 +1,20 @@
 import type { AgentPlan } from '../agent/agent-options.ts';
 import type { Controlled } from './control.ts';
 import { ControlServer } from './http-api.ts';
+import type { Lending } from './lease-api.ts';
 import { type Line, lineOf } from '../common/output.ts';
 import { defaultSocket } from './sockets.ts';
 
 /**
- * Opens an agent's Unix socket and, if the user wants one, its port. If only the default socket
- * fails, the agent runs on without it.
+ * Opens an agent's Unix socket and, if the user wants them, its port and its lease socket. If only
+ * the default socket fails, the agent runs on without it.
  *
  * @throws BellwetherError `ERR_BIND` if an endpoint that the user asked for cannot be opened. The
  *   node is then closed.
  */
 export async function openEndpoints(
-  on: Controlled,
-  { http, socket, settings }: AgentPlan,
+  on: Controlled & Lending,
+  { http, socket, leaseSocket, settings }: AgentPlan,
   write: (line: Line) => void,
 ): Promise<void> {
   const { node } = on;
@@ -24,6 +25,10 @@ export async function openEndpoints(
   };
   try {
     if (http !== null) write(lineOf(node.name, 'http', { address: await server.openPort(http) }));
+    if (leaseSocket !== null) {
+      await server.openLeaseSocket(leaseSocket, on);
+      write(lineOf(node.name, 'lease-socket', { path: leaseSocket }));
+    }
     if (socket !== null) await openSocket(socket);
   } catch (error) {
     await node.close();

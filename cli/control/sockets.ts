@@ -14,6 +14,11 @@ const SUFFIX = '.sock';
 /** Bytes that every system allows in the path of a Unix socket. Node silently cuts off the rest. */
 const PATH_MAX_BYTES = 103;
 
+/** The umask for each kind of socket. Only a lease socket is open to the group. */
+const UMASK = { '--socket': 0o177, '--lease-socket': 0o117 } as const;
+/** A client that finds the queue of new connections full gets an error, and does not wait. */
+const BACKLOG = 4_096;
+
 const userId = (): number => process.geteuid?.() ?? -1;
 
 /** Why the path cannot be that of a socket; null if it can. */
@@ -38,8 +43,16 @@ function ownDirectory(): string {
   return directory;
 }
 
-/** Serves at that path, only for this user and root. @throws BellwetherError `ERR_BIND` */
-export async function listenAt(server: Server, path: string): Promise<void> {
+/**
+ * Serves at that path for this user and root, and with `--lease-socket` also for this group.
+ *
+ * @throws BellwetherError `ERR_BIND`
+ */
+export async function listenAt(
+  server: Server,
+  path: string,
+  flag: keyof typeof UMASK = '--socket',
+): Promise<void> {
   const problem = pathProblem(path);
   if (problem !== null) throw new BellwetherError('ERR_BIND', problem, { path });
   const state = await stateOf(path);
@@ -48,7 +61,7 @@ export async function listenAt(server: Server, path: string): Promise<void> {
       state === 'live'
         ? `another agent takes commands at ${path}`
         : `this user may not use ${path}`;
-    throw new BellwetherError('ERR_BIND', `${message}; choose another path with --socket`, {
+    throw new BellwetherError('ERR_BIND', `${message}; choose another path with ${flag}`, {
       path,
     });
   }
@@ -62,8 +75,8 @@ export async function listenAt(server: Server, path: string): Promise<void> {
     );
     if (isSocket(path)) rmSync(path); // an agent that was killed left it behind
     // A chmod after `listen` would leave the socket open to others for a moment.
-    const umask = process.umask(0o177);
-    server.listen({ path }, resolve);
+    const umask = process.umask(UMASK[flag]);
+    server.listen({ path, backlog: BACKLOG }, resolve);
     process.umask(umask);
   });
 }
@@ -103,7 +116,7 @@ export async function localAgents(): Promise<readonly LocalAgent[]> {
   );
   const agents = await Promise.all(
     paths
-      .filter((path) => path.endsWith(SUFFIX))
+      .filter((path) => path.endsWith(SUFFIX) && !isLeaseSocket(path))
       .map(async (path) => ({ name: nameOf(path), path, state: await stateOf(path) })),
   );
   return agents
@@ -143,6 +156,15 @@ function canUse(directory: string): boolean {
 function isOwn(directory: string): boolean {
   const found = lstatSync(directory, { throwIfNoEntry: false });
   return found?.isDirectory() === true && found.uid === userId() && (found.mode & 0o022) === 0;
+}
+
+/** A lease socket may lie beside the agent's own, and must not count as a second agent. */
+function isLeaseSocket(path: string): boolean {
+  try {
+    return (lstatSync(path).mode & 0o777) === (0o777 & ~UMASK['--lease-socket']);
+  } catch {
+    return false;
+  }
 }
 
 function isSocket(path: string): boolean {

@@ -17,7 +17,7 @@ import {
   type DistributionStatus,
   type Items,
 } from './distribute.ts';
-import type { NodeHost } from './host.ts';
+import type { ClusterTime, NodeHost } from './host.ts';
 import { DISTRIBUTION_NAME_MAX } from './items.ts';
 import { explainSchedule } from './schedule-text.ts';
 import { type Run, Schedule, type ScheduleOptions, type ScheduleStatus } from './schedule.ts';
@@ -59,6 +59,11 @@ export class Jobs {
 
   get distributions(): readonly DistributionStatus[] {
     return [...this.#distributions.values()].map(({ status }) => status);
+  }
+
+  /** The time by which schedules run. */
+  time(): ClusterTime {
+    return this.#host.time();
   }
 
   /** Whether this election is that of an item. Logs and metrics show the distribution instead. */
