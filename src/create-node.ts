@@ -8,6 +8,7 @@ import { type NodeOptions, type NodeSettings, settingsOf } from './options/optio
 import { loggerOf } from './platform/logger.ts';
 import { createUdpTransport } from './platform/network/udp-socket.ts';
 import { drawBoot } from './platform/process/boot.ts';
+import { detectMachine } from './platform/process/machine-id.ts';
 import { createRuntime } from './platform/runtime.ts';
 import { type NodeParts, startNode } from './start-node.ts';
 
@@ -47,7 +48,9 @@ export async function checkedSettings(
     .slice(0, 64);
   const { bind, advertise, zone } = checkOptions(options, label, hostName);
   const ignored = ignoredOptions(options).map((option) => label?.(option) ?? option);
-  return { ...settingsOf(options, hostName, bind, advertise), zone, ignoredOptions: ignored };
+  const settings = settingsOf(options, hostName, bind, advertise);
+  const machine = settings.machine ?? (await detectMachine());
+  return { ...settings, machine, zone, ignoredOptions: ignored };
 }
 
 /** @internal Opens a node in this thread, over a transport that the caller chooses. */

@@ -19,6 +19,11 @@ export interface Member {
    * for a short time if this node has only heard of the member from a node of 0.2.
    */
   readonly version?: string | null;
+  /**
+   * Members with the same number run on one machine. It may change when the machine restarts. It is
+   * missing where `version` is null.
+   */
+  readonly machine?: number;
 }
 
 /** The name of an instance in logs: `n1#7cac8bcd`. */

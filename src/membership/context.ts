@@ -43,6 +43,7 @@ export interface SelfIdentity {
    * members report.
    */
   readonly isAddressFixed?: boolean;
+  readonly machine?: number | undefined;
   readonly tags: Tags;
   /** The voters that the cluster was created with, as text. '' or absent: the user named none. */
   readonly firstVoters?: string;
@@ -119,6 +120,7 @@ export class Context {
         suspectedBy: [],
         ageMs: 0,
         version: versionNumber(VERSION),
+        machine: self.machine,
       },
       nowUs,
     );

@@ -51,6 +51,7 @@ export function createCores(
       address,
       isAddressFixed: settings.advertise !== null,
       tags: settings.tags,
+      machine: settings.machine,
       firstVoters: describeFounding(settings.election),
     },
     runtime.random,

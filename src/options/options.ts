@@ -2,6 +2,7 @@ import type { Address } from '../common/address.ts';
 import type { Logger } from '../common/logger.ts';
 import type { Sealing } from '../common/sealing.ts';
 import { us } from '../common/clocks.ts';
+import { machineId } from '../common/machines.ts';
 import type { Tags } from '../common/member.ts';
 import { type DeprecatedOptions, type Leaders, ignoredOptions } from '../deprecated/options.ts';
 import type { ElectionConfig } from '../election/settings.ts';
@@ -26,6 +27,11 @@ export interface NodeOptions extends DeprecatedOptions {
    * cluster, and the same after a restart. Default: the host's name.
    */
   readonly name?: string;
+  /**
+   * The machine that this node runs on. The cluster spreads its votes over machines. Name it where
+   * the node cannot tell, as in a container. Default: detected.
+   */
+  readonly machine?: string;
   /**
    * The address and port to listen on, as `host:port` with a numeric host. With port 0, the system
    * chooses the port. `[::]:7946` takes both IPv6 and IPv4. Default: `0.0.0.0:7946`.
@@ -193,6 +199,8 @@ export interface NodeOptions extends DeprecatedOptions {
 export interface NodeSettings {
   readonly name: string;
   readonly cluster: string;
+  /** See `machineId`. A simulated node has none, unless the options name its machine. */
+  readonly machine?: number | undefined;
   readonly bind: Address;
   /**
    * An address, or an interface with or without a port. Null: the bound address, or another one of
@@ -269,6 +277,7 @@ export function settingsOf(
   return {
     name: options.name ?? hostName,
     cluster,
+    machine: options.machine === undefined ? undefined : machineId(options.machine, 'named'),
     bind,
     advertise,
     tags: { ...options.tags },

@@ -131,6 +131,7 @@ const tags = v.pipe(
 const entries = {
   cluster: name,
   name,
+  machine: v.pipe(text, v.nonEmpty('must name a machine')),
   bind: address,
   advertise,
   seeds: list(seed, 64),

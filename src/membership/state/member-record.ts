@@ -175,7 +175,8 @@ export const ageMs = (sinceUs: number, nowUs: number): number =>
   Math.min(0xffff_ffff, Math.max(0, Math.floor((nowUs - sinceUs) / 1000)));
 
 function memberOf(update: MemberUpdate, address: Address): Member {
-  const { name, boot, incarnation, state, tags } = update;
+  const { name, boot, incarnation, state, tags, machine } = update;
   const version = versionText(update.version);
-  return Object.freeze({ name, boot, incarnation, address, state, tags, version });
+  const member = { name, boot, incarnation, address, state, tags, version };
+  return Object.freeze(machine === undefined ? member : { ...member, machine });
 }

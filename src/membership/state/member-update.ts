@@ -31,6 +31,8 @@ export interface MemberUpdate {
    * remove it from the updates that they pass on.
    */
   readonly version: number;
+  /** See `machineId`. Nodes of 0.2 remove it together with the version. */
+  readonly machine?: number | undefined;
 }
 
 /** Identifies an instance and how often it has changed. */

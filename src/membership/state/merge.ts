@@ -68,9 +68,9 @@ export class Merge {
     const peer = table.get(update.name);
     if (peer === undefined) return this.#receiveUnknown(update, source);
     if (update.boot === peer.update.boot && update.version !== peer.update.version) {
-      // An instance keeps its version, but an update that came through a node of 0.2 has lost it.
-      if (peer.update.version === 0) this.#learnVersion(peer, update.version, source);
-      else update = { ...update, version: peer.update.version };
+      // An instance keeps its version and its machine, but a node of 0.2 passes on neither.
+      if (peer.update.version === 0) this.#learnVersion(peer, update, source);
+      else update = { ...update, version: peer.update.version, machine: peer.update.machine };
     }
     const held = peer.current(nowUs);
     if (
@@ -267,10 +267,10 @@ export class Merge {
     return true;
   }
 
-  #learnVersion(peer: MemberRecord, version: number, source: Source): void {
+  #learnVersion(peer: MemberRecord, { version, machine }: MemberUpdate, source: Source): void {
     const { table, nowUs } = this.#ctx;
     const before = peer.member;
-    table.put({ ...peer.update, version }, nowUs);
+    table.put({ ...peer.update, version, machine }, nowUs);
     const reason = 'its version is known now';
     this.#ctx.host.notify({ type: 'member', before, after: peer.member, reason });
     if (!source.allKnow) this.#ctx.spread(peer.current(nowUs), source.from);

@@ -107,6 +107,7 @@ export const MEMBER_UPDATE = new MessageTable('What the sender knows about one m
     optional(u32, 0),
     'its release: major × 1,000,000 + minor × 1,000 + patch; 0: 0.2, or not known',
   ),
+  machine: field(optional(u32, 0), 'the id of its machine, odd if a user named it; 0: not known'),
 });
 
 const fieldsOf = (update: MemberUpdate): ValuesOf<typeof MEMBER_UPDATE.fields> => ({
@@ -117,6 +118,7 @@ const fieldsOf = (update: MemberUpdate): ValuesOf<typeof MEMBER_UPDATE.fields> =
   suspectedBy: update.suspectedBy,
   ageMs: update.ageMs,
   version: update.version,
+  machine: update.machine ?? 0,
 });
 
 const NOBODY: readonly string[] = Object.freeze([]);
@@ -143,6 +145,7 @@ export const memberUpdate: WireType<MemberUpdate> = {
       suspectedBy: isSuspected ? suspectedBy : NOBODY,
       ageMs: state === 'failed' || state === 'left' ? read.ageMs : 0,
       version: read.version,
+      machine: read.machine === 0 ? undefined : read.machine,
     };
   },
   bytesOf: updateBytes,
