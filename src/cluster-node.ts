@@ -24,6 +24,8 @@ import type { NodePort } from './node/port.ts';
 import { LatestValueIterator, type LeaderInfo } from './node/leader-info.ts';
 import { PerPartition } from './leadership/per-partition.ts';
 import { Semaphores } from './leadership/semaphore.ts';
+import type { ClusterStatus, StatusOptions } from './status/cluster-status.ts';
+import { StatusReporter } from './status/reporter.ts';
 import type { SilenceEvent } from './deprecated/events.ts';
 import { DeprecatedBehaviour } from './deprecated/node.ts';
 import { type VotersChange, checkWeights, currentChange } from './deprecated/voters-change.ts';
@@ -70,6 +72,7 @@ export class ClusterNode implements AsyncDisposable {
   readonly perPartition: PerPartition;
   readonly #local: LocalNode | null;
   readonly #semaphores: Semaphores;
+  readonly #status: StatusReporter;
   readonly #readers = new LeaderReaders((name, isObserved) =>
     this.port.setObserved(name, isObserved),
   );
@@ -95,6 +98,7 @@ export class ClusterNode implements AsyncDisposable {
     this.jobs = new Jobs(nodeHost(port, campaigns));
     this.perPartition = new PerPartition(port);
     this.#semaphores = new Semaphores(campaigns);
+    this.#status = new StatusReporter(port);
     this.#deprecated = new DeprecatedBehaviour(port, campaigns);
     port.attach({
       onElected: (name, term) => campaigns.onElected(name, term),
@@ -543,6 +547,17 @@ export class ClusterNode implements AsyncDisposable {
     // A distribution is no election, though its items are.
     if (about !== undefined && distributions.includes(about)) return ofJobs;
     return [...this.port.explain(about, distributions), ...ofJobs];
+  }
+
+  /**
+   * Describes the whole cluster: members, voters, how many more machines may fail, elections,
+   * schedules and warnings. It asks the voters, so it also knows elections in which this node takes
+   * no part. Without a quorum it resolves with what this node knows.
+   *
+   * @throws BellwetherError `ERR_CLOSED`, `ERR_OPTIONS`
+   */
+  status(options: StatusOptions = {}): Promise<ClusterStatus> {
+    return this.#status.status(options);
   }
 
   /** Returns the state of this node for health checks. */

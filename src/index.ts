@@ -17,6 +17,9 @@ export { PRESETS } from './options/presets.ts';
 export type { ClusterNode } from './cluster-node.ts';
 export type { CampaignOptions } from './leadership/campaigns.ts';
 export type { Health } from './node/status.ts';
+/** What `status` returns. */
+export type * from './status/cluster-status.ts';
+export type { VoterStatus } from './node/voter-states.ts';
 /** What a leader holds. */
 export type { Lease } from './leadership/lease.ts';
 export type { SavedText, SaveOptions } from './leadership/lease-record.ts';

@@ -13,6 +13,7 @@ import { BellwetherError } from '../../src/common/errors.ts';
 import { type Controlled, type Viewed, leaderOf, membersOf, runControl } from './control.ts';
 import { type Lending, OPERATIONS, answerLease, isLeasePath } from './lease-api.ts';
 import { registryOf } from './registry.ts';
+import { statusOf } from './status-view.ts';
 import { listenAt } from './sockets.ts';
 
 /** The longest body. A command is one line, and needs no more. */
@@ -60,6 +61,7 @@ const VIEWS: Readonly<
     if (mayFollow(leader.election)) viewed.add(leader.election);
     return [200, leader];
   },
+  '/status': async ({ node }, query) => [200, await statusOf(node, query)],
   '/voters': ({ node }) => [200, node.voters],
   '/explain': ({ node }, query) => [200, node.explain(query.get('about') ?? undefined)],
   '/metrics': async (_on, _query, shared) => {

@@ -10,6 +10,7 @@ const LONG_NAMES =
 export class DueTimes {
   /** The same on every node and in every release, for the same expression and zone. */
   readonly hash: string;
+  readonly source: { readonly cron: string; readonly timeZone: string };
   readonly #cron: Cron;
   /** A leader asks the same question each second, and an answer takes 0.1 ms. */
   #last = { afterMs: NaN, nextMs: NaN };
@@ -30,6 +31,7 @@ export class DueTimes {
       if (!(error instanceof Error) || !error.message.startsWith('CronPattern: ')) throw error;
       throw wrong(expression, error.message.slice('CronPattern: '.length));
     }
+    this.source = { cron: pattern, timeZone };
     const text = `${pattern} ${timeZone.toLowerCase()}`;
     this.hash = hash32(text).toString(36) + hash32(text, 1).toString(36);
   }

@@ -29,17 +29,26 @@ export interface ScheduleRecord {
   readonly last: LastRun | null;
   /** When the job last returned. */
   readonly successMs: number | null;
+  /** What `hash` was made of, for `status` on other nodes. Missing if it is too long to save. */
+  readonly source?: { readonly cron: string; readonly timeZone: string };
 }
 
 /**
- * The record is saved as a JSON array of at most 160 bytes that begins with this text. Voters store
- * it across upgrades: a later release may append to the array, but must not change what is there.
+ * The record is saved as a JSON array that begins with this text, and has at most 160 bytes
+ * without `source`. Voters store it across upgrades: a later release may append to the array, but
+ * must not change what is there.
  */
 const FORMAT = 'schedule';
+/** How each encoded record begins. */
+export const RECORD_PREFIX = `["${FORMAT}",`;
+/** The room that the 160 bytes leave for `source` in a saved value. */
+const SOURCE_BYTES = 95;
 const OUTCOMES: readonly unknown[] = ['done', 'failed', 'interrupted', 'skipped'];
 
 export function encodeRecord(record: ScheduleRecord): string {
-  const { hash, upToMs, formerMs, open, last, successMs } = record;
+  const { hash, upToMs, formerMs, open, last, successMs, source } = record;
+  const texts = source === undefined ? [] : [source.cron, source.timeZone];
+  const fits = new TextEncoder().encode(JSON.stringify(texts)).length <= SOURCE_BYTES;
   return JSON.stringify([
     FORMAT,
     hash,
@@ -48,12 +57,15 @@ export function encodeRecord(record: ScheduleRecord): string {
     open && [open.dueMs, open.attempts, open.crashes, open.isSilent ? 1 : 0],
     last && [last.dueMs, last.attempt, last.outcome],
     successMs,
+    ...(fits ? texts : []),
   ]);
 }
 
 /** @returns Null if the text is no schedule's record: a job of `lead` may have saved it. */
 export function decodeRecord(text: string): ScheduleRecord | null {
-  const [format, hash, upToMs, formerMs, open, last, successMs] = listOf(parse(text));
+  const [format, hash, upToMs, formerMs, open, last, successMs, cron, timeZone] = listOf(
+    parse(text),
+  );
   if (format !== FORMAT || typeof hash !== 'string' || !isNumber(upToMs)) return null;
   return {
     hash,
@@ -62,6 +74,7 @@ export function decodeRecord(text: string): ScheduleRecord | null {
     open: openOf(listOf(open)),
     last: lastOf(listOf(last)),
     successMs: isNumber(successMs) ? successMs : null,
+    ...(typeof cron === 'string' && typeof timeZone === 'string' && { source: { cron, timeZone } }),
   };
 }
 

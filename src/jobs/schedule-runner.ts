@@ -92,10 +92,10 @@ export class ScheduleRunner<L extends ScheduleLease> {
 
   /** Starts the schedule, or another expression or zone, from now. An open run stays open. */
   #begin(nowMs: number): Promise<void> {
-    const { hash } = this.#settings.times;
+    const { hash, source } = this.#settings.times;
     const none = { formerMs: null, open: null, last: null, successMs: null };
     this.#record ??= { hash, upToMs: nowMs, ...none };
-    return this.#save({ hash, upToMs: Math.max(nowMs, this.#record.upToMs) });
+    return this.#save({ hash, source, upToMs: Math.max(nowMs, this.#record.upToMs) });
   }
 
   /** Repeats or drops the run that an earlier tenure left open. */

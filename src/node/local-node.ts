@@ -26,6 +26,7 @@ import type { LeaderInfo } from './leader-info.ts';
 import type { NodeHandlers, NodePort, Successor, VoterClocks } from './port.ts';
 import { type Found, Records } from './records.ts';
 import { type Health, healthOf, metricsOf } from './status.ts';
+import { type Survey, Surveyor } from './survey.ts';
 import { untilStep } from './until-step.ts';
 import { VoterAdmin, type VotersChanged, type VotersView } from './voter-admin.ts';
 import { VoterReplacement } from './voter-replacement.ts';
@@ -55,6 +56,7 @@ export class LocalNode implements NodePort {
   readonly #followed: FollowedNames;
   readonly #records: Records;
   readonly #voters: VoterAdmin;
+  readonly #surveyor: Surveyor;
   /** The tenures under which the application works, as `name@term`. */
   readonly #atWork = new Set<string>();
   readonly #wantedEvents = new Set<string>();
@@ -90,6 +92,7 @@ export class LocalNode implements NodePort {
     this.#bids = new Bids(driver, this.#followed);
     this.#records = new Records(driver);
     this.#voters = new VoterAdmin(driver);
+    this.#surveyor = new Surveyor(driver);
   }
 
   attach(handlers: NodeHandlers): void {
@@ -438,6 +441,10 @@ export class LocalNode implements NodePort {
 
   explain(about: string | undefined, distributions: readonly string[]): readonly string[] {
     return explainNode(this.driver, about, distributions);
+  }
+
+  survey(prefix: Uint8Array): Promise<Survey> {
+    return this.#surveyor.survey(prefix);
   }
 
   health(): Health {

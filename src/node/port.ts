@@ -13,6 +13,7 @@ import type { Loss, NodeHandlers } from './handlers.ts';
 import type { LeaderInfo } from './leader-info.ts';
 import type { Found } from './records.ts';
 import type { Health } from './status.ts';
+import type { Survey } from './survey.ts';
 import type { VotersChanged, VotersView } from './voter-admin.ts';
 
 /*
@@ -108,6 +109,8 @@ export interface NodeRequests {
   /** Tells the voters who leads next. @returns Whether a majority knows that node as a candidate. */
   prepareHandover(name: string, term: number, to: string | null): Promise<boolean>;
   changeVoters(change: VotersChange, signal: AbortSignal | undefined): Promise<VotersChanged>;
+  /** Asks the voters for all elections. @param prefix Selects the saved values to fetch. */
+  survey(prefix: Uint8Array): Promise<Survey>;
   /** Leaves the cluster and closes the node. Waits for the members for at most `timeoutMs`. */
   leave(timeoutMs: number): Promise<void>;
 }

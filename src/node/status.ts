@@ -37,7 +37,7 @@ function quorumOf(election: Election, now: Now): QuorumEvent | null {
 }
 
 /** Why the voters that answer could not elect another leader; null: they could. */
-function whyNobodyIsElected(election: Election, now: Now): string | null {
+export function whyNobodyIsElected(election: Election, now: Now): string | null {
   const { quorum, needed } = election;
   const blocked = quorum.troubled(Trouble.terms, now);
   const able = quorum.reachable(now).reachable.filter((voter) => !blocked.includes(voter));

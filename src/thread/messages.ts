@@ -55,6 +55,7 @@ export const REQUESTS = namesOf<NodeRequests>({
   confirm: 0,
   prepareHandover: 0,
   changeVoters: 0,
+  survey: 0,
   leave: 0,
 });
 

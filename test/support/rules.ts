@@ -82,8 +82,12 @@ const MAY_IMPORT: Readonly<
     any: ['src/common/', 'src/election/', 'src/options/', 'src/leadership/'],
     types: ['src/node/'],
   },
+  'src/status/': {
+    any: ['src/common/', 'src/election/', 'src/options/', 'src/node/', 'src/jobs/'],
+  },
   'src/cluster-node.ts': {
     any: [
+      'src/status/',
       'src/jobs/',
       'src/common/',
       'src/deprecated/',

@@ -1,0 +1,125 @@
+import type { Address } from '../common/address.ts';
+import type { MemberState, Tags } from '../common/member.ts';
+import type { NoLeaderReason } from '../election/host.ts';
+import type { RunOutcome } from '../node/events.ts';
+import type { Health } from '../node/status.ts';
+import type { VoterStatus } from '../node/voter-states.ts';
+
+/** The whole cluster as one node sees it. Plain JSON; times are Unix milliseconds. */
+export interface ClusterStatus {
+  /** The node that was asked. */
+  readonly node: string;
+  readonly at: number;
+  /**
+   * - `down`: this node reaches no quorum that can elect a leader.
+   * - `degraded`: there is a quorum, but a voter does not answer or cannot write.
+   * - `ok`: neither. Warnings alone do not change this.
+   */
+  readonly verdict: 'ok' | 'degraded' | 'down';
+  /** The verdict and how many more machines may fail, in one sentence. */
+  readonly summary: string;
+  /** What `health()` of that node returns. */
+  readonly health: Health;
+  /** By name, with those that have failed or left. */
+  readonly members: readonly MemberStatus[];
+  readonly voters: readonly VoterStatus[];
+  /** Null if the node knows no voters. */
+  readonly quorum: QuorumStatus | null;
+  /** By name. If there are more than `limit`, `groups` has the rest. */
+  readonly elections: readonly ElectionStatus[];
+  /** The largest first. */
+  readonly groups: readonly ElectionGroup[];
+  /** By name; at most `limit`. Each schedule is also an election. */
+  readonly schedules: readonly ClusterSchedule[];
+  /** Of the whole cluster, listed or not. */
+  readonly totals: {
+    readonly elections: number;
+    readonly leaderless: number;
+    readonly schedules: number;
+  };
+  /** False if no majority of the voters has listed its elections, so that some may be missing. */
+  readonly isComplete: boolean;
+  /** What is wrong now, then what that node has warned of lately. */
+  readonly warnings: readonly CurrentWarning[];
+}
+
+export interface StatusOptions {
+  /** How many elections, and how many schedules, are listed singly. Default: 100. */
+  readonly limit?: number;
+}
+
+export interface MemberStatus {
+  readonly name: string;
+  readonly address: Address;
+  readonly state: MemberState;
+  /** Null for release 0.2, which does not tell. */
+  readonly version: string | null;
+  /** The same for all members on one machine: the name of one of them. */
+  readonly machine: string;
+  readonly isVoter: boolean;
+  /** How many elections it leads. */
+  readonly leads: number;
+  /** The application's tags. */
+  readonly tags: Tags;
+}
+
+export interface QuorumStatus {
+  readonly total: number;
+  readonly needed: number;
+  /** How many voters answer. */
+  readonly reachable: number;
+  /** How many more machines may fail, whichever they are, before the quorum is lost. */
+  readonly mayFail: number;
+  /** The machines whose failure alone would end the quorum. Do not reboot these. */
+  readonly critical: readonly string[];
+}
+
+export interface ElectionStatus {
+  readonly name: string;
+  readonly leader: string | null;
+  /** The leader's term; 0 without a leader. */
+  readonly term: number;
+  /** How many nodes want to lead, the leader included. */
+  readonly candidates: number;
+  /** Why there is no leader; null if there is one. */
+  readonly reason: NoLeaderReason | null;
+  /** False for an election of `perPartition`. */
+  readonly exclusive: boolean;
+}
+
+/** Elections with similar names. */
+export interface ElectionGroup {
+  /** Such as `devices/*` or `shard-*`; `*` for all that fit no other group. */
+  readonly pattern: string;
+  readonly count: number;
+  readonly leaderless: number;
+  /** How many of them each node leads, by name. */
+  readonly leaders: readonly { readonly name: string; readonly count: number }[];
+}
+
+export interface ClusterSchedule {
+  readonly name: string;
+  /** Null if the expression and the zone are too long for the voters' record. */
+  readonly cron: string | null;
+  readonly timeZone: string | null;
+  readonly leader: string | null;
+  /** The first due time that no run has begun for. If it is in the past, the job is overdue. */
+  readonly next: number | null;
+  /** The run that has begun and is not known to be finished. */
+  readonly running: { readonly due: number; readonly attempt: number } | null;
+  readonly last: {
+    readonly due: number;
+    readonly attempt: number;
+    readonly outcome: RunOutcome;
+  } | null;
+  readonly lastSuccess: number | null;
+}
+
+export interface CurrentWarning {
+  readonly code: string;
+  readonly message: string;
+  /** What to do. Null if the message says that. */
+  readonly advice: string | null;
+  /** When the node last gave this warning. Null for a condition that was checked just now. */
+  readonly at: number | null;
+}

@@ -1,0 +1,94 @@
+import { ms } from '../common/clocks.ts';
+import { BellwetherError } from '../common/errors.ts';
+import { machinesOf } from '../common/machines.ts';
+import { isReservedTag } from '../common/reserved-tags.ts';
+import { isVisitor } from '../common/visitors.ts';
+import { RECORD_PREFIX } from '../jobs/schedule-record.ts';
+import type { NodePort } from '../node/port.ts';
+import { type Schema, numeric } from '../options/arguments.ts';
+import type { ClusterStatus, StatusOptions } from './cluster-status.ts';
+import { conditionsOf } from './conditions.ts';
+import { allElections, leadsOf, summarise } from './elections.ts';
+import { quorumInWords, quorumStatus } from './quorum.ts';
+import { schedulesOf } from './schedules.ts';
+import { RecentWarnings } from './warnings.ts';
+
+const LIMIT = 100;
+const OPTIONS: Schema<StatusOptions> = {
+  limit: numeric(
+    (limit) => limit >= 0 && Math.floor(limit) === limit,
+    'must be a whole number from 0, or Infinity',
+  ),
+};
+
+/** Puts `ClusterNode.status` together. */
+export class StatusReporter {
+  readonly #port: NodePort;
+  readonly #warnings = new RecentWarnings();
+
+  constructor(port: NodePort) {
+    this.#port = port;
+    const { events, runtime } = port;
+    events.on('warning', (warning) =>
+      this.#warnings.record(warning, Math.floor(runtime.now().wallMs), ms(runtime.elapsedUs())),
+    );
+  }
+
+  async status(options: StatusOptions): Promise<ClusterStatus> {
+    const port = this.#port;
+    const { limit = LIMIT } = port.check.options('status', options, OPTIONS);
+    // Other saved values are the application's own, and may be secret.
+    const survey = port.isClosed
+      ? null
+      : await port.survey(new TextEncoder().encode(RECORD_PREFIX));
+    if (survey === null || port.isClosed)
+      throw new BellwetherError('ERR_CLOSED', 'the node is closed');
+    const { voters, isComplete } = survey;
+    const known = port.members().filter(({ name }) => !isVisitor(name));
+    const all = allElections(survey, known);
+    const leads = leadsOf(all);
+    const isVoter = (name: string): boolean => voters.some((voter) => voter.name === name);
+    const machines = machinesOf(known);
+    const members = known.map(({ name, address, state, version = null, tags }) => ({
+      name,
+      address,
+      state,
+      version,
+      machine: machines.get(name)!,
+      isVoter: isVoter(name),
+      leads: leads.get(name) ?? 0,
+      tags: Object.fromEntries(Object.entries(tags).filter(([key]) => !isReservedTag(key))),
+    }));
+    const quorum = quorumStatus(voters, machines);
+    const { listed: schedules, total } = schedulesOf(survey, limit);
+    const hasCompany = known.some(
+      ({ name, state }) => state === 'alive' && name !== port.settings.name,
+    );
+    const isWhole = voters.every(({ state, canWrite }) => state === 'answers' && canWrite);
+    const isDown = quorum === null || quorum.reachable < quorum.needed || survey.isBlocked;
+    return {
+      node: port.settings.name,
+      at: Math.floor(port.runtime.now().wallMs),
+      verdict: isDown ? 'down' : isWhole ? 'ok' : 'degraded',
+      summary: survey.isBlocked
+        ? 'nobody can be elected, because too few voters can write to their state directories'
+        : quorumInWords(quorum),
+      health: port.health(),
+      members,
+      voters,
+      quorum,
+      ...summarise(all, limit),
+      schedules,
+      totals: {
+        elections: all.length,
+        leaderless: all.filter(({ leader }) => leader === null).length,
+        schedules: total,
+      },
+      isComplete,
+      warnings: [
+        ...conditionsOf({ members, voters, quorum, schedules, isComplete }),
+        ...this.#warnings.current(ms(port.runtime.elapsedUs()), hasCompany),
+      ],
+    };
+  }
+}
