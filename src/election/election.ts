@@ -181,6 +181,7 @@ export class Election {
     if (this.#isRetired && !candidacies.leases.isAtWork) return void this.leave(now);
     let nextUs = Infinity;
     let states = 0;
+    candidacies.announceWins();
     do {
       states += this.#readOwnMail(now);
       this.#lists.checkSettled();

@@ -38,6 +38,8 @@ export class Candidacies {
   readonly #touched = new Set<string>();
   /** Names that are won, but with too little of the lease left. The next answer may bring more. */
   readonly #tooShort = new Set<string>();
+  /** Names that were won in the last step. The voters hear of it after the application. */
+  readonly #won: string[] = [];
   #mayBid = false;
 
   constructor(
@@ -231,7 +233,17 @@ export class Candidacies {
 
   /** Whether `judge` has left names for its next call. */
   get isBehind(): boolean {
-    return this.#touched.size > 0;
+    return this.#touched.size > 0 || this.#won.length > 0;
+  }
+
+  /**
+   * Tells the voters of names that were won in the last step. Where the node has no hold, it bids as
+   * the leader now. What the application has done since travels in the same datagram (link.K12).
+   */
+  announceWins(): void {
+    for (const name of this.#won)
+      for (const voter of this.#sessions.voters) this.#sessions.mark(voter, name, Urgency.now);
+    this.#won.length = 0;
   }
 
   /** Checks some of the names about which something has changed. */
@@ -254,8 +266,8 @@ export class Candidacies {
   }
 
   #lead(candidacy: Candidacy, now: Now): void {
-    if (!this.leases.begin(candidacy, now)) return void this.#tooShort.add(candidacy.name);
-    this.#change(candidacy, Urgency.now); // where it has no hold, it bids as the leader now
+    if (this.leases.begin(candidacy, now)) this.#won.push(candidacy.name);
+    else this.#tooShort.add(candidacy.name);
   }
 
   #release(candidacy: Candidacy): void {
@@ -328,6 +340,7 @@ export class Candidacies {
       idle: this.#idle,
       touched: this.#touched,
       tooShort: this.#tooShort,
+      won: this.#won,
     };
   }
 

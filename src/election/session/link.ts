@@ -13,6 +13,9 @@ const SPAN = 32;
 const REORDER = 3;
 const REORDER_US = 5_000;
 const RESEND_MIN_US = 20_000;
+/** How long an answer may wait for states to travel with, and for how many datagrams (link.K12). */
+const DELAY_US = 5_000;
+const DELAYED_MAX = 4;
 /** Bytes before the states, if the sender's name has 64 characters. */
 const HEAD_BYTES = 136;
 /** Datagrams whose time of sending is remembered. */
@@ -66,7 +69,9 @@ export class Link<State> {
   #before = 0;
   /** The names in the last datagrams received, by number. */
   readonly #taken = new Map<number, readonly string[]>();
-  #owesAnswer = false;
+  /** When the other end must get an answer, and for how many datagrams. */
+  #answerUs = Infinity;
+  #unanswered = 0;
   #sentUs = -Infinity;
   /** When the other end last received states, or states began to wait; Infinity: none wait. */
   #progressUs = Infinity;
@@ -97,7 +102,15 @@ export class Link<State> {
 
   /** Makes the next `flush` answer the other end. */
   oweAnswer(): void {
-    this.#owesAnswer = true;
+    this.#answerUs = -Infinity;
+  }
+
+  /** Answers the other end with the next states, or after a few milliseconds (link.K12). */
+  oweAnswerSoon(now: Now): void {
+    this.#unanswered += 1;
+    if (this.#unanswered >= DELAYED_MAX) return this.oweAnswer();
+    const delayUs = Math.min(DELAY_US, this.#options.renewUs / 16);
+    this.#answerUs = Math.min(this.#answerUs, now.elapsedUs + delayUs);
   }
 
   /** For how long states have waited without any progress. Microseconds. */
@@ -114,7 +127,8 @@ export class Link<State> {
   /** When to call `flush`, if there is no reason to call it earlier. */
   get nextUs(): number {
     // While the window is full, an answer or the next attempt makes room.
-    return Math.min(this.#resendAtUs, this.#busy < this.#window ? this.#newsAtUs : Infinity);
+    const newsAtUs = this.#busy < this.#window ? this.#newsAtUs : Infinity;
+    return Math.min(this.#resendAtUs, this.#answerUs, newsAtUs);
   }
 
   /** Sends what may be sent now; at least one datagram if `isDue`. */
@@ -127,7 +141,7 @@ export class Link<State> {
     else if (this.#newsAtUs === Infinity)
       this.#newsAtUs = now.elapsedUs + this.#options.renewUs / 4;
     this.#window = isPrompt ? WINDOW : 1; // a dead node must not get everything again and again
-    let must = isDue || this.#owesAnswer;
+    let must = isDue || now.elapsedUs >= this.#answerUs;
     while (must || (this.#busy < this.#window && this.#isWaiting(now))) {
       must = false;
       const names: string[] = [];
@@ -137,7 +151,8 @@ export class Link<State> {
       if (names.length > 0) this.#busy += 1;
       for (const name of names) this.#carrier.set(name, this.#number);
       this.#remember({ number: this.#number, sentAt: now, hadNames: names.length > 0, names });
-      this.#owesAnswer = false;
+      this.#answerUs = Infinity;
+      this.#unanswered = 0;
       this.#sentUs = now.elapsedUs;
       this.#options.send(
         {
@@ -295,7 +310,8 @@ export class Link<State> {
       window: this.#window,
       received: this.#received,
       before: this.#before,
-      owesAnswer: this.#owesAnswer,
+      answerUs: this.#answerUs,
+      unanswered: this.#unanswered,
       sentUs: this.#sentUs,
       progressUs: this.#progressUs,
       roundTripUs: this.#roundTripUs,
@@ -316,7 +332,8 @@ export class Link<State> {
     this.#window = snapshot.window;
     this.#received = snapshot.received;
     this.#before = snapshot.before;
-    this.#owesAnswer = snapshot.owesAnswer;
+    this.#answerUs = snapshot.answerUs;
+    this.#unanswered = snapshot.unanswered;
     this.#sentUs = snapshot.sentUs;
     this.#progressUs = snapshot.progressUs;
     this.#roundTripUs = snapshot.roundTripUs;

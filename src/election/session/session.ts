@@ -186,7 +186,7 @@ export class Session {
       // Counted from now, so the result is never ahead of the voter's clock.
       this.#wallAheadMs = answer.wallMs === 0 ? null : answer.wallMs - ms(now.elapsedUs);
     }
-    if (answer.states.length > 0) link.oweAnswer();
+    if (answer.states.length > 0) link.oweAnswerSoon(now);
     const news = link.take(answer.number, answer.states);
     for (const { grant } of news ?? []) this.#lastGrant = Math.max(this.#lastGrant, grant);
     return news;

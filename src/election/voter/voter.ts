@@ -169,7 +169,10 @@ export class Voter {
       session.heardUs = now.elapsedUs;
       session.address = from;
     }
-    session.link.oweAnswer();
+    // The confirmation of a record follows as soon as it is stored.
+    const hasOnlyRecords = packet.states.length > 0 && packet.states.every(({ record }) => record);
+    if (hasOnlyRecords) session.link.oweAnswerSoon(now);
+    else session.link.oweAnswer();
     session.link.acknowledged(packet.received, packet.before, now);
     for (const state of session.link.take(packet.number, packet.states) ?? []) {
       this.#take(session, state, now);
