@@ -178,7 +178,7 @@ export function createTenure(
     const what = `the lease of '${name}' in term ${term} was lost: ${reason}${late}${blockedAdvice(blockedMs)}`;
     const blocked = blockedMs === undefined ? {} : { blockedMs };
     const details = { election: name, term, reason, overrunMs, ...blocked };
-    abort.abort(new BellwetherError('ERR_LEASE_LOST', what, details));
+    abort.abort(withoutStack(() => new BellwetherError('ERR_LEASE_LOST', what, details)));
   };
   const resign = (reason: LostReason, to: string | null): void => {
     if (lostReason === null) port.resign(name, term, reason, to);
@@ -269,6 +269,15 @@ export function createTenure(
     lose,
     end,
   };
+}
+
+/** Every lock ends with such an error, and its stack would show only the node's own code. */
+function withoutStack<T>(create: () => T): T {
+  const limit: unknown = Reflect.get(Error, 'stackTraceLimit');
+  Reflect.set(Error, 'stackTraceLimit', 0); // does nothing if the host has frozen `Error`
+  const error = create();
+  Reflect.set(Error, 'stackTraceLimit', limit);
+  return error;
 }
 
 export function noSuccessor(name: string, to: string | null): BellwetherError {

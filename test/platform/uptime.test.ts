@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { LeaderClock } from '../../src/common/leader-clock.ts';
-import { steadyUptime } from '../../src/platform/process/uptime.ts';
+import { reusing, steadyUptime } from '../../src/platform/process/uptime.ts';
 
 /** A host whose uptime has hundredths of a second, or whole seconds while `isCoarse`. */
 function host() {
@@ -38,4 +38,18 @@ describe('an uptime that has whole seconds now and then', () => {
     expect(gainUs()).toBeGreaterThan(5_300_000 - 34_000);
     expect(gainUs()).toBeLessThanOrEqual(5_300_000);
   });
+});
+
+it('a reading is repeated for a millisecond, but not after a suspend', () => {
+  const clocks = { uptime: 1, monotonic: 0, wall: 0 };
+  const read = reusing(
+    () => clocks.uptime,
+    () => clocks.monotonic,
+    () => clocks.wall,
+  );
+  const after = (change) => (Object.assign(clocks, change), read());
+  expect(read()).toBe(1);
+  expect(after({ uptime: 2, monotonic: 0.5, wall: 1 })).toBe(1);
+  expect(after({ uptime: 3, monotonic: 1, wall: 1 })).toBe(3);
+  expect(after({ uptime: 60_003, monotonic: 1.1, wall: 60_001 })).toBe(60_003);
 });

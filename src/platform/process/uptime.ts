@@ -43,5 +43,27 @@ function uptimeSeconds(): number {
   return uptime();
 }
 
+/**
+ * Returns a function that repeats the last reading for a millisecond, because a busy node reads its
+ * clocks thousands of times a second. A suspend within that time shows on the wall clock.
+ */
+export function reusing(
+  read: () => number,
+  monotonicMs: () => number,
+  wallMs: () => number,
+): () => number {
+  let last = { reading: 0, monotonicMs: -Infinity, wallMs: 0 };
+  return () => {
+    const [nowMs, nowWallMs] = [monotonicMs(), wallMs()];
+    const isFresh = nowMs - last.monotonicMs < 1 && Math.abs(nowWallMs - last.wallMs) <= 1;
+    if (!isFresh) last = { reading: read(), monotonicMs: nowMs, wallMs: nowWallMs };
+    return last.reading;
+  };
+}
+
 /** The host's uptime in microseconds. It goes on while the host is suspended. */
-export const uptimeUs = steadyUptime(uptimeSeconds, () => Math.floor(performance.now() * 1_000));
+export const uptimeUs = reusing(
+  steadyUptime(uptimeSeconds, () => Math.floor(performance.now() * 1_000)),
+  () => performance.now(),
+  () => Date.now(),
+);
