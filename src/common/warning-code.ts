@@ -29,6 +29,7 @@ export type WordedWarning =
   | 'names-limit'
   | 'no-companion'
   | 'no-key'
+  | 'no-machine-node'
   | 'no-program'
   | 'no-quorum'
   | 'no-socket'
@@ -51,7 +52,8 @@ export type WordedWarning =
   | 'state-dir-exposed'
   | 'unhealthy-leader'
   | 'unknown-key'
-  | 'unsealed';
+  | 'unsealed'
+  | 'votes-on-one-machine';
 
 /**
  * What a warning is about. Users test these codes, so never rename one. A node that its cluster

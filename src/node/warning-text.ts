@@ -17,6 +17,10 @@ const SENTENCES: Readonly<Record<WordedWarning, (details: Details) => string>> =
   'unknown-key': ({ from }) =>
     `${from} sends datagrams that were encrypted with another key, or for another cluster; check the key file and the cluster name there and here`,
   deprecated: ({ options }) => withoutEffect(String(options)),
+  'no-machine-node': ({ name, problem }) =>
+    `${name}, the node of this machine, does not run, and this process cannot start it: ${problem}`,
+  'votes-on-one-machine': ({ voters, total }) =>
+    `one machine has a quorum by itself, so nobody can lead if it fails: it runs ${voters}, of ${total} in all; run nodes with a state directory on three machines, or move a vote with \`bellwether voters replace\``,
   'no-key': () =>
     'anybody who can send datagrams to this node can take over the cluster; make a key with `bellwether keygen` and give it to every node',
   unsealed: ({ sealing }) =>
