@@ -9,6 +9,9 @@ WORKDIR /opt/bellwether
 COPY --from=build /build/package.json ./
 COPY --from=build /build/node_modules ./node_modules
 COPY --from=build /build/dist ./dist
+COPY --from=build /build/sim/scenarios ./sim/scenarios
+COPY --from=build /build/sim/bugs ./sim/bugs
+COPY --from=build /build/sim/scenario.schema.json ./sim/
 RUN chmod +x dist/cli/main.js && ln -s /opt/bellwether/dist/cli/main.js /usr/local/bin/bellwether
 USER node
 EXPOSE 7946/udp 7947/tcp
