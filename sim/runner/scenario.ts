@@ -12,6 +12,7 @@ import {
 import { convergenceUs, timingOf } from '../plan/timings.ts';
 import { MEASURE_IN_ANSWER } from '../run/answer.ts';
 import { problemWith } from '../run/measures.ts';
+import { endlessSteps, overlongRun, oversizeParts } from './scenario-limits.ts';
 import { type StepIn, isUnknownKey, messageOf, node, scenarioSchema } from './scenario-schema.ts';
 
 export interface Named {
@@ -32,16 +33,15 @@ export class ScenarioError extends Error {}
  * @throws ScenarioError
  */
 export function planOfScenario(json: unknown, seed?: number): Named {
+  refuse(oversizeParts(json));
   const parsed = v.safeParse(scenarioSchema, json, { message: messageOf });
-  if (!parsed.success) {
-    const problems = parsed.issues.flatMap((issue) => problemsOf(issue));
-    throw new ScenarioError(problems.join('\n'));
-  }
+  if (!parsed.success) throw errorOf(parsed.issues.flatMap((issue) => problemsOf(issue)));
   const s = parsed.output;
   const preset: TimingName = s.preset;
   const list: v.InferOutput<typeof node>[] =
     typeof s.nodes === 'number' ? Array.from({ length: s.nodes }, () => ({})) : s.nodes;
   const calmUs = us(s.duration);
+  refuse(endlessSteps(s.steps, calmUs));
   const n = s.network;
   const opt = <T>(value: string | undefined, read: (text: string) => T, otherwise: T): T =>
     value === undefined ? otherwise : read(value);
@@ -144,14 +144,27 @@ export function planOfScenario(json: unknown, seed?: number): Named {
     ...checkSteps(s.steps, plan),
     ...checkNames(s.expect, s.marks, s.answer),
   ];
-  if (wrong.length > 0) throw new ScenarioError(wrong.join('\n'));
+  refuse(wrong);
   const { viewUs, leaderUs } = convergenceUs({ ...plan, endUs: 0 });
+  refuse(overlongRun(Math.max(viewUs, leaderUs)));
   return {
     name: s.name,
     question: s.question,
     answer: s.answer ?? null,
     plan: { ...plan, endUs: calmUs + Math.max(viewUs, leaderUs) },
   };
+}
+
+const PROBLEMS_SHOWN = 50;
+
+function errorOf(problems: readonly string[]): ScenarioError {
+  const more = problems.length - PROBLEMS_SHOWN;
+  const lines = [...problems.slice(0, PROBLEMS_SHOWN), ...(more > 0 ? [`and ${more} more`] : [])];
+  return new ScenarioError(lines.join('\n'));
+}
+
+function refuse(problems: readonly string[]): void {
+  if (problems.length > 0) throw errorOf(problems);
 }
 
 function problemsOf(issue: v.BaseIssue<unknown>, above: readonly string[] = []): string[] {

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { readFile, stat } from 'node:fs/promises';
+import { stat } from 'node:fs/promises';
 import { BellwetherError } from '../../common/errors.ts';
 import type { ClusterNode } from '../../cluster-node.ts';
 import type { Sealing } from '../../common/sealing.ts';
@@ -15,9 +15,12 @@ import {
   isSecret,
   readSecrets,
 } from '../../transport/sealing/secret.ts';
+import { readTextFile } from '../input/text-file.ts';
+import { bare, readPath } from '../input/typed-text.ts';
 
 /** How often the key file is read again. */
 const RELOAD_MS = 5_000;
+const FILE_MAX_BYTES = 64 * 1_024;
 /** The part of a node that `Keys` uses to announce changed keys. */
 export interface KeyedNode {
   readonly name: string;
@@ -90,7 +93,8 @@ export class Keys {
         null,
         options.keys.map((secret) => clusterKey(secret, cluster)),
       );
-    const file = options.keyFile ?? process.env['BELLWETHER_KEY_FILE'];
+    const named = process.env['BELLWETHER_KEY_FILE'];
+    const file = options.keyFile ?? (named === undefined ? undefined : readPath(named));
     if (file !== undefined) {
       if (isSecret(file))
         throw refused(
@@ -100,7 +104,8 @@ export class Keys {
       if (await mayOthersRead(file)) keys.exposedFile = file;
       return keys;
     }
-    if (text !== undefined) return new Keys(cluster, null, keysIn(text, 'BELLWETHER_KEY', cluster));
+    if (text !== undefined)
+      return new Keys(cluster, null, keysIn(bare(text), 'BELLWETHER_KEY', cluster));
     if (options.sealing !== undefined)
       throw refused(
         `sealing is '${options.sealing}', but there is no key: name a key file, or set BELLWETHER_KEY`,
@@ -221,7 +226,7 @@ async function readKeys(file: string, cluster: string): Promise<readonly Cluster
   try {
     if (!IS_WINDOWS && ((await stat(file)).mode & 0o022) !== 0)
       throw new Error('other users may write to it; `chmod 600` prevents that');
-    text = await readFile(file, 'utf8');
+    text = await readTextFile(file, FILE_MAX_BYTES);
   } catch (error) {
     throw refused(
       `the key file ${file} cannot be used: ${error instanceof Error ? error.message : String(error)}`,
