@@ -1,3 +1,4 @@
+import { readSync } from 'node:fs';
 import type { MemberState } from '../../src/common/member.ts';
 import { createUdpTransport } from '../../src/platform/network/udp-socket.ts';
 import { type AgentFlags, planAgent } from '../agent/agent-options.ts';
@@ -10,6 +11,8 @@ import { faultTransport } from './fault-transport.ts';
 export type Order =
   | { readonly do: 'start'; readonly flags: AgentFlags }
   | { readonly do: 'resign' | 'stop' }
+  /** Do nothing at all until a byte arrives on standard input, or the demo ends. */
+  | { readonly do: 'freeze' }
   | { readonly do: 'block'; readonly addresses: readonly string[] }
   /** Send a `Status` this often, for the screen. */
   | { readonly do: 'report'; readonly everyMs: number };
@@ -58,6 +61,7 @@ function main(): void {
             }),
           );
       } else if (next.do === 'stop') stop('demo');
+      else if (next.do === 'freeze') readSync(0, Buffer.alloc(1));
       else if (next.do === 'block') cable.block(next.addresses);
       else if (next.do === 'report') {
         setInterval(() => {

@@ -50,6 +50,7 @@ export class DemoProcesses {
   readonly #reportMs: number | null;
   readonly #onLine: (node: DemoProcess, line: Line) => void;
   readonly #onExit: (node: DemoProcess, how: string) => void;
+  readonly #frozen = new Set<DemoProcess>();
   readonly #key = randomBytes(SECRET_BYTES).toString('base64url');
 
   constructor(
@@ -87,12 +88,14 @@ export class DemoProcesses {
 
   start(node: DemoProcess): void {
     const child = fork(fileURLToPath(new URL('./child.js', import.meta.url)), [], {
-      stdio: ['ignore', 'pipe', 'inherit', 'ipc'],
+      stdio: ['pipe', 'pipe', 'inherit', 'ipc'],
       execArgv: [],
       env: { ...withoutKeys(process.env), BELLWETHER_KEY: this.#key },
     });
+    child.stdin!.on('error', () => {}); // it has ended, which 'exit' reports
     node.child = child;
     node.state = 'starting';
+    this.#frozen.delete(node);
     node.isCut = false;
     node.status = null;
     node.leads = null;
@@ -132,7 +135,12 @@ export class DemoProcesses {
   }
 
   signal(node: DemoProcess, signal: 'SIGKILL' | 'SIGSTOP' | 'SIGCONT'): void {
-    node.child?.kill(signal);
+    if (signal === 'SIGKILL' || process.platform !== 'win32') node.child?.kill(signal);
+    // Windows cannot stop a process, so there the child blocks itself until it gets a byte.
+    else if (signal === 'SIGSTOP') {
+      this.#frozen.add(node);
+      this.order(node, { do: 'freeze' });
+    } else if (this.#frozen.delete(node)) node.child?.stdin!.write('\n');
     if (signal === 'SIGKILL') node.leads = null;
   }
 

@@ -3,6 +3,7 @@ import type { Socket } from 'node:net';
 import { fileURLToPath } from 'node:url';
 import type { ReleaseDatagrams } from '../../src/platform/process/companion.ts';
 import { withoutSettings } from '../common/environment.ts';
+import { UsageError } from '../common/output.ts';
 import { CommandProcesses, findByEnvironment, killChildrenOf } from './command-processes.ts';
 import {
   type Ending,
@@ -14,6 +15,9 @@ import {
 } from './guard-messages.ts';
 
 const GUARD = fileURLToPath(new URL('./guard.js', import.meta.url));
+/** Windows has no process groups, and Node.js offers no job object that would hold a whole tree. */
+const NOT_ON_WINDOWS =
+  'this command does not run on Windows: it could not end all processes of the program when the lease ends, so the program could run twice. Use the library, the leases of `bellwether agent`, or WSL';
 const CHECK_GONE_MS = 5;
 /**
  * `exec` kills the command this long before the lease ends. The guard should have killed it before.
@@ -55,7 +59,9 @@ export class GuardedCommand {
   #isGuardLost = false;
   #isClosed = false;
 
+  /** @throws UsageError on Windows. */
   constructor(options: GuardOptions) {
+    if (process.platform === 'win32') throw new UsageError([NOT_ON_WINDOWS]);
     // In its own session, the guard does not get Ctrl-C from the terminal. Only exec gets it, and
     // ends the command in good order.
     this.#guard = spawn(process.execPath, [GUARD], {
