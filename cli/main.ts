@@ -3,14 +3,17 @@ import { Command, CommanderError } from 'commander';
 import { BellwetherError } from '../src/common/errors.ts';
 import { COMMANDS } from './commands.ts';
 import { ConfigurableCommand } from './common/environment.ts';
+import { readFlagValues } from './common/flag-values.ts';
 import { Exit, OutputError, UsageError, writeNow } from './common/output.ts';
 import { version } from './common/version.ts';
+import { readWords } from './common/words.ts';
 
 /** Exit codes of `sim` for bad arguments and internal errors. It uses 1 and 2 for verdicts. */
 const SIM_USAGE = 64;
 const SIM_INTERNAL = 70;
 
-const words = process.argv.slice(2).filter((word) => !word.startsWith('-'));
+const typed = process.argv.slice(2);
+const words = typed.filter((word) => !word.startsWith('-')).map((word) => word.trimEnd());
 
 async function main(): Promise<number> {
   const program = new Command('bellwether')
@@ -26,8 +29,14 @@ async function main(): Promise<number> {
     program.addCommand(command.description(about));
   }
   configureOutputAndExit(program);
-  await program.parseAsync().catch((error: unknown) => {
-    const command = program.commands.find((one) => one.name() === asked);
+  program.hook('preAction', (_, chosen) => {
+    // A configurable command first has to read its variables.
+    if (!(chosen instanceof ConfigurableCommand)) readFlagValues(chosen);
+  });
+  const command = program.commands.find((one) => one.name() === asked);
+  const isFirst = command !== undefined && typed[0]!.trimEnd() === asked;
+  const args = isFirst ? [asked, ...(await readWords(command, typed.slice(1)))] : typed;
+  await program.parseAsync(args, { from: 'user' }).catch((error: unknown) => {
     throw error instanceof UsageError && command instanceof ConfigurableCommand
       ? new UsageError(error.problems.map((problem) => command.nameVariables(problem)))
       : error;

@@ -3,8 +3,11 @@ import { connect } from 'node:net';
 import { resolve } from 'node:path';
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { BellwetherError, type ErrorCode } from '../../src/common/errors.ts';
+import { bare } from '../../src/platform/input/typed-text.ts';
 import type { Answer } from '../control/control.ts';
+import { HTTP_PORT, pathOf, warn } from '../common/flag-values.ts';
 import { UsageError, printable } from '../common/output.ts';
+import { endpointOf } from '../control/named-pipes.ts';
 import { type LocalAgent, localAgents } from '../control/sockets.ts';
 
 const PATIENCE_MS = 5_000;
@@ -27,7 +30,10 @@ export function clientCommand(name: string, { reads = false } = {}): Command {
   const command = new Command(name)
     .option('--name <NAME>', "the agent's name, if several run on this machine")
     .addOption(
-      new Option('--socket <PATH>', "the agent's --socket, if it was given one").conflicts('name'),
+      new Option(
+        '--socket <PATH>',
+        "the agent's --socket, if it was given one (env: BELLWETHER_SOCKET)",
+      ).conflicts('name'),
     );
   const http = new Option(
     '--http <HOST:PORT>',
@@ -72,17 +78,40 @@ export class AgentClient {
     if (http !== undefined) {
       if (!URL.canParse(`http://${http}`))
         throw new UsageError([`--http must be HOST:PORT; it is "${http}"`]);
-      const at = `http://${http}`;
-      const advice = 'name the address that the agent was given with --http';
-      return new AgentClient(at, true, `no agent answers at ${at}; ${advice}`);
+      return /:[0-9]+$|\//.test(http) ? AgentClient.#atPort(http) : AgentClient.#atHost(http);
     }
     if (socket !== undefined) {
       const at = resolve(socket);
       const advice = 'name the path that the agent was given with --socket, or leave --socket out';
       return new AgentClient(at, false, `no agent answers at ${at}; ${advice}`);
     }
+    const variable = process.env['BELLWETHER_SOCKET'] ?? '';
+    if (name === undefined && bare(variable) !== '') {
+      const at = resolve(pathOf('BELLWETHER_SOCKET', variable));
+      return new AgentClient(at, false, `no agent answers at ${at}, which BELLWETHER_SOCKET names`);
+    }
     const agent = choose(await localAgents(), name);
     return new AgentClient(agent.path, false, `the agent ${agent.name} has just ended`);
+  }
+
+  static #atPort(address: string): AgentClient {
+    const at = `http://${address}`;
+    const advice = 'name the address that the agent was given with --http';
+    return new AgentClient(at, true, `no agent answers at ${at}; ${advice}`);
+  }
+
+  /** An agent that is given no port listens at `HTTP_PORT`. One behind a proxy may be at port 80. */
+  static async #atHost(host: string): Promise<AgentClient> {
+    const answers = (client: AgentClient): Promise<boolean> =>
+      client.view('/health', isObject).then(
+        () => true,
+        () => false,
+      );
+    const usual = AgentClient.#atPort(`${host}:${HTTP_PORT}`);
+    const proxied = AgentClient.#atPort(host);
+    if ((await answers(usual)) || !(await answers(proxied))) return usual;
+    warn(`no agent answers at ${host}:${HTTP_PORT}, so port 80 is used; write --http ${host}:80`);
+    return proxied;
   }
 
   /**
@@ -106,7 +135,7 @@ export class AgentClient {
   /** @returns Settles when the agent's process has ended. */
   async ended(): Promise<void> {
     await new Promise<void>((ended) => {
-      connect({ path: this.#at })
+      connect({ path: endpointOf(this.#at) })
         .on('error', () => {})
         .once('close', () => ended());
     });
@@ -147,7 +176,7 @@ export class AgentClient {
     const signal = AbortSignal.timeout(patienceMs);
     const [url, where] = this.#isPort
       ? [`${this.#at}${path}`, {}]
-      : [`http://agent${path}`, { socketPath: this.#at }];
+      : [`http://agent${path}`, { socketPath: endpointOf(this.#at) }];
     try {
       const response = await new Promise<IncomingMessage>((answered, failed) => {
         request(

@@ -1,10 +1,27 @@
 import { Command, type Option } from 'commander';
 import { nearest } from '../../src/options/describe.ts';
+import { bare } from '../../src/platform/input/typed-text.ts';
+import { readFlagValues, takesPath } from './flag-values.ts';
 import { UsageError, writeNow } from './output.ts';
 
 const PREFIX = 'BELLWETHER_';
-/** The key, and what `exec` tells its program, which may be another node. */
-const OTHERS = ['KEY', 'TERM', 'TOKEN', 'NODE', 'DUE', 'ATTEMPT'].map((name) => PREFIX + name);
+/** The key, the socket for commands, and what `exec` tells its program, which may be a node. */
+const OTHERS = ['KEY', 'SOCKET', 'TERM', 'TOKEN', 'NODE', 'DUE', 'ATTEMPT'].map(
+  (name) => PREFIX + name,
+);
+const SWITCH: ReadonlyMap<string, boolean> = new Map([
+  ['true', true],
+  ['1', true],
+  ['false', false],
+  ['0', false],
+]);
+
+/** Whether Kubernetes has set this for a service that is called `bellwether` or `bellwether-…`. */
+function isServiceLink(name: string): boolean {
+  if (/_SERVICE_(HOST|PORT(_\w+)?)$|_PORT_\d+_(TCP|UDP|SCTP)(_(PROTO|PORT|ADDR))?$/.test(name))
+    return true;
+  return name.endsWith('_PORT') && /^(tcp|udp|sctp):\/\//.test(process.env[name]!);
+}
 
 /**
  * A command whose flags can also be given as variables: `--state-dir` as `BELLWETHER_STATE_DIR`.
@@ -15,6 +32,7 @@ export class ConfigurableCommand extends Command {
     super(name);
     this.hook('preAction', () => {
       this.#correct();
+      readFlagValues(this);
       if (warnsOfUnknown) this.#warnOfUnknown();
     });
   }
@@ -25,7 +43,10 @@ export class ConfigurableCommand extends Command {
     if (option.negate || option.name() === 'help') return option;
     const variable = PREFIX + option.name().toUpperCase().replaceAll('-', '_');
     // Unit files and compose files often set a variable to nothing instead of leaving it out.
-    if (process.env[variable]?.trim() === '') delete process.env[variable];
+    const text = process.env[variable] ?? '';
+    if (bare(text) === '') delete process.env[variable];
+    // Commander checks choices before any hook runs.
+    else if (!takesPath(option)) process.env[variable] = text.trim();
     return option.env(variable);
   }
 
@@ -35,16 +56,19 @@ export class ConfigurableCommand extends Command {
     for (const option of this.options.filter((one) => this.#isFromEnvironment(one))) {
       const key = option.attributeName();
       const text = process.env[option.envVar!]!.trim();
-      const canBeOff =
-        option.isBoolean() || this.options.some(({ long }) => long === `--no-${option.name()}`);
-      if (option.isBoolean() && !['true', 'false'].includes(text))
-        problems.push(`${option.envVar} must be true or false; it is "${text}"`);
+      const canBeOff = this.options.some(({ long }) => long === `--no-${option.name()}`);
+      if (option.isBoolean()) {
+        const isOn = SWITCH.get(bare(text).toLowerCase());
+        if (isOn === undefined)
+          problems.push(`${option.envVar} must be true or false; it is "${text}"`);
+        else this.setOptionValueWithSource(key, isOn, 'env');
+      }
       // `--preempt` may stand without a value.
-      if (option.optional && ['true', 'false'].includes(text))
+      else if (option.optional && ['true', 'false'].includes(text))
         this.setOptionValueWithSource(key, text === 'true' || undefined, 'env');
       else if (canBeOff && text === 'false') this.setOptionValueWithSource(key, false, 'env');
       else if (Array.isArray(this.getOptionValue(key)))
-        this.setOptionValueWithSource(key, text.split(/\s*,\s*/), 'env');
+        this.setOptionValueWithSource(key, listOf(option, text), 'env');
     }
     if (problems.length > 0) throw new UsageError(problems);
   }
@@ -54,6 +78,7 @@ export class ConfigurableCommand extends Command {
     const known = this.options.flatMap(({ envVar }) => envVar ?? []);
     for (const name of Object.keys(process.env)) {
       if (!name.startsWith(PREFIX) || known.includes(name) || OTHERS.includes(name)) continue;
+      if (isServiceLink(name)) continue;
       const near = nearest(name, known);
       const hint = near === null ? '' : `; did you mean ${near}?`;
       writeNow(`bellwether: this command has no setting ${name}${hint}\n`, 2);
@@ -73,6 +98,13 @@ export class ConfigurableCommand extends Command {
       return option !== undefined && this.#isFromEnvironment(option) ? option.envVar! : flag;
     });
   }
+}
+
+/** Quotes stay where they may be part of a name or a tag. */
+function listOf(option: Option, text: string): string[] {
+  const list = ['join', 'role'].includes(option.name()) ? bare(text) : text;
+  const items = list.split(',').map((item) => item.trim());
+  return items.some((item) => item !== '') ? items.filter((item) => item !== '') : [text];
 }
 
 /** An environment for other programs, which must neither get our keys nor use our settings. */

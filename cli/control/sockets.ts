@@ -1,8 +1,9 @@
 import { accessSync, constants, lstatSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
 import type { Server } from 'node:http';
 import { connect } from 'node:net';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { BellwetherError } from '../../src/common/errors.ts';
+import { HAS_PIPES, createPipe, endpointOf, pipeDirectory } from './named-pipes.ts';
 
 /** For agents of root, and of services with `RuntimeDirectory=bellwether` in their systemd unit. */
 const SYSTEM_DIRECTORY = process.platform === 'darwin' ? '/var/run/bellwether' : '/run/bellwether';
@@ -24,7 +25,7 @@ const userId = (): number => process.geteuid?.() ?? -1;
 /** Why the path cannot be that of a socket; null if it can. */
 export function pathProblem(path: string): string | null {
   const bytes = Buffer.byteLength(path);
-  return bytes <= PATH_MAX_BYTES
+  return HAS_PIPES || bytes <= PATH_MAX_BYTES
     ? null
     : `the path of a Unix socket may have ${PATH_MAX_BYTES} bytes; "${path}" has ${bytes}`;
 }
@@ -36,6 +37,10 @@ export function defaultSocket(name: string, cluster: string): string {
 }
 
 function ownDirectory(): string {
+  if (HAS_PIPES) {
+    mkdirSync(pipeDirectory(), { recursive: true });
+    return pipeDirectory();
+  }
   if (canUse(SYSTEM_DIRECTORY)) return SYSTEM_DIRECTORY;
   const directory = join(TMP, `${USER_PREFIX}${userId()}`);
   mkdirSync(directory, { recursive: true, mode: 0o755 });
@@ -66,25 +71,23 @@ export async function listenAt(
     });
   }
   await new Promise<void>((resolve, reject) => {
-    server.once('error', (error) =>
-      reject(
-        new BellwetherError('ERR_BIND', `cannot serve the socket ${path}: ${error.message}`, {
-          path,
-        }),
-      ),
-    );
+    server.once('error', reject);
+    if (HAS_PIPES) return void server.listen({ path: createPipe(path) }, resolve);
     if (isSocket(path)) rmSync(path); // an agent that was killed left it behind
     // A chmod after `listen` would leave the socket open to others for a moment.
     const umask = process.umask(UMASK[flag]);
     server.listen({ path, backlog: BACKLOG }, resolve);
     process.umask(umask);
+  }).catch((error: unknown) => {
+    const cause = error instanceof Error ? error.message : String(error);
+    throw new BellwetherError('ERR_BIND', `cannot serve the socket ${path}: ${cause}`, { path });
   });
 }
 
 /** Whether an agent answers at a socket. `denied`: this user may not ask it. */
 async function stateOf(path: string): Promise<'live' | 'denied' | 'dead'> {
   return new Promise((resolve) => {
-    const socket = connect({ path })
+    const socket = connect({ path: endpointOf(path) })
       .once('connect', () => {
         socket.destroy();
         resolve('live');
@@ -106,12 +109,7 @@ export interface LocalAgent {
 
 /** The agents that this user can see. Root sees all. */
 export async function localAgents(): Promise<readonly LocalAgent[]> {
-  const ofUsers = filesIn(TMP).filter((file) => file.startsWith(USER_PREFIX));
-  // Another user could have made a directory that looks like an agent's. Only root trusts those.
-  const directories = ofUsers
-    .map((file) => join(TMP, file))
-    .filter((directory) => userId() === 0 || isOwn(directory));
-  const paths = [SYSTEM_DIRECTORY, ...directories].flatMap((directory) =>
+  const paths = agentDirectories().flatMap((directory) =>
     filesIn(directory).map((file) => join(directory, file)),
   );
   const agents = await Promise.all(
@@ -124,8 +122,18 @@ export async function localAgents(): Promise<readonly LocalAgent[]> {
     .map(({ name, path, state }) => ({ name, path, isOpen: state === 'live' }));
 }
 
+function agentDirectories(): readonly string[] {
+  if (HAS_PIPES) return [pipeDirectory()];
+  const ofUsers = filesIn(TMP).filter((file) => file.startsWith(USER_PREFIX));
+  // Another user could have made a directory that looks like an agent's. Only root trusts those.
+  const directories = ofUsers
+    .map((file) => join(TMP, file))
+    .filter((directory) => userId() === 0 || isOwn(directory));
+  return [SYSTEM_DIRECTORY, ...directories];
+}
+
 function nameOf(path: string): string {
-  const file = path.slice(path.lastIndexOf('/') + 1, -SUFFIX.length);
+  const file = basename(path, SUFFIX);
   try {
     return decodeURIComponent(file);
   } catch {

@@ -13,6 +13,7 @@ import { BellwetherError } from '../common/errors.ts';
 import { VOTER_NAMES_LENGTH_MAX } from '../common/limits.ts';
 import { KEYS_MAX, SECRET_BYTES } from '../common/sealing.ts';
 import type { Tags } from '../common/member.ts';
+import { LEADING_ZEROS, hasLeadingZeros } from '../common/typed-address.ts';
 import { EQUAL_WEIGHTS, areEqual } from '../deprecated/options.ts';
 import { TAGS_MAX_BYTES } from '../membership/limits.ts';
 import { isRecord, nearest, show } from './describe.ts';
@@ -24,7 +25,7 @@ import { tagsBytesWithReserved } from '../membership/wire/member-update-type.ts'
 /** Names are part of packets, logs and file names, so they are printable ASCII without spaces. */
 export const NAME = /^[\x21-\x7e]{1,64}$/;
 /** `host:port` with a host name, an IPv4 address or an IPv6 address in brackets. */
-const SEED = /^(?:\[[0-9a-fA-F:.]+\]|[A-Za-z0-9](?:[A-Za-z0-9._-]*[A-Za-z0-9])?):([0-9]{1,5})$/;
+const SEED = /^(?:\[[0-9a-fA-F:.]+\]|[A-Za-z0-9](?:[A-Za-z0-9._-]*[A-Za-z0-9])?\.?):([0-9]{1,5})$/;
 
 /** A DNS service: `_bellwether._udp.example.org`. */
 const SERVICE = /^_[A-Za-z0-9-]+\._[A-Za-z0-9-]+(?:\.[A-Za-z0-9_-]+)+\.?$/;
@@ -59,6 +60,7 @@ const address = v.pipe(
 );
 const seed = v.pipe(
   text,
+  v.check((at) => !hasLeadingZeros(at), LEADING_ZEROS),
   v.check((at) => {
     const port = SEED.exec(splitZone(withDefaultPort(at)).text)?.[1];
     return port === undefined ? SERVICE.test(at) : isPort(port);

@@ -1,0 +1,217 @@
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { planAgent } from '../../cli/agent/agent-options.ts';
+import { agentCommand } from '../../cli/agent/agent.ts';
+import { AgentClient, isObject } from '../../cli/client/agent-client.ts';
+import { healthCommand } from '../../cli/client/client.ts';
+import { readFlagValues } from '../../cli/common/flag-values.ts';
+import { readWords } from '../../cli/common/words.ts';
+import { execCommand } from '../../cli/exec/exec.ts';
+import { checkOptions } from '../../src/options/validate.ts';
+
+// Only the parsers run here: no node is opened, and nothing is sent to these addresses.
+
+const printed = vi.hoisted((): string[] => []);
+vi.mock('../../cli/common/output.ts', async (original) => ({
+  ...(await original<object>()),
+  writeNow: (text: string) => void printed.push(text),
+}));
+
+let folder = '';
+beforeEach(() => {
+  printed.length = 0;
+  folder = mkdtempSync(join(tmpdir(), 'typed-'));
+  vi.stubEnv('HOME', folder);
+});
+afterEach(() => {
+  vi.unstubAllEnvs();
+  rmSync(folder, { recursive: true });
+});
+
+async function parse(args: string[], variables = {}, create = agentCommand) {
+  for (const [name, value] of Object.entries<string>(variables))
+    vi.stubEnv(`BELLWETHER_${name}`, value);
+  const command = create().action(() => {});
+  return command.parseAsync(await readWords(command, args), { from: 'user' });
+}
+const plan = async (args: string[], variables = {}) =>
+  planAgent((await parse(args, variables)).opts());
+
+describe('flags as people type them', () => {
+  it.each([
+    [['--voters', 'a, b, c,'], { voters: ['a', 'b', 'c'] }],
+    [['--voters', 'a b c\r'], { voters: ['a', 'b', 'c'] }],
+    [['--voters', 'a,', 'b', 'c', '--json\r'], { voters: ['a', 'b', 'c'] }],
+    [['--voters=a', 'b', '\r'], { voters: ['a', 'b'] }],
+    [['--join', 'a:1,b,', '--join', 'c d'], { seeds: ['a:1', 'b', 'c', 'd'] }],
+    [['--join', 'a.test.,b.test.:7000'], { seeds: ['a.test.', 'b.test.:7000'] }],
+    [['--join', 'fd00::5'], { seeds: ['[fd00::5]'] }],
+    [['--bind', 'localhost:7001'], { bind: '127.0.0.1:7001' }],
+    [['--bind', '10.0.0.5'], { bind: '10.0.0.5:7946' }],
+    [['--bind', '::'], { bind: '[::]:7946' }],
+    [['--bind', ':7001'], { bind: '0.0.0.0:7001' }],
+    [['--bind', '7001', '--advertise', '10.0.0.5'], { advertise: '10.0.0.5:7001' }],
+    [['--advertise', 'eth0'], { advertise: 'eth0' }],
+    [['--role', 'candidate,voter'], { role: 'candidate' }],
+    [['--name', ' n1\r', '--preset', 'wan\r'], { name: 'n1', preset: 'wan' }],
+    [['--tag', 'city=Bonn, DE\r'], { tags: { city: 'Bonn, DE' } }],
+  ])('%j', async (args, options) => {
+    expect((await plan(args)).options).toMatchObject(options);
+    expect(printed).toEqual([]);
+  });
+
+  it.each(['localhost:7947', '127.0.0.1', 'http://localhost:7947/'])('--http %s', async (http) => {
+    expect((await plan(['--http', http])).http).toBe('127.0.0.1:7947');
+  });
+
+  it.each([
+    ['--voters', ''],
+    ['--voters', ','],
+    ['--join', ' '],
+    ['--join', 'fd00::5:7946'],
+    ['--http', ':7947'],
+  ])('refuses %s "%s", which is empty or ambiguous', async (flag, value) => {
+    await expect(plan([flag, value])).rejects.toThrow(flag);
+  });
+
+  it('keeps a comma in the name of an election and in a tag, with a warning', async () => {
+    const read = await plan(['--voters', 'a', '--election', 'a,b', '--tag', 'x=1,y=2']);
+    expect(read.elections).toEqual(['a,b']);
+    expect(read.options.tags).toEqual({ x: '1,y=2' });
+    expect(printed.join()).toMatch(/--election a,b is one election.*--tag x=1,y=2 is one tag/s);
+    expect((await plan(['--voters', 'a', '--election', 'a, b'])).elections).toEqual(['a', 'b']);
+  });
+
+  it.each([
+    ['--join', '192.168.001.010'],
+    ['--join', 'a,010.0.0.1:7000'],
+    ['--join', '0x7f.0.0.1'],
+    ['--join', '::ffff:010.0.0.1'],
+    ['--bind', '010.0.0.1'],
+    ['--advertise', '10.0.0.05:7946'],
+    ['--http', 'http://010.0.0.1:7947'],
+  ])('refuses the leading zeros in %s %s', async (flag, value) => {
+    await expect(parse([flag, value])).rejects.toThrow(`${flag} must not have leading zeros`);
+  });
+
+  it('refuses leading zeros in a command that asks an agent', () => {
+    const command = healthCommand();
+    command.parseOptions(['--http', '010.0.0.1:7947']);
+    expect(() => readFlagValues(command)).toThrow('leading zeros');
+  });
+
+  it('warns of an IPv4 address that lacks a part', async () => {
+    expect((await plan(['--join', '10.0.5'])).options.seeds).toEqual(['10.0.5']);
+    expect(printed.join()).toContain('not a whole IPv4 address');
+  });
+});
+
+describe('the words around a program', () => {
+  const exec = (line: string) => parse(line.split(' '), {}, execCommand);
+
+  it('stay as they are after --', async () => {
+    const command = await exec('--voters a, b -- sh --voters x, y\r');
+    expect(command.opts()['voters']).toBe('a,b');
+    expect(command.args).toEqual(['sh', '--voters', 'x,', 'y\r']);
+    expect(printed).toEqual([]);
+  });
+
+  it('are refused if the rest of a list would be run', async () => {
+    await expect(exec('--voters n1 n2 n3 -- true')).rejects.toThrow('"n2 n3" stands before --');
+  });
+
+  it('keep their meaning without --, with a warning about our flags', async () => {
+    const command = await exec('--voters a, sh x --priority 5 y');
+    expect(command.opts()).toMatchObject({ voters: 'a', priority: '5' });
+    expect(command.args).toEqual(['sh', 'x', 'y']);
+    expect(printed.join()).toContain('takes --priority for itself');
+  });
+
+  it('keep their meaning if the program stands before --', async () => {
+    expect((await exec('--voters a sh -- -c x')).args).toEqual(['sh', '-c', 'x']);
+    expect(printed.join()).toContain('does not get the --');
+  });
+});
+
+describe('variables as people save them', () => {
+  it('may have a CR, quotes, spaces and a trailing comma', async () => {
+    const command = await parse([], {
+      JOIN: '"a b, c,"\r',
+      ELECTION: 'x,y,\r',
+      TAG: 'k=v,\r',
+      LOG_LEVEL: 'warn\r',
+      LEASE_MS: "'3000'",
+      JSON: 'True\r',
+      DISCOVER: '0',
+      STATE_DIR: '~/state\r',
+      KEY_FILE: '""\r',
+    });
+    expect(command.opts()).toEqual({
+      join: ['a', 'b', 'c'],
+      election: ['x', 'y'],
+      tag: ['k=v'],
+      logLevel: 'warn',
+      leaseMs: '3000',
+      json: true,
+      discover: false,
+      stateDir: join(folder, 'state'),
+    });
+    expect(printed).toEqual([]);
+  });
+
+  it('keep quotes in a name, with a warning', async () => {
+    expect((await plan([], { CLUSTER: '"prod"' })).settings.cluster).toBe('"prod"');
+    expect(printed.join()).toContain('the quotes in BELLWETHER_CLUSTER are part of its value');
+  });
+
+  it('keep an odd state directory that exists, with a warning', async () => {
+    const odd = join(folder, 'state\r');
+    mkdirSync(odd);
+    expect((await plan([], { STATE_DIR: odd })).options.stateDir).toBe(odd);
+    expect(printed.join()).toContain('state\\r", because that exists');
+  });
+
+  it('cause no warning if Kubernetes has set them', async () => {
+    await parse([], {
+      SERVICE_HOST: '10.0.0.1',
+      SERVICE_PORT: '7946',
+      SERVICE_PORT_GOSSIP: '7946',
+      PORT: 'udp://10.0.0.1:7946',
+      PORT_7946_UDP: 'udp://10.0.0.1:7946',
+      PORT_7946_UDP_ADDR: '10.0.0.1',
+      HTTP_PORT: 'tcp://10.0.0.2:7947',
+      HTTP_PORT_7947_TCP_PROTO: 'tcp',
+    });
+    expect(printed).toEqual([]);
+    await parse([], { PORT: '7946' });
+    expect(printed.join()).toContain('no setting BELLWETHER_PORT');
+  });
+
+  it('lead commands to BELLWETHER_SOCKET, unless a flag names another agent', async () => {
+    const server = createServer((_, response) => response.end('{"ready":true}'));
+    await new Promise<void>((resolve) => server.listen(join(folder, 'a.sock'), resolve));
+    vi.stubEnv('BELLWETHER_SOCKET', '~/a.sock\r');
+    try {
+      expect(await (await AgentClient.find({})).view('/health', isObject)).toEqual({ ready: true });
+      const other = await AgentClient.find({ socket: join(folder, 'b.sock') });
+      await expect(other.view('/health', isObject)).rejects.toThrow('b.sock');
+    } finally {
+      server.close();
+    }
+  });
+});
+
+describe('seeds of the library', () => {
+  it.each(['010.0.0.1', '10.0.0.01:7946', '10.0.0.010.', '0x0a.0.0.1', '[::ffff:10.0.0.01]:1'])(
+    'refuses %s',
+    (seed) => expect(() => checkOptions({ seeds: [seed] })).toThrow('leading zeros'),
+  );
+
+  it.each(['10.0.0.0', '01.nodes.test', 'n01', '012345678901', '[fd00::01]:7946'])(
+    'takes %s',
+    (seed) => expect(() => checkOptions({ seeds: [seed] })).not.toThrow(),
+  );
+});
