@@ -121,6 +121,7 @@ const MAY_IMPORT: Readonly<
   'src/index.ts': { any: ['src/'] },
   'sim/': {
     any: [
+      'src/platform/input/text-file.ts',
       'src/thread/',
       'src/jobs/',
       'src/common/',
