@@ -15,6 +15,8 @@ export type ApplicationState = 'free' | 'blocked' | 'hung';
 
 /** The lowest priority that voters accept. */
 const LAST = -1_000;
+/** With more names, new bids at each short block would delay the renewals of all leases. */
+const RANKED_LAST_MAX = 4_096;
 
 interface PartBid {
   readonly priority: number;
@@ -112,13 +114,16 @@ export class Bids {
       this.#state = state;
       if (state === 'hung') return this.#giveUp(now);
       if (before === 'hung') return this.#bidAgain(now);
+      const { election } = this.#driver;
       for (const [name, { priority }] of this.#wanted)
-        this.#driver.election.setPriority(name, this.#rank(priority));
+        if (election.candidacyOf(name)?.leads !== true)
+          election.setPriority(name, this.#rank(priority));
     });
   }
 
   #rank(priority: number): number {
-    return this.#state === 'free' ? priority : LAST;
+    const isLast = this.#state !== 'free' && this.#wanted.size <= RANKED_LAST_MAX;
+    return isLast ? LAST : priority;
   }
 
   #bid(name: string, { priority, group, ranking }: CandidateOptions): boolean {
