@@ -50,8 +50,8 @@ export class Campaigns {
   readonly #haveLed = new WeakSet<CandidateOptions>();
   /** Tenures whose lease has ended while the application still works under them. */
   readonly #overdue = new Map<string, Tenure>();
-  /** Tenures that were released, by token, until the node has confirmed that. */
-  readonly #released = new Map<string, Tenure>();
+  /** The tokens of tenures that were released, until the node has confirmed that. */
+  readonly #released = new Set<string>();
   #isEligible = true;
 
   constructor(port: NodePort) {
@@ -165,7 +165,7 @@ export class Campaigns {
     const onFinished = (): void => {
       if (this.#campaigns.get(name) !== campaign) return;
       this.#campaigns.delete(name);
-      this.#released.set(tenure.lease.token, tenure);
+      this.#released.add(`${name}@${term}`);
     };
     const tenure = createTenure(this.#port, name, term, this.#reserved.has(name), onFinished);
     campaign.tenure = tenure;
@@ -186,9 +186,7 @@ export class Campaigns {
   }
 
   onEnded(name: string, term: number): void {
-    const token = `${name}@${term}`;
-    this.#released.get(token)?.end();
-    if (this.#released.delete(token)) return;
+    if (this.#released.delete(`${name}@${term}`)) return;
     const campaign = this.#campaigns.get(name);
     if (campaign === undefined) return;
     // The lease ended before the application was told that it had one, so the campaign goes on.
@@ -253,7 +251,7 @@ export class Campaigns {
    * would otherwise never settle.
    */
   end(): void {
-    for (const tenure of [...this.#closeAll(), ...this.#released.values()]) {
+    for (const tenure of this.#closeAll()) {
       tenure.lose({ reason: 'shutdown', overrunMs: 0 });
       tenure.end();
     }

@@ -190,6 +190,7 @@ export function createTenure(
     endWork();
     onFinished();
     port.jobEnded(name, term);
+    end(); // the node frees the name before it handles any later call, so its answer adds nothing
     return ended;
   };
   const release = async (): Promise<void> => {

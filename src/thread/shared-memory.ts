@@ -6,7 +6,7 @@ import type { LostReason } from '../election/host.ts';
 export type Slot = readonly [index: number, serial: number];
 
 const BEAT = 0;
-const EARLIEST_END = 1;
+const EARLIEST = 1;
 const CLOCK = 2;
 const DELIVERED = 5;
 const ENDS = 6;
@@ -63,11 +63,11 @@ export class SharedMemory {
 
   /** No lease ends before this time, on the leader's clock. */
   get earliestEndUs(): number {
-    return this.#load(EARLIEST_END);
+    return this.#load(EARLIEST);
   }
 
   set earliestEndUs(endUs: number) {
-    this.#store(EARLIEST_END, endUs);
+    this.#store(EARLIEST, endUs);
   }
 
   /** Gives a free slot to a new tenure. The serial comes first; see `read`. */
