@@ -124,7 +124,7 @@ describe('an async isHealthy', () => {
     const storage = new AsyncLocalStorage();
     const seen = new Set();
     for (const name of ['first', 'second']) {
-      const isHealthy = () => seen.add(`${name} in ${storage.getStore()}`).size > 0;
+      const isHealthy = () => seen.add(`${name} in ${String(storage.getStore())}`).size > 0;
       void storage.run(name, () => a.lead(name, () => {}, { isHealthy }));
     }
     await world.run(2_000);
