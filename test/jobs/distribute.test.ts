@@ -45,7 +45,7 @@ describe('a distribution', () => {
       return packets(cluster) - before;
     };
     const { cluster, shares, begun } = await distributed(() => itemsUpTo(100));
-    expect(shares().sort()).toEqual([33, 33, 34]);
+    expect(shares().sort((x, y) => x - y)).toEqual([33, 33, 34]);
     const single = await startCluster((node) => node.lead('one', idle));
     await single.runUntil(9);
     const moves = begun.length;

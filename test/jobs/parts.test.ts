@@ -3,6 +3,8 @@ import { describe, expect, it } from 'vitest';
 import { isName } from '../../src/common/read-fields.ts';
 import { electionOf } from '../../src/jobs/items.ts';
 import { type ScheduleRecord, decodeRecord, encodeRecord } from '../../src/jobs/schedule-record.ts';
+import { explainSchedule } from '../../src/jobs/schedule-text.ts';
+import type { ScheduleStatus } from '../../src/jobs/schedule.ts';
 import { planMoves } from '../../src/jobs/share-plan.ts';
 import { votersTime } from '../../src/jobs/voters-time.ts';
 
@@ -26,6 +28,14 @@ describe("the voters' time", () => {
 
   it('ignores the clock of a node that is no longer a voter', () => {
     expect(timeOf({ a: 100, b: 500, former: 900 }).nowMs).toBe(100);
+  });
+
+  it("is explained as the leader's own while most voters send no clock", () => {
+    const status = { name: 'job', running: null, last: null, lastSuccess: null, next: null };
+    const explained = (readings: Record<string, number>) =>
+      explainSchedule(status as ScheduleStatus, timeOf(readings)).join(' ');
+    expect(explained({ a: 100 })).toContain('own clock counts');
+    expect(explained({ a: 100, b: 100 })).not.toContain('clock');
   });
 
   it("is the node's own if a majority answers without clocks, and unknown if none answers", () => {

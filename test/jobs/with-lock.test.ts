@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import type { ClusterNode } from '../../src/cluster-node.ts';
 import type { Unavailable } from '../../src/jobs/wait-limit.ts';
 import { stateOf, tolerate } from '../support/promises.ts';
 import { JobCluster, aborted, startCluster } from './cluster.ts';
@@ -183,6 +184,32 @@ describe('withLock', () => {
       'ERR_BUSY',
     ]);
   });
+});
+
+it.each<[string, (node: ClusterNode, cluster: JobCluster) => Promise<void>]>([
+  ['maxTenureMs', (node) => node.lead('x', () => {}, { maxTenureMs: 500 })],
+  [
+    'campaign',
+    async (node, cluster) => {
+      while (cluster.nowUs < 20_000_000) {
+        const lease = await node.campaign('x');
+        await cluster.sleep(500);
+        await lease.release();
+      }
+    },
+  ],
+])('with %s, five nodes get equally many turns', async (_, takeTurns) => {
+  const { cluster } = await three();
+  for (const name of ['d', 'e']) cluster.boot(name);
+  await cluster.runUntil(5);
+  const turns = cluster.running.map(() => 0);
+  for (const [i, { node }] of cluster.running.entries()) {
+    node.on('elected', () => (turns[i]! += 1));
+    void takeTurns(node, cluster);
+  }
+  await cluster.runUntil(19);
+  expect(Math.min(...turns)).toBeGreaterThan(3);
+  expect(Math.max(...turns) - Math.min(...turns)).toBeLessThanOrEqual(1);
 });
 
 describe('tryAcquire', () => {
