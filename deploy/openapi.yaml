@@ -1,0 +1,213 @@
+openapi: 3.1.0
+info:
+  title: Leases of the Bellwether agent
+  version: '1'
+  license: { name: MIT, identifier: MIT }
+  description: |
+    HTTP with JSON over the agent's Unix socket (`--socket` or `--lease-socket`). There is no token:
+    the socket's permissions decide. A generated client is safe only if it also keeps these rules:
+
+    1. Only a refresh gives time. Refresh right after the grant, then after a third of each `validMs`.
+    2. Read a monotonic clock before sending. On 200, the deadline is that reading plus `validMs`.
+       Errors and silence leave the deadline as it is.
+    3. Begin no work after the deadline or a 410. All work must have ended `stopMs` after the deadline.
+    4. Revoke when the work has ended, and never use that lease again.
+    5. If the machine can sleep, use a clock that counts sleep.
+servers:
+  - url: http://agent
+    description: Any host name will do on a Unix socket.
+security: []
+paths:
+  /v1/leases:
+    post:
+      operationId: grant
+      summary: Wait for a name, behind earlier clients of this agent
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [name]
+              additionalProperties: false
+              properties:
+                name: { $ref: '#/components/schemas/Name' }
+                waitMs: { $ref: '#/components/schemas/WaitMs' }
+      responses:
+        '201':
+          description: The name is granted. Refresh before you begin to work.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [id, name, term]
+                properties:
+                  id: { type: string, pattern: '^[A-Za-z0-9_-]+$' }
+                  name: { $ref: '#/components/schemas/Name' }
+                  term:
+                    type: integer
+                    format: int64
+                    description: The fencing token. It is higher for each new holder.
+        '400': { $ref: '#/components/responses/Invalid' }
+        '409':
+          description: Somebody still holds the name after the wait.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [code, message, holder]
+                properties:
+                  code: { type: string }
+                  message: { type: string }
+                  holder: { type: string, description: The name of the holder's node. }
+        '503':
+          description: No holder is known after the wait, or the agent is ending.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [code, message, reason]
+                properties:
+                  code: { type: string }
+                  message: { type: string }
+                  reason: { type: string, enum: [no-quorum, recovering, electing, shutdown] }
+  /v1/leases/{id}:
+    parameters:
+      - $ref: '#/components/parameters/Id'
+    put:
+      operationId: refresh
+      summary: Get time to work
+      responses:
+        '200':
+          description: The lease is held. Both times count from before the request.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [validMs, stopMs]
+                properties:
+                  validMs: { type: integer, minimum: 0, description: Work may begin for this long. }
+                  stopMs: { type: number, description: Work must end within this time after that. }
+        '400': { $ref: '#/components/responses/Invalid' }
+        '410': { $ref: '#/components/responses/Lost' }
+    get:
+      operationId: watch
+      summary: Wait until the lease is lost
+      parameters:
+        - { name: waitMs, in: query, schema: { $ref: '#/components/schemas/WaitMs' } }
+      responses:
+        '204': { description: The lease was not lost during the wait. This gives no time. }
+        '400': { $ref: '#/components/responses/Invalid' }
+        '410': { $ref: '#/components/responses/Lost' }
+    delete:
+      operationId: revoke
+      summary: Free the name, after the work has ended
+      responses:
+        '204': { description: 'The name is free, or the id is unknown.' }
+        '400': { $ref: '#/components/responses/Invalid' }
+  /v1/leases/{id}/saved:
+    description: A text for the next holder. It works until the name is free, also after a 410.
+    parameters:
+      - $ref: '#/components/parameters/Id'
+    get:
+      operationId: readSaved
+      summary: Read the text that was saved last for this name
+      responses:
+        '200':
+          description: A majority of the voters has answered.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [value]
+                properties:
+                  value: { type: [string, 'null'] }
+                  mayBeLost:
+                    type: boolean
+                    description: Present, and true, if the voters may have lost a later text.
+        '400': { $ref: '#/components/responses/Invalid' }
+        '410': { $ref: '#/components/responses/Lost' }
+    put:
+      operationId: save
+      summary: Replace the saved text
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [value]
+              additionalProperties: false
+              properties:
+                value: { type: string, maxLength: 256, description: At most 256 bytes in UTF-8. }
+      responses:
+        '204': { description: A majority of the voters has the text. }
+        '400': { $ref: '#/components/responses/Invalid' }
+        '410': { $ref: '#/components/responses/Lost' }
+  /v1/time:
+    get:
+      operationId: time
+      summary: Read the time by which schedules run
+      responses:
+        '200':
+          description: The latest time that a majority of the voters' wall clocks has reached.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [nowMs, isAgreed, source]
+                properties:
+                  nowMs: { type: [number, 'null'], description: Unix time. Null while unknown. }
+                  isAgreed:
+                    type: boolean
+                    description: Whether a majority of the clocks lies within a minute of it.
+                  source: { type: string, enum: [voters, own] }
+        '400': { $ref: '#/components/responses/Invalid' }
+  /v1/agent:
+    get:
+      operationId: agent
+      summary: Read the agent's name and times
+      responses:
+        '200':
+          description: These do not change while the agent runs.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [name, cluster, leaseMs, stopMs]
+                properties:
+                  name: { type: string }
+                  cluster: { type: string }
+                  leaseMs: { type: number }
+                  stopMs: { type: number }
+        '400': { $ref: '#/components/responses/Invalid' }
+components:
+  parameters:
+    Id: { name: id, in: path, required: true, schema: { type: string } }
+  schemas:
+    Name: { type: string, pattern: '^[!-~]{1,64}$' }
+    WaitMs: { type: integer, minimum: 0, maximum: 3600000, default: 0 }
+  responses:
+    Invalid:
+      description: A field is wrong or unknown, the agent may not lead, or the name is its own.
+      content:
+        application/json:
+          schema:
+            type: object
+            required: [code, message]
+            properties:
+              code: { type: string }
+              message: { type: string }
+    Lost:
+      description: The lease is lost for good, or the id is unknown. Stop the work, then revoke.
+      content:
+        application/json:
+          schema:
+            type: object
+            required: [code, message, reason]
+            properties:
+              code: { type: string }
+              message: { type: string }
+              reason:
+                type: string
+                examples: [expired, no-quorum, released, shutdown, suspended, unknown]

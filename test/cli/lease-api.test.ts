@@ -1,0 +1,212 @@
+import { describe, expect, it } from 'vitest';
+import { OPERATIONS, answerLease } from '../../cli/control/lease-api.ts';
+import { LeaseDesk } from '../../cli/control/lease-desk.ts';
+import type { ClusterNode } from '../../src/cluster-node.ts';
+import { PRESETS } from '../../src/options/presets.ts';
+import { type TestMachines, threeVoters, voters } from '../support/machines.ts';
+import { DESCRIBED, allowsRequest, expectDescribed } from '../support/openapi.ts';
+
+const { leaseMs, renewMs, stopBeforeMs } = PRESETS.loopback;
+
+interface Answer {
+  status: number;
+  id: string;
+  term: number;
+  validMs: number;
+  stopMs: number;
+  message: string;
+}
+
+/** A client of a node's desk. Each answer is checked against the OpenAPI file. */
+function clientOf(world: TestMachines, node: ClusterNode) {
+  const leases = new LeaseDesk(node);
+  /** The answer has the status 0 until it has come. */
+  const send = (method: string, path: string, body: unknown = '') => {
+    const hangUp = new AbortController();
+    const answer = { status: 0 } as Answer;
+    const url = new URL(path, 'http://agent');
+    const text = typeof body === 'string' ? body : JSON.stringify(body);
+    const request = { method, url, body: text, hangUp: hangUp.signal };
+    void answerLease({ node, elections: ['own'], leases }, request).then(
+      ([status, fields]) => {
+        const operation = `${method} ${url.pathname.replace(/leases\/[^/]+/, 'leases/{id}')}`;
+        if (DESCRIBED.has(operation)) expectDescribed(operation, status, fields);
+        Object.assign(answer, { status, ...fields });
+      },
+      (error: unknown) => expect(error).toBe(hangUp.signal.reason),
+    );
+    return { answer, hangUp: () => hangUp.abort() };
+  };
+  const ask = async (method: string, path: string, body?: unknown): Promise<Answer> => {
+    const { answer } = send(method, path, body);
+    for (let ms = 0; ms < 10_000 && answer.status === 0; ms += 1) await world.run(1);
+    return answer;
+  };
+  return {
+    leases,
+    send,
+    ask,
+    wait: (name: string) => send('POST', '/v1/leases', { name, waitMs: 60_000 }),
+    grant: (name: string, waitMs = 0) => ask('POST', '/v1/leases', { name, waitMs }),
+    refresh: ({ id }: Answer) => ask('PUT', `/v1/leases/${id}`),
+    revoke: ({ id }: Answer) => ask('DELETE', `/v1/leases/${id}`),
+    watch: ({ id }: Answer) => send('GET', `/v1/leases/${id}?waitMs=60000`),
+    save: ({ id }: Answer, value: unknown) => ask('PUT', `/v1/leases/${id}/saved`, { value }),
+    saved: ({ id }: Answer) => ask('GET', `/v1/leases/${id}/saved`),
+  };
+}
+
+async function cluster() {
+  const { world, a, b } = await threeVoters();
+  await world.run(2 * leaseMs);
+  return { world, node: a, a: clientOf(world, a), b: clientOf(world, b) };
+}
+
+describe('leases over HTTP', () => {
+  it('has the operations of the OpenAPI file, and no others', () => {
+    expect(Object.keys(OPERATIONS).sort()).toEqual([...DESCRIBED.keys()].sort());
+  });
+
+  it('grants a free name without a wait, and names the holder of a taken one', async () => {
+    const { a, b } = await cluster();
+    const lease = await a.grant('job');
+    expect(lease).toMatchObject({ status: 201, name: 'job' });
+    expect(await a.grant('job')).toMatchObject({ status: 409, holder: 'a' });
+    expect(await b.grant('job')).toMatchObject({ status: 409, holder: 'a' });
+    expect((await a.revoke(lease)).status).toBe(204);
+    expect((await a.revoke(lease)).status).toBe(204);
+    expect(await a.refresh(lease)).toMatchObject({ status: 410, reason: 'unknown' });
+    expect((await b.grant('job')).term).toBeGreaterThan(lease.term);
+  });
+
+  it('promises no more than is left of its own lease', async () => {
+    const { world, node, a } = await cluster();
+    const lease = await a.grant('job');
+    for (let i = 0; i < 20; i += 1) {
+      const { validMs, stopMs } = a.leases.refresh(lease.id);
+      expect(stopMs).toBe(stopBeforeMs);
+      expect(validMs).toBe(Math.floor(node.port.remainingMs('job') - stopBeforeMs));
+      await world.run(validMs / 3);
+    }
+    expect((await a.refresh(lease)).status).toBe(200);
+  });
+
+  it('serves its clients in order of arrival, without one that hung up', async () => {
+    const { world, a } = await cluster();
+    let holder = await a.grant('job');
+    const [gone, first, second] = [a.wait('job'), a.wait('job'), a.wait('job')];
+    gone.hangUp();
+    for (const { answer } of [first, second]) {
+      await world.run(100);
+      expect(answer.status).toBe(0);
+      await a.revoke(holder);
+      await world.run(50);
+      expect(answer.term).toBeGreaterThan(holder.term);
+      holder = answer;
+    }
+  });
+
+  it.each(['a', 'b'] as const)(
+    'frees a name for %s one lease after the last refresh',
+    async (at) => {
+      const { world, ...clients } = await cluster();
+      const { a } = clients;
+      const lease = await a.grant('job');
+      const [next, told, closed] = [clients[at].wait('job'), a.watch(lease), a.watch(lease)];
+      await world.run(leaseMs / 2);
+      closed.hangUp();
+      await a.refresh(lease);
+      await world.run(leaseMs - 10);
+      expect([next.answer.status, told.answer.status]).toEqual([0, 0]);
+      await world.run(60);
+      expect(next.answer.status).toBe(201);
+      expect(told.answer).toMatchObject({ status: 410, reason: 'expired' });
+    },
+  );
+
+  it('gives ever less time without a quorum, and then 410 for good', async () => {
+    const { world, a } = await cluster();
+    const lease = await a.grant('job');
+    const told = a.watch(lease);
+    world.pause('b');
+    world.pause('c');
+    const before = await a.refresh(lease);
+    await world.run(renewMs);
+    expect((await a.refresh(lease)).validMs).toBeLessThan(before.validMs - renewMs + 10);
+    await world.run(before.validMs - renewMs + 10);
+    expect(told.answer).toMatchObject({ status: 410, reason: 'no-quorum' });
+    expect((await a.save(lease, 'late')).status).toBe(410);
+    expect(await a.grant('other', leaseMs)).toMatchObject({ status: 503, reason: 'no-quorum' });
+    world.resume('b');
+    await world.run(renewMs);
+    expect((await a.refresh(lease)).status).toBe(410);
+  });
+
+  it('ends by answering 410, and keeps the name and the record until the revoke', async () => {
+    const { world, a, b } = await cluster();
+    const lease = await a.grant('job');
+    expect(await a.saved(lease)).toMatchObject({ status: 200, value: null });
+    const [behind, next, told] = [a.wait('job'), b.wait('job'), a.watch(lease)];
+    let isClosed = false;
+    void a.leases.close().then(() => (isClosed = true));
+    await world.run(leaseMs / 2);
+    expect(told.answer).toMatchObject({ status: 410, reason: 'shutdown' });
+    expect(behind.answer).toMatchObject({ status: 503, reason: 'shutdown' });
+    expect(await a.grant('other')).toMatchObject({ status: 503, reason: 'shutdown' });
+    expect((await a.refresh(lease)).status).toBe(410);
+    expect((await a.save(lease, 'row 8')).status).toBe(204);
+    expect([isClosed, next.answer.status]).toEqual([false, 0]);
+    await a.revoke(lease);
+    await world.run(50);
+    expect(isClosed).toBe(true);
+    expect(await b.saved(next.answer)).toMatchObject({ value: 'row 8' });
+  });
+
+  it('answers a watch with 204 after its wait, and forgets a name that nobody wants', async () => {
+    const { node, a } = await cluster();
+    const lease = await a.grant('job');
+    expect((await a.ask('GET', `/v1/leases/${lease.id}?waitMs=100`)).status).toBe(204);
+    await a.revoke(lease);
+    expect([node.elections, node.port.isFollowed('job')]).toEqual([[], false]);
+  });
+
+  it.each([
+    [{}, 'name must be a string; it is missing'],
+    [{ name: 'a b' }, '1 to 64 printable'],
+    [{ name: 'x', waitMs: -1 }, 'waitMs must be'],
+    [{ name: 'x', waitMs: 3_600_001 }, 'waitMs must be'],
+    [{ name: 'x', waitMs: '5' }, 'waitMs must be'],
+    [{ name: 'x', ttlMs: 10_000 }, 'does not choose how long'],
+    [[], 'must be a JSON object'],
+    ['name=x', 'must be a JSON object'],
+  ])('refuses the grant %j, as the OpenAPI file does', async (body, message) => {
+    const { a } = await cluster();
+    expect(allowsRequest('POST /v1/leases', body)).toBe(false);
+    const answer = await a.ask('POST', '/v1/leases', body);
+    expect([answer.status, answer.message]).toEqual([400, expect.stringContaining(message)]);
+  });
+
+  it('refuses other mistakes, and keeps the lease', async () => {
+    const { world, a } = await cluster();
+    const lease = await a.grant('job');
+    const path = `/v1/leases/${lease.id}`;
+    for (const value of ['é'.repeat(129), 7, null, '\ud800'])
+      expect((await a.save(lease, value)).status).toBe(400);
+    expect((await a.ask('PUT', path, { ttlMs: 5 })).status).toBe(400);
+    expect((await a.ask('GET', `${path}?waitMs=soon`)).status).toBe(400);
+    expect((await a.ask('POST', '/v1/leases?waitMs=5', { name: 'x' })).message).toContain('body');
+    expect((await a.ask('PATCH', path)).status).toBe(405);
+    expect((await a.ask('GET', '/v1/lease')).status).toBe(404);
+    expect(await a.grant('own')).toMatchObject({ status: 400, code: 'ERR_BUSY' });
+    expect((await a.refresh(lease)).status).toBe(200);
+    const observer = clientOf(world, world.start('d', { voters, role: 'observer' }).node);
+    expect(await observer.grant('x')).toMatchObject({ status: 400, code: 'ERR_NOT_CANDIDATE' });
+  });
+
+  it("tells the voters' time, and its own name and times", async () => {
+    const { a } = await cluster();
+    const time = { status: 200, isAgreed: true, source: 'voters' };
+    expect(await a.ask('GET', '/v1/time')).toMatchObject(time);
+    expect(await a.ask('GET', '/v1/agent')).toMatchObject({ name: 'a', leaseMs });
+  });
+});
