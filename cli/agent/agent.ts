@@ -1,6 +1,7 @@
 import { createInterface } from 'node:readline';
 import { checkCandidacy } from '../../src/options/election-options.ts';
 import { BellwetherError } from '../../src/common/errors.ts';
+import { IDLE_TAG } from '../../src/common/reserved-tags.ts';
 import { openNode } from '../../src/create-node.ts';
 import type { Lease } from '../../src/leadership/lease.ts';
 import type { NodeSettings } from '../../src/options/options.ts';
@@ -131,7 +132,11 @@ export async function startAgent(
         );
     });
   };
+  // An `exec` that waits behind this agent can then say why its program runs nowhere.
+  const announce = (): void =>
+    node.driver.changeTags((tags) => void (tags.hints = { [IDLE_TAG]: elections.join(' ') }));
   for (const election of elections) stand(election);
+  if (elections.length > 0) announce();
   const { founded, isDurable } = plan.settings.election;
   if (elections.length === 0 && (founded !== null || isDurable)) node.leader('leader');
   return {
@@ -151,6 +156,7 @@ export async function startAgent(
       checkCandidacy(plan.settings, election, plan.lead);
       elections.push(election);
       stand(election);
+      announce();
     },
   };
 }

@@ -83,6 +83,8 @@ function ownSentence(line: Line): string {
       if (line['code'] === null && line['signal'] === null)
         return 'the program was not started, because this node was about to stop leading';
       return `the program ${line['by'] === 'deadline' ? 'was stopped because the lease was ending' : 'has ended'}: ${line['signal'] === null ? `exit code ${text('code')}` : text('signal')}`;
+    case 'lease':
+      return text('message');
     case 'schedule':
       return `${line.node} runs the program ${text('guarantee')} at '${text('cron')}' in ${text('timeZone')}, next at ${text('next')}`;
     case 'elect':

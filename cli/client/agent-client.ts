@@ -94,6 +94,11 @@ export class AgentClient {
     return new AgentClient(agent.path, false, `the agent ${agent.name} has just ended`);
   }
 
+  /** The socket's path, or `http://HOST:PORT`. */
+  get at(): string {
+    return this.#at;
+  }
+
   static #atPort(address: string): AgentClient {
     const at = `http://${address}`;
     const advice = 'name the address that the agent was given with --http';

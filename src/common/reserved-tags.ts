@@ -9,6 +9,8 @@ export const SPARE_TAG = '~spare';
 export const KEYS_TAG = '~keys';
 /** `~share:NAME` → how many items of that distribution the node holds; empty while it bids. */
 export const SHARE_TAG = '~share:';
+/** The elections for which an agent is a candidate and runs nothing, separated by spaces. */
+export const IDLE_TAG = '~idle';
 /** `leader:NAME` → the term, a space, and the leader's payload. */
 export const PAYLOAD_TAG = 'leader:';
 

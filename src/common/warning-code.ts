@@ -14,6 +14,7 @@ export type WordedWarning =
   | 'events-dropped'
   | 'foreign-cluster'
   | 'foreign-voters'
+  | 'idle-leader'
   | 'interface-not-ready'
   | 'item-refused'
   | 'items-failed'

@@ -46,6 +46,8 @@ export class NodeTags {
   voters: Tags = {};
   /** The tag that lists the keys of this node. */
   keys: Tags = {};
+  /** Tags that only help to explain things. They give way to all others, so they take no room. */
+  hints: Tags = {};
   readonly #payloads = new Map<string, string>();
   /** The tags about elections of `perPartition`. */
   #parts: Tags = {};
@@ -58,7 +60,9 @@ export class NodeTags {
 
   /** The application's tags and those that the node writes itself. */
   get all(): Tags {
-    return { ...this.#with(this.#tags, this.#payloads), ...this.#parts, ...this.#shares };
+    const needed = { ...this.#with(this.#tags, this.#payloads), ...this.#parts, ...this.#shares };
+    const withHints = { ...needed, ...this.hints };
+    return tagsBytesWithReserved(withHints) <= TAGS_MAX_BYTES ? withHints : needed;
   }
 
   /**

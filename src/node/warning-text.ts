@@ -91,6 +91,8 @@ const SENTENCES: Readonly<Record<WordedWarning, (details: Details) => string>> =
     `other users may enter the state directory ${directory} (mode ${mode}); ${advice}`,
   'log-dropped': ({ lines }) =>
     `${lines} lines of output were dropped, because their reader had stalled`,
+  'idle-leader': ({ election, leader }) =>
+    `the agent ${leader} leads '${election}' and runs no program, so this one runs nowhere; give exec an --election of its own, or start the agent with --no-election`,
   'no-program': ({ message }) => String(message),
   'no-socket': ({ message }) =>
     `commands such as \`bellwether leave\` cannot reach this agent: ${message}`,
