@@ -6,6 +6,7 @@ import { ignoredOptions, withoutEffect } from './deprecated/options.ts';
 import { logEvents } from './node/event-text.ts';
 import { type NodeOptions, type NodeSettings, settingsOf } from './options/options.ts';
 import { loggerOf } from './platform/logger.ts';
+import { startOnFreePort } from './platform/multi-process/choose-port.ts';
 import { createUdpTransport } from './platform/network/udp-socket.ts';
 import { drawBoot } from './platform/process/boot.ts';
 import { detectMachine } from './platform/process/machine-id.ts';
@@ -24,6 +25,10 @@ import { type NodeParts, startNode } from './start-node.ts';
  */
 export async function createNode(options: NodeOptions = {}): Promise<ClusterNode> {
   const settings = await checkedSettings(options);
+  return startOnFreePort(settings, options, (chosen) => openInItsThread(chosen, options));
+}
+
+async function openInItsThread(settings: NodeSettings, options: NodeOptions): Promise<ClusterNode> {
   const { maxBlockMs } = options;
   if (maxBlockMs === undefined) return openNode(settings, options, createUdpTransport);
   const { startInThread } = await import('./start-in-thread.ts');

@@ -4,6 +4,7 @@ import type { Logger } from './common/logger.ts';
 import type { Runtime } from './common/runtime.ts';
 import { BellwetherError } from './common/errors.ts';
 import { assertFounded } from './deprecated/founding.ts';
+import { warnOfCrowdedMachine } from './node/crowded-machine.ts';
 import { withGivenVoters } from './node/join-errors.ts';
 import { ms } from './common/clocks.ts';
 import { Discovery } from './platform/discovery/discovery.ts';
@@ -11,6 +12,8 @@ import { PACKET_BUDGET_MIN } from './membership/limits.ts';
 import { ClusterNode } from './cluster-node.ts';
 import { Keys } from './platform/storage/key-file.ts';
 import type { NodeOptions, NodeSettings } from './options/options.ts';
+import { type Ties, startSibling } from './platform/multi-process/sibling.ts';
+import { createRuntime } from './platform/runtime.ts';
 import { OwnAddress } from './platform/network/own-address.ts';
 import { StateDirectory } from './platform/storage/state-directory.ts';
 import { type ReleaseDatagrams, startCompanion } from './platform/process/companion.ts';
@@ -74,10 +77,35 @@ function checkedState(
  * Builds a node from the platform's parts, and joins the cluster. With `maxBlockMs` this runs in the
  * node's thread, so it must not call the user's code.
  */
-export async function startNode(
+export function startNode(
+  settings: NodeSettings,
+  options: Omit<NodeOptions, 'logger' | 'signal'>,
+  parts: NodeParts,
+): Promise<ClusterNode> {
+  if (settings.machineNode === undefined) return startOne(settings, options, parts, null);
+  // The witness shares the sibling's thread, so with `maxBlockMs` it votes while the loop is blocked.
+  const witnessParts = (): NodeParts => ({
+    ...parts,
+    runtime: createRuntime(parts.runtime.random.u32()),
+    beforeOpen: () => {},
+    keepReleaseDatagrams: null,
+  });
+  return startSibling(settings.machineNode, options, {
+    sibling: (its, ties) => startOne(settings, its, parts, ties),
+    witness: (witness, its, ties) => startOne(witness, its, witnessParts(), ties),
+  });
+}
+
+function withAfterLeave(transport: Transport, afterLeave: Ties['afterLeave']): Transport {
+  if (afterLeave === undefined) return transport;
+  return { ...transport, close: () => transport.close().then(afterLeave) };
+}
+
+async function startOne(
   settings: NodeSettings,
   options: Omit<NodeOptions, 'logger' | 'signal'>,
   { runtime, logger, transportOf, beforeOpen, keepReleaseDatagrams }: NodeParts,
+  ties: Ties | null,
 ): Promise<ClusterNode> {
   const keys = await Keys.find(options, settings.cluster);
   const roomy = keys === null ? settings : withRoomForSeal(settings);
@@ -87,7 +115,7 @@ export async function startNode(
       : await StateDirectory.open(options.stateDir, settings, logger);
   const election = { ...roomy.election };
   const zones = new Zones(settings.zone ?? null);
-  const unsealed = transportOf(settings, zones);
+  const unsealed = withAfterLeave(transportOf(settings, zones), ties?.afterLeave);
   const transport = keys === null ? unsealed : keys.seal(unsealed, options.sealing ?? 'require');
   const wire = new DatagramMessageTransport(transport, settings.cluster, logger);
   const node = new ClusterNode({ ...roomy, election }, wire, runtime, logger, directory);
@@ -95,7 +123,9 @@ export async function startNode(
   if (directory !== null && directory.exposure !== null)
     node.driver.events.warn('state-dir-exposed', { ...directory.exposure });
   const remembered = directory?.peers ?? null;
-  const seeds = new Seeds(options.seeds ?? [], remembered, logger);
+  const given = [...(ties === null ? [] : [ties.seed]), ...(options.seeds ?? [])];
+  const seeds = new Seeds(given, remembered, logger);
+  ties?.keepRejoin?.(() => node.join(seeds.addresses, seeds.unresolved));
   node.driver.originOf = (address) => seeds.originOf(address);
   const ownAddress = new OwnAddress(settings, seeds, zones, logger);
   const isDiscovering =
@@ -161,6 +191,7 @@ export async function startNode(
   seeds.follow(node);
   ownAddress.follow(node);
   warnOfNoVoters(node, directory?.othersFiles ?? []);
+  warnOfCrowdedMachine(node.driver);
   warnOfSilence(
     node,
     [...(options.seeds ?? addresses), ...(isDiscovering ? [LOCAL_NETWORK] : [])],

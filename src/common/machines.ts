@@ -17,10 +17,11 @@ export type Machines = ReadonlyMap<string, string>;
 /**
  * Groups members by machine. Two members share one if they have the same id or the same IP address.
  * The address covers nodes of 0.2, which have no id, and containers behind the ports of one host.
- * It does not count for a member whose machine the user has named.
+ * It does not count if the user has named the machine, or if a member with an id has ended: its
+ * address may have gone to another machine.
  */
 export function machinesOf(
-  members: Iterable<Pick<Member, 'name' | 'address' | 'machine'>>,
+  members: Iterable<Pick<Member, 'name' | 'address' | 'machine'> & Partial<Pick<Member, 'state'>>>,
 ): Machines {
   const sorted = [...members].sort((a, b) => (a.name < b.name ? -1 : 1));
   const parents = new Map<string, string>();
@@ -29,9 +30,10 @@ export function machinesOf(
     return parent === undefined ? name : rootOf(parent);
   };
   const firstWith = new Map<string | number, string>();
-  for (const { name, address, machine } of sorted) {
+  for (const { name, address, machine, state } of sorted) {
     const marks: (string | number)[] = machine === undefined ? [] : [machine];
-    if (machine === undefined || machine % 2 === 0) marks.push(hostOf(address));
+    const hasEnded = state === 'failed' || state === 'left';
+    if (machine === undefined || (machine % 2 === 0 && !hasEnded)) marks.push(hostOf(address));
     for (const mark of marks) {
       if (!firstWith.has(mark)) firstWith.set(mark, name);
       const [first, second] = [rootOf(firstWith.get(mark)!), rootOf(name)].sort();

@@ -45,7 +45,8 @@ export function checkCandidacy(
   { priority, group }: Partial<CandidateOptions>,
 ): CandidateOptions {
   checkElectionName(name);
-  const { founded, isDurable } = settings.election;
+  // A sibling belongs to the cluster that its machine's node remembers.
+  const { founded, isDurable } = (settings.machineNode ?? settings).election;
   if (founded === null && !isDurable)
     throw new BellwetherError(
       'ERR_NOT_CANDIDATE',

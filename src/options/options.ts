@@ -38,6 +38,14 @@ export interface NodeOptions extends DeprecatedOptions {
    */
   readonly bind?: string;
   /**
+   * Lets several processes with these same options run on one machine. The one that gets the port
+   * has the name, the vote and the state directory. The others can lead under names such as
+   * `app-1~7956`, on the ports from 10 to 73 above it, and take over when the port becomes free.
+   *
+   * Default: true in a worker of `node:cluster`, and so in the cluster mode of pm2.
+   */
+  readonly multiProcess?: boolean;
+  /**
    * The address to which other nodes send: `host:port` with a numeric host, or an interface, such
    * as `eth0` or `eth0:7946`. With an interface, the node notices when its address changes.
    *
@@ -225,6 +233,8 @@ export interface NodeSettings {
   readonly votersWanted: number | null;
   /** Undefined: the node runs in the application's thread. */
   readonly maxBlockMs?: number | undefined;
+  /** Only for a sibling: the settings of the node that has the machine's port. */
+  readonly machineNode?: NodeSettings;
   readonly membership: MembershipConfig;
   readonly election: ElectionConfig;
 }

@@ -135,6 +135,7 @@ const entries = {
   name,
   machine: v.pipe(text, v.nonEmpty('must name a machine')),
   bind: address,
+  multiProcess: flag,
   advertise,
   seeds: list(seed, 64),
   discover: flag,
@@ -315,6 +316,10 @@ function crossRules(
   const { voters = [], role } = options;
   problems.push(...zoneRules(options, label));
   const bind = options.bind === undefined ? null : parseAddress(options.bind);
+  if (options.multiProcess === true && bind !== null && portOf(bind) === 0)
+    problems.push(
+      `${label('multiProcess')} needs a fixed port in ${label('bind')}, because the port decides which process votes; it is "${options.bind}"`,
+    );
   if (
     options.discover === true &&
     bind !== null &&

@@ -29,6 +29,16 @@ describe('the machines of members', () => {
     ).toEqual({ new: 'new', old: 'new', x: 'x', y: 'y' });
   });
 
+  it('are not joined by the former address of a member that has left', () => {
+    expect(
+      grouped([
+        { name: 'a', address: '10.0.0.9:1', machine: detected('moved') },
+        { name: 'a2', address: '10.0.0.1:2', machine: detected('moved'), state: 'left' },
+        { name: 'b', address: '10.0.0.1:1', machine: detected('other') },
+      ]),
+    ).toEqual({ a: 'a', a2: 'a', b: 'b' });
+  });
+
   it('go by the name alone where the user has given one', () => {
     expect(
       grouped([

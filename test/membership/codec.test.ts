@@ -145,6 +145,7 @@ describe('sizes on the wire', () => {
       address: '[2001:db8:1:2:3:4:5:6]:65535',
       ageMs: 0xffff_ffff,
       version: 0xffff_ffff,
+      machine: 0xffff_ffff,
     });
     const request: MembershipMessage = messages.pingReq(name64, name64, {
       targetBoot: 0xffff_ffff,
@@ -159,6 +160,7 @@ describe('sizes on the wire', () => {
       tags: { k: 'v'.repeat(TAGS_MAX_BYTES - 6) },
       address: '[2001:db8:1:2:3:4:5:6]:65535',
       version: 0xffff_ffff,
+      machine: 0xffff_ffff,
     });
     const founding = { voters: 'v'.repeat(LINE_MAX), ageMs: 0xffff_ffff };
     const tokens = { token: 0xffff_ffff, offer: 0xffff_ffff };
