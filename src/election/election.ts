@@ -6,7 +6,14 @@ import type { LeaderBelief } from './candidate/beliefs.ts';
 import { Candidacies, type Ranking } from './candidate/candidacies.ts';
 import type { CandidacyView } from './candidate/candidacy.ts';
 import type { ElectionHost, LeadershipChange, LostReason, Warn } from './host.ts';
-import { Ability, type ElectionMessage, type Instance, type SavedRecord } from './messages.ts';
+import {
+  Ability,
+  type Body,
+  type ElectionMessage,
+  type Instance,
+  type Received,
+  type SavedRecord,
+} from './messages.ts';
 import type { ShutdownState } from './persistence.ts';
 import { OWN, Post } from './post.ts';
 import { type Configuration, VOTERS, type VotersChange } from './reconfiguration/configuration.ts';
@@ -30,6 +37,8 @@ const OWN_STATES_AT_ONCE = 512;
  * answer serves all datagrams that were waiting (link.K7).
  */
 export class Election {
+  /** Gets the answers to `survey`. It must not call the election. */
+  onSurveyed: ((answer: Received<'surveyed'>) => void) | null = null;
   readonly #config: ElectionConfig;
   readonly #self: Instance;
   readonly #host: ElectionHost;
@@ -383,6 +392,17 @@ export class Election {
     return this.#sessions.clocks(now);
   }
 
+  /** Whether this voter, which must have answered before, can list its names (wire.W1). */
+  canSurvey(voter: string): boolean {
+    return !this.#sessions.lacking(Ability.survey).includes(voter);
+  }
+
+  /** Asks a voter for its names, once. */
+  survey(voter: string, question: Omit<Body<'survey'>, 'type'>): void {
+    this.#post.sendTo(voter, { type: 'survey', ...question });
+    this.#wake();
+  }
+
   /** Changes the voters, one at a time. Each step is reported as `voters`. */
   changeVoters(change: VotersChange, now: Now): void {
     this.#expire(now);
@@ -477,6 +497,10 @@ export class Election {
         return voter.hello(from, message, now);
       case 'packet':
         return voter.packet(from, message, now);
+      case 'survey':
+        return voter.survey(from, message, now);
+      case 'surveyed':
+        return this.onSurveyed?.(message);
       case 'wait':
         if (message.forMs === 0) this.change.ready(message.from, now);
         return sessions.wait(message, now);

@@ -38,8 +38,10 @@ export const Ability = {
   records: 1,
   /** Bids of equal priority are ranked by their age. */
   queue: 2,
+  /** A voter lists its names on request. */
+  survey: 4,
 } as const;
-export const ABILITIES = Ability.records | Ability.queue;
+export const ABILITIES = Ability.records | Ability.queue | Ability.survey;
 
 /** What keeps a voter from working fully, as bits. Unknown bits are ignored. */
 export const Trouble = {
@@ -187,7 +189,10 @@ const session = {
 };
 const generation = field(u48, 'rises with every start of the voter that was not planned');
 
-const abilities = field(optional(u32, 0), 'bits for what the sender can do: 1 records, 2 queue');
+const abilities = field(
+  optional(u32, 0),
+  'bits for what the sender can do: 1 records, 2 queue, 4 survey',
+);
 const troubles = field(
   optional(u32, 0),
   'bits for what hinders the voter: 1 its disk, 2 it can record no term, 4 it copies records',
@@ -212,6 +217,15 @@ export const namedRecord = new MessageTable('The record of one name.', {
   name: field(name, 'name of the election'),
   record: field(record, 'the latest record that the sender knows'),
 });
+
+export const surveyedName = new MessageTable('What a voter tells anybody about one name.', {
+  name: field(name, 'name of the election'),
+  bids: field(u32, 'how many nodes want to lead'),
+  leader: field(optional(optionalName, ''), 'the node that leads with this voter’s grant'),
+  term: field(optional(term, 0), 'the term of `leader`'),
+  record: field(optional(orNull(record), null), 'the record, if its value begins with `prefix`'),
+});
+export type SurveyedName = ValuesOf<typeof surveyedName.fields>;
 
 const tables = {
   hello: new MessageTable('asks a voter for a session', {
@@ -307,6 +321,21 @@ const tables = {
     isUnused: field(optional(flag, false), 'the sender knows of no election in this cluster'),
     abilities,
   }),
+  survey: new MessageTable('asks a voter for its names and their leaders, for a status report', {
+    nonce: field(u48, 'new for each question'),
+    after: field(optionalName, 'only names after this one are wanted'),
+    prefix: field(value, 'only records whose value begins with these bytes are wanted'),
+  }),
+  surveyed: new MessageTable('answers survey, in up to 16 datagrams', {
+    nonce: field(u48, 'the nonce of the question'),
+    after: field(optionalName, '`after` of the question, or the last name of the datagram before'),
+    names: field(
+      listOf(nested(surveyedName, 'surveyed name'), STATES_MAX),
+      'the next names, in alphabetical order',
+    ),
+    isLast: field(flag, 'whether there are no more names after these'),
+    endsBatch: field(flag, 'whether this is the last datagram that answers the question'),
+  }),
 } as const;
 type Tables = typeof tables;
 type MessageType = keyof Tables;
@@ -364,6 +393,7 @@ export const electionTables = {
     'Voter state': voterState,
     'Saved record': savedRecord,
     'Named record': namedRecord,
+    'Surveyed name': surveyedName,
     'Voter list': voterList,
     'Voter start': voterStart,
   },

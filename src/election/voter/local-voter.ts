@@ -14,6 +14,7 @@ import { recalledParts } from './recall.ts';
 import { Records } from './records.ts';
 import { Recovery } from './recovery.ts';
 import { Repair } from './repair.ts';
+import { surveyedParts } from './survey.ts';
 import { Voter } from './voter.ts';
 import type { Snapshot } from '../snapshot.ts';
 
@@ -215,6 +216,14 @@ export class LocalVoter {
   /** Call this with each answer from another voter that can repair records. */
   heard(answer: Received<'answer'>, now: Now): void {
     if (this.mayVote) this.#repair.heard(answer, now);
+  }
+
+  survey(from: Address, question: Received<'survey'>, now: Now): void {
+    if (!this.isServing(now)) return;
+    const { config, post } = this.#options;
+    const { ballots } = this.#voter;
+    for (const part of surveyedParts(question, ballots, this.#records, config.packetBudget))
+      post.send(from, part);
   }
 
   // ── messages between voters ──

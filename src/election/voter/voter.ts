@@ -92,6 +92,10 @@ export class Voter {
     return this.#inUse.has(name);
   }
 
+  get ballots(): ReadonlyMap<string, Ballot> {
+    return this.#ballots;
+  }
+
   /** The holders of all names. */
   get holds(): readonly Hold[] {
     return [...this.#ballots.values()].flatMap(({ name, hold }) =>

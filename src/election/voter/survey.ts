@@ -1,0 +1,72 @@
+import type { Bytes } from '../../common/wire-types.ts';
+import { type Body, type SurveyedName, electionTables, surveyedName } from '../messages.ts';
+import type { Ballot } from './ballot.ts';
+import type { Records } from './records.ts';
+
+/** How many datagrams answer one survey. */
+const PARTS = 16;
+/** Bytes of the envelope and the head, if the name of the sender has 64 characters. */
+const HEAD_BYTES = 96;
+/** The most names in one datagram, and in all that answer one survey. */
+const PART_NAMES = 256;
+const NAMES_AT_ONCE = 1_024;
+
+/**
+ * Lists the names above `question.after`, in parts that fit into a datagram.
+ * The voter remembers nothing of it: the asker goes on after the last name that it has got.
+ */
+export function* surveyedParts(
+  question: Body<'survey'>,
+  ballots: ReadonlyMap<string, Ballot>,
+  records: Records,
+  budget: number,
+): Iterable<Body<'surveyed'>> {
+  const { nonce, prefix } = question;
+  const head = { type: 'surveyed', nonce, names: [], isLast: false, endsBatch: false } as const;
+  const longest = { ...head, after: 'x'.repeat(64) };
+  const emptyRoom = budget - HEAD_BYTES - electionTables.messages.surveyed.bytesOf(longest);
+  const first = firstAfter(question.after, ballots.keys());
+  let { after } = question;
+  let names: SurveyedName[] = [];
+  let room = emptyRoom;
+  let parts = 1;
+  for (const name of first) {
+    const { bids, lead } = ballots.get(name)!;
+    const record = records.of(name);
+    const surveyed: SurveyedName = {
+      name,
+      bids,
+      leader: lead?.to.instance.name ?? '',
+      term: lead?.term ?? 0,
+      record: record?.value != null && beginsWith(record.value, prefix) ? record : null,
+    };
+    const bytes = surveyedName.bytesOf(surveyed) + 1;
+    if (names.length === PART_NAMES || (bytes > room && names.length > 0)) {
+      yield { ...head, after, names, endsBatch: parts === PARTS };
+      if (parts === PARTS) return;
+      after = names.at(-1)!.name;
+      names = [];
+      room = emptyRoom;
+      parts += 1;
+    }
+    room -= bytes;
+    names.push(surveyed);
+  }
+  yield { ...head, after, names, isLast: first.length < NAMES_AT_ONCE, endsBatch: true };
+}
+
+/** The first names above `after`, in order. Sorting all 65,536 each time would delay renewals. */
+function firstAfter(after: string, names: Iterable<string>): readonly string[] {
+  let first: string[] = [];
+  let bound: string | null = null;
+  for (const name of names) {
+    if (name <= after || (bound !== null && name > bound)) continue;
+    if (first.push(name) < 2 * NAMES_AT_ONCE) continue;
+    first = first.sort().slice(0, NAMES_AT_ONCE);
+    bound = first.at(-1)!;
+  }
+  return first.sort().slice(0, NAMES_AT_ONCE);
+}
+
+const beginsWith = (value: Bytes, prefix: Bytes): boolean =>
+  prefix.every((byte, i) => value[i] === byte);
