@@ -20,6 +20,10 @@ export const COMMANDS: Readonly<
     'run a program only while this node leads',
     async () => (await import('./exec/exec.ts')).execCommand(),
   ],
+  lock: [
+    'run a command once, while no other machine does',
+    async () => (await import('./exec/lock.ts')).lockCommand(),
+  ],
   members: [
     'list the members, as a running agent sees them',
     async () => (await import('./client/client.ts')).membersCommand(),

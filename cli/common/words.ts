@@ -66,9 +66,9 @@ const takesValue = ({ required, optional }: Option, next: string | undefined): b
   next !== undefined && (required || (optional && !next.startsWith('-')));
 
 async function checkBeforeDashes(program: readonly string[]): Promise<void> {
-  const { canRun } = await import('../exec/scheduled-command.ts');
+  const { programProblem } = await import('../exec/program.ts');
   const text = program.join(' ');
-  if (!canRun(program[0]!))
+  if (programProblem(program[0]!) !== null)
     throw new UsageError([
       `"${text}" stands before --, but belongs to no flag; write a list with commas, such as --voters n1,n2,n3`,
     ]);

@@ -1,4 +1,4 @@
-import { constants } from 'node:os';
+import type { Command } from 'commander';
 import { ms } from '../../src/common/clocks.ts';
 import type { Address } from '../../src/common/address.ts';
 import { BellwetherError } from '../../src/common/errors.ts';
@@ -8,37 +8,43 @@ import { type AgentFlags, addAgentOptions, planAgent } from '../agent/agent-opti
 import { ConfigurableCommand } from '../common/environment.ts';
 import { loggerOf } from '../agent/logger.ts';
 import { ControlServer } from '../control/http-api.ts';
-import { humanLine, nameTaken, writeEvents } from '../agent/event-lines.ts';
+import { nameTaken, writeEvents } from '../agent/event-lines.ts';
 import { createUdpTransport } from '../../src/platform/network/udp-socket.ts';
+import { type Line, UsageError, lineOf, neverWaitForReaders } from '../common/output.ts';
+import { exitOnStopSignal } from '../common/stop-signals.ts';
+import { warnOfIdleLeaders } from './idle-leader.ts';
+import { Program, codeOfSignal, programProblem, reporter } from './program.ts';
 import {
-  Exit,
-  type Line,
-  UsageError,
-  lineOf,
-  neverWaitForReaders,
-  writeNow,
-} from '../common/output.ts';
-import { type StopSignal, exitOnStopSignal, onStopSignal } from '../common/stop-signals.ts';
-import {
-  type RunProgram,
   type ScheduleFlags,
   addScheduleOptions,
-  canRun,
   planSchedule,
   runOnSchedule,
+  scheduleLine,
 } from './scheduled-command.ts';
-import { GuardedCommand, type Outcome } from './supervised-command.ts';
+import { GuardedCommand } from './supervised-command.ts';
+import { execThroughAgent } from './through-agent.ts';
 
-/** Exit codes as shells use them. */
-const NOT_FOUND = 127;
-const SIGNAL_BASE = 128;
+/** The flags that have a meaning with `--agent`. All others set up a node. */
+const WITH_AGENT = [
+  ...['--agent', '--socket', '--name', '--election', '--drain-timeout-ms', '--json', '--verbose'],
+  ...['--schedule', '--time-zone', '--at-most-once', '--max-late-ms'],
+];
 
 interface ExecFlags extends AgentFlags, ScheduleFlags {
   readonly verbose?: boolean;
+  readonly agent?: boolean;
 }
 
 export function execCommand(): ConfigurableCommand {
   return addScheduleOptions(addAgentOptions(new ConfigurableCommand('exec'), { control: false }))
+    .option(
+      '--agent',
+      'take the lease from the agent on this machine; needs --election and no cluster settings',
+    )
+    .option(
+      '--socket <PATH>',
+      "with --agent: the agent's --socket or --lease-socket, if it has one",
+    )
     .option(
       '--verbose',
       'print every event of the node to standard error, not only those that concern the program',
@@ -64,13 +70,39 @@ SIGTERM, SIGINT or SIGHUP to exec: the program gets SIGTERM and may take --drain
 lease is released. A second signal kills the program. All this includes the processes that the program started,
 also through a shell or npm.
 
+With --agent, exec runs no node and never votes, so stopping it everywhere does not affect other programs. It
+outlasts a restart of the agent. If several agents run on the machine, --name or --socket chooses one.
+
 Examples, the same on the machines n1, n2 and n3:
+  bellwether exec --agent --election worker -- /usr/local/bin/worker
   bellwether exec --election worker --voters n1,n2,n3 --join n1 --join n2 --join n3 -- /usr/local/bin/worker
   bellwether exec --election nightly --schedule '0 3 * * *' --voters n1,n2,n3 --join n1 --join n2 --join n3 -- ./nightly.sh`,
     )
-    .action(async (command: readonly string[], flags: ExecFlags) => {
-      process.exitCode = await runExec(command, flags);
+    .action(async (command: readonly string[], flags: ExecFlags, parsed: Command) => {
+      checkAgentFlags(flags, parsed);
+      process.exitCode = await (flags.agent === true ? runWithAgent : runExec)(command, flags);
     });
+}
+
+/** Variables are not refused, because one file may hold those of the agent and of exec. */
+function checkAgentFlags({ agent }: ExecFlags, parsed: Command): void {
+  const typed = parsed.options
+    .filter((option) => parsed.getOptionValueSource(option.attributeName()) === 'cli')
+    .map((option) => `--${option.name().replace(/^no-/, '')}`);
+  if (agent !== true && typed.includes('--socket'))
+    throw new UsageError(['--socket needs --agent']);
+  const ofNode = [...new Set(typed)].filter((flag) => !WITH_AGENT.includes(flag));
+  if (agent === true && ofNode.length > 0)
+    throw new UsageError([`with --agent, exec runs no node: leave out ${ofNode.join(', ')}`]);
+}
+
+function runWithAgent(command: readonly string[], flags: ExecFlags): Promise<number> {
+  const [election, ...more] = flags.election || [];
+  // With a default, all programs of a machine would wait for each other.
+  if (election === undefined || more.length > 0)
+    throw new UsageError(['with --agent, give --election once: a name for this program']);
+  const { http: _ofAgent, ...local } = flags;
+  return execThroughAgent({ command, election, flags: local }, planSchedule(flags));
 }
 
 async function runExec(command: readonly string[], flags: ExecFlags): Promise<number> {
@@ -86,10 +118,11 @@ async function runExec(command: readonly string[], flags: ExecFlags): Promise<nu
   if (election === undefined || more.length > 0)
     throw new UsageError(['--election must be given once: exec runs one program for one election']);
 
-  const write = (line: Line): void =>
-    writeNow(flags.json === true ? `${JSON.stringify(line)}\n` : `${humanLine(line)}\n`, 2);
-  const isShown = ({ event }: Line): boolean =>
-    flags.verbose === true || ['elected', 'lost', 'warning', 'quorum', 'run'].includes(event);
+  const write = reporter(flags.json);
+  const isShown = ({ event, leader }: Line): boolean =>
+    flags.verbose === true ||
+    ['elected', 'lost', 'warning', 'quorum', 'run'].includes(event) ||
+    (event === 'leader' && leader !== null && leader !== plan.settings.name);
   const guarded = new GuardedCommand({
     command,
     stopBeforeMs: ms(stopBeforeUs),
@@ -109,25 +142,20 @@ async function runExec(command: readonly string[], flags: ExecFlags): Promise<nu
 
   dropped = (lines) => node.driver.events.warn('log-dropped', { lines });
 
-  const over = new AbortController();
-  let ended: Outcome | null = null;
-  let stoppedBy: StopSignal | null = null;
-  let isRunning = false;
   opened();
-  onStopSignal((signal) => {
-    if (stoppedBy !== null) guarded.kill();
-    else if (isRunning)
-      write(
-        lineOf(node.name, 'command', {
-          action: 'stopping',
-          election,
-          signal,
-          drainMs: ms(drainTimeoutUs),
-        }),
-      );
-    stoppedBy ??= signal;
-    over.abort();
+  const program = new Program<Lease>(guarded, {
+    node: node.name,
+    cluster: plan.settings.cluster,
+    election,
+    drainMs: ms(drainTimeoutUs),
+    keptMs: () => node.driver.remainingMs(election),
+    write,
   });
+  const { over } = program;
+  warnOfIdleLeaders(node, election);
+  // Otherwise a misspelt path would show only at a failover. It may be installed by then.
+  const problem = programProblem(command[0]!);
+  if (problem !== null) node.driver.events.warn('no-program', { message: problem });
   let rival: Address | null = null;
   node.on('name-conflict', (event) => {
     if (!event.gaveUp) return;
@@ -141,88 +169,16 @@ async function runExec(command: readonly string[], flags: ExecFlags): Promise<nu
     over.abort();
   });
 
-  void guarded.lost.then((outcome) => {
-    write(lineOf(node.name, 'command', { action: 'ended', election, ...outcome }));
-    ended = outcome;
-    over.abort();
-  });
-
-  const runProgram: RunProgram = async ({ term, token, signal }, more) => {
-    const say = (action: string, facts: object): void =>
-      write(lineOf(node.name, 'command', { action, election, term, ...facts }));
-    const nowMs = (): number => ms(node.driver.runtime.now().leaderUs);
-    let drainEndMs = Infinity;
-    // How long voters still keep the name for this node, not how long the job may use the lease:
-    // the node goes on renewing it while the command drains. After that time it releases the name,
-    // so the command must be gone by then.
-    const leftMs = (): number => Math.min(node.driver.remainingMs(election), drainEndMs - nowMs());
-    const stop = (): void => {
-      drainEndMs = nowMs() + ms(drainTimeoutUs);
-      guarded.stop();
-    };
-    signal.addEventListener('abort', stop, { once: true });
-    const env = {
-      BELLWETHER_ELECTION: election,
-      BELLWETHER_TERM: String(term),
-      BELLWETHER_TOKEN: token,
-      BELLWETHER_NODE: node.name,
-      BELLWETHER_CLUSTER: plan.settings.cluster,
-      ...more,
-    };
-    const outcome = await guarded.run(env, leftMs, (pid) => {
-      isRunning = true;
-      say('started', { pid });
-    });
-    isRunning = false;
-    signal.removeEventListener('abort', stop);
-    say('ended', {
-      code: outcome.code,
-      signal: outcome.signal,
-      by: outcome.by,
-      ...(outcome.error === null ? {} : { error: outcome.error }),
-    });
-    if (outcome.by === 'guard-lost') {
-      ended = outcome;
-      over.abort();
-    }
-    return outcome;
-  };
-
-  const job = async (lease: Lease): Promise<void> => {
-    const outcome = await runProgram(lease, {});
-    // If the command was stopped because the lead was lost, it runs again when this node leads
-    // again. `signal` may not have aborted yet, because the guard stops the command at that very
-    // moment. A command that ended by itself is done, even if the lead was lost meanwhile.
-    const lost = outcome.by !== null && (lease.signal.aborted || outcome.by === 'deadline');
-    if (lost && !over.signal.aborted) return lease.resign();
-    ended = outcome;
-    over.abort();
-  };
-
   try {
     if (plan.http !== null) {
       const server = new ControlServer({ node, elections: [election] });
       write(lineOf(node.name, 'http', { address: await server.openPort(plan.http) }));
     }
     const lead = { ...plan.lead, signal: over.signal };
-    if (schedule === null) await node.lead(election, job, lead);
+    if (schedule === null) await node.lead(election, (lease) => program.serve(lease), lead);
     else {
-      const running = runOnSchedule(node, election, schedule, lead, runProgram);
-      for (const { cron, timeZone, guarantee, next } of node.schedules)
-        write(
-          lineOf(node.name, 'schedule', {
-            election,
-            cron,
-            timeZone,
-            guarantee,
-            next: next?.toISOString(),
-          }),
-        );
-      // Otherwise a misspelt path would show only at the first due time. It may be installed by then.
-      if (!canRun(command[0]!))
-        node.driver.events.warn('no-program', {
-          message: `the program ${command[0]} does not exist, or may not be run`,
-        });
+      const running = runOnSchedule(node, election, schedule, lead, program);
+      for (const status of node.schedules) write(scheduleLine(node.name, status));
       await running;
     }
   } finally {
@@ -230,7 +186,7 @@ async function runExec(command: readonly string[], flags: ExecFlags): Promise<nu
     guarded.close();
   }
   const taken = rival as Address | null;
-  const done = ended as Outcome | null;
+  const done = program.ended;
   if (taken !== null && done?.by !== null)
     throw new BellwetherError('ERR_NAME_CONFLICT', nameTaken(node.name, taken), {
       name: node.name,
@@ -239,15 +195,5 @@ async function runExec(command: readonly string[], flags: ExecFlags): Promise<nu
   const differs = otherVoters as string | null;
   if (differs !== null && done?.by !== null)
     throw new BellwetherError('ERR_VOTERS_DIFFER', differs);
-  if (schedule !== null && done === null && stoppedBy !== null) return Exit.ok;
-  return exitCodeOf(ended, stoppedBy);
-}
-
-const codeOfSignal = (signal: NodeJS.Signals): number => SIGNAL_BASE + constants.signals[signal];
-
-function exitCodeOf(ended: Outcome | null, stoppedBy: StopSignal | null): number {
-  if (ended !== null && ended.error !== null) return NOT_FOUND;
-  if (ended !== null && ended.signal !== null) return codeOfSignal(ended.signal);
-  // There is also no code if exec was stopped before the command had started.
-  return ended?.code ?? (stoppedBy === null ? Exit.failed : codeOfSignal(stoppedBy));
+  return schedule === null ? program.exitCode : program.exitCodeOfSchedule;
 }

@@ -1,14 +1,12 @@
-import { accessSync, constants, statSync } from 'node:fs';
-import { delimiter, join } from 'node:path';
 import type { Command } from 'commander';
 import type { ClusterNode } from '../../src/cluster-node.ts';
 import { BellwetherError } from '../../src/common/errors.ts';
 import { dueTimesOf } from '../../src/jobs/due-times.ts';
-import type { Run, ScheduleOptions } from '../../src/jobs/schedule.ts';
+import type { Run, ScheduleOptions, ScheduleStatus } from '../../src/jobs/schedule.ts';
 import type { LeadOptions } from '../../src/leadership/lead.ts';
 import type { Lease } from '../../src/leadership/lease.ts';
-import { UsageError } from '../common/output.ts';
-import type { Outcome } from './supervised-command.ts';
+import { type Line, UsageError, lineOf } from '../common/output.ts';
+import type { Program, ProgramLease } from './program.ts';
 
 export interface ScheduleFlags {
   readonly schedule?: string;
@@ -67,8 +65,20 @@ export function planSchedule(flags: ScheduleFlags): SchedulePlan | null {
   return { cron, options: { timeZone, guarantee, maxLateMs } };
 }
 
-/** Runs the program under a lease, with further variables. */
-export type RunProgram = (lease: Lease, env: Readonly<Record<string, string>>) => Promise<Outcome>;
+/** Runs the program for one due time. @throws Error unless it ends with exit code 0. */
+export async function runDue<L extends ProgramLease>(
+  program: Program<L>,
+  lease: L,
+  { due, attempt }: Run,
+): Promise<void> {
+  const env = { BELLWETHER_DUE: due.toISOString(), BELLWETHER_ATTEMPT: String(attempt) };
+  const { code, signal, by, error } = await program.run(lease, env);
+  if (code === 0) return;
+  // The guard may have stopped the program just before a late renewal saved the lease. The run
+  // counts as interrupted only if the lease is given up.
+  if (by !== null) lease.resign();
+  throw new Error(error ?? `the program ended with ${signal ?? `exit code ${code}`}`);
+}
 
 /** Runs the program at each due time, until `lead.signal` aborts. */
 export function runOnSchedule(
@@ -76,34 +86,22 @@ export function runOnSchedule(
   election: string,
   { cron, options }: SchedulePlan,
   lead: LeadOptions,
-  runProgram: RunProgram,
+  program: Program<Lease>,
 ): Promise<void> {
   let present: Lease;
-  const job = async ({ due, attempt }: Run): Promise<void> => {
-    const env = { BELLWETHER_DUE: due.toISOString(), BELLWETHER_ATTEMPT: String(attempt) };
-    const { code, signal, by, error } = await runProgram(present, env);
-    if (code === 0) return;
-    // The guard may have stopped the program just before a late renewal saved the lease. The run
-    // counts as interrupted only if the lease is given up.
-    if (by !== null) present.resign();
-    throw new Error(error ?? `the program ended with ${signal ?? `exit code ${code}`}`);
-  };
+  const job = (run: Run): Promise<void> => runDue(program, present, run);
   return node.jobs.schedule(election, cron, job, options, (name, runTenure) =>
     node.lead(name, (lease) => runTenure((present = lease)), lead),
   );
 }
 
-/** Whether the system would find a file to run. Windows has more rules, so it is not asked. */
-export function canRun(program: string): boolean {
-  if (process.platform === 'win32') return true;
-  const folders = (process.env['PATH'] ?? '/usr/bin:/bin').split(delimiter);
-  const paths = program.includes('/') ? [program] : folders.map((folder) => join(folder, program));
-  return paths.some((path) => {
-    try {
-      accessSync(path, constants.X_OK);
-      return statSync(path).isFile();
-    } catch {
-      return false;
-    }
+export function scheduleLine(node: string, status: ScheduleStatus): Line {
+  const { name: election, cron, timeZone, guarantee, next } = status;
+  return lineOf(node, 'schedule', {
+    election,
+    cron,
+    timeZone,
+    guarantee,
+    next: next?.toISOString(),
   });
 }

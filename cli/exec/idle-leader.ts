@@ -1,0 +1,28 @@
+import type { ClusterNode } from '../../src/cluster-node.ts';
+import type { Member } from '../../src/common/member.ts';
+import { IDLE_TAG } from '../../src/common/reserved-tags.ts';
+
+/** Whether `leader` is an agent that leads the election by itself, and so runs nothing for it. */
+export function isIdleLeader(
+  members: readonly Pick<Member, 'name' | 'tags'>[],
+  leader: string,
+  election: string,
+): boolean {
+  const elections = members.find(({ name }) => name === leader)?.tags[IDLE_TAG];
+  return elections?.split(' ').includes(election) === true;
+}
+
+/** Warns once for each tenure of an idle agent. The program runs nowhere for that time. */
+export function warnOfIdleLeaders(node: ClusterNode, election: string): void {
+  let warnedTerm = 0;
+  const check = (): void => {
+    const { name: leader, term } = node.knownLeader(election);
+    if (leader === null || term === warnedTerm) return;
+    if (!isIdleLeader(node.members, leader, election)) return;
+    warnedTerm = term;
+    node.port.events.warn('idle-leader', { election, leader });
+  };
+  node.on('leader', check);
+  // Tags spread by gossip, so they may come later than the voters' word.
+  node.on('member', ({ member }) => IDLE_TAG in member.tags && check());
+}

@@ -1,0 +1,74 @@
+import type { Command } from 'commander';
+import { clientCommand } from '../client/agent-client.ts';
+import { type Line, monoMs } from '../common/output.ts';
+import { NOT_FOUND } from './program.ts';
+import { type ThroughAgentFlags, isMissing, millisecondsOf, withAgent } from './through-agent.ts';
+
+/** EX_TEMPFAIL of sysexits.h, and the code after it. Programs rarely use these. */
+const NOT_ACQUIRED = 75;
+const LOST = 76;
+const WAIT_MAX_MS = 30 * 86_400_000;
+
+interface LockFlags extends ThroughAgentFlags {
+  readonly waitMs?: string;
+  readonly verbose?: boolean;
+}
+
+export function lockCommand(): Command {
+  return clientCommand('lock')
+    .usage('[options] NAME -- command...')
+    .argument('<NAME>', 'the name of the lock')
+    .argument('<command...>', 'what to run, with its arguments, after --')
+    .option('--wait-ms <MS>', 'give up after this time; 0 takes only a free lock (default: never)')
+    .option('--drain-timeout-ms <MS>', 'the time from SIGTERM to SIGKILL (default: 10000)')
+    .option('--verbose', 'also report when the command starts and ends')
+    .addHelpText(
+      'after',
+      `
+Takes the lock from the agent on this machine, runs the command once, and frees the lock. If the lock is lost, the
+command gets SIGTERM, and SIGKILL before anybody else can have the lock. It gets the same variables as under exec.
+
+The exit code is that of the command, or: ${NOT_ACQUIRED} if the lock was not free in time, ${LOST} if the command was stopped
+because the lock was lost, ${NOT_FOUND} if it cannot be run, 2 if a flag is wrong or no agent answers.
+
+Example:
+  bellwether lock migration --wait-ms 60000 -- ./migrate.sh`,
+    )
+    .action(async (name: string, command: readonly string[], flags: LockFlags) => {
+      process.exitCode = await runLock(name, command, flags);
+    });
+}
+
+async function runLock(
+  election: string,
+  command: readonly string[],
+  flags: LockFlags,
+): Promise<number> {
+  const waitMs =
+    flags.waitMs === undefined ? Infinity : millisecondsOf('--wait-ms', flags.waitMs, WAIT_MAX_MS);
+  if (isMissing(command)) return NOT_FOUND;
+  // Cron mails all output, so a run without trouble has none.
+  const isShown = ({ event, action, by, error }: Line): boolean =>
+    flags.verbose === true ||
+    event !== 'command' ||
+    (action !== 'started' && (by !== null || error !== undefined));
+  return withAgent({ command, election, flags, isShown }, async (leases, program) => {
+    const { signal } = program.over;
+    const untilMs = monoMs() + waitMs;
+    for (;;) {
+      const lease = await leases.acquire(election, signal, untilMs);
+      if (lease === null) return signal.aborted ? program.exitCode : NOT_ACQUIRED;
+      const { outcome, isLost } = await leases.hold(lease, signal, async () => {
+        const ending = await program.run(lease);
+        return { outcome: ending, isLost: program.wasInterrupted(lease, ending) };
+      });
+      if (!isLost) {
+        program.finish(outcome);
+        return program.exitCode;
+      }
+      // The guard starts no command under a lease that is about to end.
+      const hasRun = outcome.code !== null || outcome.signal !== null;
+      if (hasRun) return LOST;
+    }
+  });
+}

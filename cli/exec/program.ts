@@ -1,0 +1,157 @@
+import { accessSync, constants as files, statSync } from 'node:fs';
+import { constants } from 'node:os';
+import { delimiter, join } from 'node:path';
+import type { Lease } from '../../src/leadership/lease.ts';
+import { humanLine } from '../agent/event-lines.ts';
+import { Exit, type Line, lineOf, monoMs, writeNow } from '../common/output.ts';
+import { type StopSignal, onStopSignal } from '../common/stop-signals.ts';
+import type { GuardedCommand, Outcome } from './supervised-command.ts';
+
+/** Exit codes as shells use them. */
+export const NOT_FOUND = 127;
+const SIGNAL_BASE = 128;
+
+/** What a program needs of a lease, whether it comes from a node or from an agent. */
+export type ProgramLease = Pick<Lease, 'term' | 'token' | 'signal' | 'resign'>;
+
+export interface ProgramSettings<L> {
+  readonly node: string;
+  readonly cluster: string;
+  readonly election: string;
+  /** How long the program may take to end after it was asked to, if the lease lasts that long. */
+  readonly drainMs: number;
+  /** How long no other holder can begin. This goes on after the lease's signal has aborted. */
+  readonly keptMs: (lease: L) => number;
+  readonly write: (line: Line) => void;
+}
+
+/** The program of `exec` or `lock`: its runs under leases, the stop signals and the exit code. */
+export class Program<L extends ProgramLease> {
+  /** Aborts when the program must not be started again. */
+  readonly over = new AbortController();
+  readonly #guarded: GuardedCommand;
+  readonly #settings: ProgramSettings<L>;
+  #ended: Outcome | null = null;
+  #stoppedBy: StopSignal | null = null;
+  #isRunning = false;
+
+  /** Handles SIGTERM, SIGINT and SIGHUP from now on. */
+  constructor(guarded: GuardedCommand, settings: ProgramSettings<L>) {
+    this.#guarded = guarded;
+    this.#settings = settings;
+    onStopSignal((signal) => {
+      if (this.#stoppedBy !== null) guarded.kill();
+      else if (this.#isRunning) this.#say('stopping', { signal, drainMs: settings.drainMs });
+      this.#stoppedBy ??= signal;
+      this.over.abort();
+    });
+    void guarded.lost.then((outcome) => {
+      this.#say('ended', outcome);
+      this.finish(outcome);
+    });
+  }
+
+  /** How the last run ended; null while the program may run again. */
+  get ended(): Outcome | null {
+    return this.#ended;
+  }
+
+  get exitCode(): number {
+    const ended = this.#ended;
+    if (ended !== null && ended.error !== null) return NOT_FOUND;
+    if (ended !== null && ended.signal !== null) return codeOfSignal(ended.signal);
+    // There is also no code if a signal came before the program had started.
+    return ended?.code ?? (this.#stoppedBy === null ? Exit.failed : codeOfSignal(this.#stoppedBy));
+  }
+
+  /** A schedule has no last run, so a signal is its normal end. */
+  get exitCodeOfSchedule(): number {
+    return this.#ended === null && this.#stoppedBy !== null ? Exit.ok : this.exitCode;
+  }
+
+  /** Runs the program once, and stops it when the lease's signal aborts. */
+  async run(lease: L, variables: Readonly<Record<string, string>> = {}): Promise<Outcome> {
+    const { node, cluster, election, drainMs, keptMs } = this.#settings;
+    const { term, token, signal } = lease;
+    let drainEndMs = Infinity;
+    // The lease is renewed while the program drains. After that time the name is released, so the
+    // program must be gone by then.
+    const leftMs = (): number => Math.min(keptMs(lease), drainEndMs - monoMs());
+    const stop = (): void => {
+      drainEndMs = monoMs() + drainMs;
+      this.#guarded.stop();
+    };
+    signal.addEventListener('abort', stop, { once: true });
+    const env = {
+      BELLWETHER_ELECTION: election,
+      BELLWETHER_TERM: String(term),
+      BELLWETHER_TOKEN: token,
+      BELLWETHER_NODE: node,
+      BELLWETHER_CLUSTER: cluster,
+      ...variables,
+    };
+    const outcome = await this.#guarded.run(env, leftMs, (pid) => {
+      this.#isRunning = true;
+      this.#say('started', { term, pid });
+    });
+    this.#isRunning = false;
+    signal.removeEventListener('abort', stop);
+    const { error, ...ending } = outcome;
+    this.#say('ended', { term, ...ending, ...(error === null ? {} : { error }) });
+    if (outcome.by === 'guard-lost') this.finish(outcome);
+    return outcome;
+  }
+
+  /** Runs a program that should not end by itself, for one tenure. */
+  async serve(lease: L): Promise<void> {
+    const outcome = await this.run(lease);
+    if (this.wasInterrupted(lease, outcome)) lease.resign();
+    else this.finish(outcome);
+  }
+
+  /**
+   * Whether the run was stopped because the lease was lost. Its signal may not have aborted yet,
+   * because the guard stops the program at that very moment. A program that ended by itself is
+   * done, even if the lease was lost meanwhile.
+   */
+  wasInterrupted({ signal }: L, { by }: Outcome): boolean {
+    return by !== null && (signal.aborted || by === 'deadline') && !this.over.signal.aborted;
+  }
+
+  /** Makes this run the last one. */
+  finish(outcome: Outcome): void {
+    this.#ended = outcome;
+    this.over.abort();
+  }
+
+  #say(action: string, facts: object): void {
+    const { node, election, write } = this.#settings;
+    write(lineOf(node, 'command', { action, election, ...facts }));
+  }
+}
+
+export function codeOfSignal(signal: NodeJS.Signals): number {
+  return SIGNAL_BASE + constants.signals[signal];
+}
+
+/** Writes to standard error, because standard output belongs to the program. */
+export function reporter(asJson = false): (line: Line) => void {
+  return (line) => writeNow(`${asJson ? JSON.stringify(line) : humanLine(line)}\n`, 2);
+}
+
+/** Why the system would find no file to run; null if it would. Windows has more rules. */
+export function programProblem(program: string): string | null {
+  if (process.platform === 'win32') return null;
+  const folders = (process.env['PATH'] ?? '/usr/bin:/bin').split(delimiter);
+  const paths = program.includes('/') ? [program] : folders.map((folder) => join(folder, program));
+  return paths.some(canRun) ? null : `the program ${program} does not exist, or may not be run`;
+}
+
+function canRun(path: string): boolean {
+  try {
+    accessSync(path, files.X_OK);
+    return statSync(path).isFile();
+  } catch {
+    return false;
+  }
+}

@@ -1,0 +1,88 @@
+import { isName } from '../../src/common/read-fields.ts';
+import type { ClientFlags } from '../client/agent-client.ts';
+import { type Line, UsageError, neverWaitForReaders, writeNow } from '../common/output.ts';
+import { exitOnStopSignal } from '../common/stop-signals.ts';
+import type { AgentLease } from './agent-lease.ts';
+import { AgentLeases } from './agent-leases.ts';
+import { runOnAgentSchedule } from './agent-schedule.ts';
+import { NOT_FOUND, Program, codeOfSignal, programProblem, reporter } from './program.ts';
+import type { SchedulePlan } from './scheduled-command.ts';
+import { GuardedCommand } from './supervised-command.ts';
+
+const DRAIN_DEFAULT_MS = 10_000;
+const DAY_MS = 86_400_000;
+
+export interface ThroughAgentFlags extends Omit<ClientFlags, 'http'> {
+  readonly drainTimeoutMs?: string;
+}
+
+export interface AgentProgram {
+  readonly command: readonly string[];
+  readonly election: string;
+  readonly flags: ThroughAgentFlags;
+  /** Default: all of them. */
+  readonly isShown?: (line: Line) => boolean;
+}
+
+/** @throws UsageError */
+export function millisecondsOf(flag: string, text: string, mostMs: number): number {
+  const value = text.trim() === '' ? NaN : Number(text);
+  if (value >= 0 && value <= mostMs) return value;
+  throw new UsageError([`${flag} must be 0 to ${mostMs} milliseconds; it is "${text}"`]);
+}
+
+/**
+ * Finds the local agent, and starts the guard for a program that runs under its leases.
+ *
+ * @returns The exit code that `use` returns.
+ */
+export async function withAgent(
+  { command, election, flags, isShown = () => true }: AgentProgram,
+  use: (leases: AgentLeases, program: Program<AgentLease>) => Promise<number>,
+): Promise<number> {
+  if (!isName(election))
+    throw new UsageError([
+      `a name must be 1 to 64 printable ASCII characters without spaces; it is "${String(election)}"`,
+    ]);
+  const drainText = flags.drainTimeoutMs ?? String(DRAIN_DEFAULT_MS);
+  const drainMs = millisecondsOf('--drain-timeout-ms', drainText, DAY_MS);
+  const opened = exitOnStopSignal(codeOfSignal);
+  const report = reporter(flags.json);
+  const write = (line: Line): void => void (isShown(line) && report(line));
+  const leases = await AgentLeases.find(flags, write);
+  neverWaitForReaders((lines) => leases.warn('log-dropped', { lines }));
+  const { name: node, cluster, stopMs } = leases.facts;
+  const guarded = new GuardedCommand({ command, stopBeforeMs: stopMs, drainMs });
+  const keptMs = (lease: AgentLease): number => lease.keptMs();
+  opened();
+  const program = new Program(guarded, { node, cluster, election, drainMs, keptMs, write });
+  try {
+    return await use(leases, program);
+  } finally {
+    guarded.close();
+  }
+}
+
+/** Says so if the program cannot be run. Otherwise that would show only after the wait. */
+export function isMissing([program = '']: readonly string[]): boolean {
+  const problem = programProblem(program);
+  if (problem !== null) writeNow(`bellwether: ${problem}\n`, 2);
+  return problem !== null;
+}
+
+/** `exec --agent`. @returns The exit code. */
+export async function execThroughAgent(
+  wanted: AgentProgram,
+  plan: SchedulePlan | null,
+): Promise<number> {
+  const { command, election } = wanted;
+  if (isMissing(command)) return NOT_FOUND;
+  return withAgent(wanted, async (leases, program) => {
+    if (plan === null) {
+      await leases.serve(election, (lease) => program.serve(lease), program.over.signal);
+      return program.exitCode;
+    }
+    await runOnAgentSchedule(leases, election, plan, program);
+    return program.exitCodeOfSchedule;
+  });
+}
