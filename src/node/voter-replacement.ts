@@ -1,4 +1,5 @@
 import { ms } from '../common/clocks.ts';
+import { type Machines, machinesOf } from '../common/machines.ts';
 import {
   applyChange,
   VOTERS,
@@ -9,6 +10,13 @@ import { votersAtFirst } from './join-errors.ts';
 import { sizeProblems } from './voter-admin.ts';
 import { SPARE_TAG } from '../common/reserved-tags.ts';
 import { votersWithoutStateDir } from './tags.ts';
+import {
+  chooseVoters,
+  crowdedVoter,
+  movableVoters,
+  nextMove,
+  toleranceOf,
+} from './voter-spread.ts';
 
 /**
  * How often the voters are checked. This is short because a new cluster may not survive a failure
@@ -19,11 +27,20 @@ const CHECK_MS = 1_000;
 const PATIENCE_LEASES = 10;
 /** After this many leases, such a node is tried again. */
 const RETRY_LEASES = 100;
+/** If the voters have not changed for this many leases, no change is under way on another node. */
+const CALM_LEASES = 4;
+
+interface Plan {
+  readonly change: VotersChange;
+  readonly text: string;
+  /** The voter that is replaced still runs. */
+  readonly isMove?: true;
+}
 
 /**
  * Replaces a voter that has been gone for too long by another member with a state directory, and
  * adds voters until there are as many as wanted. Without this, the cluster might not survive the
- * next failure.
+ * next failure. For the same reason it spreads the votes over machines.
  *
  * The running voter that comes first by name does this. If it does not replace a dead voter, for
  * example because its disk is full, the next one tries. If two nodes try at the same time, only one
@@ -39,7 +56,7 @@ export class VoterReplacement {
   readonly #goneSinceMs = new Map<string, number>();
   readonly #cancel: () => void;
   /** The last change that this node has begun by itself, and the number of voters after it. */
-  #plan: { readonly change: VotersChange; readonly size: number } | null = null;
+  #plan: (Plan & { readonly size: number }) | null = null;
   /** The change that is under way on this node, whoever has begun it, and since when. */
   #underWay: { readonly change: VotersChange | null; readonly atMs: number } = {
     change: null,
@@ -86,9 +103,10 @@ export class VoterReplacement {
     if (votersWithoutStateDir(staying, membership.members).length > 0) return;
     const plan =
       this.#replacement(voters, place) ??
-      (place === 0 ? (this.#growth(voters) ?? this.#lastSave) : null);
+      (place === 0 ? (this.#growth(voters) ?? this.#lastSave) : null) ??
+      this.#spread(voters);
     if (plan === null || sizeProblems(applyChange(voters, plan.change)).length > 0) return;
-    this.#plan = { change: plan.change, size: applyChange(voters, plan.change).length };
+    this.#plan = { ...plan, size: applyChange(voters, plan.change).length };
     this.#driver.run((now) => election.changeVoters(plan.change, now));
     logger.info({}, plan.text);
   }
@@ -119,7 +137,7 @@ export class VoterReplacement {
       const replaced = Object.keys(replace).filter((name) => voters.includes(name));
       isNeedless ||=
         newcomers.some((name) => !ready.includes(name)) ||
-        replaced.some((name) => !this.#isGone(name)) ||
+        (this.#plan.isMove !== true && replaced.some((name) => !this.#isGone(name))) ||
         applyChange(voters, this.#plan.change).length > this.#plan.size;
       // For example, it has another lease time, or this node cannot reach it.
       if (isStuck && change.notReady.length > 0) {
@@ -132,13 +150,12 @@ export class VoterReplacement {
   }
 
   /** @param place How many running voters come before this node, and should do it sooner. */
-  #replacement(
-    voters: readonly string[],
-    place: number,
-  ): { change: VotersChange; text: string } | null {
+  #replacement(voters: readonly string[], place: number): Plan | null {
     const dead = voters.find((name) => this.#isDead(name, place));
-    const [newcomer] = this.#readyMembers;
-    if (dead === undefined || newcomer === undefined) return null;
+    if (dead === undefined) return null;
+    const staying = voters.filter((name) => !this.#isDead(name));
+    const [newcomer] = chooseVoters(staying, this.#readyMembers, 1, this.#machines);
+    if (newcomer === undefined) return null;
     const text = `${newcomer} becomes a voter in place of ${dead}, which has been gone for too long`;
     return { change: { replace: { [dead]: newcomer } }, text };
   }
@@ -147,25 +164,73 @@ export class VoterReplacement {
    * Adds voters so that their number becomes or stays odd. An even number survives no more failures
    * than the odd number below it.
    */
-  #growth(voters: readonly string[]): { change: VotersChange; text: string } | null {
-    const { settings, membership } = this.#driver;
-    const votersWanted = settings.votersWanted ?? votersAtFirst(membership.founding);
+  #growth(voters: readonly string[]): Plan | null {
     const missing = voters.length % 2 === 0 ? 1 : 2;
-    const add = this.#readyMembers.slice(0, missing);
-    if (add.length < missing || voters.length + missing > votersWanted) return null;
+    if (voters.length + missing > this.#votersWanted) return null;
+    const machines = this.#machines;
+    const add = chooseVoters(voters, this.#readyMembers, missing, machines);
+    if (add.length < missing) return null;
+    // Two more votes on one of three machines would give that machine a quorum.
+    if (toleranceOf([...voters, ...add], machines) < toleranceOf(voters, machines)) return null;
     return {
       change: { add },
       text: `${add.join(' and ')} become voters, so that the cluster survives more failures`,
     };
   }
 
+  /** Takes a vote from a machine that has too many. Voters that a user has named keep theirs. */
+  #spread(voters: readonly string[]): Plan | null {
+    const { settings, membership } = this.#driver;
+    const { members, founding } = membership;
+    const allRun = voters.every((name) => members.get(name)?.state === 'alive');
+    // A node of 0.2 moves no votes, so the first voter of a later release does.
+    const mover = voters.find((name) => members.get(name)?.version != null);
+    if (settings.replaceVoterAfterMs === 0 || !allRun || mover !== settings.name) return null;
+    // This node's own vote goes last, so that it stays in charge of the next move.
+    const movable = movableVoters([...voters.filter((name) => name !== mover), mover], founding);
+    const ready = this.#readyMembers;
+    const hasSurplus = voters.length % 2 === 0 && voters.length > this.#votersWanted;
+    if (movable.length === 0 || (ready.length === 0 && !hasSurplus)) return null;
+    const machines = this.#machines;
+    const move = nextMove(voters, movable, ready, machines);
+    if (move === null) return hasSurplus ? this.#trim(voters, movable, machines) : null;
+    return {
+      change: { replace: { [move.from]: move.to } },
+      text: `${move.to} becomes a voter in place of ${move.from}, whose machine has too many votes`,
+      isMove: true,
+    };
+  }
+
+  /** Finishes a move that ended after its first step, with one voter too many. */
+  #trim(voters: readonly string[], movable: readonly string[], machines: Machines): Plan | null {
+    const surplus = crowdedVoter(voters, movable, machines);
+    if (surplus === null || !this.#isUnchanged) return null;
+    const change = { remove: [surplus] };
+    if (toleranceOf(applyChange(voters, change), machines) <= toleranceOf(voters, machines))
+      return null;
+    return { change, text: `${surplus} loses its vote, because its machine has too many` };
+  }
+
+  get #votersWanted(): number {
+    const { settings, membership } = this.#driver;
+    return settings.votersWanted ?? votersAtFirst(membership.founding);
+  }
+
+  get #machines(): Machines {
+    return machinesOf(this.#driver.members);
+  }
+
+  get #isUnchanged(): boolean {
+    const { runtime, settings } = this.#driver;
+    const calmMs = CALM_LEASES * ms(settings.election.leaseUs);
+    return ms(runtime.elapsedUs()) >= this.#changedMs + calmMs;
+  }
+
   /** Finishes a change of a node that ended before it had saved the last list twice (config.P7). */
-  get #lastSave(): { change: VotersChange; text: string } | null {
-    const { election, runtime, settings } = this.#driver;
-    const { before, voters } = election.configuration;
-    const patienceMs = 4 * ms(settings.election.leaseUs);
+  get #lastSave(): Plan | null {
+    const { before, voters } = this.#driver.election.configuration;
     if (before === null || before.voters.length === voters.length) return null;
-    if (ms(runtime.elapsedUs()) < this.#changedMs + patienceMs) return null;
+    if (!this.#isUnchanged) return null;
     return { change: {}, text: 'the last change of the voters is finished' };
   }
 
