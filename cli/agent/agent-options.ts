@@ -20,6 +20,8 @@ import { TUNING_OPTIONS, type TuningFlags, addTuningFlags, flagOf } from './tuni
 /** The flags as commander read them: text, not yet checked. */
 export interface AgentFlags extends TuningFlags, DeprecatedAgentFlags {
   readonly name?: string;
+  readonly machine?: string;
+  readonly multiProcess?: boolean;
   readonly bind?: string;
   readonly advertise?: string;
   readonly join?: readonly string[];
@@ -66,6 +68,8 @@ export interface AgentPlan {
 /** The flag of each library option. */
 const FLAG: Readonly<Record<string, string>> = {
   name: '--name',
+  machine: '--machine',
+  multiProcess: '--multi-process',
   bind: '--bind',
   advertise: '--advertise',
   seeds: '--join',
@@ -113,6 +117,10 @@ export function addAgentOptions(
       '--lease-socket <PATH>',
       "a second Unix socket, open to the agent's group, with leases and views but no commands",
     );
+    command.option(
+      '--multi-process',
+      "share this machine's name, port and vote with processes that set the option multiProcess",
+    );
   }
   command
     .option(
@@ -122,6 +130,10 @@ export function addAgentOptions(
     .option(
       '--name <NAME>',
       "this node's name: unique, and the same after a restart (default: the host's name)",
+    )
+    .option(
+      '--machine <NAME>',
+      'the machine that this node runs on, for spreading the votes (default: detected)',
     )
     .option(
       '--bind <HOST:PORT>',
@@ -248,6 +260,8 @@ export async function planAgent(flags: AgentFlags, extra: NodeOptions = {}): Pro
   const group = flags.group === undefined ? {} : { group: flags.group };
   const given = {
     name: flags.name,
+    machine: flags.machine,
+    multiProcess: flags.multiProcess,
     bind: flags.bind,
     advertise: flags.advertise,
     seeds: flags.join,

@@ -3,6 +3,7 @@ import { checkCandidacy } from '../../src/options/election-options.ts';
 import { BellwetherError } from '../../src/common/errors.ts';
 import { IDLE_TAG } from '../../src/common/reserved-tags.ts';
 import { openNode } from '../../src/create-node.ts';
+import { startOnFreePort } from '../../src/platform/multi-process/choose-port.ts';
 import type { Lease } from '../../src/leadership/lease.ts';
 import type { NodeSettings } from '../../src/options/options.ts';
 import type { Transport } from '../../src/transport/transport.ts';
@@ -104,8 +105,8 @@ export async function startAgent(
 ): Promise<Agent> {
   const leading = new Map<string, Lease>();
   const elections = [...plan.elections];
-  const node = await openNode(withFullDrain(plan.settings), plan.options, transportOf, (opening) =>
-    writeEvents(opening, write),
+  const node = await startOnFreePort(withFullDrain(plan.settings), plan.options, (settings) =>
+    openNode(settings, plan.options, transportOf, (opening) => writeEvents(opening, write)),
   );
   const stand = (election: string): void => {
     const job = (lease: Lease): Promise<void> => {

@@ -5,6 +5,7 @@ import { keysOf } from '../../src/platform/storage/key-file.ts';
 import { type Lease, noSuccessor } from '../../src/leadership/lease.ts';
 import type { ClusterNode } from '../../src/cluster-node.ts';
 import type { LeaderInfo } from '../../src/node/leader-info.ts';
+import { areSiblings } from '../../src/common/siblings.ts';
 import { isReservedTag } from '../../src/common/reserved-tags.ts';
 import { VOTERS_USAGE, VOTERS_WORDS_MAX, runVoters } from './voters-control.ts';
 
@@ -157,8 +158,8 @@ export function membersOf(node: ClusterNode): readonly MemberLine[] {
 }
 
 /**
- * Returns who leads that election. `here`: it is this node. Without a name, this is the only
- * election of the agent, or `leader` if it has none.
+ * Returns who leads that election. `here`: it is this node, or shares its port by `multiProcess`.
+ * Without a name, this is the only election of the agent, or `leader` if it has none.
  *
  * @param mayFollow Whether the node may start to follow that name. If not, the answer is what the
  *   node knows already, and `followed: false` says that no voter was asked.
@@ -170,10 +171,16 @@ export function leaderOf(
 ): LeaderInfo & { readonly election: string; readonly here: boolean; readonly followed?: false } {
   const name = election ?? (on.elections.length === 0 ? 'leader' : electionOr(on, undefined));
   checkElectionName(name);
-  const here = on.node.isHeld(name);
-  if (mayFollow(name)) return { election: name, here, ...on.node.leader(name) };
-  const known = on.node.knownLeader(name);
-  return { election: name, here, ...known, ...(known.known ? {} : { followed: false }) };
+  const isHeld = on.node.isHeld(name);
+  const isFollowed = mayFollow(name);
+  const leader = isFollowed ? on.node.leader(name) : on.node.knownLeader(name);
+  const here = isHeld || (leader.known && areSiblings(leader.name, on.node.name));
+  return {
+    election: name,
+    here,
+    ...leader,
+    ...(isFollowed || leader.known ? {} : { followed: false }),
+  };
 }
 
 /** Runs one command line. Never rejects: an error is an answer, too. */

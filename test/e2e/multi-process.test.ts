@@ -8,7 +8,7 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { areSiblings, siblingName, siblingPorts } from '../../src/common/siblings.ts';
 import { type ClusterNode, type NodeOptions, createNode, initCluster } from '../../src/index.ts';
 import { freePorts } from '../support/ports.ts';
-import { Started, endAll } from '../support/processes.ts';
+import { Started, endAll, run, socketOf } from '../support/processes.ts';
 
 const WORKERS = fileURLToPath(new URL('fixtures/workers.mjs', import.meta.url));
 const PATIENCE = { timeout: 15_000, interval: 20 };
@@ -108,6 +108,43 @@ describe.concurrent('nodes with multiProcess', { timeout: 60_000 }, () => {
     await once(socket, 'listening');
     const opening = open(options).finally(() => socket.close());
     await expect(opening).rejects.toMatchObject({ code: 'ERR_BIND' });
+  });
+
+  it('count as here for an agent that is one of them, and not for another agent', async () => {
+    const { stateDir, options } = machine();
+    await (await open(options)).campaign('job');
+    const shared = [
+      '--multi-process',
+      '--name',
+      'a',
+      '--bind',
+      options.bind,
+      '--state-dir',
+      stateDir,
+    ];
+    const apart = ['--name', 'b', '--bind', '127.0.0.1:0', '--join', options.bind];
+    const asking = [shared, apart].map(async (flags, i) => {
+      const common = ['--json', '--voters', 'a', '--lease-ms', '1000', '--no-election'];
+      const agent = new Started([
+        'agent',
+        ...common,
+        ...flags,
+        '--socket',
+        join(folder, `${i}.sock`),
+      ]);
+      const { code, stdout } = await run(
+        'leader',
+        '--here',
+        'job',
+        '--socket',
+        await socketOf(agent),
+      );
+      return [code, stdout.split(' in term')[0]];
+    });
+    expect(await Promise.all(asking)).toEqual([
+      [0, "a leads 'job'"],
+      [1, "a leads 'job'"],
+    ]);
   });
 
   it('need a fixed port', async () => {
