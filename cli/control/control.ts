@@ -174,7 +174,8 @@ export function leaderOf(
   const isHeld = on.node.isHeld(name);
   const isFollowed = mayFollow(name);
   const leader = isFollowed ? on.node.leader(name) : on.node.knownLeader(name);
-  const here = isHeld || (leader.known && areSiblings(leader.name, on.node.name));
+  const here =
+    isHeld || (leader.known && leader.name !== null && areSiblings(leader.name, on.node.name));
   return {
     election: name,
     here,
