@@ -5,8 +5,8 @@ import { readFlagValues, takesPath } from './flag-values.ts';
 import { UsageError, writeNow } from './output.ts';
 
 const PREFIX = 'BELLWETHER_';
-/** The key, the socket for commands, and what `exec` tells its program, which may be a node. */
-const OTHERS = ['KEY', 'SOCKET', 'TERM', 'TOKEN', 'NODE', 'DUE', 'ATTEMPT'].map(
+/** The key, the agent's sockets, and what `exec` tells its program, which may be a node. */
+const OTHERS = ['KEY', 'SOCKET', 'LEASE_SOCKET', 'TERM', 'TOKEN', 'NODE', 'DUE', 'ATTEMPT'].map(
   (name) => PREFIX + name,
 );
 const SWITCH: ReadonlyMap<string, boolean> = new Map([

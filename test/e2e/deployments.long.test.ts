@@ -50,6 +50,7 @@ it.each(DEPLOYMENTS)(
         ...variables,
         BELLWETHER_JSON: 'true',
         BELLWETHER_SOCKET: join(directory, `${name}.sock`),
+        BELLWETHER_LEASE_SOCKET: join(directory, `${name}-leases.sock`),
         ...('BELLWETHER_KEY' in variables && { BELLWETHER_KEY: key.trim() }),
         ...('BELLWETHER_KEY_FILE' in variables && { BELLWETHER_KEY_FILE: keyFile }),
         ...('BELLWETHER_STATE_DIR' in variables && { BELLWETHER_STATE_DIR: join(directory, name) }),
