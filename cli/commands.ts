@@ -24,6 +24,10 @@ export const COMMANDS: Readonly<
     'run a command once, while no other machine does',
     async () => (await import('./exec/lock.ts')).lockCommand(),
   ],
+  status: [
+    'show members, voters, leaders and warnings, and how many more machines may fail',
+    async () => (await import('./status/status.ts')).statusCommand(),
+  ],
   members: [
     'list the members, as a running agent sees them',
     async () => (await import('./client/client.ts')).membersCommand(),

@@ -123,8 +123,12 @@ export class AgentClient {
    * @throws UsageError if no agent answers, or if the agent reports a mistake of the user.
    *   BellwetherError for any other error that the agent reports.
    */
-  async view(path: string, isIt: (body: unknown) => boolean): Promise<unknown> {
-    return this.#ask(path, isIt, undefined, PATIENCE_MS);
+  async view(
+    path: string,
+    isIt: (body: unknown) => boolean,
+    patienceMs = PATIENCE_MS,
+  ): Promise<unknown> {
+    return this.#ask(path, isIt, undefined, patienceMs);
   }
 
   /** Runs a line as the agent's standard input would. @throws As `view`. */

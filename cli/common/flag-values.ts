@@ -53,7 +53,9 @@ function readValue(command: Command, option: Option, label: string, text: string
   if (name === 'join') return itemsOf(bare(text)).map((seed) => seedOf(label, seed));
   if (!['bind', 'advertise', 'http'].includes(name)) return [bare(text)];
   // Other commands listen at --http, or not at all.
-  const asksAgent = name === 'http' && !command.options.some(({ long }) => long === '--bind');
+  const runsNode =
+    command.name() !== 'status' && command.options.some(({ long }) => long === '--bind');
+  const asksAgent = name === 'http' && !runsNode;
   const address = checked(label, name === 'http' ? withoutUrl(bare(text)) : bare(text));
   if (asksAgent) return [bracketed(address).replace(/^:?(?=[0-9]{1,5}$)/, '127.0.0.1:')];
   if (name === 'http') return [numericOf(address, HTTP_PORT)];

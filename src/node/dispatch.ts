@@ -3,6 +3,7 @@ import type { Logger } from '../common/logger.ts';
 import { ms, us } from '../common/clocks.ts';
 import type { Member } from '../common/member.ts';
 import type { Runtime } from '../common/runtime.ts';
+import { isVisitor } from '../common/visitors.ts';
 import type { WarningCode } from '../common/warning-code.ts';
 import type { ElectionChange } from '../election/host.ts';
 import type { MembershipChange } from '../membership/host.ts';
@@ -218,9 +219,11 @@ export class Dispatch {
           this.#mayBecomeVoter = false;
           this.announceVoters(cores);
         }
-        if (change.code === 'config-mismatch')
-          return this.#warnOfSettings(change.code, change.details);
-        return this.#events.warn(change.code, change.details);
+        if (change.code !== 'config-mismatch')
+          return this.#events.warn(change.code, change.details);
+        // A visitor learns the cluster's times only by trying its own.
+        if (!isVisitor(String(change.details['peer'])))
+          this.#warnOfSettings(change.code, change.details);
     }
   }
 

@@ -145,7 +145,11 @@ describe('node.status()', () => {
     node.on('elcted' as 'elected', idle);
     await world.run(290_000);
     expect((await statusOf(world, node)).warnings).toMatchObject([
-      { code: 'doubtful-argument', message: /elcted/, advice: 'correct the call' },
+      {
+        code: 'doubtful-argument',
+        message: expect.stringContaining('elcted'),
+        advice: 'correct the call',
+      },
     ]);
     await world.run(20_000);
     expect((await statusOf(world, node)).warnings).toEqual([]);

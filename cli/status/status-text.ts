@@ -1,0 +1,113 @@
+import type {
+  ClusterSchedule,
+  ClusterStatus,
+  ElectionGroup,
+  ElectionStatus,
+  MemberStatus,
+} from '../../src/status/cluster-status.ts';
+import { rowsOf } from '../client/client.ts';
+
+const MEMBERS_MAX = 30;
+/** How many leaders of a group are named. */
+const LEADERS_MAX = 6;
+
+/** The report for a terminal. @param listsAll Whether to list each member of a large cluster. */
+export function statusLines(status: ClusterStatus, listsAll: boolean): readonly string[] {
+  const parts = [
+    [`${status.verdict}: ${status.summary}`],
+    memberLines(status, listsAll),
+    electionLines(status),
+    scheduleLines(status),
+    warningLines(status),
+  ];
+  return parts
+    .filter((lines) => lines.length > 0)
+    .flatMap((lines, i) => (i === 0 ? lines : ['', ...lines]));
+}
+
+function memberLines({ members, voters, quorum }: ClusterStatus, listsAll: boolean): string[] {
+  const rank = ({ isVoter, state }: MemberStatus): number =>
+    isVoter ? 0 : { suspect: 1, failed: 1, alive: 2, left: 3 }[state];
+  const ranked = [...members].sort((a, b) => rank(a) - rank(b));
+  const shown = listsAll ? ranked : ranked.slice(0, MEMBERS_MAX);
+  const sharesMachines = members.some(({ name, machine }) => name !== machine);
+  const voteOf = ({ name, machine }: MemberStatus): string => {
+    const state = voters.find((voter) => voter.name === name)?.state;
+    if (state === undefined) return '-';
+    if (state !== 'answers') return state === 'starting' ? 'starting' : 'missing';
+    const isNeeded = quorum!.reachable >= quorum!.needed && quorum!.critical.includes(machine);
+    return isNeeded ? 'yes, needed' : 'yes';
+  };
+  const rows = [
+    ['MEMBER', 'STATE', 'ADDRESS', 'VERSION', 'VOTE', 'LEADS', 'MACHINE'],
+    ...voters
+      .filter(({ state }) => state === 'never-seen')
+      .map(({ name }) => [name, 'never seen', '-', '-', 'missing', '0', '-']),
+    ...shown.map((member) => {
+      const { name, state, address, version, leads, machine } = member;
+      return [name, state, address, version ?? '0.2', voteOf(member), String(leads), machine];
+    }),
+  ];
+  const lines = [...rowsOf(sharesMachines ? rows : rows.map((row) => row.slice(0, -1)))];
+  const hidden = new Map<string, number>();
+  for (const { state, version } of ranked.slice(shown.length)) {
+    const kind = `${state} with ${version ?? '0.2'}`;
+    hidden.set(kind, (hidden.get(kind) ?? 0) + 1);
+  }
+  const counts = [...hidden].map(([kind, count]) => `${count} ${kind}`);
+  return counts.length === 0 ? lines : [...lines, `and ${counts.join(', ')}; --all lists them`];
+}
+
+function electionLines({ elections, groups, totals, isComplete }: ClusterStatus): string[] {
+  if (totals.elections === 0) return isComplete ? ['no node is a candidate in any election'] : [];
+  const single = rowsOf([['ELECTION', 'LEADER', 'TERM', 'CANDIDATES'], ...elections.map(rowOf)]);
+  if (groups.length === 0) return [...single];
+  return [
+    ...(elections.length === 0 ? [] : [...single, '']),
+    ...rowsOf([['ELECTIONS', 'COUNT', 'LEADERLESS', 'LEADERS'], ...groups.map(groupRowOf)]),
+    `${totals.elections} elections, ${totals.leaderless} without a leader; --all lists them`,
+  ];
+}
+
+const rowOf = ({ name, leader, term, candidates, reason, exclusive }: ElectionStatus): string[] => [
+  exclusive ? name : `${name} (per partition)`,
+  leader ?? `none: ${reason}`,
+  leader === null ? '-' : String(term),
+  String(candidates),
+];
+
+function groupRowOf({ pattern, count, leaderless, leaders }: ElectionGroup): string[] {
+  const most = [...leaders].sort((a, b) => b.count - a.count).slice(0, LEADERS_MAX);
+  const named = most.map((leader) => `${leader.name} (${leader.count})`);
+  if (leaders.length > most.length) named.push(`${leaders.length - most.length} more`);
+  return [pattern, String(count), String(leaderless), named.join(', ') || '-'];
+}
+
+function scheduleLines({ schedules, totals }: ClusterStatus): string[] {
+  if (schedules.length === 0) return [];
+  const rowOfSchedule = ({ name, cron, timeZone, running, last, next }: ClusterSchedule) => [
+    name,
+    cron === null ? '?' : `${cron} ${timeZone}`,
+    running !== null
+      ? `${timeOf(running.due)} running${running.attempt > 1 ? `, attempt ${running.attempt}` : ''}`
+      : last === null
+        ? 'none yet'
+        : `${timeOf(last.due)} ${last.outcome}`,
+    next === null ? '?' : timeOf(next),
+  ];
+  const lines = rowsOf([
+    ['SCHEDULE', 'WHEN', 'LAST RUN', 'NEXT RUN'],
+    ...schedules.map(rowOfSchedule),
+  ]);
+  const hidden = totals.schedules - schedules.length;
+  return hidden === 0 ? [...lines] : [...lines, `and ${hidden} more; --all lists them`];
+}
+
+function warningLines({ warnings, node }: ClusterStatus): string[] {
+  return warnings.flatMap(({ code, message, advice, at }) => [
+    `${code}${at === null ? '' : ` (on ${node}, ${timeOf(at)})`}: ${message}`,
+    ...(advice === null ? [] : [`  What to do: ${advice}.`]),
+  ]);
+}
+
+const timeOf = (unixMs: number): string => new Date(unixMs).toISOString().replace(/\.\d+/, '');

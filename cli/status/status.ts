@@ -1,0 +1,87 @@
+import { type Command, InvalidArgumentError, Option } from 'commander';
+import type { ClusterStatus } from '../../src/status/cluster-status.ts';
+import { AgentClient, type ClientFlags, clientCommand, isObject } from '../client/agent-client.ts';
+import { print } from '../client/client.ts';
+import { Exit, writeLine } from '../common/output.ts';
+import { statusLines } from './status-text.ts';
+import type { VisitFlags } from './visit.ts';
+
+interface StatusFlags extends ClientFlags, VisitFlags {
+  readonly limit?: number;
+  readonly all?: true;
+}
+
+const EXIT_CODES = { ok: Exit.ok, down: Exit.failed, degraded: 3 } as const;
+/** A terminal shows fewer elections than a program can take. */
+const TEXT_LIMIT = 30;
+/** A node that has just started waits for the voters, and listing 65,536 names takes a while. */
+const PATIENCE_MS = 30_000;
+
+export function statusCommand(): Command {
+  const joining = (flags: string, about: string): Option =>
+    new Option(flags, about).conflicts(['name', 'socket', 'http']);
+  return clientCommand('status', { reads: true })
+    .addOption(
+      joining(
+        '--join <HOST[:PORT]>',
+        'ask no agent, but join through this member; repeatable',
+      ).argParser((seed, earlier: readonly string[] = []) => [...earlier, seed]),
+    )
+    .addOption(joining('--discover', 'ask no agent, but join a cluster found by multicast DNS'))
+    .addOption(
+      new Option('--key-file <FILE>', 'to join: the key file; or set BELLWETHER_KEY').env(
+        'BELLWETHER_KEY_FILE',
+      ),
+    )
+    .addOption(
+      new Option('--cluster <NAME>', 'to join: the name of the cluster, if it has one').env(
+        'BELLWETHER_CLUSTER',
+      ),
+    )
+    .option('--bind <HOST:PORT>', 'to join: where to listen (default: a free port)')
+    .option(
+      '--limit <N>',
+      `list this many elections, and count the others in groups (default: ${TEXT_LIMIT}; 100 with --json)`,
+      wholeNumber,
+    )
+    .addOption(new Option('--all', 'list every election and member').conflicts('limit'))
+    .addHelpText(
+      'after',
+      `
+Shows members, voters, how many more machines may fail, elections, schedules and warnings.
+Exit code 0 if all voters answer, 3 if a quorum does but not all, 1 without a quorum, 2 if nobody could be asked.
+
+  bellwether status                                    # asks the agent on this machine
+  bellwether status --join app-1 --key-file cluster.key  # needs no agent anywhere`,
+    )
+    .action(async (flags: StatusFlags) => {
+      const limit =
+        flags.all === true ? Infinity : (flags.limit ?? (flags.json ? undefined : TEXT_LIMIT));
+      const status =
+        flags.join === undefined && flags.discover === undefined
+          ? await askAgent(flags, limit)
+          : await (await import('./visit.ts')).visit(flags, limit === undefined ? {} : { limit });
+      process.exitCode = EXIT_CODES[status.verdict];
+      if (flags.json === true) writeLine(status);
+      else for (const line of statusLines(status, flags.all === true)) print(line);
+    });
+}
+
+async function askAgent(flags: ClientFlags, limit: number | undefined): Promise<ClusterStatus> {
+  const agent = await AgentClient.find(flags);
+  const query = limit === undefined ? '' : `?limit=${limit === Infinity ? 'all' : limit}`;
+  return (await agent.view(`/status${query}`, isStatus, PATIENCE_MS)) as ClusterStatus;
+}
+
+function wholeNumber(text: string): number {
+  if (!/^\d{1,9}$/.test(text.trim())) throw new InvalidArgumentError('It must be a whole number.');
+  return Number(text);
+}
+
+const isStatus = (body: unknown): boolean =>
+  isObject(body) &&
+  Object.hasOwn(EXIT_CODES, String(body['verdict'])) &&
+  isObject(body['totals']) &&
+  ['members', 'voters', 'elections', 'groups', 'schedules', 'warnings'].every(
+    (field) => Array.isArray(body[field]) && body[field].every(isObject),
+  );
