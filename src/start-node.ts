@@ -6,6 +6,7 @@ import { BellwetherError } from './common/errors.ts';
 import { assertFounded } from './deprecated/founding.ts';
 import { warnOfCrowdedMachine } from './node/crowded-machine.ts';
 import { withGivenVoters } from './node/join-errors.ts';
+import { warnOfMissingVoters } from './node/missing-voters.ts';
 import { ms } from './common/clocks.ts';
 import { Discovery } from './platform/discovery/discovery.ts';
 import { PACKET_BUDGET_MIN } from './membership/limits.ts';
@@ -192,6 +193,7 @@ async function startOne(
   ownAddress.follow(node);
   warnOfNoVoters(node, directory?.othersFiles ?? []);
   warnOfCrowdedMachine(node.driver);
+  warnOfMissingVoters(node.driver);
   warnOfSilence(
     node,
     [...(options.seeds ?? addresses), ...(isDiscovering ? [LOCAL_NETWORK] : [])],

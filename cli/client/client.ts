@@ -3,6 +3,7 @@ import type { Command } from 'commander';
 import type { VotersEvent } from '../../src/node/events.ts';
 import type { Health } from '../../src/node/status.ts';
 import type { VotersChanged, VotersView } from '../../src/node/voter-admin.ts';
+import { voterInWords } from '../../src/node/voter-text.ts';
 import {
   AgentClient,
   type ClientFlags,
@@ -150,6 +151,7 @@ Exit code 0 when a majority has adopted the new voters; 1 if the change takes to
               ];
             return [
               `${listOf(view)}; a leader needs ${view.needed} of them${view.waitsFor === null ? '' : `; a change waits for ${view.waitsFor}`}`,
+              ...(view.missing ?? []).map(voterInWords),
             ];
           }
           const { before, after } = result as VotersChanged;

@@ -54,6 +54,7 @@ export type WordedWarning =
   | 'unhealthy-leader'
   | 'unknown-key'
   | 'unsealed'
+  | 'voter-missing'
   | 'votes-on-one-machine';
 
 /**

@@ -3,6 +3,8 @@ import type { Election } from '../election/election.ts';
 import { Trouble } from '../election/messages.ts';
 import type { NodeDriver } from './driver.ts';
 import type { QuorumEvent } from './events.ts';
+import { missingVoters } from './voter-states.ts';
+import { voterInWords } from './voter-text.ts';
 
 export interface Health {
   /** False if the node is closed. A health check should then restart the process. */
@@ -13,8 +15,9 @@ export interface Health {
    */
   readonly ready: boolean;
   /**
-   * Why the node is not ready, in sentences. Also says so if the node is alone, knows no voters, or
-   * knows of a state directory that cannot be written, although it may then be ready.
+   * Why the node is not ready, in sentences. Also says so if the node is alone, knows no voters,
+   * misses a voter, or knows of a state directory that cannot be written, although it may then be
+   * ready.
    */
   readonly reasons: readonly string[];
   /**
@@ -86,7 +89,11 @@ export function healthOf(driver: NodeDriver): Health {
   // cluster, and a cluster that elects no leaders has none.
   if (isOpen && !isClosed && quorum === null)
     reasons.push('no voters are known here, so nobody can lead');
-  if (isOpen && !isClosed) reasons.push(...diskReasons(driver));
+  if (isOpen && !isClosed) {
+    // Without a quorum, the missing voters are named above.
+    const missing = missingVoters(driver).filter(({ cause }) => quorum?.held || cause !== null);
+    reasons.push(...missing.map(voterInWords), ...diskReasons(driver));
+  }
   if (state === 'alone') reasons.unshift('the node is alone: no seed has answered');
   if (!ready || state === 'alone') reasons.push(...driver.dispatch.misconfigured);
   const votes =

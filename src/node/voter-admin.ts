@@ -11,6 +11,7 @@ import { optionsError } from '../options/election-options.ts';
 import type { NodeDriver } from './driver.ts';
 import { votersWithoutStateDir } from './tags.ts';
 import { type VotersEvent, votersEvent } from './events.ts';
+import { type VoterStatus, missingVoters } from './voter-states.ts';
 
 const NO_VOTERS = 'there are no voters yet; create the cluster with `bellwether init`';
 
@@ -25,6 +26,8 @@ export interface VotersView extends VotersEvent {
    * change.
    */
   readonly waitsFor: string | null;
+  /** The voters that have failed, have left or were never seen. Absent if there are none. */
+  readonly missing?: readonly VoterStatus[];
 }
 
 /** The voters before and after a change. */
@@ -45,7 +48,9 @@ export class VoterAdmin {
     const { configuration, isSettled, needed, change } = this.#driver.election;
     const { waitsFor } = change;
     const total = configuration.voters.length;
-    return { ...votersEvent(configuration, isSettled), needed, total, waitsFor };
+    const missing = missingVoters(this.#driver);
+    const view = { ...votersEvent(configuration, isSettled), needed, total, waitsFor };
+    return missing.length === 0 ? view : { ...view, missing };
   }
 
   /** See `ClusterNode.changeVoters`. */

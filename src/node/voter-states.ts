@@ -38,18 +38,6 @@ export function voterStates({ election, membership, runtime }: NodeDriver): read
   });
 }
 
-const STATES: Readonly<Record<VoterStatus['state'], string>> = {
-  answers: 'answers',
-  starting: 'has just started, and does not vote yet',
-  silent: 'is a member, but does not answer as a voter',
-  failed: 'has failed',
-  left: 'has left',
-  'never-seen': 'was never seen',
-};
-
-export const voterInWords = ({
-  name,
-  state,
-  cause,
-}: Pick<VoterStatus, 'name' | 'state' | 'cause'>): string =>
-  `the voter ${name} ${STATES[state]}${cause === null ? '' : `: ${cause}`}`;
+/** The voters that are no running members. Unlike a silent one, these do not come and go. */
+export const missingVoters = (driver: NodeDriver): readonly VoterStatus[] =>
+  voterStates(driver).filter(({ state }) => ['failed', 'left', 'never-seen'].includes(state));

@@ -1,6 +1,7 @@
 import { withoutEffect } from '../deprecated/options.ts';
 import { duration } from '../common/words.ts';
 import type { WordedWarning } from '../common/warning-code.ts';
+import { type VoterFacts, adviceOnVoter, voterInWords } from './voter-text.ts';
 
 type Details = Readonly<Record<string, string | number | boolean>>;
 
@@ -37,6 +38,10 @@ const SENTENCES: Readonly<Record<WordedWarning, (details: Details) => string>> =
         ? 'name them with `voters` on every node, or create the cluster with `bellwether init`'
         : `its state directory has only files for another name or cluster: ${othersFiles}`
     }`,
+  'voter-missing': ({ voter, state, cause }) => {
+    const facts = { name: voter, state, cause: cause === '' ? null : cause } as VoterFacts;
+    return `${voterInWords(facts)}; ${adviceOnVoter(facts)}`;
+  },
   'foreign-voters': ({ member, address }) =>
     `${member} at ${address} belongs to another cluster of the same name, with voters and leaders of its own; stop the nodes of one of the two clusters, or give each its own cluster name`,
   'config-mismatch': ({ peer, leaseMs, ourLeaseMs, driftPpm, ourDriftPpm, voters }) => {

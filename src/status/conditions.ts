@@ -1,20 +1,26 @@
-import { type VoterStatus, voterInWords } from '../node/voter-states.ts';
-import type { ClusterStatus, CurrentWarning } from './cluster-status.ts';
+import { votersByMachine } from '../common/machines.ts';
+import type { VoterStatus } from '../node/voter-states.ts';
+import { adviceOnVoter, voterInWords } from '../node/voter-text.ts';
+import { warningInWords } from '../node/warning-text.ts';
+import type { ClusterStatus, CurrentWarning, MemberStatus } from './cluster-status.ts';
 
 type Facts = Pick<ClusterStatus, 'members' | 'voters' | 'quorum' | 'schedules' | 'isComplete'>;
 
-const condition = (code: string, message: string, advice: string): CurrentWarning => ({
+const condition = (code: string, message: string, advice: string | null): CurrentWarning => ({
   code,
   message,
   advice,
   at: null,
 });
 
+const isRunning = ({ state }: MemberStatus): boolean => state === 'alive' || state === 'suspect';
+
 /** What is wrong with the cluster now. Any node can tell, also one that has just joined. */
 export function conditionsOf(facts: Facts): CurrentWarning[] {
   return [
     ...ofQuorum(facts),
-    ...facts.voters.flatMap((voter) => ofVoter(voter, facts)),
+    ...facts.voters.flatMap(ofVoter),
+    ...ofMachines(facts),
     ...ofVersions(facts),
     ...ofSchedules(facts),
   ];
@@ -41,7 +47,7 @@ function* ofQuorum({ quorum, isComplete }: Facts): Iterable<CurrentWarning> {
     );
 }
 
-function ofVoter(voter: VoterStatus, { quorum }: Facts): CurrentWarning[] {
+function ofVoter(voter: VoterStatus): CurrentWarning[] {
   if (!voter.canWrite) {
     const message = `the voter ${voter.name} cannot write to its state directory`;
     return [condition('not-kept', message, 'its disk is full, read-only or stalled: repair it')];
@@ -50,14 +56,29 @@ function ofVoter(voter: VoterStatus, { quorum }: Facts): CurrentWarning[] {
   const advice =
     voter.state === 'silent'
       ? 'check that it has the same preset and times as this node, and look at the network'
-      : voter.cause !== null && quorum!.reachable < quorum!.needed
-        ? 'stop all nodes, correct the list of voters or the names, and start them again'
-        : `start a node with that name, or run \`bellwether voters replace ${voter.name} NEW\``;
+      : adviceOnVoter(voter);
   return [condition('voter-missing', voterInWords(voter), advice)];
 }
 
+function* ofMachines({ members, voters, quorum }: Facts): Iterable<CurrentWarning> {
+  const machines = new Map(members.map(({ name, machine }) => [name, machine]));
+  const [crowd = []] = votersByMachine(
+    voters.map(({ name }) => name),
+    machines,
+  );
+  const crowded = machines.get(crowd[0] ?? '');
+  if (quorum === null || crowded === undefined || crowd.length < quorum.needed) return;
+  if (members.filter(isRunning).every(({ machine }) => machine === crowded)) return;
+  const code = 'votes-on-one-machine';
+  yield condition(
+    code,
+    warningInWords(code, { voters: crowd.join(', '), total: quorum.total }),
+    null,
+  );
+}
+
 function* ofVersions({ members }: Facts): Iterable<CurrentWarning> {
-  const running = members.filter(({ state }) => state === 'alive' || state === 'suspect');
+  const running = members.filter(isRunning);
   const versions = new Set(running.map(({ version }) => version ?? '0.2'));
   if (versions.size > 1)
     yield condition(

@@ -24,6 +24,8 @@ const CHECKED: readonly string[] = [
   'no-quorum',
   'no-voters',
   'not-kept',
+  'voter-missing',
+  'votes-on-one-machine',
 ] satisfies WordedWarning[];
 
 const SLOWER = 'choose a slower preset on all nodes';

@@ -1,0 +1,28 @@
+/** How a voter stands, in words. Each key is a `state` of `VoterStatus`. */
+const STATES = {
+  answers: 'answers',
+  starting: 'has just started, and does not vote yet',
+  silent: 'is a member, but does not answer as a voter',
+  failed: 'has failed',
+  left: 'has left',
+  'never-seen': 'was never seen',
+} as const;
+
+export interface VoterFacts {
+  readonly name: string;
+  readonly state: keyof typeof STATES;
+  readonly cause: string | null;
+}
+
+export const voterInWords = ({ name, state, cause }: VoterFacts): string =>
+  `the voter ${name} ${STATES[state]}${cause === null ? '' : `: ${cause}`}`;
+
+/** What to do about a voter that has failed, has left or was never seen. */
+export const adviceOnVoter = ({ name, cause }: VoterFacts): string =>
+  cause === null
+    ? `start a node with that name, or run \`bellwether voters replace ${quoted(name)} NEW\``
+    : 'correct the name of that node, or stop all nodes and correct their list of voters';
+
+/** As one word for a shell. */
+export const quoted = (word: string): string =>
+  /^[\w./:@%+=,-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
