@@ -195,6 +195,7 @@ export class Election {
       states += this.#readOwnMail(now);
       this.#lists.checkSettled();
       if (this.quorum.check(now)) candidacies.setQuorum(this.quorum.isHeld && !this.#isRetired);
+      if (this.quorum.isHeld) this.#durable.markUsed();
       candidacies.judge(now);
       nextUs = Math.min(
         this.#lists.advance(now),

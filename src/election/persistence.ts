@@ -22,7 +22,7 @@ export interface StateFields {
   readonly hasEvicted?: boolean;
   /** This node had no vote for a while, so it may have missed deletions (record.D9). */
   readonly isOutsider?: boolean;
-  /** No election was ever held here, so nothing can have been lost (record.D7). Missing: false. */
+  /** This node has never voted, and never reached a quorum (record.D7). Missing: false. */
   readonly isUnused?: boolean;
 }
 

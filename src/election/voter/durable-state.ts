@@ -103,6 +103,12 @@ export class DurableState {
     return this.probe();
   }
 
+  /** From now on this directory has a past. @returns Whether that is stored. */
+  markUsed(): boolean {
+    if (this.#wanted.isUnused === true) this.set({ isUnused: false });
+    return this.#stored.isUnused !== true;
+  }
+
   /** Null removes the record. */
   setRecord(name: string, record: SavedRecord | null): void {
     if (!this.#options.config.isDurable) return;

@@ -310,9 +310,8 @@ export class Voter {
       return this.#refuse(session, state);
     }
     if (term === 0) return;
-    const { durable, records } = this.#options;
+    const { records } = this.#options;
     this.#highest = Math.max(this.#highest, term);
-    if (durable.wanted.isUnused === true) durable.set({ isUnused: false });
     // Only the holder saves, and only under its own term (record.D1).
     if (state.record?.term === term && !records.save(name, state.record, now))
       this.#refuse(session, state);
@@ -343,6 +342,7 @@ export class Voter {
     const { durable } = this.#options;
     if (!this.#admits(term)) return false; // voter.V7
     durable.reserveAbove(term);
+    if (!durable.markUsed()) return false; // record.D7
     if (!durable.covers(term)) return false; // restart.R4
     if (ballot.name !== VOTERS || ballot.hold?.term === term) return true;
     // A node that may change the voters needs a majority that can write the next list (config.P8).
