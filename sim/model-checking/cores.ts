@@ -304,6 +304,7 @@ export class Cores {
       drainTimeoutUs: LEASE_US,
       previousLeaseUs: 0,
       packetBudget: 1_400,
+      piggybackUs: 0, // the next tick would be far too late
       isDurable: this.#options.isDurable,
       persistent: this.#options.isDurable ? persistent : null,
       shutdown: null,
@@ -315,9 +316,9 @@ export class Cores {
 function advance(process: Process): void {
   const { election, boot } = process;
   election.advance(nowOf(boot));
-  while (process.isWriting) {
+  while (process.isWriting || election.nextDeadlineUs === -Infinity) {
+    if (process.isWriting) election.persisted(null, nowOf(boot));
     process.isWriting = false;
-    election.persisted(null, nowOf(boot));
     election.advance(nowOf(boot));
   }
 }

@@ -24,6 +24,8 @@ const RESET = new Map<string, unknown>([
   ['roundTripUs', 1_000],
   ['probeUs', Infinity],
 ]);
+/** Writes take no time here, so their numbers make no difference between two steps. */
+const isTicket = (name: string): boolean => name === 'ticket' || name.endsWith('Ticket');
 /**
  * A ballot compares this session with those that bid now. If nothing else refers to it, it has
  * ended and can be forgotten.
@@ -107,6 +109,7 @@ export function capture(root: object): StateSnapshot {
       for (const name of fields) {
         const value = state[name];
         if (RESET.has(name)) note(RESET.get(name));
+        else if (isTicket(name)) note(value === null ? null : 0);
         else note(name === WEAK && !places.has(value) ? null : value);
       }
     }

@@ -25,6 +25,8 @@ export interface ElectionConfig {
   readonly previousLeaseUs: number;
   /** The largest datagram. Bytes. */
   readonly packetBudget: number;
+  /** How long a node's answer may wait for states to travel with (link.K12). Default: 5 ms. */
+  readonly piggybackUs?: number;
   /** Tests lower this. Default: `NAMES_MAX`. */
   readonly namesMax?: number;
   /** This node has a state directory. Only then can it vote under a changed list (config.P8). */

@@ -41,6 +41,8 @@ interface Numbered {
 
 interface Options<State> {
   readonly renewUs: number;
+  /** Default: `DELAY_US`. */
+  readonly piggybackUs?: number | undefined;
   /** The largest datagram, without what `send` adds to it. Bytes. */
   readonly budget: () => number;
   readonly stateOf: (name: string, now: Now) => State;
@@ -109,7 +111,8 @@ export class Link<State> {
   oweAnswerSoon(now: Now): void {
     this.#unanswered += 1;
     if (this.#unanswered >= DELAYED_MAX) return this.oweAnswer();
-    const delayUs = Math.min(DELAY_US, this.#options.renewUs / 16);
+    const { renewUs, piggybackUs = DELAY_US } = this.#options;
+    const delayUs = Math.min(piggybackUs, renewUs / 16);
     this.#answerUs = Math.min(this.#answerUs, now.elapsedUs + delayUs);
   }
 

@@ -162,6 +162,7 @@ export class Session {
     this.#untilUs = now.leaderUs + reliedOnUs(config);
     this.#link = new Link<NodeState>({
       renewUs: config.renewUs,
+      piggybackUs: config.piggybackUs,
       budget: () => config.packetBudget,
       stateOf,
       sizeOf: (state) => nodeState.bytesOf(state) + 1,

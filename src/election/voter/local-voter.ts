@@ -5,7 +5,7 @@ import type { ElectionChange, Warn } from '../host.ts';
 import { ABILITIES, type Body, type Instance, type Received, Trouble } from '../messages.ts';
 import type { ShutdownState } from '../persistence.ts';
 import type { Post } from '../post.ts';
-import { type Configuration, isForced } from '../reconfiguration/configuration.ts';
+import { type Configuration, isForced, VOTERS_MAX } from '../reconfiguration/configuration.ts';
 import type { ElectionConfig } from '../settings.ts';
 import { Copier } from './copier.ts';
 import type { DurableState } from './durable-state.ts';
@@ -41,6 +41,8 @@ export class LocalVoter {
   readonly #repair: Repair;
   /** Voters whose start is confirmed as soon as it is stored → their addresses. */
   readonly #registering = new Map<string, Address>();
+  /** Questions that came before their list was stored here. They are answered again when it is. */
+  readonly #early = new Map<string, { from: Address; question: Received<'recall'> }>();
   /** Voters whose last answer to a question for records was that of release 0.2. */
   readonly #old = new Set<string>();
   /** The write with this process's generation. */
@@ -247,7 +249,11 @@ export class LocalVoter {
     const { remembers } = this.#recovery;
     const isUpToDate = question.of === self.boot && question.since >= this.#records.droppedUpTo;
     const since = isUpToDate ? question.since : 0;
-    if (question.digest === post.digest) this.#repair.asked(question, since, now);
+    const isSameList = question.digest === post.digest;
+    if (isSameList) this.#repair.asked(question, since, now);
+    const isEarly = !isSameList || durable.stored.configuration !== this.#configuration;
+    if (isEarly && this.#early.size < VOTERS_MAX)
+      this.#early.set(question.from, { from, question });
     // The asker relies on this voter never going back to an earlier list (config.P7).
     const { epoch, term: listTerm, version } = durable.stored.configuration;
     const { doubtUpTo = 0, hasEvicted = false, isUnused = false } = durable.wanted;
@@ -303,6 +309,14 @@ export class LocalVoter {
       this.#registering.clear();
     }
     if (this.isServing(now)) this.#voter.retryCommits(now);
+    if (change.fields.configuration === this.#configuration) this.#answerEarly(now);
+  }
+
+  #answerEarly(now: Now): void {
+    const early = [...this.#early.values()];
+    this.#early.clear();
+    for (const { from, question } of early)
+      if (question.digest === this.#options.post.digest) this.recall(from, question, now);
   }
 
   /** Ends the sessions whose time is over. Call this before anything else. */
@@ -354,6 +368,7 @@ export class LocalVoter {
       recovery: this.#recovery,
       repair: this.#repair,
       registering: this.#registering,
+      early: this.#early,
       old: this.#old,
     };
   }
