@@ -131,7 +131,8 @@ sealed class Lease(Agent agent, string path, long term) : IAsyncDisposable
 
     async Task Keep(TimeSpan pause)
     {
-        for (await Task.Delay(pause); Held; await Task.Delay(pause)) pause = await Refresh();
+        await Task.Delay(pause);
+        while (Held) await Task.Delay(await Refresh());
     }
 
     /// <summary>Returns the time until the next refresh.</summary>
