@@ -141,10 +141,10 @@ export class AgentClient {
     )) as Answer;
   }
 
-  /** @returns Settles when the agent's process has ended. */
-  async ended(): Promise<void> {
+  /** @returns Settles when the agent's process has ended, or `signal` aborts. */
+  async ended(signal: AbortSignal): Promise<void> {
     await new Promise<void>((ended) => {
-      connect({ path: endpointOf(this.#at) })
+      connect({ path: endpointOf(this.#at), signal })
         .on('error', () => {})
         .once('close', () => ended());
     });

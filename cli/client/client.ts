@@ -169,8 +169,12 @@ export function leaveCommand(): Command {
     )
     .action(async (flags: ClientFlags) => {
       const agent = await AgentClient.find(flags);
-      const ended = agent.ended();
-      const answer = await agent.command('leave');
+      const refused = new AbortController();
+      const ended = agent.ended(refused.signal);
+      const answer = await agent.command('leave').catch((error: unknown) => {
+        refused.abort(); // the open connection would keep this process running
+        throw error;
+      });
       await ended;
       printAnswer(answer, flags, () => ['left']);
     });

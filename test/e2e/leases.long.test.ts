@@ -39,6 +39,7 @@ describe('the sockets of an agent', () => {
     const ask = askAt(path);
     expect((await ask('POST', '/v1/leases', { name: 'job', waitMs: 20_000 })).status).toBe(201);
     expect((await ask('POST', '/command', { command: 'leave' })).status).toBe(403);
+    expect((await run('leave', '--socket', path)).code).toBe(2);
     expect((await ask('GET', '/leader?election=job')).body['name']).toBe('n1');
     const port = `http://${String((await started.line('http'))['address'])}`;
     expect((await fetch(`${port}/v1/leases`, { method: 'POST' })).status).toBe(403);
