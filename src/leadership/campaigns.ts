@@ -6,6 +6,7 @@ import { BellwetherError } from '../common/errors.ts';
 import type { DeprecatedCampaignOptions } from '../deprecated/options.ts';
 import type { Loss, NodePort } from '../node/port.ts';
 import { type Tenure, createTenure } from './lease.ts';
+import { Pacer } from './pacer.ts';
 import { type Outcome, abortsWith, pause, untilElected } from './waiting.ts';
 
 export interface CampaignOptions extends DeprecatedCampaignOptions {
@@ -40,6 +41,7 @@ interface Campaign extends Outcome<Tenure> {
  * which lasts from the first bid to the end of the tenure.
  */
 export class Campaigns {
+  readonly pacer: Pacer;
   readonly #port: NodePort;
   readonly #campaigns = new Map<string, Campaign>();
   /** Set when the node closes. Later campaigns are rejected with this error. */
@@ -56,6 +58,7 @@ export class Campaigns {
 
   constructor(port: NodePort) {
     this.#port = port;
+    this.pacer = new Pacer(port);
   }
 
   /** The elections in which this node is a candidate or leads. */

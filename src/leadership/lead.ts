@@ -38,6 +38,27 @@ export async function lead(
   candidate: CandidateOptions,
   options: LeadOptions,
 ): Promise<void> {
+  const free = campaigns.reserve(name, candidate);
+  try {
+    const turn = campaigns.pacer.turn();
+    if (turn !== null) {
+      await turn;
+      if (port.closing.signal.aborted) return;
+    }
+    await leadReserved(port, campaigns, name, job, candidate, options);
+  } finally {
+    free();
+  }
+}
+
+function leadReserved(
+  port: NodePort,
+  campaigns: Campaigns,
+  name: string,
+  job: Job,
+  candidate: CandidateOptions,
+  options: LeadOptions,
+): Promise<void> {
   const renewMs = ms(port.settings.election.renewUs);
   const leaseMs = ms(port.settings.election.leaseUs);
   const policy = new StepDownPolicy(candidate, options, renewMs, () =>
@@ -101,6 +122,5 @@ export async function lead(
       candidacy.end();
     }
   };
-  const free = campaigns.reserve(name, candidate);
-  return runJob(port, job, options, campaign).finally(free);
+  return runJob(port, job, options, campaign);
 }

@@ -1,0 +1,40 @@
+import type { NodePort } from '../node/port.ts';
+import { onAbort } from './waiting.ts';
+
+/** So many calls begin in one turn of the event loop. They take about ten milliseconds. */
+const AT_ONCE = 128;
+
+/** Lets a burst of calls begin over many turns of the event loop, so that renewals come between. */
+export class Pacer {
+  readonly #port: Pick<NodePort, 'setTimer' | 'closing'>;
+  /** The calls that wait, in groups of `AT_ONCE`. */
+  readonly #groups: (() => void)[][] = [];
+  #begun = 0;
+
+  constructor(port: Pick<NodePort, 'setTimer' | 'closing'>) {
+    this.#port = port;
+    onAbort(port.closing.signal, () => {
+      for (const begin of this.#groups.splice(0).flat()) begin();
+    });
+  }
+
+  /** @returns Null if the caller may begin now. Otherwise resolves in its turn, or at `close`. */
+  turn(): Promise<void> | null {
+    if (this.#port.closing.signal.aborted) return null;
+    if (this.#begun === 0) this.#port.setTimer(1, () => this.#next());
+    if (this.#begun < AT_ONCE) {
+      this.#begun += 1;
+      return null;
+    }
+    if ((this.#groups.at(-1)?.length ?? AT_ONCE) === AT_ONCE) this.#groups.push([]);
+    return new Promise((begin) => this.#groups.at(-1)!.push(begin));
+  }
+
+  #next(): void {
+    const group = this.#groups.shift();
+    this.#begun = group === undefined ? 0 : AT_ONCE;
+    if (group === undefined) return;
+    this.#port.setTimer(1, () => this.#next());
+    for (const begin of group) begin();
+  }
+}

@@ -1,0 +1,29 @@
+import { expect, it } from 'vitest';
+import { threeVoters } from '../support/machines.ts';
+import { settleMicrotasks, stateOf } from '../support/promises.ts';
+
+/** `isHealthy` is the first of the user's code that a call of `lead` runs. */
+function leadMany(node, count) {
+  const begun = new Set();
+  const calls = Array.from({ length: count }, (_, i) =>
+    node.lead(`job-${i}`, () => {}, { isHealthy: () => Boolean(begun.add(i)) }),
+  );
+  return { begun, all: Promise.all(calls) };
+}
+
+it('a burst of `lead` calls begins over many turns of the event loop, and all lead', async () => {
+  const { world, a } = await threeVoters();
+  const { begun } = leadMany(a, 600);
+  await settleMicrotasks();
+  expect(begun.size).toBe(128);
+  await expect(a.lead('job-599', () => {})).rejects.toMatchObject({ code: 'ERR_BUSY' });
+  await world.run(1_500);
+  expect(a.elections.filter(({ remainingMs }) => remainingMs !== null)).toHaveLength(600);
+});
+
+it('calls that still wait for their turn resolve when the node closes', async () => {
+  const { world, a } = await threeVoters();
+  const { begun, all } = leadMany(a, 600);
+  await Promise.all([a.close(), world.run(2_000)]);
+  expect([await stateOf(all), begun.size <= 128]).toEqual(['resolved', true]);
+});
