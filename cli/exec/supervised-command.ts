@@ -26,6 +26,11 @@ const BACKSTOP_AHEAD_MS = 10;
 /** If the guard sends nothing for this long after that, it is killed, too. */
 const GUARD_PATIENCE_MS = 1_000;
 
+/** @throws UsageError */
+export function refuseOnWindows(): void {
+  if (process.platform === 'win32') throw new UsageError([NOT_ON_WINDOWS]);
+}
+
 /** How a run of the command ended. */
 export interface Outcome extends Omit<Ending, 'by'> {
   readonly by: Ending['by'] | 'guard-lost';
@@ -61,7 +66,7 @@ export class GuardedCommand {
 
   /** @throws UsageError on Windows. */
   constructor(options: GuardOptions) {
-    if (process.platform === 'win32') throw new UsageError([NOT_ON_WINDOWS]);
+    refuseOnWindows();
     // In its own session, the guard does not get Ctrl-C from the terminal. Only exec gets it, and
     // ends the command in good order.
     this.#guard = spawn(process.execPath, [GUARD], {

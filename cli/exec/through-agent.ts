@@ -7,7 +7,7 @@ import { AgentLeases } from './agent-leases.ts';
 import { runOnAgentSchedule } from './agent-schedule.ts';
 import { NOT_FOUND, Program, codeOfSignal, programProblem, reporter } from './program.ts';
 import type { SchedulePlan } from './scheduled-command.ts';
-import { GuardedCommand } from './supervised-command.ts';
+import { GuardedCommand, refuseOnWindows } from './supervised-command.ts';
 
 const DRAIN_DEFAULT_MS = 10_000;
 const DAY_MS = 86_400_000;
@@ -46,6 +46,7 @@ export async function withAgent(
     ]);
   const drainText = flags.drainTimeoutMs ?? String(DRAIN_DEFAULT_MS);
   const drainMs = millisecondsOf('--drain-timeout-ms', drainText, DAY_MS);
+  refuseOnWindows(); // first, because it would not help to start an agent
   const opened = exitOnStopSignal(codeOfSignal);
   const report = reporter(flags.json);
   const write = (line: Line): void => void (isShown(line) && report(line));
