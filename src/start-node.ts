@@ -140,11 +140,17 @@ async function startOne(
     if (directory !== null) {
       // Only now is the port free, so the last process of this node has usually ended.
       const start = { founded: election.founded, wallMs: runtime.now().wallMs };
-      const { persistent, shutdown } = await directory.read(start, (stored) =>
-        checkedState(withGivenVoters(stored, election.founded, options.stateDir!), settings),
-      );
+      let hasOtherVoters = false;
+      const { persistent, shutdown } = await directory.read(start, (stored) => {
+        const state = withGivenVoters(stored, start.founded, options.stateDir!, directory.ownFiles);
+        hasOtherVoters = state !== stored;
+        return checkedState(state, settings);
+      });
+      if (hasOtherVoters)
+        logger.info({}, 'the state directory never knew a quorum, so the given voters count');
       election.persistent = persistent;
-      election.shutdown = shutdown;
+      // What was left under other voters must not spare this voter its wait.
+      election.shutdown = hasOtherVoters ? null : shutdown;
     }
     return address;
   });

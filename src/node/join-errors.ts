@@ -2,6 +2,7 @@ import { BellwetherError } from '../common/errors.ts';
 import type { PersistentState } from '../election/persistence.ts';
 import { type Configuration, describeFounding } from '../election/reconfiguration/configuration.ts';
 import type { MembershipChange } from '../membership/host.ts';
+import { quoted } from './voter-text.ts';
 
 type Refusal = Extract<MembershipChange, { readonly type: 'refused' | 'other-voters' }>;
 
@@ -24,9 +25,10 @@ export function joinError(name: string, refusal: Refusal): BellwetherError {
 
 /**
  * Returns what a node goes by when it starts with a state directory: its content, or the given
- * voters if the node that wrote it never belonged to a cluster.
+ * voters if the node that wrote it never belonged to a cluster, or only to one that never worked.
  *
  * @param founded The voters that this node was given; null if it was given none.
+ * @param files This node's files in the directory, for the advice.
  * @throws BellwetherError `ERR_VOTERS_DIFFER` if the directory belongs to a cluster with other first
  * voters. If the node went by the directory, it would silently ignore the given ones.
  */
@@ -34,6 +36,7 @@ export function withGivenVoters(
   persistent: PersistentState | null,
   founded: Configuration | null,
   directory: string,
+  files: readonly string[],
 ): PersistentState | null {
   if (persistent === null || founded === null) return persistent;
   const ours = describeFounding({ founded, persistent: null });
@@ -41,12 +44,57 @@ export function withGivenVoters(
     return { ...persistent, founding: ours, configuration: founded };
   const theirs = persistent.founding;
   if (theirs === '' || theirs === ours) return persistent;
+  if (founderOf(theirs) === null && isUntouched(persistent))
+    return asNew(persistent, ours, founded);
   const why =
     adviceForFounded(ours, theirs, `the state directory ${directory} says so`) ??
     `this node was given the voters ${ours}, but its state directory ${directory} belongs to a cluster that was created with the voters ${theirs}. ` +
-      `To stay in that cluster, start this node with ${theirs}, even if other nodes vote now. ` +
-      `To join another cluster, empty the directory. To begin a new one, stop all nodes and empty the state directory of each`;
+      `That cluster may have had leaders. To stay in it, start this node with ${theirs}, even if other nodes vote now${adviceForChange(persistent.configuration.voters, founded.voters)}. ` +
+      `To join another cluster, remove this node's state. To begin a new one, stop all nodes and remove the state of each, which loses their saved values. ` +
+      `Here: rm -f ${files.map(quoted).join(' ')}`;
   throw new BellwetherError('ERR_VOTERS_DIFFER', why, { ours, theirs, directory });
+}
+
+/** The node has never voted, met a quorum, or heard of a later list, which takes a quorum. */
+const isUntouched = ({ isUnused, records, configuration }: PersistentState): boolean =>
+  isUnused === true && records.size === 0 && configuration.epoch === 0 && configuration.term === 0;
+
+/**
+ * The state of an empty directory. Nothing else may carry over: with a bound for terms, the voter
+ * would claim to remember what its name has confirmed in the other cluster (restart.R3).
+ */
+const asNew = (
+  { leaseUs, records }: PersistentState,
+  founding: string,
+  configuration: Configuration,
+): PersistentState => ({
+  founding,
+  configuration,
+  isAdopted: false,
+  highest: 0,
+  leaseUs,
+  generation: 0,
+  starts: [],
+  doubtUpTo: 0,
+  hasEvicted: false,
+  isOutsider: false,
+  isUnused: true,
+  records,
+});
+
+/** The commands that turn the present voters into the wanted ones; '' if they are the same. */
+function adviceForChange(present: readonly string[], wanted: readonly string[]): string {
+  const extra = present.filter((name) => !wanted.includes(name)).map(quoted);
+  const missing = wanted.filter((name) => !present.includes(name)).map(quoted);
+  const changes =
+    extra.length === 1 && missing.length === 1
+      ? [`replace ${extra[0]} ${missing[0]}`]
+      : [
+          ...(missing.length > 0 ? [`add ${missing.join(' ')}`] : []),
+          ...(extra.length > 0 ? [`remove ${extra.join(' ')}`] : []),
+        ];
+  const commands = changes.map((change) => `\`bellwether voters ${change}\``);
+  return commands.length === 0 ? '' : `, and then run ${commands.join(' and ')}`;
 }
 
 function adviceForLists(ours: string, theirs: string, source: string): string {

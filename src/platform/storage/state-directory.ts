@@ -112,6 +112,12 @@ export class StateDirectory {
     this.peers = new PeerCache(disk, files, logger, (operation) => this.#enqueue(operation));
   }
 
+  /** The files that tie this node to its cluster. Other nodes may share the directory. */
+  get ownFiles(): readonly string[] {
+    const { marker, journal, shutdown, peers } = this.#files;
+    return [marker, journal, shutdown, peers];
+  }
+
   /**
    * Reads the state, and takes what the last process left when it closed. That file is deleted from
    * the disk before this resolves, so that it cannot be used twice.
