@@ -1,5 +1,6 @@
 import { ms } from '../common/clocks.ts';
 import { machinesOf, votersByMachine } from '../common/machines.ts';
+import { isVisitor } from '../common/visitors.ts';
 import { isActive } from '../membership/state/member-update.ts';
 import type { NodeDriver } from './driver.ts';
 
@@ -36,7 +37,7 @@ function quorumOnOneMachine({ election, members }: NodeDriver): readonly string[
   const machine = machines.get(crowd[0] ?? '');
   if (machine === undefined || crowd.length < election.needed) return null;
   const hasOthers = members.some(
-    ({ name, state }) => isActive(state) && machines.get(name) !== machine,
+    ({ name, state }) => isActive(state) && !isVisitor(name) && machines.get(name) !== machine,
   );
   return hasOthers ? crowd : null;
 }
