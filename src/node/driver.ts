@@ -171,10 +171,11 @@ export class NodeDriver {
 
   readonly #onTimer = (): void => {
     const { membership, election, partition } = this.#cores!;
+    const dueUs = this.#wakeAtUs; // reporting a lost lease sets the timer anew
     this.#enter(() => {
       const elapsedUs = this.runtime.elapsedUs();
       this.dispatch.overruns.turnedUs = elapsedUs;
-      this.#slowHost.record(elapsedUs - this.#wakeAtUs, elapsedUs, election, (voter) =>
+      this.#slowHost.record(elapsedUs - dueUs, elapsedUs, election, (voter) =>
         voter === this.settings.name ? 0 : membership.roundTripUs(voter),
       );
       if (election.nextDeadlineUs <= elapsedUs) election.advance(this.runtime.now());
