@@ -184,7 +184,7 @@ async function startOne(
   }
   if (node.isClosed) return node; // it was refused meanwhile, and the rest would never end
   remembered?.follow(node);
-  if (keys?.exposedFile != null)
+  if (keys !== null && keys.exposedFile !== null)
     node.driver.events.warn('key-file-exposed', { file: keys.exposedFile });
   if (keys !== null) keys.follow(node);
   else if (!isLoopback(settings.bind)) node.driver.events.warn('no-key', {});
