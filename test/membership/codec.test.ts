@@ -1,6 +1,7 @@
 import { fc, test as property } from '@fast-check/vitest';
 import { Packr, Unpackr } from 'msgpackr';
 import { describe, expect, it } from 'vitest';
+import { ownUpdateIn } from '../../src/membership/dissemination/sync-client.ts';
 import { LINE_MAX, Malformed } from '../../src/common/read-fields.ts';
 import { isPlain } from '../../src/transport/msgpack-guard.ts';
 import { decodeMembership, encodeMembership } from '../../src/membership/wire/codec.ts';
@@ -164,13 +165,11 @@ describe('sizes on the wire', () => {
     });
     const founding = { voters: 'v'.repeat(LINE_MAX), ageMs: 0xffff_ffff };
     const tokens = { token: 0xffff_ffff, offer: 0xffff_ffff };
-    const request = messages.syncRequest(name64, {
-      ...tokens,
-      self: own,
-      after: name64,
-      ...founding,
-    });
-    expect(packetBytes(request)).toBeLessThanOrEqual(1_100);
+    for (const after of ['', name64]) {
+      const self = ownUpdateIn(own, after);
+      const request = messages.syncRequest(name64, { ...tokens, self, after, ...founding });
+      expect(packetBytes(request)).toBeLessThanOrEqual(1_100);
+    }
   });
 
   property.prop([wireUpdate])('are computed exactly for an update', (c) => {

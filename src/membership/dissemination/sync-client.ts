@@ -1,6 +1,7 @@
 import type { Address } from '../../common/address.ts';
 import { NAME_MAX } from '../../common/read-fields.ts';
 import { isActive } from '../state/member-update.ts';
+import type { MemberUpdate } from '../state/member-update.ts';
 import type { Context, SeedOrigin } from '../context.ts';
 import { bucketCount } from './digest.ts';
 import { type FirstVoters, clusterOf } from '../lifecycle/first-voters.ts';
@@ -393,7 +394,7 @@ export class SyncClient {
       ...this.#ctx.header(seq),
       token,
       offer,
-      self: this.#ctx.own,
+      self: ownUpdateIn(this.#ctx.own, after),
       after,
       buckets,
       ...this.#firstVoters.founding,
@@ -401,3 +402,10 @@ export class SyncClient {
     };
   }
 }
+
+/**
+ * The longest request for a later page has no room for the machine. The receiver knows it from the
+ * first request, and keeps it if an update comes without a version.
+ */
+export const ownUpdateIn = (own: MemberUpdate, after: string): MemberUpdate =>
+  after === '' || own.machine === undefined ? own : { ...own, version: 0, machine: undefined };
