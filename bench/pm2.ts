@@ -106,10 +106,15 @@ function overlaps(): number {
   return turns.length - new Set(turns.map(({ pid }) => pid)).size;
 }
 
+// The daemons of pm2 would outlive this process, so Ctrl-C ends only the rounds.
+let isStopped = false;
+for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => (isStopped = true));
+
 try {
   for (const host of hosts) await host.start(WORKERS, NAMES);
   await calm();
   for (let round = 0; round < ROUNDS; round += 1) {
+    if (isStopped) break;
     await measure('reload', (host) => host.pm2('reload', 'worker'));
     await measure('kill', async (host, { pid }) => {
       // Every other time, the machine's vote dies together with the leader.

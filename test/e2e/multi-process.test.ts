@@ -74,6 +74,42 @@ describe.concurrent('nodes with multiProcess', { timeout: 60_000 }, () => {
     expect(await third.withLock('job', (lease) => lease.saved())).toBe('kept');
   });
 
+  it('can lead while a cluster from `init` grows, and after its first machine has gone', async () => {
+    const first = machine({ voters: undefined, machine: 'a' });
+    await initCluster({ name: 'a', stateDir: first.stateDir });
+    const onFirst = [await open(first.options), await open(first.options)];
+    const siblings: ClusterNode[] = [];
+    for (const name of ['b', 'c']) {
+      const seeds = [first.options.bind];
+      const { options } = machine({ name, machine: name, voters: undefined, seeds });
+      await open(options);
+      siblings.push(await open(options));
+    }
+    const grown = { voters: ['a', 'b', 'c'], settled: true };
+    await expect
+      .poll(() => siblings.map(({ voters }) => voters), PATIENCE)
+      .toMatchObject([grown, grown]);
+    await Promise.all(onFirst.map((node) => node.close()));
+    expect(await siblings[1]!.withLock('job', ({ held }) => held)).toBe(true);
+  });
+
+  it('take over the vote while the event loop is blocked, with maxBlockMs', async () => {
+    const { port, options } = machine({ maxBlockMs: 60_000 });
+    const service = new Started([JSON.stringify(options)], [], WORKERS);
+    const pids: number[] = [];
+    for (const name of ['a', `a~${port + 10}`]) {
+      service.say('fork');
+      pids.push(Number((await service.line('open', { name }))['pid']));
+    }
+    process.kill(pids[1]!, 'SIGUSR2');
+    await service.line('blocks');
+    process.kill(pids[0]!, 'SIGKILL');
+    const other = { name: 'b', bind: '127.0.0.1:0', voters: ['a'], leaseMs: 1_000 };
+    const node = await open({ ...other, seeds: [options.bind], multiProcess: false });
+    const locking = node.withLock('other', ({ held }) => held, { waitMs: 20_000 });
+    expect(await locking.finally(() => process.kill(pids[1]!, 'SIGKILL'))).toBe(true);
+  });
+
   it('warn if the port is free and the machine’s node cannot start', async () => {
     const { stateDir, options } = machine();
     const first = await open(options);

@@ -7,7 +7,7 @@ import { hasLostPort, isPortTaken } from '../network/free-port.ts';
 import { isHeldHere } from '../network/held-ports.ts';
 
 /** After a lost race for a port, a process skips up to this many, or all would meet at the next. */
-const SKIP_MAX = 8;
+const SCATTER = 8;
 
 /**
  * Starts the machine's node if its port is free, and otherwise a sibling.
@@ -34,7 +34,7 @@ export async function startOnFreePort<Node>(
       return await start(next);
     } catch (error) {
       if (!hasLostPort(error, next)) throw error;
-      untried.push(...untried.splice(0, randomInt(Math.min(SKIP_MAX, 2 ** lostRaces))));
+      untried.push(...untried.splice(0, randomInt(Math.min(SCATTER, 2 ** lostRaces))));
       lostRaces += 1;
     }
   }
