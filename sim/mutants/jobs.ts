@@ -68,10 +68,10 @@ const BUGS: readonly Omit<Mutant, 'workload'>[] = [
   },
   {
     id: 'item-by-position',
-    bug: "an item's election is named by its place in the list",
+    bug: "an item's election depends on its place in the list",
     file: 'src/jobs/item-bids.ts',
     find: 'electionOf(this.#name, item)',
-    replace: 'electionOf(this.#name, String([...this.#list].indexOf(item)))',
+    replace: 'electionOf(this.#name, [...this.#list].sort()[[...this.#list].indexOf(item)])',
   },
   {
     id: 'item-not-drained',
