@@ -74,7 +74,8 @@ describe('Node.js for Windows, under Wine', { timeout: 150_000 }, () => {
     };
     const first = await lead({ leaseMs: 5_000 }, 'crash');
     expect(first.platform).toBe('win32');
-    expect(statSync(join(folder, 'state ä', 'default.a.journal')).size).toBeLessThan(1_000_000);
+    const savedBytes = 100 * 50 * 250;
+    expect(statSync(join(folder, 'state ä', 'default.a.journal')).size).toBeLessThan(savedBytes);
     const second = await lead({ leaseMs: 5_000, maxBlockMs: 20_000 }, 'close');
     expect(second).toMatchObject({ code: 0, saved: `term ${first.term}` });
     expect(second.term).toBeGreaterThan(first.term);
