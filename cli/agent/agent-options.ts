@@ -125,7 +125,7 @@ export function addAgentOptions(
   command
     .option(
       '--http <HOST:PORT>',
-      'answer /members, /leader, /voters, /explain, /health and /metrics to everybody who can reach this address',
+      'answer /status, /members, /leader, /voters, /explain, /health and /metrics to everybody who can reach this address',
     )
     .option(
       '--name <NAME>',

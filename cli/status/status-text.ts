@@ -42,7 +42,7 @@ function memberLines({ members, voters, quorum }: ClusterStatus, listsAll: boole
     ['MEMBER', 'STATE', 'ADDRESS', 'VERSION', 'VOTE', 'LEADS', 'MACHINE'],
     ...voters
       .filter(({ state }) => state === 'never-seen')
-      .map(({ name }) => [name, 'never seen', '-', '-', 'missing', '0', '-']),
+      .map(({ name }) => [name, 'not seen', '-', '-', 'missing', '0', '-']),
     ...shown.map((member) => {
       const { name, state, address, version, leads, machine } = member;
       return [name, state, address, version ?? '0.2', voteOf(member), String(leads), machine];
@@ -84,7 +84,7 @@ function groupRowOf({ pattern, count, leaderless, leaders }: ElectionGroup): str
 }
 
 function scheduleLines({ schedules, totals }: ClusterStatus): string[] {
-  if (schedules.length === 0) return [];
+  if (totals.schedules === 0) return [];
   const rowOfSchedule = ({ name, cron, timeZone, running, last, next }: ClusterSchedule) => [
     name,
     cron === null ? '?' : `${cron} ${timeZone}`,

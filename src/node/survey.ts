@@ -93,14 +93,15 @@ export class Surveyor {
   /** A node that has just joined would otherwise report voters as silent that it has not asked. */
   async #untilVotersAreHeard(): Promise<void> {
     const driver = this.#driver;
-    const ageMs = ms(driver.runtime.elapsedUs() - this.#startedUs);
-    const leftMs = ms(driver.settings.election.leaseUs) - ageMs;
+    const { leaseUs, renewUs } = driver.settings.election;
+    const ageUs = (): number => driver.runtime.elapsedUs() - this.#startedUs;
+    const leftMs = ms(leaseUs - ageUs());
+    // The members come with the join, so a voter that is not among them gets less time.
+    const isAwaited = ({ state }: VoterStatus): boolean =>
+      state === 'silent' || (state === 'never-seen' && ageUs() < renewUs);
     const areHeard = (): boolean => {
       const voters = voterStates(driver);
-      return (
-        voters.length > 0 &&
-        voters.every(({ state }) => state !== 'silent' && state !== 'never-seen')
-      );
+      return voters.length > 0 && !voters.some(isAwaited);
     };
     if (leftMs > 0) await untilStep(driver, areHeard, leftMs);
   }

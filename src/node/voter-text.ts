@@ -5,7 +5,8 @@ const STATES = {
   silent: 'is a member, but does not answer as a voter',
   failed: 'has failed',
   left: 'has left',
-  'never-seen': 'was never seen',
+  // A node does not hear of members that failed before it joined.
+  'never-seen': 'was never seen by this node, so it is down or misnamed',
 } as const;
 
 export interface VoterFacts {
@@ -15,7 +16,7 @@ export interface VoterFacts {
 }
 
 export const voterInWords = ({ name, state, cause }: VoterFacts): string =>
-  `the voter ${name} ${STATES[state]}${cause === null ? '' : `: ${cause}`}`;
+  `the voter ${name} ${cause === null ? STATES[state] : `was never seen: ${cause}`}`;
 
 /** What to do about a voter that has failed, has left or was never seen. */
 export const adviceOnVoter = ({ name, cause }: VoterFacts): string =>

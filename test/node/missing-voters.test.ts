@@ -54,7 +54,7 @@ describe('a missing voter', () => {
     await world.run(500);
     const warnings = warningsOf(node);
     await world.run(30_000);
-    expect(warnings).toEqual([expect.stringMatching(/^the voter c was never seen; start/)]);
+    expect(warnings).toEqual([expect.stringMatching(/^the voter c was never seen by .*; start/)]);
     world.start('C', { voters });
     await world.run(30_000);
     const why = 'the voter c was never seen: a member is named C, and letter case counts';
