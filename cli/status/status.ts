@@ -25,7 +25,7 @@ export function statusCommand(): Command {
       joining(
         '--join <HOST[:PORT]>',
         'ask no agent, but join through this member; repeatable',
-      ).argParser((seed, earlier: readonly string[] = []) => [...earlier, seed]),
+      ).argParser((seed, earlier?: readonly string[]) => [...(earlier ?? []), seed]),
     )
     .addOption(joining('--discover', 'ask no agent, but join a cluster found by multicast DNS'))
     .addOption(

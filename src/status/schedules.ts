@@ -13,7 +13,7 @@ export function schedulesOf(
   const decoder = new TextDecoder();
   const found: { name: string; leader: string | null; value: Uint8Array }[] = [];
   for (const [name, { leader, record }] of survey.elections)
-    if (record?.value != null) found.push({ name, leader, value: record.value });
+    if (record !== null && record.value !== null) found.push({ name, leader, value: record.value });
   const listed = found
     .sort(byName)
     .slice(0, limit)

@@ -38,7 +38,7 @@ export function* surveyedParts(
       bids,
       leader: lead?.to.instance.name ?? '',
       term: lead?.term ?? 0,
-      record: record?.value != null && beginsWith(record.value, prefix) ? record : null,
+      record: record?.value && beginsWith(record.value, prefix) ? record : null,
     };
     const bytes = surveyedName.bytesOf(surveyed) + 1;
     if (names.length === PART_NAMES || (bytes > room && names.length > 0)) {
