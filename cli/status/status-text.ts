@@ -8,6 +8,8 @@ import type {
 import { rowsOf } from '../client/client.ts';
 
 const MEMBERS_MAX = 30;
+/** Release 0.2 tells no version, and passes on none of other members. */
+const NO_VERSION = '0.2?';
 /** How many leaders of a group are named. */
 const LEADERS_MAX = 6;
 
@@ -45,13 +47,13 @@ function memberLines({ members, voters, quorum }: ClusterStatus, listsAll: boole
       .map(({ name }) => [name, 'not seen', '-', '-', 'missing', '0', '-']),
     ...shown.map((member) => {
       const { name, state, address, version, leads, machine } = member;
-      return [name, state, address, version ?? '0.2', voteOf(member), String(leads), machine];
+      return [name, state, address, version ?? NO_VERSION, voteOf(member), String(leads), machine];
     }),
   ];
   const lines = [...rowsOf(sharesMachines ? rows : rows.map((row) => row.slice(0, -1)))];
   const hidden = new Map<string, number>();
   for (const { state, version } of ranked.slice(shown.length)) {
-    const kind = `${state} with ${version ?? '0.2'}`;
+    const kind = `${state} with ${version ?? NO_VERSION}`;
     hidden.set(kind, (hidden.get(kind) ?? 0) + 1);
   }
   const counts = [...hidden].map(([kind, count]) => `${count} ${kind}`);

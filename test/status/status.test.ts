@@ -106,7 +106,10 @@ describe('node.status()', () => {
   });
 
   it('sums up thousands of names, and misses none when datagrams are lost', async () => {
-    const { world, a, b, c } = await threeVoters();
+    // With one voter, no other list fills a gap.
+    const world = new TestMachines();
+    const [a, b, c] = voters.map((name) => world.start(name, { voters: ['a'] }).node);
+    await world.run(500);
     const items = Array.from({ length: 2_500 }, (_, i) => `d${i}`);
     for (const node of [a, b]) void node.distribute('devices', items, idle);
     void c.lead('worker', idle);
