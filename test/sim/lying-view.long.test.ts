@@ -1,4 +1,4 @@
-import { afterEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, describe, it, vi } from 'vitest';
 import { DIRECTED } from '../../sim/schedules/index.ts';
 import { ElectionWorld } from '../../sim/schedules/election/world.ts';
 import { MEMBERSHIP_SCHEDULES } from '../../sim/schedules/membership/membership.ts';
