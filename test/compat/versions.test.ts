@@ -78,7 +78,8 @@ describe('a membership message from a later release', () => {
   it('may have a longer header, and more fields in each update', () => {
     const fields = encodeMembership(ack);
     fields[2] = Uint8Array.of(...fields[2], 1, 2, 3);
-    for (const one of fields[3]) one.push('later', [1, [2]]);
+    // A later field follows all known ones, also the machine, which these updates leave out.
+    for (const one of fields[3]) one.push(0, 'later', [1, [2]]);
     expect(decodeMembership(fields)).toEqual(ack);
   });
 

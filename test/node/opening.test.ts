@@ -66,12 +66,23 @@ describe('a node with a state directory and a list of voters', () => {
   });
 
   it('does not start if the directory belongs to a cluster with another list', async () => {
-    await (await start(['a', 'b', 'x'])).close();
-    await expect(start(['a', 'b', 'c'])).rejects.toMatchObject({
+    const node = await start(['a', 'b']);
+    const seeds = [node.self.address];
+    const options = {
+      name: 'b',
+      bind: '127.0.0.1:0',
+      preset: 'loopback',
+      voters: ['a', 'b'],
+      seeds,
+    };
+    const other = await createNode(options);
+    await (await node.campaign('job')).release(); // a list that never had a quorum may be corrected
+    await Promise.all([node.close(), other.close()]);
+    await expect(start(['a', 'c'])).rejects.toMatchObject({
       code: 'ERR_VOTERS_DIFFER',
-      details: { ours: 'a,b,c', theirs: 'a,b,x' },
+      details: { ours: 'a,c', theirs: 'a,b' },
     });
-    await (await start(['x', 'b', 'a'])).close(); // the order does not matter
+    await (await start(['b', 'a'])).close(); // the order does not matter
     await (await start()).close();
   });
 

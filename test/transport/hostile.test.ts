@@ -47,6 +47,7 @@ it('conformance 25, hostile input: malformed datagrams do not affect a node', as
     'Strangers.#asked[].waiting': STRANGER_MESSAGES_MAX,
     'Link.#flights': 64, // datagrams that are not answered yet
     'Dispatch.#misconfigured': 6, // one for each kind of warning
+    'RecentWarnings.#latest': 6, // the same
   }; // the traffic of members may need this much meanwhile
   expect(Object.keys(kept).length).toBeGreaterThan(60);
   const grown = (): unknown[] =>

@@ -45,20 +45,22 @@ const nameOrNone = fc.oneof(fc.constant(''), name);
 const names = fc.array(name, { maxLength: 7 });
 const savedRecord = fc.record({
   term,
-  version: u32,
+  version: u48,
   value: fc.option(fc.uint8Array({ maxLength: 256 })),
+  isDoubtful: fc.boolean(),
 });
-const session = { id: u48, number: u32, received: u32, before: u32, clockMs: u32 };
+const session = { id: u48, number: u48, received: u48, before: u32, clockMs: u32 };
 const nodeState = fc.record({
   name,
   role: fc.constantFrom('none' as const, 'watch' as const, 'bid' as const, 'lead' as const),
-  done: u32,
+  done: u48,
   order: u32,
-  grant: u32,
+  grant: u48,
   term,
   priority,
   successor: nameOrNone,
   record: fc.option(savedRecord),
+  sinceMs: u48,
 });
 const voterState = fc.record({
   name,
@@ -73,23 +75,28 @@ const voterState = fc.record({
   outranked: fc.boolean(),
   nextPriority: priority,
   record: fc.option(savedRecord),
+  doubtUpTo: term,
+  isRefused: fc.boolean(),
 });
 const voterList = { epoch: u48, term, version: u32, voters: names };
 /** The fields of each type of message. */
 const said: {
   readonly [T in ElectionBody['type']]: fc.Arbitrary<Omit<Body<T>, 'type'>>;
 } = {
-  hello: fc.record({ nonce: u48, former: u32 }),
-  offer: fc.record({ nonce: u48, id: u48, generation: u48 }),
+  hello: fc.record({ nonce: u48, former: u32, abilities: u32 }),
+  offer: fc.record({ nonce: u48, id: u48, generation: u48, abilities: u32 }),
   packet: fc.record({ ...session, states: fc.array(nodeState, { maxLength: 4 }) }),
   answer: fc.record({
     ...session,
     generations: fc.array(u48, { maxLength: 7 }),
     states: fc.array(voterState, { maxLength: 4 }),
+    wallMs: u48,
+    changes: u48,
+    troubles: u32,
   }),
   gone: fc.record({ id: u48 }),
   bye: fc.record({ id: u48, drainMs: duration }),
-  wait: fc.record({ forMs: duration }),
+  wait: fc.record({ forMs: duration, troubles: u32 }),
   voters: fc.record({
     ...voterList,
     cluster: u32,
@@ -99,7 +106,7 @@ const said: {
   }),
   register: fc.record({ generation: u48 }),
   registered: fc.record({ generation: u48 }),
-  recall: fc.record({ nonce: u48, after: nameOrNone }),
+  recall: fc.record({ nonce: u48, after: nameOrNone, since: u48, of: u32 }),
   recalled: fc.record({
     nonce: u48,
     after: nameOrNone,
@@ -111,6 +118,23 @@ const said: {
     generations: fc.array(fc.record({ voter: name, generation: u48 }), { maxLength: 7 }),
     records: fc.array(fc.record({ name, record: savedRecord }), { maxLength: 4 }),
     isLast: fc.boolean(),
+    since: u48,
+    changes: u48,
+    doubtUpTo: term,
+    hasEvicted: fc.boolean(),
+    isUnused: fc.boolean(),
+    abilities: u32,
+  }),
+  survey: fc.record({ nonce: u48, after: nameOrNone, prefix: fc.uint8Array({ maxLength: 256 }) }),
+  surveyed: fc.record({
+    nonce: u48,
+    after: nameOrNone,
+    names: fc.array(
+      fc.record({ name, bids: u32, leader: nameOrNone, term, record: fc.option(savedRecord) }),
+      { maxLength: 4 },
+    ),
+    isLast: fc.boolean(),
+    endsBatch: fc.boolean(),
   }),
 };
 const electionMessage: fc.Arbitrary<ElectionMessage> = fc.oneof(
@@ -145,6 +169,7 @@ const bid: ElectionMessage = {
       priority: 0,
       successor: '',
       record: null,
+      sinceMs: 0,
     },
   ],
 };
