@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Command } from 'commander';
+import { IDLE_TAG } from '../../src/common/reserved-tags.ts';
 import type { VotersEvent } from '../../src/node/events.ts';
 import type { Health } from '../../src/node/status.ts';
 import type { VotersChanged, VotersView } from '../../src/node/voter-admin.ts';
@@ -262,7 +263,9 @@ const isLeader = (body: unknown): boolean =>
 
 function table(members: readonly MemberLine[]): readonly string[] {
   const rowOf = ({ name, state, address, tags }: MemberLine): string[] => {
-    const pairs = Object.entries(tags).map(([k, v]) => `${k}=${v}`);
+    // Every agent has this tag, and it is meant only for `exec`.
+    const shown = Object.entries(tags).filter(([key]) => key !== IDLE_TAG);
+    const pairs = shown.map(([key, value]) => `${key}=${value}`);
     return [name, state, address, pairs.join(' ')];
   };
   return rowsOf([['NAME', 'STATE', 'ADDRESS', 'TAGS'], ...members.map(rowOf)]);
