@@ -452,7 +452,8 @@ describe('`health`', () => {
     });
     const n2 = agent('n2', '--voters', 'n1,n2,n3', '--join', await addressOf(n1));
     await Promise.any([n1.line('elected'), n2.line('elected')]);
-    await expect.poll(health).toEqual({ code: 0, stdout: 'ready\n', stderr: '' });
+    const ready = expect.stringMatching(/^ready\n[^\n]*n3[^\n]*\n$/); // n3 has not started
+    await expect.poll(health).toEqual({ code: 0, stdout: ready, stderr: '' });
   });
 });
 
