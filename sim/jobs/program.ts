@@ -153,8 +153,12 @@ export class Program {
       await this.#sleep(this.#draw() % (4 * this.#leaseUs));
       const isImpatient = !world.isCalm && chance(this.#draw(), 300_000);
       const options = isImpatient ? { waitMs: (this.#draw() % this.#leaseUs) / 1_000 } : {};
-      const fn = (lease: Pick<Run, 'name' | 'signal'>): Promise<boolean> =>
-        this.#work(LOCK, lease, () => this.#sleep(this.#draw() % (this.#leaseUs / 2)));
+      const fn = (lease: Pick<Run, 'name' | 'signal'>): Promise<boolean> => {
+        // Only a function that outlasts a failover can be overtaken.
+        const isLong = !world.isCalm && chance(this.#draw(), 300_000);
+        const forUs = this.#draw() % ((isLong ? 8 : 0.5) * this.#leaseUs);
+        return this.#work(LOCK, lease, () => this.#sleep(forUs));
+      };
       try {
         const wasOvertaken = await this.#node.withLock(LOCK, fn, options);
         this.#checks.noteTurn(this.#machine, wasOvertaken, world);
