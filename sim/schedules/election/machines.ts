@@ -17,9 +17,9 @@ const DURABLE = { isDurable: true };
 const troubled = (world: ElectionWorld, node: string, trouble: number): string =>
   world.election(node).quorum.troubled(trouble, world.now(node)).join();
 
-/** Passes `job` from x to y and back, this many times in all. */
+/** Passes `job` from x to y and back, this many times in all, or until nobody leads. */
 function takeTurns(world: ElectionWorld, turns: number): void {
-  for (let i = 0; i < turns; i += 1) {
+  for (let i = 0; i < turns && world.leaders().length > 0; i += 1) {
     const { leader } = world;
     world.resign(leader).endJob(leader).campaign(leader).run(10);
   }
@@ -136,7 +136,9 @@ export const MACHINE_SCHEDULES: readonly Directed[] = [
       const world = new ElectionWorld([...abc, 'd'], DURABLE).start(...abc, 'd', 'x', 'y');
       const election = world.run(3_000).election('a');
       election.changeVoters({ remove: ['d'] }, world.now('a'));
-      while (election.configuration.voters.length > 3) world.run(1);
+      const hasD = (): boolean => election.configuration.voters.length > 3;
+      for (let ms = 0; ms < 5_000 && hasD(); ms += 1) world.run(1);
+      if (hasD()) return 'd is not removed';
       election.change.abandon(); // so the list before still names d
       world.run(500).drop(between('xa'), ({ message }) => message.type === 'recalled');
       world.campaign('x').run(1_500).kill('b', 'c', 'x').disks.delete('b');
@@ -209,7 +211,7 @@ export const MACHINE_SCHEDULES: readonly Directed[] = [
         world.run(20);
       }
       let turns = '';
-      for (let i = 0; i < 10; i += 1) {
+      for (let i = 0; i < 10 && world.leaders().length > 0; i += 1) {
         const { leader } = world;
         turns += leader;
         world.resign(leader).endJob(leader).election(leader).campaign('job', 0, '', 'age');
