@@ -249,11 +249,13 @@ export const MACHINE_SCHEDULES: readonly Directed[] = [
       const world = worldWithoutLeader('xy').campaign('x').run(100).campaign('y').run(100);
       for (const { election } of world.processes.values()) {
         const { voter, sessions } = election.snapshot();
-        const own = [...sessions.snapshot().sessions.values()].map((one) => one.snapshot().link!);
+        const own = [...sessions.snapshot().sessions.values()].map((one) => one.snapshot().link);
         const served = [...voter.snapshot().voter.snapshot().sessions.values()];
         for (const session of served) session.grants = 2 ** 32 - 2;
-        for (const link of [...own, ...served.map((session) => session.link)])
+        for (const link of [...own, ...served.map((session) => session.link)]) {
+          if (link === null) return 'a session has not begun';
           link.restore({ ...link.snapshot(), number: 2 ** 32 - 2 });
+        }
       }
       takeTurns(world.run(2_000), 6);
       return world.terms.length === 7 ? null : `${world.terms.length} leaders instead of 7`;
