@@ -193,9 +193,11 @@ export const MACHINE_SCHEDULES: readonly Directed[] = [
       const election = world.election('a');
       for (let i = 0; i < 3_000; i += 1) election.campaign(`n${i}`, 0, '');
       const won = (): number => world.changes('a').filter(({ type }) => type === 'elected').length;
-      world.run(1);
-      if (won() > 1_000) return `one step has won ${won()} names`;
-      world.run(100);
+      for (let step = 0; step <= 100; step += 1) {
+        const before = won();
+        world.run(1);
+        if (won() - before > 1_000) return `one step has won ${won() - before} names`;
+      }
       return won() === 3_000 ? null : `only ${won()} names are won`;
     },
   },
