@@ -19,7 +19,7 @@ const FILE_MAX_BYTES = 64;
 export const pipeDirectory = (): string =>
   join(process.env['LOCALAPPDATA'] ?? join(homedir(), 'AppData', 'Local'), 'bellwether');
 
-/** What to connect to, for the path of a socket. */
+/** On Windows, the path of a socket stands for a named pipe. */
 export const endpointOf = (path: string): string =>
   HAS_PIPES && !PIPE.test(path) ? (pipeIn(path) ?? path) : path;
 
