@@ -88,7 +88,10 @@ const nodes = Object.entries(CLUSTERS).flatMap(([cluster, kinds], i) =>
     return new HostNode(host, kinds[h]!, { ...common, seeds, ...voters }, tenures, log);
   }),
 );
-/** How often `exec` ended because its guard got no processor for 1 s (docs/command-line.md). */
+/**
+ * How often `exec` ended because its guard got no processor for 1 s
+ * (docs/reference/command-line.md).
+ */
 let slowGuards = 0;
 for (const node of nodes) {
   node.onHang = report;

@@ -5,8 +5,9 @@ import { PRESETS, type Preset, type PresetName } from '../src/options/presets.ts
 /**
  * Measures what each preset trades: the time until a death is known, false failures, and bytes.
  * Also measures the same with half and twice its probe period and tolerance. Simulates 32 nodes on
- * a network for which the preset is meant, with many seeds. Prints the tables of docs/tuning.md and
- * docs/benchmarks.md. `npm run bench:presets [-- SEEDS [SEEDS_OF_ALTERNATIVES]]`.
+ * a network for which the preset is meant, with many seeds. Prints the tables of
+ * docs/guides/tuning.md and docs/benchmarks.md. `npm run bench:presets [-- SEEDS
+ * [SEEDS_OF_ALTERNATIVES]]`.
  */
 const [SEEDS, FEWER] = [Number(process.argv[2] ?? 25), Number(process.argv[3] ?? 20)];
 const N = 32;

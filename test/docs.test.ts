@@ -12,7 +12,7 @@ const PAGES = [
   'CONTRIBUTING.md',
   'SECURITY.md',
   'CHANGELOG.md',
-  ...readdirSync(join(ROOT, 'docs'))
+  ...readdirSync(join(ROOT, 'docs'), { recursive: true, encoding: 'utf8' })
     .filter((name) => name.endsWith('.md'))
     .map((name) => `docs/${name}`),
 ];
@@ -51,7 +51,7 @@ describe('the documents', () => {
       /\b(?:member|merge|session|link|voter|candidate|leader|record|restart|config|part|safety|election|live|resource)\.[A-Z][0-9]+\b/g;
     const defined = [
       ...PAGES.flatMap((page) => [...read(page).matchAll(/^- `([a-z]+\.[A-Z][0-9]+)` /gm)]),
-      ...read('docs/invariants.md').matchAll(/^\| `([a-z]+\.[A-Z][0-9]+)`/gm),
+      ...read('docs/internals/invariants.md').matchAll(/^\| `([a-z]+\.[A-Z][0-9]+)`/gm),
     ].map(([, id]) => id!);
     expect(
       defined.filter((id, i) => defined.indexOf(id) !== i),
@@ -79,7 +79,7 @@ describe('the documents', () => {
   ])('explain every name of %s %s', (file, type) => {
     const names = union(file, type);
     expect(names.length).toBeGreaterThan(2);
-    const page = read('docs/troubleshooting.md');
+    const page = read('docs/guides/troubleshooting.md');
     expect(names.filter((name) => !page.includes(`\n| \`${name}\` |`))).toEqual([]);
   });
 
@@ -105,7 +105,7 @@ describe('the documents', () => {
       exports: Object.keys(library).filter((name) => name !== 'createNode'),
     };
     for (const list of Object.values(names)) expect(list.length).toBeGreaterThan(2);
-    const page = read('docs/library.md');
+    const page = read('docs/reference/library.md');
     expect(
       Object.values(names).flatMap((list) =>
         list.filter((name) => !new RegExp(`\`${name}[\`(]`).test(page)),
@@ -114,14 +114,14 @@ describe('the documents', () => {
   });
 
   it('list the same invariants as `sim explain`', () => {
-    const tables = [...read('docs/invariants.md').matchAll(/^\| `([a-z]+\.[A-Z][0-9]+)`/gm)].map(
-      ([, id]) => id!,
-    );
+    const tables = [
+      ...read('docs/internals/invariants.md').matchAll(/^\| `([a-z]+\.[A-Z][0-9]+)`/gm),
+    ].map(([, id]) => id!);
     expect(tables.sort()).toEqual(Object.keys({ ...INVARIANTS, ...JUDGED_AFTER }).sort());
   });
 
   it('list every limit', () => {
-    const limits = read('docs/limits.md');
+    const limits = read('docs/reference/limits.md');
     const constants = code
       .filter(({ path }) => path.startsWith('src/') && !path.startsWith('cli/'))
       .flatMap(({ text }) =>

@@ -21,7 +21,9 @@ function nowMs(): number {
   return clock.read(Math.floor(monoMs() * 1_000), wallUs, hostUptimeUs) / 1_000;
 }
 
-/** A lease from the local agent, kept by the rules for clients in `docs/leases-api.md`. */
+/**
+ * A lease from the local agent, kept by the rules for clients in `docs/reference/leases-api.md`.
+ */
 export class AgentLease implements ScheduleLease {
   readonly exclusive = true;
   readonly name: string;

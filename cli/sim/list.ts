@@ -77,7 +77,7 @@ export function explainCommand(): Command {
         ? 'checked at every transition, in true time'
         : 'judged when runs have ended';
       writeNow(
-        `${id} is broken when ${all[id]}.\nIt is ${when}. The full rule is in docs/invariants.md of the source code.\n`,
+        `${id} is broken when ${all[id]}.\nIt is ${when}. The full rule is in docs/internals/invariants.md of the source code.\n`,
       );
       process.exitCode = SimExit.pass;
     });

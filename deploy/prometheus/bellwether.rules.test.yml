@@ -44,7 +44,7 @@ tests:
               description: >-
                 The job of 'leader' has not run anywhere for a minute.
                 Run `bellwether leader leader --http HOST:7947`, with any node as HOST: it says why.
-              runbook: docs/monitoring.md#bellwethernoleader
+              runbook: docs/guides/monitoring.md#bellwethernoleader
       - { alertname: BellwetherNoLeader, eval_time: 8m }
 
   - name: all machines have lost power
@@ -69,7 +69,7 @@ tests:
               description: >-
                 The job of 'leader' has not run anywhere for a minute.
                 Run `bellwether leader leader --http HOST:7947`, with any node as HOST: it says why.
-              runbook: docs/monitoring.md#bellwethernoleader
+              runbook: docs/guides/monitoring.md#bellwethernoleader
 
   - name: an election that has ended raises no alert
     interval: 15s
@@ -99,7 +99,7 @@ tests:
               description: >-
                 The job of 'leader' runs more than once. These are probably two clusters.
                 Run `bellwether members` on both leaders and stop the nodes of one cluster.
-              runbook: docs/monitoring.md#bellwethertwoleaders
+              runbook: docs/guides/monitoring.md#bellwethertwoleaders
       - { alertname: BellwetherTwoLeaders, eval_time: 9m }
 
   - name: one node is down, another is cut off
@@ -122,7 +122,7 @@ tests:
             exp_annotations:
               summary: No answer from a:7947
               description: Start the agent or its machine again. The others go on as long as a majority of the voters runs.
-              runbook: docs/monitoring.md#bellwethernodedown
+              runbook: docs/guides/monitoring.md#bellwethernodedown
       - { alertname: BellwetherNodeDown, eval_time: 8m }
       - alertname: BellwetherNodeNotReady
         eval_time: 4m
@@ -131,7 +131,7 @@ tests:
             exp_annotations:
               summary: b:7947 runs, but takes no part in the cluster
               description: 'Run `bellwether health --http b:7947`: it says why, and names the voters that do not answer.'
-              runbook: docs/monitoring.md#bellwethernodenotready
+              runbook: docs/guides/monitoring.md#bellwethernodenotready
       - { alertname: BellwetherNodeNotReady, eval_time: 8m }
 
   - name: a rolling restart raises no alert, but a leader that changes every minute does
@@ -155,7 +155,7 @@ tests:
             exp_annotations:
               summary: The leader of 'restless' keeps changing
               description: 'More than three takeovers in 15 minutes. Look for `stops leading` in the logs of the nodes: the line has the reason.'
-              runbook: docs/monitoring.md#bellwetherleaderkeepschanging
+              runbook: docs/guides/monitoring.md#bellwetherleaderkeepschanging
 
   - name: a warning raises an alert for ten minutes, even if it is the first of its kind
     interval: 15s
@@ -173,12 +173,12 @@ tests:
             exp_annotations:
               summary: 'a:7947 warns: slow-host'
               description: The log of a:7947 has the details, and the list of warnings says what to do.
-              runbook: docs/troubleshooting.md#warnings
+              runbook: docs/guides/troubleshooting.md#warnings
           - exp_labels: { severity: info, job: bellwether, instance: 'b:7947', code: job-failed }
             exp_annotations:
               summary: 'b:7947 warns: job-failed'
               description: The log of b:7947 has the details, and the list of warnings says what to do.
-              runbook: docs/troubleshooting.md#warnings
+              runbook: docs/guides/troubleshooting.md#warnings
       - { alertname: BellwetherWarning, eval_time: 35m }
 
   - name: a job is overdue if its run hangs or nobody leads, but not if one follower is cut off
@@ -214,10 +214,10 @@ tests:
               summary: The job 'hangs' is overdue
               description: >-
                 Its run was due over five minutes ago, and has not begun. An earlier run may hang, or nobody may lead.
-              runbook: docs/monitoring.md#bellwetherjoboverdue
+              runbook: docs/guides/monitoring.md#bellwetherjoboverdue
           - exp_labels: { severity: critical, job: app, election: leaderless }
             exp_annotations:
               summary: The job 'leaderless' is overdue
               description: >-
                 Its run was due over five minutes ago, and has not begun. An earlier run may hang, or nobody may lead.
-              runbook: docs/monitoring.md#bellwetherjoboverdue
+              runbook: docs/guides/monitoring.md#bellwetherjoboverdue

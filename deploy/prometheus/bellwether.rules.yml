@@ -1,4 +1,4 @@
-# Alerts for Bellwether. docs/monitoring.md says how to load them and what to do about each.
+# Alerts for Bellwether. docs/guides/monitoring.md says how to load them and what to do about each.
 groups:
   - name: bellwether
     rules:
@@ -16,7 +16,7 @@ groups:
           description: >-
             The job of '{{ $labels.election }}' has not run anywhere for a minute.
             Run `bellwether leader {{ $labels.election }} --http HOST:7947`, with any node as HOST: it says why.
-          runbook: docs/monitoring.md#bellwethernoleader
+          runbook: docs/guides/monitoring.md#bellwethernoleader
 
       - alert: BellwetherTwoLeaders
         expr: sum by (job, election) (bellwether_is_leader) > 1
@@ -28,7 +28,7 @@ groups:
           description: >-
             The job of '{{ $labels.election }}' runs more than once. These are probably two clusters.
             Run `bellwether members` on both leaders and stop the nodes of one cluster.
-          runbook: docs/monitoring.md#bellwethertwoleaders
+          runbook: docs/guides/monitoring.md#bellwethertwoleaders
 
       # Only for agents. Services with a node inside are scraped under other job names, and have an alert of their own for this.
       - alert: BellwetherNodeDown
@@ -40,7 +40,7 @@ groups:
           summary: No answer from {{ $labels.instance }}
           description: >-
             Start the agent or its machine again. The others go on as long as a majority of the voters runs.
-          runbook: docs/monitoring.md#bellwethernodedown
+          runbook: docs/guides/monitoring.md#bellwethernodedown
 
       - alert: BellwetherNodeNotReady
         expr: bellwether_ready == 0
@@ -51,7 +51,7 @@ groups:
           summary: '{{ $labels.instance }} runs, but takes no part in the cluster'
           description: >-
             Run `bellwether health --http {{ $labels.instance }}`: it says why, and names the voters that do not answer.
-          runbook: docs/monitoring.md#bellwethernodenotready
+          runbook: docs/guides/monitoring.md#bellwethernodenotready
 
       # A takeover makes two changes: one node stops leading, and another one begins. A rolling restart of three nodes makes six.
       - alert: BellwetherLeaderKeepsChanging
@@ -62,7 +62,7 @@ groups:
           summary: The leader of '{{ $labels.election }}' keeps changing
           description: >-
             More than three takeovers in 15 minutes. Look for `stops leading` in the logs of the nodes: the line has the reason.
-          runbook: docs/monitoring.md#bellwetherleaderkeepschanging
+          runbook: docs/guides/monitoring.md#bellwetherleaderkeepschanging
 
       # Only the leader knows of a run that hangs. Without a leader, the others count from when they last knew one.
       - alert: BellwetherJobOverdue
@@ -80,7 +80,7 @@ groups:
           summary: The job '{{ $labels.election }}' is overdue
           description: >-
             Its run was due over five minutes ago, and has not begun. An earlier run may hang, or nobody may lead.
-          runbook: docs/monitoring.md#bellwetherjoboverdue
+          runbook: docs/guides/monitoring.md#bellwetherjoboverdue
 
       # The second half finds the first warning of a kind, which `increase` misses because it needs an earlier value.
       - alert: BellwetherWarning
@@ -94,4 +94,4 @@ groups:
           summary: '{{ $labels.instance }} warns: {{ $labels.code }}'
           description: >-
             The log of {{ $labels.instance }} has the details, and the list of warnings says what to do.
-          runbook: docs/troubleshooting.md#warnings
+          runbook: docs/guides/troubleshooting.md#warnings

@@ -1,6 +1,6 @@
 /**
- * The invariants that an observer with true time checks at every transition. docs/invariants.md
- * explains them.
+ * The invariants that an observer with true time checks at every transition.
+ * docs/internals/invariants.md explains them.
  */
 export const INVARIANTS = {
   'safety.S1': 'two processes led one election at the same moment',

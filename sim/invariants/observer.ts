@@ -286,8 +286,9 @@ export class Observer {
   }
 
   /**
-   * Counts what may lose a saved value by docs/guarantees.md. A voter that has kept its disk is not
-   * excused if it goes on with too few answers: it still has all that it ever confirmed.
+   * Counts what may lose a saved value by docs/reference/guarantees.md. A voter that has kept its
+   * disk is not excused if it goes on with too few answers: it still has all that it ever
+   * confirmed.
    */
   #countLosses(machine: Machine, change: MembershipChange | ElectionChange): void {
     const losses = this.#losses;

@@ -10,7 +10,10 @@ export interface Attempt {
   readonly losses: number;
 }
 
-/** The events after which docs/guarantees.md allows that a value is lost, if the reader is told. */
+/**
+ * The events after which docs/reference/guarantees.md allows that a value is lost, if the reader is
+ * told.
+ */
 export interface Losses {
   /** How often a voter without a disk went on without a quorum, or voters were forced. */
   count: number;
@@ -45,8 +48,8 @@ export class RecordCheck {
   }
 
   /**
-   * Terms fall only as docs/guarantees.md describes; safety.S3 sees to that. A record of an earlier
-   * leader with a higher term may then turn up, and counts as the later one.
+   * Terms fall only as docs/reference/guarantees.md describes; safety.S3 sees to that. A record of
+   * an earlier leader with a higher term may then turn up, and counts as the later one.
    */
   elected(term: number): void {
     this.#isInOrder = term > this.#highestTerm;

@@ -7,7 +7,7 @@ const SECOND_US = 1_000_000;
 
 /**
  * How far the leader's clock may be behind true time. Every lease is shortened by this much.
- * `docs/election.md` has the derivation.
+ * `docs/internals/election.md` has the derivation.
  */
 export const LEADER_CLOCK_LAG_US = 2 * TICK_US;
 

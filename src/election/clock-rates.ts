@@ -20,8 +20,8 @@ interface Measured {
 
 /**
  * Measures how fast other nodes' monotonic clocks run compared with this node's. There is only one
- * leader if each clock is at most ρ too fast or too slow (A1 in docs/assumptions.md), and a node
- * cannot notice its own error. Two good clocks may differ by twice ρ.
+ * leader if each clock is at most ρ too fast or too slow (A1 in docs/internals/assumptions.md), and
+ * a node cannot notice its own error. Two good clocks may differ by twice ρ.
  *
  * A rate comes from two samples a minute apart, so 100 ms of jitter change it by 0.17 %. Rates only
  * cause warnings, because a message can claim any time.

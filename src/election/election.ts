@@ -31,7 +31,7 @@ const OWN_STATES_AT_ONCE = 512;
 
 /**
  * One node's part in all elections: its sessions with the voters, the names that it leads or wants
- * to lead, and its own voter if it has one. docs/election.md has the rules.
+ * to lead, and its own voter if it has one. docs/internals/election.md has the rules.
  *
  * Pure and synchronous. `receive` only takes messages in, and `advance` sends everything. So one
  * answer serves all datagrams that were waiting (link.K7).

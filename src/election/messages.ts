@@ -384,7 +384,7 @@ export function decodeElection(fields: readonly unknown[]): ElectionMessage {
   return table.read(fields, 1 + Object.keys(head.fields).length, message) as ElectionMessage;
 }
 
-/** For `docs/wire-format.md`: a test compares the page with these tables. */
+/** For `docs/internals/wire-format.md`: a test compares the page with these tables. */
 export const electionTables = {
   head,
   messages: tables,

@@ -160,8 +160,8 @@ export class Context {
   }
 
   /**
-   * Counts, as `<limit>.limit`, how often a limit of `docs/limits.md` was reached. Only the first
-   * time causes a warning, because a sender may be able to repeat it at will.
+   * Counts, as `<limit>.limit`, how often a limit of `docs/reference/limits.md` was reached. Only
+   * the first time causes a warning, because a sender may be able to repeat it at will.
    *
    * @param value The limit.
    */

@@ -1,4 +1,6 @@
-/** Each limit has a row in `docs/limits.md`, which says what happens when it is reached. */
+/**
+ * Each limit has a row in `docs/reference/limits.md`, which says what happens when it is reached.
+ */
 
 /** Bytes before every message. */
 export const ENVELOPE_BYTES = 6;

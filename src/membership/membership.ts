@@ -25,7 +25,7 @@ import { Transitions } from './lifecycle/transitions.ts';
  * the parts that do the work.
  *
  * @see SWIM (Das, Gupta, Motivala 2002); Lifeguard (Dadgar, Phillips, Currey 2018).
- * `docs/membership.md` lists the rules that comments cite.
+ * `docs/internals/membership.md` lists the rules that comments cite.
  */
 export class Membership {
   readonly #ctx: Context;

@@ -1,6 +1,6 @@
 export type PresetName = 'loopback' | 'lan' | 'edge' | 'wan';
 
-/** The times of one preset, and some related numbers. docs/tuning.md explains them. */
+/** The times of one preset, and some related numbers. docs/guides/tuning.md explains them. */
 export interface Preset {
   readonly probePeriodMs: number;
   readonly directTimeoutMs: readonly [least: number, most: number];

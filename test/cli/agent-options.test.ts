@@ -42,9 +42,9 @@ describe('a tag', () => {
   });
 });
 
-describe('the flags for the options in docs/tuning.md', () => {
+describe('the flags for the options in docs/guides/tuning.md', () => {
   it('exist for each option', () => {
-    const page = readFileSync(new URL('../../docs/tuning.md', import.meta.url), 'utf8');
+    const page = readFileSync(new URL('../../docs/guides/tuning.md', import.meta.url), 'utf8');
     const explained = [...page.matchAll(/`([a-z]+[A-Z][A-Za-z]+)`\*\*/g)].map(([, option]) =>
       flagOf(option!),
     );

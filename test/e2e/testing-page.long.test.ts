@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { ROOT } from '../support/source.ts';
 
-const page = readFileSync(join(ROOT, 'docs/testing.md'), 'utf8');
+const page = readFileSync(join(ROOT, 'docs/guides/testing.md'), 'utf8');
 const blocks = [...page.matchAll(/```js ?(\S*)\n([\s\S]*?)```/g)];
 const block = (isIt: (name: string, text: string) => boolean): string =>
   blocks.find(([, name, text]) => isIt(name!, text!))![2]!;
@@ -31,11 +31,11 @@ function passes(file: string): void {
   expect({ numPassedTests, success }).toEqual({ numPassedTests: 1, success: true });
 }
 
-it('the example in docs/testing.md passes', () => passes('worker.test.js'));
+it('the example in docs/guides/testing.md passes', () => passes('worker.test.js'));
 
-it('the nightly job in docs/testing.md runs for a week', () => passes('nightly.test.js'));
+it('the nightly job in docs/guides/testing.md runs for a week', () => passes('nightly.test.js'));
 
-it('the worker in docs/testing.md polls in virtual time with the fake timers that the page shows', () => {
+it('the worker in docs/guides/testing.md polls in virtual time with the fake timers that the page shows', () => {
   const mock = block((_, text) => text.startsWith('vi.mock'));
   const timers = block((_, text) => text.startsWith('vi.useFakeTimers'));
   const [before, after] = timers.split('// …\n') as [string, string];

@@ -49,11 +49,11 @@ describe('the scenarios that ship', () => {
     expect(answerOf('{takeoverMs}.', { ...result, verdict: 'liveness' })).toBe(null);
   });
 
-  it('answer as docs/simulator.md shows, apart from the numbers', () => {
+  it('answer as docs/guides/simulator.md shows, apart from the numbers', () => {
     const { plan, question, answer } = readScenario('crash-leader');
     const result = runPlan(plan);
     const plain = (text: string): string => text.replace(/[0-9][0-9.,]*/g, '#');
-    const page = readFileSync(`${ROOT}/docs/simulator.md`, 'utf8');
+    const page = readFileSync(`${ROOT}/docs/guides/simulator.md`, 'utf8');
     expect(plain(page)).toContain(
       plain(tellAnswer(question, answerOf(answer!, result), result, '').join('\n')),
     );

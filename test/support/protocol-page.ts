@@ -2,7 +2,7 @@ import type { Field, MessageTable } from '../../src/common/message-table.ts';
 
 type Table = Pick<MessageTable<Readonly<Record<string, Field<unknown>>>>, 'about' | 'fields'>;
 
-/** The section about a message in `docs/wire-format.md`. */
+/** The section about a message in `docs/internals/wire-format.md`. */
 export function section(title: string, { about, fields }: Table): string {
   const rows = Object.entries(fields).map(([name, { type, about: meaning }]) => {
     const mark = type.isDefault === undefined ? '' : '?';

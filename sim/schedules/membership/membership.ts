@@ -10,8 +10,8 @@ import { Cluster, type Packet, type Process, lan, loopback } from './world.ts';
 const FLOOR_MS = loopback.pauseToleranceUs / 1_000;
 
 /**
- * Schedules about membership. They test rules of `docs/membership.md` that save time or packets. If
- * such a rule is broken, no view becomes wrong, so the invariants report nothing.
+ * Schedules about membership. They test rules of `docs/internals/membership.md` that save time or
+ * packets. If such a rule is broken, no view becomes wrong, so the invariants report nothing.
  */
 export const MEMBERSHIP_SCHEDULES: readonly Directed[] = [
   {
