@@ -13,7 +13,7 @@ export const clusterNode: NodeFactory = (setup) => {
   const driver = new NodeDriver(settingsFor(setup), wire, runtime, logger, write, observer);
   driver.afterRun(rethrow);
   const node = simulatedNode(driver, setup);
-  return setup.thread === undefined ? node : withThread(node, driver, setup.thread);
+  return setup.thread === undefined ? node : withThread(node, driver, setup.thread, observer);
 };
 
 export function settingsFor(setup: NodeSetup): NodeSettings {

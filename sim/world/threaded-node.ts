@@ -1,6 +1,7 @@
 import type { Now } from '../../src/common/clocks.ts';
 import { Bids } from '../../src/node/bids.ts';
 import { BlockWatch } from '../../src/node/block-watch.ts';
+import type { ChangeObserver } from '../../src/node/change-observer.ts';
 import type { NodeDriver } from '../../src/node/driver.ts';
 import { FollowedNames } from '../../src/node/followed-names.ts';
 import { LeasePublisher } from '../../src/thread/lease-publisher.ts';
@@ -13,6 +14,7 @@ export function withThread(
   node: SimulatedNode,
   driver: NodeDriver,
   { maxBlockMs, lastBeatUs }: ThreadSetup,
+  observer: ChangeObserver,
 ): SimulatedNode {
   const memory = new SharedMemory(new ArrayBuffer(SharedMemory.BYTES));
   const leases = new LeasePublisher(driver, memory);
@@ -27,6 +29,13 @@ export function withThread(
     onRefused: nothing,
     onPartChange: nothing,
   });
+  // The election reports what voters refuse. It never sees a bid that waited during a hang and
+  // then found the node's own table full.
+  const refuse = driver.dispatch.refuse.bind(driver.dispatch);
+  driver.dispatch.refuse = (name, election) => {
+    refuse(name, election);
+    observer.election({ type: 'refused', name });
+  };
   const plain = { begin: node.begin.bind(node), leave: node.leave.bind(node) };
   const overrides: Partial<SimulatedNode> = {
     begin: () => {
