@@ -3,7 +3,7 @@ import type { MembershipChange } from '../../src/membership/host.ts';
 import type { PartChange } from '../../src/election/per-partition/part-claim.ts';
 
 /** Describes a change for the story of a run. The text is part of the trace's hash. */
-function describeElection(change: ElectionChange): string {
+export function describeChange(change: ElectionChange | MembershipChange): string {
   switch (change.type) {
     case 'elected':
       return `is elected for '${change.name}', term ${change.term}`;
@@ -14,7 +14,9 @@ function describeElection(change: ElectionChange): string {
     case 'saved':
       return `has saved version ${change.version} for '${change.name}', term ${change.term}`;
     case 'refused':
-      return `finds no room for '${change.name}'`;
+      return 'name' in change
+        ? `finds no room for '${change.name}'`
+        : `was refused by ${change.by}: its name is held at ${change.rival}`;
     case 'dropped':
       return `forgets '${change.name}'`;
     case 'leader':
@@ -31,13 +33,6 @@ function describeElection(change: ElectionChange): string {
       return change.isServing ? 'votes' : 'votes no more';
     case 'voters':
       return `uses the voters ${change.configuration.voters.join(', ')}${change.settled ? ', as a majority does' : ''}`;
-    case 'warning':
-      return `warns: ${change.code}`;
-  }
-}
-
-function describeMembership(change: MembershipChange): string {
-  switch (change.type) {
     case 'member':
       return `holds ${change.after.name} ${change.after.state}, incarnation ${change.after.incarnation} (${change.before?.state ?? 'new'})`;
     case 'forgotten':
@@ -48,8 +43,6 @@ function describeMembership(change: MembershipChange): string {
       return change.by === null ? 'found nobody and is the first' : `was admitted by ${change.by}`;
     case 'other-voters':
       return `${change.leaves ? 'has no place in' : 'stays apart from'} the cluster of ${change.by}, founded with ${change.theirs} and not ${change.ours}`;
-    case 'refused':
-      return `was refused by ${change.by}: its name is held at ${change.rival}`;
     case 'rival':
       return `heard a higher claim to its name from ${change.address}${change.gaveUp ? ' and gave up' : ''}`;
     case 'warning':
@@ -71,25 +64,3 @@ export function describePartition(change: PartChange): string {
         : `sees ${change.claim.holder} lead '${change.name}' in its part`;
   }
 }
-
-const ELECTION_CHANGES = new Set<string>([
-  'elected',
-  'lost',
-  'ended',
-  'leader',
-  'quorum',
-  'voter',
-  'voters',
-]);
-
-/**
- * Both types have warnings. They are described alike, so all of them are treated as membership
- * changes.
- */
-function isElectionChange(change: MembershipChange | ElectionChange): change is ElectionChange {
-  return ELECTION_CHANGES.has(change.type);
-}
-
-/** Describes a change that a node reported. */
-export const describeChange = (change: MembershipChange | ElectionChange): string =>
-  isElectionChange(change) ? describeElection(change) : describeMembership(change);
