@@ -1,0 +1,95 @@
+import type { MemberState } from '../../src/common/member.ts';
+import type { NoLeaderReason } from '../../src/election/host.ts';
+
+/**
+ * What happened in a cluster, as plain JSON for the page. A simulated run, the playground and a
+ * real agent all produce it. Times are milliseconds. Each list is sorted by its first time.
+ */
+export interface Timeline {
+  readonly fromMs: number;
+  readonly toMs: number;
+  /** `run`: times count from the start of a simulated run. `wall`: they count from 1970. */
+  readonly clock: 'run' | 'wall';
+  /** The lease time. It bounds how long before its end a fault can have doomed a tenure. */
+  readonly leaseMs: number;
+  readonly nodes: readonly TimelineNode[];
+  readonly elections: readonly string[];
+  readonly tenures: readonly Tenure[];
+  readonly faults: readonly Fault[];
+  readonly sightings: readonly Sighting[];
+  readonly beliefs: readonly Belief[];
+  readonly notes: readonly Note[];
+}
+
+export interface TimelineNode {
+  readonly name: string;
+  readonly isVoter: boolean;
+}
+
+/** The time in which a node could act as the leader of an election. */
+export interface Tenure {
+  readonly election: string;
+  readonly node: string;
+  readonly term: number;
+  readonly fromMs: number;
+  /** When it gave the name back, crashed, or its lease ran out. Null while it goes on. */
+  readonly toMs: number | null;
+  /** Why it ended: a `LostReason`, or `crashed`. */
+  readonly reason?: string;
+  /** When its failover began. Default: the start of the fault that ended it, or else `toMs`. */
+  readonly troubleMs?: number;
+  /** The times are those at which another node heard of it, so they prove no margin. */
+  readonly isHearsay?: boolean;
+}
+
+export type FaultKind = 'cut' | 'down' | 'paused' | 'slow' | 'disk' | 'clock' | 'other';
+
+export interface Fault {
+  readonly kind: FaultKind;
+  /** The lanes that show it. For a cut: the nodes outside the largest side. */
+  readonly nodes: readonly string[];
+  /** A few words that stand alone, such as `n1 is down`. */
+  readonly text: string;
+  readonly fromMs: number;
+  /** Null while it goes on. Equal to `fromMs` if it takes no time. */
+  readonly toMs: number | null;
+  /** For a cut: no datagram gets from any node in `from` to any in `to`. */
+  readonly links?: readonly Links[];
+  /** For a clock: how much faster than true time it runs. */
+  readonly ratePpm?: number;
+}
+
+export interface Links {
+  readonly from: readonly string[];
+  readonly to: readonly string[];
+}
+
+/**
+ * From `atMs` on, `observer` holds `member` in this state; null: it has forgotten the member. A
+ * `member` of null says that the observer has ended, with all its sightings and beliefs.
+ *
+ * These are tuples because 100 nodes make 10,000 of them at their start.
+ */
+export type Sighting = readonly [
+  atMs: number,
+  observer: string,
+  member: string | null,
+  state: MemberState | null,
+];
+
+/** From `atMs` on, `observer` believes in this leader, or knows of none for this reason. */
+export type Belief = readonly [
+  atMs: number,
+  observer: string,
+  election: string,
+  leader: string | null,
+  reason: NoLeaderReason | null,
+];
+
+/** A line in the list of events. One with a `flag` is also marked across all lanes. */
+export interface Note {
+  readonly atMs: number;
+  readonly text: string;
+  /** `problem`: something that must never happen. `phase`: another part of the run begins. */
+  readonly flag?: 'problem' | 'phase';
+}
