@@ -1,0 +1,198 @@
+import { type ChildProcess, fork } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { parseArgs } from 'node:util';
+import { monoMs } from '../../cli/common/output.ts';
+import { freePorts } from '../../cli/demo/processes.ts';
+import type { Figures, Question, Span } from './distribute/sharing-node.ts';
+import { sleep } from '../support/agents.ts';
+
+/**
+ * Shares items among five processes, kills one that votes, and adds another. Prints the figures of
+ * docs/benchmarks.md. `npm run bench:distribute -- [ITEMS...] [--profile DIR]`.
+ */
+const PROGRAM = fileURLToPath(new URL('distribute/sharing-node.js', import.meta.url));
+const VOTERS = ['n1', 'n2', 'n3'];
+const IDLE_MS = 10_000;
+/** Gossip about the last change of a share has ended after this time. */
+const QUIET_MS = 4_000;
+const PATIENCE_MS = 120_000;
+
+const { values, positionals } = parseArgs({
+  allowPositionals: true,
+  options: { profile: { type: 'string' } },
+});
+const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);
+const seconds = (ms: number): string => `${(ms / 1_000).toFixed(2)} s`;
+
+async function ask<T = Figures>(child: ChildProcess, question: Question): Promise<T> {
+  child.send(question);
+  return ((await once(child, 'message')) as [T])[0];
+}
+
+/** Nodes on loopback with the default timings. The voters have state directories. */
+class Nodes {
+  readonly children = new Map<string, ChildProcess>();
+  readonly #items: number;
+  readonly #seeds: readonly string[];
+  readonly #folder = mkdtempSync(join(tmpdir(), 'bench-distribute-'));
+
+  /** @param items 0: the nodes lead one election instead. */
+  constructor(items: number, ports: readonly number[]) {
+    this.#items = items;
+    this.#seeds = ports.map((port) => `127.0.0.1:${port}`);
+  }
+
+  async add(...names: string[]): Promise<void> {
+    const added = await Promise.all(names.map((name) => this.#start(name)));
+    await this.until((all) => all.every(({ isReady }) => isReady));
+    await Promise.all(added.map((child) => ask(child, 'begin')));
+  }
+
+  figures(): Promise<Figures[]> {
+    return Promise.all([...this.children.values()].map((child) => ask(child, 'figures')));
+  }
+
+  async spans(): Promise<Span[]> {
+    const all = [...this.children.values()].map((child) => ask<Span[]>(child, 'spans'));
+    return (await Promise.all(all)).flat();
+  }
+
+  async until(isDone: (all: readonly Figures[]) => boolean): Promise<void> {
+    const endMs = monoMs() + PATIENCE_MS;
+    for (let all = await this.figures(); !isDone(all); all = await this.figures()) {
+      if (monoMs() > endMs) throw new Error(`not done in time: ${JSON.stringify(all)}`);
+      await sleep(250);
+    }
+  }
+
+  /** @returns The shares. */
+  async untilEven(): Promise<string> {
+    let shares: number[] = [];
+    await this.until((all) => {
+      shares = all.map(({ held }) => held);
+      return sum(shares) === (this.#items || 1) && Math.max(...shares) - Math.min(...shares) <= 1;
+    });
+    return [...new Set(shares)].sort((a, b) => a - b).join(' to ');
+  }
+
+  async idleTraffic(): Promise<string> {
+    await sleep(QUIET_MS);
+    const before = await this.figures();
+    await sleep(IDLE_MS);
+    const after = await this.figures();
+    const perSecond = (field: 'sent' | 'sentBytes'): number =>
+      Math.round(sum(after.map((one, i) => one[field] - before[i]![field])) / (IDLE_MS / 1_000));
+    return `${perSecond('sent')} datagrams, ${perSecond('sentBytes')} B`;
+  }
+
+  async stop(): Promise<void> {
+    const children = [...this.children.values()];
+    for (const child of children) child.disconnect();
+    await Promise.all(children.map((child) => once(child, 'exit')));
+    rmSync(this.#folder, { recursive: true });
+  }
+
+  async #start(name: string): Promise<ChildProcess> {
+    const bind = this.#seeds[VOTERS.indexOf(name)] ?? '127.0.0.1:0';
+    const state = VOTERS.includes(name) ? { stateDir: join(this.#folder, name) } : {};
+    const options = { name, bind, cluster: 'bench', voters: VOTERS, seeds: this.#seeds, ...state };
+    const profile = `--cpu-prof-name=${this.#items}-${name}.cpuprofile`;
+    const execArgv =
+      values.profile === undefined
+        ? []
+        : ['--cpu-prof', `--cpu-prof-dir=${values.profile}`, profile];
+    const child = fork(PROGRAM, [JSON.stringify({ options, items: this.#items })], { execArgv });
+    await once(child, 'message');
+    this.children.set(name, child);
+    return child;
+  }
+}
+
+async function fiveNodes(items: number): Promise<Nodes> {
+  const nodes = new Nodes(items, await freePorts(VOTERS.length));
+  await nodes.add(...VOTERS, 'n4', 'n5');
+  return nodes;
+}
+
+/** The tenures that began since then, and how many items they concern. */
+function movesSince(spans: readonly Span[], sinceMs: number): { text: string; lastMs: number } {
+  const moves = spans.filter(({ fromMs }) => fromMs >= sinceMs);
+  const items = new Set(moves.map(({ item }) => item)).size;
+  const lastMs = moves.reduce((last, { fromMs }) => Math.max(last, fromMs), sinceMs);
+  return { text: `${items} items in ${moves.length} moves`, lastMs };
+}
+
+function overlapsIn(spans: readonly Span[]): number {
+  const lastEndMs = new Map<string, number>();
+  let overlaps = 0;
+  for (const { item, fromMs, toMs } of spans.toSorted((a, b) => a.fromMs - b.fromMs)) {
+    if (fromMs < (lastEndMs.get(item) ?? 0)) overlaps += 1;
+    lastEndMs.set(item, toMs ?? Infinity);
+  }
+  return overlaps;
+}
+
+async function measure(items: number): Promise<Record<string, string | number>> {
+  const nodes = await fiveNodes(items);
+  const begunMs = monoMs();
+  const first = await nodes.untilEven();
+  const startMs = movesSince(await nodes.spans(), 0).lastMs - begunMs;
+  const idle = await nodes.idleTraffic();
+
+  const victim = nodes.children.get('n1')!;
+  const lastFigures = await ask(victim, 'figures');
+  const victimSpans = await ask<Span[]>(victim, 'spans');
+  nodes.children.delete('n1');
+  const killedMs = monoMs();
+  victim.kill('SIGKILL');
+  const orphans = victimSpans.filter(({ toMs }) => toMs === null);
+  for (const span of orphans) span.toMs = killedMs;
+  const afterKill = await nodes.untilEven();
+  const spans = await nodes.spans();
+  const takenMs = new Map<string, number>();
+  for (const { item, fromMs } of spans)
+    if (fromMs >= killedMs) takenMs.set(item, Math.min(fromMs, takenMs.get(item) ?? Infinity));
+  const ownedMs = Math.max(...orphans.map(({ item }) => takenMs.get(item)!)) - killedMs;
+
+  await nodes.add('n6');
+  const addedMs = monoMs();
+  const afterJoin = await nodes.untilEven();
+  await sleep(QUIET_MS);
+  const allSpans = await nodes.spans();
+  const all = [...(await nodes.figures()), lastFigures];
+  await nodes.stop();
+  const joinMoves = movesSince(allSpans, addedMs);
+  return {
+    'even shares at the start': `${first}, after ${seconds(startMs)}`,
+    'idle traffic of all five, per second': idle,
+    'a voter is killed: its items': orphans.length,
+    '… all are owned again after': seconds(ownedMs),
+    '… moved': movesSince(spans, killedMs).text,
+    '… shares': afterKill,
+    'a node is added: moved': joinMoves.text,
+    '… even shares': `${afterJoin}, after ${seconds(joinMoves.lastMs - addedMs)}`,
+    'two owners at once': overlapsIn([...allSpans, ...victimSpans]),
+    'leases that ran out on running nodes': sum(all.map(({ lost }) => lost)),
+    'CPU time of all nodes': seconds(sum(all.map(({ cpuMs }) => cpuMs))),
+    'memory of the largest node': `${Math.round(Math.max(...all.map(({ peakMb }) => peakMb)))} MB`,
+  };
+}
+
+const sizes = positionals.length === 0 ? [1_000, 10_000] : positionals.map(Number);
+if (!sizes.every((size) => Number.isInteger(size) && size >= 10))
+  throw new Error('ITEMS must be whole numbers from 10 on');
+const columns: Record<string, string | number>[] = [];
+for (const size of sizes) columns.push(await measure(size));
+console.log(`| | ${sizes.map((size) => `${size.toLocaleString('en-US')} items`).join(' | ')} |`);
+console.log(`|---|${'---|'.repeat(sizes.length)}`);
+for (const row of Object.keys(columns[0]!))
+  console.log(`| ${row} | ${columns.map((column) => column[row]).join(' | ')} |`);
+
+const single = await fiveNodes(0);
+await single.untilEven();
+console.log(`\nIdle traffic with one election instead: ${await single.idleTraffic()}.`);
+await single.stop();

@@ -1,0 +1,73 @@
+import { Keys } from '../../../src/platform/storage/key-file.ts';
+import { createUdpTransport } from '../../../src/platform/network/udp-socket.ts';
+import type { Address } from '../../../src/common/address.ts';
+import type { ClusterNode } from '../../../src/cluster-node.ts';
+import { checkedSettings, openNode } from '../../../src/create-node.ts';
+import type { NodeOptions } from '../../../src/options/options.ts';
+import type { Transport } from '../../../src/transport/transport.ts';
+
+/** Sees datagrams as they are on the network. */
+export interface Taps {
+  onSend?(datagram: Uint8Array, to: Address): void;
+  onArrival?(datagram: Uint8Array, from: Address): void;
+  /**
+   * Called when the node accepts a datagram. Without a key it accepts all of them here, and leaves
+   * the decision to its decoder.
+   */
+  onAccepted?(datagram: Uint8Array, from: Address): void;
+}
+
+/**
+ * Opens a node, and shows what it sends, what arrives, and what it accepts.
+ *
+ * @param key 32 random bytes; null: datagrams are not sealed.
+ */
+export async function openTapped(
+  options: NodeOptions,
+  key: Uint8Array | null,
+  taps: Taps,
+): Promise<ClusterNode> {
+  const settings = await checkedSettings(options);
+  const keys = key === null ? null : await Keys.find({ keys: [key] }, settings.cluster);
+  let arriving: Uint8Array = new Uint8Array();
+  const onNetwork = (udp: Transport): Transport => ({
+    open: (handlers) =>
+      udp.open({
+        ...handlers,
+        onDatagram: (bytes, from) => {
+          arriving = bytes;
+          taps.onArrival?.(bytes, from);
+          handlers.onDatagram(bytes, from);
+        },
+      }),
+    send: (bytes, to) => {
+      taps.onSend?.(bytes, to);
+      udp.send(bytes, to);
+    },
+    probe: (bytes, to) => {
+      taps.onSend?.(bytes, to);
+      udp.probe(bytes, to);
+    },
+    close: () => udp.close(),
+  });
+  const accepting = (transport: Transport): Transport => ({
+    open: (handlers) =>
+      transport.open({
+        ...handlers,
+        onDatagram: (bytes, from) => {
+          taps.onAccepted?.(arriving, from);
+          handlers.onDatagram(bytes, from);
+        },
+      }),
+    send: (bytes, to) => transport.send(bytes, to),
+    probe: (bytes, to) => transport.probe(bytes, to),
+    close: () => transport.close(),
+    get counters() {
+      return transport.counters ?? {};
+    },
+  });
+  return openNode(settings, options, () => {
+    const udp = onNetwork(createUdpTransport(settings));
+    return accepting(keys === null ? udp : keys.seal(udp, 'require'));
+  });
+}

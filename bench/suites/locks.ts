@@ -1,0 +1,109 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { parseArgs } from 'node:util';
+import { type ClusterNode, createNode } from '../../src/index.ts';
+import { type NamesRun, namesRows, runNames } from './locks/many-names.ts';
+import type { Row } from './locks/row.ts';
+import { type Sides, handover, locks, saves } from './locks/side-by-side.ts';
+import { sleep } from '../support/agents.ts';
+import { EtcdCluster } from './locks/etcd-cluster.ts';
+import { ProcessCluster } from '../support/node-process.ts';
+
+/**
+ * Measures locks, saves and handovers beside etcd, and what many names cost. Each system has three
+ * servers with their state on the same disk, and its clients run in this process. Each row gets a
+ * new cluster of ours. Prints a table; the exit code is 1 if a row could not be measured.
+ *
+ * `npm run bench:etcd [-- ROW... --seconds 3 --names 1000,10000 --dir DIR --etcd PROGRAM]`.
+ * `--profile DIR` writes a CPU profile of each child process into a folder for each row.
+ */
+const BESIDE: Readonly<Record<string, (sides: Sides) => Promise<Row>>> = {
+  lock: (sides) => locks(sides, 1),
+  lock64: (sides) => locks(sides, 64),
+  saves: (sides) => saves(sides, 1_000),
+  series: (sides) => saves(sides, 1),
+  resign: handover,
+};
+const ROWS = [...Object.keys(BESIDE), 'names'];
+
+const { values, positionals } = parseArgs({
+  allowPositionals: true,
+  options: {
+    seconds: { type: 'string', default: '3' },
+    names: { type: 'string', default: '1000,10000' },
+    dir: { type: 'string', default: tmpdir() },
+    etcd: { type: 'string', default: 'etcd' },
+    profile: { type: 'string' },
+  },
+});
+const wanted = positionals.length === 0 ? ROWS : positionals;
+const ms = Number(values.seconds) * 1_000;
+const counts = values.names.split(',').map(Number);
+if (!wanted.every((row) => ROWS.includes(row))) refuse(`the rows are ${ROWS.join(', ')}`);
+if (!(ms > 0)) refuse('--seconds must be above 0');
+if (counts.length !== 2 || !counts.every((count) => Number.isInteger(count) && count > 0))
+  refuse('--names must be two numbers, such as 1000,10000');
+
+function refuse(problem: string): never {
+  console.error(problem);
+  process.exit(64);
+}
+
+let etcd: EtcdCluster | undefined;
+const folder = mkdtempSync(join(values.dir, 'beside-etcd-'));
+process.on('exit', () => {
+  etcd?.stop();
+  rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
+});
+for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(1));
+
+async function withCluster<T>(label: string, use: (it: ProcessCluster) => Promise<T>): Promise<T> {
+  const profiles = values.profile === undefined ? undefined : resolve(values.profile, label);
+  const cluster = new ProcessCluster(mkdtempSync(join(folder, label)), profiles);
+  try {
+    await cluster.start();
+    return await use(cluster);
+  } finally {
+    await cluster.stop();
+  }
+}
+
+async function clientOf(cluster: ProcessCluster, name: string): Promise<ClusterNode> {
+  const node = await createNode(cluster.optionsOf(name));
+  while (!node.health().ready) await sleep(20);
+  return node;
+}
+
+async function besideEtcd(row: string): Promise<Row[]> {
+  const servers = (etcd ??= await EtcdCluster.start(values.etcd, folder));
+  return withCluster(row, async (cluster) => {
+    const nodes = await Promise.all([clientOf(cluster, 'one'), clientOf(cluster, 'two')]);
+    try {
+      return [await BESIDE[row]!({ nodes, etcd: servers, ms })];
+    } finally {
+      await Promise.all(nodes.map((node) => node.close()));
+    }
+  });
+}
+
+async function manyNames(): Promise<Row[]> {
+  etcd?.stop();
+  etcd = undefined;
+  const run = (count: number): Promise<NamesRun> =>
+    withCluster(`names-${count}`, (cluster) => runNames(cluster, count));
+  return namesRows(await run(counts[0]!), await run(counts[1]!));
+}
+
+console.log('| | measured | target | met |\n|---|---|---|---|');
+for (const row of ROWS.filter((name) => wanted.includes(name))) {
+  try {
+    const rows = await (row === 'names' ? manyNames() : besideEtcd(row));
+    for (const { what, measured, target, isMet } of rows)
+      console.log(`| ${what} | ${measured} | ${target} | ${isMet ? 'yes' : 'no'} |`);
+  } catch (error) {
+    console.log(`| ${row} | ${String(error)} | | no |`);
+    process.exitCode = 1;
+  }
+}
+process.exit();

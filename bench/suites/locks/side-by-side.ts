@@ -1,0 +1,140 @@
+import { once } from 'node:events';
+import type { ClusterNode } from '../../../src/index.ts';
+import { sleep } from '../../support/agents.ts';
+import type { EtcdCluster } from './etcd-cluster.ts';
+import { type Row, whole } from './row.ts';
+
+const WARM_UP_MS = 1_000;
+/** The systems take turns, so that a change in the machine's load hits both. */
+const TURNS = 3;
+const RECORDS = 1_000;
+const VALUE = 'x'.repeat(200);
+const HANDOVERS = 60;
+/** Time for a new candidate to reach all servers. */
+const SETTLE_MS = 25;
+const ETCD_LEASE_SECONDS = 600;
+
+/** Both systems, and their clients in this process. */
+export interface Sides {
+  readonly nodes: readonly [ClusterNode, ClusterNode];
+  readonly etcd: EtcdCluster;
+  /** How long each system is measured for one rate. */
+  readonly ms: number;
+}
+
+type Step = (worker: number) => Promise<unknown>;
+
+async function perSecond(workers: number, step: Step, ms: number): Promise<number> {
+  const fromMs = performance.now();
+  let done = 0;
+  const work = async (_: unknown, worker: number): Promise<void> => {
+    for (; performance.now() - fromMs < ms; done += 1) await step(worker);
+  };
+  await Promise.all(Array.from({ length: workers }, work));
+  return (done * 1_000) / (performance.now() - fromMs);
+}
+
+const median = (values: readonly number[]): number =>
+  values.toSorted((a, b) => a - b)[values.length >> 1]!;
+
+async function compare(
+  what: string,
+  { workers, goal, ms }: { readonly workers: number; readonly goal: number; readonly ms: number },
+  ...steps: [ours: Step, theirs: Step]
+): Promise<Row> {
+  const rates: [number[], number[]] = [[], []];
+  for (const step of steps) await perSecond(workers, step, WARM_UP_MS);
+  for (let turn = 0; turn < TURNS; turn += 1)
+    for (const [i, step] of steps.entries())
+      rates[i]!.push(await perSecond(workers, step, ms / TURNS));
+  const [ours, theirs] = [median(rates[0]), median(rates[1])];
+  return {
+    what,
+    measured: `${whole(ours)}/s, etcd ${whole(theirs)}/s: ${(ours / theirs).toFixed(2)} ×`,
+    target: `${goal} ×`,
+    isMet: ours >= goal * theirs,
+  };
+}
+
+/** All of etcd's locks share one lease, as those of its own mutex do. */
+export async function locks({ nodes: [node], etcd, ms }: Sides, workers: number): Promise<Row> {
+  const client = etcd.client();
+  const { ID: lease } = await client.leaseClient.leaseGrant({ TTL: ETCD_LEASE_SECONDS });
+  return compare(
+    `lock and release, ${workers} at a time`,
+    { workers, goal: 3, ms },
+    async (i) => (await node.campaign(`lock${i}`)).release(),
+    async (i) => {
+      const key = `lock${i}`;
+      const take = client.put(key).value('').lease(lease);
+      const { succeeded } = await client.if(key, 'Create', '==', 0).then(take).commit();
+      if (!succeeded) throw new Error(`etcd refused ${key}`);
+      await client.delete().key(key);
+    },
+  );
+}
+
+/** Both systems hold 1,000 records before the first save counts. */
+export async function saves({ nodes: [node], etcd, ms }: Sides, workers: number): Promise<Row> {
+  const client = etcd.client();
+  const names = Array.from({ length: RECORDS }, (_, i) => `item${i}`);
+  const leases = await Promise.all(names.map((name) => node.campaign(name)));
+  const ours: Step = (i) => leases[i]!.save(VALUE);
+  const theirs: Step = (i) => client.put(names[i]!).value(VALUE).exec();
+  try {
+    for (const step of [ours, theirs]) await Promise.all(names.map((_, i) => step(i)));
+    const [what, goal] =
+      workers === 1
+        ? [`durable saves in series, beside ${whole(RECORDS)} records`, 1]
+        : [`durable saves, ${whole(workers)} at a time`, 2];
+    return await compare(what, { workers, goal, ms }, ours, theirs);
+  } finally {
+    await Promise.all(leases.map((lease) => lease.release()));
+  }
+}
+
+/** Two candidates pass one name back and forth. */
+export async function handover({ nodes, etcd }: Sides): Promise<Row> {
+  const clients = [etcd.client(), etcd.client()] as const;
+  const { ID: session } = await clients[0].leaseClient.leaseGrant({ TTL: ETCD_LEASE_SECONDS });
+  const keyOf = (turn: number): string => `baton/${turn}`;
+  const ours: number[] = [];
+  const theirs: number[] = [];
+  let lease = await nodes[0].campaign('baton');
+  await clients[0].put(keyOf(0)).value('').lease(session);
+  for (let turn = 1; turn <= HANDOVERS; turn += 1) {
+    const next = nodes[turn % 2]!.campaign('baton');
+    await sleep(SETTLE_MS);
+    let fromMs = performance.now();
+    const released = lease.release();
+    lease = await next;
+    ours.push(performance.now() - fromMs);
+    await released;
+
+    // etcd's election: a candidate watches the key before its own, then looks for older ones.
+    const [leader, candidate] = [clients[(turn - 1) % 2]!, clients[turn % 2]!];
+    await candidate.put(keyOf(turn)).value('').lease(session);
+    const watcher = await candidate
+      .watch()
+      .key(keyOf(turn - 1))
+      .create();
+    const isGone = once(watcher, 'delete');
+    await sleep(SETTLE_MS);
+    fromMs = performance.now();
+    const resigned = leader
+      .delete()
+      .key(keyOf(turn - 1))
+      .exec();
+    await isGone;
+    await candidate.getAll().prefix('baton/').keys();
+    theirs.push(performance.now() - fromMs);
+    await Promise.all([resigned, watcher.cancel()]);
+  }
+  await lease.release();
+  return {
+    what: 'resign until the next node leads',
+    measured: `${median(ours).toFixed(1)} ms, etcd ${median(theirs).toFixed(1)} ms`,
+    target: 'no slower',
+    isMet: median(ours) <= median(theirs),
+  };
+}

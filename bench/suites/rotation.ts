@@ -1,0 +1,109 @@
+import { randomBytes } from 'node:crypto';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { type ClusterNode, createNode } from '../../src/index.ts';
+import { keysOf } from '../../src/platform/storage/key-file.ts';
+import { tell } from '../support/agents.ts';
+
+/**
+ * Changes the shared key of a cluster again and again, in the three steps of docs/guides/keys.md,
+ * while nodes lead 20 elections and change their tags. No member may be declared failed, and no
+ * lease may be lost. All nodes are in this process, and use UDP over loopback. `npm run
+ * bench:rotation -- [ROTATIONS [NODES]]`.
+ */
+const [rotations = 30, count = 32] = process.argv.slice(2).map(Number);
+const ELECTIONS = 20;
+const TAGS_CHANGE_MS = 50;
+const PATIENCE_MS = 30_000;
+
+const folder = mkdtempSync(join(tmpdir(), 'bellwether-'));
+process.on('exit', () => rmSync(folder, { recursive: true }));
+const names = Array.from({ length: count }, (_, i) => `n${i + 1}`);
+const fileOf = (name: string): string => join(folder, name);
+const writeKeys = (name: string, keys: readonly string[]): void =>
+  writeFileSync(fileOf(name), keys.join('\n'), { mode: 0o600 });
+const newKey = (): string => randomBytes(32).toString('base64url');
+
+let key = newKey();
+const nodes: ClusterNode[] = [];
+const [failed, lost]: [string[], string[]] = [[], []];
+for (const name of names) {
+  writeKeys(name, [key]);
+  const seeds = nodes.slice(0, 1).map(({ self }) => self.address);
+  const options = { cluster: `rotation-${process.pid}`, name, bind: '127.0.0.1:0', seeds };
+  const node = await createNode({
+    ...options,
+    voters: names.slice(0, 5),
+    keyFile: fileOf(name),
+  });
+  node.on('member', ({ member }) => {
+    if (member.state === 'failed') failed.push(`${member.name} by ${name}`);
+  });
+  node.on('lost', ({ election, reason }) => lost.push(`${election} by ${name}: ${reason}`));
+  nodes.push(node);
+}
+
+async function until(isDone: () => boolean, what: string): Promise<void> {
+  const giveUpMs = performance.now() + PATIENCE_MS;
+  while (!isDone()) {
+    if (performance.now() > giveUpMs) throw new Error(`waited in vain until ${what}`);
+    await sleep(10);
+  }
+}
+const isEverywhere = (fits: (keys: readonly string[]) => boolean): boolean =>
+  nodes.every(
+    ({ members }) => members.length === count && members.every((member) => fits(keysOf(member))),
+  );
+
+/** Takes one step on each machine in turn, then waits until every node knows that all are done. */
+async function step(keys: readonly string[], ids: () => string): Promise<void> {
+  for (const node of nodes) {
+    writeKeys(node.name, keys);
+    await node.keys!.reload(false);
+  }
+  const expected = ids();
+  await until(() => isEverywhere((known) => known.join() === expected), `all have ${expected}`);
+}
+
+const elections = Array.from({ length: ELECTIONS }, (_, i) => `job-${i + 1}`);
+for (const election of elections) for (const node of nodes) void node.lead(election, () => {});
+const terms = (): string => elections.map((election) => nodes[0]!.leader(election).term).join();
+await until(
+  () =>
+    isEverywhere((keys) => keys.length === 1) &&
+    elections.every((election) => nodes[0]!.leader(election).name !== null),
+  'all are members and every election has a leader',
+);
+await sleep(3_000);
+const termsBefore = terms();
+let changes = 0;
+const load = setInterval(() => {
+  changes += 1;
+  nodes[changes % count]!.setTags({ change: String(changes) });
+}, TAGS_CHANGE_MS);
+
+[failed.length, lost.length] = [0, 0];
+const durations: number[] = [];
+for (let rotation = 1; rotation <= rotations; rotation += 1) {
+  const startedMs = performance.now();
+  const next = newKey();
+  const idsOf = (): string[] => [...keysOf(nodes[0]!.self)];
+  await step([key, next], () => idsOf().join());
+  await step([next, key], () => idsOf().join());
+  await step([next], () => idsOf()[0]!);
+  key = next;
+  durations.push(performance.now() - startedMs);
+  if (rotation % 10 === 0)
+    console.log(`${rotation} rotations: ${failed.length} declared failed, ${lost.length} lost`);
+}
+await sleep(3_000);
+clearInterval(load);
+const isClean = failed.length === 0 && lost.length === 0 && terms() === termsBefore;
+console.log(
+  `${rotations} changes of the key at ${count} nodes: ${tell(durations)}; ${changes} changes of tags meanwhile\n` +
+    `members declared failed: ${failed.length}; leases lost: ${lost.length}; ${terms() === termsBefore ? 'all terms as before' : 'TERMS CHANGED'}`,
+);
+for (const line of [...failed, ...lost].slice(0, 20)) console.log(`  ${line}`);
+process.exit(isClean ? 0 : 1);

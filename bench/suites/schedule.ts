@@ -1,0 +1,158 @@
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { fileURLToPath } from 'node:url';
+import { freePorts } from '../../cli/demo/processes.ts';
+import type { InstanceLine, InstanceOptions } from './schedule/cron-instance.ts';
+import { sleep } from '../support/agents.ts';
+
+/**
+ * Kills the instance that runs a cron job, around each of its due times, and counts the runs that are
+ * missed, doubled and late. Bellwether with both guarantees and node-cron with a lock in Redis run
+ * at the same time, with three instances each. `npm run bench:schedule -- [KILLS]`.
+ */
+const INSTANCE = fileURLToPath(new URL('schedule/cron-instance.js', import.meta.url));
+const NAMES = ['n1', 'n2', 'n3'];
+/** Longer than a failover, the repeated run, and the wait of a restarted voter. */
+const PERIOD_MS = 6_000;
+const JOB_MS = 500;
+/** Kills are spread evenly from this long before the due time until this long after the run. */
+const AROUND_MS = 250;
+const LATE_MS = 1_000;
+const TITLES: Readonly<Record<InstanceOptions['system'], string>> = {
+  'at-least-once': 'Bellwether, `at-least-once`',
+  'at-most-once': 'Bellwether, `at-most-once`',
+  redis: 'node-cron with a lock in Redis',
+};
+
+const sleepUntil = (atMs: number): Promise<void> => sleep(Math.max(0, atMs - Date.now()));
+
+/** Three instances of one system. Each is started again as soon as it was killed. */
+class Service {
+  readonly lines: InstanceLine[] = [];
+  readonly system: InstanceOptions['system'];
+  readonly #ports: InstanceOptions['ports'];
+  readonly #folder: string;
+  #starts = 0;
+  readonly #children = new Map<string, ChildProcess>();
+
+  constructor(system: InstanceOptions['system'], ports: InstanceOptions['ports'], folder: string) {
+    this.system = system;
+    this.#ports = ports;
+    this.#folder = folder;
+    for (const name of NAMES) this.#start(name);
+  }
+
+  /** Whether all instances have started. With one still down, the next kill would end the quorum. */
+  get isWhole(): boolean {
+    return this.lines.filter(({ is }) => is === 'ready').length === this.#starts;
+  }
+
+  /** Kills the instance that has begun a run or become the leader last. */
+  async killRunner(): Promise<void> {
+    const { name } = this.lines.findLast(({ is }) => is === 'begun' || is === 'leads')!;
+    const victim = this.#children.get(name)!;
+    victim.kill('SIGKILL');
+    await once(victim, 'exit');
+    this.#start(name);
+  }
+
+  stop(): void {
+    for (const child of this.#children.values()) child.kill('SIGKILL');
+  }
+
+  #start(name: string): void {
+    this.#starts += 1;
+    const options: InstanceOptions = {
+      system: this.system,
+      name,
+      cron: `*/${PERIOD_MS / 1_000} * * * * *`,
+      jobMs: JOB_MS,
+      ports: this.#ports,
+      stateDir: join(this.#folder, this.system, name),
+    };
+    const child = spawn(process.execPath, [INSTANCE, JSON.stringify(options)], {
+      stdio: ['pipe', 'pipe', 'inherit'],
+    });
+    createInterface({ input: child.stdout }).on('line', (text) =>
+      this.lines.push(JSON.parse(text) as InstanceLine),
+    );
+    this.#children.set(name, child);
+  }
+}
+
+function rowOf({ system, lines }: Service, dueTimes: readonly number[]): string {
+  const runs = dueTimes.map((dueMs) => {
+    const of = (is: InstanceLine['is']): InstanceLine[] =>
+      lines.filter((line) => line.is === is && line.dueMs === dueMs);
+    const [begun, done] = [of('begun'), of('done')];
+    // The lateness of the attempt that got the work done.
+    const lateMs = done[0] === undefined ? 0 : done[0].atMs - JOB_MS - dueMs;
+    return { begun: begun.length, done: done.length, lateMs };
+  });
+  const count = (fits: (run: (typeof runs)[number]) => boolean): number => runs.filter(fits).length;
+  const cells = [
+    TITLES[system],
+    count(({ done }) => done === 0),
+    count(({ done }) => done > 1),
+    count(({ begun, done }) => begun > 1 && done === 1),
+    count(({ lateMs }) => lateMs > LATE_MS),
+    `${(Math.max(...runs.map(({ lateMs }) => lateMs)) / 1_000).toFixed(2)} s`,
+  ];
+  return `| ${cells.join(' | ')} |`;
+}
+
+const kills = Number(process.argv[2] ?? 100);
+if (!Number.isInteger(kills) || kills < 1)
+  throw new Error('KILLS must be a whole number from 1 on');
+const folder = mkdtempSync(join(tmpdir(), 'bench-schedule-'));
+const [redisPort, ...ports] = await freePorts(7);
+const redisFlags = ['--bind', '127.0.0.1', '--port', String(redisPort), '--dir', folder];
+const redis = spawn('redis-server', redisFlags, { stdio: 'ignore' });
+await once(redis, 'spawn').catch((cause: unknown) => {
+  throw new Error('redis-server does not start; on Debian: apt-get install redis-server', {
+    cause,
+  });
+});
+const portsFrom = (first: number): InstanceOptions['ports'] =>
+  Object.fromEntries(NAMES.map((name, i) => [name, ports[first + i]!]));
+const services = [
+  new Service('at-least-once', portsFrom(0), folder),
+  new Service('at-most-once', portsFrom(3), folder),
+  new Service('redis', { redis: redisPort! }, folder),
+];
+process.on('exit', () => {
+  for (const service of services) service.stop();
+  redis.kill('SIGKILL');
+  rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
+});
+
+const isUp = ({ isWhole, lines }: Service): boolean =>
+  isWhole && lines.some(({ is }) => is === 'done');
+for (let waitedMs = 0; !services.every(isUp); waitedMs += 100) {
+  if (waitedMs > 60_000) throw new Error('the instances have not run their job within a minute');
+  await sleep(100);
+}
+const firstMs = (Math.floor(Date.now() / PERIOD_MS) + 1) * PERIOD_MS;
+/** All of them count, also those without a kill. */
+const dueTimes: number[] = [];
+for (let killed = 0; killed < kills;) {
+  if (dueTimes.length > 10 * kills) throw new Error('killed instances do not come back');
+  const dueMs = firstMs + dueTimes.length * PERIOD_MS;
+  dueTimes.push(dueMs);
+  await sleepUntil(dueMs - AROUND_MS + ((killed + 0.5) / kills) * (JOB_MS + 2 * AROUND_MS));
+  if (!services.every(({ isWhole }) => isWhole)) continue;
+  await Promise.all(services.map((service) => service.killRunner()));
+  killed += 1;
+}
+await sleepUntil(dueTimes.at(-1)! + PERIOD_MS);
+
+console.log(
+  `| ${kills} kills, ${dueTimes.length} due times | missed | completed twice | cut short and repeated | over 1 s late | latest |`,
+);
+console.log('|---|---|---|---|---|---|');
+for (const service of services) console.log(rowOf(service, dueTimes));
+process.exit();
