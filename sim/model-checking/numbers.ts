@@ -54,7 +54,7 @@ function linksOf(election: Election): (readonly [sends: Direction, link: AnyLink
 export const endsOf = (election: Election): readonly End[] =>
   linksOf(election).map(([sends, link]) => {
     const { number, received, flights } = link.snapshot();
-    const openFrom = Math.min(...flights.keys(), number + 1);
+    const openFrom = flights[0]?.number ?? number + 1;
     return { sends, receives: -sends, sent: number, received, openFrom };
   });
 
@@ -103,7 +103,7 @@ const beforeOf = (received: number, before: number, { from }: Shift): number =>
 const moved = <Value>(
   map: Map<number, Value>,
   { by }: Shift,
-  from = -Infinity,
+  from: number,
 ): readonly (readonly [number, Value])[] =>
   [...map].filter(([number]) => number >= from).map(([number, value]) => [number - by, value]);
 
@@ -132,10 +132,7 @@ export function renumber(election: Election, shifts: ReadonlyMap<Direction, Shif
       received: received - back.by,
       before: beforeOf(received, before, back) | 0,
     });
-    const lowered = moved(flights, out).map(
-      ([lower, flight]) => [lower, { ...flight, number: lower }] as const,
-    );
-    refill(flights, lowered);
+    flights.forEach((flight, at) => (flights[at] = { ...flight, number: flight.number - out.by }));
     for (const [name, carried] of carrier) carrier.set(name, carried - out.by);
     refill(taken, moved(taken, back, back.from));
   }

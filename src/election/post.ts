@@ -79,7 +79,33 @@ export class Post {
 
   signed(body: ElectionBody): ElectionMessage {
     const { name: from, boot } = this.#self;
-    return { kind: ELECTION_KIND, from, boot, digest: this.digest, ...body };
+    const { digest } = this;
+    const kind = ELECTION_KIND;
+    if (body.type !== 'packet' && body.type !== 'answer')
+      return { kind, from, boot, digest, ...body };
+    // These two are nearly all messages, and a spread takes ten times as long as a list of fields.
+    const { id, number, received, before, clockMs } = body;
+    if (body.type === 'packet') {
+      const { type, states } = body;
+      return { kind, from, boot, digest, type, id, number, received, before, clockMs, states };
+    }
+    return {
+      kind,
+      from,
+      boot,
+      digest,
+      type: body.type,
+      id,
+      number,
+      received,
+      before,
+      clockMs,
+      states: body.states,
+      generations: body.generations,
+      wallMs: body.wallMs,
+      changes: body.changes,
+      troubles: body.troubles,
+    };
   }
 
   addressOf(name: string): Address | null {

@@ -42,9 +42,9 @@ export class VoterSearch {
    * @returns When to call again.
    */
   advance(members: ReadonlyMap<string, Member>, isUrgent: boolean, now: Now): number {
-    const { self, renewUs, sendVoters } = this.#options;
+    const { self, sendVoters } = this.#options;
     if (!isUrgent) this.#doubled = 0;
-    const pauseUs = (renewUs / 8) * 2 ** (isUrgent ? this.#doubled : SLOWER_MAX);
+    const pauseUs = this.#pauseUs(isUrgent);
     if (now.elapsedUs < this.#sentUs + pauseUs) return this.#sentUs + pauseUs;
     const others = [...members.values()].filter((m) => m.state === 'alive' && m.name !== self);
     if (others.length === 0) return Infinity;
@@ -52,7 +52,11 @@ export class VoterSearch {
       sendVoters(others[this.#next++ % others.length]!.address);
     this.#sentUs = now.elapsedUs;
     this.#doubled = Math.min(this.#doubled + 1, SLOWER_MAX);
-    return now.elapsedUs + (renewUs / 8) * 2 ** (isUrgent ? this.#doubled : SLOWER_MAX);
+    return now.elapsedUs + this.#pauseUs(isUrgent);
+  }
+
+  #pauseUs(isUrgent: boolean): number {
+    return (this.#options.renewUs / 8) * (1 << (isUrgent ? this.#doubled : SLOWER_MAX));
   }
 
   /** @internal See `Snapshot`. */

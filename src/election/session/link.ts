@@ -20,6 +20,7 @@ const DELAYED_MAX = 4;
 const HEAD_BYTES = 136;
 /** Datagrams whose time of sending is remembered. */
 const FLIGHTS_MAX = 64;
+const NONE: readonly never[] = [];
 
 interface Flight {
   readonly number: number;
@@ -48,6 +49,8 @@ interface Options<State> {
   readonly stateOf: (name: string, now: Now) => State;
   readonly sizeOf: (state: State) => number;
   readonly send: (part: Numbered & { readonly states: readonly State[] }, now: Now) => void;
+  /** Called when the link stops being idle. */
+  readonly onWork?: () => void;
 }
 
 /**
@@ -58,7 +61,8 @@ interface Options<State> {
 export class Link<State> {
   readonly #options: Options<State>;
   #number = 0;
-  readonly #flights = new Map<number, Flight>();
+  /** The datagrams without an answer, the oldest first. */
+  readonly #flights: Flight[] = [];
   /** How many of `#flights` carry names. */
   #busy = 0;
   /** The datagram that carries each name's present state. */
@@ -80,6 +84,9 @@ export class Link<State> {
   #roundTripUs = 1_000;
   #tries = 0;
   #probedUs = -Infinity;
+  /** False: no name is marked or under way, and the last `flush` has seen that. */
+  #hasStates = false;
+  #isIdle = true;
 
   constructor(options: Options<State>) {
     this.#options = options;
@@ -90,8 +97,15 @@ export class Link<State> {
     return this.#received;
   }
 
+  /** No state waits or is under way, and no answer is owed: `flush` has nothing to do. */
+  get isIdle(): boolean {
+    return this.#isIdle;
+  }
+
   /** Marks `name` as changed, so that the other end gets its present state. */
   mark(name: string, urgency: Urgency): void {
+    this.#hasStates = true;
+    this.#wake();
     this.#carrier.delete(name);
     for (let place = 0; place < this.#queues.length; place += 1) {
       const queue = this.#queues[place]!;
@@ -104,11 +118,13 @@ export class Link<State> {
 
   /** Makes the next `flush` answer the other end. */
   oweAnswer(): void {
+    this.#wake();
     this.#answerUs = -Infinity;
   }
 
   /** Answers the other end with the next states, or after a few milliseconds (link.K12). */
   oweAnswerSoon(now: Now): void {
+    this.#wake();
     this.#unanswered += 1;
     if (this.#unanswered >= DELAYED_MAX) return this.oweAnswer();
     const { renewUs, piggybackUs = DELAY_US } = this.#options;
@@ -123,12 +139,14 @@ export class Link<State> {
 
   /** When the last datagram was sent, and whether it or many others are still without an answer. */
   get last(): { readonly sentUs: number; readonly isOpen: boolean; readonly areMany: boolean } {
-    const [isOpen, areMany] = [this.#flights.has(this.#number), this.#flights.size > SPAN];
-    return { sentUs: this.#sentUs, isOpen, areMany };
+    const { length } = this.#flights;
+    const isOpen = length > 0 && this.#flights[length - 1]!.number === this.#number;
+    return { sentUs: this.#sentUs, isOpen, areMany: length > SPAN };
   }
 
   /** When to call `flush`, if there is no reason to call it earlier. */
   get nextUs(): number {
+    if (this.#isIdle) return Infinity;
     // While the window is full, an answer or the next attempt makes room.
     const newsAtUs = this.#busy < this.#window ? this.#newsAtUs : Infinity;
     return Math.min(this.#resendAtUs, this.#answerUs, newsAtUs);
@@ -136,6 +154,14 @@ export class Link<State> {
 
   /** Sends what may be sent now; at least one datagram if `isDue`. */
   flush(now: Now, isDue: boolean, isPrompt: boolean): void {
+    if (this.#isIdle && !isDue) return;
+    if (this.#hasStates) return this.#flushStates(now, isDue, isPrompt);
+    // Nearly all datagrams only keep the session alive.
+    if (isDue || now.elapsedUs >= this.#answerUs) this.#send(now, NONE, NONE);
+    this.#isIdle = !this.#hasStates && this.#answerUs === Infinity;
+  }
+
+  #flushStates(now: Now, isDue: boolean, isPrompt: boolean): void {
     this.#resend(now);
     const isPending = this.#carrier.size > 0 || this.#queues.some((queue) => queue.size > 0);
     if (!isPending) this.#progressUs = Infinity;
@@ -150,25 +176,36 @@ export class Link<State> {
       const names: string[] = [];
       const states: State[] = [];
       if (this.#busy < this.#window) this.#pack(now, names, states);
-      this.#number += 1;
       if (names.length > 0) this.#busy += 1;
-      for (const name of names) this.#carrier.set(name, this.#number);
-      this.#remember({ number: this.#number, sentAt: now, hadNames: names.length > 0, names });
-      this.#answerUs = Infinity;
-      this.#unanswered = 0;
-      this.#sentUs = now.elapsedUs;
-      this.#options.send(
-        {
-          number: this.#number,
-          received: this.#received,
-          before: this.#before >>> 0,
-          clockMs: Math.floor(now.elapsedUs / 1_000) >>> 0,
-          states,
-        },
-        now,
-      );
+      for (const name of names) this.#carrier.set(name, this.#number + 1);
+      this.#send(now, names, states);
     }
     if (this.#queues[Urgency.news]!.size === 0) this.#newsAtUs = Infinity;
+    if (!isPending && this.#busy === 0) this.#hasStates = false;
+  }
+
+  #send(now: Now, names: readonly string[], states: readonly State[]): void {
+    this.#number += 1;
+    this.#remember({ number: this.#number, sentAt: now, hadNames: names.length > 0, names });
+    this.#answerUs = Infinity;
+    this.#unanswered = 0;
+    this.#sentUs = now.elapsedUs;
+    this.#options.send(
+      {
+        number: this.#number,
+        received: this.#received,
+        before: this.#before >>> 0,
+        clockMs: Math.floor(now.elapsedUs / 1_000) >>> 0,
+        states,
+      },
+      now,
+    );
+  }
+
+  #wake(): void {
+    if (!this.#isIdle) return;
+    this.#isIdle = false;
+    this.#options.onWork?.();
   }
 
   /**
@@ -177,20 +214,23 @@ export class Link<State> {
    * @returns When `high` was sent, unless that had been acknowledged already.
    */
   acknowledged(high: number, before: number, now: Now): Now | null {
-    const sentAt = this.#flights.get(high)?.sentAt ?? null;
-    for (const flight of this.#flights.values()) {
+    const flights = this.#flights;
+    let sentAt: Now | null = null;
+    for (const flight of flights) if (flight.number === high) sentAt = flight.sentAt;
+    let kept = 0;
+    for (const flight of flights) {
       const behind = high - flight.number;
-      if (behind < 0) break;
-      if (behind === 0 || (behind <= SPAN && ((before >>> (behind - 1)) & 1) === 1))
+      if (behind < 0) flights[kept++] = flight;
+      else if (behind === 0 || (behind <= SPAN && ((before >>> (behind - 1)) & 1) === 1))
         this.#arrived(flight, behind === 0, now);
       else if (
         behind >= REORDER ||
         (sentAt !== null && sentAt.elapsedUs > flight.sentAt.elapsedUs + REORDER_US)
-      ) {
+      )
         this.#lost(flight);
-        this.#flights.delete(flight.number);
-      }
+      else flights[kept++] = flight;
     }
+    while (flights.length > kept) flights.pop(); // setting the length would free the storage
     return sentAt;
   }
 
@@ -207,18 +247,23 @@ export class Link<State> {
     if (ahead > 0) {
       this.#before = ahead > SPAN ? 0 : ((this.#before << 1) | 1) << (ahead - 1);
       this.#received = number;
-      for (const older of this.#taken.keys()) if (older < number - SPAN) this.#taken.delete(older);
+      if (this.#taken.size > 0) this.#forgetTaken(number - SPAN);
     } else {
       const bit = -ahead - 1;
       if (bit < 0 || bit >= SPAN || ((this.#before >>> bit) & 1) === 1) return null;
       this.#before |= 1 << bit;
     }
+    if (states.length === 0) return states;
     const newer = new Set<string>();
     for (const [later, known] of this.#taken)
       if (later > number) for (const name of known) newer.add(name);
     const names = states.map(({ name }) => name);
-    if (names.length > 0) this.#taken.set(number, names);
+    this.#taken.set(number, names);
     return newer.size === 0 ? states : states.filter(({ name }) => !newer.has(name));
+  }
+
+  #forgetTaken(below: number): void {
+    for (const older of this.#taken.keys()) if (older < below) this.#taken.delete(older);
   }
 
   #isWaiting(now: Now): boolean {
@@ -244,17 +289,14 @@ export class Link<State> {
   }
 
   #remember(flight: Flight): void {
-    this.#flights.set(flight.number, flight);
-    if (this.#flights.size <= FLIGHTS_MAX) return;
-    const oldest = this.#flights.values().next().value!;
-    this.#lost(oldest);
-    this.#flights.delete(oldest.number);
+    if (this.#flights.push(flight) > FLIGHTS_MAX) this.#lost(this.#flights.shift()!);
   }
 
   #arrived(flight: Flight, isLatest: boolean, now: Now): void {
-    this.#flights.delete(flight.number);
     if (!flight.hadNames) return;
     this.#progressUs = now.elapsedUs;
+    this.#hasStates = true;
+    this.#wake();
     const tripUs = now.elapsedUs - flight.sentAt.elapsedUs;
     if (flight.names.length === 0) {
       // It counted as lost too early: this path is slower than was thought.
@@ -282,7 +324,7 @@ export class Link<State> {
 
   get #oldestWithNames(): Flight | null {
     if (this.#busy > 0)
-      for (const flight of this.#flights.values()) if (flight.names.length > 0) return flight;
+      for (const flight of this.#flights) if (flight.names.length > 0) return flight;
     return null;
   }
 
@@ -342,5 +384,7 @@ export class Link<State> {
     this.#roundTripUs = snapshot.roundTripUs;
     this.#tries = snapshot.tries;
     this.#probedUs = snapshot.probedUs;
+    this.#hasStates = true;
+    this.#isIdle = false;
   }
 }

@@ -52,9 +52,19 @@ interface Options {
 export class Copier {
   readonly #options: Options;
   readonly #sources = new Map<string, Source>();
+  /** False: no pass is under way. */
+  #mayBeBusy = false;
 
   constructor(options: Options) {
     this.#options = options;
+  }
+
+  /** Whether every pass has ended. */
+  get isIdle(): boolean {
+    if (!this.#mayBeBusy) return true;
+    for (const { pass } of this.#sources.values()) if (pass.ticket === null) return false;
+    this.#mayBeBusy = false;
+    return true;
   }
 
   /** The last pass that was begun with `voter`. */
@@ -140,6 +150,7 @@ export class Copier {
   }
 
   #newPass(since: number, now: Now): Pass {
+    this.#mayBeBusy = true;
     return {
       nonce: drawId(this.#options.random),
       since,
@@ -163,6 +174,11 @@ export class Copier {
   /** @internal See `Snapshot`. */
   snapshot() {
     return { sources: this.#sources };
+  }
+
+  /** @internal */
+  restore(): void {
+    this.#mayBeBusy = true;
   }
 }
 

@@ -41,6 +41,10 @@ export class Generations {
   #hasServed = false;
   /** Since when a later process of this name is known, after this one has served. */
   #replacedUs = Infinity;
+  /** A later generation of this name is known. Each step asks for it, so it is kept. */
+  #isOutdated = false;
+  /** A list whose other voters have all accepted this process. */
+  #acceptedBy: readonly string[] | null = null;
 
   constructor(options: Options) {
     this.#options = options;
@@ -63,10 +67,6 @@ export class Generations {
     return this.#isSuccessor || this.#acceptedUs < Infinity;
   }
 
-  get #isOutdated(): boolean {
-    return this.of(this.#options.self) > this.#own;
-  }
-
   /**
    * Another process had a later generation. It has ended: otherwise one of the two would have been
    * told to close by now, and this one was not. So it may begin anew, as after a restart.
@@ -83,6 +83,7 @@ export class Generations {
     if (!isSuccessor || former === 0) return this.#draw(former, now);
     this.#own = former;
     this.learn(this.#options.self, former);
+    this.#checkOwn();
   }
 
   /** The latest generation that is known for `voter`; 0: none. */
@@ -99,16 +100,26 @@ export class Generations {
 
   /** Takes a generation of `voter`. @returns The latest one that is known. */
   learn(voter: string, generation: number): number {
-    const latest = Math.max(this.of(voter), ...this.#limit.filter([generation], (of) => of));
+    const known = this.of(voter);
+    // Each answer repeats all generations. Their order matters only when the map gets full.
+    const isRepeated = known > 0 && generation <= known && this.#known.size < KNOWN_MAX / 2;
+    if (isRepeated) return known;
+    const latest = Math.max(known, ...this.#limit.filter([generation], (of) => of));
     this.#known.delete(voter); // moves it to the end, because the first entry makes room
     this.#known.set(voter, latest);
     if (this.#known.size > KNOWN_MAX) this.#known.delete(this.#known.keys().next().value!);
+    this.#checkOwn();
     return latest;
   }
 
   /** For a node without a vote: the voters tell it again what still counts. */
   forget(): void {
     this.#known.clear();
+    this.#checkOwn();
+  }
+
+  #checkOwn(): void {
+    this.#isOutdated = this.of(this.#options.self) > this.#own;
   }
 
   registered({ from, generation }: Received<'registered'>, now: Now): void {
@@ -134,12 +145,20 @@ export class Generations {
 
   /** Registers with all voters, until each has accepted. @returns When to call again. */
   advance(now: Now): number {
-    const { self: voter, leaseUs, renewUs, voters, send } = this.#options;
+    const { self: voter, leaseUs, voters } = this.#options;
     // A process that has not served yet takes a later generation. One that has served was replaced.
     if (this.#isOutdated && !this.#hasServed) this.#draw(this.of(voter), now);
-    const others = voters().filter((name) => name !== voter && !this.#accepted.has(name));
     if (this.#isOutdated) return this.#replacedUs + leaseUs;
-    if (others.length === 0) return Infinity;
+    return voters() === this.#acceptedBy ? Infinity : this.#register(now);
+  }
+
+  #register(now: Now): number {
+    const { self, renewUs, voters, send } = this.#options;
+    const others = voters().filter((name) => name !== self && !this.#accepted.has(name));
+    if (others.length === 0) {
+      this.#acceptedBy = voters();
+      return Infinity;
+    }
     if (now.elapsedUs >= this.#askUs) {
       this.#askUs = now.elapsedUs + (this.#acceptedUs === Infinity ? renewUs / 4 : renewUs);
       for (const other of others) send(other, { type: 'register', generation: this.#own });
@@ -159,7 +178,9 @@ export class Generations {
     this.#limit.raise(this.#own);
     this.#options.remember(this.#own);
     this.learn(this.#options.self, this.#own);
+    this.#checkOwn();
     this.#accepted.clear();
+    this.#acceptedBy = null;
     this.#acceptedUs = Infinity;
     this.#replacedUs = Infinity;
     this.#hasServed = false;
@@ -175,6 +196,7 @@ export class Generations {
       isSuccessor: this.#isSuccessor,
       hasServed: this.#hasServed,
       replacedUs: this.#replacedUs,
+      isOutdated: this.#isOutdated,
       known: this.#known,
       limit: this.#limit,
       accepted: this.#accepted,
@@ -190,5 +212,7 @@ export class Generations {
     this.#isSuccessor = snapshot.isSuccessor;
     this.#hasServed = snapshot.hasServed;
     this.#replacedUs = snapshot.replacedUs;
+    this.#isOutdated = snapshot.isOutdated;
+    this.#acceptedBy = null;
   }
 }

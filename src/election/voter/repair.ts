@@ -84,6 +84,7 @@ export class Repair {
   /** Whether a first pass is under way, which a change of the voters would have to wait for. */
   isCopying(now: Now): boolean {
     const { config, copier } = this.#options;
+    if (copier.isIdle) return false;
     for (const voter of this.#peers.keys()) {
       const pass = copier.passOf(voter);
       if (pass === null || pass.since > 0 || pass.ticket !== null) continue;
@@ -94,6 +95,11 @@ export class Repair {
 
   /** @returns When to call again. The voter's sessions call often enough for new passes. */
   advance(now: Now): number {
+    if (now.elapsedUs < this.#checkUs && this.#options.copier.isIdle) return Infinity;
+    return this.#advance(now);
+  }
+
+  #advance(now: Now): number {
     const { config, copier } = this.#options;
     const active: string[] = [];
     for (const [voter, { heardUs }] of this.#peers)
