@@ -36,7 +36,9 @@ function usage(): string {
 function run(suite: string, args: readonly string[]): void {
   // Suites start the package as it is shipped, so an old build would be measured otherwise.
   if (!args.includes('--no-build')) {
-    const { status } = spawnSync('npm', ['run', '--silent', 'build'], { stdio: 'inherit' });
+    const { status } = spawnSync('npm', ['run', '--silent', 'build'], {
+      stdio: ['ignore', 'ignore', 'inherit'],
+    });
     if (status !== 0) process.exit(1);
   }
   const suiteArgs = args.filter((argument) => !OWN_FLAGS.includes(argument));

@@ -1,4 +1,5 @@
-import { readFileSync } from 'node:fs';
+import { readFileSync, readdirSync } from 'node:fs';
+import { sum } from './statistics.ts';
 
 /** Milliseconds for which the main thread of a process has run, and has waited for a processor. */
 export function processorMs(pid: number): { readonly busy: number; readonly waiting: number } {
@@ -8,7 +9,7 @@ export function processorMs(pid: number): { readonly busy: number; readonly wait
 
 export function memoryMb(pid: number): number {
   const [, kb] = /VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))!;
-  return Math.round(Number(kb) / 1_024);
+  return Number(kb) / 1_024;
 }
 
 /** Datagrams that the kernel dropped because the receive buffer of this UDP port was full. */
@@ -19,4 +20,34 @@ export function droppedByKernel(port: number): number {
     .split('\n')
     .map((line) => line.trim().split(/\s+/));
   return Number(sockets.find(([, address]) => address!.endsWith(local))?.at(-1) ?? 0);
+}
+
+/** The CPU time of all threads that the process has now, in milliseconds. */
+export function cpuMs(pid: number): number {
+  const msOf = (thread: string): number =>
+    Number(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'utf8').split(' ')[0]) / 1e6;
+  return sum(readdirSync(`/proc/${pid}/task`).map(msOf));
+}
+
+export interface Traffic {
+  readonly packetsSent: number;
+  readonly packetsReceived: number;
+  /** With the headers of IP, and of UDP or TCP. */
+  readonly bytesSent: number;
+}
+
+/** The kernel's IPv4 counters for the network namespace of the process. */
+export function hostTraffic(pid: number): Traffic {
+  const counter = (file: string, group: string, name: string): number => {
+    const [names, values] = readFileSync(`/proc/${pid}/net/${file}`, 'utf8')
+      .split('\n')
+      .filter((line) => line.startsWith(`${group}:`))
+      .map((line) => line.split(' '));
+    return Number(values![names!.indexOf(name)]);
+  };
+  return {
+    packetsSent: counter('snmp', 'Ip', 'OutRequests'),
+    packetsReceived: counter('snmp', 'Ip', 'InReceives'),
+    bytesSent: counter('netstat', 'IpExt', 'OutOctets'),
+  };
 }

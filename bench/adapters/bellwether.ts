@@ -1,0 +1,60 @@
+import type { NodeOptions } from '../../src/index.ts';
+import type { Command } from '../support/processes.ts';
+import type { Settings } from './programs/bellwether.ts';
+import {
+  type ElectionSystem,
+  LEASE_MS,
+  type MembershipSystem,
+  type Place,
+  nodeProgram,
+} from './system.ts';
+
+const VOTERS = 3;
+
+function node(place: Place, isCandidate: boolean, more: NodeOptions = {}): Command {
+  const { host, servers, folder, keyFile } = place;
+  const options: NodeOptions = {
+    name: host.name,
+    bind: `${host.address}:7946`,
+    seeds: servers.map(({ address }) => address),
+    voters: servers.map(({ name }) => name),
+    keyFile,
+    leaseMs: LEASE_MS,
+    ...(servers.includes(host) && { stateDir: folder }),
+    ...more,
+  };
+  return nodeProgram('bellwether', { options, isCandidate } satisfies Settings);
+}
+
+export const bellwetherElection: ElectionSystem = {
+  title: 'Bellwether',
+  settings:
+    'The defaults: `leaseMs` is 2,000, renewed every 0.5 s. Three voters with state directories, ' +
+    'a key, and no `releaseOnExit`.',
+  versions: () => ({}),
+  serverCount: VOTERS,
+  isEmbedded: true,
+  server: (place) => node(place, false, { role: 'witness' }),
+  candidate: (place) => node(place, true),
+};
+
+export const bellwetherMembership: MembershipSystem = {
+  title: 'Bellwether',
+  settings:
+    'The defaults: a probe every 0.5 s, and a suspect has 2 s to answer. Three members are ' +
+    'voters with state directories, and candidates in one election.',
+  versions: () => ({}),
+  voterCount: VOTERS,
+  member: (place) => node(place, place.servers.includes(place.host)),
+};
+
+export const bellwetherMatched: MembershipSystem = {
+  ...bellwetherMembership,
+  title: 'Bellwether, matched',
+  settings: "The same, with memberlist's times as `probePeriodMs` and `pauseToleranceMs`.",
+  member: (place, clusterSize) =>
+    node(place, place.servers.includes(place.host), {
+      probePeriodMs: 1_000,
+      pauseToleranceMs: Math.round(4_000 * Math.max(1, Math.log10(clusterSize))),
+    }),
+};

@@ -1,0 +1,91 @@
+import { Network } from '../support/network.ts';
+import { Program, waitFor } from '../support/processes.ts';
+import { placesOn } from './places.ts';
+import type { MembershipSystem, Place, Sighting } from './system.ts';
+
+/** The first members are the seeds and our voters. They get no faults. */
+export const SEEDS = 3;
+/** memberlist may need several rounds of its push and pull, which are 30 s apart. */
+const PATIENCE_MS = 120_000;
+
+export interface Member {
+  readonly place: Place;
+  readonly program: Program;
+  /** The members that this one holds alive or suspects. */
+  readonly view: Set<string>;
+}
+
+/** One observer has declared one member failed. */
+export interface FailureReport {
+  readonly observer: string;
+  readonly member: string;
+  readonly atMs: number;
+}
+
+function readLine(line: string): Sighting | null {
+  const [, state, member] = /^(alive|failed) (\S+)$/.exec(line) ?? [];
+  return member === undefined ? null : { member, isAlive: state === 'alive' };
+}
+
+/** The members of one system, each a process on a host of its own. */
+export class GossipingCluster {
+  readonly system: MembershipSystem;
+  readonly network: Network;
+  readonly members: Member[] = [];
+  readonly reports: FailureReport[] = [];
+  readonly #places: readonly Place[];
+
+  constructor(system: MembershipSystem, size: number) {
+    this.system = system;
+    this.network = new Network(size);
+    this.#places = placesOn(this.network, SEEDS);
+  }
+
+  /** One member at a time, because processes that all start at once starve each other. */
+  async start(): Promise<void> {
+    for (const place of this.#places) {
+      const member = this.#spawn(place);
+      this.members.push(member);
+      if (this.members.length > 1) await this.until('a member joins', () => member.view.size > 0);
+    }
+    await this.whole();
+  }
+
+  async restart(index: number): Promise<void> {
+    const { place, program } = this.members[index]!;
+    program.kill('SIGKILL');
+    await program.ended;
+    await this.network.heal(place.host);
+    this.members[index] = this.#spawn(place);
+  }
+
+  whole(): Promise<void> {
+    const others = this.#places.length - 1;
+    return this.until('all see all', () => this.members.every(({ view }) => view.size === others));
+  }
+
+  async until(what: string, isMet: () => boolean): Promise<void> {
+    if (await waitFor(isMet, PATIENCE_MS)) return;
+    const { program } = this.members.find((it) => !it.program.isRunning) ?? this.members.at(-1)!;
+    throw new Error(`${this.system.title}: waited in vain until ${what}\n${program.tail}`);
+  }
+
+  stop(): void {
+    for (const { program } of this.members) program.kill('SIGKILL');
+  }
+
+  #spawn(place: Place): Member {
+    const { system } = this;
+    const observer = place.host.name;
+    const view = new Set<string>();
+    const command = system.member(place, this.#places.length);
+    const program = new Program(command, place.host, (line, atMs) => {
+      const sighting = system.read === undefined ? readLine(line) : system.read(line);
+      if (sighting === null || sighting.member === observer) return;
+      const { member, isAlive } = sighting;
+      if (isAlive) view.add(member);
+      else if (view.delete(member)) this.reports.push({ observer, member, atMs });
+    });
+    return { place, program, view };
+  }
+}

@@ -1,0 +1,35 @@
+import { rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { type ElectionSystem, debianVersion } from './system.ts';
+
+export const keepalived: ElectionSystem = {
+  title: 'keepalived',
+  settings:
+    'No quorum and no servers. VRRP 3 with `nopreempt`. A backup takes over after 3 + (256 − ' +
+    'priority) / 256 advertisement intervals, which is 1.94 to 2.03 s with `advert_int 0.55` and ' +
+    'the priorities 120, 100 and 80.',
+  versions: () => ({ keepalived: debianVersion('keepalived') }),
+  serverCount: 0,
+  candidate({ host, folder }) {
+    const [config, pid, vrrpPid] = ['conf', 'pid', 'vrrp-pid'].map((name) => join(folder, name));
+    const priority = 140 - 20 * Number(host.address.split('.').at(-1));
+    const lines = [
+      'vrrp_instance bench {',
+      ...['version 3', 'state BACKUP', 'nopreempt', 'interface eth0', 'virtual_router_id 1'],
+      ...[`priority ${priority}`, 'advert_int 0.55'],
+      ...['virtual_ipaddress {', host.address.replace(/\d+$/, '200'), '}'],
+      '}',
+    ];
+    writeFileSync(config!, `${lines.join('\n')}\n`);
+    for (const file of [pid!, vrrpPid!]) rmSync(file, { force: true });
+    return [
+      ...['keepalived', '--vrrp', '--dont-fork', '--log-console', '--no-syslog'],
+      ...['--use-file', config!, '--pid', pid!, '--vrrp_pid', vrrpPid!],
+    ];
+  },
+  read(line) {
+    if (line.includes('Entering BACKUP STATE (init)')) return 'ready';
+    if (line.includes('Entering MASTER STATE')) return 'leader';
+    return /Entering (BACKUP|FAULT) STATE/.test(line) ? 'follower' : null;
+  },
+};

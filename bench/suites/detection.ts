@@ -1,0 +1,118 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { parseArgs } from 'node:util';
+import { monoMs } from '../../cli/common/output.ts';
+import { GossipingCluster, SEEDS } from '../adapters/gossiping-cluster.ts';
+import { MEMBERSHIP_SYSTEMS, settingsOf, versionsOf } from '../adapters/index.ts';
+import { chosen, countOf } from '../support/arguments.ts';
+import { report } from '../support/results.ts';
+import { summary } from '../support/statistics.ts';
+import type { Cell, Row } from '../support/table.ts';
+
+/**
+ * Failure detection and false failures beside memberlist, Serf and node-discover. Needs root.
+ *
+ * `[--systems bellwether,serf] [--size 32] [--rounds 7] [--loss 25,40] [--seconds 60]`
+ */
+const { values } = parseArgs({
+  options: {
+    systems: { type: 'string' },
+    size: { type: 'string', default: '32' },
+    rounds: { type: 'string', default: '7' },
+    loss: { type: 'string', default: '25,40' },
+    seconds: { type: 'string', default: '60' },
+  },
+});
+const systems = chosen('--systems', values.systems, MEMBERSHIP_SYSTEMS);
+const size = countOf('--size', values.size, SEEDS + 1);
+const rounds = countOf('--rounds', values.rounds);
+const losses = values.loss.split(',').map((percent) => countOf('--loss', percent));
+const seconds = countOf('--seconds', values.seconds);
+const versions = versionsOf(systems);
+
+/** The longest period of any system, so that a fault can fall into any phase. */
+const PERIOD_MS = 2_000;
+const FAULTS = ['kill', 'cut'] as const;
+type Fault = (typeof FAULTS)[number];
+
+/** @returns The time from the fault until the last member has declared the victim failed. */
+async function detect(cluster: GossipingCluster, fault: Fault, index: number): Promise<number> {
+  await sleep(1_000 + Math.random() * PERIOD_MS);
+  const victim = cluster.members[index]!;
+  const { host } = victim.place;
+  if (fault === 'kill') victim.program.kill('SIGKILL');
+  else await cluster.network.cut(host);
+  const faultMs = monoMs();
+  await cluster.until(`all know of the ${fault}`, () =>
+    cluster.members.every(({ view }) => !view.has(host.name)),
+  );
+  const { atMs } = cluster.reports.findLast(({ member }) => member === host.name)!;
+  await cluster.restart(index);
+  await cluster.whole();
+  return atMs - faultMs;
+}
+
+async function detectionTimes(cluster: GossipingCluster): Promise<Record<Fault, number[]>> {
+  const times: Record<Fault, number[]> = { kill: [], cut: [] };
+  let victims = 0;
+  for (let round = 0; round < rounds; round += 1)
+    for (const fault of FAULTS) {
+      times[fault].push(await detect(cluster, fault, SEEDS + (victims % (size - SEEDS))));
+      victims += 1;
+    }
+  return times;
+}
+
+/** @returns The member of each report. No member has failed. */
+async function falselyFailed(cluster: GossipingCluster, percent: number): Promise<string[]> {
+  await cluster.whole();
+  const before = cluster.reports.length;
+  await cluster.network.lose(percent);
+  await sleep(seconds * 1_000);
+  const members = cluster.reports.slice(before).map(({ member }) => member);
+  await cluster.network.lose(0);
+  return members;
+}
+
+async function measure(cluster: GossipingCluster) {
+  const times = await detectionTimes(cluster);
+  const failed: string[][] = [];
+  for (const percent of losses) failed.push(await falselyFailed(cluster, percent));
+  return { times, failed };
+}
+
+const clusters = systems.map((system) => new GossipingCluster(system, size));
+await Promise.all(clusters.map((cluster) => cluster.start()));
+const measured = await Promise.all(clusters.map(measure));
+
+const row = (
+  label: string,
+  cellOf: (it: (typeof measured)[number]) => Cell,
+  chart = false,
+): Row => ({
+  label,
+  cells: measured.map(cellOf),
+  better: 'lower',
+  chart,
+});
+const rows = [
+  row('All know of a `kill -9`', ({ times }) => summary(times.kill, 'ms'), true),
+  row('All know of a cut', ({ times }) => summary(times.cut, 'ms'), true),
+  ...losses.flatMap((percent, i) => [
+    row(`False failures at ${percent} % loss: members`, ({ failed }) => ({
+      value: new Set(failed[i]).size,
+    })),
+    row(`False failures at ${percent} % loss: reports`, ({ failed }) => ({
+      value: failed[i]!.length,
+    })),
+  ]),
+];
+const method =
+  `Each of ${size} members is a process on a host of its own, and all systems encrypt their ` +
+  `traffic. A member is killed ${rounds} times, and cut off as often. The time runs until the ` +
+  'last of the others has declared it failed. Then the switch drops a share of all IP packets ' +
+  `for ${seconds} s, while all members run. *Members* counts the distinct members that anybody ` +
+  'declared failed in that time. *Reports* counts each declaration of each observer, so one ' +
+  `false failure that spreads to everybody makes ${size - 1} reports.\n\n${settingsOf(systems)}`;
+const columns = systems.map(({ title }) => title);
+report([{ title: 'Failure detection', method, columns, rows }], { versions });
+process.exit();

@@ -1,0 +1,174 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { monoMs } from '../../../cli/common/output.ts';
+import { placesOn } from '../../adapters/places.ts';
+import { type ElectionSystem, LEASE_MS, type Place } from '../../adapters/system.ts';
+import { Network } from '../../support/network.ts';
+import { Program, waitFor } from '../../support/processes.ts';
+import { Candidate } from './candidate.ts';
+
+const CANDIDATES = 3;
+/** Longer than a restarted voter waits before it grants a lease. */
+const SETTLE_MS = 1.25 * LEASE_MS;
+const PATIENCE_MS = 60_000;
+/** How long a cut lasts after the next leader has begun. */
+export const WATCH_MS = 2_000;
+/** Long enough for a handover. */
+const QUIET_MS = 150;
+
+/** `apart`: servers and candidates have hosts of their own. `shared`: three hosts have both. */
+export type Layout = 'apart' | 'shared';
+export type Fault = 'kill' | 'cut' | 'term' | 'pause';
+
+export interface Outcome {
+  readonly failoverMs: number;
+  /** After a cut: for how long both led, up to `WATCH_MS`. */
+  readonly overlapMs?: number;
+  /** After a pause: from SIGCONT until only one leads. */
+  readonly resolvedMs?: number;
+}
+
+let turns: Promise<unknown> = Promise.resolve();
+
+/** A process that starts takes a core, which would delay another system's handover of a few ms. */
+function inTurn<T>(work: () => Promise<T>): Promise<T> {
+  const done = turns.then(work);
+  turns = done;
+  return done;
+}
+
+/** One system's cluster, whose three candidates want the same lease. */
+export class Contest {
+  readonly system: ElectionSystem;
+  readonly layout: Layout;
+  readonly #network: Network;
+  readonly #places: readonly Place[];
+  readonly #servers: Program[] = [];
+  readonly #candidates: Candidate[] = [];
+
+  constructor(system: ElectionSystem, layout: Layout) {
+    this.system = system;
+    this.layout = layout;
+    this.#network = new Network(CANDIDATES + (layout === 'apart' ? system.serverCount : 0));
+    this.#places = placesOn(this.#network, system.serverCount);
+  }
+
+  async start(): Promise<void> {
+    const { system } = this;
+    if (!(system.isEmbedded && this.layout === 'shared'))
+      for (const place of this.#places.slice(0, system.serverCount))
+        this.#servers.push(new Program(system.server!(place), place.host));
+    for (const place of this.#places.slice(-CANDIDATES))
+      this.#candidates.push(await this.#startCandidate(place));
+    await this.#settle();
+  }
+
+  /** @param delayMs Sets the fault's phase in the system's period of renewal. */
+  async measure(fault: Fault, delayMs: number): Promise<Outcome> {
+    let leader: Candidate;
+    do {
+      leader = await this.#settle();
+      await sleep(delayMs);
+    } while (!leader.leads);
+    if (fault === 'cut') return this.#cut(leader);
+    if (fault === 'pause') return this.#pause(leader);
+    const atMs = await inTurn(async () => {
+      const nowMs = monoMs();
+      if (fault === 'kill') leader.program.killWithChildren('SIGKILL');
+      else {
+        leader.program.kill('SIGTERM');
+        await sleep(QUIET_MS);
+      }
+      return nowMs;
+    });
+    const nextMs = await this.#successorOf(leader, atMs);
+    await leader.program.ended;
+    return { failoverMs: nextMs - atMs };
+  }
+
+  async #cut(leader: Candidate): Promise<Outcome> {
+    const atMs = await inTurn(() => this.#network.cut(leader.place.host).then(monoMs));
+    const nextMs = await this.#successorOf(leader, atMs);
+    await waitFor(() => !leader.leads, WATCH_MS);
+    const overlapMs = leader.leads ? WATCH_MS : Math.max(0, leader.stoppedMs - nextMs);
+    // A new process is back sooner than connections whose retransmissions have backed off.
+    leader.program.killWithChildren('SIGKILL');
+    await leader.program.ended;
+    await inTurn(() => this.#network.heal(leader.place.host));
+    // A server that was cut off may force an election of the store when it is back.
+    if (this.layout === 'shared') await sleep(LEASE_MS);
+    return { failoverMs: nextMs - atMs, overlapMs };
+  }
+
+  async #pause(leader: Candidate): Promise<Outcome> {
+    const atMs = monoMs();
+    leader.program.killWithChildren('SIGSTOP');
+    const nextMs = await this.#successorOf(leader, atMs);
+    const resumedMs = await inTurn(async () => {
+      const nowMs = monoMs();
+      leader.program.killWithChildren('SIGCONT');
+      await sleep(QUIET_MS);
+      return nowMs;
+    });
+    await this.#until('one of two leaders stops', () => this.#leaders.length < 2);
+    const stops = this.#candidates.map(({ stoppedMs }) => stoppedMs);
+    const firstStopMs = Math.min(...stops.filter((stoppedMs) => stoppedMs > resumedMs));
+    return { failoverMs: nextMs - atMs, resolvedMs: firstStopMs - resumedMs };
+  }
+
+  get #leaders(): readonly Candidate[] {
+    return this.#candidates.filter(({ leads }) => leads);
+  }
+
+  /** @returns When another candidate began to lead. */
+  async #successorOf(leader: Candidate, sinceMs: number): Promise<number> {
+    const starts = (): number[] =>
+      this.#candidates.filter((it) => it !== leader && it.ledMs > sinceMs).map((it) => it.ledMs);
+    while (starts().length === 0) {
+      if (monoMs() > sinceMs + PATIENCE_MS) throw this.#failure('another candidate leads');
+      await this.#restartEnded(leader);
+      await sleep(20);
+    }
+    return Math.min(...starts());
+  }
+
+  /** Waits until all candidates run, and the same one has led alone for a while. */
+  async #settle(): Promise<Candidate> {
+    const endMs = monoMs() + PATIENCE_MS;
+    while (monoMs() < endMs) {
+      await this.#restartEnded(null);
+      const [leader] = this.#leaders;
+      const isDisturbed = (): boolean =>
+        this.#leaders.length !== 1 ||
+        this.#leaders[0] !== leader ||
+        this.#candidates.some(({ program }) => !program.isRunning);
+      if (!(await waitFor(isDisturbed, SETTLE_MS))) return leader!;
+      await sleep(100);
+    }
+    throw this.#failure('one candidate leads');
+  }
+
+  /** As a supervisor does. Some candidates end when they lose their session. */
+  async #restartEnded(except: Candidate | null): Promise<void> {
+    for (const [i, candidate] of this.#candidates.entries())
+      if (!candidate.program.isRunning && candidate !== except)
+        this.#candidates[i] = await this.#startCandidate(candidate.place);
+  }
+
+  #startCandidate(place: Place): Promise<Candidate> {
+    return inTurn(async () => {
+      const candidate = new Candidate(this.system, place);
+      await candidate.started();
+      return candidate;
+    });
+  }
+
+  async #until(what: string, isMet: () => boolean): Promise<void> {
+    if (!(await waitFor(isMet, PATIENCE_MS))) throw this.#failure(what);
+  }
+
+  #failure(what: string): Error {
+    const programs = [...this.#servers, ...this.#candidates.map(({ program }) => program)];
+    const tails = programs.map(({ tail }) => tail).join('\n--\n');
+    return new Error(`${this.system.title}: waited in vain until ${what}\n${tails}`);
+  }
+}

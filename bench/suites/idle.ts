@@ -1,0 +1,108 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { parseArgs } from 'node:util';
+import { GossipingCluster, type Member, SEEDS } from '../adapters/gossiping-cluster.ts';
+import { MEMBERSHIP_SYSTEMS, versionsOf } from '../adapters/index.ts';
+import { chosen, countOf } from '../support/arguments.ts';
+import { cpuMs, hostTraffic, memoryMb } from '../support/process-figures.ts';
+import { report } from '../support/results.ts';
+import { mean } from '../support/statistics.ts';
+import type { Figure, Row } from '../support/table.ts';
+
+/**
+ * CPU, memory and traffic of an idle member beside memberlist, Serf and node-discover. Needs root.
+ *
+ * `[--systems bellwether,serf] [--sizes 8,32] [--warm-up 60] [--seconds 60]`
+ */
+const { values } = parseArgs({
+  options: {
+    systems: { type: 'string' },
+    sizes: { type: 'string', default: '8,32' },
+    'warm-up': { type: 'string', default: '60' },
+    seconds: { type: 'string', default: '60' },
+  },
+});
+const systems = chosen('--systems', values.systems, MEMBERSHIP_SYSTEMS);
+const sizes = values.sizes.split(',').map((size) => countOf('--sizes', size, SEEDS + 1));
+const warmUpSeconds = countOf('--warm-up', values['warm-up'], 0);
+const seconds = countOf('--seconds', values.seconds);
+const versions = versionsOf(systems);
+
+const COSTS = {
+  cpu: { label: 'CPU', unit: '%' },
+  memory: { label: 'Resident memory', unit: 'MB' },
+  packetsSent: { label: 'Packets sent', unit: '/s' },
+  packetsReceived: { label: 'Packets received', unit: '/s' },
+  bytesSent: { label: 'Bytes sent', unit: 'B/s' },
+} as const;
+type Cost = keyof typeof COSTS;
+type Costs = Readonly<Record<Cost, number>>;
+
+/** @returns A function that gives the member's costs since this call. */
+function meter({ program: { pid } }: Member): () => Costs {
+  const [fromMs, cpuBefore, before] = [performance.now(), cpuMs(pid), hostTraffic(pid)];
+  return () => {
+    const elapsedMs = performance.now() - fromMs;
+    const after = hostTraffic(pid);
+    const rate = (of: keyof typeof after): number => ((after[of] - before[of]) * 1_000) / elapsedMs;
+    return {
+      cpu: (100 * (cpuMs(pid) - cpuBefore)) / elapsedMs,
+      memory: memoryMb(pid),
+      packetsSent: rate('packetsSent'),
+      packetsReceived: rate('packetsReceived'),
+      bytesSent: rate('bytesSent'),
+    };
+  };
+}
+
+const clusters = sizes.flatMap((size) => systems.map((it) => new GossipingCluster(it, size)));
+await Promise.all(clusters.map((cluster) => cluster.start()));
+await sleep(warmUpSeconds * 1_000);
+const meters = clusters.map(({ members }) => members.map(meter));
+await sleep(seconds * 1_000);
+const measured = clusters.map(({ system }, i) => {
+  const costs = meters[i]!.map((read) => read());
+  const voters = costs.slice(0, system.voterCount ?? 0);
+  return { system, size: costs.length, voters, members: costs.slice(SEEDS) };
+});
+
+const costNames = Object.keys(COSTS) as Cost[];
+const figureOf = (all: readonly Costs[], cost: Cost): Figure => ({
+  value: mean(all.map((costs) => costs[cost])),
+  unit: COSTS[cost].unit,
+});
+const memberRow = (cost: Cost, size: number): Row => ({
+  label: `${COSTS[cost].label}, ${size} members`,
+  cells: measured.filter((it) => it.size === size).map(({ members }) => figureOf(members, cost)),
+  better: 'lower',
+  chart: size === sizes.at(-1) && cost !== 'packetsSent',
+});
+const ours = measured.filter(({ system }) => system === MEMBERSHIP_SYSTEMS['bellwether']);
+report(
+  [
+    {
+      title: 'Idle cost of a member',
+      method:
+        'Each member is a process on a host of its own, and all systems encrypt their traffic. ' +
+        `All clusters run at once. The figures are means over ${seconds} s, after ` +
+        `${warmUpSeconds} s of warm-up, of the members that are neither seeds nor voters. CPU is ` +
+        "a share of one core, for all threads. Traffic is the kernel's count of IP packets, with " +
+        'their headers and with TCP. Resident memory includes the runtime, which a Node.js ' +
+        'service has anyway. The settings are those of [failure detection](#failure-detection).',
+      columns: systems.map(({ title }) => title),
+      rows: costNames.flatMap((cost) => sizes.map((size) => memberRow(cost, size))),
+    },
+    {
+      title: 'Idle cost of a voter',
+      method:
+        "The mean of Bellwether's three voters in the same run, with the defaults. They are the " +
+        'only candidates of one election. The other three systems have no quorum, and so no voters.',
+      columns: ours.map(({ size }) => `${size} members`),
+      rows: costNames.map((cost) => ({
+        label: COSTS[cost].label,
+        cells: ours.map(({ voters }) => figureOf(voters, cost)),
+      })),
+    },
+  ],
+  { versions },
+);
+process.exit();

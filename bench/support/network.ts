@@ -1,0 +1,43 @@
+import { execFile } from 'node:child_process';
+import { promisify } from 'node:util';
+import { type Host, Lan } from '../../test/support/hosts.ts';
+import { refuse } from './arguments.ts';
+import { atExit } from './scratch.ts';
+
+export type { Host };
+
+const run = promisify(execFile);
+
+/** Hosts n1, n2, … on a switch of their own. Nothing that they send leaves it. */
+export class Network {
+  readonly hosts: readonly Host[];
+  readonly #switch: string;
+
+  constructor(size: number) {
+    if (process.getuid?.() !== 0) refuse('This suite makes network namespaces, which needs root.');
+    const lan = new Lan();
+    atExit(() => lan.remove());
+    this.hosts = Array.from({ length: size }, (_, i) => lan.host(`n${i + 1}`, i + 1));
+    this.#switch = lan.switchNamespace;
+  }
+
+  /** The host keeps its carrier, as in a partition. With a pulled cable, it would know at once. */
+  async cut({ name }: Host): Promise<void> {
+    await run('ip', ['-n', this.#switch, 'link', 'set', 'dev', name, 'nomaster']);
+  }
+
+  async heal({ name }: Host): Promise<void> {
+    await run('ip', ['-n', this.#switch, 'link', 'set', 'dev', name, 'master', 'lan']);
+  }
+
+  /** From now on the switch drops this share of IP packets, each copy of a broadcast on its own. */
+  async lose(percent: number): Promise<void> {
+    const rules = [
+      'add table bridge loss',
+      'flush table bridge loss',
+      'add chain bridge loss forward { type filter hook forward priority 0; }',
+      `add rule bridge loss forward ether type ip numgen random mod 100 < ${percent} drop`,
+    ];
+    await run('ip', ['netns', 'exec', this.#switch, 'nft', rules.join('; ')]);
+  }
+}

@@ -1,0 +1,66 @@
+import { type ChildProcess, spawn } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { createInterface } from 'node:readline';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { monoMs } from '../../cli/common/output.ts';
+import type { Host } from './network.ts';
+import { atExit } from './scratch.ts';
+
+const TAIL_LINES = 12;
+
+export type Command = readonly string[];
+
+/** Any program, on a host or on this machine. It is killed when the suite ends. */
+export class Program {
+  readonly ended: Promise<void>;
+  readonly #child: ChildProcess;
+  readonly #tail: string[] = [];
+
+  /** @param onLine Gets each line of both outputs, with the time at which it was read. */
+  constructor(command: Command, host: Host | null, onLine?: (line: string, atMs: number) => void) {
+    const through = host === null ? [] : ['ip', 'netns', 'exec', host.namespace];
+    const [file, ...args] = [...through, ...command];
+    // The hosts reach nothing but each other, so a proxy of this machine would swallow gRPC.
+    const env = { ...process.env, no_proxy: '*', NO_PROXY: '*' };
+    this.#child = spawn(file!, args, { stdio: 'pipe', env });
+    for (const input of [this.#child.stdout!, this.#child.stderr!])
+      createInterface({ input }).on('line', (line) => {
+        onLine?.(line, monoMs());
+        if (this.#tail.push(line) > TAIL_LINES) this.#tail.shift();
+      });
+    this.ended = new Promise((resolve) => this.#child.on('close', () => resolve()));
+    atExit(() => this.killWithChildren('SIGKILL'));
+  }
+
+  get pid(): number {
+    return this.#child.pid!;
+  }
+
+  get isRunning(): boolean {
+    return this.#child.exitCode === null && this.#child.signalCode === null;
+  }
+
+  /** Its last lines, for an error message. */
+  get tail(): string {
+    return this.#tail.join('\n');
+  }
+
+  kill(signal: NodeJS.Signals): void {
+    this.#child.kill(signal);
+  }
+
+  /** The children get it first, or they would see their parent die and shut down in good order. */
+  killWithChildren(signal: NodeJS.Signals): void {
+    if (!this.isRunning) return;
+    const children = readFileSync(`/proc/${this.pid}/task/${this.pid}/children`, 'utf8');
+    for (const pid of children.split(' ').filter(Boolean)) process.kill(Number(pid), signal);
+    this.kill(signal);
+  }
+}
+
+/** Polls. @returns Whether the condition was met in time. */
+export async function waitFor(isMet: () => boolean, patienceMs: number): Promise<boolean> {
+  for (const endMs = monoMs() + patienceMs; !isMet(); await sleep(20))
+    if (monoMs() > endMs) return false;
+  return true;
+}
