@@ -14,6 +14,11 @@ export type Target = number | 'leader' | 'old-leader' | 'follower';
 
 /** The directed links that a cut affects. */
 export type Cut =
+  /**
+   * All links between any number of sides; with `oneWay`, only those from each side to the later
+   * ones. `rest` stands for all other nodes. Without it, they form one more side.
+   */
+  | { readonly partition: readonly (readonly (Target | 'rest')[])[]; readonly oneWay: boolean }
   | { readonly sides: readonly [readonly number[], readonly number[]]; readonly oneWay: boolean }
   /** Exactly these directed links. */
   | { readonly links: readonly (readonly [from: number, to: number])[] }
@@ -70,6 +75,8 @@ export type Step = { readonly atUs: number; readonly when?: Trigger } & (
   | { readonly do: 'slow'; readonly node: Target; readonly forUs: number; readonly eachUs: number }
   | { readonly do: 'suspend'; readonly node: Target; readonly forUs: number }
   | { readonly do: 'cut'; readonly cut: Cut; readonly forUs: number; readonly kind: CutKind }
+  /** Ends all cuts. */
+  | { readonly do: 'heal' }
   | { readonly do: 'drift'; readonly node: number; readonly ratePpm: number }
   | { readonly do: 'wall'; readonly node: Target; readonly stepMs: number }
   | {

@@ -2,8 +2,8 @@ import { existsSync, readdirSync } from 'node:fs';
 import { basename } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { withoutEffect } from '../../src/deprecated/options.ts';
-import { currentScenario } from '../../src/deprecated/scenario.ts';
 import { readTextFileSync } from '../../src/platform/input/text-file.ts';
+import { parseScenario } from './scenario-text.ts';
 import { type Named, ScenarioError, planOfScenario } from './scenario.ts';
 
 /** The URL of this file. A CommonJS bundle has none, and ships without scenarios. */
@@ -32,31 +32,21 @@ export function scenarioNames(folder = SCENARIOS): string[] {
 
 const FILE_MAX_BYTES = 1_024 * 1_024;
 
-/** Turns comments and trailing commas into spaces, so that errors keep their positions. */
-function strictJson(text: string): string {
-  const blank = (found: string): string =>
-    found.startsWith('"') ? found : found.replace(/./g, ' ');
-  // Strings and comments need no end here: searching for a missing one would take quadratic time.
-  return text
-    .replace(/"(?:[^"\\]|\\.)*"?|\/\/.*|\/\*[^]*?(?:\*\/|$)/g, blank)
-    .replace(/"(?:[^"\\]|\\.)*"?|,(?=\s*[\]}])/g, blank);
-}
-
 /** Files with fields of release 0.1. A sweep reads its file once for each seed. */
 const warnedOf = new Set<string>();
 
 /** A scenario by its name, or by the path of its file. @throws ScenarioError */
 export function readScenario(nameOrPath: string, seed?: number): Named {
-  const path = [nameOrPath, `${SCENARIOS}/${nameOrPath}.json`, `${BUGS}/${nameOrPath}.json`].find(
-    (candidate) => /\.json$/i.test(candidate) && existsSync(candidate),
+  const path = [`${SCENARIOS}/${nameOrPath}.json`, `${BUGS}/${nameOrPath}.json`, nameOrPath].find(
+    (candidate) => existsSync(candidate),
   );
   if (path === undefined)
     throw new ScenarioError(
       `there is no scenario and no file '${nameOrPath}'; \`bellwether sim list\` names them`,
     );
-  let read: ReturnType<typeof currentScenario>;
+  let read: ReturnType<typeof parseScenario>;
   try {
-    read = currentScenario(JSON.parse(strictJson(readTextFileSync(path, FILE_MAX_BYTES))));
+    read = parseScenario(readTextFileSync(path, FILE_MAX_BYTES));
   } catch (error) {
     throw new ScenarioError(`${path}: ${error instanceof Error ? error.message : String(error)}`);
   }

@@ -1,5 +1,5 @@
 import { parseDurationUs } from '../../src/common/duration.ts';
-import type { StepIn } from './scenario-schema.ts';
+import type { StepIn } from './step-schema.ts';
 
 /* Limits on the size of a scenario. Each is checked before the work that it bounds. */
 

@@ -11,7 +11,8 @@ export function scenarioOfPlan(plan: Plan, name: string, question: string): Scen
         : `${value}us`;
   const signed = (value: number): string => `${value < 0 ? '-' : ''}${d(Math.abs(value))}`;
   const p = (value: number): string => `${value}ppm`;
-  const t = (value: Target): string => (typeof value === 'number' ? `n${value + 1}` : value);
+  const t = (value: Target | 'rest'): string =>
+    typeof value === 'number' ? `n${value + 1}` : value;
   const { noise, application } = plan;
   const changed: Record<string, unknown> = {};
   const note = (key: string, value: unknown, normal: unknown, text: unknown): void => {
@@ -72,7 +73,18 @@ export function scenarioOfPlan(plan: Plan, name: string, question: string): Scen
         return { ...time, do: 'slow', node: t(one.node), for: d(one.forUs), each: d(one.eachUs) };
       case 'suspend':
         return { ...time, do: 'suspend', node: t(one.node), for: d(one.forUs) };
+      case 'heal':
+        return { ...time, do: 'heal' };
       case 'cut':
+        if ('partition' in one.cut)
+          return {
+            ...time,
+            do: 'partition',
+            sides: one.cut.partition.map((side) => side.map(t)),
+            for: d(one.forUs),
+            oneWay: one.cut.oneWay,
+            kind: one.kind,
+          };
         if ('isolate' in one.cut)
           return {
             ...time,

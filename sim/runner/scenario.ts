@@ -13,7 +13,9 @@ import { convergenceUs, timingOf } from '../plan/timings.ts';
 import { MEASURE_IN_ANSWER } from '../run/answer.ts';
 import { problemWith } from '../run/measures.ts';
 import { endlessSteps, overlongRun, oversizeParts } from './scenario-limits.ts';
-import { type StepIn, isUnknownKey, messageOf, node, scenarioSchema } from './scenario-schema.ts';
+import { node, scenarioSchema } from './scenario-schema.ts';
+import { isUnknownKey, messageOf } from './schema-parts.ts';
+import type { StepIn } from './step-schema.ts';
 
 export interface Named {
   readonly name: string;
@@ -33,6 +35,7 @@ export class ScenarioError extends Error {}
  * @throws ScenarioError
  */
 export function planOfScenario(json: unknown, seed?: number): Named {
+  refuse(whyNoScenario(json));
   refuse(oversizeParts(json));
   const parsed = v.safeParse(scenarioSchema, json, { message: messageOf });
   if (!parsed.success) throw errorOf(parsed.issues.flatMap((issue) => problemsOf(issue)));
@@ -40,6 +43,7 @@ export function planOfScenario(json: unknown, seed?: number): Named {
   const preset: TimingName = s.preset;
   const list: v.InferOutput<typeof node>[] =
     typeof s.nodes === 'number' ? Array.from({ length: s.nodes }, () => ({})) : s.nodes;
+  const voters = s.voters ?? Math.min(list.length, DEFAULT_VOTERS);
   const calmUs = us(s.duration);
   refuse(endlessSteps(s.steps, calmUs));
   const n = s.network;
@@ -48,7 +52,7 @@ export function planOfScenario(json: unknown, seed?: number): Named {
   const plan: Omit<Plan, 'endUs'> = {
     seed: seed ?? s.seed,
     timing: preset,
-    voters: s.voters,
+    voters,
     elections: s.elections,
     ...(s.parts.length === 0 ? {} : { parts: s.parts }),
     calmUs,
@@ -140,7 +144,7 @@ export function planOfScenario(json: unknown, seed?: number): Named {
     marks: s.marks,
   };
   const wrong = [
-    ...checkNodes(plan, s.voters),
+    ...checkNodes(plan, voters),
     ...checkSteps(s.steps, plan),
     ...checkNames(s.expect, s.marks, s.answer),
   ];
@@ -155,7 +159,18 @@ export function planOfScenario(json: unknown, seed?: number): Named {
   };
 }
 
+const DEFAULT_VOTERS = 5;
 const PROBLEMS_SHOWN = 50;
+const USUAL_FIELDS = ['steps', 'nodes', 'network', 'duration', 'question'];
+
+/** Other JSON, such as a package.json, would get a long list of errors that misses the point. */
+function whyNoScenario(json: unknown): string[] {
+  const isObject = typeof json === 'object' && json !== null && !Array.isArray(json);
+  if (isObject && USUAL_FIELDS.some((field) => field in json)) return [];
+  return [
+    'this is not a scenario. A scenario is a JSON object such as {"steps": [{"at": "20s", "do": "crash", "node": "leader"}]}',
+  ];
+}
 
 function errorOf(problems: readonly string[]): ScenarioError {
   const more = problems.length - PROBLEMS_SHOWN;
@@ -186,6 +201,7 @@ function checkNodes(plan: Omit<Plan, 'endUs'>, voters: number): string[] {
     wrong.push(`earlierLease: must be longer than the ${leaseUs / 1_000}ms of the preset`);
   if (plan.earlierGrantUs !== undefined && plan.steps.some((one) => one.do === 'voters'))
     wrong.push('earlierLease: the voters cannot change in the same run');
+  if (plan.nodes.length === 0) wrong.push('nodes: must have at least one node');
   if (voters > plan.nodes.length) wrong.push(`voters: there are only ${plan.nodes.length} nodes`);
   for (const [i, { ratePpm }] of plan.nodes.entries())
     if (Math.abs(ratePpm) > driftPpm)
@@ -217,25 +233,40 @@ function checkSteps(steps: readonly StepIn[], plan: Omit<Plan, 'endUs'>): string
   const isKnown = (index: unknown): boolean =>
     typeof index !== 'number' || index < plan.nodes.length;
   return steps.flatMap((given, i) => {
-    const one = actionOf(given) as Step;
-    const named =
-      'node' in one
-        ? [one.node, ...('to' in one ? [one.to] : [])]
-        : one.do === 'cut' && 'sides' in one.cut
-          ? one.cut.sides.flat()
-          : one.do === 'cut' && 'links' in one.cut
-            ? one.cut.links.flat()
-            : [];
+    const one = actionOf(given, plan.calmUs) as Step;
+    const isEndless = one.do === 'cut' && given.every !== undefined && !('for' in given);
     const isLate = given.after === undefined && us(given.at ?? '0us') >= plan.calmUs;
     const hasElection = !('election' in one) || plan.elections.includes(one.election);
     return [
-      ...(named.every(isKnown) ? [] : [`steps.${i}: names a node that is not there`]),
+      ...(namedIn(one).every(isKnown) ? [] : [`steps.${i}: names a node that is not there`]),
       ...(isLate
         ? [`steps.${i}: would happen at ${given.at}, but \`duration\` has ended by then`]
         : []),
       ...(hasElection ? [] : [`steps.${i}: there is no election of that name in \`elections\``]),
+      ...(isEndless ? [`steps.${i}: a cut that repeats needs \`for\``] : []),
+      ...(given.do === 'partition' ? checkSides(given.sides, plan.nodes.length) : []).map(
+        (problem) => `steps.${i}.sides: ${problem}`,
+      ),
     ];
   });
+}
+
+function namedIn(step: Step): readonly unknown[] {
+  if ('node' in step) return [step.node, ...('to' in step ? [step.to] : [])];
+  if (step.do !== 'cut') return [];
+  const { cut } = step;
+  if ('isolate' in cut) return [cut.isolate];
+  return ('partition' in cut ? cut.partition : 'sides' in cut ? cut.sides : cut.links).flat();
+}
+
+function checkSides(sides: readonly (string | string[])[], nodes: number): string[] {
+  const members = sides.flat();
+  const twice = members.filter((one, i) => one !== 'follower' && members.indexOf(one) !== i);
+  if (twice.length > 0) return [`${twice[0]} is named twice`];
+  const count = members.filter((one) => one !== 'rest').length;
+  if (count > nodes) return [`names ${count} nodes, but there are only ${nodes}`];
+  const hasOneSide = sides.length === 1 && (count === nodes || members.includes('rest'));
+  return hasOneSide ? ['all nodes are on one side, so nothing would be cut'] : [];
 }
 
 function stepsOf(s: StepIn, calmUs: number): Step[] {
@@ -253,11 +284,21 @@ function stepsOf(s: StepIn, calmUs: number): Step[] {
       atUs += us(s.every)
     )
       times.push({ atUs });
-  return times.map((time) => ({ ...time, ...actionOf(s) }) as Step);
+  return times.map((time) => ({ ...time, ...actionOf(s, calmUs) }) as Step);
 }
 
-function actionOf(s: StepIn): object {
+function actionOf(s: StepIn, calmUs: number): object {
+  const lastsUs = (given: string | undefined): number => (given === undefined ? calmUs : us(given));
   switch (s.do) {
+    case 'partition':
+      return {
+        do: 'cut',
+        cut: { partition: s.sides.map((side) => [side].flat().map(who)), oneWay: s.oneWay },
+        forUs: lastsUs(s.for),
+        kind: s.kind,
+      };
+    case 'heal':
+      return { do: 'heal' };
     case 'crash':
       return { do: 'crash', node: who(s.node) };
     case 'start':
@@ -292,21 +333,21 @@ function actionOf(s: StepIn): object {
       return {
         do: 'cut',
         cut: { isolate: who(s.node), company: s.company, oneWay: s.oneWay },
-        forUs: us(s.for),
+        forUs: lastsUs(s.for),
         kind: s.kind,
       };
     case 'cut':
       return {
         do: 'cut',
         cut: { sides: s.sides.map((side) => side.map(who)), oneWay: s.oneWay },
-        forUs: us(s.for),
+        forUs: lastsUs(s.for),
         kind: s.kind,
       };
     case 'cut-links':
       return {
         do: 'cut',
         cut: { links: s.links.map(([a, b]) => [who(a), who(b)]) },
-        forUs: us(s.for),
+        forUs: lastsUs(s.for),
         kind: s.kind,
       };
     case 'drift':

@@ -138,6 +138,13 @@ function withNodes(plan: Plan, count: number): Plan {
     .filter((step) => !('node' in step) || there(step.node))
     .map((step) => {
       if (step.do !== 'cut') return step;
+      if ('partition' in step.cut) {
+        const sides = step.cut.partition.map((side) => side.filter(there));
+        return {
+          ...step,
+          cut: { ...step.cut, partition: sides.filter((side) => side.length > 0) },
+        };
+      }
       if ('sides' in step.cut)
         return {
           ...step,

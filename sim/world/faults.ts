@@ -1,7 +1,7 @@
-import { majorityOf } from '../../src/common/majority.ts';
 import { Domain, keyed } from '../kernel/keyed-random.ts';
-import type { Cut, CutKind, Step, Target } from '../plan/plan.ts';
+import type { Step, Target } from '../plan/plan.ts';
 import { timingOf } from '../plan/timings.ts';
+import { Cuts } from './cuts.ts';
 import { type DiskFault, describeDiskFault } from './disk.ts';
 import { type Machine, leaseEndOf } from './machine.ts';
 import type { World } from './world.ts';
@@ -14,17 +14,20 @@ const LEAVING_US = 1_000_000;
 /** Executes the steps of a plan, and undoes all of them when the calm begins. */
 export class Faults {
   readonly #world: World;
+  readonly #cuts: Cuts;
   #targets = 0;
 
   constructor(world: World) {
     this.#world = world;
+    this.#cuts = new Cuts(world, (target) => this.#target(target));
   }
 
   run(step: Step): void {
     if (this.#world.isCalm) return;
     if ('election' in step && !this.#world.plan.elections.includes(step.election)) return;
     const { marks } = this.#world;
-    if (step.do === 'cut') return this.#cut(step.cut, step.forUs, step.kind);
+    if (step.do === 'cut') return this.#cuts.cut(step.cut, step.forUs, step.kind);
+    if (step.do === 'heal') return this.#cuts.healAll();
     const machine = this.#target(step.node);
     switch (step.do) {
       case 'crash':
@@ -281,7 +284,7 @@ export class Faults {
   #keepOffline(machine: Machine, forUs: number): void {
     if (this.#world.isCalm || machine.process !== null) return;
     this.#world.marks.hit('late-network');
-    this.#cut({ isolate: machine.index, company: 0, oneWay: 'no' }, forUs, 'stop');
+    this.#cuts.cut({ isolate: machine.index, company: 0, oneWay: 'no' }, forUs, 'stop');
   }
 
   /**
@@ -307,72 +310,6 @@ export class Faults {
       if (world.isCalm) world.start(machine, false);
       else world.after(downUs, () => this.#start(machine, false));
     });
-  }
-
-  #cut(cut: Cut, forUs: number, kind: CutKind): void {
-    const world = this.#world;
-    const links = this.#linksOf(cut);
-    if (links.length === 0) return;
-    for (const [from, to] of links) world.network.cut(from, to, kind, 1);
-    world.marks.hit(
-      'links' in cut
-        ? 'cut-shape'
-        : 'oneWay' in cut && cut.oneWay !== false && cut.oneWay !== 'no'
-          ? 'cut-one-way'
-          : 'cut',
-    );
-    if (kind === 'slow') world.marks.hit('slow-partition');
-    this.#markIsolation();
-    const description = links.map(([from, to]) => `${from + 1}→${to + 1}`).join(' ');
-    world.tell(
-      'cut',
-      null,
-      `${kind === 'jam' ? 'jammed' : kind === 'slow' ? 'slowed down' : 'cut'} for ${Math.round(forUs / 1000)} ms: ${description}`,
-    );
-    world.after(forUs, () => {
-      if (world.isCalm) return;
-      for (const [from, to] of links) world.network.cut(from, to, kind, -1);
-      world.tell('heal', null, `healed: ${description}`);
-      world.release();
-    });
-  }
-
-  #linksOf(cut: Cut): [number, number][] {
-    const pairs = (a: readonly number[], b: readonly number[]): [number, number][] =>
-      a.flatMap((from) => b.map((to): [number, number] => [from, to]));
-    if ('links' in cut) return cut.links.map(([from, to]) => [from, to]);
-    if ('sides' in cut) {
-      const [a, b] = cut.sides;
-      return cut.oneWay ? pairs(a, b) : [...pairs(a, b), ...pairs(b, a)];
-    }
-    const centre = this.#target(cut.isolate);
-    const others = this.#world.machines
-      .map((m) => m.index)
-      .filter((index) => index !== centre.index);
-    const inside = [centre.index, ...others.slice(0, cut.company)];
-    const outside = others.slice(cut.company);
-    return [
-      ...(cut.oneWay === 'deaf' ? [] : pairs(inside, outside)),
-      ...(cut.oneWay === 'mute' ? [] : pairs(outside, inside)),
-    ];
-  }
-
-  /** Marks the run if the leader of the first election has just lost its majority. */
-  #markIsolation(): void {
-    const { machines, plan, network, marks } = this.#world;
-    const leader = this.#world.leaderOf(plan.elections[0]!);
-    if (leader === null) return;
-    const { voters } = this.#world.voters();
-    const reached = machines
-      .filter(({ name }) => voters.includes(name))
-      .filter(
-        (v) =>
-          v === leader ||
-          (v.process !== null &&
-            !network.isCut(leader.index, v.index) &&
-            !network.isCut(v.index, leader.index)),
-      );
-    if (reached.length < majorityOf(voters.length)) marks.hit('leader-in-minority');
   }
 
   #leads(machine: Machine): boolean {

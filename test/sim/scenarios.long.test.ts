@@ -1,8 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
-import { toJsonSchema } from '@valibot/to-json-schema';
 import { describe, expect, it } from 'vitest';
-import { BUGS, SCHEMA, readScenario, scenarioNames } from '../../sim/runner/files.ts';
-import { type Scenario, scenarioSchema } from '../../sim/runner/scenario-schema.ts';
+import { BUGS, readScenario, scenarioNames } from '../../sim/runner/files.ts';
+import type { Scenario } from '../../sim/runner/scenario-schema.ts';
 import { scenarioOfPlan } from '../../sim/runner/scenario-of-plan.ts';
 import { ScenarioError, planOfScenario } from '../../sim/runner/scenario.ts';
 import { answerOf } from '../../sim/run/answer.ts';
@@ -174,13 +173,6 @@ describe('the language of scenarios', () => {
       }
     },
   );
-
-  it('has a JSON Schema that says what the parser accepts', () => {
-    // `output` leaves out the custom checks of `noList` and `pair`, which JSON Schema cannot
-    // express.
-    const accepted = toJsonSchema(scenarioSchema, { target: 'draft-2020-12', typeMode: 'output' });
-    expect(JSON.parse(readFileSync(SCHEMA, 'utf8'))).toEqual(accepted);
-  });
 
   it('has steps that wait for an event, and steps that are repeated', () => {
     const { plan } = planOfScenario({

@@ -1,0 +1,117 @@
+import * as v from 'valibot';
+
+/* The building blocks of the scenario schema, and its error messages. */
+
+const DURATION = /^([0-9]+(?:\.[0-9]+)?)(us|ms|s|min|h)$/;
+const RATIO = /^([0-9]+(?:\.[0-9]+)?)(%|ppm)$/;
+
+/** Types for which valibot has another name than readers expect. */
+const KINDS: Readonly<Record<string, string>> = {
+  strict_object: 'object',
+  variant: 'object',
+  strict_tuple: 'tuple',
+  safe_integer: 'int',
+};
+
+/** The message for an issue if its rule has no message of its own. */
+export function messageOf({
+  type,
+  expected,
+  input,
+  path,
+  requirement,
+}: v.BaseIssue<unknown>): string {
+  const words = expected?.replace(/^\(|\)$/g, '') ?? '';
+  const received = input === null ? 'null' : Array.isArray(input) ? 'array' : typeof input;
+  if (type === 'picklist')
+    return words.includes(' | ')
+      ? `Invalid option: expected one of ${words.replaceAll(' | ', '|')}`
+      : `Invalid input: expected ${words}`;
+  if (type === 'variant' && path !== undefined)
+    return `must be one of ${words.replaceAll('"', '').replaceAll(' | ', ', ')}`;
+  if (type === 'union') return 'Invalid input';
+  if (type === 'min_value') return `Too small: expected number to be >=${String(requirement)}`;
+  if (type === 'max_value') return `Too big: expected number to be <=${String(requirement)}`;
+  if (type === 'min_length')
+    return `Too small: expected string to have >=${String(requirement)} characters`;
+  if (type === 'safe_integer' && Number.isInteger(input))
+    return Number(input) > 0
+      ? `Too big: expected int to be <=${Number.MAX_SAFE_INTEGER}`
+      : `Too small: expected int to be >=${Number.MIN_SAFE_INTEGER}`;
+  return `Invalid input: expected ${KINDS[type] ?? type}, received ${received}`;
+}
+
+/** valibot accepts a list as an object without keys. */
+export const noList = <const Schema extends v.GenericSchema>(schema: Schema, wanted = 'object') =>
+  v.pipe(
+    v.custom<v.InferInput<Schema>>(
+      (value) => !Array.isArray(value),
+      `Invalid input: expected ${wanted}, received array`,
+    ),
+    schema,
+  );
+/** valibot reports each missing or extra item, and not that their number is wrong. */
+export const pair = <const Item extends v.GenericSchema>(item: Item) =>
+  v.pipe(
+    v.custom<[v.InferInput<Item>, v.InferInput<Item>]>(
+      (value) => !Array.isArray(value) || value.length === 2,
+      ({ input }) =>
+        (input as unknown[]).length < 2
+          ? 'Too small: expected array to have >=2 items'
+          : 'Too big: expected array to have <=2 items',
+    ),
+    v.strictTuple([item, item]),
+  );
+/**
+ * An object with these keys and no others. valibot reports only the first unknown key, and only the
+ * name of a missing one. This schema reports all unknown keys, and what a missing one should have
+ * been.
+ */
+export const strict = <const Entries extends v.ObjectEntries>(entries: Entries) =>
+  v.strictObject(entries, (issue) => {
+    const [at] = issue.path ?? [];
+    if (at === undefined) return messageOf(issue);
+    if (!isUnknownKey(issue))
+      return v.safeParse(entries[at.key as string]!, undefined, { message: messageOf }).issues![0]
+        .message;
+    const unknown = Object.keys(at.input as object).filter((key) => !Object.hasOwn(entries, key));
+    return `there is no ${unknown.map((key) => `"${key}"`).join(', ')}`;
+  });
+export const isUnknownKey = (issue: v.BaseIssue<unknown>): boolean =>
+  issue.type === 'strict_object' && issue.expected === 'never';
+export const allOf = <const Entries extends v.ObjectEntries>(entries: Entries) =>
+  noList(strict(entries));
+export const someOf = <const Entries extends v.ObjectEntries>(entries: Entries) =>
+  noList(v.partial(strict(entries)));
+export const described = <const Schema extends v.GenericSchema>(
+  schema: Schema,
+  description: string,
+) => v.pipe(schema, v.description(description));
+
+export const matching = (pattern: RegExp, message: string) =>
+  v.pipe(v.string(), v.regex(pattern, message));
+export const duration = described(
+  matching(DURATION, 'must be a duration with its unit, such as 250ms or 20s'),
+  'a duration: a number with us, ms, s, min or h',
+);
+export const ratio = described(
+  matching(RATIO, 'must be a share, such as 5% or 300ppm'),
+  'a share: a number with % or ppm',
+);
+export const nodeName = matching(/^n[1-9][0-9]*$/, 'must be a node, such as n2');
+export const target = described(
+  v.union([nodeName, v.picklist(['leader', 'old-leader', 'follower'])]),
+  'a node, by its name or its role',
+);
+export const signedMs = matching(
+  /^[+-]?[0-9]+(?:\.[0-9]+)?(us|ms|s|min|h)$/,
+  'must be a duration with its unit, and a sign where it goes back, such as -1h',
+);
+export const signedPpm = matching(
+  /^[+-]?[0-9]+(?:\.[0-9]+)?(%|ppm)$/,
+  'must be a share with its sign, such as -2%',
+);
+export const whole = v.pipe(v.number(), v.safeInteger());
+export const atLeast = (least: number) => v.pipe(whole, v.minValue(least));
+export const between = (least: number, most: number) => v.pipe(atLeast(least), v.maxValue(most));
+export const no = v.optional(v.boolean(), false);

@@ -1,0 +1,334 @@
+import * as v from 'valibot';
+import {
+  allOf,
+  atLeast,
+  between,
+  described,
+  duration,
+  no,
+  noList,
+  nodeName,
+  pair,
+  signedMs,
+  signedPpm,
+  someOf,
+  strict,
+  target,
+  whole,
+} from './schema-parts.ts';
+
+/* The steps of a scenario. The reference page is generated from their texts and examples. */
+
+const when = {
+  at: v.optional(described(duration, 'when it happens; default: at the start')),
+  after: v.optional(
+    described(
+      allOf({
+        event: described(
+          v.picklist(['elected', 'lost', 'ended', 'failed', 'refused', 'quorum']),
+          'an event on any node',
+        ),
+        nth: v.optional(described(atLeast(1), 'which such event counts'), 1),
+        delay: v.optional(described(duration, 'how long after it'), '0us'),
+      }),
+      'instead of `at`: after an event',
+    ),
+  ),
+  every: v.optional(described(duration, 'with `at`: repeats the step at this interval')),
+  until: v.optional(described(duration, 'with `every`: when the repetitions end')),
+};
+
+const stepOf = <const Name extends string, const Entries extends v.ObjectEntries>(
+  name: Name,
+  description: string,
+  entries: Entries,
+  ...examples: readonly object[]
+) =>
+  v.pipe(
+    strict({ ...when, do: v.literal(name), ...entries }),
+    v.metadata({ description, examples: examples.map((one) => ({ at: '20s', do: name, ...one })) }),
+  );
+
+const node = target;
+const named = described(nodeName, 'a node by its name');
+const lasts = described(duration, 'how long it lasts');
+const lastsOrStays = v.optional(
+  described(duration, 'how long it lasts; default: until a step `heal`, or the end of `duration`'),
+);
+const down = described(duration, 'how long the process is down');
+const newAddress = described(no, 'the new process has another port');
+const election = v.optional(described(v.string(), 'one of `elections`'), 'leader');
+const kind = v.optional(
+  described(
+    v.picklist(['stop', 'jam', 'slow']),
+    'datagrams are lost (`stop`), arrive when the link heals (`jam`), or take 400 ms longer (`slow`)',
+  ),
+  'stop',
+);
+
+const MEMBER = 'must be a node such as n2, or leader, old-leader, follower or rest';
+const member = v.pipe(
+  v.string(MEMBER),
+  v.regex(/^(n[1-9][0-9]*|leader|old-leader|follower|rest)$/, MEMBER),
+);
+const side = v.union(
+  [member, v.pipe(v.array(member), v.minLength(1, 'must name at least one node'))],
+  `${MEMBER}, or a list of these`,
+);
+
+const networkSteps = [
+  stepOf(
+    'partition',
+    'Splits the network into sides that cannot reach each other. A side is a node, a role, or a list of these. `rest` stands for all other nodes; without it, they form one more side. `leader` and `old-leader` take their node even from a side that names it. Each `follower` is another node that is not named and does not lead: the first one that runs, so voters come first.',
+    {
+      sides: described(
+        v.pipe(v.array(side), v.minLength(1, 'must have at least one side')),
+        'any number of sides',
+      ),
+      for: lastsOrStays,
+      oneWay: described(no, 'only datagrams from each side to the later sides are lost'),
+      kind,
+    },
+    { sides: ['leader', 'rest'], for: '10s' },
+    { sides: [['leader', 'follower'], 'rest'], for: '10s' },
+    { sides: [['n1', 'n2'], ['n3', 'n4'], 'n5'], for: '10s' },
+    { sides: ['rest', 'leader'], oneWay: true, for: '10s' },
+  ),
+  stepOf('heal', 'Ends all partitions and cuts.', {}, { at: '40s' }),
+  stepOf(
+    'isolate',
+    'Cuts one node off from the others.',
+    {
+      node,
+      for: lastsOrStays,
+      company: v.optional(described(atLeast(0), 'so many other nodes stay with it, from n1 on'), 0),
+      oneWay: v.optional(
+        described(
+          v.picklist(['no', 'mute', 'deaf']),
+          'it only cannot send (`mute`), or only cannot receive (`deaf`)',
+        ),
+        'no',
+      ),
+      kind,
+    },
+    { node: 'leader', for: '10s' },
+  ),
+  stepOf(
+    'cut',
+    'Cuts the links between two groups of nodes. Unlike in a `partition`, all other nodes still reach both groups.',
+    {
+      for: lastsOrStays,
+      sides: described(pair(v.array(nodeName)), 'two lists of names'),
+      oneWay: described(no, 'only datagrams from the first group to the second are lost'),
+      kind,
+    },
+    {
+      sides: [
+        ['n1', 'n2'],
+        ['n4', 'n5'],
+      ],
+      for: '10s',
+    },
+  ),
+  stepOf(
+    'cut-links',
+    'Cuts single links, each in one direction.',
+    {
+      for: lastsOrStays,
+      links: described(v.array(pair(nodeName)), 'pairs of sender and receiver'),
+      kind,
+    },
+    {
+      links: [
+        ['n1', 'n2'],
+        ['n2', 'n1'],
+      ],
+      for: '10s',
+    },
+  ),
+  stepOf(
+    'move',
+    'Gives the host another address while its process runs, as DHCP may.',
+    { node, noticed: described(no, 'the process is told of its new address, a second later') },
+    { node: 'leader', noticed: true },
+  ),
+] as const;
+
+const processSteps = [
+  stepOf(
+    'crash',
+    'Kills the process. It stays down until a step `start`, or the end of `duration`.',
+    { node },
+    { node: 'leader' },
+  ),
+  stepOf(
+    'start',
+    'Starts a process that is down.',
+    { node: named, newAddress },
+    { at: '40s', node: 'n2' },
+  ),
+  stepOf(
+    'restart',
+    'Kills the process, and starts it again.',
+    {
+      node,
+      down,
+      newAddress,
+      offline: v.optional(described(duration, 'its network comes up so long after its process')),
+    },
+    { node: 'leader', down: '5s' },
+  ),
+  stepOf(
+    'power-cut',
+    'Restarts the machine. Writes that were not synced are lost.',
+    { node, down },
+    { node: 'leader', down: '5s' },
+  ),
+  stepOf(
+    'leave',
+    'Shuts the node down gracefully, and starts it again.',
+    { node, down },
+    { node: 'leader', down: '5s' },
+  ),
+  stepOf(
+    'pause',
+    'Stops the process, as SIGSTOP or a long garbage collection does.',
+    {
+      node,
+      for: lasts,
+      wakeFirst: v.optional(
+        described(v.picklist(['timers', 'datagrams']), 'what it handles first when it resumes'),
+        'timers',
+      ),
+    },
+    { node: 'leader', for: '4s' },
+  ),
+  stepOf(
+    'block',
+    'Blocks the event loop of the application. With `maxBlock`, the node runs on.',
+    { node, for: lasts },
+    { node: 'leader', for: '4s' },
+  ),
+  stepOf(
+    'slow',
+    'Starves the process of CPU.',
+    { node, for: lasts, each: described(duration, 'how long each datagram and timer takes') },
+    { node: 'leader', for: '10s', each: '20ms' },
+  ),
+  stepOf(
+    'suspend',
+    'Suspends the machine, like a closed laptop. Its monotonic clock stands still.',
+    { node, for: lasts },
+    { node: 'leader', for: '30s' },
+  ),
+  stepOf(
+    'overlap',
+    'Pauses the process, while a supervisor starts another one of the same name on another machine.',
+    { node, for: lasts },
+    { node: 'leader', for: '5s' },
+  ),
+] as const;
+
+const clockSteps = [
+  stepOf(
+    'drift',
+    "Changes the rate of a node's clocks.",
+    { node: named, rate: described(signedPpm, 'how much faster than true time they run') },
+    { node: 'n1', rate: '-200ppm' },
+  ),
+  stepOf(
+    'wall',
+    "Sets a node's wall clock forward or back.",
+    { node, step: described(signedMs, 'by how much') },
+    { node: 'leader', step: '-1h' },
+  ),
+] as const;
+
+const applicationSteps = [
+  stepOf('resign', 'Makes the node resign, if it leads.', { node, election }, { node: 'leader' }),
+  stepOf(
+    'handover',
+    'Makes the node hand its leadership over, if it leads.',
+    {
+      node,
+      election,
+      to: v.optional(described(v.nullable(nodeName), 'the successor; null: any'), null),
+    },
+    { node: 'leader', to: 'n2' },
+  ),
+  stepOf(
+    'priority',
+    "Changes the node's priority as a candidate.",
+    { node, election, priority: described(between(-1000, 1000), 'the new priority') },
+    { node: 'follower', priority: 10 },
+  ),
+  stepOf(
+    'tag',
+    "Sets the node's tag `value`.",
+    { node, value: described(whole, 'the new value') },
+    { node: 'n1', value: 7 },
+  ),
+  stepOf(
+    'voters',
+    'Asks the node to change the voters. Needs `stateDirs`.',
+    {
+      node,
+      change: described(
+        someOf({
+          add: described(v.array(nodeName), 'nodes that become voters'),
+          remove: described(v.array(nodeName), 'voters that vote no more'),
+          replace: described(
+            noList(v.record(nodeName, nodeName), 'record'),
+            'voters, each with its replacement',
+          ),
+        }),
+        'the change',
+      ),
+    },
+    { node: 'leader', change: { remove: ['n4', 'n5'] } },
+  ),
+] as const;
+
+const diskSteps = [
+  stepOf(
+    'disk-full',
+    'Fails every write to the state directory with `ENOSPC`. Needs `stateDirs`.',
+    { node, for: lasts },
+    { node: 'leader', for: '10s' },
+  ),
+  stepOf(
+    'disk-read-only',
+    'Fails every write to the state directory with `EROFS`. Needs `stateDirs`.',
+    { node, for: lasts },
+    { node: 'leader', for: '10s' },
+  ),
+  stepOf(
+    'disk-stalled',
+    'Lets no write to the state directory end. Needs `stateDirs`.',
+    { node, for: lasts },
+    { node: 'leader', for: '10s' },
+  ),
+  stepOf(
+    'disk-flaky',
+    'Fails half of the syncs of the state directory with `EIO`. Needs `stateDirs`.',
+    { node, for: lasts },
+    { node: 'leader', for: '10s' },
+  ),
+  stepOf(
+    'disk-slow',
+    'Delays every write to the state directory. Needs `stateDirs`.',
+    { node, for: lasts, each: described(duration, 'how much longer each write takes') },
+    { node: 'leader', for: '10s', each: '1s' },
+  ),
+] as const;
+
+export const step = noList(
+  v.variant('do', [
+    ...networkSteps,
+    ...processSteps,
+    ...clockSteps,
+    ...applicationSteps,
+    ...diskSteps,
+  ]),
+);
+export type StepIn = v.InferOutput<typeof step>;

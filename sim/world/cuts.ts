@@ -1,0 +1,130 @@
+import { majorityOf } from '../../src/common/majority.ts';
+import type { Cut, CutKind, Target } from '../plan/plan.ts';
+import type { Machine } from './machine.ts';
+import type { World } from './world.ts';
+
+type Link = readonly [from: number, to: number];
+type Partition = Extract<Cut, { readonly partition: unknown }>;
+
+const VERBS: Readonly<Record<CutKind, string>> = {
+  stop: 'cut',
+  jam: 'jammed',
+  slow: 'slowed down',
+};
+
+/** Cuts the links of a world's network, and heals them. */
+export class Cuts {
+  readonly #world: World;
+  readonly #target: (target: Target) => Machine;
+  /** For each cut in force, the function that heals it. */
+  readonly #open = new Set<() => void>();
+
+  /** @param target Finds the machine that has a role now. */
+  constructor(world: World, target: (target: Target) => Machine) {
+    this.#world = world;
+    this.#target = target;
+  }
+
+  cut(cut: Cut, forUs: number, kind: CutKind): void {
+    const world = this.#world;
+    const { links, description } = 'partition' in cut ? this.#split(cut) : this.#single(cut);
+    if (links.length === 0) return;
+    for (const [from, to] of links) world.network.cut(from, to, kind, 1);
+    const isOneWay = 'oneWay' in cut && cut.oneWay !== false && cut.oneWay !== 'no';
+    world.marks.hit('links' in cut ? 'cut-shape' : isOneWay ? 'cut-one-way' : 'cut');
+    if (kind === 'slow') world.marks.hit('slow-partition');
+    this.#markIsolation();
+    const length = forUs >= world.plan.calmUs ? '' : ` for ${Math.round(forUs / 1000)} ms`;
+    world.tell('cut', null, `${VERBS[kind]}${length}: ${description}`);
+    const heal = (): void => {
+      if (!this.#open.delete(heal) || world.isCalm) return;
+      for (const [from, to] of links) world.network.cut(from, to, kind, -1);
+      world.tell('heal', null, `healed: ${description}`);
+      world.release();
+    };
+    this.#open.add(heal);
+    world.after(forUs, heal);
+  }
+
+  healAll(): void {
+    for (const heal of this.#open) heal();
+  }
+
+  #split(cut: Partition): { links: Link[]; description: string } {
+    const sides = this.#sidesOf(cut);
+    const links = sides.flatMap((side, i) => {
+      const later = sides.slice(i + 1).flat();
+      return cut.oneWay ? pairs(side, later) : [...pairs(side, later), ...pairs(later, side)];
+    });
+    const names = sides.map((side) => side.map((i) => this.#world.machines[i]!.name).join(' '));
+    return { links, description: names.join(cut.oneWay ? ' ↛ ' : ' | ') };
+  }
+
+  /** Gives each machine one side. Leaders are placed first, then names, followers and the rest. */
+  #sidesOf({ partition }: Partition): number[][] {
+    const { machines, plan } = this.#world;
+    const sideOf = new Map<Machine, number>();
+    const members = partition.flatMap((side, i) => side.map((member) => ({ member, side: i })));
+    const place = (machine: Machine | undefined, side: number): void => {
+      if (machine !== undefined && !sideOf.has(machine)) sideOf.set(machine, side);
+    };
+    for (const role of ['leader', 'old-leader'] as const)
+      for (const { member, side } of members) if (member === role) place(this.#target(role), side);
+    for (const { member, side } of members)
+      if (typeof member === 'number') place(machines[member], side);
+    const leader = this.#world.leaderOf(plan.elections[0]!);
+    for (const { member, side } of members) {
+      if (member !== 'follower') continue;
+      const free = machines.filter((machine) => machine !== leader && !sideOf.has(machine));
+      place(free.find(({ state }) => state === 'running') ?? free[0], side);
+    }
+    const rest = members.find(({ member }) => member === 'rest')?.side ?? partition.length;
+    const sides = Array.from({ length: partition.length + 1 }, (): number[] => []);
+    for (const machine of machines) sides[sideOf.get(machine) ?? rest]!.push(machine.index);
+    return sides.filter((side) => side.length > 0);
+  }
+
+  #single(cut: Exclude<Cut, Partition>): { links: readonly Link[]; description: string } {
+    const links = this.#linksOf(cut);
+    return { links, description: links.map(([from, to]) => `${from + 1}→${to + 1}`).join(' ') };
+  }
+
+  #linksOf(cut: Exclude<Cut, Partition>): readonly Link[] {
+    if ('links' in cut) return cut.links;
+    if ('sides' in cut) {
+      const [a, b] = cut.sides;
+      return cut.oneWay ? pairs(a, b) : [...pairs(a, b), ...pairs(b, a)];
+    }
+    const centre = this.#target(cut.isolate);
+    const others = this.#world.machines
+      .map((m) => m.index)
+      .filter((index) => index !== centre.index);
+    const inside = [centre.index, ...others.slice(0, cut.company)];
+    const outside = others.slice(cut.company);
+    return [
+      ...(cut.oneWay === 'deaf' ? [] : pairs(inside, outside)),
+      ...(cut.oneWay === 'mute' ? [] : pairs(outside, inside)),
+    ];
+  }
+
+  /** Marks the run if the leader of the first election has just lost its majority. */
+  #markIsolation(): void {
+    const { machines, plan, network, marks } = this.#world;
+    const leader = this.#world.leaderOf(plan.elections[0]!);
+    if (leader === null) return;
+    const { voters } = this.#world.voters();
+    const reached = machines
+      .filter(({ name }) => voters.includes(name))
+      .filter(
+        (v) =>
+          v === leader ||
+          (v.process !== null &&
+            !network.isCut(leader.index, v.index) &&
+            !network.isCut(v.index, leader.index)),
+      );
+    if (reached.length < majorityOf(voters.length)) marks.hit('leader-in-minority');
+  }
+}
+
+const pairs = (a: readonly number[], b: readonly number[]): Link[] =>
+  a.flatMap((from) => b.map((to): Link => [from, to]));

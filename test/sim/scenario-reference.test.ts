@@ -1,0 +1,64 @@
+import { readFileSync } from 'node:fs';
+import { toJsonSchema } from '@valibot/to-json-schema';
+import { format, resolveConfig } from 'prettier';
+import { describe, expect, it } from 'vitest';
+import { runPlan } from '../../sim/index.ts';
+import { SCHEMA } from '../../sim/runner/files.ts';
+import { scenarioSchema } from '../../sim/runner/scenario-schema.ts';
+import { planOfScenario } from '../../sim/runner/scenario.ts';
+import { type Schema, scenarioPage, stepsIn } from '../support/scenario-page.ts';
+import { ROOT } from '../support/source.ts';
+
+// `output` leaves out the custom checks of `noList` and `pair`, which JSON Schema cannot express.
+const schema = toJsonSchema(scenarioSchema, { target: 'draft-2020-12', typeMode: 'output' });
+
+/** After a change of the schema, run this file with `--update`. */
+describe('what is generated from the schema', () => {
+  it('the JSON Schema', async () => {
+    const options = { ...(await resolveConfig(SCHEMA)), filepath: SCHEMA };
+    await expect(await format(JSON.stringify(schema), options)).toMatchFileSnapshot(SCHEMA);
+  });
+
+  it('the reference page', async () => {
+    const path = `${ROOT}/docs/reference/scenarios.md`;
+    const page = scenarioPage(readFileSync(path, 'utf8'), schema as Schema);
+    await expect(page).toMatchFileSnapshot(path);
+  });
+});
+
+describe('the example of each step', () => {
+  /** What must have happened before, for a step to have an effect. */
+  const BEFORE = {
+    heal: [{ at: '1s', do: 'partition', sides: ['n5'] }],
+    start: [{ at: '1s', do: 'crash', node: 'n2' }],
+  };
+  /** Runs the steps 8 times as fast as written, to keep this test short. */
+  const run = (steps: object[]) => {
+    const faster = JSON.stringify({ steps, duration: '41s' }).replace(
+      /"([0-9]+)s"/g,
+      (_, seconds) => `"${seconds * 125}ms"`,
+    );
+    // With an expectation, a run has none of the further tests that follow the recovery.
+    const more = { preset: 'loopback', stateDirs: true, expect: [{ measure: 'tenures' }] };
+    return runPlan(planOfScenario({ ...JSON.parse(faster), ...more }).plan);
+  };
+  const hashes = new Map<string, string>();
+  const hashOf = (steps: object[]): string => {
+    const key = JSON.stringify(steps);
+    if (!hashes.has(key)) hashes.set(key, run(steps).traceHash);
+    return hashes.get(key)!;
+  };
+  const examples = stepsIn(schema as Schema).flatMap((step) => step.examples!);
+
+  it('exists', () => {
+    for (const step of stepsIn(schema as Schema)) expect(step.examples).not.toHaveLength(0);
+  });
+
+  it.each(examples)('passes, and changes the run: $do', (example) => {
+    expect(() => planOfScenario({ steps: [example] })).not.toThrow();
+    const before = BEFORE[example['do']] ?? [];
+    const { verdict, traceHash } = run([...before, example]);
+    expect(verdict).toBe('pass');
+    expect(traceHash).not.toBe(hashOf(before));
+  });
+});
