@@ -1,6 +1,7 @@
 import { relative, sep } from 'node:path';
 import { type Plugin, defineConfig } from 'rolldown';
 import manifest from './package.json' with { type: 'json' };
+import { page } from './rolldown.page.ts';
 import { embedded, embeddedPrograms, licences } from './rolldown.plugins.ts';
 
 const installed = new RegExp(`^(${Object.keys(manifest.dependencies).join('|')})(/|$)`);
@@ -20,6 +21,7 @@ const sharedFiles: Plugin = {
 };
 
 export default defineConfig([
+  page,
   {
     input: embeddedPrograms,
     plugins: [embedded(), licences],

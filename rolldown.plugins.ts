@@ -73,25 +73,31 @@ export function embedded(within: readonly string[] = []) {
   };
 }
 
+/** The name, version and licence of each package that these modules belong to. */
+export function licenceTexts(moduleIds: readonly string[]): string[] {
+  const folders = moduleIds
+    .flatMap((id) => embeddedModules.get(id) ?? [id])
+    .flatMap((id) => /^.*[\\/]node_modules[\\/](@[^\\/]+[\\/])?[^\\/]+/.exec(id)?.[0] ?? []);
+  return [...new Set(folders)].sort().map((folder) => {
+    const { name, version } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as {
+      name: string;
+      version: string;
+    };
+    const licence = readdirSync(folder).find((file) => /^licen[cs]e/i.test(file));
+    if (licence === undefined)
+      throw new Error(`${name} is bundled and has no file with its licence`);
+    return `${name} ${version}\n\n${readFileSync(join(folder, licence), 'utf8').trim()}\n`;
+  });
+}
+
 /** The licences of all bundled packages, which must go where their code goes. */
 export const licences: Plugin = {
   name: 'licences',
   generateBundle(_, files) {
-    const folders = Object.values(files)
-      .flatMap((file) => (file.type === 'chunk' ? file.moduleIds : []))
-      .flatMap((id) => embeddedModules.get(id) ?? [id])
-      .flatMap((id) => /^.*[\\/]node_modules[\\/](@[^\\/]+[\\/])?[^\\/]+/.exec(id)?.[0] ?? []);
-    if (folders.length === 0) return;
-    const texts = [...new Set(folders)].sort().map((folder) => {
-      const { name, version } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as {
-        name: string;
-        version: string;
-      };
-      const licence = readdirSync(folder).find((file) => /^licen[cs]e/i.test(file));
-      if (licence === undefined)
-        throw new Error(`${name} is bundled and has no file with its licence`);
-      return `${name} ${version}\n\n${readFileSync(join(folder, licence), 'utf8').trim()}\n`;
-    });
+    const texts = licenceTexts(
+      Object.values(files).flatMap((file) => (file.type === 'chunk' ? file.moduleIds : [])),
+    );
+    if (texts.length === 0) return;
     this.emitFile({
       type: 'asset',
       fileName: 'THIRD-PARTY-LICENSES.txt',

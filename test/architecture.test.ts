@@ -5,10 +5,7 @@ import { brokenRules } from './support/rules.ts';
 import { ROOT, type Source, filesBelow, parseSource, reach, readSource } from './support/source.ts';
 
 const sources = new Map<string, Source>(
-  [...filesBelow('src'), ...filesBelow('sim'), ...filesBelow('cli')].map((path) => [
-    path,
-    readSource(path),
-  ]),
+  ['src', 'sim', 'cli', 'web'].flatMap(filesBelow).map((path) => [path, readSource(path)]),
 );
 
 describe('the source code', () => {
@@ -48,10 +45,19 @@ describe('the source code', () => {
     ]);
   });
 
+  it('keeps the page away from services, and the modules of Node.js away from the page', () => {
+    const reached = (entry: string, isPage = false): string[] => [
+      ...reach(entry, sources, ({ typeOnly }) => !(isPage && typeOnly)).keys(),
+    ];
+    for (const entry of ['src/index.ts', 'src/platform/metrics.ts'])
+      expect(reached(entry).filter((path) => /^(web|sim|cli)\//.test(path))).toEqual([]);
+    expect(reached('web/main.tsx', true).filter((path) => path.startsWith('node:'))).toEqual([]);
+  });
+
   it('imports only files that exist', () => {
     for (const { path, imports } of sources.values()) {
       for (const { target } of imports)
-        if (/^(src|sim|cli)\//.test(target))
+        if (/^(src|sim|cli|web)\//.test(target))
           expect(sources.has(target), `${path} imports ${target}`).toBe(true);
     }
   });
@@ -75,6 +81,7 @@ describe('the source code', () => {
       'cli/main.ts',
       'cli/demo/child.ts',
       'cli/exec/guard.ts',
+      'web/main.tsx',
       'sim/index.ts',
       'sim/testing/index.ts',
       'sim/runner/worker.ts',
@@ -87,9 +94,9 @@ describe('the source code', () => {
     expect([...sources.keys()].filter((path) => !reached.has(path))).toEqual([]);
   });
 
-  it('needs as dependencies only what the library and the simulator import, because the command line is bundled', () => {
+  it('needs as dependencies only what the library and the simulator import, because the command line and the page are bundled', () => {
     const imported = [...sources.values()]
-      .filter(({ path }) => !path.startsWith('cli/'))
+      .filter(({ path }) => !/^(cli|web)\//.test(path))
       .flatMap(({ imports }) => imports.map(({ target }) => target))
       .filter((target) => !/^(src|sim)\/|^node:/.test(target))
       .map((target) => /^(@[^/]+\/)?[^/]+/.exec(target)![0]);
@@ -143,6 +150,8 @@ describe('the rules for the source code', () => {
       `import { createUdpTransport } from '../src/platform/network/udp-socket.ts';`,
       'imports src/platform/network/udp-socket.ts',
     ],
+    ['src/index.ts', `import '../web/main.tsx';`, 'imports web/main.tsx'],
+    ['cli/x.ts', `import { h } from 'preact';`, 'imports the package preact'],
     ['src/common/x.ts', `export default 1;`, 'default export'],
   ])('are broken by %s with %s', (path, text, complaint) => {
     expect(complaints(path, text).join('\n')).toContain(complaint);

@@ -3,9 +3,12 @@ import { runJobs } from '../../sim/jobs/run-jobs.ts';
 import { answerOf } from '../../sim/run/answer.ts';
 import { readScenario } from '../../sim/runner/files.ts';
 import { openWorker } from '../../sim/runner/pool.ts';
+import { recordRun } from '../../sim/timeline/recorded-run.ts';
+import type { Subject } from '../../sim/timeline/report.ts';
 import { tellAnswer } from '../../sim/run/report.ts';
 import { type Plan, type RunResult, planOf, runPlan, tellRun } from '../../sim/index.ts';
 import { writeLine, writeNow } from '../common/output.ts';
+import { checkHtmlFile, writeReport } from './html.ts';
 import {
   type SeedFlags,
   SimExit,
@@ -25,6 +28,7 @@ interface RunFlags extends SeedFlags {
   readonly checkDeterminism?: boolean;
   readonly mutant?: string;
   readonly json?: boolean;
+  readonly html?: string;
 }
 
 export function runCommand(): Command {
@@ -55,7 +59,8 @@ was missed. 3: two runs of one plan differed. 4: what the run is about never hap
 
 Examples:
   bellwether sim run isolate-leader-heals
-  bellwether sim run --seed 7 --nodes 5 --story`,
+  bellwether sim run --seed 7 --nodes 5 --story
+  bellwether sim run crash-leader --html report.html`,
     )
     .action(async (name: string | undefined, flags: RunFlags) => {
       process.exitCode = await simRun(name, flags);
@@ -80,6 +85,7 @@ function options(command: Command): Command {
   return command
     .option('--codec', 'send messages through the real codec and envelope')
     .option('--story', 'tell what happened, line by line')
+    .option('--html <FILE>', 'write a report with a timeline: one page that needs no network')
     .option('--check-determinism', 'run twice, by reference and through the codec, and compare')
     .option('--mutant <ID>', 'plant this bug first')
     .option('--json', 'one JSON object per line');
@@ -91,7 +97,7 @@ async function simRun(name: string | undefined, flags: RunFlags): Promise<number
   if (name !== undefined) refuseSeedFlags(flags);
   const scenario = name === undefined ? null : readScenario(name, seed);
   const plan = scenario?.plan ?? planOf(seed ?? 1, wantedOf(flags)(seed ?? 1));
-  const replay = [
+  const command = [
     'bellwether sim run',
     ...(name === undefined
       ? [`--seed ${plan.seed}`]
@@ -99,8 +105,11 @@ async function simRun(name: string | undefined, flags: RunFlags): Promise<number
     ...(['nodes', 'voters', 'preset', 'time', 'workload', 'mutant'] as const).flatMap((flag) =>
       flags[flag] === undefined ? [] : [`--${flag} ${flags[flag]}`],
     ),
-    '--story',
   ].join(' ');
+  const replay = `${command} --story`;
+  const { plan: _, ...asked } = scenario ?? { plan };
+  const subject = { ...asked, command };
+  if (flags.html !== undefined) checkHtmlFile(flags.html);
   if (flags.mutant !== undefined) {
     const ignored = (['codec', 'story', 'checkDeterminism'] as const).filter(
       (flag) => flags[flag] === true,
@@ -109,14 +118,17 @@ async function simRun(name: string | undefined, flags: RunFlags): Promise<number
       throw new SimUsage(
         '--mutant cannot be combined with --codec, --story or --check-determinism',
       );
-    return mutantRun(plan, flags);
+    return mutantRun(plan, subject, flags);
   }
   const trace = flags.story === true ? 'story' : 'hash';
   const others = { '--codec': flags.codec, '--check-determinism': flags.checkDeterminism };
+  const workload = workloadOf(flags, others);
+  const codec = flags.codec === true;
+  const recorded =
+    flags.html === undefined ? null : await recordRun(plan, subject, { codec, trace, workload });
   const result =
-    workloadOf(flags, others) === 'jobs'
-      ? await runJobs(plan, trace)
-      : runPlan(plan, { codec: flags.codec === true, trace });
+    recorded?.result ??
+    (workload === 'jobs' ? await runJobs(plan, trace) : runPlan(plan, { codec, trace }));
   const differs = flags.checkDeterminism === true ? differences(plan, result) : [];
   const question = scenario?.question ?? null;
   const answer =
@@ -133,6 +145,7 @@ async function simRun(name: string | undefined, flags: RunFlags): Promise<number
     if (flags.checkDeterminism === true && differs.length === 0)
       writeNow('  The same again, by reference and through the codec: the hashes are equal.\n');
   }
+  if (recorded !== null) writeReport(flags.html!, recorded.report, flags);
   if (result.verdict !== 'pass') return SimExit[result.verdict];
   return differs.length > 0 ? SimExit.nondeterminism : SimExit.pass;
 }
@@ -140,10 +153,12 @@ async function simRun(name: string | undefined, flags: RunFlags): Promise<number
 /**
  * Runs the plan with a planted bug. This takes a worker, because modules are patched as they load.
  */
-async function mutantRun(plan: Plan, flags: RunFlags): Promise<number> {
+async function mutantRun(plan: Plan, subject: Subject, flags: RunFlags): Promise<number> {
   const worker = openWorker(mutantOf(flags.mutant)!);
   try {
-    const [row] = await worker.run([plan], workloadOf(flags));
+    const workload = workloadOf(flags);
+    const recorded = flags.html === undefined ? null : await worker.record(plan, subject, workload);
+    const [row] = recorded?.rows ?? (await worker.run([plan], workload));
     if (flags.json === true)
       writeLine({
         event: 'verdict',
@@ -156,6 +171,7 @@ async function mutantRun(plan: Plan, flags: RunFlags): Promise<number> {
       writeNow(
         `seed ${plan.seed} with the bug '${flags.mutant}': ${row!.verdict}${row!.invariant === null ? '' : ` ${row!.invariant}`}${row!.words === null ? '' : `: ${row!.words}`}\n`,
       );
+    if (recorded?.report !== undefined) writeReport(flags.html!, recorded.report, flags);
     return SimExit[row!.verdict];
   } finally {
     await worker.close();

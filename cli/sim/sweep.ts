@@ -353,6 +353,7 @@ function print(
     lines.push(
       `seed ${row.seed}: ${row.verdict}${row.invariant === null ? '' : ` ${row.invariant}`}: ${row.words ?? ''}`,
       `  see it happen: ${replayOf(row)}`,
+      ...asPage(replayOf(row), row),
     );
   if (report.failed > 5) lines.push(`and ${report.failed - 5} more`);
   if (unhit.length > 0)
@@ -365,6 +366,12 @@ function print(
     lines.push(`STOPPED with ${missing} runs to go. ${ruleOfThree(report)}`);
   else lines.push(report.failures.length === 0 ? `PASS. ${ruleOfThree(report)}` : 'FAIL');
   writeNow(`${lines.join('\n')}\n`);
+}
+
+/** Names the command that writes the report of a failed run. Only `sim run` can. */
+function asPage(replay: string, { seed }: RunSummary): string[] {
+  if (!replay.startsWith('bellwether sim run ')) return [];
+  return [`  on a timeline: ${replay.replace(/ --story$/, '')} --html seed-${seed}.html`];
 }
 
 function printJson(report: SweepReport, code: number, replayOf: (row: RunSummary) => string): void {

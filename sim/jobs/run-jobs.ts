@@ -25,7 +25,11 @@ const RECOVERY_LEASES = 30;
  * Executes the faults of a plan while every node runs `schedule`, `distribute` and `withLock`. Unlike
  * `runPlan` it is asynchronous, because these are. Equal plans still give equal hashes.
  */
-export async function runJobs(base: Plan, traceLevel?: TraceLevel): Promise<RunResult> {
+export async function runJobs(
+  base: Plan,
+  traceLevel?: TraceLevel,
+  onWorld?: (world: World) => void,
+): Promise<RunResult> {
   const workload = workloadOf(base);
   const { plan } = workload;
   const trace = new Trace(traceLevel);
@@ -44,6 +48,7 @@ export async function runJobs(base: Plan, traceLevel?: TraceLevel): Promise<RunR
           new Program(world, workload, checks, machine, node).start();
       }),
   });
+  onWorld?.(world);
   const isBroken = (): boolean => observer.violations.list.length > 0;
   const runUntil = async (untilUs: number): Promise<void> => {
     while (!isBroken() && world.step(untilUs)) {

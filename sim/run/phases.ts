@@ -252,15 +252,17 @@ function coreOf(world: World): readonly Machine[] {
 function leaveOut(world: World, machine: Machine): void {
   const fate = FATES[keyed(world.plan.seed, Domain.ending, 4, machine.index) % FATES.length]!;
   world.marks.hit(`core-without-${fate}`);
-  world.tell('left-out', machine, `${machine.name} is left out for good: ${fate}`);
-  if (fate === 'crashed') return world.crash(machine);
-  for (const other of world.machines) {
-    // Also cuts links between two nodes outside the core. Otherwise a deaf node and a mute one
-    // could together act as one healthy node.
-    if (other === machine) continue;
-    if (fate !== 'deaf') world.network.cut(machine.index, other.index, 'stop', 1);
-    if (fate !== 'mute') world.network.cut(other.index, machine.index, 'stop', 1);
-  }
+  // Also cuts links between two nodes outside the core. Otherwise a deaf node and a mute one could
+  // together act as one healthy node.
+  const { index } = machine;
+  const others = world.machines.filter((other) => other !== machine && fate !== 'crashed');
+  const links = [
+    ...(fate === 'deaf' ? [] : others.map((other) => [index, other.index] as const)),
+    ...(fate === 'mute' ? [] : others.map((other) => [other.index, index] as const)),
+  ];
+  world.tell('left-out', machine, `${machine.name} is left out for good: ${fate}`, { links });
+  if (fate === 'crashed') world.crash(machine);
+  for (const [from, to] of links) world.network.cut(from, to, 'stop', 1);
 }
 
 /** The first few failures that a member of the core has not detected yet. */

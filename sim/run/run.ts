@@ -25,6 +25,8 @@ export interface RunOptions {
   /** How much to record, or the trace to record it in. */
   readonly trace?: TraceLevel | Trace;
   readonly node?: NodeFactory;
+  /** @internal Gets the world before it runs, to record it. */
+  readonly onWorld?: (world: World) => void;
 }
 
 /**
@@ -43,6 +45,7 @@ export function runPlan(plan: Plan, options: RunOptions = {}): RunResult {
     trace,
     observer,
   });
+  options.onWorld?.(world);
   const broken = (): boolean => observer.violations.list.length > 0;
 
   world.run(plan.calmUs - 1, broken);

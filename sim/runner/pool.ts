@@ -2,6 +2,8 @@ import { Worker } from 'node:worker_threads';
 import type { Wanted } from '../plan/generate.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { Mutant } from '../mutants/mutant.ts';
+import type { Report } from '../timeline/page-data.ts';
+import type { Subject } from '../timeline/report.ts';
 import { type RunSummary, internalError } from './summary.ts';
 
 /** A task for one worker: plans made from `seeds`, or `plans` as they are. */
@@ -21,6 +23,8 @@ export interface Task {
   readonly twice?: boolean;
   /** Runs all directed schedules, or the one with this id, instead of plans. */
   readonly directed?: 'all' | { readonly id: string };
+  /** Makes the report of the first plan, about this subject, and runs no other. */
+  readonly reportOn?: Subject;
   /** Whether to stop at the first failure. */
   readonly untilFailure: boolean;
 }
@@ -28,6 +32,7 @@ export interface Task {
 export interface TaskResult {
   readonly id: number;
   readonly rows: readonly RunSummary[];
+  readonly report?: Report;
 }
 
 /** Tasks are small, so that progress is reported often and all workers finish together. */
@@ -59,23 +64,19 @@ const startWorker = (mutant: Mutant | null): Worker =>
 /** Opens one worker that runs plans on request. */
 export function openWorker(mutant: Mutant | null): {
   run(plans: readonly Plan[], workload?: 'jobs'): Promise<readonly RunSummary[]>;
+  /** The result has no report if the simulator itself threw. */
+  record(plan: Plan, subject: Subject, workload?: 'jobs'): Promise<TaskResult>;
   close(): Promise<void>;
 } {
   const worker = startWorker(mutant);
   let id = 0;
+  const task = (plans: readonly Plan[], workload?: 'jobs'): Task => {
+    id += 1;
+    return { id, seeds: [], wanted: {}, plans, workload, codecEvery: 0, untilFailure: false };
+  };
   return {
-    run: async (plans, workload) =>
-      (
-        await ask(worker, {
-          id: (id += 1),
-          seeds: [],
-          wanted: {},
-          plans,
-          workload,
-          codecEvery: 0,
-          untilFailure: false,
-        })
-      ).rows,
+    run: async (plans, workload) => (await ask(worker, task(plans, workload))).rows,
+    record: (plan, reportOn, workload) => ask(worker, { ...task([plan], workload), reportOn }),
     close: async () => void (await worker.terminate()),
   };
 }

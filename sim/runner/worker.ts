@@ -2,6 +2,7 @@ import { register } from 'node:module';
 import { parentPort, workerData } from 'node:worker_threads';
 import type { Mutant } from '../mutants/mutant.ts';
 import type { Plan } from '../plan/plan.ts';
+import type { Subject } from '../timeline/report.ts';
 import type { Task, TaskResult } from './pool.ts';
 import type { RunSummary } from './summary.ts';
 
@@ -29,10 +30,24 @@ const { brokenSchedule } = (await import(
   '../schedules/index.js' as string
 )) as typeof import('../schedules/index.ts');
 
-parentPort!.on(
-  'message',
-  (task: Task) => void (task.workload === 'jobs' ? runJobsOf(task) : run(task)),
-);
+const { recordRun } = (await import(
+  '../timeline/recorded-run.js' as string
+)) as typeof import('../timeline/recorded-run.ts');
+
+parentPort!.on('message', (task: Task) => {
+  if (task.reportOn !== undefined) void record(task, task.reportOn);
+  else if (task.workload === 'jobs') void runJobsOf(task);
+  else run(task);
+});
+
+async function record(task: Task, subject: Subject): Promise<void> {
+  const plan = plansOf(task)[0]!;
+  const outcome = await recordRun(plan, subject, { workload: task.workload }).then(
+    ({ result, report }) => ({ rows: [summaryOf(result)], report }),
+    (error: unknown) => ({ rows: [internalError(plan.seed, error)] }),
+  );
+  parentPort!.postMessage({ id: task.id, ...outcome } satisfies TaskResult);
+}
 
 async function runJobsOf(task: Task): Promise<void> {
   const rows: RunSummary[] = [];

@@ -14,6 +14,8 @@ export interface Timeline {
   readonly leaseMs: number;
   readonly nodes: readonly TimelineNode[];
   readonly elections: readonly string[];
+  /** The elections that have a leader on each side of a partition, by design. */
+  readonly perPartition?: readonly string[];
   readonly tenures: readonly Tenure[];
   readonly faults: readonly Fault[];
   readonly sightings: readonly Sighting[];
@@ -42,7 +44,8 @@ export interface Tenure {
   readonly isHearsay?: boolean;
 }
 
-export type FaultKind = 'cut' | 'down' | 'paused' | 'slow' | 'disk' | 'clock' | 'other';
+/** `waiting`: a voter has started, and does not vote yet. */
+export type FaultKind = 'cut' | 'down' | 'paused' | 'slow' | 'disk' | 'clock' | 'waiting' | 'other';
 
 export interface Fault {
   readonly kind: FaultKind;

@@ -35,11 +35,11 @@ export class Cuts {
     if (kind === 'slow') world.marks.hit('slow-partition');
     this.#markIsolation();
     const length = forUs >= world.plan.calmUs ? '' : ` for ${Math.round(forUs / 1000)} ms`;
-    world.tell('cut', null, `${VERBS[kind]}${length}: ${description}`);
+    world.tell('cut', null, `${VERBS[kind]}${length}: ${description}`, { links, cutKind: kind });
     const heal = (): void => {
       if (!this.#open.delete(heal) || world.isCalm) return;
       for (const [from, to] of links) world.network.cut(from, to, kind, -1);
-      world.tell('heal', null, `healed: ${description}`);
+      world.tell('heal', null, `healed: ${description}`, { links });
       world.release();
     };
     this.#open.add(heal);

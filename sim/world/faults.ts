@@ -107,6 +107,7 @@ export class Faults {
           'drift',
           machine,
           `the clock of ${machine.name} now runs ${step.ratePpm} ppm off`,
+          { ratePpm: step.ratePpm },
         );
         return this.#world.clockChanged(machine);
       case 'wall':

@@ -32,6 +32,7 @@ import { describeChange, describePartition } from './describe.ts';
 import { RecordUsers } from './record-users.ts';
 import { Triggers } from './triggers.ts';
 import { VotersInForce } from './voters-in-force.ts';
+import type { Detail, Watcher } from './watcher.ts';
 
 /** More events than this at one moment are taken for an endless loop. */
 const AT_ONCE_MAX = 20_000;
@@ -59,6 +60,7 @@ export class World {
   readonly records: RecordUsers;
   readonly marks = new Marks();
   readonly trace: Trace;
+  watcher: Watcher | null = null;
   nowUs = 0;
   /** Whether the chaos is over. */
   isCalm = false;
@@ -348,6 +350,7 @@ export class World {
   #entered(machine: Machine, process: Process, receiving: boolean, failure: unknown): void {
     this.observer.stepped(machine.name, receiving, failure, this.nowUs);
     if (failure !== null) return;
+    this.watcher?.touched(machine);
     this.blocks?.checks.check(machine, process, this.nowUs);
     if (process.changes.length + process.partChanges.length === 0)
       return this.observer.check(machine, process, true, this.nowUs); // the usual case
@@ -385,6 +388,7 @@ export class World {
   check(machine: Machine): void {
     const { process } = machine;
     if (process === null) return;
+    this.watcher?.touched(machine);
     this.observer.check(machine, process, machine.state !== 'suspended', this.nowUs);
     if (machine.state !== 'suspended') this.blocks?.checks.check(machine, process, this.nowUs);
   }
@@ -440,8 +444,9 @@ export class World {
     return this.#voters.newest();
   }
 
-  tell(kind: string, machine: Machine | null, text: string): void {
+  tell(kind: string, machine: Machine | null, text: string, detail?: Detail): void {
     this.trace.tell(this.nowUs, kind, machine?.index ?? -1, machine?.name ?? '', text);
+    this.watcher?.told(kind, machine, text, detail);
   }
 
   /** The machine that leads by its own clock and can act; null if there is none. */
@@ -605,7 +610,7 @@ export class World {
   }
 
   #onChange(machine: Machine, process: Process, change: MembershipChange | ElectionChange): void {
-    this.tell(change.type, machine, `${machine.name} ${describeChange(change)}`);
+    this.tell(change.type, machine, `${machine.name} ${describeChange(change)}`, { change });
     this.observer.onChange(machine, process, change, this.nowUs);
     if (change.type === 'voters') {
       this.marks.hit(change.settled ? 'voters-settled' : 'voters-installed');
@@ -621,7 +626,9 @@ export class World {
   }
 
   #onPartChange(machine: Machine, process: Process, change: PartChange): void {
-    this.tell(`part-${change.type}`, machine, `${machine.name} ${describePartition(change)}`);
+    this.tell(`part-${change.type}`, machine, `${machine.name} ${describePartition(change)}`, {
+      partChange: change,
+    });
     this.observer.onPartChange(machine, process, change, this.nowUs);
     this.marks.hit(`part-${change.type}`);
   }

@@ -136,6 +136,8 @@ const MAY_IMPORT: Readonly<
     ],
   },
   'cli/': { any: ['src/', 'sim/'] },
+  // The playground runs the simulator. Another test checks that it reaches no module of Node.js.
+  'web/': { any: ['src/common/', 'sim/'], types: ['src/', 'cli/'] },
 };
 
 /** Folders and files that may use the modules of Node.js. */
@@ -164,6 +166,10 @@ const PACKAGES: Readonly<Record<string, readonly string[]>> = {
   'prom-client': ['src/platform/metrics.ts', 'cli/'],
   'log-update': ['cli/'],
   'slice-ansi': ['cli/'],
+  preact: ['web/'],
+  'lucide-preact': ['web/'],
+  'd3-array': ['web/'],
+  'd3-scale': ['web/'],
 };
 
 const within = (path: string, places: readonly string[]): boolean =>
@@ -181,7 +187,7 @@ export function brokenRules(source: Source): string[] {
     if (target.startsWith('node:')) {
       if (!within(source.path, MACHINE))
         complain(line, `imports ${target}; only ${MACHINE.join(', ')} may touch the machine`);
-    } else if (/^(src|sim|cli)\//.test(target)) {
+    } else if (/^(src|sim|cli|web)\//.test(target)) {
       const { any, types = [] } = allowed;
       if (!within(target, [own, ...any, ...(typeOnly ? types : [])]))
         complain(

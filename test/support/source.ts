@@ -43,7 +43,7 @@ export function filesBelow(folder: string): string[] {
   return readdirSync(join(ROOT, folder), { withFileTypes: true })
     .flatMap((entry) => {
       const path = `${folder}/${entry.name}`;
-      return entry.isDirectory() ? filesBelow(path) : /(?<!\.d)\.ts$/.test(path) ? [path] : [];
+      return entry.isDirectory() ? filesBelow(path) : /(?<!\.d)\.tsx?$/.test(path) ? [path] : [];
     })
     .sort();
 }
@@ -142,7 +142,8 @@ export function parseSource(path: string, text: string): Source {
       else if (Array.isArray(value)) for (const item of value) if (isNode(item)) visit(item, node);
     }
   };
-  for (const statement of parseAst(text, { lang: 'ts' }).body as unknown as Node[])
+  for (const statement of parseAst(text, { lang: path.endsWith('x') ? 'tsx' : 'ts' })
+    .body as unknown as Node[])
     visit(statement, null);
   return { path, imports, words, hasDefaultExport };
 }

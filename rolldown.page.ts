@@ -1,0 +1,58 @@
+import { createHash } from 'node:crypto';
+import { readFileSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Plugin, RolldownOptions } from 'rolldown';
+import { licenceTexts } from './rolldown.plugins.ts';
+
+const WEB = join(import.meta.dirname, 'web');
+const SCENARIOS = join(import.meta.dirname, 'sim/scenarios');
+const PAGE_MAX_BYTES = 1_000_000;
+
+const filesIn = (folder: string, ending: string): string[] =>
+  readdirSync(folder, { recursive: true, encoding: 'utf8' })
+    .filter((file) => file.endsWith(ending))
+    .sort()
+    .map((file) => readFileSync(join(folder, file), 'utf8'));
+
+/** Provides `#embedded/scenarios`, so that the playground needs no files beside it. */
+const scenarios: Plugin = {
+  name: 'scenarios',
+  resolveId: (id) => (id === '#embedded/scenarios' ? '\0scenarios' : null),
+  load: (id) =>
+    id === '\0scenarios'
+      ? `export const scenarios = [${filesIn(SCENARIOS, '.json').join()}]`
+      : null,
+};
+
+/** Replaces the bundle by one HTML file with the script, all styles and the licences in it. */
+const oneFile: Plugin = {
+  name: 'one-file',
+  generateBundle(_, files) {
+    const [chunk, ...others] = Object.values(files);
+    if (chunk?.type !== 'chunk' || others.length > 0) throw new Error('the page must be one chunk');
+    delete files[chunk.fileName];
+    // Either sequence would change where the HTML parser ends the script.
+    const script = chunk.code.replace(/<(?=\/script|!--)/gi, '\\x3c');
+    const parts: Readonly<Record<string, string>> = {
+      SCRIPT_HASH: createHash('sha256').update(script).digest('base64'),
+      STYLES: `<style>${filesIn(WEB, '.css').join('').replace(/\n\s*/g, ' ')}</style>`,
+      SCRIPT: `<script type="module">${script}</script>`,
+      LICENCES: `<!--\n${licenceTexts(chunk.moduleIds).join('\n').replace(/--!?>/g, '->')}-->`,
+    };
+    const source = readFileSync(join(WEB, 'index.html'), 'utf8').replace(
+      /(?:<!-- )?@([A-Z_]+)@(?: -->)?/g,
+      (_all, name: string) => parts[name]!,
+    );
+    const bytes = Buffer.byteLength(source);
+    if (bytes > PAGE_MAX_BYTES) throw new Error(`the page has ${bytes} bytes, more than 1 MB`);
+    this.emitFile({ type: 'asset', fileName: 'index.html', source });
+  },
+};
+
+export const page: RolldownOptions = {
+  input: 'web/main.tsx',
+  platform: 'browser',
+  tsconfig: 'web/tsconfig.json',
+  plugins: [scenarios, oneFile],
+  output: { dir: 'dist/web', cleanDir: true, minify: true, comments: false, codeSplitting: false },
+};

@@ -1,0 +1,28 @@
+import { existsSync, readFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+import type { PageData } from '../timeline/page-data.ts';
+
+/** Where the page is, seen from `dist/sim/runner`, from `dist/cjs` and from the sources. */
+const PLACES = ['../../web', '../web', '../../dist/web'];
+/** Only the built page has a script. `web/index.html` among the sources is its template. */
+const isBuilt = (html: string): boolean => html.includes('<script type="module">');
+const DATA = /(<script type="application\/json" id="data">)[^<]*/;
+
+function readPage(): string {
+  const self = (import.meta.url as string | undefined) ?? 'file:///'; // a CommonJS bundle has none
+  const page = PLACES.map((place) => fileURLToPath(new URL(`${place}/index.html`, self)))
+    .filter((file) => existsSync(file))
+    .map((file) => readFileSync(file, 'utf8'))
+    .find(isBuilt);
+  if (page !== undefined) return page;
+  throw new Error(
+    'dist/web/index.html of Bellwether is missing: keep the package out of your bundle, or run `npm run build` in a clone',
+  );
+}
+
+/** The page as one HTML text that shows `data`. */
+export function pageWith(data: PageData): string {
+  // Without any `<`, no text in the data can end the script element or begin a comment.
+  const json = JSON.stringify(data).replaceAll('<', '\\u003c');
+  return readPage().replace(DATA, (_, start: string) => start + json);
+}

@@ -1,0 +1,48 @@
+import type { CutKind } from '../plan/plan.ts';
+import type { Fault, Links } from './timeline.ts';
+import { namesText } from './words.ts';
+
+/** Describes the directed links of a cut by the groups of nodes that they separate. */
+export function cutFault(
+  pairs: readonly (readonly [from: number, to: number])[],
+  kind: CutKind,
+  names: readonly string[],
+): Pick<Fault, 'kind' | 'nodes' | 'text' | 'links'> {
+  const targets = names.map(() => new Set<number>());
+  for (const [from, to] of pairs) targets[from]!.add(to);
+  const byTargets = new Map<string, { from: string[]; to: string[] }>();
+  for (const [from, set] of targets.entries()) {
+    if (set.size === 0) continue;
+    const to = [...set].sort((a, b) => a - b).map((index) => names[index]!);
+    const key = to.join();
+    if (!byTargets.has(key)) byTargets.set(key, { from: [], to });
+    byTargets.get(key)!.from.push(names[from]!);
+  }
+  const links: Links[] = [...byTargets.values()];
+  const { nodes, text } = describe(links, pairs.length);
+  if (kind === 'slow') return { kind: 'slow', nodes, text: `slow links: ${text}` };
+  return { kind: 'cut', nodes, text: kind === 'jam' ? `${text} (jammed)` : text, links };
+}
+
+function describe(links: readonly Links[], count: number): Pick<Fault, 'nodes' | 'text'> {
+  const senders = links.flatMap(({ from }) => from);
+  const all = [...new Set([...senders, ...links.flatMap(({ to }) => to)])];
+  const [first] = links;
+  if (links.length === 1) {
+    const { from, to } = first!;
+    const nodes = from.length <= to.length ? from : to;
+    return { nodes, text: `${namesText(from)} cannot send to ${namesText(to)}` };
+  }
+  const isSplit = links.every(({ from, to }) => from.length + to.length === all.length);
+  if (!isSplit || senders.length < all.length)
+    return { nodes: all, text: `${count} links are cut` };
+  if (all.length === 2) return { nodes: all, text: `link ${all.join('–')} is cut` };
+  const sides = links.map(({ from }) => from).sort((a, b) => a.length - b.length);
+  const [smallest, largest] = [sides[0]!, sides.at(-1)!];
+  const isEven = sides.at(-2)!.length === largest.length;
+  const nodes = (isEven ? sides : sides.slice(0, -1)).flat();
+  if (sides.length > 2 || isEven)
+    return { nodes, text: `split: ${sides.map((side) => namesText(side, 3)).join(' | ')}` };
+  const verb = smallest.length === 1 ? 'is' : 'are';
+  return { nodes, text: `${namesText(smallest)} ${verb} cut off from ${namesText(largest, 4)}` };
+}

@@ -1,0 +1,30 @@
+import type { Timeline } from './timeline.ts';
+
+/** What a copy of the page is given. It decides which view the page shows. */
+export type PageData =
+  | { readonly view: 'report'; readonly report: Report }
+  /** `scenario` is the text of a file to begin with. */
+  | { readonly view: 'playground'; readonly scenario?: string };
+
+/** A finished run. */
+export interface Report {
+  /** The scenario's name, or the seed. */
+  readonly name: string;
+  readonly title: string;
+  readonly isPassed: boolean;
+  /** The answer to the title, or what went wrong. */
+  readonly verdict: string;
+  /** What else went wrong. */
+  readonly problems: readonly string[];
+  readonly figures: readonly Figure[];
+  /** The command that repeats the run. */
+  readonly command?: string;
+  readonly traceHash: string;
+  readonly timeline: Timeline;
+}
+
+export interface Figure {
+  readonly label: string;
+  readonly value: string;
+  readonly detail?: string;
+}

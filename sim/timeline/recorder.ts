@@ -1,0 +1,145 @@
+import { ms } from '../../src/common/clocks.ts';
+import type { PartChange } from '../../src/election/per-partition/part-claim.ts';
+import { timingOf } from '../plan/timings.ts';
+import type { Machine } from '../world/machine.ts';
+import type { Detail, Watcher } from '../world/watcher.ts';
+import type { World } from '../world/world.ts';
+import { FaultLog } from './fault-log.ts';
+import { TenureLog } from './tenure-log.ts';
+import type { Belief, Note, Sighting, Timeline } from './timeline.ts';
+
+/** Lines that would crowd out the others. Sightings and beliefs have most of them as data. */
+const UNLISTED = new Set(['member', 'forgotten', 'leader', 'part-leader', 'accepted', 'saved']);
+
+/** Records the timeline of a simulated world. It only reads, so the run stays the same. */
+export class Recorder implements Watcher {
+  readonly #world: World;
+  /** With the spare machine, which the world drops when the calm begins. */
+  readonly #machines: readonly Machine[];
+  readonly #tenures = new TenureLog();
+  readonly #faults: FaultLog;
+  readonly #sightings: Sighting[] = [];
+  readonly #beliefs: Belief[] = [];
+  readonly #notes: Note[] = [];
+  readonly #elections: Set<string>;
+
+  /** @param world A world that has not run yet. */
+  constructor(world: World) {
+    this.#world = world;
+    this.#machines = [...world.machines];
+    this.#faults = new FaultLog(world.machines);
+    this.#elections = new Set(world.plan.elections);
+    world.watcher = this;
+  }
+
+  /**
+   * The run so far. Its lists go on growing with the run.
+   *
+   * @param problems Further things that went wrong, beside the broken invariants.
+   */
+  timeline(problems: readonly Note[] = []): Timeline {
+    const { plan, nowUs, observer } = this.#world;
+    const { voters } = this.#world.voters();
+    const broken = observer.violations.list.map(({ id, atUs, words }): Note => {
+      return { atMs: ms(atUs), text: `${words} (${id})`, flag: 'problem' };
+    });
+    // A run stops at its first violation. Two leaders then overlap for as long as both leases last.
+    const isStopped = broken[0]?.atMs === ms(nowUs);
+    const tenures = this.#tenures.list(nowUs, isStopped);
+    const lastMs = tenures.reduce((most, { toMs }) => Math.max(most, toMs ?? 0), ms(nowUs));
+    const flagged = [...broken, ...problems];
+    return {
+      fromMs: 0,
+      toMs: lastMs,
+      clock: 'run',
+      leaseMs: ms(timingOf(plan.timing).election.leaseUs),
+      nodes: this.#machines.map(({ name }) => ({ name, isVoter: voters.includes(name) })),
+      elections: [...this.#elections],
+      perPartition: plan.parts ?? [],
+      tenures,
+      faults: this.#faults.list,
+      sightings: this.#sightings,
+      beliefs: this.#beliefs,
+      notes:
+        flagged.length === 0
+          ? this.#notes
+          : [...this.#notes, ...flagged].sort((a, b) => a.atMs - b.atMs),
+    };
+  }
+
+  touched(machine: Machine): void {
+    this.#tenures.refresh(machine, this.#world.nowUs);
+    this.#faults.poll(this.#world.nowUs);
+  }
+
+  told(kind: string, machine: Machine | null, text: string, detail: Detail = {}): void {
+    const { nowUs } = this.#world;
+    const atMs = ms(nowUs);
+    const { change, partChange } = detail;
+    if (change !== undefined) this.#changed(machine!, change);
+    else if (partChange !== undefined) this.#partChanged(machine!, partChange);
+    else this.#faults.told(kind, machine, text, detail, nowUs);
+    if (kind === 'start' && machine !== null) {
+      const { voters } = machine.process!.node.election.configuration;
+      this.#faults.setWaiting(machine, voters.includes(machine.member), nowUs);
+      this.#sightings.push([atMs, machine.name, machine.member, 'alive']);
+    }
+    if (kind === 'crash' && machine !== null) {
+      this.#tenures.crash(machine, nowUs);
+      this.#sightings.push([atMs, machine.name, null, null]);
+    }
+    if (kind === 'calm') this.#notes.push({ atMs, text: CALM, flag: 'phase' });
+    else if (kind === 'cut') this.#notes.push({ atMs, text: this.#faults.list.at(-1)!.text });
+    else if (kind === 'heal') this.#notes.push({ atMs, text: 'a cut heals' });
+    else if (!UNLISTED.has(kind)) this.#notes.push({ atMs, text });
+  }
+
+  #changed(machine: Machine, change: NonNullable<Detail['change']>): void {
+    const { nowUs } = this.#world;
+    const { name } = machine;
+    switch (change.type) {
+      case 'member':
+        if (change.before?.state !== change.after.state)
+          this.#sightings.push([ms(nowUs), name, change.after.name, change.after.state]);
+        return;
+      case 'forgotten':
+        return void this.#sightings.push([ms(nowUs), name, change.member.name, null]);
+      case 'leader':
+        return void this.#beliefs.push([
+          ms(nowUs),
+          name,
+          change.name,
+          change.leader,
+          change.reason,
+        ]);
+      case 'elected':
+        this.#elections.add(change.name);
+        return this.#tenures.begin(machine, change.name, change.term, nowUs);
+      case 'lost':
+        return this.#tenures.lose(machine, change.name, change.reason);
+      case 'ended':
+        return this.#tenures.end(machine, change.name, nowUs);
+      case 'voter':
+        return this.#faults.setWaiting(machine, false, nowUs);
+      case 'voters':
+        if (change.configuration.voters.includes(machine.member)) return;
+        return this.#faults.setWaiting(machine, false, nowUs);
+      default:
+    }
+  }
+
+  #partChanged(machine: Machine, change: PartChange): void {
+    const { nowUs } = this.#world;
+    if (change.type === 'leader') {
+      const leader = change.claim?.holder ?? null;
+      return void this.#beliefs.push([ms(nowUs), machine.name, change.name, leader, null]);
+    }
+    const { name, term } = change.claim;
+    this.#elections.add(name);
+    if (change.type !== 'lost') return this.#tenures.begin(machine, name, term, nowUs, false);
+    this.#tenures.lose(machine, name, change.reason);
+    this.#tenures.end(machine, name, nowUs);
+  }
+}
+
+const CALM = 'the faults end; the simulator checks the recovery, and may add closing faults';

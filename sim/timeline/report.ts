@@ -1,0 +1,93 @@
+import { answerOf } from '../run/answer.ts';
+import { counted } from '../run/numbers.ts';
+import type { RunResult } from '../run/run-result.ts';
+import type { Plan } from '../plan/plan.ts';
+import { historiesOf } from './failovers.ts';
+import type { Figure, Report } from './page-data.ts';
+import type { Recorder } from './recorder.ts';
+import type { Note, Timeline } from './timeline.ts';
+import { lengthText } from './words.ts';
+
+/** What a run was asked. A run from a seed has only a command. */
+export interface Subject {
+  readonly name?: string;
+  readonly question?: string;
+  /** A template for `answerOf`. */
+  readonly answer?: string | null;
+  readonly command?: string;
+}
+
+const PROBLEMS_SHOWN = 8;
+
+export function reportOf(result: RunResult, recorder: Recorder, subject: Subject): Report {
+  const { plan, verdict, views, leaders, missed, violations } = result;
+  const missing = [...views.missing, ...leaders.missing, ...missed].slice(0, PROBLEMS_SHOWN);
+  const atMs = result.simulatedUs / 1_000;
+  const late = [...views.missing, ...leaders.missing].slice(0, 1);
+  const notes =
+    verdict === 'liveness' ? late.map((text): Note => ({ atMs, text, flag: 'problem' })) : [];
+  const timeline = recorder.timeline(notes);
+  const [first, ...others] = violations.map(({ id, words }) => `${words} (${id})`);
+  const answer = typeof subject.answer === 'string' ? answerOf(subject.answer, result) : null;
+  const verdicts = {
+    pass:
+      result.excuse === null
+        ? (answer ?? 'There were never two leaders at once, and the cluster recovered.')
+        : `There were never two leaders at once. The cluster could not recover: ${result.excuse}.`,
+    safety: first ?? '',
+    liveness: 'The cluster did not recover in time, or not as expected.',
+    vacuous: 'What the run is about did not happen.',
+  };
+  const recoveryUs =
+    views.us === null || leaders.us === null ? null : Math.max(views.us, leaders.us);
+  const recovery = {
+    label: 'Recovery',
+    value:
+      recoveryUs === null ? 'none' : recoveryUs === 0 ? 'at once' : lengthText(recoveryUs / 1_000),
+    detail: 'after the faults ended',
+  };
+  return {
+    name: subject.name ?? `seed ${plan.seed}`,
+    title: subject.question ?? `Random faults from seed ${plan.seed}`,
+    isPassed: verdict === 'pass',
+    verdict: verdicts[verdict],
+    problems:
+      verdict === 'pass' ? [] : verdict === 'safety' ? others.slice(0, PROBLEMS_SHOWN) : missing,
+    figures: [...figuresOf(plan, timeline), ...(verdict === 'safety' ? [] : [recovery])],
+    ...(subject.command === undefined ? {} : { command: subject.command }),
+    traceHash: result.traceHash,
+    timeline,
+  };
+}
+
+/** The figures that every report has. */
+export function figuresOf(plan: Plan, timeline: Timeline): Figure[] {
+  const failovers = historiesOf(timeline).flatMap((history) => history.failovers);
+  const longestMs = failovers.reduce((most, { lengthMs }) => Math.max(most, lengthMs), 0);
+  const leastMs = failovers.reduce((least, one) => Math.min(least, one.marginMs!), Infinity);
+  const faults = timeline.faults.filter(({ kind }) => kind !== 'waiting');
+  const { length: names } = timeline.elections;
+  const isCalm = failovers.length === 0;
+  return [
+    {
+      label: 'Cluster',
+      value: counted(plan.nodes.length, 'node'),
+      detail: `${counted(plan.voters, 'voter')}, preset ${plan.timing}`,
+    },
+    {
+      label: 'Simulated time',
+      value: lengthText(timeline.toMs),
+      detail: `${counted(faults.length, 'fault')}, seed ${plan.seed}`,
+    },
+    {
+      label: 'Longest failover',
+      value: isCalm ? '–' : lengthText(longestMs),
+      detail: `${counted(failovers.length, 'failover')}${names > 1 ? ` in ${counted(names, 'election')}` : ''}`,
+    },
+    {
+      label: 'Smallest margin',
+      value: isCalm ? '–' : `${leastMs < 0 ? '−' : ''}${lengthText(Math.abs(leastMs))}`,
+      detail: leastMs < 0 ? 'two nodes led at once' : 'between two leaders',
+    },
+  ];
+}

@@ -1,0 +1,23 @@
+import type { ElectionChange } from '../../src/election/host.ts';
+import type { PartChange } from '../../src/election/per-partition/part-claim.ts';
+import type { MembershipChange } from '../../src/membership/host.ts';
+import type { CutKind } from '../plan/plan.ts';
+import type { Machine } from './machine.ts';
+
+/** What a line of the story says, as data. It is no part of the trace. */
+export interface Detail {
+  readonly change?: MembershipChange | ElectionChange;
+  readonly partChange?: PartChange;
+  /** The links of a cut, by machine index. Its healing names the same list. */
+  readonly links?: readonly (readonly [from: number, to: number])[];
+  readonly cutKind?: CutKind;
+  readonly ratePpm?: number;
+}
+
+/** Follows a world without changing it. */
+export interface Watcher {
+  /** Called with each line of the story. */
+  told(kind: string, machine: Machine | null, text: string, detail: Detail | undefined): void;
+  /** Called after each transition of a node, and when its machine's clocks have changed. */
+  touched(machine: Machine): void;
+}

@@ -1,0 +1,146 @@
+import { max } from 'd3-array';
+import { scaleLinear, scaleTime } from 'd3-scale';
+import type { JSX } from 'preact';
+import { useMemo, useRef } from 'preact/hooks';
+import type { History } from '../../sim/timeline/failovers.ts';
+import type { Timeline } from '../../sim/timeline/timeline.ts';
+import { useWidth } from '../shell/use-width.ts';
+import { CHARACTER_PX, timeText } from './format.ts';
+import { type Scale, handleKey, useGestures, xOf } from './gestures.ts';
+import { HEAD_PX, HeadLanes, NodeLanes, laneHeightOf } from './lanes.tsx';
+import { placed } from './spans.tsx';
+import type { Viewport } from './viewport.ts';
+
+interface ChartProps {
+  readonly timeline: Timeline;
+  readonly history: History;
+  readonly viewport: Viewport;
+  /** What a screen reader says of the moment at the cursor. */
+  readonly summary: string;
+}
+
+const TICK_PX = 95;
+
+/** The lanes, the cursor over them, and a strip with the whole timeline. */
+export function Chart({ timeline, history, viewport, summary }: ChartProps): JSX.Element {
+  const scroller = useRef<HTMLDivElement>(null);
+  const width = useWidth(scroller);
+  const { range, bounds, cursorMs } = viewport;
+  const longest = max(timeline.nodes, ({ name }) => name.length) ?? 0;
+  const left = Math.max(60, Math.min(longest * CHARACTER_PX + 24, width / 4, 180));
+  const right = Math.max(left + 1, width - 2);
+  const x = scaleLinear(range, [left, right]);
+  const heightPx = laneHeightOf(timeline) * timeline.nodes.length;
+  // Moving the cursor leaves the lanes as they are.
+  const [head, lanes] = useMemo(() => {
+    const count = Math.max(2, (right - left) / TICK_PX);
+    const ticks =
+      timeline.clock === 'run' ? x.ticks(count) : scaleTime(range, []).ticks(count).map(Number);
+    const props = { timeline, history, x, ticks };
+    return [<HeadLanes {...props} />, <NodeLanes {...props} />];
+  }, [timeline, history, range[0], range[1], left, right]);
+  const stopsMs = (): number[] =>
+    [...history.tenures, ...timeline.faults]
+      .flatMap(({ fromMs, toMs }) => (toMs === null ? [fromMs] : [fromMs, toMs]))
+      .sort((a, b) => a - b);
+  const isShown = (atMs: number): boolean => atMs >= range[0] && atMs <= range[1];
+  const flags = timeline.notes.filter(({ flag, atMs }) => flag !== undefined && isShown(atMs));
+  const lines = (top: number, bottom: number): JSX.Element => (
+    <>
+      {flags.map(({ atMs, flag, text }) => (
+        <line class={`flag ${flag}`} x1={x(atMs)} x2={x(atMs)} y1={top} y2={bottom}>
+          <title>{text}</title>
+        </line>
+      ))}
+      {isShown(cursorMs) && (
+        <line class="cursor" x1={x(cursorMs)} x2={x(cursorMs)} y1={top} y2={bottom} />
+      )}
+    </>
+  );
+  const time = timeText(cursorMs, timeline.clock);
+  const pillPx = time.length * CHARACTER_PX + 12;
+  const pillLeft = Math.min(x(cursorMs) - pillPx / 2, width - pillPx);
+  return (
+    <div class="chart">
+      <div
+        class="lanes"
+        ref={scroller}
+        role="slider"
+        tabIndex={0}
+        aria-label="Time cursor"
+        aria-valuemin={bounds[0]}
+        aria-valuemax={timeline.toMs}
+        aria-valuenow={cursorMs}
+        aria-valuetext={`${time}: ${summary}`}
+        onKeyDown={(event) => handleKey(event, viewport, stopsMs)}
+      >
+        <div {...useGestures(viewport, x)}>
+          <svg class="head" width={width} height={HEAD_PX} aria-hidden="true">
+            {width > 0 && head}
+            {lines(20, HEAD_PX)}
+            {isShown(cursorMs) && (
+              <g class="cursor-time" transform={`translate(${pillLeft} 0)`}>
+                <rect width={pillPx} height={20} rx={10} />
+                <text x={pillPx / 2} y={10}>
+                  {time}
+                </text>
+              </g>
+            )}
+          </svg>
+          <svg width={width} height={heightPx} aria-hidden="true">
+            {width > 0 && lanes}
+            {lines(0, heightPx)}
+          </svg>
+        </div>
+      </div>
+      <Overview {...{ timeline, history, viewport }} x={scaleLinear(bounds, [left, right])} />
+    </div>
+  );
+}
+
+const OVERVIEW_PX = 24;
+
+/** The whole timeline in small. Dragging on it moves the part that the lanes show. */
+function Overview(props: Omit<ChartProps, 'summary'> & { readonly x: Scale }): JSX.Element {
+  const { timeline, history, viewport, x } = props;
+  const [fromMs, toMs] = viewport.range;
+  const [left, right] = x.range() as [number, number];
+  const centre = (event: PointerEvent): void => {
+    const atMs = x.invert(xOf(event));
+    viewport.show([atMs - (toMs - fromMs) / 2, atMs + (toMs - fromMs) / 2]);
+  };
+  const path = (spans: Parameters<typeof placed>[0], top: number, height: number): string =>
+    placed(spans, x, timeline.toMs)
+      .map((at) => `M${at.left} ${top}h${at.width}v${height}h${-at.width}z`)
+      .join('');
+  const faults = timeline.faults.filter(({ kind }) => kind !== 'waiting');
+  return (
+    <svg
+      class="overview"
+      width={right + 2}
+      height={OVERVIEW_PX}
+      aria-hidden="true"
+      onPointerDown={(event) => {
+        event.currentTarget.setPointerCapture(event.pointerId);
+        centre(event);
+      }}
+      onPointerMove={(event) => event.buttons === 1 && centre(event)}
+    >
+      <text class="lane-name summary" y={OVERVIEW_PX / 2}>
+        All
+      </text>
+      <rect class="track" x={left} width={right - left} y={2} height={OVERVIEW_PX - 4} rx={5} />
+      <path class="led" d={path(history.tenures, 7, 5)} />
+      <path class="harmed" d={path(faults, 14, 3)} />
+      <path class="shared" d={path(history.overlaps, 4, 16)} />
+      <rect
+        class="window"
+        x={x(fromMs)}
+        width={Math.max(4, x(toMs) - x(fromMs))}
+        y={2}
+        height={OVERVIEW_PX - 4}
+        rx={5}
+      />
+    </svg>
+  );
+}

@@ -1,0 +1,43 @@
+import type { Timeline } from '../../sim/timeline/timeline.ts';
+
+const two = (value: number): string => String(value).padStart(2, '0');
+
+/**
+ * A moment, as seconds of a run or as the local time of day.
+ *
+ * @param stepMs The smallest difference that must show.
+ */
+export function timeText(ms: number, clock: Timeline['clock'], stepMs = 1): string {
+  const digits = Math.min(6, Math.max(0, Math.ceil(3 - Math.log10(stepMs) - 1e-9)));
+  if (clock === 'run') return `${(ms / 1_000).toFixed(digits)} s`;
+  const date = new Date(Math.round(ms));
+  const fraction = (date.getMilliseconds() / 1_000).toFixed(3).slice(1, digits && digits + 2);
+  return `${two(date.getHours())}:${two(date.getMinutes())}:${two(date.getSeconds())}${fraction}`;
+}
+
+/** The average width of a character in the chart's font, with some room to spare. */
+export const CHARACTER_PX = 6.6;
+
+/** The first of the texts that fits the width, or else the last one cut short. */
+export function fitted(widthPx: number, ...texts: readonly string[]): string {
+  const room = Math.floor(widthPx / CHARACTER_PX);
+  const whole = texts.find((text) => text.length <= room);
+  return whole ?? (room < 5 ? '' : `${texts.at(-1)!.slice(0, room - 1)}…`);
+}
+
+const ENDINGS: ReadonlyMap<string, string> = new Map([
+  ['no-quorum', 'it lost its quorum'],
+  ['released', 'it gave the lease back'],
+  ['handover', 'it handed over'],
+  ['preempted', 'a candidate had a higher priority'],
+  ['unhealthy', 'it was unhealthy'],
+  ['blocked', 'its application was blocked'],
+  ['suspended', 'its lease ran out while it was paused'],
+  ['shutdown', 'it shut down'],
+  ['violation', 'a resource had seen a higher term'],
+  ['crashed', 'it crashed'],
+]);
+
+/** Why a tenure ended, as a clause about its leader. */
+export const endingText = (reason: string | undefined): string =>
+  reason === undefined ? '' : (ENDINGS.get(reason) ?? reason);

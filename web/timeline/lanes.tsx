@@ -1,0 +1,265 @@
+import { group } from 'd3-array';
+import type { JSX } from 'preact';
+import type { Failover, History } from '../../sim/timeline/failovers.ts';
+import type { Fault, Tenure, Timeline } from '../../sim/timeline/timeline.ts';
+import { lengthText } from '../../sim/timeline/words.ts';
+import { CHARACTER_PX, endingText, fitted, timeText } from './format.ts';
+import type { Scale } from './gestures.ts';
+import { Bar, type Placed, placed } from './spans.tsx';
+
+export interface LaneProps {
+  readonly timeline: Timeline;
+  readonly history: History;
+  readonly x: Scale;
+  readonly ticks: readonly number[];
+}
+
+const AXIS_PX = 24;
+const ROW_PX = 28;
+export const HEAD_PX = AXIS_PX + 3 * ROW_PX + 4;
+/** With more nodes, lanes are thin, and those of leaders come first. */
+const FEW_NODES = 16;
+
+export const laneHeightOf = ({ nodes }: Timeline): number => (nodes.length > FEW_NODES ? 18 : 28);
+
+/** The rows about the whole cluster: the time axis, the leader, failovers and cuts. */
+export function HeadLanes({ timeline, history, x, ticks }: LaneProps): JSX.Element {
+  const { toMs, clock } = timeline;
+  const [left, right] = x.range() as [number, number];
+  const topOf = (row: number): number => AXIS_PX + row * ROW_PX;
+  const stepMs = (ticks[1] ?? Infinity) - ticks[0]!;
+  const cuts = placed(timeline.faults.filter(isCut), x, toMs);
+  const failovers = placed(history.failovers.map(spanOf), x, toMs, 2);
+  const roomAfter = (row: readonly Placed<unknown>[], i: number): number =>
+    (row[i + 1]?.left ?? right) - row[i]!.left;
+  return (
+    <>
+      {ticks.map((ms) => (
+        <g class="tick" key={ms}>
+          <line x1={x(ms)} x2={x(ms)} y1={AXIS_PX - 4} y2={HEAD_PX} />
+          {x(ms) < right - 18 && (
+            <text x={x(ms)} y={10}>
+              {timeText(ms, clock, stepMs || 1)}
+            </text>
+          )}
+        </g>
+      ))}
+      {['Leader', 'Failover', 'Network'].map((name, row) => (
+        <text class="lane-name summary" x={0} y={topOf(row) + ROW_PX / 2} key={name}>
+          {name}
+        </text>
+      ))}
+      {placed(history.tenures, x, toMs).map((at) => (
+        <Bar
+          at={at}
+          top={topOf(0) + 3}
+          height={ROW_PX - 6}
+          class={classOf(at.item)}
+          title={titleOf(at.item, timeline)}
+          labels={[at.item.node]}
+        />
+      ))}
+      {placed(history.overlaps, x, toMs, 4).map((at) => (
+        <Bar
+          at={at}
+          top={topOf(0) + 3}
+          height={ROW_PX - 6}
+          class="overlap"
+          title={`${at.item.nodes.join(' and ')} both lead`}
+          labels={[`${at.item.nodes.join(' and ')} both lead`, at.item.nodes.join(' + ')]}
+        />
+      ))}
+      {failovers.map((at, i) => (
+        <FailoverMark
+          at={at}
+          x={x}
+          middle={topOf(1) + ROW_PX / 2}
+          roomPx={roomAfter(failovers, i) - at.width}
+          roomBeforePx={failovers.length === 1 ? at.left - left : 0}
+        />
+      ))}
+      {cuts.map((at, i) => (
+        <Bar
+          at={at}
+          top={topOf(2) + 3}
+          height={ROW_PX - 6}
+          class="fault kind-cut"
+          title={at.item.text}
+          labels={[at.item.text]}
+          roomPx={roomAfter(cuts, i)}
+        />
+      ))}
+      <line class="rule" x1={0} x2={right} y1={HEAD_PX - 0.5} y2={HEAD_PX - 0.5} />
+    </>
+  );
+}
+
+const isCut = ({ kind }: Fault): boolean => kind === 'cut';
+
+type FailoverSpan = Failover & { readonly fromMs: number; readonly toMs: number };
+
+const spanOf = (failover: Failover): FailoverSpan => ({
+  ...failover,
+  fromMs: failover.startMs,
+  toMs: failover.to.fromMs - Math.min(0, failover.marginMs ?? 0),
+});
+
+export function marginText(marginMs: number): string {
+  return marginMs < 0 ? `overlap ${lengthText(-marginMs)}` : `margin ${lengthText(marginMs)}`;
+}
+
+interface MarkProps {
+  readonly at: Placed<FailoverSpan>;
+  readonly x: Scale;
+  readonly middle: number;
+  readonly roomPx: number;
+  readonly roomBeforePx: number;
+}
+
+/** A thin line for the whole failover, and a thick one for its margin. */
+function FailoverMark({ at, x, middle, roomPx, roomBeforePx }: MarkProps): JSX.Element {
+  const { lengthMs, marginMs, from, to } = at.item;
+  const length = lengthText(lengthMs);
+  const isOverlap = marginMs !== null && marginMs < 0;
+  const margin = marginMs === null ? '' : marginText(marginMs);
+  const whole = [lengthMs === 0 && isOverlap ? '' : length, margin].filter(Boolean).join(' · ');
+  const right = at.left + at.width;
+  const marginLeft = Math.max(at.left, x(to.fromMs - Math.max(0, marginMs ?? 0)));
+  const fits = (text: string, px: number): boolean => text.length * CHARACTER_PX < px - 12;
+  const isBefore = !fits(whole, roomPx) && fits(whole, roomBeforePx);
+  const label = isBefore ? whole : [whole, length].find((text) => fits(text, roomPx));
+  return (
+    <g class={`failover${isOverlap ? ' unsafe' : ''}`}>
+      <title>{`${from.node} to ${to.node}: ${whole}`}</title>
+      <path d={`M${at.left} ${middle - 5}v10m0-5H${right}m0-5v10`} />
+      {marginLeft < right && (
+        <rect x={marginLeft} y={middle - 3} width={right - marginLeft} height={6} />
+      )}
+      {label !== undefined && (
+        <text x={isBefore ? at.left - 6 : right + 6} y={middle} class={isBefore ? 'before' : ''}>
+          {label}
+        </text>
+      )}
+    </g>
+  );
+}
+
+/** A lane for each node, with its tenures and its faults. */
+export function NodeLanes({ timeline, history, x, ticks }: LaneProps): JSX.Element {
+  const { toMs } = timeline;
+  const [left, right] = x.range() as [number, number];
+  const lanePx = laneHeightOf(timeline);
+  const heightPx = lanePx * timeline.nodes.length;
+  const tenures = group(history.tenures, ({ node }) => node);
+  const byNode = <T,>(items: readonly Placed<T & { nodes: readonly string[] }>[]) =>
+    group(
+      items.flatMap((at) => at.item.nodes.map((node) => ({ node, at }))),
+      ({ node }) => node,
+    );
+  const shown = [...group(timeline.faults, ({ nodes }) => nodes.join()).values()].flatMap((same) =>
+    placed(same, x, toMs, 2),
+  );
+  const faults = byNode(shown);
+  const overlaps = byNode(placed(history.overlaps, x, toMs, 4));
+  const nodes =
+    timeline.nodes.length > FEW_NODES
+      ? timeline.nodes.toSorted((a, b) => Number(tenures.has(b.name)) - Number(tenures.has(a.name)))
+      : timeline.nodes;
+  const inset = lanePx > 20 ? 5 : 2;
+  return (
+    <>
+      {ticks.map((ms) => (
+        <line class="grid" x1={x(ms)} x2={x(ms)} y1={0} y2={heightPx} key={ms} />
+      ))}
+      {shown
+        .filter(({ item }) => isCut(item))
+        .map((at) => (
+          <rect class="band" x={at.left} width={at.width} y={0} height={heightPx} />
+        ))}
+      {nodes.map(({ name, isVoter }, row) => {
+        const own = (faults.get(name) ?? []).map(({ at }) => at);
+        const led = placed(tenures.get(name) ?? [], x, toMs);
+        const faultBar = (at: Placed<Fault>): JSX.Element => {
+          const { kind, text } = at.item;
+          const isStrip = (kind === 'clock' || kind === 'disk') && at.width > 2;
+          const isCovered = [...led, ...own].some(
+            (other) => other !== at && overlapsLabel(other, at),
+          );
+          return (
+            <Bar
+              at={at}
+              top={isStrip ? lanePx - 4 : 1}
+              height={isStrip ? 3 : lanePx - 2}
+              class={`fault kind-${kind}${isStrip || at.width <= 2 ? ' solid' : ''}`}
+              title={text}
+              labels={isCut(at.item) || isCovered ? [] : [text, SHORT[kind]]}
+            />
+          );
+        };
+        return (
+          <g class="lane" transform={`translate(0 ${row * lanePx})`} key={name}>
+            <line class="grid" x1={left} x2={right} y1={lanePx - 0.5} y2={lanePx - 0.5} />
+            <circle class={isVoter ? 'vote' : 'no-vote'} cx={4} cy={lanePx / 2} r={3} />
+            <text class="lane-name" x={13} y={lanePx / 2}>
+              <title>{isVoter ? `${name}, a voter` : name}</title>
+              {fitted(left - 16, name)}
+            </text>
+            {own.map(faultBar)}
+            {led.map((at) => (
+              <Bar
+                at={at}
+                top={inset}
+                height={lanePx - 2 * inset}
+                class={classOf(at.item)}
+                title={titleOf(at.item, timeline)}
+                labels={termLabels(at.item.term, at.width)}
+              />
+            ))}
+            {overlaps.get(name)?.map(({ at }) => (
+              <Bar
+                at={at}
+                top={inset}
+                height={lanePx - 2 * inset}
+                class="overlap"
+                title="two leaders"
+              />
+            ))}
+          </g>
+        );
+      })}
+    </>
+  );
+}
+
+const SHORT: Readonly<Record<Fault['kind'], string>> = {
+  cut: 'cut',
+  down: 'down',
+  paused: 'paused',
+  slow: 'slow',
+  disk: 'disk',
+  clock: 'clock',
+  waiting: 'waits',
+  other: '',
+};
+
+/** Whether another bar with a label of its own lies where the label of `at` would begin. */
+function overlapsLabel(other: Placed<Fault | Tenure>, at: Placed<Fault>): boolean {
+  const hasLabel = !('kind' in other.item) || ['down', 'paused'].includes(other.item.kind);
+  const labelPx = Math.min(at.width, at.item.text.length * CHARACTER_PX);
+  return hasLabel && other.left < at.left + labelPx - 1 && other.left + other.width > at.left + 6;
+}
+
+/** Terms begin at the clock, so they are long, and only their last digits differ. */
+function termLabels(term: number, widthPx: number): string[] {
+  if (term === 0) return []; // the naive lease has no terms
+  const short = term < 10_000 ? String(term) : `…${String(term).slice(-3)}`;
+  return widthPx < 10 + short.length * CHARACTER_PX ? [] : [`term ${term}`, `term ${short}`, short];
+}
+
+const classOf = ({ term }: Tenure): string => `tenure${term % 2 === 0 ? ' even' : ''}`;
+
+function titleOf({ node, term, fromMs, toMs, reason }: Tenure, { clock }: Timeline): string {
+  const end = toMs === null ? '' : ` to ${timeText(toMs, clock)}`;
+  const why = reason === undefined ? '' : `: ${endingText(reason)}`;
+  return `${node} leads${term === 0 ? '' : ` in term ${term}`} from ${timeText(fromMs, clock)}${end}${why}`;
+}

@@ -1,0 +1,147 @@
+import { bisector } from 'd3-array';
+import { ChevronLeft, ChevronRight } from 'lucide-preact';
+import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
+import type { Failover, History } from '../../sim/timeline/failovers.ts';
+import type { Note, Timeline } from '../../sim/timeline/timeline.ts';
+import { lengthText } from '../../sim/timeline/words.ts';
+import { Button, Card } from '../shell/widgets.tsx';
+import { endingText, timeText } from './format.ts';
+import type { Viewport } from './viewport.ts';
+
+const ROWS = 8;
+
+const ORDERS: Readonly<Record<string, (a: Failover, b: Failover) => number>> = {
+  'Earliest first': () => 0,
+  'Latest first': (a, b) => b.startMs - a.startMs,
+  'Longest first': (a, b) => b.lengthMs - a.lengthMs,
+  'Smallest margin first': (a, b) => (a.marginMs ?? 0) - (b.marginMs ?? 0),
+};
+
+/** Zooms in on a failover, with the cursor between its two leaders. */
+function focusOn({ startMs, to, marginMs }: Failover, viewport: Viewport): void {
+  const endMs = to.fromMs - Math.min(0, marginMs ?? 0);
+  const padMs = Math.max(endMs - startMs, 5);
+  viewport.focus([startMs - padMs, endMs + padMs], to.fromMs - (marginMs ?? 0) / 2);
+}
+
+interface ListProps {
+  readonly timeline: Timeline;
+  readonly viewport: Viewport;
+}
+
+export function FailoverList(props: ListProps & { readonly history: History }): JSX.Element {
+  const { timeline, history, viewport } = props;
+  const { length } = history.failovers;
+  const [order, setOrder] = useState('Earliest first');
+  const [wantedPage, setPage] = useState(0);
+  const lastPage = Math.max(0, Math.ceil(length / ROWS) - 1);
+  const page = Math.min(wantedPage, lastPage);
+  const rows = history.failovers.toSorted(ORDERS[order]).slice(page * ROWS, (page + 1) * ROWS);
+  const pager = length > ROWS && (
+    <>
+      <select
+        aria-label="Order of failovers"
+        value={order}
+        onChange={({ currentTarget }) => {
+          setOrder(currentTarget.value);
+          setPage(0);
+        }}
+      >
+        {Object.keys(ORDERS).map((name) => (
+          <option>{name}</option>
+        ))}
+      </select>
+      <span class="muted">
+        {page * ROWS + 1}–{page * ROWS + rows.length} of {length.toLocaleString('en')}
+      </span>
+      <Button
+        icon={ChevronLeft}
+        label="Previous failovers"
+        isDisabled={page === 0}
+        onClick={() => setPage(page - 1)}
+      />
+      <Button
+        icon={ChevronRight}
+        label="Next failovers"
+        isDisabled={page === lastPage}
+        onClick={() => setPage(page + 1)}
+      />
+    </>
+  );
+  if (length === 0)
+    return (
+      <Card title="Failovers">
+        <p class="muted">No leader has followed another.</p>
+      </Card>
+    );
+  return (
+    <Card title="Failovers" actions={pager}>
+      <div class="scrolls">
+        <table class="table failovers">
+          <thead>
+            <tr>
+              <th>At</th>
+              <th>Leaders</th>
+              <th class="cause">Cause</th>
+              <th class="number">Length</th>
+              <th class="number">Margin</th>
+            </tr>
+          </thead>
+          <tbody>
+            {rows.map((failover) => {
+              const { startMs, from, to, cause, lengthMs, marginMs } = failover;
+              return (
+                <tr>
+                  <td>
+                    <button class="link" onClick={() => focusOn(failover, viewport)}>
+                      {timeText(startMs, timeline.clock)}
+                    </button>
+                  </td>
+                  <td>
+                    {from.node}&nbsp;→&nbsp;{to.node}
+                  </td>
+                  <td class="cause muted">{cause?.text ?? endingText(from.reason)}</td>
+                  <td class="number">{lengthText(lengthMs)}</td>
+                  <td class={`number${(marginMs ?? 0) < 0 ? ' toned tone-bad' : ''}`}>
+                    {marginMs === null
+                      ? 'not seen'
+                      : `${marginMs < 0 ? '−' : ''}${lengthText(Math.abs(marginMs))}`}
+                  </td>
+                </tr>
+              );
+            })}
+          </tbody>
+        </table>
+      </div>
+      <p class="muted small-print">
+        The length runs from the fault to the new leader’s start. The margin runs from the old
+        leader’s stop to that start, and must never be negative.
+      </p>
+    </Card>
+  );
+}
+
+const byTime = bisector((note: Note) => note.atMs);
+
+/** The events around the cursor. */
+export function EventList({ timeline, viewport }: ListProps): JSX.Element {
+  const { notes, clock } = timeline;
+  const next = byTime.right(notes, viewport.cursorMs);
+  const first = Math.max(0, Math.min(next - ROWS + 3, notes.length - ROWS));
+  return (
+    <Card title="Events around the cursor">
+      {notes.length === 0 && <p class="muted">Nothing has happened yet.</p>}
+      <ol class="events">
+        {notes.slice(first, first + ROWS).map(({ atMs, text, flag }, i) => (
+          <li key={first + i} class={first + i >= next ? 'coming' : ''}>
+            <button class="link" onClick={() => viewport.point(atMs)}>
+              {timeText(atMs, clock)}
+            </button>
+            <span class={flag === 'problem' ? 'toned tone-bad' : ''}>{text}</span>
+          </li>
+        ))}
+      </ol>
+    </Card>
+  );
+}

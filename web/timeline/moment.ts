@@ -1,0 +1,97 @@
+import { group } from 'd3-array';
+import { type History, endOf } from '../../sim/timeline/failovers.ts';
+import type { Fault, Tenure, Timeline } from '../../sim/timeline/timeline.ts';
+import { lengthText, namesText } from '../../sim/timeline/words.ts';
+import type { MemberState } from '../../src/common/member.ts';
+import type { NoLeaderReason } from '../../src/election/host.ts';
+import { endingText } from './format.ts';
+
+/** What one running node knows. */
+export interface View {
+  readonly members: Map<string, MemberState>;
+  leader: string | null;
+  reason: NoLeaderReason | null;
+}
+
+/** A cluster and one of its elections at one moment. */
+export interface Moment {
+  readonly atMs: number;
+  readonly leaders: readonly Tenure[];
+  readonly faults: readonly Fault[];
+  /** By observer. Nodes that are down, or of which the source knows nothing, are missing. */
+  readonly views: ReadonlyMap<string, View>;
+}
+
+export function momentAt(timeline: Timeline, history: History, atMs: number): Moment {
+  const views = new Map<string, View>();
+  const endedMs = new Map<string, number>();
+  for (const [seenMs, observer, member, state] of timeline.sightings) {
+    if (seenMs > atMs) break;
+    if (member === null) {
+      views.delete(observer);
+      endedMs.set(observer, seenMs);
+      continue;
+    }
+    if (!views.has(observer))
+      views.set(observer, { members: new Map(), leader: null, reason: null });
+    const { members } = views.get(observer)!;
+    if (state === null) members.delete(member);
+    else members.set(member, state);
+  }
+  for (const [heldMs, observer, election, leader, reason] of timeline.beliefs) {
+    if (heldMs > atMs) break;
+    if (election !== history.election || heldMs < (endedMs.get(observer) ?? -Infinity)) continue;
+    const view = views.get(observer);
+    if (view !== undefined) Object.assign(view, { leader, reason });
+  }
+  const lasts = (span: Tenure | Fault): boolean => span.fromMs <= atMs && atMs < endOf(span);
+  return {
+    atMs,
+    leaders: history.tenures.filter(lasts),
+    faults: timeline.faults.filter(lasts),
+    views,
+  };
+}
+
+/** Each is completed by the names of the nodes that give this reason. */
+const REASONS: Readonly<Record<NoLeaderReason, string>> = {
+  unknown: 'No voter has answered',
+  'no-quorum': 'Too few voters for a quorum answer',
+  recovering: 'The voters are waiting for earlier leases to end, say',
+  electing: 'The voters are choosing, say',
+  'no-candidate': 'No node wants to lead, say',
+};
+
+/** Explains a moment without a leader, in sentences. */
+export function whyNobodyLed({ atMs, faults, views }: Moment, { tenures }: History): string[] {
+  const lines: string[] = [];
+  const last = tenures.findLast((tenure) => endOf(tenure) <= atMs);
+  if (last !== undefined) {
+    const why = last.reason === undefined ? '' : `: ${endingText(last.reason)}`;
+    lines.push(`${last.node} stopped leading ${lengthText(atMs - endOf(last))} ago${why}.`);
+  }
+  const nodesWith = (kind: Fault['kind']): string[] =>
+    faults.filter((fault) => fault.kind === kind).flatMap(({ nodes }) => nodes);
+  const waiting = nodesWith('waiting');
+  if (waiting.length > 0)
+    lines.push(
+      `${namesText(waiting)} cannot vote yet: after its start, a voter waits until earlier leases must have run out.`,
+    );
+  const paused = new Set(nodesWith('paused'));
+  const running = [...views].filter(([name]) => !paused.has(name));
+  for (const [leader, same] of group(running, ([, view]) => view.leader)) {
+    if (leader === null) continue;
+    const names = same.map(([name]) => name);
+    const take = names.length === 1 ? 'takes' : 'take';
+    lines.push(`${namesText(names)} still ${take} ${leader} for the leader.`);
+  }
+  for (const [reason, same] of group(running, ([, view]) => view.reason)) {
+    if (reason === null) continue;
+    const names = same.map(([name]) => name);
+    const words = names.length === 1 ? REASONS[reason].replace(/say$/, 'says') : REASONS[reason];
+    lines.push(`${words} ${namesText(names)}.`);
+  }
+  if (last !== undefined && running.some(([, { leader }]) => leader === last.node))
+    lines.push('Voters elect nobody else until they are sure that the old lease has ended.');
+  return lines.length > 0 ? lines : ['No node has asked to lead yet.'];
+}

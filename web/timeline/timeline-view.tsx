@@ -1,0 +1,167 @@
+import { ArrowRightToLine, Maximize2, ZoomIn, ZoomOut } from 'lucide-preact';
+import type { ComponentChildren, JSX } from 'preact';
+import { useMemo, useState } from 'preact/hooks';
+import { type History, historiesOf } from '../../sim/timeline/failovers.ts';
+import type { Fault, Timeline } from '../../sim/timeline/timeline.ts';
+import { Button, Card } from '../shell/widgets.tsx';
+import { Chart } from './chart.tsx';
+import { ElectionPicker } from './election-picker.tsx';
+import { EventList, FailoverList } from './lists.tsx';
+import { LeaderCard, SightingsCard, headlineOf } from './moment-cards.tsx';
+import { momentAt } from './moment.ts';
+import { type Range, type Viewport, useViewport } from './viewport.ts';
+
+interface TimelineProps {
+  /** Pass a new object whenever something has changed. */
+  readonly timeline: Timeline;
+  readonly title?: string;
+  /** Whether the timeline grows. The view then follows its end until the user moves it. */
+  readonly follow?: boolean;
+  /** How much of a growing timeline is shown. */
+  readonly windowMs?: number;
+  /** Shown beside the lanes on a wide screen, and above them on a narrow one. */
+  readonly aside?: ComponentChildren;
+}
+
+const NO_ELECTION: History = { election: '', tenures: [], failovers: [], overlaps: [] };
+
+/** A timeline with a cursor, what held at the cursor, and the lists of failovers and events. */
+export function TimelineView(props: TimelineProps): JSX.Element {
+  const { timeline, title = 'Timeline', follow = false, windowMs = 60_000, aside } = props;
+  const histories = useMemo(() => historiesOf(timeline), [timeline]);
+  const [chosen, choose] = useState<string | null>(null);
+  const first = useMemo(() => mostTelling(histories, timeline), [histories]);
+  const history = histories.find(({ election }) => election === chosen) ?? first;
+  const viewport = useViewport({
+    lastMs: timeline.toMs,
+    ...(follow ? following(timeline, windowMs) : overviewOf(timeline, history)),
+  });
+  const { cursorMs } = viewport;
+  const moment = useMemo(
+    () => momentAt(timeline, history, cursorMs),
+    [history, timeline, cursorMs],
+  );
+  const at = { timeline, history, moment };
+  const controls = (
+    <>
+      {histories.length > 1 && (
+        <ElectionPicker histories={histories} chosen={history.election} onChoose={choose} />
+      )}
+      {follow && !viewport.isUntouched && (
+        <Button icon={ArrowRightToLine} onClick={viewport.reset}>
+          Back to now
+        </Button>
+      )}
+      <ZoomButtons viewport={viewport} />
+    </>
+  );
+  const chart = (
+    <Card title={title} actions={controls}>
+      <Chart {...{ timeline, history, viewport }} summary={headlineOf(at)[1]} />
+      <Legend timeline={timeline} history={history} />
+    </Card>
+  );
+  return (
+    <>
+      {aside === undefined ? (
+        chart
+      ) : (
+        <div class="with-aside">
+          {aside}
+          {chart}
+        </div>
+      )}
+      <div class="columns">
+        <LeaderCard {...at} />
+        {timeline.sightings.length > 0 && <SightingsCard {...at} />}
+      </div>
+      <div class="columns">
+        <FailoverList {...{ timeline, history, viewport }} />
+        <EventList timeline={timeline} viewport={viewport} />
+      </div>
+    </>
+  );
+}
+
+const problemOf = ({ notes }: Timeline): Timeline['notes'][number] | undefined =>
+  notes.find(({ flag }) => flag === 'problem');
+
+/** The election to show first: one that went wrong, or else the first. */
+function mostTelling(histories: readonly History[], timeline: Timeline): History {
+  const problem = problemOf(timeline)?.text ?? '';
+  return (
+    histories.find(({ overlaps }) => overlaps.length > 0) ??
+    histories.find(({ election }) => problem.includes(`'${election}'`)) ??
+    histories[0] ??
+    NO_ELECTION
+  );
+}
+
+interface Framing {
+  readonly bounds: Range;
+  readonly range: Range;
+  readonly cursorMs: number;
+}
+
+function following({ fromMs, toMs }: Timeline, windowMs: number): Framing {
+  const endMs = Math.max(toMs + windowMs / 25, fromMs + windowMs);
+  return { bounds: [fromMs, endMs], range: [endMs - windowMs, endMs], cursorMs: toMs };
+}
+
+/** A problem is shown from close by. Otherwise the cursor is in the first failover. */
+function overviewOf(timeline: Timeline, { failovers }: History): Framing {
+  const { fromMs, toMs, leaseMs } = timeline;
+  const problemMs = problemOf(timeline)?.atMs;
+  if (problemMs !== undefined) {
+    const range: Range = [problemMs - 4 * leaseMs, problemMs + leaseMs];
+    return { bounds: [fromMs, Math.max(toMs, range[1])], range, cursorMs: problemMs };
+  }
+  const bounds: Range = [fromMs, Math.max(toMs, fromMs + 1)];
+  const [failover] = failovers;
+  const cursorMs = failover ? failover.to.fromMs - (failover.marginMs ?? 0) / 2 : toMs;
+  return { bounds, range: bounds, cursorMs };
+}
+
+function ZoomButtons({ viewport }: { readonly viewport: Viewport }): JSX.Element {
+  return (
+    <div class="row">
+      <Button icon={ZoomOut} label="Zoom out" onClick={() => viewport.zoom(0.5)} />
+      <Button icon={ZoomIn} label="Zoom in" onClick={() => viewport.zoom(2)} />
+      <Button icon={Maximize2} label="Show all" onClick={() => viewport.show(viewport.bounds)} />
+    </div>
+  );
+}
+
+const KIND_NAMES: Readonly<Record<Fault['kind'], string>> = {
+  cut: 'cut off',
+  down: 'down',
+  paused: 'paused',
+  slow: 'slow',
+  disk: 'disk fault',
+  clock: 'clock fault',
+  waiting: 'not voting yet',
+  other: 'other',
+};
+
+function Legend({ timeline, history }: Pick<TimelineProps, 'timeline'> & { history: History }) {
+  const kinds = new Set(timeline.faults.map(({ kind }) => kind));
+  const key = (look: string, name: string): JSX.Element => (
+    <span class="key" key={look}>
+      <span class={`swatch ${look}`} /> {name}
+    </span>
+  );
+  return (
+    <div class="row legend">
+      <div class="row keys">
+        {timeline.nodes.some(({ isVoter }) => isVoter) && key('voter', 'voter')}
+        {key('leads', 'leads')}
+        {history.overlaps.length > 0 && key('two-lead', 'two leaders')}
+        {[...kinds].map((kind) => key(`kind-${kind}`, KIND_NAMES[kind]))}
+      </div>
+      <span class="key hints">
+        Drag or <kbd>←</kbd> <kbd>→</kbd> cursor · <kbd>n</kbd> <kbd>p</kbd> next, previous change ·{' '}
+        <kbd>Ctrl</kbd> + wheel zooms
+      </span>
+    </div>
+  );
+}
