@@ -20,7 +20,7 @@ export function nodeWithProgram(
     writeShutdown: async (state) => void (shutdown = state),
     close: async () => {},
   };
-  const { logger, rethrow } = errorTrap(PLANNED_FAILURE);
+  const { logger, rethrow } = errorTrap((error) => error === PLANNED_FAILURE);
   const { wire, runtime, observer } = setup;
   const node = new ClusterNode(settingsFor(setup), wire, runtime, logger, store, observer);
   node.driver.afterRun(rethrow);

@@ -38,15 +38,15 @@ export function settingsFor(setup: NodeSetup): NodeSettings {
  * A node survives a listener that throws, and logs the error. Here that is a bug, so `rethrow` throws
  * it again after the step.
  *
- * @param expected An error that is thrown on purpose.
+ * @param isExpected Whether an error was thrown on purpose.
  */
-export function errorTrap(expected?: Error): {
+export function errorTrap(isExpected: (error: unknown) => boolean = () => false): {
   readonly logger: Logger;
   readonly rethrow: () => void;
 } {
   const caught: unknown[] = [];
   const error = ({ err }: { err?: unknown }): void =>
-    void (err && err !== expected && caught.push(err));
+    void (err && !isExpected(err) && caught.push(err));
   return {
     logger: { ...silentLogger, error },
     rethrow: () => {

@@ -12,7 +12,7 @@ import type { Observer } from '../invariants/observer.ts';
 import { EventQueue } from '../kernel/event-queue.ts';
 import { Domain, keyed } from '../kernel/keyed-random.ts';
 import type { Trace } from '../kernel/trace.ts';
-import { type Plan, isStill, lockNamesOf, orderOf } from '../plan/plan.ts';
+import { type Plan, type Step, isStill, lockNamesOf, orderOf } from '../plan/plan.ts';
 import { membershipConfigOf, stableAfterMs } from '../plan/timings.ts';
 import type { MessagePath, Payload } from '../run/transports.ts';
 import { Addresses } from './addresses.ts';
@@ -157,6 +157,11 @@ export class World {
         this.nowUs,
       );
     return false;
+  }
+
+  /** Executes a step now that is not in the plan. Call it between two events, or in `after`. */
+  inject(step: Step): void {
+    this.#faults.run(step);
   }
 
   /** Runs `act` in `delayUs`. */
