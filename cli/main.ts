@@ -18,7 +18,7 @@ const words = typed.filter((word) => !word.startsWith('-')).map((word) => word.t
 async function main(): Promise<number> {
   const program = new Command('bellwether')
     .description(
-      'Chooses one leader among your machines and shows which machines are running. Needs no database.',
+      'Leader election and SWIM membership for Node.js, with quorum leases, fencing tokens and no external store.',
     )
     .version(version())
     .addHelpText('after', '\nTry: bellwether demo');

@@ -1,4 +1,4 @@
-/** A schedule written by hand, because random search takes too long to find it. */
+/** A fixed order of events that random search would take too long to find. */
 export interface Directed {
   readonly id: string;
   readonly says: string;

@@ -13,7 +13,7 @@ import { RESTART_SCHEDULES } from './election/restarts.ts';
 import { SESSION_SCHEDULES } from './election/sessions.ts';
 import { VOTER_SCHEDULES } from './election/voters.ts';
 
-/** All schedules that were written by hand. Some planted bugs are found by nothing else. */
+/** All directed schedules. Some planted bugs are found by nothing else. */
 export const DIRECTED: readonly Directed[] = [
   ...SESSION_SCHEDULES,
   ...LEADER_SCHEDULES,
