@@ -1,21 +1,12 @@
-import { existsSync, readFileSync, readdirSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { describe, expect, it, vi } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { INVARIANTS, JUDGED_AFTER } from '../sim/invariants/invariants.ts';
 import * as library from '../src/index.ts';
 import { ClusterNode } from '../src/cluster-node.ts';
+import { PAGES, read } from './support/manual.ts';
 import { ROOT, filesBelow } from './support/source.ts';
 
-const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
-const PAGES = [
-  'README.md',
-  'CONTRIBUTING.md',
-  'SECURITY.md',
-  'CHANGELOG.md',
-  ...readdirSync(join(ROOT, 'docs'), { recursive: true, encoding: 'utf8' })
-    .filter((name) => name.endsWith('.md'))
-    .map((name) => `docs/${name}`),
-];
 const code = [...filesBelow('src'), ...filesBelow('sim'), ...filesBelow('test')].map((path) => ({
   path,
   text: read(path),
@@ -44,6 +35,34 @@ describe('the documents', () => {
         .map(([link]) => `${page}: ${link}`),
     );
     expect(broken).toEqual([]);
+  });
+
+  it('exist wherever the code and the files for deployment name them', () => {
+    const texts = [
+      ...['src', 'cli', 'sim'].flatMap(filesBelow),
+      ...readdirSync(join(ROOT, 'deploy'), { recursive: true, encoding: 'utf8' })
+        .filter((name) => name.includes('.'))
+        .map((name) => `deploy/${name}`),
+    ].map(read);
+    const named = new Set(texts.flatMap((text) => text.match(/\bdocs\/[\w/-]+\.md[#\w-]*/g) ?? []));
+    const exists = ([page, anchor]: string[]): boolean =>
+      PAGES.includes(page!) && (anchor === undefined || anchorsOf(page!).includes(anchor));
+    expect(named.size).toBeGreaterThan(10);
+    expect([...named].filter((name) => !exists(name.split('#')))).toEqual([]);
+  });
+
+  it('are all in the table of the README', () => {
+    const readme = read('README.md').split('## Documentation')[1]!;
+    expect(PAGES.slice(1).filter((page) => !readme.includes(`](${page})`))).toEqual([]);
+  });
+
+  it('show the values of the presets', () => {
+    const rows = [...read('docs/guides/tuning.md').matchAll(/^\| `(\w+)` \| (.+) \|$/gm)];
+    expect(rows.length).toBeGreaterThan(5);
+    for (const [, option, cells] of rows)
+      expect(cells!.replaceAll(',', '').split(' | ').map(Number), option).toEqual(
+        Object.values(library.PRESETS).map((preset) => preset[option as 'leaseMs']),
+      );
   });
 
   it('define every rule and invariant that the code cites, once', () => {
@@ -79,7 +98,7 @@ describe('the documents', () => {
   ])('explain every name of %s %s', (file, type) => {
     const names = union(file, type);
     expect(names.length).toBeGreaterThan(2);
-    const page = read('docs/guides/troubleshooting.md');
+    const page = read('docs/reference/errors.md');
     expect(names.filter((name) => !page.includes(`\n| \`${name}\` |`))).toEqual([]);
   });
 
@@ -105,10 +124,12 @@ describe('the documents', () => {
       exports: Object.keys(library).filter((name) => name !== 'createNode'),
     };
     for (const list of Object.values(names)) expect(list.length).toBeGreaterThan(2);
-    const page = read('docs/reference/library.md');
+    const page = ['library', 'options', 'lease', 'events', 'errors', '../guides/upgrading']
+      .map((name) => read(`docs/reference/${name}.md`))
+      .join('');
     expect(
       Object.values(names).flatMap((list) =>
-        list.filter((name) => !new RegExp(`\`${name}[\`(]`).test(page)),
+        list.filter((name) => !new RegExp(`[\`.]${name}[\`(.]`).test(page)),
       ),
     ).toEqual([]);
   });
@@ -121,7 +142,7 @@ describe('the documents', () => {
   });
 
   it('list every limit', () => {
-    const limits = read('docs/reference/limits.md');
+    const limits = read('docs/reference/limits.md') + read('docs/internals/limits.md');
     const constants = code
       .filter(({ path }) => path.startsWith('src/') && !path.startsWith('cli/'))
       .flatMap(({ text }) =>
@@ -143,39 +164,5 @@ describe('the documents', () => {
     );
     const listed = [...limits.matchAll(/\| \[([a-z-]+)\]/g)].map(([, name]) => name!);
     expect([...new Set(told)].sort()).toEqual(listed.sort());
-  });
-});
-
-describe('code in the documents', () => {
-  const blocks = PAGES.flatMap((page) =>
-    [...read(page).matchAll(/```ts run\n([\s\S]*?)```(?:\s*```text output\n([\s\S]*?)```)?/g)].map(
-      ([, text, output], i) => [`${page}, block ${i + 1}`, text!, output] as const,
-    ),
-  );
-  it('exists', () => expect(blocks.length).toBeGreaterThan(0));
-  it.each(blocks)('runs, and prints what the page says: %s', async (_, text, output) => {
-    const log = output === undefined ? null : vi.spyOn(console, 'log').mockImplementation(() => {});
-    const imports = [...text.matchAll(/^import \{ ([^}]+) \} from '(bellwether(?:\/sim)?)';$/gm)];
-    const names: string[] = [];
-    const values: unknown[] = [];
-    for (const [, list, from] of imports) {
-      const module = (
-        from === 'bellwether' ? await import('../src/index.ts') : await import('../sim/index.ts')
-      ) as Record<string, unknown>;
-      for (const name of list!.split(', ')) {
-        expect(module[name], `${from} exports ${name}`).toBeDefined();
-        names.push(name);
-        values.push(module[name]);
-      }
-    }
-    const body = text.replace(/^import .*$/gm, '');
-    const AsyncFunction = (async () => {}).constructor as new (
-      ...args: string[]
-    ) => (...values: unknown[]) => Promise<void>;
-    await new AsyncFunction(...names, body)(...values);
-    if (log === null) return;
-    const printed = log.mock.calls.map((line) => `${line.join(' ')}\n`).join('');
-    log.mockRestore();
-    expect(printed).toBe(output);
   });
 });

@@ -90,7 +90,7 @@ const nodes = Object.entries(CLUSTERS).flatMap(([cluster, kinds], i) =>
 );
 /**
  * How often `exec` ended because its guard got no processor for 1 s
- * (docs/reference/command-line.md).
+ * (docs/reference/exec.md).
  */
 let slowGuards = 0;
 for (const node of nodes) {

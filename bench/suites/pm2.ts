@@ -10,7 +10,7 @@ import { Lan } from '../../test/support/hosts.ts';
 import { Pm2Host } from './pm2/pm2-host.ts';
 
 /**
- * Runs the README's worker under pm2 on three hosts, with four workers each. It reloads the leader's
+ * Runs the manual's worker under pm2 on three hosts, with four workers each. It reloads the leader's
  * host, kills the leader, and restarts and scales each host. The exit code is 1 if two workers ever
  * worked at once, or if a gap was above 1 s for a reload or two leases for a kill.
  *
@@ -31,9 +31,9 @@ const folder = mkdtempSync(join(tmpdir(), 'pm2-'));
 const record = join(folder, 'work.log');
 writeFileSync(record, '');
 
-/** The README's worker. Its work is to append a line to one file that all hosts share. */
+/** The manual's worker. Its work is to append a line to one file that all hosts share. */
 function workerSource(): string {
-  const readme = readFileSync('README.md', 'utf8');
+  const readme = readFileSync('docs/guides/several-processes.md', 'utf8');
   const source = /Save this as `worker\.mjs`:\n\n```js\n([\s\S]*?)```/.exec(readme)![1]!;
   const line = "[Number(process.hrtime.bigint()) / 1e6, process.pid, node.name].join(' ') + '\\n'";
   const work = `appendFileSync(${JSON.stringify(record)}, ${line})`;

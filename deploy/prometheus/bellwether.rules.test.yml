@@ -173,12 +173,12 @@ tests:
             exp_annotations:
               summary: 'a:7947 warns: slow-host'
               description: The log of a:7947 has the details, and the list of warnings says what to do.
-              runbook: docs/guides/troubleshooting.md#warnings
+              runbook: docs/reference/errors.md#warnings
           - exp_labels: { severity: info, job: bellwether, instance: 'b:7947', code: job-failed }
             exp_annotations:
               summary: 'b:7947 warns: job-failed'
               description: The log of b:7947 has the details, and the list of warnings says what to do.
-              runbook: docs/guides/troubleshooting.md#warnings
+              runbook: docs/reference/errors.md#warnings
       - { alertname: BellwetherWarning, eval_time: 35m }
 
   - name: a job is overdue if its run hangs or nobody leads, but not if one follower is cut off

@@ -94,4 +94,4 @@ groups:
           summary: '{{ $labels.instance }} warns: {{ $labels.code }}'
           description: >-
             The log of {{ $labels.instance }} has the details, and the list of warnings says what to do.
-          runbook: docs/guides/troubleshooting.md#warnings
+          runbook: docs/reference/errors.md#warnings

@@ -19,7 +19,7 @@ const named = (dueMs: number): string => seconds((dueMs - EPOCH_MS) * 1_000);
 
 /**
  * Checks the runs of one schedule: none is begun twice (jobs.J2), none is early (jobs.J3), and
- * at-least-once loses none (jobs.J4). Each exception is one that docs/guides/jobs.md names.
+ * at-least-once loses none (jobs.J4). docs/guides/schedules.md names each exception.
  */
 export class ScheduleCheck {
   /** False once a majority of the clocks may have been wrong. */

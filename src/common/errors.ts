@@ -1,6 +1,6 @@
 /**
  * Why an error was thrown. Users test these codes, so never rename one.
- * `docs/guides/troubleshooting.md` has a row for each.
+ * `docs/reference/errors.md` has a row for each.
  */
 export type ErrorCode =
   | 'ERR_OPTIONS' // one or more options are wrong; `details.problems` lists all

@@ -59,6 +59,6 @@ export type WordedWarning =
 
 /**
  * What a warning is about. Users test these codes, so never rename one. A node that its cluster
- * dismisses warns with the code of that error. `docs/guides/troubleshooting.md` explains each.
+ * dismisses warns with the code of that error. `docs/reference/errors.md` explains each.
  */
 export type WarningCode = WordedWarning | ErrorCode;

@@ -15,7 +15,7 @@ export type LostReason =
   | 'shutdown' // the node is closing
   | 'violation'; // a resource has seen a higher term: an assumption is broken
 
-/** Why no leader is known. `docs/guides/troubleshooting.md` explains each reason. */
+/** Why no leader is known. `docs/reference/errors.md` explains each reason. */
 export type NoLeaderReason =
   | 'unknown' // no voter has said anything yet
   | 'no-quorum' // too few voters answer

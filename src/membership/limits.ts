@@ -1,5 +1,5 @@
 /**
- * Each limit has a row in `docs/reference/limits.md`, which says what happens when it is reached.
+ * Each limit has a row in `docs/internals/limits.md`, which says what happens when it is reached.
  */
 
 /** Bytes before every message. */

@@ -5,7 +5,7 @@ import { type VoterFacts, adviceOnVoter, voterInWords } from './voter-text.ts';
 
 type Details = Readonly<Record<string, string | number | boolean>>;
 
-/** Each warning as a sentence. docs/guides/troubleshooting.md says what to do about it. */
+/** Each warning as a sentence. docs/reference/errors.md says what to do about it. */
 const SENTENCES: Readonly<Record<WordedWarning, (details: Details) => string>> = {
   'foreign-cluster': ({ from }) =>
     `${from} sends datagrams of another cluster; check the seeds there and here`,

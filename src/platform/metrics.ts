@@ -8,7 +8,7 @@ const WARNINGS = 'warnings.';
 
 /**
  * Adds the metrics of `node` to a registry of prom-client. They are removed when the node closes.
- * docs/guides/monitoring.md explains each metric.
+ * docs/reference/metrics.md explains each metric.
  *
  * @throws Error if the registry already has the metrics of another node. Give each node a registry
  * of its own.

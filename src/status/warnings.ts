@@ -44,7 +44,7 @@ const ADVICE: Readonly<Record<string, string>> = {
   'job-outlives-lease': 'make the job stop when the signal of its lease aborts',
   'key-file': 'repair the key file',
   'key-in-use': 'give these members the new key file',
-  limit: '`metrics()` counts how often; docs/reference/limits.md explains the limit',
+  limit: '`metrics()` counts how often; docs/internals/limits.md explains the limit',
   'log-dropped': 'check the log collector',
   'names-limit': 'stop following elections that are no longer needed',
   'no-companion': 'remove the cause and restart the node',

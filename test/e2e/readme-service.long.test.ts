@@ -10,8 +10,8 @@ import { type Host, Lan, needsHosts } from '../support/hosts.ts';
 import { ROOT } from '../support/source.ts';
 
 const README = readFileSync(join(ROOT, 'README.md'), 'utf8');
-const SERVICE = /Save this as `worker\.mjs`:\n\n```js\n([\s\S]*?)```/.exec(README)![1]!;
-const [, ...MACHINES] = /^node worker\.mjs (.+)$/m.exec(README)![0].split(' ').slice(1) as [
+const SERVICE = /Save this as `job\.mjs`:\n\n```js\n([\s\S]*?)```/.exec(README)![1]!;
+const [, ...MACHINES] = /^node job\.mjs (app.+)$/m.exec(README)![0].split(' ').slice(1) as [
   string,
   ...string[],
 ];
@@ -19,10 +19,10 @@ const [, ...MACHINES] = /^node worker\.mjs (.+)$/m.exec(README)![0].split(' ').s
 const KEY = randomBytes(32).toString('base64url');
 
 /**
- * The longest takeover with the default times (2.6 s), the second between two lines of the worker,
- * and an allowance for a busy machine.
+ * The longest takeover with the default times (2.6 s), the two seconds between two reports, and an
+ * allowance for a busy machine.
  */
-const TAKEOVER_MS = 4_500;
+const TAKEOVER_MS = 5_500;
 
 /** Two processes' lines may be read in the wrong order if they were written within this time. */
 const READING_MS = 50;
@@ -43,7 +43,7 @@ class Machine {
   readonly folder: string;
   readonly printed: string[] = [];
   readonly tenures: Tenure[] = [];
-  /** When it printed `working`. */
+  /** When it printed a report. */
   readonly workedMs: number[] = [];
   process: ChildProcess | null = null;
 
@@ -53,13 +53,13 @@ class Machine {
     mkdirSync(join(folder, 'node_modules'), { recursive: true });
     // `npm install` of a folder makes such a link, too.
     symlinkSync(ROOT, join(folder, 'node_modules', 'bellwether'));
-    writeFileSync(join(folder, 'worker.mjs'), SERVICE);
+    writeFileSync(join(folder, 'job.mjs'), SERVICE);
     writeFileSync(join(folder, 'cluster.key'), KEY, { mode: 0o600 });
   }
 
   start(): void {
     const { name, namespace } = this.host;
-    const command = `hostname ${name}; exec '${process.execPath}' worker.mjs ${MACHINES.join(' ')}`;
+    const command = `hostname ${name}; exec '${process.execPath}' job.mjs ${MACHINES.join(' ')}`;
     this.process = spawn(
       'ip',
       ['netns', 'exec', namespace, 'unshare', '--uts', 'sh', '-c', command],
@@ -68,10 +68,10 @@ class Machine {
     for (const stream of [this.process.stdout!, this.process.stderr!])
       createInterface({ input: stream }).on('line', (line) => {
         this.printed.push(line);
-        if (line === 'working') this.workedMs.push(performance.now());
-        if (line.startsWith(`${name} leads 'worker'`))
+        if (line.startsWith('report for ')) this.workedMs.push(performance.now());
+        if (line.startsWith(`${name} leads 'report'`))
           this.tenures.push({ machine: name, fromMs: performance.now(), toMs: Infinity });
-        if (line.startsWith(`${name} stops leading 'worker'`)) this.#endTenure();
+        if (line.startsWith(`${name} stops leading 'report'`)) this.#endTenure();
       });
   }
 

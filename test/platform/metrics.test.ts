@@ -148,7 +148,7 @@ describe('the metrics of a node', () => {
   });
 });
 
-describe('docs/guides/monitoring.md, the dashboard and the alerts', () => {
+describe('docs/reference/metrics.md, the dashboard and the alerts', () => {
   it('use only metrics that exist, and the first two use all of them', async () => {
     const registry = new Registry();
     registerMetrics((await cluster()).nodes['a']!, registry);
@@ -157,7 +157,7 @@ describe('docs/guides/monitoring.md, the dashboard and the alerts', () => {
       const found = readFileSync(join(ROOT, path), 'utf8').match(/\bbellwether_[a-z_]+/g) ?? [];
       return [...new Set(found.map((name) => name.replace(/_(bucket|count|sum)$/, '')))].sort();
     };
-    expect(mentionedIn('docs/guides/monitoring.md')).toEqual([...names].sort());
+    expect(mentionedIn('docs/reference/metrics.md')).toEqual([...names].sort());
     expect(mentionedIn('deploy/grafana/bellwether.json')).toEqual([...names].sort());
     expect(names).toEqual(
       expect.arrayContaining(mentionedIn('deploy/prometheus/bellwether.rules.yml')),

@@ -1,0 +1,61 @@
+import { readFileSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { ROOT } from './source.ts';
+
+export const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
+
+/** Every page of the manual, as a path from the root. */
+export const PAGES = [
+  'README.md',
+  'CONTRIBUTING.md',
+  'SECURITY.md',
+  'CHANGELOG.md',
+  ...readdirSync(join(ROOT, 'docs'), { recursive: true, encoding: 'utf8' })
+    .filter((name) => name.endsWith('.md'))
+    .map((name) => `docs/${name}`),
+];
+
+export interface Block {
+  readonly page: string;
+  readonly line: number;
+  readonly language: string;
+  /** What follows the language: `run`, a file name, or nothing. */
+  readonly label: string;
+  readonly text: string;
+  /** The `text output` block that follows at once. */
+  readonly output: string | undefined;
+}
+
+const FENCE = /^```(\w+) ?(.*)\n([\s\S]*?)^```$(?:\s*```text output\n([\s\S]*?)```)?/gm;
+
+export const BLOCKS: readonly Block[] = PAGES.flatMap((page) => {
+  const source = read(page);
+  return [...source.matchAll(FENCE)].map(
+    ({ 1: language, 2: label, 3: text, 4: output, index }) => ({
+      page,
+      line: source.slice(0, index).split('\n').length,
+      language: language!,
+      label: label!,
+      text: text!,
+      output,
+    }),
+  );
+});
+
+export const SCRIPTS = BLOCKS.filter(({ language }) => ['js', 'ts'].includes(language));
+
+/** The application's own asynchronous functions, which examples may call without defining them. */
+export const APPLICATION = [
+  'consume',
+  'flush',
+  'importAll',
+  'importBatch',
+  'migrate',
+  'poll',
+  'read',
+  'sendInvoices',
+  'sendReports',
+  'serve',
+  'warmCache',
+  'writeSheetSync',
+];
