@@ -22,6 +22,8 @@ export class Recorder implements Watcher {
   readonly #beliefs: Belief[] = [];
   readonly #notes: Note[] = [];
   readonly #elections: Set<string>;
+  /** A node knows its voters only after its first transition, which follows its start at once. */
+  #starting: Machine | null = null;
 
   /** @param world A world that has not run yet. */
   constructor(world: World) {
@@ -68,8 +70,14 @@ export class Recorder implements Watcher {
   }
 
   touched(machine: Machine): void {
-    this.#tenures.refresh(machine, this.#world.nowUs);
-    this.#faults.poll(this.#world.nowUs);
+    const { nowUs } = this.#world;
+    if (machine === this.#starting) {
+      const { voters } = machine.process!.node.election.configuration;
+      this.#faults.setWaiting(machine, voters.includes(machine.member), nowUs);
+      this.#starting = null;
+    }
+    this.#tenures.refresh(machine, nowUs);
+    this.#faults.poll(nowUs);
   }
 
   told(kind: string, machine: Machine | null, text: string, detail: Detail = {}): void {
@@ -80,8 +88,7 @@ export class Recorder implements Watcher {
     else if (partChange !== undefined) this.#partChanged(machine!, partChange);
     else this.#faults.told(kind, machine, text, detail, nowUs);
     if (kind === 'start' && machine !== null) {
-      const { voters } = machine.process!.node.election.configuration;
-      this.#faults.setWaiting(machine, voters.includes(machine.member), nowUs);
+      this.#starting = machine;
       this.#sightings.push([atMs, machine.name, machine.member, 'alive']);
     }
     if (kind === 'crash' && machine !== null) {
