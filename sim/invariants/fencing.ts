@@ -1,4 +1,6 @@
-import type { Violations } from './invariants.ts';
+import { type Violations, placeOf } from './invariants.ts';
+
+const S8 = placeOf('safety.S8');
 
 /**
  * A fenced resource: it remembers the highest token and refuses lower ones (Kleppmann 2016). It
@@ -16,13 +18,12 @@ export class FencingCheck {
 
   /** The present leader writes to the resource. */
   write(node: string, term: number, nowUs: number): void {
-    this.#violations.check(
-      'safety.S8',
-      term >= this.#highest,
-      nowUs,
-      () =>
+    if (!this.#violations.count(S8, term >= this.#highest))
+      this.#violations.broken(
+        'safety.S8',
+        nowUs,
         `${node} leads '${this.#election}' in term ${term}, but the resource has already seen term ${this.#highest}`,
-    );
+      );
     this.#highest = Math.max(this.#highest, term);
   }
 

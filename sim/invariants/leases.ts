@@ -74,6 +74,10 @@ export class LeaseCheck {
       holding.endUs = endUs;
       holding.canAct = canAct;
     }
+    if (this.#holdings.size > 1) this.#checkOthers(node, term, endUs, canAct, nowUs);
+  }
+
+  #checkOthers(node: string, term: number, endUs: number, canAct: boolean, nowUs: number): void {
     for (const other of this.#holdings.values()) {
       if (other.node === node) continue;
       this.#violations.check(

@@ -17,6 +17,7 @@ export function missingViews(world: World, among: readonly Machine[] = world.mac
       continue;
     }
     for (const subject of among) {
+      if (missing.length >= ENOUGH) break;
       const held = process.node.membership.members.get(subject.name);
       if (held?.state !== 'alive' || held.boot !== subject.process?.boot)
         missing.push(

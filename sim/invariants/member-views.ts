@@ -1,6 +1,25 @@
-import type { Member } from '../../src/common/member.ts';
+import type { Member, Tags } from '../../src/common/member.ts';
 import type { MembershipChange } from '../../src/membership/host.ts';
-import type { Violations } from './invariants.ts';
+import { type InvariantId, type Violations, placeOf } from './invariants.ts';
+
+const [M3, M6, M9, M10] = [
+  placeOf('member.M3'),
+  placeOf('member.M6'),
+  placeOf('member.M9'),
+  placeOf('member.M10'),
+];
+
+/** The truth about one process of a member. */
+interface Instance {
+  /** The highest incarnation that it has claimed itself; −1: it has claimed none. */
+  claimed: number;
+  readonly addresses: Set<string>;
+  /** Its tags, by incarnation. */
+  readonly tags: Map<number, Tags>;
+  hasEnded: boolean;
+  /** When each observer began to suspect it, on the observer's clock. */
+  readonly suspectedUs: Map<string, number>;
+}
 
 const gone = (state: Member['state']): boolean => state === 'failed' || state === 'left';
 const newer = (a: Member, b: Member): boolean =>
@@ -9,19 +28,11 @@ const newer = (a: Member, b: Member): boolean =>
 /** Checks what members know of each other (`member.*`), at every change that they report. */
 export class ViewCheck {
   readonly #violations: Violations;
-  /** The highest incarnation that each instance has claimed itself. */
-  readonly #own = new Map<string, number>();
+  /** By name and boot. */
+  readonly #instances = new Map<string, Map<number, Instance>>();
   readonly #seen = new WeakSet<Member>();
-  /** The addresses that each instance has had. `#tags`: its tags, by incarnation. */
-  readonly #addresses = new Map<string, Set<string>>();
-  readonly #tags = new Map<string, string>();
-  /** When an observer began to suspect an instance, on the observer's clock. */
-  readonly #suspectedUs = new Map<string, number>();
   /** The members of each observer's view, by name, as its reported changes add up. */
   readonly #folds = new Map<string, Map<string, Member>>();
-
-  /** Instances that have ended. */
-  readonly #ended = new Set<string>();
 
   readonly #toleranceUs: number;
 
@@ -35,24 +46,33 @@ export class ViewCheck {
   own(self: Member): void {
     if (this.#seen.has(self)) return; // each change makes a new object
     this.#seen.add(self);
-    const instance = `${self.name}#${self.boot}`;
-    const before = this.#own.get(instance);
-    if (before === undefined || self.incarnation > before)
-      this.#own.set(instance, self.incarnation);
-    this.reachedAt(self.name, self.boot, self.address);
-    this.#tags.set(`${instance} ${self.incarnation}`, JSON.stringify(self.tags));
+    const instance = this.#instanceOf(self.name, self.boot);
+    instance.claimed = Math.max(instance.claimed, self.incarnation);
+    instance.addresses.add(self.address);
+    instance.tags.set(self.incarnation, { ...self.tags });
   }
 
   /** Records an address that an instance advertises or really has. */
   reachedAt(name: string, boot: number, address: string): void {
-    const instance = `${name}#${boot}`;
-    const addresses = this.#addresses.get(instance);
-    if (addresses === undefined) this.#addresses.set(instance, new Set([address]));
-    else addresses.add(address);
+    this.#instanceOf(name, boot).addresses.add(address);
   }
 
   ended(name: string, boot: number): void {
-    this.#ended.add(`${name}#${boot}`);
+    this.#instanceOf(name, boot).hasEnded = true;
+  }
+
+  #instanceOf(name: string, boot: number): Instance {
+    const known = this.#instances.get(name)?.get(boot);
+    if (known !== undefined) return known;
+    const instance: Instance = {
+      claimed: -1,
+      addresses: new Set(),
+      tags: new Map(),
+      hasEnded: false,
+      suspectedUs: new Map(),
+    };
+    this.#instances.set(name, (this.#instances.get(name) ?? new Map()).set(boot, instance));
+    return instance;
   }
 
   /** The observer starts again with an empty view. */
@@ -88,13 +108,13 @@ export class ViewCheck {
    * pause tolerance.
    */
   #patience(observer: string, reason: string, after: Member, localUs: number, nowUs: number): void {
-    const key = `${observer} ${after.name}#${after.boot}`;
+    const { suspectedUs } = this.#instanceOf(after.name, after.boot);
     if (after.state === 'suspect') {
-      if (!this.#suspectedUs.has(key)) this.#suspectedUs.set(key, localUs);
+      if (!suspectedUs.has(observer)) suspectedUs.set(observer, localUs);
       return;
     }
-    const sinceUs = this.#suspectedUs.get(key);
-    this.#suspectedUs.delete(key);
+    const sinceUs = suspectedUs.get(observer);
+    suspectedUs.delete(observer);
     if (after.state !== 'failed' || !reason.startsWith(OWN_VERDICT) || sinceUs === undefined)
       return;
     this.#violations.check(
@@ -115,7 +135,7 @@ export class ViewCheck {
     const { before, after } = change;
     this.#patience(observer, change.reason, after, localUs, nowUs);
     if (after.state === 'failed' && change.reason.startsWith(REFUSED)) {
-      const isOver = this.#ended.has(`${after.name}#${after.boot}`);
+      const isOver = this.#instanceOf(after.name, after.boot).hasEnded;
       this.#violations.check(
         'member.M12',
         isOver,
@@ -151,39 +171,7 @@ export class ViewCheck {
         );
       }
     }
-    const claimed = this.#own.get(`${after.name}#${after.boot}`) ?? -1;
-    this.#violations.check(
-      'member.M3',
-      after.incarnation <= claimed,
-      nowUs,
-      () =>
-        `${observer} knows ${after.name} as ${describe(after)}, but the highest incarnation that it took itself is ${claimed}`,
-    );
-    const instance = `${after.name}#${after.boot}`;
-    this.#violations.check(
-      'member.M10',
-      this.#own.has(instance),
-      nowUs,
-      () =>
-        `${observer} knows ${after.name} as ${describe(after)}, but this instance was never started`,
-    );
-    const isKnown = this.#addresses.get(instance)?.has(after.address) !== false;
-    this.#violations.check(
-      'member.M6',
-      isKnown,
-      nowUs,
-      () =>
-        `${observer} knows ${after.name} as ${describe(after)} at ${after.address}, but it never had this address`,
-    );
-    const tags = this.#tags.get(`${instance} ${after.incarnation}`);
-    const isSame = tags === undefined || tags === JSON.stringify(after.tags);
-    this.#violations.check(
-      'member.M9',
-      isSame,
-      nowUs,
-      () =>
-        `${observer} knows ${after.name} as ${describe(after)} with the tags ${JSON.stringify(after.tags)}, but it published ${tags}`,
-    );
+    this.#truthful(observer, after, nowUs);
     if (after.name === observer)
       this.#violations.check(
         'member.M4',
@@ -192,6 +180,38 @@ export class ViewCheck {
         () => `${observer} takes itself for ${after.state}`,
       );
   }
+
+  /** Checks that all that `observer` holds about a member was once true. */
+  #truthful(observer: string, member: Member, nowUs: number): void {
+    const violations = this.#violations;
+    const { claimed, addresses, tags } = this.#instanceOf(member.name, member.boot);
+    const published = tags.get(member.incarnation);
+    const report = (id: InvariantId, words: string): void =>
+      violations.broken(
+        id,
+        nowUs,
+        `${observer} knows ${member.name} as ${describe(member)}${words}`,
+      );
+    if (!violations.count(M3, member.incarnation <= claimed))
+      report('member.M3', `, but the highest incarnation that it took itself is ${claimed}`);
+    if (!violations.count(M10, claimed >= 0))
+      report('member.M10', ', but this instance was never started');
+    if (!violations.count(M6, addresses.size === 0 || addresses.has(member.address)))
+      report('member.M6', ` at ${member.address}, but it never had this address`);
+    if (!violations.count(M9, published === undefined || areEqual(published, member.tags)))
+      report(
+        'member.M9',
+        ` with the tags ${JSON.stringify(member.tags)}, but it published ${JSON.stringify(published)}`,
+      );
+  }
+}
+
+function areEqual(a: Tags, b: Tags): boolean {
+  const [ours, theirs] = [Object.keys(a), Object.keys(b)];
+  return (
+    ours.length === theirs.length &&
+    ours.every((key, at) => key === theirs[at] && a[key] === b[key])
+  );
 }
 
 /**

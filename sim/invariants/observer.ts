@@ -45,6 +45,8 @@ export class Observer {
   readonly violations = new Violations();
   readonly #plan: Plan;
   readonly #elections: ReadonlyMap<string, Watched>;
+  /** The same as a list, because each transition goes through it. */
+  readonly #electionList: readonly Watched[];
   /** The plan's elections, and the names of its locks. */
   readonly #names: ReadonlyMap<string, Watched>;
   /** The locks that each process has led since it was last checked. Others need no check. */
@@ -80,6 +82,7 @@ export class Observer {
       },
     ];
     this.#elections = new Map(plan.elections.map(watch));
+    this.#electionList = [...this.#elections.values()];
     this.#names = new Map([...this.#elections, ...lockNamesOf(plan).map(watch)]);
     this.#wallsDisagree =
       plan.nodes.some(
@@ -139,12 +142,11 @@ export class Observer {
       process.claimed = membership.self;
       this.#views.own(process.claimed);
     }
-    for (const [name, watched] of this.#elections)
-      checkLease(name, watched, machine, process, canAct, nowUs);
+    for (const watched of this.#electionList) checkLease(watched, machine, process, canAct, nowUs);
     const locks = this.#names.size > this.#elections.size ? this.#locks.get(process) : undefined;
     if (locks === undefined) return;
     for (const [name, watched] of locks) {
-      checkLease(name, watched, machine, process, canAct, nowUs);
+      checkLease(watched, machine, process, canAct, nowUs);
       if (held.termOf(name) === 0) locks.delete(name);
     }
   }
@@ -305,7 +307,6 @@ export class Observer {
 }
 
 function checkLease(
-  name: string,
   { leases, fencing, promises }: Watched,
   machine: Machine,
   process: Process,
@@ -313,6 +314,7 @@ function checkLease(
   nowUs: number,
 ): void {
   const { election } = process.node;
+  const name = leases.election;
   const term = election.termOf(name);
   if (term === 0) return leases.check(machine.name, process.boot, 0, -Infinity, canAct, nowUs);
   const leaseEndUs = election.leaseEndUs(name);

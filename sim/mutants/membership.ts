@@ -132,8 +132,8 @@ export const MEMBERSHIP_BUGS: readonly Mutant[] = [
     id: 'gossip-never-ends',
     bug: 'news is sent again for ever',
     file: GOSSIP_QUEUE,
-    find: 'if (pending.sent >= limit) continue;',
-    replace: 'pending.sentTo.clear();',
+    find: 'if (pending.sent >= limit) {',
+    replace: 'beginCycle(pending); if (false) {',
   },
   {
     id: 'event-forgotten',
@@ -148,8 +148,8 @@ export const MEMBERSHIP_BUGS: readonly Mutant[] = [
     bug: 'news of a failure does not say how long ago that was (merge.M4)',
     schedule: 'death-age',
     file: 'src/membership/state/member-record.ts',
-    find: 'return { ...this.#update, ageMs: ageMs(this.sinceUs, nowUs) };',
-    replace: 'return { ...this.#update, ageMs: 0 };',
+    find: 'return { ...this.update, ageMs: ageMs(this.sinceUs, nowUs) };',
+    replace: 'return { ...this.update, ageMs: 0 };',
   },
   {
     id: 'refused-to-one',
@@ -180,8 +180,8 @@ export const MEMBERSHIP_BUGS: readonly Mutant[] = [
     bug: 'a node believes refusals about an instance that have misled it before (member.D5)',
     schedule: 'refused-again',
     file: MERGE,
-    find: 'peer.ignoresRefusals = before.boot === update.boot;',
-    replace: 'peer.ignoresRefusals = false;',
+    find: 'peer.incidents.ignoresRefusals = before.boot === update.boot;',
+    replace: 'peer.incidents.ignoresRefusals = false;',
   },
   {
     id: 'no-ring',

@@ -9,7 +9,7 @@ import { LocalHealth } from './health/local-health.ts';
 import type { MembershipHost } from './host.ts';
 import { LossMeter } from './health/loss-meter.ts';
 import { Kind } from './wire/messages.ts';
-import type { Carrier, Gossip, Header, MembershipMessage, Ping } from './wire/messages.ts';
+import type { Ack, Carrier, Gossip, Header, MembershipMessage, Ping } from './wire/messages.ts';
 import { MemberTable } from './state/member-table.ts';
 import { RoundTripTimes } from './detection/round-trip-times.ts';
 import { packetBytes } from './wire/codec.ts';
@@ -20,6 +20,8 @@ import { packetBytes } from './wire/codec.ts';
  * may be anybody's.
  */
 export type SeedOrigin = 'given' | 'remembered' | 'discovered';
+
+const NO_UPDATES: readonly MemberUpdate[] = [];
 
 /** The stages of this node's membership. */
 export type Lifecycle =
@@ -190,6 +192,32 @@ export class Context {
     };
   }
 
+  /** Pings and acks are nearly all messages. They list their fields, because a spread is slow. */
+  ping(seq: number, target: string, updates = NO_UPDATES, asksVersion = false): Ping {
+    const { from, boot, incarnation, digest, health } = this.header(seq);
+    const kind = Kind.ping;
+    return { kind, from, boot, incarnation, digest, health, seq, target, updates, asksVersion };
+  }
+
+  /** This node's own answer to a ping. */
+  ack(seq: number, reachedAt: Address | null): Ack {
+    const { from, boot, incarnation, digest, health } = this.header(seq);
+    const kind = Kind.ack;
+    const updates = NO_UPDATES;
+    return {
+      kind,
+      from,
+      boot,
+      incarnation,
+      digest,
+      health,
+      seq,
+      answered: null,
+      reachedAt,
+      updates,
+    };
+  }
+
   send(to: Address, message: MembershipMessage): void {
     this.host.send(to, message);
   }
@@ -215,6 +243,7 @@ export class Context {
    * of 40 bytes would cause a full datagram to whatever address it names.
    */
   #withNews(to: Address, recipient: string, message: Carrier): Carrier {
+    if (this.queue.size === 0) return message;
     const peer = this.table.get(recipient);
     if (
       this.lifecycle === 'joining' ||

@@ -25,7 +25,8 @@ function explainMember(ctx: Context, name: string): readonly string[] {
     `${instanceOf(update)} ${isActive(update.state) ? `has been ${update.state} for ${since(peer.sinceUs, nowUs)}` : `${update.state} ${since(peer.sinceUs, nowUs)} ago`}, at ${peer.address}${peer.address === update.address ? '' : ` (it claims ${update.address}, which does not answer)`}, incarnation ${update.incarnation}.`,
   ];
   if (peer !== table.self) lines.push(...evidence(ctx, peer));
-  for (const note of peer.notes) lines.push(`${since(note.atUs, nowUs)} ago: ${note.text}.`);
+  for (const note of peer.incidents.notes)
+    lines.push(`${since(note.atUs, nowUs)} ago: ${note.text}.`);
   return lines;
 }
 
@@ -62,9 +63,9 @@ function evidence(ctx: Context, peer: MemberRecord): string[] {
     lines.push(`It was declared failed by ${update.suspectedBy.join(', ')}.`);
   lines.push(
     `Last answer to a probe of this node: ${ago(peer.lastAckUs, nowUs)}; last message of any kind: ${ago(peer.lastHeardUs, nowUs)}. ` +
-      `It answered ${peer.acked} probes (${peer.acksRelayed} only through other members) and did not answer ${peer.unanswered}. ` +
-      `This node also asked other members to probe it: ${peer.nacks} times they got no answer either, and ${peer.missingNacks} times they did not reply. ` +
-      `It refuted ${peer.refutations} suspicions.`,
+      `It answered ${peer.acked} probes (${peer.incidents.acksRelayed} only through other members) and did not answer ${peer.incidents.unanswered}. ` +
+      `This node also asked other members to probe it: ${peer.incidents.nacks} times they got no answer either, and ${peer.incidents.missingNacks} times they did not reply. ` +
+      `It refuted ${peer.incidents.refutations} suspicions.`,
   );
   const [median, ninety, worst] = [0.5, 0.9, 1].map((share) => trips.quantileUs(share));
   if (median != null)
@@ -83,8 +84,8 @@ function evidence(ctx: Context, peer: MemberRecord): string[] {
 }
 
 /** What this node does if the member's host refuses a probe (member.D5). */
-function refusalsInWords({ ignoresRefusals, lastAckUs }: MemberRecord): string {
-  if (ignoresRefusals)
+function refusalsInWords({ incidents, lastAckUs }: MemberRecord): string {
+  if (incidents.ignoresRefusals)
     return 'If its host reports that nothing listens there any more, this node ignores that, because such a report was wrong before.';
   if (lastAckUs === -Infinity)
     return 'If its host reports that nothing listens there any more, this node ignores that until this instance has answered a probe.';

@@ -26,13 +26,14 @@ export class Handlers {
   #receiveUpdates(from: Address, message: MembershipMessage): void {
     if (!('updates' in message) || !this.#ctx.isMember) return;
     if (this.#parts.senders.mayBeForeign(message)) return this.#ctx.count('news.foreign');
-    for (const update of message.updates)
-      this.#parts.merge.receive(update, {
-        channel: 'gossip',
-        from: message.from,
-        address: from,
-        allKnow: false,
-      });
+    if (message.updates.length === 0) return;
+    const source = {
+      channel: 'gossip',
+      from: message.from,
+      address: from,
+      allKnow: false,
+    } as const;
+    for (const update of message.updates) this.#parts.merge.receive(update, source);
   }
 
   dispatch(from: Address, message: MembershipMessage): void {
@@ -101,12 +102,6 @@ export class Handlers {
       address: from,
       allKnow: false,
     });
-    ctx.sendWithNews(from, message.from, {
-      kind: Kind.ack,
-      ...ctx.header(message.seq),
-      answered: null,
-      reachedAt: null,
-      updates: [],
-    });
+    ctx.sendWithNews(from, message.from, ctx.ack(message.seq, null));
   }
 }

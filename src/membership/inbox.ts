@@ -83,7 +83,6 @@ export class Inbox {
    * reads its message only when it has answered a ping (member.J2).
    */
   #receiveFromStranger(from: Address, message: MembershipMessage): void {
-    let bytes = packetBytes(message);
     switch (message.kind) {
       case Kind.ack:
         this.#parts.strangers.forget(from); // otherwise a sender could try all sequence numbers
@@ -92,12 +91,13 @@ export class Inbox {
       case Kind.syncRequest:
       case Kind.syncReply:
         return this.#handlers.dispatch(from, message);
-      case Kind.ping: {
-        const reply = answerTo(this.#ctx, message, null);
-        if (packetBytes(reply) > bytes) return;
-        this.#ctx.send(from, reply);
-        bytes -= packetBytes(reply);
-      }
+    }
+    let bytes = packetBytes(message);
+    if (message.kind === Kind.ping) {
+      const reply = answerTo(this.#ctx, message, null);
+      bytes -= packetBytes(reply);
+      if (bytes < 0) return;
+      this.#ctx.send(from, reply);
     }
     if (this.#ctx.lifecycle !== 'joined') return;
     this.#parts.strangers.ask(from, message, bytes, () =>

@@ -67,7 +67,7 @@ export class Parts {
       onOwnName: (update, source) => this.refuter.receive(update, source),
       onActive: (peer) => {
         ctx.hasHadMembers = true;
-        this.detector.add(peer.update.name);
+        this.detector.add(peer);
       },
       onSuspected: (peer) => this.detector.confirm(peer),
       onContradicted: (peer, update, source) => this.detector.contradicted(peer, update, source),

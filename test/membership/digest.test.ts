@@ -4,7 +4,8 @@ import { isActive } from '../../src/membership/state/member-update.ts';
 import {
   addHash,
   bucketCount,
-  bucketDigests,
+  BucketDigests,
+  bucketShareOf,
   bucketOf,
   differingBuckets,
   memberHash,
@@ -13,6 +14,12 @@ import { MemberTable } from '../../src/membership/state/member-table.ts';
 import { AddressTokens, halfSipHash } from '../../src/membership/addressing/address-token.ts';
 import { update } from '../support/single-node.ts';
 import { anyUpdate } from './arbitraries.ts';
+
+function bucketDigests(subjects, count) {
+  const digests = new BucketDigests();
+  for (const subject of subjects) digests.count(bucketShareOf(subject), 1);
+  return digests.encode(count);
+}
 
 describe('the view digest', () => {
   property.prop([
@@ -24,12 +31,21 @@ describe('the view digest', () => {
       for (const [name, what, remove] of steps) {
         const peer = table.put({ ...what, name }, 0);
         if (remove) table.remove(peer);
+        void [table.sorted, table.successor]; // from now on they are kept up to date
       }
       const active = [...table.peers()].filter((peer) => isActive(peer.update.state));
       expect(table.digest).toBe(
         active.reduce((sum, { update: c }) => addHash(sum, memberHash(c)), 0),
       );
       expect(new Set(table.active)).toEqual(new Set(active.filter((peer) => peer !== table.self)));
+      const updates = active.map((peer) => peer.update);
+      expect(table.bucketDigests(8)).toEqual(bucketDigests(updates, 8));
+      expect(table.sorted.map((peer) => peer.update.name)).toEqual(
+        [...table.members.keys()].sort(),
+      );
+      const ring = active.sort((a, b) => a.place - b.place);
+      const next = ring[(ring.indexOf(table.self) + 1) % ring.length];
+      expect(table.successor).toBe(next === table.self ? null : next);
       expect(table.failed.size).toBe(
         [...table.peers()].filter((peer) => peer.update.state === 'failed').length,
       );

@@ -43,16 +43,16 @@ export class MemberAddress {
     peer.record(nowUs, reason);
     table.reachAt(peer, address);
     peer.lastAckUs = nowUs;
-    peer.movedUs = nowUs;
+    peer.incidents.movedUs = nowUs;
     host.notify({ type: 'member', before, after: peer.member, reason });
   }
 
   #warnIfWrong(peer: MemberRecord): void {
     const { host, nowUs } = this.#ctx;
     const { address: claimed, name: member } = peer.update;
-    if (peer.address === claimed || peer.warnedOf === claimed) return;
-    if (nowUs < peer.movedUs + WARN_AFTER_US) return;
-    peer.warnedOf = claimed;
+    if (peer.address === claimed || peer.incidents.warnedOf === claimed) return;
+    if (nowUs < peer.incidents.movedUs + WARN_AFTER_US) return;
+    peer.incidents.warnedOf = claimed;
     const details = { member, claimed, reached: peer.address };
     host.notify({ type: 'warning', code: 'address-mismatch', details });
   }

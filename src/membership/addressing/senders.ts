@@ -80,8 +80,8 @@ export class Senders {
     if (message.kind === Kind.gossip && message.answer) return;
     // The sender itself said that it left.
     if (update.state === 'left' && compareIdentity(message, update) === 0) return;
-    if (nowUs - peer.notifiedUs < config.probePeriodUs) return;
-    peer.notifiedUs = nowUs;
+    if (nowUs - peer.incidents.notifiedUs < config.probePeriodUs) return;
+    peer.incidents.notifiedUs = nowUs;
     this.#ctx.count('answered');
     this.#ctx.sendUpdates(to, [peer.current(nowUs)], true);
   }

@@ -2,7 +2,7 @@ import { type Address, hostOf } from '../../common/address.ts';
 import type { AddressTokens } from './address-token.ts';
 import type { Context } from '../context.ts';
 import { STRANGERS_ASKED_MAX, STRANGER_MESSAGES_MAX } from '../limits.ts';
-import { Kind, type MembershipMessage, type Ping } from '../wire/messages.ts';
+import { Kind, type MembershipMessage } from '../wire/messages.ts';
 import type { Prober } from '../detection/probe.ts';
 import type { SyncClient } from '../dissemination/sync-client.ts';
 import { packetBytes } from '../wire/codec.ts';
@@ -86,13 +86,7 @@ export class Strangers {
     }
     const { from, boot } = sender;
     const seq = this.#ctx.nextSeq();
-    const ping: Ping = {
-      kind: Kind.ping,
-      ...this.#ctx.header(seq),
-      target: from,
-      updates: [],
-      asksVersion: false,
-    };
+    const ping = this.#ctx.ping(seq, from);
     if (packetBytes(ping) > bytes) return this.#ctx.count('stranger.too-short');
     const untilUs = nowUs + config.directTimeoutMaxUs;
     this.#asked.set(address, { from, boot, seq, untilUs, waiting: [read] });

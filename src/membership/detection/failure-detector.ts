@@ -33,8 +33,8 @@ export class FailureDetector {
   }
 
   /** A member appeared. */
-  add(name: string): void {
-    this.#order.add(name);
+  add(peer: MemberRecord): void {
+    this.#order.add(peer);
     if (this.#dueUs === Infinity && this.#ctx.lifecycle === 'joined') this.begin();
   }
 
@@ -73,13 +73,13 @@ export class FailureDetector {
     const { update } = peer;
     const incarnation = `${update.boot}/${update.incarnation}`;
     if (
-      peer.confirmed === incarnation ||
+      peer.incidents.confirmed === incarnation ||
       update.suspectedBy.includes(this.#ctx.name) ||
       this.#prober.full ||
       this.#prober.isProbing(update.name)
     )
       return;
-    peer.confirmed = incarnation;
+    peer.incidents.confirmed = incarnation;
     if (this.#isConfirmer(update)) this.#probe(peer, 'confirm');
   }
 
@@ -157,7 +157,7 @@ export class FailureDetector {
     }
     if (outcome === 'silent') this.#doubtOurselves(probe);
     if (peer.update.boot !== target.boot) return; // a new instance runs
-    if (outcome === 'refused' && !peer.ignoresRefusals)
+    if (outcome === 'refused' && !peer.incidents.ignoresRefusals)
       return this.#merge.refused(peer, [...probe.refusedBy]);
     const relays = probe.silentRelays.size + probe.nackedBy.size;
     const why =
@@ -170,7 +170,7 @@ export class FailureDetector {
     // A paused process does not cause such answers, so the suspicion gets its shortest time.
     const isHostAlive =
       outcome === 'gone' || probe.refusals > 0 || probe.refusedBy.size > 0 || probe.goneBy.size > 0;
-    if (isHostAlive && !peer.ignoresRefusals) this.#merge.useShortestTime(peer);
+    if (isHostAlive && !peer.incidents.ignoresRefusals) this.#merge.useShortestTime(peer);
   }
 
   /**
@@ -180,7 +180,7 @@ export class FailureDetector {
    */
   #repeat(peer: MemberRecord): void {
     peer.askedAgain = !peer.askedAgain;
-    if (peer.askedAgain) this.#order.repeat(peer.update.name);
+    if (peer.askedAgain) this.#order.repeat(peer);
   }
 
   /**
@@ -200,10 +200,10 @@ export class FailureDetector {
 
   #record(peer: MemberRecord, probe: Probe, outcome: Outcome): void {
     const { nowUs } = this.#ctx;
-    peer.nacks += probe.nackedBy.size;
+    if (probe.nackedBy.size > 0) peer.incidents.nacks += probe.nackedBy.size;
     if (outcome === 'acked') {
       peer.acked += 1;
-      if (probe.relayed) peer.acksRelayed += 1;
+      if (probe.relayed) peer.incidents.acksRelayed += 1;
       this.#ctx.losses.acked(probe.stage === 'indirect');
       checkLink(this.#ctx, peer, probe.relayed);
       if (probe.answeredAt === peer.address) peer.lastAckUs = nowUs;
@@ -214,8 +214,8 @@ export class FailureDetector {
         nowUs,
         'a probe did not count, because this node was late to look for its ack',
       );
-    peer.unanswered += 1;
-    peer.missingNacks += probe.silentRelays.size;
+    peer.incidents.unanswered += 1;
+    peer.incidents.missingNacks += probe.silentRelays.size;
     this.#ctx.unansweredSince += 1;
     peer.record(
       nowUs,

@@ -9,10 +9,9 @@ import { type Ack, Kind, type Nack, type Ping } from '../wire/messages.ts';
  * @param reachedAt See `sourceOf`; null for a stranger.
  */
 export function answerTo(ctx: Context, ping: Ping, reachedAt: Address | null): Ack | Nack {
-  const header = ctx.header(ping.seq);
   return ping.target !== ctx.name || ctx.lifecycle === 'silenced'
-    ? { kind: Kind.nack, ...header, reason: 'not-me', updates: [] }
-    : { kind: Kind.ack, ...header, answered: null, reachedAt, updates: [] };
+    ? { kind: Kind.nack, ...ctx.header(ping.seq), reason: 'not-me', updates: [] }
+    : ctx.ack(ping.seq, reachedAt);
 }
 
 /** Where this node reaches the sender of a ping, if not at the advertised address (member.R2). */

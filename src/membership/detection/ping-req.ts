@@ -45,6 +45,7 @@ export class Relays {
 
   get nextDeadlineUs(): number {
     let next = Infinity;
+    if (this.#open.size === 0) return next;
     for (const relayed of this.#open.values())
       next = Math.min(next, relayed.deadlineUs, relayed.againUs);
     return next;
@@ -137,6 +138,7 @@ export class Relays {
   }
 
   advance(): void {
+    if (this.#open.size === 0) return;
     for (const relayed of [...this.#open.values()]) {
       if (this.#ctx.nowUs >= relayed.againUs) {
         relayed.againUs = Infinity;

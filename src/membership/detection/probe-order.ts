@@ -4,7 +4,7 @@ import type { MemberRecord } from '../state/member-record.ts';
 import type { Prober } from './probe.ts';
 
 /**
- * How many names a round may have besides two per running member, before `#tidy` removes those of
+ * How many entries a round may have besides two per running member, before `#tidy` removes the
  * members that are gone.
  */
 const ROUND_SLACK = 64;
@@ -19,7 +19,7 @@ export class ProbeOrder {
   readonly #ctx: Context;
   readonly #prober: Prober;
   /** Shuffled for each round, so that it cannot be predicted when a member is pinged. */
-  #round: string[] = [];
+  #round: MemberRecord[] = [];
   #next = 0;
   #isRingTurn = false;
 
@@ -40,18 +40,18 @@ export class ProbeOrder {
    * Puts a new member at a random place in the present round. So it is pinged soon, but not by all
    * nodes at once.
    */
-  add(name: string): void {
+  add(peer: MemberRecord): void {
     if (this.#round.length >= 2 * this.#ctx.table.activeCount + ROUND_SLACK) this.#tidy();
     const rest = this.#round.length - this.#next;
-    if (this.#round.indexOf(name, this.#next) < 0)
-      this.#round.splice(this.#next + this.#ctx.random.below(rest + 1), 0, name);
+    if (this.#round.indexOf(peer, this.#next) < 0)
+      this.#round.splice(this.#next + this.#ctx.random.below(rest + 1), 0, peer);
   }
 
   /** Pings the member again at the next turn. */
-  repeat(name: string): void {
-    const later = this.#round.indexOf(name, this.#next);
+  repeat(peer: MemberRecord): void {
+    const later = this.#round.indexOf(peer, this.#next);
     if (later >= 0) this.#round.splice(later, 1);
-    this.#round.splice(this.#next, 0, name);
+    this.#round.splice(this.#next, 0, peer);
     this.#isRingTurn = true; // so the next turn belongs to the round
   }
 
@@ -64,14 +64,7 @@ export class ProbeOrder {
    * §4.1.
    */
   #successor(): MemberRecord | null {
-    const { self, active } = this.#ctx.table;
-    let next: MemberRecord | null = null;
-    let first: MemberRecord | null = null;
-    for (const peer of active) {
-      if (first === null || isBefore(peer, first)) first = peer;
-      if (isBefore(self, peer) && (next === null || isBefore(peer, next))) next = peer;
-    }
-    const successor = next ?? first;
+    const { successor } = this.#ctx.table;
     return successor === null || this.#prober.isProbing(successor.update.name) ? null : successor;
   }
 
@@ -79,11 +72,11 @@ export class ProbeOrder {
     const { table, random } = this.#ctx;
     for (let wraps = 0; wraps < 2; wraps += 1) {
       while (this.#next < this.#round.length) {
-        const peer = table.get(this.#round[this.#next]!);
+        const peer = this.#round[this.#next]!;
         this.#next += 1;
         if (isRunning(peer)) return peer;
       }
-      this.#round = random.shuffle(table.active.map((peer) => peer.update.name));
+      this.#round = random.shuffle([...table.active]);
       this.#next = 0;
     }
     return null;
@@ -91,14 +84,9 @@ export class ProbeOrder {
 
   /** Removes members that came and went within this round. */
   #tidy(): void {
-    const { table } = this.#ctx;
-    this.#round = this.#round.slice(this.#next).filter((name) => isRunning(table.get(name)));
+    this.#round = this.#round.slice(this.#next).filter(isRunning);
     this.#next = 0;
   }
 }
 
-const isRunning = (peer: MemberRecord | undefined): peer is MemberRecord =>
-  peer !== undefined && isActive(peer.update.state);
-
-const isBefore = (a: MemberRecord, b: MemberRecord): boolean =>
-  a.place < b.place || (a.place === b.place && a.update.name < b.update.name);
+const isRunning = (peer: MemberRecord): boolean => isActive(peer.update.state);

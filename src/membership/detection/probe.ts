@@ -3,7 +3,7 @@ import type { MemberUpdate } from '../state/member-update.ts';
 import type { Context } from '../context.ts';
 import { OPEN_PROBES_MAX } from '../limits.ts';
 import { Kind } from '../wire/messages.ts';
-import type { Ack, Nack, Ping } from '../wire/messages.ts';
+import type { Ack, Nack } from '../wire/messages.ts';
 import type { MemberRecord } from '../state/member-record.ts';
 import { directTimeoutUs } from './round-trip-times.ts';
 
@@ -39,6 +39,19 @@ export interface ProbePlan {
   readonly judge: (outcome: Outcome, probe: Probe) => void;
 }
 
+const COUNTERS = {
+  ring: 'probe.ring',
+  round: 'probe.round',
+  confirm: 'probe.confirm',
+  failed: 'probe.failed',
+  left: 'probe.left',
+  admission: 'probe.admission',
+  rival: 'probe.rival',
+} as const;
+const NONE: readonly Probe[] = [];
+/** Nearly all probes are answered at once, and need no sets of their own. */
+const NOBODY: ReadonlySet<string> = new Set();
+
 /** An open probe. */
 export interface Probe {
   readonly plan: ProbePlan;
@@ -61,12 +74,12 @@ export interface Probe {
   /** When to ping again, so that the host can refuse a second time. */
   againUs: number;
   /** Members that the host refused twice. This may include this node. */
-  readonly refusedBy: Set<string>;
+  refusedBy: ReadonlySet<string>;
   /** Relays that got an answer from another instance. */
-  readonly goneBy: Set<string>;
+  goneBy: ReadonlySet<string>;
   /** Relays that have not answered yet, and those that sent a nack. */
-  readonly silentRelays: Set<string>;
-  readonly nackedBy: Set<string>;
+  silentRelays: ReadonlySet<string>;
+  nackedBy: ReadonlySet<string>;
 }
 
 /**
@@ -77,7 +90,8 @@ export interface Probe {
  */
 export class Prober {
   readonly #ctx: Context;
-  readonly #open = new Map<number, Probe>();
+  /** Replaced and never changed, so that a loop may close probes. Mostly it has one or none. */
+  #open: readonly Probe[] = NONE;
   /** By the sequence number of the ping to a second address. */
   readonly #elsewhere = new Map<number, Probe>();
 
@@ -87,23 +101,23 @@ export class Prober {
 
   get nextDeadlineUs(): number {
     let next = Infinity;
-    for (const probe of this.#open.values()) next = Math.min(next, probe.deadlineUs, probe.againUs);
+    for (const probe of this.#open) next = Math.min(next, probe.deadlineUs, probe.againUs);
     return next;
   }
 
   get full(): boolean {
-    return this.#open.size >= OPEN_PROBES_MAX;
+    return this.#open.length >= OPEN_PROBES_MAX;
   }
 
   isProbing(name: string): boolean {
-    for (const probe of this.#open.values()) if (probe.plan.target.name === name) return true;
+    for (const probe of this.#open) if (probe.plan.target.name === name) return true;
     return false;
   }
 
   /** Whether a ping with this number went to this address. */
   hasAsked(address: Address, seq: number): boolean {
     const elsewhere = this.#elsewhere.get(seq)?.elsewhere;
-    return (elsewhere ?? this.#open.get(seq)?.plan.target)?.address === address;
+    return (elsewhere ?? this.#bySeq(seq)?.plan.target)?.address === address;
   }
 
   /** @returns False if too many probes are open. */
@@ -133,20 +147,20 @@ export class Prober {
       refusals: 0,
       refusedUs: -Infinity,
       againUs: Infinity,
-      refusedBy: new Set(),
-      goneBy: new Set(),
-      silentRelays: new Set(),
-      nackedBy: new Set(),
+      refusedBy: NOBODY,
+      goneBy: NOBODY,
+      silentRelays: NOBODY,
+      nackedBy: NOBODY,
     };
-    this.#open.set(seq, probe);
-    this.#ctx.count(`probe.${plan.purpose}`);
+    this.#open = this.#open.length === 0 ? [probe] : [...this.#open, probe];
+    this.#ctx.count(COUNTERS[plan.purpose]);
     this.#ping(probe, false);
     return true;
   }
 
   /** @returns Whether the ack answers a probe. */
   onAck(ack: Ack): boolean {
-    const probe = this.#open.get(ack.seq) ?? this.#elsewhere.get(ack.seq);
+    const probe = this.#bySeq(ack.seq) ?? this.#elsewhere.get(ack.seq);
     if (probe === undefined) return false;
     const { target } = probe.plan;
     const direct = ack.answered === null;
@@ -173,14 +187,15 @@ export class Prober {
 
   /** @returns Whether the nack answers a probe. */
   onNack(nack: Nack, from: Address): boolean {
-    const probe = this.#open.get(nack.seq);
+    const probe = this.#bySeq(nack.seq);
     if (probe === undefined) return false;
     if (nack.reason === 'not-me') {
       if (from === probe.plan.target.address) this.#onTaken(probe);
       else this.#ctx.count('nack.foreign');
-    } else if (probe.silentRelays.delete(nack.from)) {
-      probe.nackedBy.add(nack.from);
-      if (nack.reason === 'gone') probe.goneBy.add(nack.from);
+    } else if (probe.silentRelays.has(nack.from)) {
+      probe.silentRelays = new Set([...probe.silentRelays].filter((name) => name !== nack.from));
+      probe.nackedBy = new Set(probe.nackedBy).add(nack.from);
+      if (nack.reason === 'gone') probe.goneBy = new Set(probe.goneBy).add(nack.from);
       if (nack.reason === 'refused') this.#refusedTwice(probe, nack.from);
     } else this.#ctx.count('nack.foreign');
     return true;
@@ -193,7 +208,7 @@ export class Prober {
    */
   onSendFailure(to: Address): boolean {
     let concerned = false;
-    for (const probe of [...this.#open.values()]) {
+    for (const probe of this.#open) {
       // Relays are not asked about failed members. If one of these cannot be reached, this says
       // nothing about this node.
       if (probe.plan.target.address !== to || probe.stage !== 'direct' || !probe.plan.indirect)
@@ -212,7 +227,7 @@ export class Prober {
    */
   onRefused(to: Address): void {
     const { nowUs, table, name } = this.#ctx;
-    for (const probe of [...this.#open.values()]) {
+    for (const probe of this.#open) {
       const { target } = probe.plan;
       if (target.address !== to || nowUs - probe.refusedUs < probe.timeoutUs) continue;
       probe.refusals += 1;
@@ -227,7 +242,7 @@ export class Prober {
 
   advance(): void {
     const { nowUs } = this.#ctx;
-    for (const probe of [...this.#open.values()]) {
+    for (const probe of this.#open) {
       if (nowUs >= probe.againUs) {
         probe.againUs = Infinity;
         this.#ping(probe, true);
@@ -246,13 +261,18 @@ export class Prober {
   }
 
   clear(): void {
-    this.#open.clear();
+    this.#open = NONE;
     this.#elsewhere.clear();
+  }
+
+  #bySeq(seq: number): Probe | undefined {
+    for (const probe of this.#open) if (probe.seq === seq) return probe;
+    return undefined;
   }
 
   #freeSeq(): number {
     let seq = this.#ctx.nextSeq();
-    while (this.#open.has(seq) || this.#elsewhere.has(seq)) seq = this.#ctx.nextSeq();
+    while (this.#bySeq(seq) !== undefined || this.#elsewhere.has(seq)) seq = this.#ctx.nextSeq();
     return seq;
   }
 
@@ -294,30 +314,19 @@ export class Prober {
     if (address === null) return;
     probe.elsewhere = { address, seq: this.#freeSeq() };
     this.#elsewhere.set(probe.elsewhere.seq, probe);
-    this.#ctx.send(address, {
-      kind: Kind.ping,
-      ...this.#ctx.header(probe.elsewhere.seq),
-      target: target.name,
-      updates: [],
-      asksVersion: false,
-    });
+    this.#ctx.send(address, this.#ctx.ping(probe.elsewhere.seq, target.name));
   }
 
   #ping(probe: Probe, connected: boolean): void {
     const { target, first } = probe.plan;
-    const ping: Ping = {
-      kind: Kind.ping,
-      ...this.#ctx.header(probe.seq),
-      target: target.name,
-      updates: first,
-      asksVersion: !connected && this.#ctx.table.get(target.name)?.update.version === 0,
-    };
+    const asksVersion = !connected && this.#ctx.table.get(target.name)?.update.version === 0;
+    const ping = this.#ctx.ping(probe.seq, target.name, first, asksVersion);
     if (connected) this.#ctx.probe(target.address, target.name, ping);
     else this.#ctx.sendWithNews(target.address, target.name, ping);
   }
 
   #refusedTwice(probe: Probe, by: string): void {
-    probe.refusedBy.add(by);
+    probe.refusedBy = new Set(probe.refusedBy).add(by);
     if (probe.refusedBy.size >= REFUSED_BY_MIN) this.#close(probe, 'refused');
   }
 
@@ -335,8 +344,8 @@ export class Prober {
     this.#pingElsewhere(probe);
     // Less than the probe's own deadline, so that a nack arrives in time.
     const timeoutMs = Math.min(0xffff, Math.max(1, Math.floor((probe.timeoutUs * 3) / 2000)));
+    probe.silentRelays = new Set(relays.map(({ update }) => update.name));
     for (const relay of relays) {
-      probe.silentRelays.add(relay.update.name);
       this.#ctx.sendWithNews(relay.address, relay.update.name, {
         kind: Kind.pingReq,
         ...this.#ctx.header(probe.seq),
@@ -380,7 +389,8 @@ export class Prober {
   }
 
   #close(probe: Probe, outcome: Outcome): void {
-    this.#open.delete(probe.seq);
+    const isOnly = this.#open.length === 1 && this.#open[0] === probe;
+    this.#open = isOnly ? NONE : this.#open.filter((other) => other !== probe);
     if (probe.elsewhere !== null) this.#elsewhere.delete(probe.elsewhere.seq);
     probe.plan.judge(outcome, probe);
   }

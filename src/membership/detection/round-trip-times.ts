@@ -7,11 +7,13 @@ const RECENT = 8;
  * ack does not say which ping it answers (Karn's algorithm).
  */
 export class RoundTripTimes {
-  readonly #samples: number[] = [];
+  #samples: number[] = [];
   #next = 0;
 
   add(us: number): void {
-    this.#samples[this.#next] = us;
+    // An array that grows by itself takes room for 16 more, and most members have few samples.
+    if (this.#samples.length < SAMPLES) this.#samples = this.#samples.concat(us);
+    else this.#samples[this.#next] = us;
     this.#next = (this.#next + 1) % SAMPLES;
   }
 
@@ -34,6 +36,7 @@ export class RoundTripTimes {
    * @returns Microseconds; null if there are none.
    */
   quantileUs(share: number): number | null {
+    if (share === 1 && this.count > 0) return Math.max(...this.#samples);
     const sorted = [...this.#samples].sort((a, b) => a - b);
     return sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * share))] ?? null;
   }

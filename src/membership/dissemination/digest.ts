@@ -1,3 +1,4 @@
+import { writeU32 } from '../../common/bytes.ts';
 import { combine32, hash32 } from '../../common/hash.ts';
 import type { MemberUpdate } from '../state/member-update.ts';
 
@@ -35,6 +36,19 @@ export const subtractHash = (digest: number, hash: number): number => (digest - 
 export const bucketOf = (name: string, count: number): number =>
   hash32(name, NAME_SEED) & (count - 1);
 
+/** One member's part of the digests by bucket: its bucket among `BUCKETS_MAX`, and two hashes. */
+export interface BucketShare {
+  readonly bucket: number;
+  readonly low: number;
+  readonly high: number;
+}
+
+export const bucketShareOf = (subject: Subject): BucketShare => ({
+  bucket: bucketOf(subject.name, BUCKETS_MAX),
+  low: memberHash(subject, BUCKET_SEEDS[0]),
+  high: memberHash(subject, BUCKET_SEEDS[1]),
+});
+
 /**
  * A power of two with about eight members per bucket.
  *
@@ -50,21 +64,32 @@ export function bucketCount(members: number, room: number): number {
  * The digests of all buckets, 64 bits each. They also find differences that the 32-bit digest in
  * the header misses (member.A2).
  */
-export function bucketDigests(active: Iterable<Subject>, count: number): Uint8Array {
-  const low = new Uint32Array(count);
-  const high = new Uint32Array(count);
-  for (const subject of active) {
-    const bucket = bucketOf(subject.name, count);
-    low[bucket] = addHash(low[bucket]!, memberHash(subject, BUCKET_SEEDS[0]));
-    high[bucket] = addHash(high[bucket]!, memberHash(subject, BUCKET_SEEDS[1]));
+export class BucketDigests {
+  /** Two sums for each of the finest buckets. The array cuts them to 32 bits. */
+  readonly #sums = new Uint32Array(2 * BUCKETS_MAX);
+  #bytes: Uint8Array | null = null;
+
+  /** Adds a member, or removes it again. */
+  count({ bucket, low, high }: BucketShare, by: 1 | -1): void {
+    this.#sums[2 * bucket]! += by * low;
+    this.#sums[2 * bucket + 1]! += by * high;
+    this.#bytes = null;
   }
-  const bytes = new Uint8Array(count * BUCKET_BYTES);
-  const view = new DataView(bytes.buffer);
-  for (let i = 0; i < count; i += 1) {
-    view.setUint32(i * BUCKET_BYTES, low[i]!);
-    view.setUint32(i * BUCKET_BYTES + 4, high[i]!);
+
+  /** The digests of `count` buckets, as they are sent. The result never changes. */
+  encode(count: number): Uint8Array {
+    if (this.#bytes?.length === count * BUCKET_BYTES) return this.#bytes;
+    const sums = this.#sums;
+    const bytes = new Uint8Array(count * BUCKET_BYTES);
+    for (let at = 0; at < 2 * count; at += 1) {
+      let sum = 0;
+      for (let finer = at; finer < sums.length; finer += 2 * count)
+        sum = addHash(sum, sums[finer]!);
+      writeU32(bytes, 4 * at, sum);
+    }
+    this.#bytes = bytes;
+    return bytes;
   }
-  return bytes;
 }
 
 /** For each bucket, whether the two differ. Both have the same length. */

@@ -1,4 +1,5 @@
-import type { MemberUpdate } from '../state/member-update.ts';
+import { profileOf } from '../state/member-profile.ts';
+import { type MemberUpdate, isActive } from '../state/member-update.ts';
 import { updateBytes } from '../wire/member-update-type.ts';
 import { listHeadBytes } from '../../common/wire-size.ts';
 
@@ -16,8 +17,15 @@ interface Pending {
   /** To compute the age of a death when it is sent. */
   readonly queuedUs: number;
   sent: number;
-  /** Members that got the update in this cycle. Used only in small clusters. */
-  readonly sentTo: Set<string>;
+  /** The member that sent the update, and those that got it in this cycle. For small clusters. */
+  source: string | null;
+  sentTo: readonly string[];
+}
+
+/** The updates of one size that were sent equally often, the oldest first. */
+interface Lane {
+  readonly bytes: number;
+  readonly waiting: Pending[];
 }
 
 /**
@@ -30,7 +38,7 @@ interface Pending {
  * @see SWIM (Das, Gupta, Motivala 2002), §4.1.
  */
 export function retransmitLimit(members: number): number {
-  const cube = (members + 1) ** 3;
+  const cube = (members + 1) * (members + 1) * (members + 1);
   let doublings = 0;
   for (let power = 1; power < cube; power *= 2) doublings += 1;
   return members <= COVERAGE_MAX ? Math.max(doublings, members - 1) : doublings;
@@ -44,10 +52,8 @@ export function retransmitLimit(members: number): number {
  */
 export class GossipQueue {
   readonly #byName = new Map<string, Pending>();
-  /**
-   * The updates by how often they were sent. In each tier, the largest come first, then the oldest.
-   */
-  readonly #tiers: Pending[][] = [];
+  /** The updates by how often they were sent. In each tier, the largest come first. */
+  readonly #tiers: Lane[][] = [];
 
   get size(): number {
     return this.#byName.size;
@@ -56,15 +62,11 @@ export class GossipQueue {
   /** @param except The member that sent the update, and so does not need it; null for none. */
   add(update: MemberUpdate, except: string | null, nowUs: number): void {
     this.drop(update.name);
-    const sentTo = new Set<string>();
-    if (except !== null) sentTo.add(except);
     // A death gets older while it waits, so there must be room for the longest age.
-    const bytes = updateBytes(
-      update.state === 'failed' || update.state === 'left'
-        ? { ...update, ageMs: AGE_MAX_MS }
-        : update,
-    );
-    const pending: Pending = { update, bytes, queuedUs: nowUs, sent: 0, sentTo };
+    const bytes = isActive(update.state)
+      ? profileOf(update).bytes
+      : updateBytes({ ...update, ageMs: AGE_MAX_MS });
+    const pending = { update, bytes, queuedUs: nowUs, sent: 0, source: except, sentTo: NOTHING };
     this.#byName.set(update.name, pending);
     this.#insert(pending);
   }
@@ -93,7 +95,7 @@ export class GossipQueue {
     for (const pending of [...this.#byName.values()]) {
       if (!covered(pending, active)) continue;
       if (pending.sent === 0) this.#remove(pending);
-      else pending.sentTo.clear();
+      else beginCycle(pending);
       if (covered(pending, active)) this.drop(pending.update.name);
     }
   }
@@ -114,55 +116,83 @@ export class GossipQueue {
     const small = active.length < COVERAGE_MAX;
     const chosen: Pending[] = [];
     let left = room - listHeadBytes(16);
-    for (const tier of this.#tiers) {
-      for (const pending of tier) {
-        if (pending.bytes > left || needless(pending, recipient, small)) continue;
-        chosen.push(pending);
-        left -= pending.bytes;
-      }
-    }
+    for (const tier of this.#tiers)
+      for (const lane of tier)
+        if (lane.bytes <= left) left = takeFrom(lane, left, recipient, small, chosen);
     if (chosen.length === 0) return NOTHING;
     const limit = retransmitLimit(active.length + 1);
     for (const pending of chosen) {
-      this.#remove(pending);
       pending.sent += 1;
-      if (pending.sent >= limit) continue;
-      if (small) {
-        pending.sentTo.add(recipient);
-        if (covered(pending, active)) pending.sentTo.clear();
+      if (pending.sent >= limit) {
+        this.#byName.delete(pending.update.name);
+        continue;
       }
-      this.#byName.set(pending.update.name, pending);
+      if (small) {
+        pending.sentTo = [...pending.sentTo, recipient];
+        if (covered(pending, active)) beginCycle(pending);
+      }
       this.#insert(pending);
     }
+    if (this.#byName.size === 0) this.clear(); // frees the lanes
     return chosen.map((pending) => aged(pending, nowUs));
   }
 
   #first(): Pending | null {
-    for (const tier of this.#tiers) if (tier.length > 0) return tier[0]!;
+    for (const tier of this.#tiers)
+      for (const { waiting } of tier) if (waiting.length > 0) return waiting[0]!;
     return null;
   }
 
   #insert(pending: Pending): void {
-    while (this.#tiers.length <= pending.sent) this.#tiers.push([]);
-    const tier = this.#tiers[pending.sent]!;
-    let low = 0;
-    let high = tier.length;
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if (tier[middle]!.bytes >= pending.bytes) low = middle + 1;
-      else high = middle;
-    }
-    tier.splice(low, 0, pending);
+    this.#laneOf(pending).waiting.push(pending);
   }
 
   #remove(pending: Pending): void {
-    const tier = this.#tiers[pending.sent]!;
-    tier.splice(tier.indexOf(pending), 1);
+    const { waiting } = this.#laneOf(pending);
+    waiting.splice(waiting.indexOf(pending), 1);
     this.#byName.delete(pending.update.name);
+  }
+
+  #laneOf({ sent, bytes }: Pending): Lane {
+    while (this.#tiers.length <= sent) this.#tiers.push([]);
+    const tier = this.#tiers[sent]!;
+    let place = 0;
+    while (place < tier.length && tier[place]!.bytes > bytes) place += 1;
+    if (place === tier.length || tier[place]!.bytes < bytes)
+      tier.splice(place, 0, { bytes, waiting: [] });
+    return tier[place]!;
   }
 }
 
-const NOTHING: readonly MemberUpdate[] = [];
+/** Moves what fits from the front of a lane to `chosen`. @returns The room that is left. */
+function takeFrom(
+  { bytes, waiting }: Lane,
+  room: number,
+  recipient: string,
+  small: boolean,
+  chosen: Pending[],
+): number {
+  let left = room;
+  let seen = 0;
+  let kept = 0;
+  for (; seen < waiting.length && bytes <= left; seen += 1) {
+    const pending = waiting[seen]!;
+    if (needless(pending, recipient, small)) waiting[kept++] = pending;
+    else {
+      chosen.push(pending);
+      left -= bytes;
+    }
+  }
+  if (kept < seen) waiting.splice(kept, seen - kept);
+  return left;
+}
+
+function beginCycle(pending: Pending): void {
+  pending.source = null;
+  pending.sentTo = NOTHING;
+}
+
+const NOTHING: readonly never[] = [];
 
 /**
  * Whether `recipient` does not need the update, because it only says that the recipient is alive,
@@ -170,7 +200,7 @@ const NOTHING: readonly MemberUpdate[] = [];
  */
 function needless(pending: Pending, recipient: string, small: boolean): boolean {
   if (pending.update.name === recipient && pending.update.state === 'alive') return true;
-  return small && pending.sentTo.has(recipient);
+  return small && (pending.source === recipient || pending.sentTo.includes(recipient));
 }
 
 /** Whether no member needs the update any more in this cycle. */

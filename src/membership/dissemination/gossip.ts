@@ -82,11 +82,16 @@ export class Gossip {
    */
   #choose(taken: readonly MemberRecord[]): MemberRecord | null {
     const { table, queue, random } = this.#ctx;
-    const pool = table.active.filter(
-      (peer) =>
-        !taken.includes(peer) &&
-        (table.activeCount > COVERAGE_MAX || queue.awaits(peer.update.name)),
-    );
-    return pool.length === 0 ? null : pool[random.below(pool.length)]!;
+    const { active } = table;
+    if (table.activeCount <= COVERAGE_MAX) {
+      const pool = active.filter((peer) => !taken.includes(peer) && queue.awaits(peer.update.name));
+      return pool.length === 0 ? null : pool[random.below(pool.length)]!;
+    }
+    if (taken.length === active.length) return null;
+    // Steps over those that are taken, because a list of all others would be as long as the table.
+    let place = random.below(active.length - taken.length);
+    for (const other of taken.map((peer) => active.indexOf(peer)).sort((a, b) => a - b))
+      if (other <= place) place += 1;
+    return active[place]!;
   }
 }

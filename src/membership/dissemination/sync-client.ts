@@ -97,9 +97,16 @@ export class SyncClient {
 
   get nextDeadlineUs(): number {
     let next = this.#safetyNetUs;
+    if (this.#isIdle) return next;
     for (const pull of this.#pulls.values()) next = Math.min(next, pull.deadlineUs);
-    for (const peer of this.#mismatched) next = Math.min(next, this.#ripeUs(peer));
+    if (this.busy) return next; // differences are checked again when the running sync ends
+    const gossipUs = this.#gossipTimeUs;
+    for (const peer of this.#mismatched) next = Math.min(next, ripeUs(peer, gossipUs));
     return next;
+  }
+
+  get #isIdle(): boolean {
+    return this.#pulls.size + this.#mismatched.size === 0;
   }
 
   /** How long gossip may take to reach all members. */
@@ -203,7 +210,7 @@ export class SyncClient {
     const ours = this.#ctx.table.digest;
     if (digest === ours) {
       peer.mismatch = null;
-      this.#mismatched.delete(peer);
+      if (this.#mismatched.size > 0) this.#mismatched.delete(peer);
     } else if (
       peer.mismatch === null ||
       peer.mismatch.theirs !== digest ||
@@ -279,12 +286,7 @@ export class SyncClient {
 
   advance(): void {
     const { nowUs, config, table, random } = this.#ctx;
-    for (const pull of [...this.#pulls.values()]) {
-      if (nowUs < pull.deadlineUs) continue;
-      if (pull.tries >= TRIES) this.#end(pull, 'silent');
-      else this.#ask(pull);
-    }
-    for (const peer of [...this.#mismatched]) this.#check(peer);
+    if (!this.#isIdle) this.#advanceOpen();
     if (nowUs >= this.#safetyNetUs) {
       this.#safetyNetUs =
         nowUs +
@@ -299,11 +301,13 @@ export class SyncClient {
     }
   }
 
-  /** When to start a sync because of a difference. */
-  #ripeUs(peer: MemberRecord): number {
-    if (peer.mismatch === null) return Infinity;
-    if (this.busy) return Infinity; // checked again when the running sync ends
-    return Math.max(peer.mismatch.sinceUs + this.#gossipTimeUs, peer.syncNotBeforeUs);
+  #advanceOpen(): void {
+    for (const pull of [...this.#pulls.values()]) {
+      if (this.#ctx.nowUs < pull.deadlineUs) continue;
+      if (pull.tries >= TRIES) this.#end(pull, 'silent');
+      else this.#ask(pull);
+    }
+    for (const peer of [...this.#mismatched]) this.#check(peer);
   }
 
   #check(peer: MemberRecord): void {
@@ -313,7 +317,7 @@ export class SyncClient {
     if (mismatch === null || mismatch.ours !== table.digest || !isActive(state)) {
       peer.mismatch = null; // this node has changed, so the comparison is outdated
       this.#mismatched.delete(peer);
-    } else if (nowUs >= this.#ripeUs(peer)) {
+    } else if (!this.busy && nowUs >= ripeUs(peer, this.#gossipTimeUs)) {
       this.#mismatched.delete(peer);
       peer.mismatch = null;
       this.startWith(peer, peer.address, 'mismatch');
@@ -402,6 +406,10 @@ export class SyncClient {
     };
   }
 }
+
+/** When to start a sync because of a difference. */
+const ripeUs = ({ mismatch, syncNotBeforeUs }: MemberRecord, gossipUs: number): number =>
+  mismatch === null ? Infinity : Math.max(mismatch.sinceUs + gossipUs, syncNotBeforeUs);
 
 /**
  * The longest request for a later page has no room for the machine. The receiver knows it from the

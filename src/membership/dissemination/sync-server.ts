@@ -3,7 +3,7 @@ import { NAME_MAX } from '../../common/read-fields.ts';
 import type { Admission } from '../lifecycle/admission.ts';
 import type { MemberUpdate } from '../state/member-update.ts';
 import type { Context } from '../context.ts';
-import { BUCKET_BYTES, BUCKETS_MAX, bucketOf, differingBuckets, memberHash } from './digest.ts';
+import { BUCKET_BYTES, BUCKETS_MAX, differingBuckets, memberHash } from './digest.ts';
 import { type FirstVoters, clusterOf } from '../lifecycle/first-voters.ts';
 import { PAGES_PER_SECOND } from '../limits.ts';
 import { Kind } from '../wire/messages.ts';
@@ -121,16 +121,19 @@ export class SyncServer {
       listHeadBytes(16);
     let next = '';
     let last = '';
-    for (const name of table.sortedNames) {
-      if (name <= request.after || !differ[bucketOf(name, count)]) continue;
-      const update = table.get(name)!.current(nowUs);
-      const bytes = updateBytes(update);
+    const { sorted } = table;
+    for (let place = table.placeAfter(request.after); place < sorted.length; place += 1) {
+      const peer = sorted[place]!;
+      const { profile } = peer;
+      if (!differ[profile.share.bucket % count]) continue;
+      const update = peer.current(nowUs);
+      const bytes = update === profile.update ? profile.bytes : updateBytes(update);
       if (bytes > room) {
         next = last; // empty if not even one fits beside a tombstone; the next sync brings it
         break;
       }
       members.push(update);
-      last = name;
+      last = update.name;
       room -= bytes;
     }
     this.#ctx.count('sync.page-sent');

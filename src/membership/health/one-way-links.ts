@@ -22,8 +22,8 @@ export function checkLink(ctx: Context, peer: MemberRecord, isRelayed: boolean):
   if (peer.relayedOnly < (losses.reason === null ? PROBES : PROBES_WITH_LOSS) || oneWay.has(name))
     return;
   oneWay.add(name);
-  if (nowUs - peer.oneWayWarnedUs < WARNING_PERIOD_US) return;
-  peer.oneWayWarnedUs = nowUs;
+  if (nowUs - peer.incidents.oneWayWarnedUs < WARNING_PERIOD_US) return;
+  peer.incidents.oneWayWarnedUs = nowUs;
   const isHeard =
     nowUs - peer.lastHeardUs <= PROBES * config.probePeriodUs * Math.max(1, table.activeCount);
   peer.record(nowUs, 'answers other members, but not this node');

@@ -38,6 +38,7 @@ export class IncarnationLimit {
   }
 
   #filter(updates: readonly MemberUpdate[], isTrusted: boolean): readonly MemberUpdate[] {
+    if (updates.length === 0) return updates;
     if (isTrusted) for (const { incarnation } of updates) this.#limit.raise(incarnation);
     const kept = this.#limit.filter(updates, ({ incarnation }) => incarnation);
     if (kept !== updates) this.#ctx.count('incarnation-too-high', updates.length - kept.length);

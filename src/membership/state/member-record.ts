@@ -1,14 +1,10 @@
 import type { Address } from '../../common/address.ts';
-import { hash32 } from '../../common/hash.ts';
 import type { Member } from '../../common/member.ts';
-import { versionText } from '../../common/version.ts';
-import { memberHash } from '../dissemination/digest.ts';
+import { type MemberProfile, profileOf } from './member-profile.ts';
 import type { MemberUpdate } from './member-update.ts';
 import { NOTES_MAX } from '../limits.ts';
 import { RoundTripTimes } from '../detection/round-trip-times.ts';
 import type { Suspicion } from '../detection/suspicion.ts';
-
-const RING = 0x52_49_4e_47;
 
 /** One line of a member's history, for `explain`. */
 export interface Note {
@@ -16,38 +12,13 @@ export interface Note {
   readonly text: string;
 }
 
-/**
- * What this node knows about one member: the latest update, and its own observations. The
- * observations decide timeouts and feed `explain`. They are never sent.
- */
-export class MemberRecord {
-  #update: MemberUpdate;
-  #address: Address;
-  #member: Member;
-  /** This member's part of the digest. */
-  hash: number;
-  /**
-   * When its present state began. This is computed from an update's age, so it may be before this
-   * node's own start.
-   */
-  sinceUs: number;
-  suspicion: Suspicion | null = null;
+/** What has gone wrong with a member. Most members have none of this, and need no memory for it. */
+export class Incidents {
   /**
    * Boot and incarnation of the last suspicion that this node checked. It checks one per
    * incarnation.
    */
   confirmed = '';
-
-  /** Its local health, as it last reported. */
-  health = 0;
-  lastHeardUs = -Infinity;
-  lastAckUs = -Infinity;
-  trips = new RoundTripTimes();
-  /** It has not answered the last probe within the direct timeout. */
-  wasLate = false;
-  /** The last probe had no result, so the member was probed again out of turn. */
-  askedAgain = false;
-  acked = 0;
   unanswered = 0;
   /** Acks that came only through a relay. */
   acksRelayed = 0;
@@ -61,6 +32,42 @@ export class MemberRecord {
    */
   failedByRefusal = false;
   ignoresRefusals = false;
+  /** When it was last found at another address than before. */
+  movedUs = -Infinity;
+  /** The advertised address for which there was a warning that it does not answer. */
+  warnedOf: Address | null = null;
+  /** Time of the last warning about its link. */
+  oneWayWarnedUs = -Infinity;
+  /** When this node last sent it an update about itself (member.I5). */
+  notifiedUs = -Infinity;
+  readonly notes: Note[] = [];
+}
+
+/**
+ * What this node knows about one member: the latest update, and its own observations. The
+ * observations decide timeouts and feed `explain`. They are never sent.
+ */
+export class MemberRecord {
+  #profile: MemberProfile;
+  #member: Member;
+  #trips: RoundTripTimes | null = null;
+  #incidents: Incidents | null = null;
+  /**
+   * When its present state began. This is computed from an update's age, so it may be before this
+   * node's own start.
+   */
+  sinceUs: number;
+  suspicion: Suspicion | null = null;
+
+  /** Its local health, as it last reported. */
+  health = 0;
+  lastHeardUs = -Infinity;
+  lastAckUs = -Infinity;
+  /** It has not answered the last probe within the direct timeout. */
+  wasLate = false;
+  /** The last probe had no result, so the member was probed again out of turn. */
+  askedAgain = false;
+  acked = 0;
   /** Probes in a row that were answered only through a relay. */
   relayedOnly = 0;
   /**
@@ -70,41 +77,42 @@ export class MemberRecord {
   source: Address | null = null;
   /** Probes in a row that it answered only at another address. */
   answeredElsewhere = 0;
-  /** When it was last found at another address than before. */
-  movedUs = -Infinity;
-  /** The advertised address for which there was a warning that it does not answer. */
-  warnedOf: Address | null = null;
   /**
    * The address at which it reaches this node. Null: the advertised one. Undefined: it has not
    * answered yet.
    */
   reachesUsAt: Address | null | undefined = undefined;
-  /** Time of the last warning about its link. */
-  oneWayWarnedUs = -Infinity;
-  /** When this node last sent it an update about itself (member.I5). */
-  notifiedUs = -Infinity;
   /** Its digest and this node's, if they differ, and since when neither has changed. */
   mismatch: { readonly theirs: number; readonly ours: number; readonly sinceUs: number } | null =
     null;
   /** When the next sync with it may begin, and how many in a row brought nothing new. */
   syncNotBeforeUs = -Infinity;
   fruitlessSyncs = 0;
-  readonly notes: Note[] = [];
-
-  /** Its position on the ring, where each member probes the next (member.D6). */
-  readonly place: number;
 
   constructor(update: MemberUpdate, nowUs: number) {
-    this.place = hash32(update.name, RING);
-    this.#update = update;
-    this.#address = update.address;
-    this.#member = memberOf(update, update.address);
-    this.hash = memberHash(update);
+    this.#profile = profileOf(update);
+    this.#member = this.#profile.member;
     this.sinceUs = nowUs - update.ageMs * 1000;
   }
 
+  get profile(): MemberProfile {
+    return this.#profile;
+  }
+
   get update(): MemberUpdate {
-    return this.#update;
+    return this.#profile.update;
+  }
+
+  get place(): number {
+    return this.#profile.place;
+  }
+
+  get trips(): RoundTripTimes {
+    return (this.#trips ??= new RoundTripTimes());
+  }
+
+  get incidents(): Incidents {
+    return (this.#incidents ??= new Incidents());
   }
 
   /**
@@ -112,12 +120,11 @@ export class MemberRecord {
    * (member.R1).
    */
   get address(): Address {
-    return this.#address;
+    return this.#member.address;
   }
 
   reachAt(address: Address): void {
-    this.#address = address;
-    this.#member = memberOf(this.#update, address);
+    this.#member = reachedAt(this.#profile.member, address);
     this.answeredElsewhere = 0;
   }
 
@@ -131,15 +138,13 @@ export class MemberRecord {
    * dropped.
    */
   become(update: MemberUpdate, nowUs: number): void {
-    const before = this.#update;
-    this.#update = update;
+    const before = this.update;
+    this.#profile = profileOf(update);
     const hasMoved = before.boot !== update.boot || before.address !== update.address;
-    this.#member = memberOf(update, this.#address);
+    this.#member = reachedAt(this.#profile.member, this.address);
     if (hasMoved) this.reachAt(update.address);
     // No ack has come from this address yet, so a refusal proves nothing (member.D5).
     if (hasMoved) this.lastAckUs = -Infinity;
-    if (before.boot !== update.boot || before.incarnation !== update.incarnation)
-      this.hash = memberHash(update);
     if (before.state !== update.state) this.sinceUs = nowUs - update.ageMs * 1000;
     else if (update.ageMs > 0) this.sinceUs = Math.min(this.sinceUs, nowUs - update.ageMs * 1000);
     if (before.boot === update.boot) return;
@@ -147,26 +152,28 @@ export class MemberRecord {
     this.lastHeardUs = -Infinity;
     this.source = null;
     this.reachesUsAt = undefined;
-    this.trips = new RoundTripTimes();
+    this.#trips = null;
     this.wasLate = false;
-    this.ignoresRefusals = false;
     this.relayedOnly = 0;
-    this.oneWayWarnedUs = -Infinity;
     this.mismatch = null;
     this.syncNotBeforeUs = -Infinity;
     this.fruitlessSyncs = 0;
+    if (this.#incidents === null) return;
+    this.#incidents.ignoresRefusals = false;
+    this.#incidents.oneWayWarnedUs = -Infinity;
   }
 
   /** The update as it is sent now. If the member has failed or left, the age is up to date. */
   current(nowUs: number): MemberUpdate {
-    const { state } = this.#update;
-    if (state === 'alive' || state === 'suspect') return this.#update;
-    return { ...this.#update, ageMs: ageMs(this.sinceUs, nowUs) };
+    const { state } = this.update;
+    if (state === 'alive' || state === 'suspect') return this.update;
+    return { ...this.update, ageMs: ageMs(this.sinceUs, nowUs) };
   }
 
   record(nowUs: number, text: string): void {
-    this.notes.push({ atUs: nowUs, text });
-    if (this.notes.length > NOTES_MAX) this.notes.shift();
+    const { notes } = this.incidents;
+    notes.push({ atUs: nowUs, text });
+    if (notes.length > NOTES_MAX) notes.shift();
   }
 }
 
@@ -174,9 +181,5 @@ export class MemberRecord {
 export const ageMs = (sinceUs: number, nowUs: number): number =>
   Math.min(0xffff_ffff, Math.max(0, Math.floor((nowUs - sinceUs) / 1000)));
 
-function memberOf(update: MemberUpdate, address: Address): Member {
-  const { name, boot, incarnation, state, tags, machine } = update;
-  const version = versionText(update.version);
-  const member = { name, boot, incarnation, address, state, tags, version };
-  return Object.freeze(machine === undefined ? member : { ...member, machine });
-}
+const reachedAt = (member: Member, address: Address): Member =>
+  member.address === address ? member : Object.freeze({ ...member, address });

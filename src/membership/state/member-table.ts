@@ -2,7 +2,7 @@ import type { Address } from '../../common/address.ts';
 import type { Member } from '../../common/member.ts';
 import { isActive } from './member-update.ts';
 import type { MemberUpdate } from './member-update.ts';
-import { addHash, bucketDigests, subtractHash } from '../dissemination/digest.ts';
+import { BucketDigests, addHash, subtractHash } from '../dissemination/digest.ts';
 import { MemberRecord } from './member-record.ts';
 
 /** Says that a member failed or left that this node never knew. It only keeps out older updates. */
@@ -20,14 +20,12 @@ export class MemberTable {
   readonly #view = new Map<string, Member>();
   readonly #self: string;
   readonly #own: MemberRecord;
-  /**
-   * Other members that are alive or suspect. `#activeList` has the same ones as an array, made when
-   * needed.
-   */
-  readonly #active = new Set<MemberRecord>();
-  #activeList: readonly MemberRecord[] | null = null;
-  #sorted: readonly string[] | null = null;
-  #buckets: { readonly count: number; readonly bytes: Uint8Array } | null = null;
+  #active: MemberRecord[] = [];
+  /** Made when it is first needed. */
+  #sorted: MemberRecord[] | null = null;
+  /** Undefined: it must be found anew. */
+  #successor: MemberRecord | null | undefined = undefined;
+  readonly #buckets = new BucketDigests();
   readonly suspects = new Set<MemberRecord>();
   /** In the order in which this node learned of the failures. */
   readonly failed = new Set<MemberRecord>();
@@ -61,15 +59,14 @@ export class MemberTable {
     return this.#peers.values();
   }
 
-  /** Other members that are alive or suspect. */
+  /** Other members that are alive or suspect. The array grows when one is added. */
   get active(): readonly MemberRecord[] {
-    this.#activeList ??= [...this.#active];
-    return this.#activeList;
+    return this.#active;
   }
 
   /** Members that run, including this node. */
   get activeCount(): number {
-    return this.#active.size + 1;
+    return this.#active.length + 1;
   }
 
   /** Other members that are alive and not suspect. Only they are asked for help. */
@@ -79,36 +76,63 @@ export class MemberTable {
       : this.active.filter((peer) => peer.update.state === 'alive');
   }
 
-  /** All names in order. */
-  get sortedNames(): readonly string[] {
-    this.#sorted ??= [...this.#peers.keys()].sort();
+  /** All members, sorted by name. */
+  get sorted(): readonly MemberRecord[] {
+    this.#sorted ??= [...this.#peers.values()].sort((a, b) =>
+      a.update.name < b.update.name ? -1 : 1,
+    );
     return this.#sorted;
+  }
+
+  /** The place in `sorted` of the first member whose name comes after `name`. */
+  placeAfter(name: string): number {
+    const { sorted } = this;
+    let low = 0;
+    let high = sorted.length;
+    while (low < high) {
+      const middle = (low + high) >> 1;
+      if (sorted[middle]!.update.name <= name) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+
+  /** The next running member after this node on the ring, which is sorted by hashes of names. */
+  get successor(): MemberRecord | null {
+    if (this.#successor !== undefined) return this.#successor;
+    let successor: MemberRecord | null = null;
+    for (const peer of this.#active) successor = this.#nearer(peer, successor);
+    this.#successor = successor;
+    return successor;
+  }
+
+  #nearer(peer: MemberRecord, other: MemberRecord | null): MemberRecord {
+    if (other === null) return peer;
+    const isAhead = isBefore(this.#own, peer);
+    if (isAhead !== isBefore(this.#own, other)) return isAhead ? peer : other;
+    return isBefore(peer, other) ? peer : other;
   }
 
   /** Digests of the active members, including this node, by bucket. */
   bucketDigests(count: number): Uint8Array {
-    if (this.#buckets?.count !== count)
-      this.#buckets = { count, bytes: bucketDigests(this.#activeUpdates(), count) };
-    return this.#buckets.bytes;
-  }
-
-  *#activeUpdates(): Generator<MemberUpdate> {
-    for (const peer of this.#peers.values()) if (isActive(peer.update.state)) yield peer.update;
+    return this.#buckets.encode(count);
   }
 
   /** Takes over an update about a new or known name. */
   put(update: MemberUpdate, nowUs: number): MemberRecord {
     let peer = this.#peers.get(update.name);
+    const wasActive = peer !== undefined && isActive(peer.update.state);
     if (peer === undefined) {
       peer = new MemberRecord(update, nowUs);
-      this.#peers.set(update.name, peer);
-      this.#sorted = null;
+      this.#sorted?.splice(this.placeAfter(update.name), 0, peer);
+      this.#peers.set(peer.update.name, peer);
     } else {
       this.#uncount(peer);
       peer.become(update, nowUs);
     }
     this.#count(peer);
-    this.#view.set(update.name, peer.member);
+    if (isActive(update.state) !== wasActive) this.#setActive(peer, !wasActive);
+    this.#view.set(peer.update.name, peer.member);
     return peer;
   }
 
@@ -120,34 +144,46 @@ export class MemberTable {
 
   remove(peer: MemberRecord): void {
     this.#uncount(peer);
-    if (this.#active.delete(peer)) this.#activeList = null;
+    if (isActive(peer.update.state)) this.#setActive(peer, false);
     this.#peers.delete(peer.update.name);
     this.#sorted = null;
     this.#view.delete(peer.update.name);
   }
 
+  #setActive(peer: MemberRecord, isRunning: boolean): void {
+    if (peer.update.name === this.#self) return;
+    if (isRunning) {
+      this.#active.push(peer);
+      if (this.#successor !== undefined) this.#successor = this.#nearer(peer, this.#successor);
+    } else {
+      this.#active = this.#active.filter((other) => other !== peer);
+      if (this.#successor === peer) this.#successor = undefined;
+    }
+  }
+
   #count(peer: MemberRecord): void {
     const { state, name } = peer.update;
-    this.#buckets = null;
-    if (isActive(state)) this.digest = addHash(this.digest, peer.hash);
-    if (name === this.#self) return;
-    if (isActive(state) && !this.#active.has(peer)) {
-      this.#active.add(peer);
-      this.#activeList = null;
+    if (isActive(state)) {
+      this.digest = addHash(this.digest, peer.profile.hash);
+      this.#buckets.count(peer.profile.share, 1);
     }
-    if (!isActive(state) && this.#active.delete(peer)) this.#activeList = null;
+    if (name === this.#self) return;
     if (state === 'suspect') this.suspects.add(peer);
     if (state === 'failed') this.failed.add(peer);
     if (state === 'left') this.left.add(peer);
   }
 
-  /** Undoes `#count`, but leaves the member in `#active`, where most changes keep it. */
   #uncount(peer: MemberRecord): void {
     const { state } = peer.update;
-    this.#buckets = null;
-    if (isActive(state)) this.digest = subtractHash(this.digest, peer.hash);
+    if (isActive(state)) {
+      this.digest = subtractHash(this.digest, peer.profile.hash);
+      this.#buckets.count(peer.profile.share, -1);
+    }
     if (state === 'suspect') this.suspects.delete(peer);
     if (state === 'failed') this.failed.delete(peer);
     if (state === 'left') this.left.delete(peer);
   }
 }
+
+const isBefore = (a: MemberRecord, b: MemberRecord): boolean =>
+  a.place < b.place || (a.place === b.place && a.update.name < b.update.name);

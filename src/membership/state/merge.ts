@@ -51,6 +51,7 @@ export class Merge {
 
   get nextDeadlineUs(): number {
     let next = this.#reapUs;
+    if (this.#ctx.table.suspects.size === 0) return next;
     for (const peer of this.#ctx.table.suspects) next = Math.min(next, peer.suspicion!.deadlineUs);
     return next;
   }
@@ -58,6 +59,9 @@ export class Merge {
   /** @returns Whether the update said something new. */
   receive(update: MemberUpdate, source: Source): boolean {
     const { table, nowUs, config } = this.#ctx;
+    const peer = table.get(update.name);
+    if (peer !== table.self && peer !== undefined && isKnownAlive(peer.update, update))
+      return false; // the usual case: gossip repeats each update many times
     if (update.name === this.#ctx.name) {
       this.#listener.onOwnName(update, source);
       return false;
@@ -65,7 +69,6 @@ export class Merge {
     // Members are remembered for a fixed time from when they failed. If the time began when a node
     // hears of the failure, members would remind each other of it for ever (merge.M4).
     if (!isActive(update.state) && update.ageMs * 1000 >= config.retentionUs) return false;
-    const peer = table.get(update.name);
     if (peer === undefined) return this.#receiveUnknown(update, source);
     if (update.boot === peer.update.boot && update.version !== peer.update.version) {
       // An instance keeps its version and its machine, but a node of 0.2 passes on neither.
@@ -122,7 +125,7 @@ export class Merge {
   refused(peer: MemberRecord, by: readonly string[]): void {
     if (!isActive(peer.update.state)) return;
     this.#ctx.count('failed.refused');
-    peer.failedByRefusal = true;
+    peer.incidents.failedByRefusal = true;
     const why = `nothing listens at ${peer.address} any more (its host told ${listed(by)})`;
     this.#become(
       peer,
@@ -134,6 +137,12 @@ export class Merge {
 
   /** Ends the suspicions that are due, and forgets members that failed or left long ago. */
   advance(): void {
+    const { table, nowUs } = this.#ctx;
+    if (table.suspects.size > 0) this.#endSuspicions();
+    if (nowUs >= this.#reapUs) this.#reap();
+  }
+
+  #endSuspicions(): void {
     const { table, nowUs } = this.#ctx;
     for (const peer of [...table.suspects]) {
       const suspicion = peer.suspicion!;
@@ -147,7 +156,6 @@ export class Merge {
         why,
       );
     }
-    if (nowUs >= this.#reapUs) this.#reap();
   }
 
   /**
@@ -209,7 +217,7 @@ export class Merge {
       after: peer.member,
       reason: wordsFor(update, source),
     });
-    if (!source.allKnow) this.#ctx.spread(update, source.from);
+    if (!source.allKnow) this.#ctx.spread(peer.update, source.from);
     this.#listener.onActive(peer);
     if (update.state === 'suspect') this.#listener.onSuspected(peer);
     return true;
@@ -286,17 +294,17 @@ export class Merge {
     table.put(update, nowUs);
     peer.suspicion = null;
     if (before.state === 'suspect' && update.state === 'alive' && before.boot === update.boot)
-      peer.refutations += 1;
+      peer.incidents.refutations += 1;
     if (update.state === 'suspect') this.#beginSuspicion(peer);
     if (!isActive(update.state)) this.#reapAt(peer.sinceUs);
     peer.record(nowUs, `${update.state}: ${why}`);
     this.#ctx.host.notify({ type: 'member', before, after: peer.member, reason: why });
     if (!source.allKnow) this.#ctx.spread(update, source.from);
-    if (peer.failedByRefusal && isActive(update.state)) {
-      peer.failedByRefusal = false;
+    if (peer.incidents.failedByRefusal && isActive(update.state)) {
+      peer.incidents.failedByRefusal = false;
       // The member runs, so a firewall refused and not its host. Ignore refusals about this
       // instance from now on.
-      peer.ignoresRefusals = before.boot === update.boot;
+      peer.incidents.ignoresRefusals = before.boot === update.boot;
     }
     if (isActive(update.state) && !isActive(before.state)) this.#listener.onActive(peer);
     if (wasFailed && isActive(update.state)) this.#listener.onReturned(peer);
@@ -343,6 +351,13 @@ export class Merge {
 }
 
 const OURSELVES: Source = { channel: 'gossip', from: null, address: null, allKnow: false };
+
+const isKnownAlive = (held: MemberUpdate, heard: MemberUpdate): boolean =>
+  held.state === 'alive' &&
+  heard.state === 'alive' &&
+  heard.incarnation === held.incarnation &&
+  heard.boot === held.boot &&
+  heard.version === held.version;
 
 function assertSuspicion(suspicion: Suspicion | null): asserts suspicion is Suspicion {
   if (suspicion === null) throw new Error('BUG: a suspect without a suspicion');

@@ -67,9 +67,9 @@ const tags: WireType<Tags> = {
 
 /** Encoded size of tags; at most `TAGS_MAX_BYTES`. */
 export function tagsBytes(value: Tags): number {
-  const entries = Object.entries(value);
-  let bytes = listHeadBytes(entries.length * 2);
-  for (const [key, text] of entries) bytes += stringBytes(key) + stringBytes(text);
+  const keys = Object.keys(value);
+  let bytes = listHeadBytes(keys.length * 2);
+  for (const key of keys) bytes += stringBytes(key) + stringBytes(value[key]!);
   return bytes;
 }
 
