@@ -131,9 +131,12 @@ export class Machines {
       for (;;) {
         // Lets the test's own code run: promises, and events from outside.
         await new Promise((resolve) => setImmediate(resolve));
+        const waiting = this.#waiters.size;
         for (const waiter of this.#waiters)
           if (waiter.check(waiter.untilUs <= this.#nowUs)) this.#waiters.delete(waiter);
         if (this.#waiters.size === 0) return;
+        // The caller whose wait has ended goes on at this moment, not at the next event.
+        if (this.#waiters.size < waiting) continue;
         const untilUs = Math.min(...[...this.#waiters].map((waiter) => waiter.untilUs));
         const nextUs = Math.min(this.#nextUs, untilUs);
         await this.#moveTimers(nextUs);
