@@ -155,9 +155,20 @@ export class Election {
   // ── input ──
 
   onView({ members }: MembershipView): void {
-    this.#sessions.onView(this.#post.members, members);
+    this.#sessions.onView(members);
     this.#post.setMembers(members);
     this.#wake();
+  }
+
+  /** Makes a resting node find out now which voters it reaches (session.S10). */
+  pollVoters(now: Now): void {
+    this.#sessions.poll(Infinity, now);
+    if (this.#sessions.isPolling(now)) this.#wake();
+  }
+
+  /** Whether a resting node waits for the answer to a poll. */
+  isPolling(now: Now): boolean {
+    return this.#sessions.isPolling(now);
   }
 
   /** Call this when a member has come, or is back. It may know an older list of voters. */
@@ -194,6 +205,7 @@ export class Election {
     do {
       states += this.#readOwnMail(now);
       this.#lists.checkSettled();
+      this.#sessions.setNeeded(this.#needsSessions, now);
       if (this.quorum.check(now)) candidacies.setQuorum(this.quorum.isHeld && !this.#isRetired);
       if (this.quorum.isHeld) this.#durable.markUsed();
       candidacies.judge(now);
@@ -410,6 +422,12 @@ export class Election {
     this.change.begin(change);
   }
 
+  /** Sends the list of voters to all running members. Resting ones would learn it late. */
+  announceVoters(): void {
+    for (const { name, address, state } of this.#post.members.values())
+      if (state === 'alive' && name !== this.#self.name) this.#post.sendVoters(address);
+  }
+
   /**
    * For disasters: replaces voters that are believed to be gone for good (config.F1).
    *
@@ -452,6 +470,12 @@ export class Election {
   }
 
   // ── inside ──
+
+  /** A voter needs its sessions to repair records, and an unsettled list needs answers to count. */
+  get #needsSessions(): boolean {
+    const isVoter = this.configuration.voters.includes(this.#self.name);
+    return isVoter || !this.#candidacies.areIdle || !this.quorum.isHeld || !this.isSettled;
+  }
 
   #report(change: LeadershipChange): void {
     if (change.name === VOTERS) this.#lists.onLeadership(change);

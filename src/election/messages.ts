@@ -197,6 +197,7 @@ const troubles = field(
   optional(u32, 0),
   'bits for what hinders the voter: 1 its disk, 2 it can record no term, 4 it copies records',
 );
+const wallMs = field(optional(u48, 0), "the voter's wall clock, as Unix time; 0: not given");
 const changes = field(optional(u48, 0), 'how many records this process of the voter has stored');
 
 const voterList = new MessageTable(
@@ -241,6 +242,9 @@ const tables = {
     id: field(u48, 'id of the session, which begins with the first packet that has it'),
     generation,
     abilities,
+    troubles,
+    wallMs,
+    clockMs: field(optional(u32, 0), "the voter's monotonic clock; 0: not given"),
   }),
   packet: new MessageTable('carries the states of a node to a voter, in a session', {
     ...session,
@@ -259,7 +263,7 @@ const tables = {
       statesOf(nested(voterState, 'voter state')),
       'the states of names that have changed',
     ),
-    wallMs: field(optional(u48, 0), "the voter's wall clock, as Unix time; 0: not given"),
+    wallMs,
     changes,
     troubles,
   }),

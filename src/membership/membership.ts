@@ -69,6 +69,12 @@ export class Membership {
     return this.#ctx.table.self.member;
   }
 
+  /** Whether this node suspects a member because of a probe of its own. */
+  suspects(name: string): boolean {
+    const update = this.#ctx.table.get(name)?.update;
+    return update?.state === 'suspect' && update.suspectedBy.includes(this.#ctx.name);
+  }
+
   /** Call this when the election has learned who votes: this node now belongs to that cluster. */
   keepFounding(): void {
     this.#parts.firstVoters.keep();

@@ -163,6 +163,7 @@ export class Dispatch {
   #onMember(change: MemberChange, { membership, election, partition }: Cores): void {
     const now = this.#runtime.now();
     election.onView({ members: this.#viewOf(membership.members) });
+    if (mayChangeQuorum(change, election, membership)) election.pollVoters(now);
     partition.onMember(change.before, change.after, now);
     const event = this.#events.emitMember(change);
     if (event === null || change.after.name === this.#settings.name) return;
@@ -305,4 +306,14 @@ export class Dispatch {
     this.#tags.voters = tags;
     membership.setTags(this.#tags.all, this.#runtime.elapsedUs());
   }
+}
+
+/** A voter has failed or is back, or this node's own probes go unanswered (session.S10). */
+function mayChangeQuorum(
+  { before, after }: MemberChange,
+  election: Election,
+  membership: Cores['membership'],
+): boolean {
+  if (before?.state === after.state && before.boot === after.boot) return false;
+  return election.configuration.voters.includes(after.name) || membership.suspects(after.name);
 }

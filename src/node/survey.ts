@@ -65,6 +65,8 @@ export class Surveyor {
     await this.#untilVotersAreHeard();
     const driver = this.#driver;
     const { election, runtime } = driver;
+    // A node without elections of its own may have heard the voters seconds ago.
+    driver.run((now) => election.pollVoters(now));
     const elections = new Map<string, Surveyed>();
     const cursors = new Map<string, Cursor>();
     for (const voter of election.quorum.reachable(runtime.now()).reachable)
@@ -78,6 +80,7 @@ export class Surveyor {
       [...cursors].map(([voter, cursor]) => this.#list(voter, cursor, prefix, isOver)),
     );
     election.onSurveyed = null;
+    await untilStep(driver, () => !election.isPolling(runtime.now()));
     if (!isComplete()) this.#addOwn(elections);
     const reason = election.quorum.obstacle(runtime.now()) ?? 'electing';
     const hasNoVoters = election.configuration.voters.length === 0;

@@ -87,6 +87,7 @@ export class VoterAdmin {
         stops.push(() => signal?.removeEventListener('abort', onAbort));
         check();
       });
+      driver.run(() => driver.election.announceVoters());
       return { before, after };
     } finally {
       for (const stop of stops) stop();
@@ -116,6 +117,7 @@ export class VoterAdmin {
     const before = votersEvent(driver.election.configuration, true);
     if (!driver.run((now) => driver.election.forceVoters([...voters].sort(), now)))
       throw new BellwetherError('ERR_NO_STATE_DIR', 'the state directory could not be written');
+    driver.run(() => driver.election.announceVoters());
     return { before, after: votersEvent(driver.election.configuration, false) };
   }
 

@@ -65,6 +65,11 @@ export class Candidacies {
     return this.#candidacies.keys();
   }
 
+  /** Whether this node wants, leads and watches nothing. */
+  get areIdle(): boolean {
+    return this.#candidacies.size === this.#idle.size;
+  }
+
   of(name: string): Candidacy | null {
     return this.#candidacies.get(name) ?? null;
   }

@@ -22,6 +22,9 @@ const HEAD_BYTES = 136;
 const FLIGHTS_MAX = 64;
 const NONE: readonly never[] = [];
 
+/** The monotonic clock as datagrams carry it. */
+export const clockMsOf = ({ elapsedUs }: Now): number => Math.floor(elapsedUs / 1_000) >>> 0;
+
 interface Flight {
   readonly number: number;
   readonly sentAt: Now;
@@ -49,8 +52,6 @@ interface Options<State> {
   readonly stateOf: (name: string, now: Now) => State;
   readonly sizeOf: (state: State) => number;
   readonly send: (part: Numbered & { readonly states: readonly State[] }, now: Now) => void;
-  /** Called when the link stops being idle. */
-  readonly onWork?: () => void;
 }
 
 /**
@@ -105,7 +106,7 @@ export class Link<State> {
   /** Marks `name` as changed, so that the other end gets its present state. */
   mark(name: string, urgency: Urgency): void {
     this.#hasStates = true;
-    this.#wake();
+    this.#isIdle = false;
     this.#carrier.delete(name);
     for (let place = 0; place < this.#queues.length; place += 1) {
       const queue = this.#queues[place]!;
@@ -118,13 +119,13 @@ export class Link<State> {
 
   /** Makes the next `flush` answer the other end. */
   oweAnswer(): void {
-    this.#wake();
+    this.#isIdle = false;
     this.#answerUs = -Infinity;
   }
 
   /** Answers the other end with the next states, or after a few milliseconds (link.K12). */
   oweAnswerSoon(now: Now): void {
-    this.#wake();
+    this.#isIdle = false;
     this.#unanswered += 1;
     if (this.#unanswered >= DELAYED_MAX) return this.oweAnswer();
     const { renewUs, piggybackUs = DELAY_US } = this.#options;
@@ -195,17 +196,11 @@ export class Link<State> {
         number: this.#number,
         received: this.#received,
         before: this.#before >>> 0,
-        clockMs: Math.floor(now.elapsedUs / 1_000) >>> 0,
+        clockMs: clockMsOf(now),
         states,
       },
       now,
     );
-  }
-
-  #wake(): void {
-    if (!this.#isIdle) return;
-    this.#isIdle = false;
-    this.#options.onWork?.();
   }
 
   /**
@@ -296,7 +291,7 @@ export class Link<State> {
     if (!flight.hadNames) return;
     this.#progressUs = now.elapsedUs;
     this.#hasStates = true;
-    this.#wake();
+    this.#isIdle = false;
     const tripUs = now.elapsedUs - flight.sentAt.elapsedUs;
     if (flight.names.length === 0) {
       // It counted as lost too early: this path is slower than was thought.

@@ -53,9 +53,9 @@ export class Quorum {
 
   /** @returns Whether `isHeld` has changed. */
   check(now: Now): boolean {
-    const { voters, sessionWith, renewUs } = this.#options;
-    const heard = voters().map((voter) => sessionWith(voter)?.heardUs ?? -Infinity);
-    this.#endUs = Math.max(this.#graceUs, reachedBy(this.needed, heard) + 2 * renewUs);
+    const { voters, sessionWith } = this.#options;
+    const ends = voters().map((voter) => sessionWith(voter)?.reachableUntilUs ?? -Infinity);
+    this.#endUs = Math.max(this.#graceUs, reachedBy(this.needed, ends));
     const isHeld = now.elapsedUs < this.#endUs;
     const hasChanged = isHeld !== this.#isHeld;
     if (hasChanged) this.#sinceUs = now.elapsedUs;
@@ -75,10 +75,12 @@ export class Quorum {
     const sinceUs = now.elapsedUs - 2 * this.#options.renewUs;
     const [reachable, starting, missing]: [string[], string[], string[]] = [[], [], []];
     for (const voter of this.#options.voters()) {
-      const { heardUs = -Infinity, waitsUntilUs = -Infinity } =
+      const { reachableUntilUs = -Infinity, waitsUntilUs = -Infinity } =
         this.#options.sessionWith(voter) ?? {};
+      if (reachableUntilUs > now.elapsedUs) reachable.push(voter);
       // After its wait, a voter still asks others for what it may lack, so it counts as starting.
-      (heardUs > sinceUs ? reachable : waitsUntilUs > sinceUs ? starting : missing).push(voter);
+      else if (waitsUntilUs > sinceUs) starting.push(voter);
+      else missing.push(voter);
     }
     return { reachable, starting, missing };
   }

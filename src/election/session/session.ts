@@ -13,6 +13,7 @@ import {
   type VoterState,
 } from '../messages.ts';
 import { drawId } from './offers.ts';
+import { Rest } from './rest.ts';
 
 interface Options {
   readonly config: ElectionConfig;
@@ -26,6 +27,7 @@ interface Options {
  * gives it up before the voter can end it (session.S*).
  */
 export class Session {
+  readonly rest: Rest;
   readonly #options: Options;
   #link: Link<NodeState> | null = null;
   #id = 0;
@@ -36,6 +38,8 @@ export class Session {
   #offerUs = 0;
   #mustSend = false;
   #heardUs = -Infinity;
+  /** The last answer came soon enough for polls to work on this path. */
+  #isQuick = false;
   #untilUs = -Infinity;
   #supportsUntilUs = -Infinity;
   #keptUntilUs = -Infinity;
@@ -51,15 +55,16 @@ export class Session {
   constructor(options: Options) {
     this.#options = options;
     this.#nonce = drawId(options.random);
+    this.rest = new Rest(options.config.renewUs);
   }
 
   get isOpen(): boolean {
     return this.#link !== null;
   }
 
-  /** When the voter last answered a new packet, on the monotonic clock. */
-  get heardUs(): number {
-    return this.#heardUs;
+  /** Until when the voter counts as reachable, on the monotonic clock. No lease depends on it. */
+  get reachableUntilUs(): number {
+    return Math.max(this.#heardUs + 2 * this.#options.config.renewUs, this.rest.reachableUntilUs);
   }
 
   /** Until when this node relies on the session, on the leader's clock. */
@@ -124,8 +129,7 @@ export class Session {
 
   /** Says hello with the next `flush`, because the voter was just found or started again. */
   helloNow(): void {
-    this.#helloUs = -Infinity;
-    this.#offerUs = 0;
+    this.#resetHello();
     this.sendNow();
   }
 
@@ -142,6 +146,7 @@ export class Session {
   /** The voter has said that it does not serve yet. It gets the next hello when it does. */
   wait({ forMs, troubles }: Body<'wait'>, now: Now): void {
     if (this.#link !== null) return;
+    this.rest.reset();
     this.#troubles = troubles;
     this.#waitsUntilUs = now.elapsedUs + forMs * 1_000;
     if (forMs === 0) return;
@@ -151,14 +156,21 @@ export class Session {
   }
 
   /** @returns Whether a session begins with this offer. */
-  offered({ nonce, id, generation, boot, abilities }: Received<'offer'>, now: Now): boolean {
+  offered(offer: Received<'offer'>, now: Now): boolean {
+    const { nonce, id, generation, boot, abilities } = offer;
     if (this.#link !== null || nonce !== this.#nonce) return false;
     const { config, random, send, stateOf } = this.#options;
     this.#nonce = drawId(random); // used once, or a late offer could revive a session (session.S3)
+    this.#abilities = abilities;
+    if (this.rest.isOn) {
+      this.rest.answered(now);
+      this.#takeReport(offer, now);
+      this.#resetHello();
+      return false;
+    }
     this.#id = id;
     this.#generation = generation;
     this.#voterBoot = boot;
-    this.#abilities = abilities;
     this.#untilUs = now.leaderUs + reliedOnUs(config);
     this.#link = new Link<NodeState>({
       renewUs: config.renewUs,
@@ -183,14 +195,38 @@ export class Session {
       const keptUntilUs = sentAt.elapsedUs + reliedOnUs(this.#options.config);
       this.#keptUntilUs = Math.max(this.#keptUntilUs, keptUntilUs);
       this.#heardUs = now.elapsedUs;
-      this.#troubles = answer.troubles;
-      // Counted from now, so the result is never ahead of the voter's clock.
-      this.#wallAheadMs = answer.wallMs === 0 ? null : answer.wallMs - ms(now.elapsedUs);
+      this.#isQuick = now.elapsedUs - sentAt.elapsedUs < this.#options.config.renewUs / 2;
+      this.#takeReport(answer, now);
     }
     if (answer.states.length > 0) link.oweAnswerSoon(now);
     const news = link.take(answer.number, answer.states);
     for (const { grant } of news ?? []) this.#lastGrant = Math.max(this.#lastGrant, grant);
     return news;
+  }
+
+  #takeReport({ troubles, wallMs }: Body<'offer' | 'answer'>, now: Now): void {
+    this.#troubles = troubles;
+    // Counted from now, so the result is never ahead of the voter's clock.
+    this.#wallAheadMs = wallMs === 0 ? null : wallMs - ms(now.elapsedUs);
+  }
+
+  /**
+   * Gives the session up and polls the voter instead, if it has just answered (session.S9).
+   *
+   * @param phase See `Rest`.
+   * @returns Whether the session has ended.
+   */
+  beginRest(phase: number, now: Now): boolean {
+    if (this.#link === null || !this.#isQuick || this.#heardUs !== now.elapsedUs) return false;
+    this.end();
+    this.#resetHello();
+    this.rest.begin(phase, now);
+    return true;
+  }
+
+  #resetHello(): void {
+    this.#helloUs = -Infinity;
+    this.#offerUs = 0;
   }
 
   /** Whether `id` is this session's. */
@@ -219,27 +255,36 @@ export class Session {
     this.#keptUntilUs = -Infinity;
     this.#heardUs = -Infinity;
     this.#mustSend = true;
+    this.rest.reset();
   }
 
   /** Sends a hello, a keepalive or states, if they are due. @returns When to call again. */
   flush(now: Now): number {
     const { renewUs } = this.#options.config;
     const link = this.#link;
-    if (link === null) {
-      if (now.elapsedUs >= this.#helloUs + this.#offerUs) {
-        this.#helloUs = now.elapsedUs;
-        this.#offerUs = Math.min(Math.max(renewUs / 32, 2 * this.#offerUs), renewUs / 2);
-        const former = this.#options.config.shutdown?.boot ?? 0;
-        this.#options.send({ type: 'hello', nonce: this.#nonce, former, abilities: ABILITIES });
-      }
-      return this.#helloUs + this.#offerUs;
-    }
+    if (link === null) return this.#sayHello(now);
     const isPrompt = this.#heardUs === -Infinity || now.elapsedUs - this.#heardUs < 2 * renewUs;
     // The link remembers only some packets, and an answer to a forgotten one renews nothing.
     const mustSend = this.#mustSend && !link.last.areMany;
     link.flush(now, mustSend || now.elapsedUs >= this.#keepaliveUs(link), isPrompt);
     if (mustSend) this.#mustSend = false;
     return Math.min(this.#keepaliveUs(link), link.nextUs);
+  }
+
+  /** Asks for a session, or polls the voter. @returns When to call again. */
+  #sayHello(now: Now): number {
+    const { config, send } = this.#options;
+    const { renewUs, shutdown } = config;
+    const { rest } = this;
+    if (rest.isOn && !rest.isPolling(now)) return rest.pollUs;
+    if (rest.isOn && now.elapsedUs >= rest.reachableUntilUs) rest.end(now);
+    if (now.elapsedUs >= this.#helloUs + this.#offerUs) {
+      this.#helloUs = now.elapsedUs;
+      this.#offerUs = Math.min(Math.max(renewUs / 32, 2 * this.#offerUs), renewUs / 2);
+      const former = shutdown?.boot ?? 0;
+      send({ type: 'hello', nonce: this.#nonce, former, abilities: ABILITIES });
+    }
+    return this.#helloUs + this.#offerUs;
   }
 
   /**
@@ -263,6 +308,7 @@ export class Session {
       offerUs: this.#offerUs,
       mustSend: this.#mustSend,
       heardUs: this.#heardUs,
+      rest: this.rest,
       untilUs: this.#untilUs,
       supportsUntilUs: this.#supportsUntilUs,
       keptUntilUs: this.#keptUntilUs,

@@ -44,7 +44,11 @@ export class Sessions implements VoterSessions {
   readonly #sessions = new Map<string, Session>();
   readonly #rates: ClockRates;
   #voters: readonly string[] = [];
+  /** The process of each voter, according to the membership. */
+  readonly #boots = new Map<string, number | undefined>();
   #ended = 0;
+  /** Since when this node has needed no sessions, on the monotonic clock. */
+  #idleSinceUs = Infinity;
 
   constructor(options: Options) {
     this.#options = options;
@@ -150,6 +154,7 @@ export class Sessions implements VoterSessions {
     for (const [voter, session] of this.#sessions) {
       session.reconfigure();
       if (voters.includes(voter)) continue;
+      this.#boots.delete(voter);
       this.#sessions.delete(voter); // without a `bye`, so it keeps this node's names (config.L1)
       candidacies().forget(voter);
     }
@@ -167,9 +172,41 @@ export class Sessions implements VoterSessions {
   }
 
   /** Greets voters that were just found or started again. */
-  onView(before: ReadonlyMap<string, Member>, after: ReadonlyMap<string, Member>): void {
-    for (const [voter, session] of this.#sessions)
-      if (after.get(voter)?.boot !== before.get(voter)?.boot) session.helloNow();
+  onView(members: ReadonlyMap<string, Member>): void {
+    for (const [voter, session] of this.#sessions) {
+      const boot = members.get(voter)?.boot;
+      if (boot !== this.#boots.get(voter)) session.helloNow();
+      this.#boots.set(voter, boot);
+    }
+  }
+
+  /** Polls the voters that a resting node has not heard after `sinceUs` (session.S10). */
+  poll(sinceUs: number, now: Now): void {
+    for (const { rest } of this.#sessions.values()) rest.poll(sinceUs, now);
+  }
+
+  /** Whether this node rests, and waits for the answer to a poll. */
+  isPolling(now: Now): boolean {
+    return [...this.#sessions.values()].some(({ rest }) => rest.isPolling(now));
+  }
+
+  /** Call this in each step. After T without need, polls replace the sessions (session.S9). */
+  setNeeded(isNeeded: boolean, now: Now): void {
+    if (isNeeded) {
+      this.#idleSinceUs = Infinity;
+      for (const { rest } of this.#sessions.values()) if (rest.isOn) rest.end(now);
+      return;
+    }
+    const { candidacies, config } = this.#options;
+    this.#idleSinceUs = Math.min(this.#idleSinceUs, now.elapsedUs);
+    if (now.elapsedUs < this.#idleSinceUs + config.leaseUs) return;
+    for (const [place, voter] of this.#voters.entries()) {
+      const session = this.#sessions.get(voter)!;
+      if (session.beginRest(place / this.#voters.length, now)) candidacies().forget(voter);
+      // If one voter is silent, the others may be out of reach, too.
+      const { isOn, pollUs } = session.rest;
+      if (isOn && now.elapsedUs >= pollUs + config.renewUs / 8) this.poll(pollUs - 1, now);
+    }
   }
 
   /** Makes the next `flush` renew all sessions. */
@@ -207,6 +244,9 @@ export class Sessions implements VoterSessions {
     const { candidacies, generations } = this.#options;
     const session = this.#sessions.get(offer.from);
     if (session === undefined || offer.generation < generations.of(offer.from)) return;
+    const { from: name, boot, clockMs } = offer;
+    if (session.rest.isOn && clockMs > 0)
+      this.#rates.record({ name, boot }, clockMs, now.elapsedUs);
     const wasQueue = !this.#lacks(Ability.queue);
     if (!session.offered(offer, now)) return;
     for (const name of candidacies().names) session.mark(name, Urgency.bid);
@@ -278,11 +318,17 @@ export class Sessions implements VoterSessions {
 
   /** @internal See `Snapshot`. */
   snapshot() {
-    return { voters: this.#voters, quorum: this.quorum, sessions: this.#sessions };
+    return {
+      voters: this.#voters,
+      idleSinceUs: this.#idleSinceUs,
+      quorum: this.quorum,
+      sessions: this.#sessions,
+    };
   }
 
   /** @internal */
   restore(snapshot: Snapshot<Sessions>): void {
     this.#voters = snapshot.voters;
+    this.#idleSinceUs = snapshot.idleSinceUs;
   }
 }

@@ -13,7 +13,7 @@ import {
 import type { Hold, ShutdownState } from '../persistence.ts';
 import type { Post } from '../post.ts';
 import { VOTERS } from '../reconfiguration/configuration.ts';
-import { Link, Urgency } from '../session/link.ts';
+import { clockMsOf, Link, Urgency } from '../session/link.ts';
 import { keyOf, type Offer, Offers } from '../session/offers.ts';
 import { type ElectionConfig, NAMES_MAX } from '../settings.ts';
 import { Ballot, type Bidder, wantsToLead } from './ballot.ts';
@@ -62,6 +62,8 @@ export class Voter {
   readonly #offers: Offers;
   readonly #sessions = new Map<number, Session>();
   readonly #ofInstance = new Map<string, Session>();
+  /** The sessions that have something to send, or wait for an answer. Only they cost time. */
+  readonly #busy = new Set<Session>();
   readonly #ballots = new Map<string, Ballot>();
   /** Names that were given up lately, and how many checks they have left. */
   readonly #vacated = new Map<string, number>();
@@ -73,6 +75,10 @@ export class Voter {
   #proof = { term: 0, ticket: 0 };
   #isWaitingForDisk = false;
   #checkUs = -Infinity;
+  /** No session that is not busy needs a check before this time. */
+  #quietUs = -Infinity;
+  /** No session ends before this time. */
+  #expiresUs = -Infinity;
   #highest: number;
 
   constructor(options: Options) {
@@ -113,7 +119,7 @@ export class Voter {
     for (const { name, term, instance } of holds) {
       const offer = { instance, nonce: 0, id: -1 - this.#sessions.size, untilUs }; // not a real id
       const session = this.#ofInstance.get(keyOf(instance)) ?? this.#open(null, offer, now);
-      session.untilUs = untilUs;
+      this.#endAt(session, untilUs);
       session.heardUs = -Infinity; // not by this process
       this.#keep(name, session, term);
     }
@@ -151,7 +157,7 @@ export class Voter {
   // ── sessions ──
 
   hello(from: Address, hello: Received<'hello'>, now: Now): void {
-    const { config, generations, post } = this.#options;
+    const { config, generations, post, troubles } = this.#options;
     const instance = { name: hello.from, boot: hello.boot };
     const former = this.#ofInstance.get(keyOf({ name: hello.from, boot: hello.former }));
     if (former !== undefined && hello.former !== hello.boot) this.#end(former);
@@ -162,6 +168,9 @@ export class Voter {
       id,
       generation: generations.own,
       abilities: ABILITIES,
+      troubles: troubles(now),
+      wallMs: wallMsOf(now),
+      clockMs: clockMsOf(now),
     });
   }
 
@@ -173,6 +182,7 @@ export class Voter {
       session.heardUs = now.elapsedUs;
       session.address = from;
     }
+    this.#busy.add(session);
     // The confirmation of a record follows as soon as it is stored.
     const hasOnlyRecords = packet.states.length > 0 && packet.states.every(({ record }) => record);
     if (hasOnlyRecords) session.link.oweAnswerSoon(now);
@@ -188,34 +198,46 @@ export class Voter {
   bye({ id, drainMs }: Body<'bye'>, now: Now): void {
     const session = this.#sessions.get(id);
     if (session === undefined) return;
-    session.untilUs = Math.min(session.untilUs, now.elapsedUs + drainMs * 1_000);
-    if (session.untilUs <= now.elapsedUs) this.#end(session);
+    if (drainMs === 0) this.#end(session);
+    else this.#endAt(session, Math.min(session.untilUs, now.elapsedUs + drainMs * 1_000));
   }
 
   /** Ends the sessions whose time is over. Call this before anything else. */
   expire(now: Now): void {
-    for (const session of this.#sessions.values())
+    if (now.elapsedUs < this.#expiresUs) return;
+    this.#expiresUs = Infinity;
+    for (const session of this.#sessions.values()) {
       if (now.elapsedUs >= session.untilUs) this.#end(session);
+      else this.#expiresUs = Math.min(this.#expiresUs, session.untilUs);
+    }
   }
 
   /** Sends what is owed. @returns When to call again. */
   flush(now: Now): number {
     if (this.#sessions.size === 0) return Infinity;
-    const isTime = now.elapsedUs >= this.#checkUs;
-    if (isTime) {
-      this.#checkUs = now.elapsedUs + this.#options.config.renewUs / 4;
-      this.#forgetFormer();
+    if (now.elapsedUs >= this.#checkUs) this.#check(now);
+    let nextUs = this.#expiresUs;
+    for (const session of this.#busy) {
+      const { id, link, refused } = session;
+      const isOpen = id >= 0 && this.#sessions.has(id);
+      if (isOpen) link.flush(now, false, session.isPrompt);
+      if (isOpen) nextUs = Math.min(nextUs, link.nextUs);
+      if (!isOpen || (link.isIdle && refused.size === 0)) this.#busy.delete(session);
     }
-    let nextUs = this.#checkUs;
+    // An idle voter makes its checks when a packet wakes it anyway.
+    const isQuiet = this.#busy.size === 0 && this.#vacated.size === 0;
+    return Math.min(nextUs, isQuiet ? Math.max(this.#checkUs, this.#quietUs) : this.#checkUs);
+  }
+
+  /** Looks at all sessions, at most once in R/4. */
+  #check(now: Now): void {
+    this.#checkUs = now.elapsedUs + this.#options.config.renewUs / 4;
+    this.#quietUs = Infinity;
+    this.#forgetFormer();
     for (const session of this.#sessions.values()) {
-      if (isTime) {
-        this.#retrySome(session, now);
-        this.#checkPromptness(session, now);
-      }
-      if (session.id >= 0) session.link.flush(now, false, session.isPrompt);
-      nextUs = Math.min(nextUs, session.untilUs, session.link.nextUs);
+      if (session.refused.size > 0) this.#retrySome(session, now);
+      this.#checkPromptness(session, now);
     }
-    return nextUs;
   }
 
   #begin(from: Address, id: number, now: Now): Session | null {
@@ -254,7 +276,7 @@ export class Voter {
           id,
           ...part,
           generations: voters().map((voter) => generations.of(voter)),
-          wallMs: Math.min(Math.max(Math.floor(at.wallMs), 0), 2 ** 48 - 1),
+          wallMs: wallMsOf(at),
           changes: records.changes,
           troubles: troubles(at),
         }),
@@ -271,11 +293,20 @@ export class Voter {
       heardUs: now.elapsedUs,
       grants: 0,
       nextGrant: () => (session.grants += 1),
-      sendState: (name, isNews) => link.mark(name, isNews ? Urgency.news : Urgency.now),
+      sendState: (name, isNews) => {
+        link.mark(name, isNews ? Urgency.news : Urgency.now);
+        this.#busy.add(session);
+      },
     };
+    this.#endAt(session, session.untilUs);
     this.#sessions.set(id, session);
     this.#ofInstance.set(keyOf(instance), session);
     return session;
+  }
+
+  #endAt(session: Session, untilUs: number): void {
+    session.untilUs = untilUs;
+    this.#expiresUs = Math.min(this.#expiresUs, untilUs);
   }
 
   #end(session: Session): void {
@@ -288,6 +319,7 @@ export class Voter {
       ballot.leave(session);
       this.#tidy(ballot);
     }
+    this.#busy.delete(session);
   }
 
   // ── names ──
@@ -396,6 +428,7 @@ export class Voter {
       now.elapsedUs - session.heardUs < patienceUs &&
       session.link.stalledUs(now) <= patienceUs &&
       !this.#options.post.isGone(session.instance);
+    if (isPrompt) this.#quietUs = Math.min(this.#quietUs, session.heardUs + patienceUs);
     if (isPrompt === session.isPrompt) return;
     session.isPrompt = isPrompt;
     for (const name of session.names) this.#ballots.get(name)!.choose();
@@ -411,6 +444,7 @@ export class Voter {
       offers: this.#offers,
       sessions: this.#sessions,
       ofInstance: this.#ofInstance,
+      busy: this.#busy,
       ballots: this.#ballots,
       vacated: this.#vacated,
       terms: this.#terms,
@@ -423,8 +457,13 @@ export class Voter {
     this.#proof = snapshot.proof;
     this.#isWaitingForDisk = snapshot.isWaitingForDisk;
     this.#checkUs = snapshot.checkUs;
+    this.#quietUs = -Infinity;
+    this.#expiresUs = -Infinity;
     this.#highest = snapshot.highest;
   }
 }
+
+const wallMsOf = ({ wallMs }: Now): number =>
+  Math.min(Math.max(Math.floor(wallMs), 0), 2 ** 48 - 1);
 
 const withoutCommit = (state: NodeState): NodeState => ({ ...state, grant: 0, term: 0 });

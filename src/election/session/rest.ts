@@ -1,0 +1,87 @@
+import type { Now } from '../../common/clocks.ts';
+import type { Snapshot } from '../snapshot.ts';
+
+/** A resting node polls each voter once in this many R. */
+const POLL_PERIOD = 16;
+/** A voter that has not answered a poll after this many R is out of reach. */
+const PATIENCE = 1.5;
+
+/**
+ * When a node without names polls one voter, in place of keeping a session with it (session.S9).
+ * A poll is a `hello` whose offer the node does not take. All times are on the monotonic clock.
+ */
+export class Rest {
+  readonly #renewUs: number;
+  /** Where in each period the poll is due, from 0 to 1. */
+  #phase = 0;
+  #isOn = false;
+  #pollUs = -Infinity;
+  #answeredUs = -Infinity;
+
+  constructor(renewUs: number) {
+    this.#renewUs = renewUs;
+  }
+
+  get isOn(): boolean {
+    return this.#isOn;
+  }
+
+  /** When the next poll is due, or the one that is under way began. */
+  get pollUs(): number {
+    return this.#pollUs;
+  }
+
+  /** Until when the voter counts as reachable. It outlasts the rest, so that a session can begin. */
+  get reachableUntilUs(): number {
+    return this.#pollUs + PATIENCE * this.#renewUs;
+  }
+
+  /** Whether a poll is under way. */
+  isPolling(now: Now): boolean {
+    return this.#isOn && now.elapsedUs >= this.#pollUs;
+  }
+
+  begin(phase: number, now: Now): void {
+    this.#isOn = true;
+    this.#phase = phase;
+    this.answered(now);
+  }
+
+  answered({ elapsedUs }: Now): void {
+    const periodUs = POLL_PERIOD * this.#renewUs;
+    const offsetUs = Math.floor(this.#phase * periodUs);
+    this.#answeredUs = elapsedUs;
+    this.#pollUs = offsetUs + (Math.floor((elapsedUs - offsetUs) / periodUs) + 1) * periodUs;
+  }
+
+  /** Brings the poll forward, unless the voter has answered after `sinceUs`. */
+  poll(sinceUs: number, now: Now): void {
+    if (this.#isOn && this.#answeredUs <= sinceUs)
+      this.#pollUs = Math.min(this.#pollUs, now.elapsedUs);
+  }
+
+  /** Ends the rest. The voter has as long to begin a session as it has to answer a poll. */
+  end(now: Now): void {
+    this.poll(Infinity, now);
+    this.#isOn = false;
+  }
+
+  /** Ends the rest, and no earlier poll counts any more. */
+  reset(): void {
+    this.#isOn = false;
+    this.#pollUs = -Infinity;
+    this.#answeredUs = -Infinity;
+  }
+
+  /** @internal See `Snapshot`. */
+  snapshot() {
+    return { isOn: this.#isOn, pollUs: this.#pollUs, answeredUs: this.#answeredUs };
+  }
+
+  /** @internal */
+  restore(snapshot: Snapshot<Rest>): void {
+    this.#isOn = snapshot.isOn;
+    this.#pollUs = snapshot.pollUs;
+    this.#answeredUs = snapshot.answeredUs;
+  }
+}
