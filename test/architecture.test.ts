@@ -62,10 +62,9 @@ describe('the source code', () => {
     }
   });
 
-  it('has no import cycles in the library, not even for types', () => {
-    const isLibrary = (path: string): boolean => path.startsWith('src/');
-    for (const { path, imports } of [...sources.values()].filter(({ path }) => isLibrary(path)))
-      for (const { target } of imports.filter(({ target }) => isLibrary(target)))
+  it('has no import cycles, not even for types', () => {
+    for (const { path, imports } of sources.values())
+      for (const { target } of imports.filter(({ target }) => sources.has(target)))
         expect(
           reach(target, sources, () => true)
             .get(path)

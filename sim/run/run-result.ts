@@ -3,7 +3,7 @@ import type { CloseCall } from '../invariants/leases.ts';
 import type { Observer } from '../invariants/observer.ts';
 import type { StoryLine } from '../kernel/trace.ts';
 import type { Plan } from '../plan/plan.ts';
-import type { NetworkCounters } from '../world/network.ts';
+import type { NetworkCounters } from '../world/links.ts';
 
 /**
  * How long after the chaos the cluster took to recover, and the bound. `us` is null if it did not.

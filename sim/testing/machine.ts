@@ -2,6 +2,8 @@ import type { ClusterNode } from '../../src/cluster-node.ts';
 import type { Address } from '../../src/common/address.ts';
 import { createRandom } from '../../src/common/random.ts';
 import type { Runtime } from '../../src/common/runtime.ts';
+import { Inbox } from '../kernel/network.ts';
+import type { Sleeper } from '../kernel/scheduler.ts';
 import type { Payload, Port } from '../run/transports.ts';
 import { type MachineClock, ProcessClock } from '../world/clock.ts';
 import { VirtualThread } from './virtual-thread.ts';
@@ -26,7 +28,7 @@ export interface Surroundings {
 }
 
 /** One node's process in virtual time, with its socket, its timer and its host's clocks. */
-export class Machine {
+export class Machine implements Sleeper {
   readonly label: string;
   readonly address: Address;
   readonly node: ClusterNode;
@@ -42,7 +44,7 @@ export class Machine {
   #wallShiftMs = 0;
   #timer: { readonly localUs: number; readonly wake: () => void } | null = null;
   /** Since when the process stands still, and what has arrived meanwhile. */
-  #pause: { readonly sinceUs: number; readonly inbox: [Payload, Address][] } | null = null;
+  #pause: { readonly sinceUs: number; readonly inbox: Inbox<[Payload, Address]> } | null = null;
   /** When the application's event loop turns again; Infinity: it is not blocked. */
   #blockedUntilUs = Infinity;
 
@@ -63,7 +65,8 @@ export class Machine {
     return Math.min(this.#blockedUntilUs, this.#dueUs(localUs));
   }
 
-  wakeIfDue(): void {
+  /** Runs what is due. */
+  wake(): void {
     const nowUs = this.#surroundings.nowUs();
     if (this.#blockedUntilUs <= nowUs) this.unblock();
     const timer = this.#timer;
@@ -99,7 +102,7 @@ export class Machine {
   deliver(payload: Payload, from: Address): void {
     if (!this.isConnected) return;
     if (this.#pause === null) this.receive?.(payload, from);
-    else this.#pause.inbox.push([payload, from]);
+    else this.#pause.inbox.hold([payload, from]);
   }
 
   get isPaused(): boolean {
@@ -108,14 +111,14 @@ export class Machine {
 
   /** Stops the process, as SIGSTOP does. */
   pause(): void {
-    this.#pause ??= { sinceUs: this.#surroundings.nowUs(), inbox: [] };
+    this.#pause ??= { sinceUs: this.#surroundings.nowUs(), inbox: new Inbox(Infinity) };
   }
 
   /** Runs an expired timer first, and then delivers the datagrams that waited, as Node.js does. */
   resume(): void {
-    const inbox = this.#pause?.inbox ?? [];
+    const inbox = this.#pause?.inbox.take() ?? [];
     this.#pause = null;
-    this.wakeIfDue();
+    this.wake();
     for (const [payload, from] of inbox) this.deliver(payload, from);
   }
 

@@ -1,5 +1,7 @@
 import type { Address } from '../../src/common/address.ts';
 import { us } from '../../src/common/clocks.ts';
+import { Network } from '../kernel/network.ts';
+import { Scheduler } from '../kernel/scheduler.ts';
 import type { Payload } from '../run/transports.ts';
 import { Machine, type MachineSetup } from './machine.ts';
 
@@ -11,7 +13,6 @@ const READY_MAX_US = 60_000_000;
 const { setImmediate } = globalThis;
 
 interface Datagram {
-  readonly atUs: number;
   readonly from: Address;
   readonly to: Address;
   readonly payload: Payload;
@@ -34,11 +35,12 @@ export class Machines {
   link: (from: string, to: string) => boolean = () => true;
   readonly #advanceTimers: (ms: number) => unknown;
   readonly #machines = new Map<string, Machine>();
-  /** In order of arrival, because all datagrams take equally long. */
-  readonly #datagrams: Datagram[] = [];
+  readonly #scheduler = new Scheduler(() => this.running);
+  readonly #network = new Network<Datagram, Machine>(this.#scheduler, ({ payload, from }, host) => {
+    if (host?.node.isClosed === false) host.deliver(payload, from);
+  });
   readonly #waiters = new Set<Waiter>();
   #isTicking = false;
-  #nowUs = 0;
   /** The time up to which the test's fake timers have run. */
   #timersMs = 0;
 
@@ -47,7 +49,7 @@ export class Machines {
   }
 
   get nowUs(): number {
-    return this.#nowUs;
+    return this.#scheduler.nowUs;
   }
 
   get all(): readonly Machine[] {
@@ -61,10 +63,13 @@ export class Machines {
   /** Builds a machine, which takes the place of one with the same label. */
   add(setup: MachineSetup): Machine {
     const machine = new Machine(setup, {
-      nowUs: () => this.#nowUs,
+      nowUs: () => this.nowUs,
       send: (payload, from, to) => this.#send(payload, from, to),
     });
+    const former = this.#machines.get(setup.label);
+    if (former !== undefined) this.#network.detach(former);
     this.#machines.set(setup.label, machine);
+    this.#network.attach(machine.address, machine);
     return machine;
   }
 
@@ -72,11 +77,12 @@ export class Machines {
   remove(machine: Machine): void {
     machine.isConnected = false;
     this.#machines.delete(machine.label);
+    this.#network.detach(machine);
   }
 
   /** Lets time pass in which no code runs, as while the event loop is blocked. */
   skip(ms: number): void {
-    this.#nowUs += us(ms);
+    this.#scheduler.skipTo(this.nowUs + us(ms));
   }
 
   /**
@@ -85,12 +91,12 @@ export class Machines {
    */
   settle(): void {
     while (!this.running.every(({ node }) => node.health().ready)) {
-      if (this.#nowUs > READY_MAX_US)
+      if (this.nowUs > READY_MAX_US)
         throw new Error('BUG: the nodes of a test cluster are not ready');
-      this.#nowUs = this.#nextUs;
-      this.#step();
+      this.#scheduler.skipTo(this.#scheduler.nextUs);
+      this.#scheduler.runDue();
     }
-    this.#timersMs = Math.floor(this.#nowUs / 1_000);
+    this.#timersMs = Math.floor(this.nowUs / 1_000);
   }
 
   /**
@@ -101,7 +107,7 @@ export class Machines {
   find<T>(look: () => T | null | undefined, withinMs: number): Promise<T | null> {
     return new Promise((resolve, reject) => {
       this.#waiters.add({
-        untilUs: this.#nowUs + us(withinMs),
+        untilUs: this.nowUs + us(withinMs),
         check: (isTooLate) => {
           const found = look() ?? null;
           if (found !== null || isTooLate) resolve(found);
@@ -133,15 +139,15 @@ export class Machines {
         await new Promise((resolve) => setImmediate(resolve));
         const waiting = this.#waiters.size;
         for (const waiter of this.#waiters)
-          if (waiter.check(waiter.untilUs <= this.#nowUs)) this.#waiters.delete(waiter);
+          if (waiter.check(waiter.untilUs <= this.nowUs)) this.#waiters.delete(waiter);
         if (this.#waiters.size === 0) return;
         // The caller whose wait has ended goes on at this moment, not at the next event.
         if (this.#waiters.size < waiting) continue;
         const untilUs = Math.min(...[...this.#waiters].map((waiter) => waiter.untilUs));
-        const nextUs = Math.min(this.#nextUs, untilUs);
+        const nextUs = Math.min(this.#scheduler.nextUs, untilUs);
         await this.#moveTimers(nextUs);
-        this.#nowUs = Math.max(this.#nowUs, nextUs);
-        if (this.#nextUs <= this.#nowUs) this.#step();
+        this.#scheduler.skipTo(nextUs);
+        this.#scheduler.runDue();
       }
     } catch (error) {
       for (const waiter of this.#waiters) waiter.fail(error);
@@ -158,28 +164,9 @@ export class Machines {
     await this.#advanceTimers(ms);
   }
 
-  get #nextUs(): number {
-    const timers = this.running.map(({ wakeAtUs }) => wakeAtUs);
-    return Math.max(this.#nowUs, Math.min(this.#datagrams[0]?.atUs ?? Infinity, ...timers));
-  }
-
-  /** Delivers and runs everything that is due now. */
-  #step(): void {
-    while (this.#datagrams.length > 0 && this.#datagrams[0]!.atUs <= this.#nowUs) {
-      const { to, from, payload } = this.#datagrams.shift()!;
-      this.#at(to)?.deliver(payload, from);
-    }
-    for (const machine of this.running) machine.wakeIfDue();
-  }
-
   #send(payload: Payload, from: Machine, to: Address): void {
-    if (this.link(from.label, this.#at(to)?.label ?? to))
-      this.#datagrams.push({ atUs: this.#nowUs + DELAY_US, from: from.address, to, payload });
-  }
-
-  #at(address: Address): Machine | undefined {
-    for (const machine of this.#machines.values())
-      if (machine.address === address && !machine.node.isClosed) return machine;
-    return undefined;
+    const host = this.#network.hostAt(to);
+    if (this.link(from.label, host?.node.isClosed === false ? host.label : to))
+      this.#network.send({ from: from.address, to, payload }, DELAY_US);
   }
 }

@@ -1,51 +1,41 @@
 import type { Address } from '../../src/common/address.ts';
+import { type Network, OWN_HOST } from '../kernel/network.ts';
 import type { Machine } from './machine.ts';
 
 /** The largest number of seeds that a node is started with. */
 const SEEDS = 16;
-/**
- * An address that always reaches the sender's own host. Debian's /etc/hosts gives it to the host's
- * name.
- */
-const OWN_HOST: Address = '127.0.1.1:7946';
 
-/** Which machine each address reaches. A node may advertise another address. */
+type Hosts = Pick<Network<never, Machine>, 'hostAt' | 'attach' | 'detach'>;
+
+/** Gives machines their addresses on the network. A node may advertise another address. */
 export class Addresses {
   readonly #machines: readonly Machine[];
-  readonly #at = new Map<Address, Machine>();
+  readonly #hosts: Hosts;
   #moves = 0;
 
-  constructor(machines: readonly Machine[]) {
+  constructor(machines: readonly Machine[], hosts: Hosts) {
     this.#machines = machines;
-    for (const machine of machines) this.#at.set(machine.address, machine);
-  }
-
-  at(address: Address): Machine | undefined {
-    return this.#at.get(address);
+    this.#hosts = hosts;
+    for (const machine of machines) hosts.attach(machine.address, machine);
   }
 
   /** Moves the machine to another port of the same host, as when its process starts again. */
   takeNextPort(machine: Machine): void {
     machine.address = machine.addressFor(machine.boots);
-    this.#at.set(machine.address, machine);
+    this.#hosts.attach(machine.address, machine);
   }
 
   /** Gives the machine's host a new address. The former one reaches no machine any more. */
   move(machine: Machine): void {
-    for (const [address, owner] of this.#at) if (owner === machine) this.#at.delete(address);
+    this.#hosts.detach(machine);
     this.#moves += 1;
     machine.address = `10.1.${this.#moves >> 8}.${this.#moves & 255}:7946`;
-    this.#at.set(machine.address, machine);
+    this.#hosts.attach(machine.address, machine);
   }
 
   /** Whether no machine can be reached at its first address any more. */
   get haveAllMoved(): boolean {
-    return this.#machines.every((machine) => this.at(machine.addressFor(0)) !== machine);
-  }
-
-  /** The address that `sender` reaches when it sends to `to`. */
-  resolve(sender: Address, to: Address): Address {
-    return to === OWN_HOST ? sender : to;
+    return this.#machines.every((machine) => this.#hosts.hostAt(machine.addressFor(0)) !== machine);
   }
 
   /**

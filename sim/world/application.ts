@@ -7,7 +7,10 @@ import { type Plan, orderOf } from '../plan/plan.ts';
 import { stableAfterMs, timingOf } from '../plan/timings.ts';
 import type { Machine, Process } from './machine.ts';
 import type { ApplicationPort } from './application-port.ts';
-import type { World } from './world.ts';
+import type { Controls } from './controls.ts';
+import type { RecordUsers } from './record-users.ts';
+
+type WithRecords = Controls & { readonly records: RecordUsers };
 
 /** How soon a supervisor restarts a process that the cluster refused. */
 const START_AGAIN_US = 1_000_000;
@@ -18,7 +21,7 @@ const START_AGAIN_US = 1_000_000;
  * again.
  */
 export class Application implements ApplicationPort {
-  readonly #world: World;
+  readonly #world: WithRecords;
   #decisions = 0;
   /** The policies by which leaders step down, by process and election. */
   readonly #stepDowns = new WeakMap<
@@ -26,7 +29,7 @@ export class Application implements ApplicationPort {
     Map<string, { readonly policy: StepDownPolicy; end: () => void }>
   >();
 
-  constructor(world: World) {
+  constructor(world: WithRecords) {
     this.#world = world;
   }
 

@@ -6,7 +6,7 @@ import { timingOf } from '../plan/timings.ts';
 import type { ApplicationPort } from './application-port.ts';
 import type { Machine, Process } from './machine.ts';
 import type { ThreadSetup } from './node-interface.ts';
-import type { World } from './world.ts';
+import type { Controls } from './controls.ts';
 
 interface Loop {
   /** The last heartbeat, on the process's monotonic clock. */
@@ -25,13 +25,13 @@ interface Loop {
  */
 export class Blocks implements ApplicationPort {
   readonly checks: BlockCheck;
-  readonly #world: World;
+  readonly #world: Controls;
   readonly #application: ApplicationPort;
   readonly #maxBlockUs: number;
   readonly #periodUs: number;
   readonly #loops = new WeakMap<Process, Loop>();
 
-  constructor(world: World, application: ApplicationPort, maxBlockUs: number) {
+  constructor(world: Controls, application: ApplicationPort, maxBlockUs: number) {
     this.#world = world;
     this.#application = application;
     this.#maxBlockUs = maxBlockUs;

@@ -1,7 +1,7 @@
 import { majorityOf } from '../../src/common/majority.ts';
 import type { Cut, CutKind, Target } from '../plan/plan.ts';
 import type { Machine } from './machine.ts';
-import type { World } from './world.ts';
+import type { Controls } from './controls.ts';
 
 type Link = readonly [from: number, to: number];
 type Partition = Extract<Cut, { readonly partition: unknown }>;
@@ -14,13 +14,13 @@ const VERBS: Readonly<Record<CutKind, string>> = {
 
 /** Cuts the links of a world's network, and heals them. */
 export class Cuts {
-  readonly #world: World;
+  readonly #world: Controls;
   readonly #target: (target: Target) => Machine;
   /** For each cut in force, the function that heals it. */
   readonly #open = new Set<() => void>();
 
   /** @param target Finds the machine that has a role now. */
-  constructor(world: World, target: (target: Target) => Machine) {
+  constructor(world: Controls, target: (target: Target) => Machine) {
     this.#world = world;
     this.#target = target;
   }

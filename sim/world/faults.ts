@@ -4,7 +4,10 @@ import { timingOf } from '../plan/timings.ts';
 import { Cuts } from './cuts.ts';
 import { type DiskFault, describeDiskFault } from './disk.ts';
 import { type Machine, leaseEndOf } from './machine.ts';
-import type { World } from './world.ts';
+import type { Blocks } from './blocks.ts';
+import type { Controls } from './controls.ts';
+
+type WithBlocks = Controls & { readonly blocks: Blocks | null };
 
 /** How long a host takes to notice that it has another address. */
 const NOTICED_AFTER_US = 1_000_000;
@@ -13,11 +16,11 @@ const LEAVING_US = 1_000_000;
 
 /** Executes the steps of a plan, and undoes all of them when the calm begins. */
 export class Faults {
-  readonly #world: World;
+  readonly #world: WithBlocks;
   readonly #cuts: Cuts;
   #targets = 0;
 
-  constructor(world: World) {
+  constructor(world: WithBlocks) {
     this.#world = world;
     this.#cuts = new Cuts(world, (target) => this.#target(target));
   }

@@ -1,11 +1,11 @@
 import type { Address } from '../../src/common/address.ts';
-import { assert } from '../../src/common/assert.ts';
 import type { Member } from '../../src/common/member.ts';
 import type { ShutdownState } from '../../src/election/persistence.ts';
 import type { ElectionConfig } from '../../src/election/settings.ts';
 import type { ElectionChange } from '../../src/election/host.ts';
 import type { MembershipChange } from '../../src/membership/host.ts';
 import type { PartChange } from '../../src/election/per-partition/part-claim.ts';
+import { Inbox } from '../kernel/network.ts';
 import type { NodePlan, Plan } from '../plan/plan.ts';
 import { namedVoters } from '../../src/election/reconfiguration/configuration.ts';
 import { electionConfigOf, longestLeaseUs } from '../plan/timings.ts';
@@ -14,11 +14,15 @@ import { MachineClock, type ProcessClock } from './clock.ts';
 import type { Disk } from './disk.ts';
 import type { SimulatedNode } from './node-interface.ts';
 
-/**
- * The most datagrams that wait for a stopped process. 256 small ones fill Linux's default receive
- * buffer (212,992 bytes).
- */
-export const INBOX_MAX = 256;
+/** A node's only timer. */
+export interface Timer {
+  /** Finds anew when it is due, after a change of the machine's clocks. */
+  adjust(): void;
+  /** Runs it if it is due. */
+  fire(): void;
+  /** The process runs again. A timer that is overdue runs now. */
+  resume(): void;
+}
 
 /** One instance of a node: a process on a machine. */
 export interface Process {
@@ -31,14 +35,7 @@ export interface Process {
   receive: ((payload: Payload, from: Address) => void) | null;
   /** Called when a host reports that a probed port is closed. */
   refused: ((to: Address) => void) | null;
-  /**
-   * The node's only timer: when it is due on the node's clock, and when it runs in true time, with
-   * its lateness.
-   */
-  timer: { readonly localUs: number; readonly wake: () => void; dueUs: number } | null;
-  /** Time of the earliest queue entry that checks the timer. */
-  queuedUs: number;
-  timers: number;
+  timer: Timer;
   /** What the process said of itself as a member when the observer last checked it. */
   claimed: Member | null;
   /** Whether the node is shutting down. It is not a candidate any more. */
@@ -86,7 +83,7 @@ export class Machine {
   strainUntilUs = -1;
   /** Counts the changes of state, so that the planned end of an earlier state has no effect. */
   spell = 0;
-  inbox: { readonly payload: Payload; readonly from: Address }[] = [];
+  readonly inbox = new Inbox<{ readonly payload: Payload; readonly from: Address }>();
 
   constructor(index: number, plan: NodePlan, disk: Disk) {
     this.disk = disk;
@@ -147,18 +144,6 @@ export class Machine {
 /** Whether the application's code can run now. Otherwise it waits in `Process.deferred`. */
 export const canRun = (machine: Machine, process: Process): boolean =>
   machine.state === 'running' && process.blockedSinceUs === null;
-
-/** Fails if a deadline is still due after the timer has run: it would be due for ever. */
-export function assertServed({ node, clock }: Process, nowUs: number): void {
-  const elapsedUs = clock.elapsedUs(nowUs);
-  for (const part of ['membership', 'election', 'partition'] as const) {
-    const { nextDeadlineUs } = node[part];
-    assert(
-      nextDeadlineUs > elapsedUs || (part === 'election' && nextDeadlineUs === -Infinity),
-      `BUG: the ${part} has a deadline that advance does not serve`,
-    );
-  }
-}
 
 /** When the lease ends, on the leader's clock of that process; −Infinity if there is none. */
 export function leaseEndOf(process: Process, name: string): number {

@@ -5,7 +5,7 @@ import { Domain, keyed } from '../kernel/keyed-random.ts';
 import { type Plan, lockNamesOf, orderOf } from '../plan/plan.ts';
 import { timingOf } from '../plan/timings.ts';
 import type { Machine, Process } from './machine.ts';
-import type { World } from './world.ts';
+import type { Controls } from './controls.ts';
 
 /** The bytes of a value that hold its number. The rest is padding. */
 const NUMBER_BYTES = 3;
@@ -33,7 +33,7 @@ interface User {
  * delete while they lead. All nodes also take short locks on the plan's many names to do the same.
  */
 export class RecordUsers {
-  readonly #world: World;
+  readonly #world: Controls;
   readonly #names: readonly string[];
   readonly #isLock: ReadonlySet<string>;
   readonly #leaseUs: number;
@@ -41,7 +41,7 @@ export class RecordUsers {
   #draws = 0;
   #filled = 0;
 
-  constructor(world: World) {
+  constructor(world: Controls) {
     this.#world = world;
     this.#names = lockNamesOf(world.plan);
     this.#isLock = new Set(this.#names);

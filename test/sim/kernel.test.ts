@@ -2,6 +2,8 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { EventQueue } from '../../sim/kernel/event-queue.ts';
 import { Dice, Domain, chance, keyed } from '../../sim/kernel/keyed-random.ts';
+import { Network } from '../../sim/kernel/network.ts';
+import { Scheduler } from '../../sim/kernel/scheduler.ts';
 import { exponential } from '../../sim/kernel/quantiles.ts';
 import { planOf } from '../../sim/index.ts';
 import { Disk } from '../../sim/world/disk.ts';
@@ -31,6 +33,63 @@ describe('the event queue', () => {
         expect(queue.size).toBe(model.length);
       }),
     );
+  });
+});
+
+describe('the scheduler', () => {
+  it('runs tasks by time, and those of one moment in the order in which they were added', () => {
+    // Each task adds more tasks, often for its own moment.
+    const delays = fc.array(fc.array(fc.nat(3), { maxLength: 3 }), { maxLength: 40 });
+    fc.assert(
+      fc.property(delays, (script) => {
+        const scheduler = new Scheduler();
+        const added = [];
+        const ran = [];
+        const add = (delayUs) => {
+          const task = { atUs: scheduler.nowUs + delayUs, number: added.length };
+          added.push(task);
+          scheduler.after(delayUs, () => {
+            ran.push({ atUs: scheduler.nowUs, number: task.number });
+            for (const next of script[task.number] ?? []) add(next);
+          });
+        };
+        for (const delayUs of [2, 0, 2]) add(delayUs);
+        while (scheduler.step(Infinity));
+        expect(ran).toEqual(added.sort((a, b) => a.atUs - b.atUs));
+      }),
+    );
+  });
+
+  it('wakes a sleeper after the tasks of its moment, also after years', () => {
+    const yearsUs = 1e14;
+    const log = [];
+    const sleeper = {
+      wakeAtUs: yearsUs,
+      wake() {
+        log.push('sleeper');
+        sleeper.wakeAtUs = Infinity;
+      },
+    };
+    const scheduler = new Scheduler(() => [sleeper]);
+    scheduler.after(yearsUs + 1, () => log.push('later'));
+    scheduler.after(yearsUs, () => log.push('task'));
+    while (scheduler.step(yearsUs));
+    expect(log).toEqual(['task', 'sleeper']);
+    expect(scheduler.nextUs).toBe(yearsUs + 1);
+  });
+});
+
+describe('the network', () => {
+  it('delivers to the host that has the address when the datagram arrives', () => {
+    const scheduler = new Scheduler();
+    const hosts = [];
+    const network = new Network(scheduler, (_, host) => hosts.push(host));
+    network.attach('a', 'first');
+    for (const delayUs of [10, 20, 30]) network.send({ from: 'b', to: 'a' }, delayUs);
+    scheduler.after(15, () => network.detach('first'));
+    scheduler.after(25, () => network.attach('a', 'second'));
+    while (scheduler.step(100));
+    expect(hosts).toEqual(['first', undefined, 'second']);
   });
 });
 

@@ -24,6 +24,8 @@ import { datagramOf } from '../../../src/transport/message-transport.ts';
 import { ConfigurationCheck } from '../../invariants/configuration.ts';
 import { Violations } from '../../invariants/invariants.ts';
 import { LeaseCheck } from '../../invariants/leases.ts';
+import { Inbox, Network } from '../../kernel/network.ts';
+import { Scheduler, type Sleeper } from '../../kernel/scheduler.ts';
 
 /** Saved records as text, and back. */
 export const text = (value: Uint8Array | null): string =>
@@ -96,10 +98,6 @@ export const copies =
 export const statesIn = (message: ElectionMessage): readonly { readonly term: number }[] =>
   message.type === 'packet' || message.type === 'answer' ? message.states : [];
 
-interface Waiting extends Flight {
-  readonly atUs: number;
-}
-
 interface Process {
   readonly election: Election;
   readonly boot: number;
@@ -107,6 +105,8 @@ interface Process {
   isPaused: boolean;
   /** The write under way. It is lost if the process is killed. */
   write: { readonly change: StateChange; readonly sinceUs: number } | null;
+  readonly disk: Sleeper;
+  readonly timer: Sleeper;
 }
 
 /**
@@ -115,7 +115,6 @@ interface Process {
  * voters is broken.
  */
 export class ElectionWorld {
-  nowUs = 0;
   /** What the nodes told their applications: `1250 a elected job 7`. */
   readonly log: string[] = [];
   readonly config: ElectionConfig;
@@ -139,7 +138,16 @@ export class ElectionWorld {
   writes = 0;
   /** How long a datagram takes, in microseconds; null: it is lost. */
   network: (flight: Flight) => number | null = () => at(1);
-  readonly #flights: Waiting[] = [];
+  /** Writes end before timers run, so the disks come first. */
+  readonly #scheduler = new Scheduler(() => {
+    const processes = [...this.processes.values()];
+    return [...processes.map(({ disk }) => disk), ...processes.map(({ timer }) => timer)];
+  });
+  /** A name is its own address. Its host keeps all that arrives while the process is paused. */
+  readonly #network = new Network<Flight, Inbox<Flight>>(this.#scheduler, (flight, inbox) => {
+    if (this.processes.get(flight.to)?.isPaused === true) inbox?.hold(flight);
+    else this.#deliver(flight);
+  });
   readonly #violations = new Violations();
   readonly #leases = ['job', VOTERS].map((name) => new LeaseCheck(name, this.#violations));
   readonly #lists = new ConfigurationCheck(this.#violations);
@@ -147,6 +155,15 @@ export class ElectionWorld {
 
   constructor(voters: readonly string[], change: Partial<ElectionConfig> = {}) {
     this.config = storyConfig(voters, change);
+  }
+
+  /** True time. Setting it lets time pass in which no node runs. */
+  get nowUs(): number {
+    return this.#scheduler.nowUs;
+  }
+
+  set nowUs(untilUs: number) {
+    this.#scheduler.skipTo(untilUs);
   }
 
   /** The clocks of `name`. */
@@ -174,6 +191,7 @@ export class ElectionWorld {
   kill(...names: readonly string[]): this {
     for (const name of names) {
       this.processes.delete(name);
+      this.#network.hostAt(name)?.take();
       for (const leases of this.#leases) leases.crashed(name, this.nowUs);
     }
     return this;
@@ -241,12 +259,11 @@ export class ElectionWorld {
   /** Lets this much time pass, one millisecond at a time. */
   run(ms: number, each: () => void = () => {}): this {
     for (const untilUs = this.nowUs + at(ms); this.nowUs < untilUs;) {
-      this.nowUs += 1_000;
-      this.#deliver();
-      this.#endWrites();
-      for (const [name, { election, isPaused }] of this.processes)
-        if (!isPaused && election.nextDeadlineUs <= this.now(name).elapsedUs)
-          election.advance(this.now(name));
+      this.#scheduler.skipTo(this.nowUs + 1_000);
+      for (const [name, { isPaused }] of this.processes)
+        if (!isPaused)
+          for (const flight of this.#network.hostAt(name)?.take() ?? []) this.#deliver(flight);
+      this.#scheduler.runDue();
       each();
       this.#check();
     }
@@ -255,7 +272,7 @@ export class ElectionWorld {
 
   /** Sends a recorded datagram again, or one that the schedule has made up. */
   send(flight: Flight, delayUs = at(1)): void {
-    this.#flights.push({ ...flight, atUs: this.nowUs + delayUs });
+    this.#network.send(flight, Math.max(1, Math.ceil(delayUs)));
   }
 
   /** The nodes that lead by their own clocks, paused or not. */
@@ -330,7 +347,22 @@ export class ElectionWorld {
       },
       this.now(name),
     );
-    const process: Process = { election, boot, changes, isPaused: false, write: null };
+    const process: Process = {
+      election,
+      boot,
+      changes,
+      isPaused: false,
+      write: null,
+      disk: sleeper(
+        () => (process.isPaused ? Infinity : this.#writtenUs(name, process)),
+        () => this.#endWrite(name, process),
+      ),
+      timer: sleeper(
+        () => (!process.isPaused && this.#isDue(name, election) ? this.nowUs : Infinity),
+        () => election.advance(this.now(name)),
+      ),
+    };
+    if (this.#network.hostAt(name) === undefined) this.#network.attach(name, new Inbox(Infinity));
     this.processes.set(name, process);
     for (const other of this.processes.values()) other.election.onView({ members: this.view() });
     election.participate(this.now(name));
@@ -345,27 +377,25 @@ export class ElectionWorld {
     if (delayUs !== null) this.send(flight, delayUs);
   }
 
-  #endWrites(): void {
-    for (const [name, process] of this.processes) {
-      const { write, isPaused } = process;
-      if (write === null || isPaused) continue;
-      if (this.nowUs < write.sinceUs + (this.writeUs.get(name) ?? 0)) continue;
-      process.write = null;
-      const isFull = this.isDiskFull || this.fullDisks.has(name);
-      if (!isFull) this.disks.set(name, withChange(this.disks.get(name) ?? null, write.change));
-      process.election.persisted(isFull ? 'ENOSPC' : null, this.now(name));
-    }
+  #isDue(name: string, election: Election): boolean {
+    return election.nextDeadlineUs <= this.now(name).elapsedUs;
   }
 
-  #deliver(): void {
-    const isDue = ({ atUs, to }: Waiting): boolean =>
-      atUs <= this.nowUs && this.processes.get(to)?.isPaused !== true;
-    for (const flight of this.#flights.filter(isDue).sort((a, b) => a.atUs - b.atUs)) {
-      this.#flights.splice(this.#flights.indexOf(flight), 1);
-      const { from, to, message } = flight;
-      this.processes.get(to)?.election.receive(from, message, this.now(to));
-      this.#check();
-    }
+  #writtenUs(name: string, { write }: Process): number {
+    return (write?.sinceUs ?? Infinity) + (this.writeUs.get(name) ?? 0);
+  }
+
+  #endWrite(name: string, process: Process): void {
+    const { change } = process.write!;
+    process.write = null;
+    const isFull = this.isDiskFull || this.fullDisks.has(name);
+    if (!isFull) this.disks.set(name, withChange(this.disks.get(name) ?? null, change));
+    process.election.persisted(isFull ? 'ENOSPC' : null, this.now(name));
+  }
+
+  #deliver({ from, to, message }: Flight): void {
+    this.processes.get(to)?.election.receive(from, message, this.now(to));
+    this.#check();
   }
 
   get #configurations(): ReadonlyMap<string, Configuration> {
@@ -417,6 +447,13 @@ export function expectLeader(world: ElectionWorld, name: string): string | null 
     ? null
     : `${name} should be the only leader; leaders: ${leaders.join(', ') || 'none'}`;
 }
+
+const sleeper = (wakeAtUs: () => number, wake: () => void): Sleeper => ({
+  get wakeAtUs() {
+    return wakeAtUs();
+  },
+  wake,
+});
 
 function inWords(change: ElectionChange): string {
   switch (change.type) {

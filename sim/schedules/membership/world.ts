@@ -8,6 +8,8 @@ import { Membership } from '../../../src/membership/membership.ts';
 import { Kind } from '../../../src/membership/wire/messages.ts';
 import type { MembershipMessage } from '../../../src/membership/wire/messages.ts';
 import { packetBytes } from '../../../src/membership/wire/codec.ts';
+import { Inbox, Network, resolve } from '../../kernel/network.ts';
+import { Scheduler, type Sleeper } from '../../kernel/scheduler.ts';
 
 export const loopback: MembershipConfig = {
   probePeriodUs: us(200),
@@ -42,14 +44,10 @@ export interface Packet {
   readonly message: MembershipMessage;
 }
 
-/**
- * An address that always reaches the sender's own host. Debian's /etc/hosts gives it to the host's
- * name.
- */
-export const OWN_HOST = '127.0.1.1:7946';
+export { OWN_HOST } from '../../kernel/network.ts';
 
 /** One process: an instance of a name at an address. */
-export class Process {
+export class Process implements Sleeper {
   readonly name: string;
   /** Where the process is reached, and from where it sends. `Cluster.move` changes it. */
   address: string;
@@ -60,9 +58,10 @@ export class Process {
   readonly fold: Map<string, Member>;
   dead = false;
   /** Packets that wait while the process is paused, oldest first; null while it runs. */
-  inbox: Packet[] | null = null;
+  inbox: Inbox<Packet> | null = null;
   /** Timers of the process run this much late. */
   latenessUs = 0;
+  readonly #cluster: Cluster;
 
   constructor(
     cluster: Cluster,
@@ -75,6 +74,7 @@ export class Process {
     isAddressFixed: boolean,
     firstVoters: string,
   ) {
+    this.#cluster = cluster;
     this.name = name;
     this.address = address;
     this.boot = boot;
@@ -96,6 +96,18 @@ export class Process {
       cluster.nowUs,
     );
     this.fold = new Map(this.core.members);
+  }
+
+  get wakeAtUs(): number {
+    return this.dead || this.inbox !== null ? Infinity : this.core.nextDeadlineUs + this.latenessUs;
+  }
+
+  /** Runs due timers. Fails if a deadline is still due afterwards: it would be due for ever. */
+  wake(): void {
+    const { nowUs } = this.#cluster;
+    this.core.advance(nowUs);
+    if (this.core.nextDeadlineUs <= nowUs)
+      throw new Error(`${this.name} has a deadline that advance does not serve`);
   }
 
   state(name: string): MemberState | undefined {
@@ -147,7 +159,6 @@ export class Cluster {
   sent = 0;
   bytes = 0;
   largest = 0;
-  nowUs = 1_000_000;
   /** Whether any process has reported a change since this was last reset. */
   changed = false;
   /** Decides for each packet. True: it is lost. */
@@ -161,18 +172,13 @@ export class Cluster {
   refuses: (address: string) => boolean = () => false;
   /** Whether a process's network interface is down. The system then reports each send as failed. */
   isDown: (process: Process) => boolean = () => false;
-  #failures: {
-    readonly atUs: number;
-    readonly to: string;
-    readonly by: Process;
-    readonly failure: 'refused' | 'unreachable';
-  }[] = [];
+  readonly #scheduler = new Scheduler(() => this.processes);
+  readonly #network = new Network<Packet, Process>(this.#scheduler, (packet, process) =>
+    this.#deliver(packet, process),
+  );
   readonly #random: Random;
-  readonly #byAddress = new Map<string, Process>();
   #wallMs = 1_700_000_000_000;
   #nextPort = 10_001;
-  #queue: { readonly atUs: number; readonly order: number; readonly packet: Packet }[] = [];
-  #order = 0;
 
   constructor(
     options: { seed?: number; config?: Partial<MembershipConfig>; net?: Partial<Net> } = {},
@@ -186,6 +192,11 @@ export class Cluster {
       duplicatePerMille: 0,
       ...options.net,
     };
+    this.#scheduler.skipTo(1_000_000);
+  }
+
+  get nowUs(): number {
+    return this.#scheduler.nowUs;
   }
 
   /**
@@ -229,7 +240,7 @@ export class Cluster {
       firstVoters,
     );
     this.processes.push(process);
-    this.#byAddress.set(address, process);
+    this.#network.attach(address, process);
     process.core.join(seeds, this.nowUs);
     return process;
   }
@@ -249,27 +260,27 @@ export class Cluster {
 
   /** Gives the host of a process another address without telling the process. */
   move(process: Process, address: string): void {
-    if (this.#byAddress.get(process.address) === process) this.#byAddress.delete(process.address);
+    this.#network.detach(process);
     process.address = address;
-    this.#byAddress.set(address, process);
+    this.#network.attach(address, process);
   }
 
   /** Ends a process at once, as `kill -9` does. */
   kill(process: Process): void {
     process.dead = true;
-    if (this.#byAddress.get(process.address) === process) this.#byAddress.delete(process.address);
+    this.#network.detach(process);
   }
 
   pause(process: Process): void {
-    process.inbox = [];
+    process.inbox = new Inbox();
   }
 
   /** Resumes a process, as SIGCONT does, in the worst order: first timers, then waiting packets. */
   resume(process: Process): void {
-    const waiting = process.inbox ?? [];
+    const waiting = process.inbox?.take() ?? [];
     process.inbox = null;
     if (process.core.nextDeadlineUs <= this.nowUs) process.core.advance(this.nowUs);
-    for (const packet of waiting.slice(0, 256))
+    for (const packet of waiting)
       process.core.receive(packet.from, this.through(packet.message, process), this.nowUs);
   }
 
@@ -295,11 +306,11 @@ export class Cluster {
 
   send(from: Process, to: string, message: MembershipMessage): void {
     if (from.dead) return;
-    if (this.isDown(from)) return this.#fail(this.nowUs, to, from, 'unreachable');
+    if (this.isDown(from)) return this.#fail(0, to, from, 'unreachable');
     const packet: Packet = {
       atUs: this.nowUs,
       from: from.address,
-      to: to === OWN_HOST ? from.address : to,
+      to: resolve(from.address, to),
       message,
     };
     const bytes = packetBytes(message);
@@ -310,31 +321,30 @@ export class Cluster {
     if (this.drop(packet) || this.#random.below(1000) < this.net.lossPerMille) return;
     const copies = this.#random.below(1000) < this.net.duplicatePerMille ? 2 : 1;
     for (let i = 0; i < copies; i += 1)
-      this.#push(this.nowUs + this.net.delayUs + this.#random.below(this.net.jitterUs + 1), packet);
+      this.#network.send(packet, this.net.delayUs + this.#random.below(this.net.jitterUs + 1));
   }
 
   /** Sends from a connected socket: with `refuses`, the sender learns that the port is closed. */
   probe(from: Process, to: string, message: MembershipMessage): void {
     this.send(from, to, message);
-    const there = this.#byAddress.get(to);
+    const there = this.#network.hostAt(to);
     const isThere = there !== undefined && !there.dead;
     if (this.isDown(from)) return;
     if (!this.refuses(to) && (isThere || !this.hostsRefuse)) return;
     const packet: Packet = { atUs: this.nowUs, from: from.address, to, message };
     if (this.drop(packet)) return;
-    this.#fail(this.nowUs + 2 * this.net.delayUs, to, from, 'refused');
+    this.#fail(2 * this.net.delayUs, to, from, 'refused');
   }
 
-  /** Inserts the report of a failure in order of time. */
-  #fail(atUs: number, to: string, by: Process, failure: 'refused' | 'unreachable'): void {
-    let at = this.#failures.length;
-    while (at > 0 && this.#failures[at - 1]!.atUs > atUs) at -= 1;
-    this.#failures.splice(at, 0, { atUs, to, by, failure });
+  #fail(afterUs: number, to: string, by: Process, failure: 'refused' | 'unreachable'): void {
+    this.#scheduler.after(afterUs, () => {
+      if (!by.dead && by.inbox === null) by.core.sendFailed(to, failure, this.nowUs);
+    });
   }
 
   /** Sends a packet from outside, as if `from` had sent it. */
   inject(from: string, to: string, message: MembershipMessage): void {
-    this.#push(this.nowUs, { atUs: this.nowUs, from, to, message });
+    this.#network.send({ atUs: this.nowUs, from, to, message }, 0);
   }
 
   run(ms: number): void {
@@ -348,87 +358,20 @@ export class Cluster {
   runUntil(done: () => boolean, withinMs: number): boolean {
     const endUs = this.nowUs + us(withinMs);
     this.changed = true;
-    for (;;) {
+    do {
       if (this.changed && done()) return true;
       this.changed = false;
-      const packetUs = this.#queue[0]?.atUs ?? Infinity;
-      let timer: Process | null = null;
-      let timerUs = Infinity;
-      for (const process of this.processes) {
-        const due = process.core.nextDeadlineUs + process.latenessUs;
-        if (!process.dead && process.inbox === null && due < timerUs) {
-          timer = process;
-          timerUs = due;
-        }
-      }
-      const failed = this.#failures[0];
-      const atUs = Math.min(packetUs, timerUs, failed?.atUs ?? Infinity);
-      if (atUs > endUs) {
-        this.nowUs = endUs;
-        return done();
-      }
-      this.nowUs = Math.max(this.nowUs, atUs);
-      if (failed !== undefined && failed.atUs === atUs) {
-        this.#failures.shift();
-        if (!failed.by.dead && failed.by.inbox === null)
-          failed.by.core.sendFailed(failed.to, failed.failure, this.nowUs);
-      } else if (packetUs <= timerUs) this.#deliver(this.#pop());
-      else this.#advance(timer!);
-    }
+    } while (this.#scheduler.step(endUs));
+    this.#scheduler.skipTo(endUs);
+    return done();
   }
 
-  /**
-   * Runs due timers. Fails if a deadline is still due afterwards, because it would be due for ever.
-   */
-  #advance(process: Process): void {
-    process.core.advance(this.nowUs);
-    if (process.core.nextDeadlineUs <= this.nowUs)
-      throw new Error(`${process.name} has a deadline that advance does not serve`);
-  }
-
-  #deliver(packet: Packet): void {
-    const process = this.#byAddress.get(packet.to);
+  #deliver(packet: Packet, process: Process | undefined): void {
     if (process === undefined || process.dead) return;
-    if (process.inbox !== null) process.inbox.push(packet);
+    if (process.inbox !== null) process.inbox.hold(packet);
     else process.core.receive(packet.from, this.through(packet.message, process), this.nowUs);
   }
-
-  /** A binary heap by time, then by order of sending. */
-  #push(atUs: number, packet: Packet): void {
-    const heap = this.#queue;
-    const item = { atUs, order: this.#order++, packet };
-    let i = heap.length;
-    heap.push(item);
-    while (i > 0) {
-      const parent = (i - 1) >> 1;
-      if (before(heap[parent]!, item)) break;
-      heap[i] = heap[parent]!;
-      i = parent;
-    }
-    heap[i] = item;
-  }
-
-  #pop(): Packet {
-    const heap = this.#queue;
-    const top = heap[0]!;
-    const item = heap.pop()!;
-    if (heap.length === 0) return top.packet;
-    let i = 0;
-    for (;;) {
-      let child = 2 * i + 1;
-      if (child >= heap.length) break;
-      if (child + 1 < heap.length && before(heap[child + 1]!, heap[child]!)) child += 1;
-      if (before(item, heap[child]!)) break;
-      heap[i] = heap[child]!;
-      i = child;
-    }
-    heap[i] = item;
-    return top.packet;
-  }
 }
-
-const before = (a: { atUs: number; order: number }, b: { atUs: number; order: number }): boolean =>
-  a.atUs < b.atUs || (a.atUs === b.atUs && a.order < b.order);
 
 const NAMES = new Map(Object.entries(Kind).map(([name, kind]) => [kind as number, name]));
 /** Describes a message briefly, for logs. */

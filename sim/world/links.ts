@@ -34,7 +34,7 @@ export interface NetworkCounters {
  * The links between machines, one for each direction, with their delays, losses, duplicates and
  * cuts. What happens to a datagram depends only on the seed, its link and its number on that link.
  */
-export class Network {
+export class Links {
   readonly counters: NetworkCounters = {
     sent: 0,
     lost: 0,
