@@ -9,6 +9,7 @@ import {
 } from './messages.ts';
 import { type Configuration, digestOf } from './reconfiguration/configuration.ts';
 import type { ElectionConfig } from './settings.ts';
+import type { Snapshot } from './snapshot.ts';
 
 /** The address of this node's own voter: messages to it never leave the process. */
 export const OWN: Address = '';
@@ -19,7 +20,7 @@ export class Post {
   readonly #self: Instance;
   readonly #host: ElectionHost;
   readonly #configuration: () => Configuration;
-  readonly #ownMail: ElectionMessage[] = [];
+  #ownMail: ElectionMessage[] = [];
   #members: ReadonlyMap<string, Member> = new Map();
   #digested: { readonly of: Configuration; readonly digest: number } | null = null;
 
@@ -57,7 +58,9 @@ export class Post {
 
   /** The messages between this node and its own voter that are still to be read. */
   takeOwnMail(): readonly ElectionMessage[] {
-    return this.#ownMail.splice(0);
+    const mail = this.#ownMail;
+    this.#ownMail = [];
+    return mail;
   }
 
   send(to: Address, body: ElectionBody): void {
@@ -121,5 +124,10 @@ export class Post {
   /** @internal See `Snapshot`. */
   snapshot() {
     return { ownMail: this.#ownMail };
+  }
+
+  /** @internal */
+  restore(snapshot: Snapshot<Post>): void {
+    this.#ownMail = snapshot.ownMail;
   }
 }

@@ -169,8 +169,10 @@ export class Candidacies {
 
   /** Takes an answer of a voter, which may have no states. */
   onAnswer(voter: string, states: readonly VoterState[], now: Now): void {
-    for (const name of this.#tooShort) this.#touched.add(name);
-    this.#tooShort.clear();
+    if (this.#tooShort.size > 0) {
+      for (const name of this.#tooShort) this.#touched.add(name);
+      this.#tooShort.clear();
+    }
     for (const state of states) this.#onVoterState(voter, state, now);
   }
 
@@ -246,6 +248,7 @@ export class Candidacies {
    * the leader now. What the application has done since travels in the same datagram (link.K12).
    */
   announceWins(): void {
+    if (this.#won.length === 0) return;
     for (const name of this.#won)
       for (const voter of this.#sessions.voters) this.#sessions.mark(voter, name, Urgency.now);
     this.#won.length = 0;

@@ -60,6 +60,7 @@ export class PartElection {
 
   get nextDeadlineUs(): number {
     let next = Infinity;
+    if (this.#contests.size === 0) return next;
     for (const { dueUs } of this.#contests.values()) next = Math.min(next, dueUs);
     return next;
   }

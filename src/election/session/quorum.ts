@@ -8,6 +8,8 @@ interface Options {
   readonly renewUs: number;
   readonly voters: () => readonly string[];
   readonly sessionWith: (voter: string) => Session | undefined;
+  /** One with each voter. */
+  readonly sessions: () => readonly Session[];
   readonly notify: (change: ElectionChange) => void;
 }
 
@@ -22,6 +24,8 @@ export interface Reachable {
 /** Watches whether a majority of the voters answers this node. */
 export class Quorum {
   readonly #options: Options;
+  /** Used anew by each `check`, which runs in every step. */
+  readonly #ends: number[] = [];
   #isHeld = false;
   /** Until when a majority counts as reachable. */
   #endUs = -Infinity;
@@ -53,9 +57,11 @@ export class Quorum {
 
   /** @returns Whether `isHeld` has changed. */
   check(now: Now): boolean {
-    const { voters, sessionWith } = this.#options;
-    const ends = voters().map((voter) => sessionWith(voter)?.reachableUntilUs ?? -Infinity);
-    this.#endUs = Math.max(this.#graceUs, reachedBy(this.needed, ends));
+    const sessions = this.#options.sessions();
+    const ends = this.#ends;
+    if (ends.length > sessions.length) ends.length = sessions.length;
+    for (let i = 0; i < sessions.length; i += 1) ends[i] = sessions[i]!.reachableUntilUs;
+    this.#endUs = Math.max(this.#graceUs, reachedBy(majorityOf(ends.length), ends));
     const isHeld = now.elapsedUs < this.#endUs;
     const hasChanged = isHeld !== this.#isHeld;
     if (hasChanged) this.#sinceUs = now.elapsedUs;

@@ -16,6 +16,7 @@ import { drawId } from './offers.ts';
 import { Rest } from './rest.ts';
 
 interface Options {
+  readonly voter: string;
   readonly config: ElectionConfig;
   readonly random: Random;
   readonly send: (message: ElectionBody) => void;
@@ -56,6 +57,10 @@ export class Session {
     this.#options = options;
     this.#nonce = drawId(options.random);
     this.rest = new Rest(options.config.renewUs);
+  }
+
+  get voter(): string {
+    return this.#options.voter;
   }
 
   get isOpen(): boolean {
@@ -178,7 +183,8 @@ export class Session {
       budget: () => config.packetBudget,
       stateOf,
       sizeOf: (state) => nodeState.bytesOf(state) + 1,
-      send: (part) => send({ type: 'packet', id, ...part }),
+      send: ({ number, received, before, clockMs, states }) =>
+        send({ type: 'packet', id, number, received, before, clockMs, states }),
     });
     return true;
   }
@@ -200,7 +206,8 @@ export class Session {
     }
     if (answer.states.length > 0) link.oweAnswerSoon(now);
     const news = link.take(answer.number, answer.states);
-    for (const { grant } of news ?? []) this.#lastGrant = Math.max(this.#lastGrant, grant);
+    if (news === null) return null;
+    for (const { grant } of news) this.#lastGrant = Math.max(this.#lastGrant, grant);
     return news;
   }
 
@@ -260,9 +267,15 @@ export class Session {
 
   /** Sends a hello, a keepalive or states, if they are due. @returns When to call again. */
   flush(now: Now): number {
-    const { renewUs } = this.#options.config;
     const link = this.#link;
     if (link === null) return this.#sayHello(now);
+    const keepaliveUs = this.#keepaliveUs(link);
+    if (link.isIdle && !this.#mustSend && now.elapsedUs < keepaliveUs) return keepaliveUs;
+    return this.#flushLink(link, now);
+  }
+
+  #flushLink(link: Link<NodeState>, now: Now): number {
+    const { renewUs } = this.#options.config;
     const isPrompt = this.#heardUs === -Infinity || now.elapsedUs - this.#heardUs < 2 * renewUs;
     // The link remembers only some packets, and an answer to a forgotten one renews nothing.
     const mustSend = this.#mustSend && !link.last.areMany;

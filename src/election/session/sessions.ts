@@ -42,6 +42,8 @@ export class Sessions implements VoterSessions {
   readonly quorum: Quorum;
   readonly #options: Options;
   readonly #sessions = new Map<string, Session>();
+  /** The same as a list, which each step goes through several times; null: it is outdated. */
+  #list: readonly Session[] | null = null;
   readonly #rates: ClockRates;
   #voters: readonly string[] = [];
   /** The process of each voter, according to the membership. */
@@ -60,8 +62,13 @@ export class Sessions implements VoterSessions {
       renewUs: config.renewUs,
       voters: () => this.#voters,
       sessionWith: (voter) => this.#sessions.get(voter),
+      sessions: () => this.#all,
       notify,
     });
+  }
+
+  get #all(): readonly Session[] {
+    return (this.#list ??= [...this.#sessions.values()]);
   }
 
   // ── for candidates and leaders ──
@@ -156,11 +163,13 @@ export class Sessions implements VoterSessions {
       if (voters.includes(voter)) continue;
       this.#boots.delete(voter);
       this.#sessions.delete(voter); // without a `bye`, so it keeps this node's names (config.L1)
+      this.#list = null;
       candidacies().forget(voter);
     }
     for (const voter of voters) {
       if (this.#sessions.has(voter)) continue;
       const session = new Session({
+        voter,
         config,
         random,
         send: (message) => post.sendTo(voter, message),
@@ -168,6 +177,7 @@ export class Sessions implements VoterSessions {
       });
       this.#sessions.set(voter, session);
     }
+    this.#list = null;
     if (wasQueue === this.#lacks(Ability.queue)) candidacies().bidAgain();
   }
 
@@ -194,9 +204,11 @@ export class Sessions implements VoterSessions {
   setNeeded(isNeeded: boolean, now: Now): void {
     if (isNeeded) {
       this.#idleSinceUs = Infinity;
-      for (const { rest } of this.#sessions.values()) if (rest.isOn) rest.end(now);
-      return;
-    }
+      for (const { rest } of this.#all) if (rest.isOn) rest.end(now);
+    } else this.#rest(now);
+  }
+
+  #rest(now: Now): void {
     const { candidacies, config } = this.#options;
     this.#idleSinceUs = Math.min(this.#idleSinceUs, now.elapsedUs);
     if (now.elapsedUs < this.#idleSinceUs + config.leaseUs) return;
@@ -259,7 +271,8 @@ export class Sessions implements VoterSessions {
     const session = this.#sessions.get(name);
     if (session?.has(answer.id) !== true) return false;
     this.#rates.record({ name, boot }, clockMs, now.elapsedUs);
-    this.learn(generations.map((generation, i) => ({ voter: this.#voters[i] ?? '', generation })));
+    for (let i = 0; i < generations.length; i += 1)
+      this.#learn(this.#voters[i] ?? '', generations[i]!);
     const states = session.answered(answer, now);
     this.#options.candidacies().onAnswer(name, states ?? [], now);
     return states !== null && !session.lacks(Ability.records);
@@ -277,43 +290,45 @@ export class Sessions implements VoterSessions {
     const voterRestarted = session.voterBoot !== boot;
     if (voterRestarted) leases.pinDeadlines();
     else leases.clearPinnedDeadlines();
-    this.#giveUp(from, session);
+    this.#giveUp(session);
   }
 
   /** Gives up sessions with earlier processes of a voter (restart.R6). */
   learn(starts: Body<'recalled'>['generations']): void {
+    for (const { voter, generation } of starts) this.#learn(voter, generation);
+  }
+
+  #learn(voter: string, generation: number): void {
     const { candidacies, generations } = this.#options;
-    for (const { voter, generation } of starts) {
-      const latest = generations.learn(voter, generation);
-      const session = this.#sessions.get(voter);
-      if (session?.isOpen !== true || session.generation >= latest) continue;
-      candidacies().leases.pinDeadlines(); // the later process waits until they are over
-      this.#giveUp(voter, session);
-    }
+    const latest = generations.learn(voter, generation);
+    const session = this.#sessions.get(voter);
+    if (session?.isOpen !== true || session.generation >= latest) return;
+    candidacies().leases.pinDeadlines(); // the later process waits until they are over
+    this.#giveUp(session);
   }
 
   // ── time ──
 
   /** Gives up the sessions that this node can no longer rely on. */
   expire(now: Now): void {
-    for (const [voter, session] of this.#sessions)
-      if (session.isOpen && now.leaderUs >= session.untilUs) this.#giveUp(voter, session);
+    for (const session of this.#all)
+      if (session.isOpen && now.leaderUs >= session.untilUs) this.#giveUp(session);
   }
 
   /** Sends what is due. @returns When to call again. */
   flush(now: Now): number {
     let nextUs = Infinity;
-    for (const session of this.#sessions.values()) nextUs = Math.min(nextUs, session.flush(now));
+    for (const session of this.#all) nextUs = Math.min(nextUs, session.flush(now));
     return nextUs;
   }
 
-  #giveUp(voter: string, session: Session): void {
+  #giveUp(session: Session): void {
     const { candidacies, config } = this.#options;
     const { leases } = candidacies();
     this.#ended += 1;
     const leads = leases.isAtWork || leases.termOf(VOTERS) > 0;
     session.end(leads ? config.leaseUs / 1_000 : 0);
-    candidacies().forget(voter);
+    candidacies().forget(session.voter);
   }
 
   /** @internal See `Snapshot`. */
@@ -329,6 +344,7 @@ export class Sessions implements VoterSessions {
   /** @internal */
   restore(snapshot: Snapshot<Sessions>): void {
     this.#voters = snapshot.voters;
+    this.#list = null;
     this.#idleSinceUs = snapshot.idleSinceUs;
   }
 }

@@ -45,6 +45,8 @@ export class Generations {
   #isOutdated = false;
   /** A list whose other voters have all accepted this process. */
   #acceptedBy: readonly string[] | null = null;
+  /** The last result of `ofEach`, until a generation changes. */
+  #listed: { readonly voters: readonly string[]; readonly list: readonly number[] } | null = null;
 
   constructor(options: Options) {
     this.#options = options;
@@ -83,12 +85,19 @@ export class Generations {
     if (!isSuccessor || former === 0) return this.#draw(former, now);
     this.#own = former;
     this.learn(this.#options.self, former);
-    this.#checkOwn();
+    this.#onChange();
   }
 
   /** The latest generation that is known for `voter`; 0: none. */
   of(voter: string): number {
     return this.#known.get(voter) ?? 0;
+  }
+
+  /** The same for each of `voters`. Every answer has this list. */
+  ofEach(voters: readonly string[]): readonly number[] {
+    if (this.#listed?.voters !== voters)
+      this.#listed = { voters, list: voters.map((voter) => this.of(voter)) };
+    return this.#listed.list;
   }
 
   /** The latest generations of the present voters; for this voter, that of this process. */
@@ -108,17 +117,18 @@ export class Generations {
     this.#known.delete(voter); // moves it to the end, because the first entry makes room
     this.#known.set(voter, latest);
     if (this.#known.size > KNOWN_MAX) this.#known.delete(this.#known.keys().next().value!);
-    this.#checkOwn();
+    this.#onChange();
     return latest;
   }
 
   /** For a node without a vote: the voters tell it again what still counts. */
   forget(): void {
     this.#known.clear();
-    this.#checkOwn();
+    this.#onChange();
   }
 
-  #checkOwn(): void {
+  #onChange(): void {
+    this.#listed = null;
     this.#isOutdated = this.of(this.#options.self) > this.#own;
   }
 
@@ -178,7 +188,7 @@ export class Generations {
     this.#limit.raise(this.#own);
     this.#options.remember(this.#own);
     this.learn(this.#options.self, this.#own);
-    this.#checkOwn();
+    this.#onChange();
     this.#accepted.clear();
     this.#acceptedBy = null;
     this.#acceptedUs = Infinity;
@@ -213,6 +223,7 @@ export class Generations {
     this.#hasServed = snapshot.hasServed;
     this.#replacedUs = snapshot.replacedUs;
     this.#isOutdated = snapshot.isOutdated;
+    this.#listed = null;
     this.#acceptedBy = null;
   }
 }

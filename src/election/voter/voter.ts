@@ -216,7 +216,14 @@ export class Voter {
   flush(now: Now): number {
     if (this.#sessions.size === 0) return Infinity;
     if (now.elapsedUs >= this.#checkUs) this.#check(now);
-    let nextUs = this.#expiresUs;
+    const nextUs = Math.min(this.#expiresUs, this.#busy.size > 0 ? this.#flushBusy(now) : Infinity);
+    // An idle voter makes its checks when a packet wakes it anyway.
+    const isQuiet = this.#busy.size === 0 && this.#vacated.size === 0;
+    return Math.min(nextUs, isQuiet ? Math.max(this.#checkUs, this.#quietUs) : this.#checkUs);
+  }
+
+  #flushBusy(now: Now): number {
+    let nextUs = Infinity;
     for (const session of this.#busy) {
       const { id, link, refused } = session;
       const isOpen = id >= 0 && this.#sessions.has(id);
@@ -224,9 +231,7 @@ export class Voter {
       if (isOpen) nextUs = Math.min(nextUs, link.nextUs);
       if (!isOpen || (link.isIdle && refused.size === 0)) this.#busy.delete(session);
     }
-    // An idle voter makes its checks when a packet wakes it anyway.
-    const isQuiet = this.#busy.size === 0 && this.#vacated.size === 0;
-    return Math.min(nextUs, isQuiet ? Math.max(this.#checkUs, this.#quietUs) : this.#checkUs);
+    return nextUs;
   }
 
   /** Looks at all sessions, at most once in R/4. */
@@ -270,12 +275,16 @@ export class Voter {
       budget: () => config.packetBudget - ANSWER_BYTES - 9 * voters().length,
       stateOf: (name, at) => this.#stateFor(session, name, at),
       sizeOf: (state) => voterState.bytesOf(state) + 1,
-      send: (part, at) =>
+      send: ({ number, received, before, clockMs, states }, at) =>
         post.send(session.address, {
           type: 'answer',
           id,
-          ...part,
-          generations: voters().map((voter) => generations.of(voter)),
+          number,
+          received,
+          before,
+          clockMs,
+          states,
+          generations: generations.ofEach(voters()),
           wallMs: wallMsOf(at),
           changes: records.changes,
           troubles: troubles(at),
