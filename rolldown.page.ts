@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import type { Plugin, RolldownOptions } from 'rolldown';
 import { licenceTexts } from './rolldown.plugins.ts';
 
@@ -24,6 +25,16 @@ const scenarios: Plugin = {
       : null,
 };
 
+const FONT = fileURLToPath(
+  import.meta.resolve('@fontsource-variable/inter/files/inter-latin-wght-normal.woff2'),
+);
+
+function styles(): string {
+  const font = `url(data:font/woff2;base64,${readFileSync(FONT, 'base64')})`;
+  const fontFace = `@font-face { font-family: Inter; font-weight: 100 900; src: ${font}; }`;
+  return fontFace + filesIn(WEB, '.css').join('').replace(/\n\s*/g, ' ');
+}
+
 /** Replaces the bundle by one HTML file with the script, all styles and the licences in it. */
 const oneFile: Plugin = {
   name: 'one-file',
@@ -35,9 +46,11 @@ const oneFile: Plugin = {
     const script = chunk.code.replace(/<(?=\/script|!--)/gi, '\\x3c');
     const parts: Readonly<Record<string, string>> = {
       SCRIPT_HASH: createHash('sha256').update(script).digest('base64'),
-      STYLES: `<style>${filesIn(WEB, '.css').join('').replace(/\n\s*/g, ' ')}</style>`,
+      STYLES: `<style>${styles()}</style>`,
       SCRIPT: `<script type="module">${script}</script>`,
-      LICENCES: `<!--\n${licenceTexts(chunk.moduleIds).join('\n').replace(/--!?>/g, '->')}-->`,
+      LICENCES: `<!--\n${licenceTexts([...chunk.moduleIds, FONT])
+        .join('\n')
+        .replace(/--!?>/g, '->')}-->`,
     };
     const source = readFileSync(join(WEB, 'index.html'), 'utf8').replace(
       /(?:<!-- )?@([A-Z_]+)@(?: -->)?/g,

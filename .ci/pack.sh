@@ -21,7 +21,8 @@ echo '{ "name": "user", "private": true, "type": "module" }' > package.json
 npm install --no-audit --no-fund --silent --ignore-scripts --prefer-offline "$tarball"
 # The command line brings its own packages along: each command here needs some, in this process or in another that it starts.
 npx bellwether --help > /dev/null
-npx bellwether sim run --seed 3 | tail -1
+npx bellwether sim run --seed 3 --html report.html | tail -2
+grep -q '{"view":"report"' report.html
 npx bellwether sim swarm --seeds 1..8 2> /dev/null | tail -1
 npx bellwether demo --nodes 3 --seconds 5 --script 'kill leader @3s' | tail -1
 cat > scrape.mjs <<'JS'

@@ -1,13 +1,14 @@
 import { type JSX, render } from 'preact';
 import type { PageData } from '../sim/timeline/page-data.ts';
+import { Playground } from './playground/playground.tsx';
 import { ReportView } from './report/report-view.tsx';
 
-function App({ data }: { readonly data: PageData }): JSX.Element | null {
+function App({ data }: { readonly data: PageData }): JSX.Element {
   switch (data.view) {
     case 'report':
       return <ReportView report={data.report} />;
     case 'playground':
-      return null;
+      return <Playground scenario={data.scenario} />;
   }
 }
 

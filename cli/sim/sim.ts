@@ -5,6 +5,7 @@ import { exploreCommand } from './explore.ts';
 import { explainCommand, listCommand } from './list.ts';
 import { mutantsCommand } from './mutants.ts';
 import { pictureCommand } from './picture.ts';
+import { playCommand } from './play.ts';
 import { replayCommand, runCommand } from './run.ts';
 import { shrinkCommand } from './shrink.ts';
 import { checkDeterminismCommand, swarmCommand, sweepCommand } from './sweep.ts';
@@ -13,6 +14,7 @@ export function simCommand(): Command {
   const sim = new Command('sim');
   for (const command of [
     runCommand(),
+    playCommand(),
     sweepCommand(),
     swarmCommand(),
     replayCommand(),

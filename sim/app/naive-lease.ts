@@ -40,40 +40,67 @@ export interface Believed {
   readonly toMs: number;
 }
 
+/** What befalls a node in one millisecond. */
+export interface Condition {
+  readonly state: 'running' | 'paused' | 'down';
+  readonly reachesStore: boolean;
+  readonly ratePpm: number;
+}
+
+export type LoopSettings = Omit<NaiveOptions, 'nodes' | 'endMs' | 'fault'>;
+
 interface Node {
   readonly name: string;
-  readonly ratePpm: number;
   leads: boolean;
+  /** The rate of its clock, and what the clock showed when it got that rate. */
+  clock: { readonly ratePpm: number; readonly sinceMs: number; readonly localMs: number };
   /** Local time. */
   nextMs: number;
   untilMs: number;
   /** The next answer, with its arrival in true time; null if none is on its way. */
   answer: { readonly atMs: number; readonly ok: boolean } | null;
   askedMs: number;
+  last: { node: string; fromMs: number; toMs: number } | null;
 }
 
-/** Simulates the lease in steps of a millisecond of true time. The result is deterministic. */
-export function naiveLease(options: NaiveOptions): readonly Believed[] {
-  const { ttlMs, delayMs, fault } = options;
-  const store = { owner: '', untilMs: 0 };
-  const nodes: Node[] = options.nodes.map(({ name, ratePpm }, i) => ({
-    name,
-    ratePpm,
-    leads: false,
-    nextMs: 20 * i,
-    untilMs: 0,
-    answer: null,
-    askedMs: -1,
-  }));
-  const believed: { node: string; fromMs: number; toMs: number }[] = [];
-  let victim: string | null = null;
-  for (let nowMs = 0; nowMs < options.endMs; nowMs += 1) {
-    if (nowMs === fault.atMs) victim = nodes.find(({ leads }) => leads)?.name ?? null;
-    const befallen = nowMs >= fault.atMs && nowMs < fault.atMs + fault.forMs;
-    for (const node of nodes) {
-      const isVictim = befallen && node.name === victim;
-      if (isVictim && fault.kind === 'pause') continue;
-      const localMs = nowMs * (1 + node.ratePpm / 1e6);
+/** The loop on several nodes, in steps of a millisecond of true time. It is deterministic. */
+export class NaiveLoop {
+  readonly believed: Believed[] = [];
+  readonly #settings: LoopSettings;
+  readonly #nodes: readonly Node[];
+  readonly #store = { owner: '', untilMs: 0 };
+
+  constructor(names: readonly string[], settings: LoopSettings) {
+    this.#settings = settings;
+    this.#nodes = names.map((name, i) => ({
+      name,
+      leads: false,
+      clock: { ratePpm: 0, sinceMs: 0, localMs: 0 },
+      nextMs: 20 * i,
+      untilMs: 0,
+      answer: null,
+      askedMs: -1,
+      last: null,
+    }));
+  }
+
+  /** The first node that believes it leads. */
+  get leader(): string | null {
+    return this.#nodes.find(({ leads }) => leads)?.name ?? null;
+  }
+
+  /**
+   * @param conditions One for each node.
+   * @param favourites The first of these nodes that can take part wins a race for the free key.
+   */
+  step(nowMs: number, conditions: readonly Condition[], favourites: readonly string[] = []): void {
+    const { ttlMs, requestTimeoutMs, countsItself } = this.#settings;
+    for (let i = 0; i < this.#nodes.length; i += 1) {
+      const node = this.#nodes[i]!;
+      const { state, reachesStore, ratePpm } = conditions[i]!;
+      const localMs = readClock(node, ratePpm, nowMs);
+      if (state === 'down') Object.assign(node, { leads: false, answer: null, askedMs: -1 });
+      if (state !== 'running') continue;
       if (node.answer !== null && nowMs >= node.answer.atMs) {
         node.leads = node.answer.ok;
         node.untilMs = localMs + ttlMs;
@@ -81,29 +108,77 @@ export function naiveLease(options: NaiveOptions): readonly Believed[] {
         node.answer = null;
         node.askedMs = -1;
       }
-      if (node.askedMs >= 0 && localMs - node.askedMs > options.requestTimeoutMs) {
+      if (node.askedMs >= 0 && localMs - node.askedMs > requestTimeoutMs) {
         node.leads = false;
         node.askedMs = -1;
         node.answer = null;
         node.nextMs = localMs + ttlMs / 3;
       }
-      if (options.countsItself && node.leads && localMs >= node.untilMs) node.leads = false;
+      if (countsItself && node.leads && localMs >= node.untilMs) node.leads = false;
       if (node.askedMs < 0 && localMs >= node.nextMs) {
         node.askedMs = localMs;
-        if (!isVictim) {
-          const storeMs = (nowMs + delayMs) * (1 + options.storePpm / 1e6);
-          const ok = store.owner === '' || store.owner === node.name || storeMs >= store.untilMs;
-          if (ok) Object.assign(store, { owner: node.name, untilMs: storeMs + ttlMs });
-          node.answer = { atMs: nowMs + 2 * delayMs, ok };
-        }
+        if (reachesStore) this.#ask(node, nowMs, this.#rivalOf(node, favourites, conditions));
       }
       if (!node.leads) continue;
-      const last = believed.findLast((one) => one.node === node.name);
-      if (last?.toMs === nowMs) last.toMs = nowMs + 1;
-      else believed.push({ node: node.name, fromMs: nowMs, toMs: nowMs + 1 });
+      if (node.last?.toMs === nowMs) node.last.toMs = nowMs + 1;
+      else this.believed.push((node.last = { node: node.name, fromMs: nowMs, toMs: nowMs + 1 }));
     }
   }
-  return believed;
+
+  #rivalOf(
+    asker: Node,
+    favourites: readonly string[],
+    conditions: readonly Condition[],
+  ): Node | null {
+    for (const favourite of favourites) {
+      const index = this.#nodes.findIndex(({ name }) => name === favourite);
+      const condition = conditions[index];
+      if (condition?.state === 'running' && condition.reachesStore)
+        return favourite === asker.name ? null : this.#nodes[index]!;
+    }
+    return null;
+  }
+
+  /** @param rival A node that asks just before this one if the key is free. */
+  #ask(node: Node, nowMs: number, rival: Node | null): void {
+    const { ttlMs, delayMs, storePpm } = this.#settings;
+    const store = this.#store;
+    const storeMs = (nowMs + delayMs) * (1 + storePpm / 1e6);
+    const isFree = (): boolean => store.owner === '' || storeMs >= store.untilMs;
+    if (rival !== null && isFree()) this.#ask(rival, nowMs, null);
+    const ok = store.owner === node.name || isFree();
+    if (ok) Object.assign(store, { owner: node.name, untilMs: storeMs + ttlMs });
+    node.answer = { atMs: nowMs + 2 * delayMs, ok };
+  }
+}
+
+function readClock(node: Node, ratePpm: number, nowMs: number): number {
+  const { clock } = node;
+  const localMs = clock.localMs + (nowMs - clock.sinceMs) * (1 + clock.ratePpm / 1e6);
+  if (ratePpm !== clock.ratePpm) node.clock = { ratePpm, sinceMs: nowMs, localMs };
+  return localMs;
+}
+
+/** Runs the loop with one fault. */
+export function naiveLease(options: NaiveOptions): readonly Believed[] {
+  const { nodes, fault } = options;
+  const loop = new NaiveLoop(
+    nodes.map(({ name }) => name),
+    options,
+  );
+  const conditionsWith = (victim: string | null): Condition[] =>
+    nodes.map(({ name, ratePpm }) => ({
+      state: name === victim && fault.kind === 'pause' ? 'paused' : 'running',
+      reachesStore: name !== victim,
+      ratePpm,
+    }));
+  let conditions = conditionsWith(null);
+  for (let nowMs = 0; nowMs < options.endMs; nowMs += 1) {
+    if (nowMs === fault.atMs) conditions = conditionsWith(loop.leader);
+    if (nowMs === fault.atMs + fault.forMs) conditions = conditionsWith(null);
+    loop.step(nowMs, conditions);
+  }
+  return loop.believed;
 }
 
 /** How long two or more nodes believed this at the same time, in milliseconds. */

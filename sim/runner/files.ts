@@ -36,7 +36,11 @@ const FILE_MAX_BYTES = 1_024 * 1_024;
 const warnedOf = new Set<string>();
 
 /** A scenario by its name, or by the path of its file. @throws ScenarioError */
-export function readScenario(nameOrPath: string, seed?: number): Named {
+export const readScenario = (nameOrPath: string, seed?: number): Named =>
+  loadScenario(nameOrPath, seed).named;
+
+/** As `readScenario`, with the file's JSON in today's format. @throws ScenarioError */
+export function loadScenario(nameOrPath: string, seed?: number): { json: unknown; named: Named } {
   const path = [`${SCENARIOS}/${nameOrPath}.json`, `${BUGS}/${nameOrPath}.json`, nameOrPath].find(
     (candidate) => existsSync(candidate),
   );
@@ -56,7 +60,7 @@ export function readScenario(nameOrPath: string, seed?: number): Named {
     process.emitWarning(`${path}: ${withoutEffect(ignored.join(', '))}`, 'DeprecationWarning');
   }
   try {
-    return planOfScenario(scenario, seed);
+    return { json: scenario, named: planOfScenario(scenario, seed) };
   } catch (error) {
     if (error instanceof ScenarioError) throw new ScenarioError(`${path}:\n${error.message}`);
     throw error;

@@ -39,6 +39,11 @@ export class FaultLog {
     if (machine !== null) this.#toldOf(machine, kind, text, detail, nowUs);
   }
 
+  /** The cut in force that has this list of links. */
+  cutOf(links: Detail['links']): Fault | undefined {
+    return this.#open.get(links);
+  }
+
   /** A voter does not vote from its start until it serves. */
   setWaiting({ name }: Machine, isWaiting: boolean, nowUs: number): void {
     const fault: Begun = { kind: 'waiting', nodes: [name], text: `${name} does not vote yet` };

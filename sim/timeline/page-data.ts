@@ -3,15 +3,15 @@ import type { Timeline } from './timeline.ts';
 /** What a copy of the page is given. It decides which view the page shows. */
 export type PageData =
   | { readonly view: 'report'; readonly report: Report }
-  /** `scenario` is the text of a file to begin with. */
-  | { readonly view: 'playground'; readonly scenario?: string };
+  /** `scenario` is the JSON of a scenario file to begin with. */
+  | { readonly view: 'playground'; readonly scenario?: unknown };
 
 /** A finished run. */
 export interface Report {
   /** The scenario's name, or the seed. */
   readonly name: string;
   readonly title: string;
-  readonly isPassed: boolean;
+  readonly outcome: 'pass' | 'fail' | 'inconclusive';
   /** The answer to the title, or what went wrong. */
   readonly verdict: string;
   /** What else went wrong. */

@@ -1,33 +1,23 @@
 import { runJobs } from '../jobs/run-jobs.ts';
 import type { Plan } from '../plan/plan.ts';
-import type { RunResult } from '../run/run-result.ts';
-import { type RunOptions, runPlan } from '../run/run.ts';
-import type { World } from '../world/world.ts';
-import type { Report } from './page-data.ts';
+import { type Recorded, recordPlan } from './record-plan.ts';
 import { Recorder } from './recorder.ts';
 import { type Subject, reportOf } from './report.ts';
 
-export interface Recorded {
-  readonly result: RunResult;
-  readonly report: Report;
-}
-
-interface Options extends Pick<RunOptions, 'codec'> {
+interface Options {
+  readonly codec?: boolean;
   readonly trace?: 'hash' | 'story';
   readonly workload?: 'jobs' | undefined;
 }
 
-/** Executes a plan and makes its report. */
+/** Executes a plan with either workload, and makes its report. */
 export async function recordRun(
   plan: Plan,
   subject: Subject,
   { workload, ...options }: Options = {},
 ): Promise<Recorded> {
+  if (workload !== 'jobs') return recordPlan(plan, subject, options);
   let recorder: Recorder | undefined;
-  const onWorld = (world: World): void => void (recorder = new Recorder(world));
-  const result =
-    workload === 'jobs'
-      ? await runJobs(plan, options.trace, onWorld)
-      : runPlan(plan, { ...options, onWorld });
+  const result = await runJobs(plan, options.trace, (world) => (recorder = new Recorder(world)));
   return { result, report: reportOf(result, recorder!, subject) };
 }

@@ -11,6 +11,9 @@ import type { Belief, Note, Sighting, Timeline } from './timeline.ts';
 /** Lines that would crowd out the others. Sightings and beliefs have most of them as data. */
 const UNLISTED = new Set(['member', 'forgotten', 'leader', 'part-leader', 'accepted', 'saved']);
 
+/** The story lists each link of a cut, and how long a pause will last. Notes need neither. */
+const TOLD_AS_FAULT = new Set(['cut', 'paused', 'suspended']);
+
 /** Records the timeline of a simulated world. It only reads, so the run stays the same. */
 export class Recorder implements Watcher {
   readonly #world: World;
@@ -84,6 +87,7 @@ export class Recorder implements Watcher {
     const { nowUs } = this.#world;
     const atMs = ms(nowUs);
     const { change, partChange } = detail;
+    const healed = kind === 'heal' ? this.#faults.cutOf(detail.links) : undefined;
     if (change !== undefined) this.#changed(machine!, change);
     else if (partChange !== undefined) this.#partChanged(machine!, partChange);
     else this.#faults.told(kind, machine, text, detail, nowUs);
@@ -96,8 +100,9 @@ export class Recorder implements Watcher {
       this.#sightings.push([atMs, machine.name, null, null]);
     }
     if (kind === 'calm') this.#notes.push({ atMs, text: CALM, flag: 'phase' });
-    else if (kind === 'cut') this.#notes.push({ atMs, text: this.#faults.list.at(-1)!.text });
-    else if (kind === 'heal') this.#notes.push({ atMs, text: 'a cut heals' });
+    else if (TOLD_AS_FAULT.has(kind))
+      this.#notes.push({ atMs, text: this.#faults.list.at(-1)!.text });
+    else if (healed !== undefined) this.#notes.push({ atMs, text: `healed: ${healed.text}` });
     else if (!UNLISTED.has(kind)) this.#notes.push({ atMs, text });
   }
 
@@ -149,4 +154,4 @@ export class Recorder implements Watcher {
   }
 }
 
-const CALM = 'the faults end; the simulator checks the recovery, and may add closing faults';
+const CALM = 'faults end: the simulator checks the recovery, and may add faults of its own';

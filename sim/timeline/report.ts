@@ -49,7 +49,7 @@ export function reportOf(result: RunResult, recorder: Recorder, subject: Subject
   return {
     name: subject.name ?? `seed ${plan.seed}`,
     title: subject.question ?? `Random faults from seed ${plan.seed}`,
-    isPassed: verdict === 'pass',
+    outcome: verdict === 'pass' ? 'pass' : 'fail',
     verdict: verdicts[verdict],
     problems:
       verdict === 'pass' ? [] : verdict === 'safety' ? others.slice(0, PROBLEMS_SHOWN) : missing,

@@ -9,8 +9,10 @@ interface ReportProps {
   readonly actions?: ComponentChildren;
 }
 
+const TONES = { pass: 'good', fail: 'bad', inconclusive: 'warn' } as const;
+
 export function ReportView({ report, actions }: ReportProps): JSX.Element {
-  const { name, title, isPassed, verdict, problems, figures, command, traceHash } = report;
+  const { name, title, outcome, verdict, problems, figures, command, traceHash } = report;
   const hash = (
     <span class="muted">
       Trace hash <code data-testid="trace-hash">{traceHash}</code>
@@ -22,8 +24,9 @@ export function ReportView({ report, actions }: ReportProps): JSX.Element {
         <p class="muted">{name}</p>
         <h1>{title}</h1>
       </div>
-      <Banner tone={isPassed ? 'good' : 'bad'}>
-        <b>{isPassed ? 'Passed.' : 'Failed.'}</b> {verdict}
+      <Banner tone={TONES[outcome]}>
+        <b class="toned">{outcome.toUpperCase()}</b>
+        <p>{verdict.split('`').map((part, i) => (i % 2 === 0 ? part : <code>{part}</code>))}</p>
         {problems.map((problem) => (
           <p class="muted">{problem}</p>
         ))}

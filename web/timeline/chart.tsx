@@ -32,12 +32,12 @@ export function Chart({ timeline, history, viewport, summary }: ChartProps): JSX
   const x = scaleLinear(range, [left, right]);
   const heightPx = laneHeightOf(timeline) * timeline.nodes.length;
   // Moving the cursor leaves the lanes as they are.
-  const [head, lanes] = useMemo(() => {
+  const { ticks, head, lanes } = useMemo(() => {
     const count = Math.max(2, (right - left) / TICK_PX);
     const ticks =
       timeline.clock === 'run' ? x.ticks(count) : scaleTime(range, []).ticks(count).map(Number);
     const props = { timeline, history, x, ticks };
-    return [<HeadLanes {...props} />, <NodeLanes {...props} />];
+    return { ticks, head: <HeadLanes {...props} />, lanes: <NodeLanes {...props} /> };
   }, [timeline, history, range[0], range[1], left, right]);
   const stopsMs = (): number[] =>
     [...history.tenures, ...timeline.faults]
@@ -60,6 +60,20 @@ export function Chart({ timeline, history, viewport, summary }: ChartProps): JSX
   const time = timeText(cursorMs, timeline.clock);
   const pillPx = time.length * CHARACTER_PX + 12;
   const pillLeft = Math.min(x(cursorMs) - pillPx / 2, width - pillPx);
+  const tickLabels = ticks.map((ms) => {
+    const text = timeText(ms, timeline.clock, (ticks[1] ?? ms + 1) - ticks[0]!);
+    const halfPx = (text.length * CHARACTER_PX) / 2;
+    const isCovered =
+      isShown(cursorMs) && Math.abs(x(ms) - pillLeft - pillPx / 2) < pillPx / 2 + halfPx;
+    return (
+      !isCovered &&
+      x(ms) + halfPx < width && (
+        <text class="tick-label" x={x(ms)} y={10} key={ms}>
+          {text}
+        </text>
+      )
+    );
+  });
   return (
     <div class="chart">
       <div
@@ -77,6 +91,7 @@ export function Chart({ timeline, history, viewport, summary }: ChartProps): JSX
         <div {...useGestures(viewport, x)}>
           <svg class="head" width={width} height={HEAD_PX} aria-hidden="true">
             {width > 0 && head}
+            {tickLabels}
             {lines(20, HEAD_PX)}
             {isShown(cursorMs) && (
               <g class="cursor-time" transform={`translate(${pillLeft} 0)`}>

@@ -5,7 +5,7 @@ import type { Fault, Tenure, Timeline } from '../../sim/timeline/timeline.ts';
 import { lengthText } from '../../sim/timeline/words.ts';
 import { CHARACTER_PX, endingText, fitted, timeText } from './format.ts';
 import type { Scale } from './gestures.ts';
-import { Bar, type Placed, placed } from './spans.tsx';
+import { Bar, type Placed, type Span, placed } from './spans.tsx';
 
 export interface LaneProps {
   readonly timeline: Timeline;
@@ -22,12 +22,13 @@ const FEW_NODES = 16;
 
 export const laneHeightOf = ({ nodes }: Timeline): number => (nodes.length > FEW_NODES ? 18 : 28);
 
-/** The rows about the whole cluster: the time axis, the leader, failovers and cuts. */
+/** The rows about the whole cluster: the leader, failovers and cuts. */
 export function HeadLanes({ timeline, history, x, ticks }: LaneProps): JSX.Element {
-  const { toMs, clock } = timeline;
+  const { toMs } = timeline;
   const [left, right] = x.range() as [number, number];
   const topOf = (row: number): number => AXIS_PX + row * ROW_PX;
-  const stepMs = (ticks[1] ?? Infinity) - ticks[0]!;
+  const classOf = shadesOf(history);
+  const tenures = history.tenures.map((tenure) => afterOverlap(tenure, history));
   const cuts = placed(timeline.faults.filter(isCut), x, toMs);
   const failovers = placed(history.failovers.map(spanOf), x, toMs, 2);
   const roomAfter = (row: readonly Placed<unknown>[], i: number): number =>
@@ -35,28 +36,21 @@ export function HeadLanes({ timeline, history, x, ticks }: LaneProps): JSX.Eleme
   return (
     <>
       {ticks.map((ms) => (
-        <g class="tick" key={ms}>
-          <line x1={x(ms)} x2={x(ms)} y1={AXIS_PX - 4} y2={HEAD_PX} />
-          {x(ms) < right - 18 && (
-            <text x={x(ms)} y={10}>
-              {timeText(ms, clock, stepMs || 1)}
-            </text>
-          )}
-        </g>
+        <line class="grid" x1={x(ms)} x2={x(ms)} y1={AXIS_PX - 4} y2={HEAD_PX} key={ms} />
       ))}
       {['Leader', 'Failover', 'Network'].map((name, row) => (
         <text class="lane-name summary" x={0} y={topOf(row) + ROW_PX / 2} key={name}>
           {name}
         </text>
       ))}
-      {placed(history.tenures, x, toMs).map((at) => (
+      {placed(tenures, x, toMs).map((at) => (
         <Bar
           at={at}
           top={topOf(0) + 3}
           height={ROW_PX - 6}
-          class={classOf(at.item)}
-          title={titleOf(at.item, timeline)}
-          labels={[at.item.node]}
+          class={classOf(at.item.tenure)}
+          title={titleOf(at.item.tenure, timeline)}
+          labels={[at.item.tenure.node]}
         />
       ))}
       {placed(history.overlaps, x, toMs, 4).map((at) => (
@@ -165,6 +159,7 @@ export function NodeLanes({ timeline, history, x, ticks }: LaneProps): JSX.Eleme
     timeline.nodes.length > FEW_NODES
       ? timeline.nodes.toSorted((a, b) => Number(tenures.has(b.name)) - Number(tenures.has(a.name)))
       : timeline.nodes;
+  const classOf = shadesOf(history);
   const inset = lanePx > 20 ? 5 : 2;
   return (
     <>
@@ -256,7 +251,17 @@ function termLabels(term: number, widthPx: number): string[] {
   return widthPx < 10 + short.length * CHARACTER_PX ? [] : [`term ${term}`, `term ${short}`, short];
 }
 
-const classOf = ({ term }: Tenure): string => `tenure${term % 2 === 0 ? ' even' : ''}`;
+/** Successive tenures get different shades, so that they stay apart however short the gap is. */
+function shadesOf({ tenures }: History): (tenure: Tenure) => string {
+  const odd = new Set(tenures.filter((_, i) => i % 2 === 1));
+  return (tenure) => (odd.has(tenure) ? 'tenure odd' : 'tenure');
+}
+
+/** Leaves out the start of a tenure that an overlap covers, so that its label stays visible. */
+function afterOverlap(tenure: Tenure, { overlaps }: History): Span & { readonly tenure: Tenure } {
+  const covering = overlaps.find(({ fromMs }) => fromMs === tenure.fromMs);
+  return { tenure, fromMs: covering?.toMs ?? tenure.fromMs, toMs: tenure.toMs };
+}
 
 function titleOf({ node, term, fromMs, toMs, reason }: Tenure, { clock }: Timeline): string {
   const end = toMs === null ? '' : ` to ${timeText(toMs, clock)}`;

@@ -122,7 +122,11 @@ function SightingsTable({ names, rows, views }: SightingsProps): JSX.Element {
         );
       })}
       <td class="belief">
-        {view.leader ?? <span class="muted">none{view.reason && ` (${view.reason})`}</span>}
+        {view.leader ?? (
+          <span class="muted" title={view.reason ?? undefined}>
+            none
+          </span>
+        )}
       </td>
     </>
   );

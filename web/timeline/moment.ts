@@ -53,13 +53,13 @@ export function momentAt(timeline: Timeline, history: History, atMs: number): Mo
   };
 }
 
-/** Each is completed by the names of the nodes that give this reason. */
+/** What nodes report who know of no leader. */
 const REASONS: Readonly<Record<NoLeaderReason, string>> = {
-  unknown: 'No voter has answered',
-  'no-quorum': 'Too few voters for a quorum answer',
-  recovering: 'The voters are waiting for earlier leases to end, say',
-  electing: 'The voters are choosing, say',
-  'no-candidate': 'No node wants to lead, say',
+  unknown: 'no answer from a voter yet',
+  'no-quorum': 'no quorum: too few voters answer',
+  recovering: 'that the voters wait for earlier leases to end',
+  electing: 'that the voters are electing',
+  'no-candidate': 'that no node wants to lead',
 };
 
 /** Explains a moment without a leader, in sentences. */
@@ -88,8 +88,7 @@ export function whyNobodyLed({ atMs, faults, views }: Moment, { tenures }: Histo
   for (const [reason, same] of group(running, ([, view]) => view.reason)) {
     if (reason === null) continue;
     const names = same.map(([name]) => name);
-    const words = names.length === 1 ? REASONS[reason].replace(/say$/, 'says') : REASONS[reason];
-    lines.push(`${words} ${namesText(names)}.`);
+    lines.push(`${namesText(names)} report${names.length === 1 ? 's' : ''} ${REASONS[reason]}.`);
   }
   if (last !== undefined && running.some(([, { leader }]) => leader === last.node))
     lines.push('Voters elect nobody else until they are sure that the old lease has ended.');

@@ -21,13 +21,15 @@ interface TimelineProps {
   readonly windowMs?: number;
   /** Shown beside the lanes on a wide screen, and above them on a narrow one. */
   readonly aside?: ComponentChildren;
+  /** Small print below the lanes. */
+  readonly note?: string | undefined;
 }
 
 const NO_ELECTION: History = { election: '', tenures: [], failovers: [], overlaps: [] };
 
 /** A timeline with a cursor, what held at the cursor, and the lists of failovers and events. */
 export function TimelineView(props: TimelineProps): JSX.Element {
-  const { timeline, title = 'Timeline', follow = false, windowMs = 60_000, aside } = props;
+  const { timeline, title = 'Timeline', follow = false, windowMs = 60_000, aside, note } = props;
   const histories = useMemo(() => historiesOf(timeline), [timeline]);
   const [chosen, choose] = useState<string | null>(null);
   const first = useMemo(() => mostTelling(histories, timeline), [histories]);
@@ -59,22 +61,28 @@ export function TimelineView(props: TimelineProps): JSX.Element {
     <Card title={title} actions={controls}>
       <Chart {...{ timeline, history, viewport }} summary={headlineOf(at)[1]} />
       <Legend timeline={timeline} history={history} />
+      {note !== undefined && <p class="small-print">{note}</p>}
     </Card>
   );
-  return (
+  const main = (
     <>
-      {aside === undefined ? (
-        chart
-      ) : (
-        <div class="with-aside">
-          {aside}
-          {chart}
-        </div>
-      )}
+      {chart}
       <div class="columns">
         <LeaderCard {...at} />
         {timeline.sightings.length > 0 && <SightingsCard {...at} />}
       </div>
+    </>
+  );
+  return (
+    <>
+      {aside === undefined ? (
+        main
+      ) : (
+        <div class="with-aside">
+          {aside}
+          <div class="stack">{main}</div>
+        </div>
+      )}
       <div class="columns">
         <FailoverList {...{ timeline, history, viewport }} />
         <EventList timeline={timeline} viewport={viewport} />
@@ -145,6 +153,7 @@ const KIND_NAMES: Readonly<Record<Fault['kind'], string>> = {
 
 function Legend({ timeline, history }: Pick<TimelineProps, 'timeline'> & { history: History }) {
   const kinds = new Set(timeline.faults.map(({ kind }) => kind));
+  const has = (flag: string): boolean => timeline.notes.some((note) => note.flag === flag);
   const key = (look: string, name: string): JSX.Element => (
     <span class="key" key={look}>
       <span class={`swatch ${look}`} /> {name}
@@ -157,6 +166,8 @@ function Legend({ timeline, history }: Pick<TimelineProps, 'timeline'> & { histo
         {key('leads', 'leads')}
         {history.overlaps.length > 0 && key('two-lead', 'two leaders')}
         {[...kinds].map((kind) => key(`kind-${kind}`, KIND_NAMES[kind]))}
+        {has('phase') && key('phase', 'closing checks begin')}
+        {has('problem') && key('problem', 'violation')}
       </div>
       <span class="key hints">
         Drag or <kbd>←</kbd> <kbd>→</kbd> cursor · <kbd>n</kbd> <kbd>p</kbd> next, previous change ·{' '}

@@ -1,0 +1,87 @@
+import { scenarios } from '#embedded/scenarios';
+import { FolderOpen } from 'lucide-preact';
+import type { JSX } from 'preact';
+import { useRef } from 'preact/hooks';
+import { parseScenario } from '../../sim/runner/scenario-text.ts';
+import { Button } from '../shell/widgets.tsx';
+import { Script, blankScenario } from './script.ts';
+
+const FILE_MAX_BYTES = 1_024 * 1_024;
+
+const BLANKS = [
+  [3, 3],
+  [5, 5],
+  [7, 3],
+  [9, 5],
+] as const;
+
+interface LoaderProps {
+  readonly onLoad: (script: Script) => void;
+  readonly onError: (message: string) => void;
+}
+
+/** Windows PowerShell writes files as UTF-16, which the command line reads too. */
+async function textOf(file: File): Promise<string> {
+  if (file.size > FILE_MAX_BYTES) throw new Error('it is larger than the limit of 1024 KiB');
+  const bytes = new Uint8Array(await file.arrayBuffer());
+  const encoding = bytes[0] === 0xff ? 'utf-16le' : bytes[0] === 0xfe ? 'utf-16be' : 'utf-8';
+  return new TextDecoder(encoding).decode(bytes);
+}
+
+/** Starts again with a new cluster, a bundled scenario, or a file. */
+export function Loader({ onLoad, onError }: LoaderProps): JSX.Element {
+  const picker = useRef<HTMLInputElement>(null);
+  const choices = new Map<string, unknown>([
+    ...BLANKS.map(
+      ([n, voters]) => [`${n} nodes, ${voters} voters`, blankScenario(n, voters)] as const,
+    ),
+    ...scenarios.map((scenario) => [scenario.name, scenario] as const),
+  ]);
+  const names = [...choices.keys()];
+  const read = async (input: HTMLInputElement): Promise<void> => {
+    const [file] = input.files ?? [];
+    if (file === undefined) return;
+    try {
+      onLoad(Script.of(parseScenario(await textOf(file)).scenario));
+    } catch (error) {
+      const why = error instanceof Error ? error.message : String(error);
+      onError(`${file.name} cannot be loaded as a scenario:\n${why}`);
+    }
+    input.value = ''; // or the same file could not be chosen again
+  };
+  return (
+    <>
+      <select
+        class="loader"
+        aria-label="Load a scenario"
+        value=""
+        onChange={({ currentTarget }) => onLoad(Script.of(choices.get(currentTarget.value)))}
+      >
+        <option value="" hidden>
+          Load…
+        </option>
+        <optgroup label="New cluster">
+          {names.slice(0, BLANKS.length).map((name) => (
+            <option>{name}</option>
+          ))}
+        </optgroup>
+        <optgroup label="Scenarios">
+          {scenarios.map(({ name, question }) => (
+            <option title={question}>{name}</option>
+          ))}
+        </optgroup>
+      </select>
+      <Button
+        icon={FolderOpen}
+        label="Open a scenario file"
+        onClick={() => picker.current!.click()}
+      />
+      <input
+        ref={picker}
+        type="file"
+        hidden
+        onChange={({ currentTarget }) => void read(currentTarget)}
+      />
+    </>
+  );
+}

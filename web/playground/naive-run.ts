@@ -1,0 +1,94 @@
+import { type Condition, NaiveLoop } from '../../sim/app/naive-lease.ts';
+import { endOf } from '../../sim/timeline/failovers.ts';
+import type { Fault, Tenure, Timeline } from '../../sim/timeline/timeline.ts';
+
+export const REQUEST_TIMEOUT_MS = 5_000;
+const STORE_DELAY_MS = 5;
+
+export const isCutBy = ({ links }: Fault, from: string, to: string): boolean =>
+  links?.some((link) => link.from.includes(from) && link.to.includes(to)) === true;
+
+/**
+ * The naive lease loop under the faults of a Bellwether run.
+ *
+ * Those faults name nodes, so a fault of Bellwether's leader must hit the loop's leader too. The
+ * loop therefore starts with Bellwether's first leader, and a race for the free key is won by the
+ * node that Bellwether has elected, or is about to.
+ */
+export class NaiveRun {
+  readonly #names: readonly string[];
+  readonly #loop: NaiveLoop;
+  #nowMs = 0;
+
+  /** @param names The candidates, in the order in which Bellwether's voters prefer them. */
+  constructor(names: readonly string[], ttlMs: number) {
+    this.#names = names;
+    this.#loop = new NaiveLoop(names, {
+      ttlMs,
+      storePpm: 0,
+      delayMs: STORE_DELAY_MS,
+      requestTimeoutMs: REQUEST_TIMEOUT_MS,
+      countsItself: false,
+    });
+  }
+
+  /** Runs to the end of Bellwether's timeline, and returns the loop's. */
+  follow(timeline: Timeline): Timeline {
+    const [election = ''] = timeline.elections;
+    const tenures = timeline.tenures.filter((tenure) => tenure.election === election);
+    const lastMs = Math.floor(timeline.toMs);
+    this.#nowMs = Math.max(this.#nowMs, Math.ceil(tenures[0]?.fromMs ?? lastMs));
+    while (this.#nowMs < lastMs) {
+      const nowMs = this.#nowMs;
+      const lasts = (span: Fault | Tenure): boolean => span.fromMs <= nowMs && nowMs < endOf(span);
+      const conditions = this.#conditionsUnder(timeline.faults.filter(lasts));
+      const favourites = [...tenures.filter(lasts).map(({ node }) => node), ...this.#names];
+      let changeMs = lastMs;
+      for (const span of [...timeline.faults, ...tenures])
+        for (const edgeMs of [span.fromMs, endOf(span)])
+          if (edgeMs > nowMs) changeMs = Math.min(changeMs, edgeMs);
+      for (; this.#nowMs < changeMs; this.#nowMs += 1)
+        this.#loop.step(this.#nowMs, conditions, favourites);
+    }
+    return this.#timelineBeside(timeline, election);
+  }
+
+  #timelineBeside(timeline: Timeline, election: string): Timeline {
+    const tenures = this.#loop.believed.map(({ node, fromMs, toMs }): Tenure => {
+      return { election, node, term: 0, fromMs, toMs: toMs >= this.#nowMs ? null : toMs };
+    });
+    const faults = timeline.faults.filter(({ kind }) => kind !== 'waiting');
+    const notes = [
+      ...faults.map(({ fromMs, text }) => ({ atMs: fromMs, text })),
+      ...tenures.flatMap(({ node, fromMs, toMs }) => [
+        { atMs: fromMs, text: `${node} acts as the leader` },
+        ...(toMs === null ? [] : [{ atMs: toMs, text: `${node} stops` }]),
+      ]),
+    ].sort((a, b) => a.atMs - b.atMs);
+    return {
+      ...timeline,
+      nodes: timeline.nodes.map(({ name }) => ({ name, isVoter: false })),
+      elections: [election],
+      ...{ tenures, faults, notes, sightings: [], beliefs: [] },
+    };
+  }
+
+  /** The store is on the largest side of a partition, beside the best connected node. */
+  #conditionsUnder(faults: readonly Fault[]): Condition[] {
+    const names = this.#names;
+    const cuts = faults.filter(({ kind }) => kind === 'cut');
+    const areJoined = (a: string, b: string): boolean =>
+      !cuts.some((cut) => isCutBy(cut, a, b) || isCutBy(cut, b, a));
+    const reach = names.map((a) => names.filter((b) => areJoined(a, b)).length);
+    const host = names[reach.lastIndexOf(Math.max(...reach))]!;
+    return names.map((name) => {
+      const own = faults.filter(({ nodes }) => nodes.includes(name));
+      const stop = own.find(({ kind }) => kind === 'down' || kind === 'paused')?.kind;
+      return {
+        state: stop === 'down' || stop === 'paused' ? stop : 'running',
+        reachesStore: areJoined(name, host),
+        ratePpm: own.find(({ ratePpm }) => ratePpm !== undefined)?.ratePpm ?? 0,
+      };
+    });
+  }
+}

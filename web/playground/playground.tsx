@@ -1,0 +1,138 @@
+import { ArrowLeft, Download } from 'lucide-preact';
+import type { JSX } from 'preact';
+import { useMemo, useState } from 'preact/hooks';
+import { historiesOf } from '../../sim/timeline/failovers.ts';
+import type { Report } from '../../sim/timeline/page-data.ts';
+import type { Timeline } from '../../sim/timeline/timeline.ts';
+import { lengthText } from '../../sim/timeline/words.ts';
+import { ReportView } from '../report/report-view.tsx';
+import { Shell } from '../shell/shell.tsx';
+import { Badge, Banner, Button } from '../shell/widgets.tsx';
+import { TimelineView } from '../timeline/timeline-view.tsx';
+import { ClusterCard } from './cluster-card.tsx';
+import { ExportDialog } from './export-dialog.tsx';
+import { Loader } from './loader.tsx';
+import { REQUEST_TIMEOUT_MS } from './naive-run.ts';
+import { Player } from './player.ts';
+import { type Scenario, Script, blankScenario } from './script.ts';
+import { SeedForm } from './seed-form.tsx';
+import { Transport } from './transport.tsx';
+import { usePlayer } from './use-player.ts';
+
+/** How many leases the timeline shows while it follows the run. */
+const WINDOW_LEASES = 15;
+
+export function Playground({ scenario }: { readonly scenario: unknown }): JSX.Element {
+  const start = (script: Script, count: number) => ({ player: new Player(script), count });
+  const [{ player, count }, setLoaded] = useState(() =>
+    start(Script.of(scenario ?? blankScenario(5, 5)), 0),
+  );
+  const [isNaive, setNaive] = useState(false);
+  const [error, setError] = useState<string | null>(null);
+  const [exported, setExported] = useState<Scenario | null>(null);
+  const [report, setReport] = useState<Report | null>(null);
+  const act = usePlayer(player, exported === null && report === null);
+  const loader = useMemo(() => {
+    const load = (script: Script): void => {
+      setLoaded((before) => start(script, before.count + 1));
+      setError(null);
+    };
+    return <Loader onLoad={load} onError={setError} />;
+  }, []);
+  const showReport = (shown: Report | null): void => {
+    setExported(null);
+    setReport(shown);
+    scrollTo(0, 0);
+  };
+  if (report !== null) {
+    const back = (
+      <Button icon={ArrowLeft} onClick={() => showReport(null)}>
+        Playground
+      </Button>
+    );
+    return <ReportView report={report} actions={back} />;
+  }
+
+  const { script, nowMs, bellwether, naive } = player.frame;
+  const { name, question } = script.original;
+  const timeline = isNaive ? naive : bellwether;
+  const problem = bellwether.notes.find(({ flag }) => flag === 'problem');
+  const actions = (
+    <>
+      {loader}
+      <Button icon={Download} onClick={() => setExported(script.toFile(nowMs))}>
+        Export
+      </Button>
+    </>
+  );
+  return (
+    <Shell view="playground" actions={actions}>
+      {error !== null && <Banner tone="bad">{error}</Banner>}
+      {name !== 'playground' && (
+        <div>
+          <p class="muted">{name}</p>
+          <h1>{question}</h1>
+        </div>
+      )}
+      <div class="row toolbar">
+        <Transport player={player} act={act} />
+        <div class="row">
+          <Score name="Bellwether" timeline={bellwether} />
+          <Score name="Naive loop" timeline={naive} />
+          <label class="switch">
+            <input
+              type="checkbox"
+              role="switch"
+              checked={isNaive}
+              onChange={() => setNaive(!isNaive)}
+            />
+            Show the naive lease loop
+          </label>
+        </div>
+      </div>
+      {player.isOver && (
+        <Banner tone="plain">This run has reached its limit. Export it, or load another.</Banner>
+      )}
+      {problem !== undefined && !isNaive && (
+        <Banner tone="bad">
+          <b>An invariant is broken:</b> {problem.text}
+          {bellwether.faults.some(
+            ({ ratePpm = 0 }) => Math.abs(ratePpm) > player.frame.driftPpm,
+          ) && (
+            <p class="muted">
+              A clock was off by more than the {player.frame.driftPpm / 10_000}% that this preset
+              allows for. No lease is safe then: only fencing protects a resource.
+            </p>
+          )}
+        </Banner>
+      )}
+      <TimelineView
+        key={count}
+        title={isNaive ? 'Naive lease loop' : 'Bellwether'}
+        timeline={timeline}
+        follow
+        windowMs={WINDOW_LEASES * timeline.leaseMs}
+        aside={<ClusterCard player={player} timeline={timeline} act={act} />}
+        note={isNaive ? naiveNote(timeline) : undefined}
+      />
+      <SeedForm onReport={showReport} />
+      {exported !== null && (
+        <ExportDialog scenario={exported} onReport={showReport} onClose={() => setExported(null)} />
+      )}
+    </Shell>
+  );
+}
+
+const naiveNote = ({ leaseMs }: Timeline): string =>
+  `The loop that people write by hand: take a key that expires after ${lengthText(leaseMs)} in a store such as Redis, renew it, and lead until the store says no or a request times out after ${lengthText(REQUEST_TIMEOUT_MS)}. The store never fails, and stays on the largest side of a partition.`;
+
+/** For how long a system has had two leaders. */
+function Score({ name, timeline }: { readonly name: string; readonly timeline: Timeline }) {
+  const overlaps = historiesOf(timeline).flatMap((history) => history.overlaps);
+  const totalMs = overlaps.reduce((sum, { fromMs, toMs }) => sum + toMs - fromMs, 0);
+  return (
+    <Badge tone={overlaps.length > 0 ? 'bad' : 'good'}>
+      {name}: {overlaps.length > 0 ? `two leaders for ${lengthText(totalMs)}` : 'no split brain'}
+    </Badge>
+  );
+}
