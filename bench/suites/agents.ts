@@ -2,7 +2,7 @@ import { Agent, sleep, tell } from '../support/agents.ts';
 
 /**
  * Measures what a user does by hand with agents on one machine: members die, leave and come back,
- * and voters are lost and return. Loopback preset. `npm run bench:agents [-- REPETITIONS]`.
+ * and voters are lost and return. Loopback preset. `npm run bench -- agents [REPETITIONS]`.
  */
 const REPETITIONS = Number(process.argv[2] ?? 5);
 const T_MS = 600;

@@ -9,10 +9,14 @@ import { monoMs } from '../../cli/common/output.ts';
 import { freePorts } from '../../cli/demo/processes.ts';
 import type { Figures, Question, Span } from './distribute/sharing-node.ts';
 import { sleep } from '../support/agents.ts';
+import { report } from '../support/results.ts';
+import { writeKeyFile } from '../support/scratch.ts';
+import { sum } from '../support/statistics.ts';
+import { type Cell, type Figure, formatNumber } from '../support/table.ts';
 
 /**
- * Shares items among five processes, kills one that votes, and adds another. Prints the figures of
- * docs/benchmarks.md. `npm run bench:distribute -- [ITEMS...] [--profile DIR]`.
+ * Shares items among five processes, kills one that votes, and adds another.
+ * `npm run bench -- distribute [ITEMS...] [--profile DIR]`.
  */
 const PROGRAM = fileURLToPath(new URL('distribute/sharing-node.js', import.meta.url));
 const VOTERS = ['n1', 'n2', 'n3'];
@@ -25,8 +29,7 @@ const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: { profile: { type: 'string' } },
 });
-const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);
-const seconds = (ms: number): string => `${(ms / 1_000).toFixed(2)} s`;
+const time = (value: number): Figure => ({ value, unit: 'ms' });
 
 async function ask<T = Figures>(child: ChildProcess, question: Question): Promise<T> {
   child.send(question);
@@ -39,6 +42,7 @@ class Nodes {
   readonly #items: number;
   readonly #seeds: readonly string[];
   readonly #folder = mkdtempSync(join(tmpdir(), 'bench-distribute-'));
+  readonly #keyFile = writeKeyFile(this.#folder);
 
   /** @param items 0: the nodes lead one election instead. */
   constructor(items: number, ports: readonly number[]) {
@@ -76,7 +80,10 @@ class Nodes {
       shares = all.map(({ held }) => held);
       return sum(shares) === (this.#items || 1) && Math.max(...shares) - Math.min(...shares) <= 1;
     });
-    return [...new Set(shares)].sort((a, b) => a - b).join(' to ');
+    return [...new Set(shares)]
+      .sort((a, b) => a - b)
+      .map(formatNumber)
+      .join(' to ');
   }
 
   async idleTraffic(): Promise<string> {
@@ -86,7 +93,7 @@ class Nodes {
     const after = await this.figures();
     const perSecond = (field: 'sent' | 'sentBytes'): number =>
       Math.round(sum(after.map((one, i) => one[field] - before[i]![field])) / (IDLE_MS / 1_000));
-    return `${perSecond('sent')} datagrams, ${perSecond('sentBytes')} B`;
+    return `${perSecond('sent')} datagrams, ${formatNumber(perSecond('sentBytes'))} B`;
   }
 
   async stop(): Promise<void> {
@@ -99,7 +106,8 @@ class Nodes {
   async #start(name: string): Promise<ChildProcess> {
     const bind = this.#seeds[VOTERS.indexOf(name)] ?? '127.0.0.1:0';
     const state = VOTERS.includes(name) ? { stateDir: join(this.#folder, name) } : {};
-    const options = { name, bind, cluster: 'bench', voters: VOTERS, seeds: this.#seeds, ...state };
+    const common = { cluster: 'bench', voters: VOTERS, seeds: this.#seeds, keyFile: this.#keyFile };
+    const options = { ...common, name, bind, ...state };
     const profile = `--cpu-prof-name=${this.#items}-${name}.cpuprofile`;
     const execArgv =
       values.profile === undefined
@@ -123,7 +131,7 @@ function movesSince(spans: readonly Span[], sinceMs: number): { text: string; la
   const moves = spans.filter(({ fromMs }) => fromMs >= sinceMs);
   const items = new Set(moves.map(({ item }) => item)).size;
   const lastMs = moves.reduce((last, { fromMs }) => Math.max(last, fromMs), sinceMs);
-  return { text: `${items} items in ${moves.length} moves`, lastMs };
+  return { text: `${formatNumber(items)} items in ${formatNumber(moves.length)} moves`, lastMs };
 }
 
 function overlapsIn(spans: readonly Span[]): number {
@@ -136,7 +144,7 @@ function overlapsIn(spans: readonly Span[]): number {
   return overlaps;
 }
 
-async function measure(items: number): Promise<Record<string, string | number>> {
+async function measure(items: number): Promise<Record<string, Cell>> {
   const nodes = await fiveNodes(items);
   const begunMs = monoMs();
   const first = await nodes.untilEven();
@@ -167,32 +175,44 @@ async function measure(items: number): Promise<Record<string, string | number>> 
   await nodes.stop();
   const joinMoves = movesSince(allSpans, addedMs);
   return {
-    'even shares at the start': `${first}, after ${seconds(startMs)}`,
-    'idle traffic of all five, per second': idle,
-    'a voter is killed: its items': orphans.length,
-    '… all are owned again after': seconds(ownedMs),
-    '… moved': movesSince(spans, killedMs).text,
-    '… shares': afterKill,
-    'a node is added: moved': joinMoves.text,
-    '… even shares': `${afterJoin}, after ${seconds(joinMoves.lastMs - addedMs)}`,
-    'two owners at once': overlapsIn([...allSpans, ...victimSpans]),
-    'leases that ran out on running nodes': sum(all.map(({ lost }) => lost)),
-    'CPU time of all nodes': seconds(sum(all.map(({ cpuMs }) => cpuMs))),
-    'memory of the largest node': `${Math.round(Math.max(...all.map(({ peakMb }) => peakMb)))} MB`,
+    'Start: even shares after': time(startMs),
+    'Start: items per node': first,
+    'Idle: traffic of all five per second, without headers': idle,
+    'Kill: items of the dead node': { value: orphans.length },
+    'Kill: all are owned again after': time(ownedMs),
+    'Kill: moved': movesSince(spans, killedMs).text,
+    'Kill: items per node': afterKill,
+    'Join: even shares after': time(joinMoves.lastMs - addedMs),
+    'Join: moved': joinMoves.text,
+    'Join: items per node': afterJoin,
+    'Items with two owners at once': { value: overlapsIn([...allSpans, ...victimSpans]) },
+    'Leases lost by running nodes': { value: sum(all.map(({ lost }) => lost)) },
+    'CPU time of all nodes': time(sum(all.map(({ cpuMs }) => cpuMs))),
+    'Peak memory of a node': { value: Math.max(...all.map(({ peakMb }) => peakMb)), unit: 'MB' },
   };
 }
 
 const sizes = positionals.length === 0 ? [1_000, 10_000] : positionals.map(Number);
 if (!sizes.every((size) => Number.isInteger(size) && size >= 10))
   throw new Error('ITEMS must be whole numbers from 10 on');
-const columns: Record<string, string | number>[] = [];
+const columns: Record<string, Cell>[] = [];
 for (const size of sizes) columns.push(await measure(size));
-console.log(`| | ${sizes.map((size) => `${size.toLocaleString('en-US')} items`).join(' | ')} |`);
-console.log(`|---|${'---|'.repeat(sizes.length)}`);
-for (const row of Object.keys(columns[0]!))
-  console.log(`| ${row} | ${columns.map((column) => column[row]).join(' | ')} |`);
-
 const single = await fiveNodes(0);
 await single.untilEven();
-console.log(`\nIdle traffic with one election instead: ${await single.idleTraffic()}.`);
+const singleTraffic = await single.idleTraffic();
 await single.stop();
+
+report([
+  {
+    title: 'Sharing out items',
+    method:
+      'Five processes on loopback call `distribute`, with a key and the default timings. Three are ' +
+      'voters with state directories. A voter is killed, and then a node joins. Each job takes ' +
+      `10 ms to stop. With one election instead, the five send ${singleTraffic} per second.`,
+    columns: sizes.map((size) => `${formatNumber(size)} items`),
+    rows: Object.keys(columns[0]!).map((label) => ({
+      label,
+      cells: columns.map((column) => column[label]!),
+    })),
+  },
+]);

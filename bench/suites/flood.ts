@@ -6,11 +6,13 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import type { VoterOptions, VoterReport } from './flood/flooded-voter.ts';
 import { droppedByKernel, memoryMb, processorMs } from '../support/process-figures.ts';
+import { report as reportTables } from '../support/results.ts';
+import { type Cell, formatNumber } from '../support/table.ts';
 
 /**
  * Floods three voters. The attacker has recorded everything that they and their former instances
  * ever sent. It sends these datagrams, altered ones and forged ones. Prints what the voters accept,
- * who leads, and how much memory they use. `npm run bench:flood -- [COUNT [PER_SECOND]] [no-key]`.
+ * who leads, and how much memory they use. `npm run bench -- flood [COUNT [PER_SECOND]] [no-key]`.
  */
 const hasKey = !process.argv.includes('no-key');
 const [count = 10_000_000, perSecond = 50_000] = process.argv
@@ -114,31 +116,39 @@ const after = figures();
 await delay(2_000);
 const reports = await Promise.all(voters.map(ask));
 
-console.log(
-  `${count.toLocaleString('en')} datagrams in ${seconds.toFixed(0)} s (${Math.round(count / seconds).toLocaleString('en')} a second), made of ${former} recorded before and ${recorded.length - former} meanwhile; ${hasKey ? 'with' : 'without'} a key`,
-);
-const rowOf = (report: VoterReport, i: number): Readonly<Record<string, string | number>> => ({
-  'from the attacker': report.fromAttacker,
-  'lost in a full buffer': after[i]!.overflowed - before[i]!.overflowed,
+const rowOf = (report: VoterReport, i: number): Readonly<Record<string, Cell>> => ({
+  'Received from the attacker': { value: report.fromAttacker },
+  'Lost in a full receive buffer': { value: after[i]!.overflowed - before[i]!.overflowed },
   ...(hasKey && {
-    'accepted twice': report.acceptedTwice,
-    'accepted for a former instance': report.acceptedForFormerInstance,
-    'accepted as a copy, original lost': report.firstAsCopy - report.originalsAfterCopy,
-    'accepted as a copy, original later': report.originalsAfterCopy,
+    'Accepted twice': { value: report.acceptedTwice },
+    'Accepted, though meant for a former instance': { value: report.acceptedForFormerInstance },
+    'Accepted as a copy, before or without its original': { value: report.firstAsCopy },
   }),
-  'leader and term before': `${reportsBefore[i]!.leader} ${reportsBefore[i]!.term}`,
-  'leader and term after': `${report.leader} ${report.term}`,
-  'leases lost': report.lost.length,
-  'members declared failed': report.failed.length,
-  'memory before, MB': before[i]!.memory,
-  'memory after a tenth, MB': early[i]!.memory,
-  'memory after, MB': after[i]!.memory,
-  'processor, %': Math.round((after[i]!.busyMs - before[i]!.busyMs) / seconds / 10),
-  'longest pause, ms': report.longestPauseMs,
+  'Has a leader 2 s afterwards': report.leader === null ? 'no' : 'yes',
+  'Rise of the term': { value: report.term - reportsBefore[i]!.term },
+  'Leases lost': { value: report.lost.length },
+  'Reports of a failed member': { value: report.failed.length },
+  'Memory before': { value: before[i]!.memory, unit: 'MB' },
+  'Memory after a tenth': { value: early[i]!.memory, unit: 'MB' },
+  'Memory after': { value: after[i]!.memory, unit: 'MB' },
+  CPU: { value: (after[i]!.busyMs - before[i]!.busyMs) / seconds / 10, unit: '%' },
+  'Longest pause of the event loop': { value: report.longestPauseMs, unit: 'ms' },
 });
-const rows = reports.map(rowOf);
-for (const what of Object.keys(rows[0]!))
-  console.log(`${what.padEnd(36)}${rows.map((row) => String(row[what]).padStart(18)).join('')}`);
+const columns = reports.map(rowOf);
+const table = {
+  title: `A flood ${hasKey ? 'with' : 'without'} a key`,
+  method:
+    `An attacker has recorded ${formatNumber(former)} datagrams of three voters, also from before ` +
+    `their restarts, and goes on recording. It sends ${formatNumber(count)} datagrams to them, ` +
+    `${formatNumber(count / seconds)} a second: a third as recorded, a third with one bit ` +
+    'changed, and a third with forged content. All run on loopback.',
+  columns: NAMES.map((_, i) => `Voter ${i + 1}`),
+  rows: Object.keys(columns[0]!).map((label) => ({
+    label,
+    cells: columns.map((column) => column[label]!),
+  })),
+};
+reportTables([table], { name: hasKey ? 'flood' : 'flood-no-key' });
 for (const [i, { lost, failed, counters }] of reports.entries()) {
   const dropped = Object.entries(counters)
     .filter(([name]) => name.startsWith('wire.dropped.'))

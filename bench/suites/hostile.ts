@@ -9,7 +9,7 @@ import { createRandom } from '../../src/common/random.ts';
 /**
  * Sends random, truncated and bit-flipped datagrams to each of five nodes. No node may crash, no
  * leader may change, the counters must say what was dropped, and memory must stay flat.
- * `npm run bench:hostile -- [COUNT]`.
+ * `npm run bench -- hostile [COUNT]`.
  */
 const COUNT = Number(process.argv[2] ?? 100_000);
 const NODES = 5;

@@ -13,6 +13,8 @@ import { Lan } from '../../test/support/hosts.ts';
 import { ELECTIONS, HostNode, type Kind } from './hosts/host-node.ts';
 import { Tenures } from './hosts/tenures.ts';
 import { Troubles } from './hosts/troubles.ts';
+import { report as reportTables } from '../support/results.ts';
+import { sum, summary } from '../support/statistics.ts';
 
 /**
  * Runs two clusters on six hosts for an hour: one with three named voters and no state directories,
@@ -20,7 +22,7 @@ import { Troubles } from './hosts/troubles.ts';
  * led one election at the same time, if a term was not higher than all before it, or if an election
  * had no leader in time during calm.
  *
- * `npm run bench:hosts [-- --minutes 60 --seed 1]`. Needs Linux, root, iproute2 and nftables.
+ * `npm run bench -- hosts [--minutes 60 --seed 1]`. Needs Linux, root, iproute2 and nftables.
  * Ctrl-C ends it early.
  */
 const { values } = parseArgs({
@@ -156,19 +158,43 @@ try {
     if (!over.signal.aborted) calms.push(withoutMs);
     tenures.violations(monoMs()).forEach(report);
     console.log(
-      `${new Date().toISOString().slice(11, 19)}  ${[...troubles.counts.values()].reduce((a, b) => a + b, 0)} troubles, ${tenures.count} leaders so far; in this calm nobody led for ${seconds(withoutMs)} at most; event loop late by ${lateMs()} ms; ${problems.length} problems`,
+      `${new Date().toISOString().slice(11, 19)}  ${sum(troubles.counts.values())} troubles, ${tenures.count} leaders so far; in this calm nobody led for ${seconds(withoutMs)} at most; event loop late by ${lateMs()} ms; ${problems.length} problems`,
     );
     if (monoMs() > endMs || over.signal.aborted) break;
     await troubles.run(TROUBLES_MS, over.signal);
   }
   console.log('\nwhat happened:');
+  const faults = sum(troubles.counts.values());
   troubles.counts.set('exec ended, because its guard was too slow', slowGuards);
   for (const [name, count] of troubles.counts)
     console.log(`  ${String(count).padStart(5)}  ${name}`);
-  calms.sort((a, b) => a - b);
-  console.log(
-    `${tenures.count} leaders of ${elections.length} elections. In ${calms.length} calms, nobody led an election for ${seconds(calms[calms.length >> 1] ?? 0)} (median) and ${seconds(calms.at(-1) ?? 0)} (worst); allowed are ${seconds(BOUND_MS)}.`,
-  );
+  const problemsWith = (start: string): number =>
+    problems.filter((problem) => problem.startsWith(start)).length;
+  const [overlaps, lowerTerms] = [problemsWith('two leaders'), problemsWith('a term')];
+  const counts = {
+    Faults: faults,
+    [`Leaders of ${elections.length} elections`]: tenures.count,
+    'Two leaders at once': overlaps,
+    'A term that was not higher than all before it': lowerTerms,
+    'Crashes, hangs and late elections': problems.length - overlaps - lowerTerms,
+    '`exec` ended because its guard got no CPU for 1 s': slowGuards,
+  };
+  reportTables([
+    {
+      title: 'Random faults on six hosts',
+      method:
+        'Two clusters with a key and a lease of 2 s run on six hosts. For 40 s at a time, ' +
+        'processes are killed, stopped and restarted, and state directories are deleted. Hosts ' +
+        'are cut off, hear only some of the others, lose packets or get them late. Then nothing ' +
+        'fails for a while. Each leader records until when it relies on its lease, so two ' +
+        'leaders are found even if neither knows of the other.',
+      columns: [`${values.minutes} minutes`],
+      rows: [
+        ...Object.entries(counts).map(([label, value]) => ({ label, cells: [{ value }] })),
+        { label: 'Without a leader after the faults have ended', cells: [summary(calms, 'ms')] },
+      ],
+    },
+  ]);
 } finally {
   over.abort();
   await Promise.all(nodes.map((node) => node.end('SIGTERM')));

@@ -1,7 +1,18 @@
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import {
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  readdirSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { report } from '../support/results.ts';
+import { median } from '../support/statistics.ts';
+import type { Row } from '../support/table.ts';
 
 /**
  * Measures what a service pays for a library before it uses it: the size of the installation, and
@@ -48,9 +59,33 @@ const times = new Map<string, number[]>(LIBRARIES.map((library) => [library, []]
 for (let run = 0; run < RUNS; run += 1)
   for (const library of LIBRARIES) times.get(library)!.push(importMs(library));
 
-console.log('| | installed, with dependencies | processor time to import it |\n|---|---|---|');
-for (const library of LIBRARIES) {
-  const megabytes = bytesBelow(join(dir, library, 'node_modules')) / 1e6;
-  const median = times.get(library)!.sort((a, b) => a - b)[RUNS >> 1]!;
-  console.log(`| ${library} | ${megabytes.toFixed(1)} MB | ${median.toFixed(0)} ms |`);
+const row = (label: string, unit: string, of: (library: string) => number): Row => ({
+  label,
+  cells: LIBRARIES.map((library) => ({ value: of(library), unit })),
+  better: 'lower',
+});
+const modulesOf = (library: string): string => join(dir, library, 'node_modules');
+
+function installedVersion(library: string): string {
+  const text = readFileSync(join(modulesOf(library), library, 'package.json'), 'utf8');
+  return (JSON.parse(text) as { version: string }).version;
 }
+
+const peers = LIBRARIES.slice(1);
+report(
+  [
+    {
+      title: 'Installation',
+      method:
+        'Each package is installed into an empty folder, and imported in a new process. The time ' +
+        `is the median of ${RUNS} imports. Bellwether's size includes its command line and its ` +
+        'simulator. etcd3 is only a client, and needs etcd beside it.',
+      columns: ['Bellwether', ...peers],
+      rows: [
+        row('Size with dependencies', 'MB', (library) => bytesBelow(modulesOf(library)) / 1e6),
+        row('CPU time of the import', 'ms', (library) => median(times.get(library)!)),
+      ],
+    },
+  ],
+  { versions: Object.fromEntries(peers.map((peer) => [peer, installedVersion(peer)])) },
+);

@@ -5,21 +5,31 @@ import { createNode } from '../../src/index.ts';
 import { freePorts } from '../../cli/demo/processes.ts';
 import { monoMs } from '../../cli/common/output.ts';
 import { sleep } from '../support/agents.ts';
+import { report } from '../support/results.ts';
+import { temporaryFolder, writeKeyFile } from '../support/scratch.ts';
+import { summary } from '../support/statistics.ts';
 
 /**
  * Measures how long an election has no leader after `kill -9` of the leader, with and without
  * `releaseOnExit`. Two clusters of three voters run at the same time, on loopback, with the default
- * timings. Prints the figures of docs/benchmarks.md. `npm run bench:kill -- [KILLS]`.
+ * timings. `npm run bench -- kill [KILLS]`.
  */
 const NAMES = ['n1', 'n2', 'n3'];
 /** How long it takes, after all voters answer, until every node has a session with each of them. */
 const SETTLE_MS = 1_500;
 
-async function lead(name: string, ports: readonly number[], releaseOnExit: boolean): Promise<void> {
+interface Start {
+  readonly name: string;
+  readonly ports: readonly number[];
+  readonly keyFile: string;
+  readonly releaseOnExit: boolean;
+}
+
+async function lead({ name, ports, ...options }: Start): Promise<void> {
   const at = ports.map((port) => `127.0.0.1:${port}`);
   const bind = at[NAMES.indexOf(name)]!;
   const cluster = `kill-${ports[0]}`;
-  const node = await createNode({ name, cluster, bind, seeds: at, voters: NAMES, releaseOnExit });
+  const node = await createNode({ name, cluster, bind, seeds: at, voters: NAMES, ...options });
   process.on('disconnect', () => process.exit());
   const timer = setInterval(() => {
     if (!node.health().ready) return;
@@ -31,11 +41,12 @@ async function lead(name: string, ports: readonly number[], releaseOnExit: boole
 
 async function measure(releaseOnExit: boolean, kills: number): Promise<readonly number[]> {
   const ports = await freePorts(NAMES.length);
+  const keyFile = writeKeyFile(temporaryFolder());
   const children = new Map<string, ChildProcess>();
   const ready = new Set<string>();
   let leader = { name: '', leadsMs: 0 };
   const start = (name: string): void => {
-    const args = [JSON.stringify({ name, ports, releaseOnExit })];
+    const args = [JSON.stringify({ name, ports, keyFile, releaseOnExit } satisfies Start)];
     const child = fork(fileURLToPath(import.meta.url), args);
     child.on('message', (news: typeof leader | { ready: string }) => {
       if ('ready' in news) ready.add(news.ready);
@@ -59,23 +70,26 @@ async function measure(releaseOnExit: boolean, kills: number): Promise<readonly 
     start(name);
   }
   for (const child of children.values()) child.kill('SIGKILL');
-  return times.sort((a, b) => a - b);
+  return times;
 }
 
 const argument = process.argv[2] ?? '10';
 if (argument.startsWith('{')) {
-  const { name, ports, releaseOnExit } = JSON.parse(argument) as {
-    name: string;
-    ports: number[];
-    releaseOnExit: boolean;
-  };
-  await lead(name, ports, releaseOnExit);
+  await lead(JSON.parse(argument) as Start);
 } else {
   const modes = [false, true];
   const all = await Promise.all(modes.map((mode) => measure(mode, Number(argument))));
-  for (const [i, times] of all.entries()) {
-    const [median, worst] = [times[times.length >> 1]!, times.at(-1)!].map(Math.round);
-    console.log(`releaseOnExit ${modes[i]}: median ${median} ms, worst ${worst} ms`);
-  }
+  report([
+    {
+      title: 'Failover with releaseOnExit',
+      method:
+        'With `releaseOnExit`, a companion process releases the lease of a process that dies, so ' +
+        'the next leader waits only for `crashDrainMs`, 0.2 s. It does not help if the host is ' +
+        'cut off. Three voters run on loopback with a key and a lease of 2 s. The leader is ' +
+        `killed ${argument} times.`,
+      columns: ['Without', 'With `releaseOnExit`'],
+      rows: [{ label: 'Failover after `kill -9`', cells: all.map((ms) => summary(ms, 'ms')) }],
+    },
+  ]);
   process.exit();
 }

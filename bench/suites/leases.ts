@@ -8,7 +8,10 @@ import { askAgentAt } from '../../cli/exec/ask-agent.ts';
 import { PRESETS, type PresetName } from '../../src/options/presets.ts';
 import { type Host, Lan } from '../../test/support/hosts.ts';
 import { type Started, endAll } from '../../test/support/processes.ts';
-import { sleep, tell } from '../support/agents.ts';
+import { sleep } from '../support/agents.ts';
+import { report } from '../support/results.ts';
+import { writeKeyFile } from '../support/scratch.ts';
+import { summary } from '../support/statistics.ts';
 
 /**
  * Kills, freezes and cuts off the HTTP client that holds a lease, or its agent. Three hosts have an
@@ -16,7 +19,7 @@ import { sleep, tell } from '../support/agents.ts';
  * time that it was promised, even if it is dead. The exit code is 1 if two such times overlap, or
  * if their terms are out of order.
  *
- * `npm run bench:leases [-- --faults 100 --preset loopback]`. Needs Linux, root and iproute2.
+ * `npm run bench -- leases [--faults 100 --preset loopback]`. Needs Linux, root and iproute2.
  * `--overstay-ms 500` makes the clients break their rules, to show that the check can fail.
  */
 const { values } = parseArgs({
@@ -46,6 +49,7 @@ interface Tenure {
 }
 
 const folder = mkdtempSync(join(tmpdir(), 'leases-'));
+const keyFile = writeKeyFile(folder);
 const lan = new Lan();
 const hosts = NAMES.map((name, i) => lan.host(name, i + 1));
 const clients = new Map<Started, Machine>();
@@ -54,7 +58,7 @@ function startAgent(host: Host, socket: string): Started {
   return host.runNode(
     MAIN,
     ...['agent', '--json', '--no-election', '--name', host.name, '--voters', NAMES.join()],
-    ...['--preset', values.preset, '--socket', socket],
+    ...['--preset', values.preset, '--socket', socket, '--key-file', keyFile],
     ...hosts.flatMap(({ address }) => ['--join', address]),
   );
 }
@@ -105,19 +109,19 @@ async function freeze(victim: Started): Promise<void> {
 }
 
 const FAULTS: Readonly<Record<string, (holder: Tenure) => Promise<void>>> = {
-  'client killed': async ({ client, machine }) => {
+  'Client killed': async ({ client, machine }) => {
     client.kill('SIGKILL');
     await client.ended();
     startClient(machine);
   },
-  'client frozen': ({ client }) => freeze(client),
-  'agent killed': async ({ machine }) => {
+  'Client frozen': ({ client }) => freeze(client),
+  'Agent killed': async ({ machine }) => {
     machine.agent.kill('SIGKILL');
     await machine.agent.ended();
     machine.agent = startAgent(machine.host, machine.socket);
   },
-  'agent frozen': ({ machine }) => freeze(machine.agent),
-  'agent cut off': async ({ machine }) => {
+  'Agent frozen': ({ machine }) => freeze(machine.agent),
+  'Agent cut off': async ({ machine }) => {
     machine.host.plug(false);
     await aWhile();
     machine.host.plug(true);
@@ -146,15 +150,24 @@ async function measure(): Promise<void> {
     kind: lastFaultOf.get(all[i]!.term),
     gapMs: next.term === all[i]!.term ? -Infinity : next.fromMs - all[i]!.untilMs,
   }));
-  for (const kind of kinds) {
-    const gaps = changes.filter((change) => change.kind === kind).map(({ gapMs }) => gapMs);
-    console.log(`${kind}: time without a holder, ${tell(gaps)}`);
-  }
+  const gapsOf = (kind: string): number[] =>
+    changes.filter((change) => change.kind === kind).map(({ gapMs }) => gapMs);
   const overlaps = changes.filter(({ gapMs }) => gapMs < 0).length;
-  const leastMs = Math.min(...changes.map(({ gapMs }) => gapMs));
-  console.log(
-    `${values.faults} faults, ${changes.length} changes of the holder, ${overlaps} overlaps, least gap ${leastMs.toFixed(1)} ms`,
-  );
+  if (overlaps > 0) console.log(`${overlaps} times, two clients held the lease`);
+  else
+    report([
+      {
+        title: 'Leases over HTTP under faults',
+        method:
+          'Three hosts have an agent and two HTTP clients each, which want the same name. The ' +
+          `agents are the voters, with a key and a lease of ${leaseMs} ms. The holder or its agent ` +
+          `gets ${values.faults} faults. A freeze or cut lasts 0.5 to 2.5 leases. A client counts ` +
+          'as the holder until the last time that it was promised, even if it is dead. The holder ' +
+          `changed ${changes.length} times, never with an overlap, and each term was higher.`,
+        columns: ['From the end of the promised time to the next grant'],
+        rows: kinds.map((kind) => ({ label: kind, cells: [summary(gapsOf(kind), 'ms')] })),
+      },
+    ]);
   if (overlaps > 0) process.exitCode = 1;
 }
 

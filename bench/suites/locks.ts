@@ -1,21 +1,24 @@
+import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { type ClusterNode, createNode } from '../../src/index.ts';
-import { type NamesRun, namesRows, runNames } from './locks/many-names.ts';
-import type { Row } from './locks/row.ts';
+import { type NamesRun, namesTable, runNames } from './locks/many-names.ts';
 import { type Sides, handover, locks, saves } from './locks/side-by-side.ts';
 import { sleep } from '../support/agents.ts';
 import { EtcdCluster } from './locks/etcd-cluster.ts';
 import { ProcessCluster } from '../support/node-process.ts';
+import { refuse } from '../support/arguments.ts';
+import { report, versionOf } from '../support/results.ts';
+import type { Row, Table } from '../support/table.ts';
 
 /**
  * Measures locks, saves and handovers beside etcd, and what many names cost. Each system has three
  * servers with their state on the same disk, and its clients run in this process. Each row gets a
- * new cluster of ours. Prints a table; the exit code is 1 if a row could not be measured.
+ * new cluster of ours. The rows are lock, lock64, saves, series, resign and names.
  *
- * `npm run bench:etcd [-- ROW... --seconds 3 --names 1000,10000 --dir DIR --etcd PROGRAM]`.
+ * `npm run bench -- locks [ROW... --seconds 3 --names 1000,10000 --dir DIR --etcd PROGRAM]`.
  * `--profile DIR` writes a CPU profile of each child process into a folder for each row.
  */
 const BESIDE: Readonly<Record<string, (sides: Sides) => Promise<Row>>> = {
@@ -45,11 +48,6 @@ if (!(ms > 0)) refuse('--seconds must be above 0');
 if (counts.length !== 2 || !counts.every((count) => Number.isInteger(count) && count > 0))
   refuse('--names must be two numbers, such as 1000,10000');
 
-function refuse(problem: string): never {
-  console.error(problem);
-  process.exit(64);
-}
-
 let etcd: EtcdCluster | undefined;
 const folder = mkdtempSync(join(values.dir, 'beside-etcd-'));
 process.on('exit', () => {
@@ -75,35 +73,38 @@ async function clientOf(cluster: ProcessCluster, name: string): Promise<ClusterN
   return node;
 }
 
-async function besideEtcd(row: string): Promise<Row[]> {
+async function besideEtcd(row: string): Promise<Row> {
   const servers = (etcd ??= await EtcdCluster.start(values.etcd, folder));
   return withCluster(row, async (cluster) => {
     const nodes = await Promise.all([clientOf(cluster, 'one'), clientOf(cluster, 'two')]);
     try {
-      return [await BESIDE[row]!({ nodes, etcd: servers, ms })];
+      return await BESIDE[row]!({ nodes, etcd: servers, ms });
     } finally {
       await Promise.all(nodes.map((node) => node.close()));
     }
   });
 }
 
-async function manyNames(): Promise<Row[]> {
+async function manyNames(): Promise<Table> {
   etcd?.stop();
   etcd = undefined;
   const run = (count: number): Promise<NamesRun> =>
     withCluster(`names-${count}`, (cluster) => runNames(cluster, count));
-  return namesRows(await run(counts[0]!), await run(counts[1]!));
+  return namesTable([await run(counts[0]!), await run(counts[1]!)]);
 }
 
-console.log('| | measured | target | met |\n|---|---|---|---|');
-for (const row of ROWS.filter((name) => wanted.includes(name))) {
-  try {
-    const rows = await (row === 'names' ? manyNames() : besideEtcd(row));
-    for (const { what, measured, target, isMet } of rows)
-      console.log(`| ${what} | ${measured} | ${target} | ${isMet ? 'yes' : 'no'} |`);
-  } catch (error) {
-    console.log(`| ${row} | ${String(error)} | | no |`);
-    process.exitCode = 1;
-  }
-}
+const rows: Row[] = [];
+for (const row of Object.keys(BESIDE)) if (wanted.includes(row)) rows.push(await besideEtcd(row));
+const method =
+  'Three voters and three etcd servers run on loopback, with their state on the same disk. ' +
+  'Bellwether has a key; etcd has no TLS. The clients of both are in one Node.js process, and ' +
+  "etcd3 talks to etcd's leader. The systems take turns, and a rate is the median of three turns " +
+  `of ${(ms / 3_000).toFixed(1)} s. Each system holds 1,000 records, and a value has 200 bytes.`;
+const tables: Table[] = [];
+if (rows.length > 0)
+  tables.push({ title: 'Locks and saves', method, columns: ['Bellwether', 'etcd'], rows });
+if (wanted.includes('names')) tables.push(await manyNames());
+const { stdout } = spawnSync(values.etcd, ['--version'], { encoding: 'utf8' });
+const etcdVersion = /Version: (\S+)/.exec(stdout ?? '')?.[1] ?? 'none';
+report(tables, { versions: { etcd: etcdVersion, etcd3: versionOf('node_modules/etcd3') } });
 process.exit();

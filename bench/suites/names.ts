@@ -8,18 +8,23 @@ import { monoMs } from '../../cli/common/output.ts';
 import type * as Library from '../../src/index.ts';
 import { safeDurationUs } from '../../src/election/settings.ts';
 import { PRESETS } from '../../src/options/presets.ts';
+import { SEAL_BYTES } from '../../src/transport/sealing/seal.ts';
+import { report } from '../support/results.ts';
+import { temporaryFolder, writeKeyFile } from '../support/scratch.ts';
+import { median, summary } from '../support/statistics.ts';
+import { type Figure, type Row, formatNumber } from '../support/table.ts';
 
 /**
  * Measures what additional election names cost, and how soon all of them have a leader again when
  * the leader of all dies. The voters are processes on loopback with the default timings. The first
  * one wins all names, because it is the only candidate. Then the others become candidates, too.
- * After a quiet time, the first one is killed with `kill -9`. Prints the table of
- * docs/benchmarks.md.
+ * After a quiet time, the first one is killed with `kill -9`.
  *
- * `npm run bench:names [-- --names 1,100,1000 --voters 3 --times 3 --against DIR]`. DIR is another
+ * `npm run bench -- names [--names 1,100,1000 --voters 3 --times 3 --against DIR]`. DIR is another
  * checkout of this project, which must be built. It is measured in turns with this one.
  */
-const IP_UDP_BYTES = 28;
+/** The headers of IPv4 and UDP, and the seal. */
+const OVERHEAD_BYTES = 28 + SEAL_BYTES;
 const QUIET_MS = 10_000;
 const LIMIT_MS = 60_000;
 const { leaseMs, renewMs, driftPpm } = PRESETS.lan;
@@ -32,6 +37,7 @@ interface Start {
   readonly name: string;
   readonly voters: readonly string[];
   readonly seeds: readonly string[];
+  readonly keyFile: string;
 }
 
 interface Sample {
@@ -49,10 +55,10 @@ type News =
   | Sample;
 
 /** Runs one node, which takes orders from the parent process. */
-async function runNode({ library, cluster, name, voters, seeds }: Start): Promise<void> {
+async function runNode({ library, ...options }: Start): Promise<void> {
   const tell = (news: News): void => void process.send!(news);
   const { createNode } = (await import(library)) as typeof Library;
-  const node = await createNode({ cluster, name, bind: '127.0.0.1:0', seeds, voters });
+  const node = await createNode({ ...options, bind: '127.0.0.1:0' });
   let ledMs: number[] = [];
   node.on('elected', () => {
     // One message for each name would cost more than the election.
@@ -75,7 +81,7 @@ async function runNode({ library, cluster, name, voters, seeds }: Start): Promis
     }
     const { 'wire.sent': packets = 0, 'wire.sentBytes': bytes = 0 } = node.metrics();
     const { user, system } = process.cpuUsage();
-    tell({ packets, bytes: bytes + IP_UDP_BYTES * packets, cpuMs: (user + system) / 1_000 });
+    tell({ packets, bytes: bytes + OVERHEAD_BYTES * packets, cpuMs: (user + system) / 1_000 });
   });
   tell({ address: node.self.address });
 }
@@ -116,7 +122,6 @@ class Voter {
 interface Result {
   /** Per node and second. */
   readonly quiet: Sample;
-  readonly leaseLeftMs: number;
   /** Time from the end of the lease until the last name had a leader again. */
   readonly afterLeaseMs: number;
   readonly largestShare: number;
@@ -125,10 +130,11 @@ interface Result {
 async function measure(library: string, names: number, size: number): Promise<Result> {
   const voters = Array.from({ length: size }, (_, i) => `v${i + 1}`);
   const cluster = `names-${process.pid}-${monoMs()}`;
+  const keyFile = writeKeyFile(temporaryFolder());
   const nodes: Voter[] = [];
   const seeds: string[] = [];
   for (const name of voters) {
-    const node = new Voter({ library, cluster, name, voters, seeds });
+    const node = new Voter({ library, cluster, name, voters, seeds, keyFile });
     nodes.push(node);
     const [news] = (await once(node.child, 'message')) as [{ readonly address: string }];
     seeds.push(news.address);
@@ -157,7 +163,6 @@ async function measure(library: string, names: number, size: number): Promise<Re
       endMs = await holder.leaseEndMs();
       // Not just before a renewal, which could still be sent after this answer.
     } while (endMs - monoMs() < longestLeftMs - renewMs + 50);
-    const killedMs = monoMs();
     holder.child.kill('SIGKILL');
     await untilLed(others);
     const perNodeAndS = (field: keyof Sample): number =>
@@ -170,7 +175,6 @@ async function measure(library: string, names: number, size: number): Promise<Re
         bytes: perNodeAndS('bytes'),
         cpuMs: perNodeAndS('cpuMs'),
       },
-      leaseLeftMs: endMs - killedMs,
       afterLeaseMs: Math.max(...others.flatMap(({ ledMs }) => ledMs)) - endMs,
       largestShare: Math.max(...others.map((node) => node.ledMs.length)) / names,
     };
@@ -179,15 +183,22 @@ async function measure(library: string, names: number, size: number): Promise<Re
   }
 }
 
-function rowOf(what: string, names: number, results: readonly Result[]): string {
-  const sorted = (of: (result: Result) => number): number[] =>
-    results.map(of).sort((a, b) => a - b);
-  const median = (of: (result: Result) => number, digits = 0): string =>
-    sorted(of)[results.length >> 1]!.toFixed(digits);
-  const worst = sorted(({ afterLeaseMs }) => afterLeaseMs).at(-1)!;
-  const quiet = `${median((r) => r.quiet.packets, 1)} | ${median((r) => r.quiet.bytes)} | ${median((r) => r.quiet.cpuMs / 10, 1)} %`;
-  const killed = `${median((r) => r.leaseLeftMs)} ms | ${median((r) => r.afterLeaseMs)} ms (${worst.toFixed()})`;
-  return `| ${what}${names} | ${quiet} | ${killed} | ${median((r) => 100 * r.largestShare)} % |`;
+function rowOf(what: string, names: number, results: readonly Result[]): Row {
+  const figure = (of: (result: Result) => number, unit: string): Figure => ({
+    value: median(results.map(of)),
+    unit,
+  });
+  const afterLease = results.map(({ afterLeaseMs }) => afterLeaseMs);
+  return {
+    label: `${what}${formatNumber(names)} ${names === 1 ? 'election' : 'elections'}`,
+    cells: [
+      figure(({ quiet }) => quiet.packets, '/s'),
+      figure(({ quiet }) => quiet.bytes, 'B/s'),
+      figure(({ quiet }) => quiet.cpuMs / 10, '%'),
+      summary(afterLease, 'ms'),
+      figure(({ largestShare }) => 100 * largestShare, '%'),
+    ],
+  };
 }
 
 async function main(): Promise<void> {
@@ -204,16 +215,22 @@ async function main(): Promise<void> {
     const path = resolve(values.against, 'dist/src/index.js');
     builds.unshift({ what: `${values.against}: `, library: pathToFileURL(path).href });
   }
-  console.log(
-    '| names | packets per node and s | bytes | processor | lease left when the holder is killed | … then all led again after | largest share |\n|---|---|---|---|---|---|---|',
-  );
+  const rows: Row[] = [];
   for (const names of values.names.split(',').map(Number)) {
     const results = builds.map((): Result[] => []);
     for (let i = 0; i < Number(values.times); i += 1)
       for (const [b, { library }] of builds.entries())
         results[b]!.push(await measure(library, names, Number(values.voters)));
-    for (const [b, { what }] of builds.entries()) console.log(rowOf(what, names, results[b]!));
+    for (const [b, { what }] of builds.entries()) rows.push(rowOf(what, names, results[b]!));
   }
+  const method =
+    `${values.voters} voters run on loopback with a key and the default timings. All are ` +
+    'candidates in all elections. One leads them all, and is killed after an idle time. Traffic ' +
+    "and CPU are those of one idle voter. The time counts from the end of the leader's lease by " +
+    'its own clock; the voters wait longer, to allow for clock drift. The share is that of the ' +
+    `survivor that won most. Each row has ${values.times} runs.`;
+  const columns = ['Packets sent', 'Bytes sent', 'CPU', 'All led again after', 'Largest share'];
+  report([{ title: 'Many elections', method, columns, rows }]);
 }
 
 const [mode, start] = process.argv.slice(2);

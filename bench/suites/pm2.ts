@@ -1,26 +1,35 @@
 import { randomBytes } from 'node:crypto';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { loadavg, tmpdir } from 'node:os';
+import {
+  existsSync,
+  mkdtempSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { medianOf } from '../../sim/runner/score.ts';
 import { PRESETS } from '../../src/index.ts';
 import { Lan } from '../../test/support/hosts.ts';
 import { Pm2Host } from './pm2/pm2-host.ts';
+import { report } from '../support/results.ts';
+import { summary } from '../support/statistics.ts';
+import { refuse } from '../support/arguments.ts';
 
 /**
- * Runs the manual's worker under pm2 on three hosts, with four workers each. It reloads the leader's
- * host, kills the leader, and restarts and scales each host. The exit code is 1 if two workers ever
- * worked at once, or if a gap was above 1 s for a reload or two leases for a kill.
+ * Reloads and kills workers under pm2, on three hosts with four workers each. It reloads the
+ * leader's host, kills the leader, and restarts and scales a host. The exit code is 1 if two workers
+ * ever worked at once, or if a gap was above 1 s for a reload or two leases for a kill.
  *
- * `npm run bench:pm2 -- --pm2 PATH/node_modules/.bin/pm2 [--rounds 30]`. Needs Linux, root and
- * iproute2. Run it in the repository's root, after `npm run build`.
+ * `[--pm2 PATH] [--rounds 30]`. Needs Linux, root, iproute2, and pm2 on the PATH or as `--pm2`.
  */
 const { values } = parseArgs({
   options: { pm2: { type: 'string' }, rounds: { type: 'string', default: '30' } },
 });
-if (values.pm2 === undefined) throw new Error('--pm2 must be the path of pm2');
+const onPath = (process.env['PATH'] ?? '').split(':').map((folder) => join(folder, 'pm2'));
+const pm2 = values.pm2 ?? onPath.find(existsSync) ?? refuse('Install pm2, or give --pm2 PATH.');
 const ROUNDS = Number(values.rounds);
 const NAMES = ['app-1', 'app-2', 'app-3'];
 const WORKERS = 4;
@@ -31,15 +40,7 @@ const folder = mkdtempSync(join(tmpdir(), 'pm2-'));
 const record = join(folder, 'work.log');
 writeFileSync(record, '');
 
-/** The manual's worker. Its work is to append a line to one file that all hosts share. */
-function workerSource(): string {
-  const readme = readFileSync('docs/guides/several-processes.md', 'utf8');
-  const source = /Save this as `worker\.mjs`:\n\n```js\n([\s\S]*?)```/.exec(readme)![1]!;
-  const line = "[Number(process.hrtime.bigint()) / 1e6, process.pid, node.name].join(' ') + '\\n'";
-  const work = `appendFileSync(${JSON.stringify(record)}, ${line})`;
-  const changed = source.replace("console.log('working')", work).replace('(1_000,', '(20,');
-  return `import { appendFileSync } from 'node:fs';\n${changed}`;
-}
+const worker = readFileSync(new URL('pm2/worker.js', import.meta.url), 'utf8');
 
 interface Work {
   readonly atMs: number;
@@ -66,7 +67,7 @@ const key = randomBytes(32).toString('base64url');
 const onLan = NAMES.map((name, i) => lan.host(name, i + 1));
 const hosts = onLan.map((host) => {
   host.writeHostsFile(onLan.map(({ address, name }) => `${address} ${name}`));
-  return new Pm2Host(host, join(folder, host.name), resolve(values.pm2!), workerSource(), key);
+  return new Pm2Host(host, join(folder, host.name), resolve(pm2), worker, key);
 });
 
 /** Waits until every worker has its node, each machine votes again, and somebody works. */
@@ -78,7 +79,6 @@ async function calm(): Promise<void> {
 }
 
 const gapsMs = new Map<string, number[]>();
-const loads: number[] = [];
 
 /** Does something to the leader's host, and records the longest time without work. */
 async function measure(
@@ -95,9 +95,8 @@ async function measure(
   const work = workSoFar().slice(before.length - 1);
   const gapMs = Math.max(...work.slice(1).map(({ atMs }, i) => atMs - work[i]!.atMs));
   gapsMs.set(kind, [...(gapsMs.get(kind) ?? []), gapMs]);
-  loads.push(loadavg()[0]!);
   const after = `${leader.name} → ${work.at(-1)!.name}`;
-  console.log(`${kind}: ${after}, gap ${gapMs.toFixed(0)} ms, load ${loads.at(-1)!.toFixed(1)}`);
+  console.log(`${kind}: ${after}, gap ${gapMs.toFixed(0)} ms`);
 }
 
 /** How often a worker went on after another had begun. Each leads once: it ends only by our hand. */
@@ -111,7 +110,7 @@ let isStopped = false;
 for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => (isStopped = true));
 
 try {
-  for (const host of hosts) await host.start(WORKERS, NAMES);
+  for (const host of hosts) await host.start(WORKERS, [record, ...NAMES]);
   await calm();
   for (let round = 0; round < ROUNDS; round += 1) {
     if (isStopped) break;
@@ -131,15 +130,29 @@ try {
   lan.remove();
 }
 
-let isMissed = overlaps() > 0;
-for (const [kind, gaps] of gapsMs) {
-  const above = gaps.filter((gapMs) => gapMs > (LIMITS_MS[kind] ?? Infinity)).length;
-  const figures = `median ${medianOf(gaps).toFixed(0)} ms, worst ${Math.max(...gaps).toFixed(0)} ms`;
-  console.log(`${gaps.length} × ${kind}: ${figures}, ${above} above the limit`);
-  isMissed ||= above > 0;
-}
-console.log(`two at work: ${overlaps()} times`);
-console.log(`load: median ${medianOf(loads).toFixed(1)}, worst ${Math.max(...loads).toFixed(1)}`);
+const aboveLimit = (kind: string): number =>
+  gapsMs.get(kind)!.filter((gapMs) => gapMs > (LIMITS_MS[kind] ?? Infinity)).length;
+const isMissed = overlaps() > 0 || [...gapsMs.keys()].some((kind) => aboveLimit(kind) > 0);
+const manifest = readFileSync(join(realpathSync(pm2), '../../package.json'), 'utf8');
+report(
+  [
+    {
+      title: 'Reloads and kills under pm2',
+      method:
+        `Three hosts run ${WORKERS} workers each in pm2's cluster mode, with a key, state ` +
+        "directories and a lease of 2 s. Each round reloads the leader's host, and then kills the " +
+        'leader. Every other kill also ends the process that votes for that host. A gap is the ' +
+        'longest time in which no worker wrote a line; the leader writes one every 20 ms. Two ' +
+        `workers were at work at once ${overlaps()} times.`,
+      columns: ['Times', 'Gap'],
+      rows: [...gapsMs].map(([kind, gaps]) => ({
+        label: kind === 'kill' ? '`kill -9`' : `\`pm2 ${kind}\``,
+        cells: [{ value: gaps.length }, summary(gaps, 'ms')],
+      })),
+    },
+  ],
+  { versions: { pm2: (JSON.parse(manifest) as { version: string }).version } },
+);
 if (isMissed) console.log(`the logs are in ${folder}`);
 else rmSync(folder, { recursive: true });
 process.exitCode = isMissed ? 1 : 0;

@@ -1,12 +1,15 @@
 import { Cluster, type Net } from '../../sim/schedules/membership/world.ts';
 import { settingsOf } from '../../src/options/options.ts';
 import { PRESETS, type Preset, type PresetName } from '../../src/options/presets.ts';
+import { report } from '../support/results.ts';
+import { summary } from '../support/statistics.ts';
+import type { Cell, Row } from '../support/table.ts';
 
 /**
  * Measures what each preset trades: the time until a death is known, false failures, and bytes.
  * Also measures the same with half and twice its probe period and tolerance. Simulates 32 nodes on
- * a network for which the preset is meant, with many seeds. Prints the tables of
- * docs/guides/tuning.md and docs/benchmarks.md. `npm run bench:presets [-- SEEDS
+ * a network for which the preset is meant, with many seeds.
+ * `npm run bench -- presets [SEEDS
  * [SEEDS_OF_ALTERNATIVES]]`.
  */
 const [SEEDS, FEWER] = [Number(process.argv[2] ?? 25), Number(process.argv[3] ?? 20)];
@@ -30,10 +33,6 @@ interface Choice {
   readonly pauseToleranceMs: number;
 }
 type All = ReturnType<Cluster['grow']>;
-
-const quantile = (values: readonly number[], q: number): number =>
-  [...values].sort((a, b) => a - b)[Math.min(values.length - 1, Math.floor(values.length * q))]!;
-const seconds = (us: number): string => (us / 1e6).toFixed(us < 9.95e6 ? 2 : 1);
 
 function clusterOf(
   { preset, probePeriodMs, pauseToleranceMs }: Choice,
@@ -82,14 +81,20 @@ const lossy =
     cluster.run(60_000);
   };
 
+/** How many of the seeds also count false failures. */
+const runsOf = (seeds: number): number => Math.min(seeds, Math.max(5, Math.floor(seeds / 5)));
+
 /** One row of a table, without its name. */
-function row(choice: Choice, seeds: readonly number[]): string {
+function row(choice: Choice, seeds: readonly number[]): Cell[] {
   const [refused, silent] = [true, false].map((refuse) =>
     seeds.map((seed) => death(choice, seed, refuse)),
   );
-  const times = (values: readonly number[]): string =>
-    `${seconds(quantile(values, 0.5))} / ${seconds(quantile(values, 0.99))} s`;
-  const few = seeds.slice(0, Math.max(5, seeds.length / 5));
+  const times = (allUs: readonly number[]): Cell =>
+    summary(
+      allUs.map((us) => us / 1_000),
+      'ms',
+    );
+  const few = seeds.slice(0, runsOf(seeds.length));
   /** Counts failures that are declared although no node fails. */
   const falsely = (trouble: (cluster: Cluster, all: All) => void): number =>
     few.reduce((sum, seed) => {
@@ -107,8 +112,13 @@ function row(choice: Choice, seeds: readonly number[]): string {
   const [packets, bytes] = [cluster.sent, cluster.bytes];
   cluster.run(60_000);
   const sent = cluster.sent - packets;
-  const steady = `${(sent / N / 60).toFixed(1)} packets/s, ${Math.round((cluster.bytes - bytes + sent * IP_UDP_BYTES) / N / 60)} B/s`;
-  return `${times(refused!)} | ${times(silent!)} | ${falsely(lossy(250))} in ${few.length} min | ${falsely(lossy(400))} in ${few.length} min | ${stopped} in ${few.length} | ${steady}`;
+  const bytesPerSecond = (cluster.bytes - bytes + sent * IP_UDP_BYTES) / N / 60;
+  return [
+    times(refused!),
+    times(silent!),
+    ...[falsely(lossy(250)), falsely(lossy(400)), stopped].map((value) => ({ value })),
+    { value: bytesPerSecond, unit: 'B/s' },
+  ];
 }
 
 const choiceOf = (
@@ -122,26 +132,17 @@ const choiceOf = (
   pauseToleranceMs,
 });
 
-function table(choices: readonly Choice[], seeds: number): void {
-  console.log(
-    '| | killed, host refuses: all know (median / worst) | cut off, silence: all know | false failures in a minute at 25 % loss | at 40 % | one stopped for 0.9 × the preset’s tolerance | steady, per node |\n|---|---|---|---|---|---|---|',
-  );
-  for (const choice of choices)
-    console.log(
-      `| ${choice.words} | ${row(
-        choice,
-        Array.from({ length: seeds }, (_, i) => i + 1),
-      )} |`,
-    );
+function rowsOf(choices: readonly Choice[], count: number): Row[] {
+  const seeds = Array.from({ length: count }, (_, i) => i + 1);
+  return choices.map((choice) => ({ label: choice.words, cells: row(choice, seeds) }));
 }
 
 const names = ['loopback', 'lan', 'edge', 'wan'] as const;
-table(
+const presets = rowsOf(
   names.map((preset) => choiceOf(preset, preset, PRESETS[preset])),
   SEEDS,
 );
-console.log();
-table(
+const alternatives = rowsOf(
   names.flatMap((preset) => {
     const { probePeriodMs, pauseToleranceMs } = PRESETS[preset];
     const ms = (value: number): string => (value < 1_000 ? `${value} ms` : `${value / 1_000} s`);
@@ -158,3 +159,32 @@ table(
   }),
   FEWER,
 );
+const columns = [
+  'All know of a kill',
+  'All know of a cut',
+  'Reports at 25 % loss',
+  'Reports at 40 % loss',
+  'Reports after a pause',
+  'Gossip sent',
+];
+report([
+  {
+    title: 'Presets',
+    method:
+      `${N} simulated members, on a network for which the preset is meant: the mean delays are ` +
+      `0.1, 0.5, 20 and 90 ms. Each time is of ${SEEDS} deaths. A report is one observer declaring ` +
+      `a running member failed, summed over ${runsOf(SEEDS)} runs. In each, the loss lasts a ` +
+      "minute, or one member pauses for 0.9 of the preset's tolerance. This is the membership " +
+      'protocol alone: the bytes are those of one member without voters, elections or a key.',
+    columns,
+    rows: presets,
+  },
+  {
+    title: 'Other timings than the presets',
+    method:
+      'The same with half and twice the probe period, and half and twice the pause tolerance. ' +
+      `Each time is of ${FEWER} deaths, and reports are summed over ${runsOf(FEWER)} runs.`,
+    columns,
+    rows: alternatives,
+  },
+]);

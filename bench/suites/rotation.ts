@@ -5,7 +5,8 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type ClusterNode, createNode } from '../../src/index.ts';
 import { keysOf } from '../../src/platform/storage/key-file.ts';
-import { tell } from '../support/agents.ts';
+import { report } from '../support/results.ts';
+import { summary } from '../support/statistics.ts';
 
 /**
  * Changes the shared key of a cluster again and again, in the three steps of docs/guides/keys.md,
@@ -101,9 +102,21 @@ for (let rotation = 1; rotation <= rotations; rotation += 1) {
 await sleep(3_000);
 clearInterval(load);
 const isClean = failed.length === 0 && lost.length === 0 && terms() === termsBefore;
-console.log(
-  `${rotations} changes of the key at ${count} nodes: ${tell(durations)}; ${changes} changes of tags meanwhile\n` +
-    `members declared failed: ${failed.length}; leases lost: ${lost.length}; ${terms() === termsBefore ? 'all terms as before' : 'TERMS CHANGED'}`,
-);
+report([
+  {
+    title: 'Key rotation',
+    method:
+      `The key of ${count} members is changed ${rotations} times, in three steps each. Meanwhile ` +
+      `they lead ${ELECTIONS} elections and change their tags ${1_000 / TAGS_CHANGE_MS} times a ` +
+      'second. All are in one process and use UDP on loopback. Five are voters.',
+    columns: [`${count} members`],
+    rows: [
+      { label: 'Time of one rotation', cells: [summary(durations, 'ms')] },
+      { label: 'Reports of a failed member', cells: [{ value: failed.length }] },
+      { label: 'Leases lost', cells: [{ value: lost.length }] },
+      { label: 'Terms', cells: [terms() === termsBefore ? 'unchanged' : 'changed'] },
+    ],
+  },
+]);
 for (const line of [...failed, ...lost].slice(0, 20)) console.log(`  ${line}`);
 process.exit(isClean ? 0 : 1);

@@ -7,7 +7,7 @@ import { createNode } from '../../src/index.ts';
  * real nodes over real UDP, all in this process, and for simulated ones. Packets and bytes are what
  * a node sends per second when nothing happens. Bytes include the 28 of IPv4 and UDP. Memory is the
  * heap, so for real nodes it does not include their sockets.
- * `npm run bench:scale [-- REAL,… SIMULATED,…]`.
+ * `npm run bench -- scale [REAL,… SIMULATED,…]`.
  */
 const [real = '8,32,128', simulated = '8,32,128,512,1000'] = process.argv.slice(2);
 const IP_UDP_BYTES = 28;

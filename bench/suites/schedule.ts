@@ -8,11 +8,15 @@ import { fileURLToPath } from 'node:url';
 import { freePorts } from '../../cli/demo/processes.ts';
 import type { InstanceLine, InstanceOptions } from './schedule/cron-instance.ts';
 import { sleep } from '../support/agents.ts';
+import { debianVersion } from '../adapters/system.ts';
+import { report, versionOf } from '../support/results.ts';
+import { writeKeyFile } from '../support/scratch.ts';
+import type { Row } from '../support/table.ts';
 
 /**
  * Kills the instance that runs a cron job, around each of its due times, and counts the runs that are
  * missed, doubled and late. Bellwether with both guarantees and node-cron with a lock in Redis run
- * at the same time, with three instances each. `npm run bench:schedule -- [KILLS]`.
+ * at the same time, with three instances each. `npm run bench -- schedule [KILLS]`.
  */
 const INSTANCE = fileURLToPath(new URL('schedule/cron-instance.js', import.meta.url));
 const NAMES = ['n1', 'n2', 'n3'];
@@ -73,6 +77,7 @@ class Service {
       jobMs: JOB_MS,
       ports: this.#ports,
       stateDir: join(this.#folder, this.system, name),
+      keyFile,
     };
     const child = spawn(process.execPath, [INSTANCE, JSON.stringify(options)], {
       stdio: ['pipe', 'pipe', 'inherit'],
@@ -84,7 +89,7 @@ class Service {
   }
 }
 
-function rowOf({ system, lines }: Service, dueTimes: readonly number[]): string {
+function cellsOf({ lines }: Service, dueTimes: readonly number[]): readonly number[] {
   const runs = dueTimes.map((dueMs) => {
     const of = (is: InstanceLine['is']): InstanceLine[] =>
       lines.filter((line) => line.is === is && line.dueMs === dueMs);
@@ -94,21 +99,20 @@ function rowOf({ system, lines }: Service, dueTimes: readonly number[]): string 
     return { begun: begun.length, done: done.length, lateMs };
   });
   const count = (fits: (run: (typeof runs)[number]) => boolean): number => runs.filter(fits).length;
-  const cells = [
-    TITLES[system],
+  return [
     count(({ done }) => done === 0),
     count(({ done }) => done > 1),
     count(({ begun, done }) => begun > 1 && done === 1),
     count(({ lateMs }) => lateMs > LATE_MS),
-    `${(Math.max(...runs.map(({ lateMs }) => lateMs)) / 1_000).toFixed(2)} s`,
+    Math.max(...runs.map(({ lateMs }) => lateMs)),
   ];
-  return `| ${cells.join(' | ')} |`;
 }
 
 const kills = Number(process.argv[2] ?? 100);
 if (!Number.isInteger(kills) || kills < 1)
   throw new Error('KILLS must be a whole number from 1 on');
 const folder = mkdtempSync(join(tmpdir(), 'bench-schedule-'));
+const keyFile = writeKeyFile(folder);
 const [redisPort, ...ports] = await freePorts(7);
 const redisFlags = ['--bind', '127.0.0.1', '--port', String(redisPort), '--dir', folder];
 const redis = spawn('redis-server', redisFlags, { stdio: 'ignore' });
@@ -150,9 +154,34 @@ for (let killed = 0; killed < kills;) {
 }
 await sleepUntil(dueTimes.at(-1)! + PERIOD_MS);
 
-console.log(
-  `| ${kills} kills, ${dueTimes.length} due times | missed | completed twice | cut short and repeated | over 1 s late | latest |`,
-);
-console.log('|---|---|---|---|---|---|');
-for (const service of services) console.log(rowOf(service, dueTimes));
+const columns = services.map((service) => cellsOf(service, dueTimes));
+const labels = [
+  'Runs missed',
+  'Runs completed twice',
+  'Runs cut short and repeated',
+  'Runs over 1 s late',
+  'Latest run',
+];
+const rows = labels.map((label, i): Row => {
+  const unit = label === 'Latest run' ? 'ms' : '';
+  const cells = columns.map((column) => ({ value: column[i]!, unit }));
+  // To repeat a run is the purpose of at-least-once, so fewer repeats are not better.
+  return label.endsWith('repeated') ? { label, cells } : { label, cells, better: 'lower' };
+});
+const method =
+  `Three instances run a job of ${JOB_MS / 1_000} s that is due every ${PERIOD_MS / 1_000} s. The ` +
+  `instance that leads, or that ran the job last, is killed ${kills} times and started again. The ` +
+  `kills are spread evenly from ${AROUND_MS} ms before the due time until as long after the run. ` +
+  'A due time has no kill while the last victim is still starting, so there were ' +
+  `${dueTimes.length}. A run is missed if no attempt completed it. Bellwether's instances are ` +
+  'voters with a key, state directories and a lease of 2 s. node-cron takes a key for each due ' +
+  'time with `SET NX`, in one Redis server that is never killed. That lock is at-most-once, and ' +
+  'has no leader whose lease must run out.';
+const titles = services.map(({ system }) => TITLES[system]);
+report([{ title: 'A cron job under kills', method, columns: titles, rows }], {
+  versions: {
+    'node-cron': versionOf('node_modules/node-cron'),
+    Redis: debianVersion('redis-server'),
+  },
+});
 process.exit();

@@ -6,11 +6,14 @@ import { SEAL_BYTES } from '../../src/transport/sealing/seal.ts';
 import { sleep } from '../support/agents.ts';
 import { datagramCostUs } from './sealing/datagram-cost.ts';
 import { Voters } from './sealing/voters.ts';
+import { report } from '../support/results.ts';
+import { median, summary } from '../support/statistics.ts';
+import type { Figure } from '../support/table.ts';
 
 /**
  * Measures what a shared key costs. Two clusters of three voters run at the same time, one of them
- * with a key. Default timings. Prints the table of docs/benchmarks.md.
- * `npm run bench:sealing -- [TAKEOVERS [IDLE_SECONDS]]`.
+ * with a key. Default timings.
+ * `npm run bench -- sealing [TAKEOVERS [IDLE_SECONDS]]`.
  */
 const [takeovers = 15, idleSeconds = 40] = process.argv.slice(2).map(Number);
 const DATAGRAMS = 40_000;
@@ -21,9 +24,6 @@ process.on('exit', () => rmSync(folder, { recursive: true }));
 const secret = randomBytes(32);
 const keyFile = join(folder, 'key');
 writeFileSync(keyFile, secret.toString('base64url'), { mode: 0o600 });
-
-const sorted = (values: readonly number[]): number[] => [...values].sort((a, b) => a - b);
-const median = (values: readonly number[]): number => sorted(values)[values.length >> 1]!;
 
 const [plainUs, sealedUs]: [number[], number[]] = [[], []];
 for (let round = 0; round < ROUNDS; round += 1) {
@@ -42,27 +42,27 @@ for (let i = 0; i < takeovers; i += 1)
   for (const [at, ms] of (await Promise.all(clusters.map((c) => c.takeover()))).entries())
     times[at]!.push(ms);
 
-const row = (what: string, cells: readonly string[]): void =>
-  console.log(`| ${what} | ${cells.join(' | ')} |`);
-row('', ['without a key', 'with a key']);
-row('---', ['---', '---']);
-row(
-  'processor time to send and receive one datagram',
-  [plainUs, sealedUs].map((values) => `${median(values).toFixed(1)} µs`),
-);
-row(
-  'processor time of a voter when nothing happens',
-  idle.map(({ processorPct }) => `${processorPct.toFixed(2)} %`),
-);
-row(
-  'traffic of a voter when nothing happens',
-  idle.map(({ bytesPerSecond }) => `${Math.round(bytesPerSecond)} B/s`),
-);
-row(
-  'leader killed: the next one leads',
-  times.map(
-    (values) =>
-      `${(median(values) / 1_000).toFixed(2)} s (${(Math.max(...values) / 1_000).toFixed(2)})`,
-  ),
-);
+const figures = (values: readonly number[], unit: string): Figure[] =>
+  values.map((value) => ({ value, unit }));
+const cpu = idle.map(({ processorPct }) => processorPct);
+const traffic = idle.map(({ bytesPerSecond }) => bytesPerSecond);
+report([
+  {
+    title: 'The cost of a key',
+    method:
+      'Two clusters of three voters run at once on loopback, with the default timings. They are ' +
+      `idle for ${idleSeconds} s, and then the leader is killed ${takeovers} times. A voter's CPU ` +
+      'is that of its main thread.',
+    columns: ['Without a key', 'With a key'],
+    rows: [
+      {
+        label: 'CPU time to send and receive a datagram',
+        cells: figures([plainUs, sealedUs].map(median), 'µs'),
+      },
+      { label: 'CPU of an idle voter', cells: figures(cpu, '%') },
+      { label: 'Bytes sent by an idle voter', cells: figures(traffic, 'B/s') },
+      { label: 'Failover after `kill -9`', cells: times.map((ms) => summary(ms, 'ms')) },
+    ],
+  },
+]);
 process.exit(0);

@@ -1,20 +1,28 @@
-import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import type { NodeOptions } from '../../src/index.ts';
 import type { Orders } from './thread/service.ts';
+import { Network } from '../support/network.ts';
+import { report } from '../support/results.ts';
+import { temporaryFolder, writeKeyFile } from '../support/scratch.ts';
+import { median, summary } from '../support/statistics.ts';
+import type { Row } from '../support/table.ts';
 
 /**
- * Measures `maxBlockMs`, with the default timings. Prints the figures of docs/benchmarks.md.
+ * Measures `maxBlockMs`, with the default timings.
  *
- * `npm run bench:thread -- [cost] [failover] [names=COUNT] [blocks=SECONDS]`; `blocks` needs root.
+ * `npm run bench -- thread [cost] [failover] [names=COUNT] [blocks=SECONDS]`; `blocks` needs root.
  */
 const SERVICE = fileURLToPath(new URL('thread/service.js', import.meta.url));
 const VOTERS = ['n1', 'n2', 'n3'];
 const MODES = { without: {}, with: { maxBlockMs: 60_000 } } as const;
 const TURNS = 5;
 const KILLS = 10;
+
+const keyFile = writeKeyFile(temporaryFolder());
+const rows: Row[] = [];
 
 class Service {
   static readonly all: Service[] = [];
@@ -27,6 +35,7 @@ class Service {
       cluster: `thread-${process.pid}`,
       bind: '127.0.0.1:0',
       voters: VOTERS,
+      keyFile,
       ...options,
     };
     const [command, ...args] = [...prefix, process.execPath, SERVICE, JSON.stringify(all)];
@@ -55,13 +64,8 @@ class Service {
   }
 }
 
-const median = (values: readonly number[]): number =>
-  values.toSorted((a, b) => a - b)[values.length >> 1]!;
-
-function print(what: string, [plain, threaded]: readonly number[], digits = 0): void {
-  const [a, b] = [plain!, threaded!];
-  const relation = `${(b / a).toFixed(2)} ×, ${b >= a ? '+' : ''}${(b - a).toFixed(digits)}`;
-  console.log(`${what}: ${a.toFixed(digits)} without, ${b.toFixed(digits)} with (${relation})`);
+function addRow(label: string, values: readonly number[], unit: string): void {
+  rows.push({ label, cells: values.map((value) => ({ value, unit })) });
 }
 
 /** Starts three voters on loopback. @returns A function that adds a node in each mode. */
@@ -97,19 +101,21 @@ async function cost(pair: readonly Service[]): Promise<void> {
   await Promise.all(pair.map((node, i) => node.ask('lead', `idle-${i}`)));
   await sleep(12_000); // V8 collects the garbage of the start after about 8 s
   const idle = await Promise.all(pair.map((node) => node.ask('idle', 20_000)));
-  print(
-    'resident memory, MB',
+  addRow(
+    'Resident memory',
     idle.map(({ rssMb }) => rssMb),
-    1,
+    'MB',
   );
-  print(
-    'idle CPU, ms/s',
-    idle.map(({ cpuMsPerSecond }) => cpuMsPerSecond),
-    2,
+  addRow(
+    'Idle CPU, all threads',
+    idle.map(({ cpuMsPerSecond }) => cpuMsPerSecond / 10),
+    '%',
   );
-  print('locks/s, one caller', await inTurns(pair, (node) => node.ask('locks', 1, 1_000)));
-  print('locks/s, 64 callers', await inTurns(pair, (node) => node.ask('locks', 64, 1_000)));
-  print('saves/s, one caller', await inTurns(pair, (node) => node.ask('saves', 1_000)));
+  for (const callers of [1, 64]) {
+    const rates = await inTurns(pair, (node) => node.ask('locks', callers, 1_000));
+    addRow(`\`withLock\`, ${callers} at a time`, rates, '/s');
+  }
+  addRow('`save`, 1 at a time', await inTurns(pair, (node) => node.ask('saves', 1_000)), '/s');
   await Promise.all(pair.map((node) => node.kill()));
 }
 
@@ -127,29 +133,17 @@ async function failover(add: (name: string) => Promise<Service[]>): Promise<void
     for (const [i, atMs] of (await begins).entries()) times[i]!.push(atMs - killedMs);
     leaders = next;
   }
-  print('failover after kill -9, median ms', times.map(median));
-  print(
-    'failover after kill -9, worst ms',
-    times.map((all) => Math.max(...all)),
-  );
+  rows.push({ label: 'Failover after `kill -9`', cells: times.map((ms) => summary(ms, 'ms')) });
   await Promise.all(leaders.map((node) => node.kill()));
 }
 
 /** Three network namespaces on a bridge. Each node leads one name, and bids for all three. */
 async function blocks(seconds: number): Promise<void> {
-  const space = (name: string): string => `bw-thread-${process.pid}-${name}`;
-  const sh = (script: string): void => void execFileSync('sh', ['-ec', script]);
-  process.on('exit', () =>
-    sh(['hub', ...VOTERS].map((name) => `ip netns delete ${space(name)}`).join('\n')),
-  );
-  sh(`ip netns add ${space('hub')}; ip -n ${space('hub')} link add hub up type bridge`);
-  const hosts = VOTERS.map((name, i) => {
-    sh(`ip netns add ${space(name)}
-      ip -n ${space('hub')} link add ${name} master hub up type veth peer eth0 netns ${space(name)}
-      ip -n ${space(name)} address add 10.77.0.${i + 1}/24 dev eth0
-      ip -n ${space(name)} link set eth0 up; ip -n ${space(name)} link set lo up`);
-    const options = { name, bind: '0.0.0.0:7946', seeds: ['10.77.0.1'], maxBlockMs: 10_000 };
-    return new Service(options, ['ip', 'netns', 'exec', space(name)]);
+  const network = new Network(VOTERS.length);
+  const seeds = [network.hosts[0]!.address];
+  const hosts = network.hosts.map(({ name, namespace }) => {
+    const options = { name, bind: '0.0.0.0:7946', seeds, maxBlockMs: 10_000 };
+    return new Service(options, ['ip', 'netns', 'exec', namespace]);
   });
   await Promise.all(hosts.map((host) => host.ask('ready')));
   await Promise.all(hosts.map((host, i) => host.ask('lead', `job-${i}`)));
@@ -174,3 +168,9 @@ if (['cost', 'failover', 'names'].some((part) => wanted.has(part))) {
   }
 }
 await Promise.all(Service.all.map((service) => service.kill()));
+const method =
+  'With `maxBlockMs`, the node runs in a worker thread. One node with the option runs beside one ' +
+  'without, on loopback, with a key and three voters that have no state directories. Each leads ' +
+  `one name. A rate is the median of ${TURNS} turns. Each leader is killed ${KILLS} times.`;
+const columns = ['Without', 'With `maxBlockMs`'];
+if (rows.length > 0) report([{ title: 'The cost of maxBlockMs', method, columns, rows }]);

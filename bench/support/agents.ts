@@ -2,6 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import type { Line } from '../../cli/common/output.ts';
+import { median } from './statistics.ts';
 
 const MAIN = fileURLToPath(new URL('../../cli/main.js', import.meta.url));
 
@@ -70,6 +71,6 @@ export const sleep = (ms: number): Promise<void> =>
 
 /** `5 measured: median 412 ms, worst 520 ms`. */
 export function tell(values: readonly number[]): string {
-  const sorted = [...values].sort((a, b) => a - b);
-  return `${sorted.length} measured: median ${Math.round(sorted[Math.floor(sorted.length / 2)]!)} ms, worst ${Math.round(sorted.at(-1)!)} ms`;
+  const [medianMs, worstMs] = [median(values), Math.max(...values)].map(Math.round);
+  return `${values.length} measured: median ${medianMs} ms, worst ${worstMs} ms`;
 }

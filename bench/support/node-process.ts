@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { NodeOptions } from '../../src/index.ts';
 import type { Answer, Order, Orders } from './ordered-node.ts';
+import { writeKeyFile } from './scratch.ts';
 
 const PROGRAM = fileURLToPath(new URL('ordered-node.js', import.meta.url));
 const PATIENCE_MS = 90_000;
@@ -52,17 +53,19 @@ export class NodeProcess {
   }
 }
 
-/** Three voters with state directories and the default timings, and other nodes that join them. */
+/** Three voters with state directories, a key and the default timings, and nodes that join them. */
 export class ProcessCluster {
   readonly voters: NodeProcess[] = [];
   readonly #all: NodeProcess[] = [];
   readonly #folder: string;
+  readonly #keyFile: string;
   readonly #profiles: string | undefined;
   readonly #seeds: string[] = [];
 
   /** @param profiles A folder for a CPU profile of each process. */
   constructor(folder: string, profiles?: string) {
     this.#folder = folder;
+    this.#keyFile = writeKeyFile(folder);
     this.#profiles = profiles;
   }
 
@@ -76,7 +79,8 @@ export class ProcessCluster {
   /** The options of a node of this cluster. */
   optionsOf(name: string): NodeOptions {
     const cluster = `bench-${process.pid}`;
-    return { cluster, name, bind: '127.0.0.1:0', seeds: this.#seeds, voters: VOTERS };
+    const keyFile = this.#keyFile;
+    return { cluster, name, bind: '127.0.0.1:0', seeds: this.#seeds, voters: VOTERS, keyFile };
   }
 
   /** Starts a node that does not vote, and waits until it is ready. */

@@ -15,7 +15,7 @@ export const ROOT = ((): string => {
 export const RESULTS = join(ROOT, 'bench', 'results');
 
 /** The environment variable in which the entry tells a suite how it was called. */
-export const RUN_VARIABLE = 'BELLWETHER_BENCH';
+export const RUN_VARIABLE = 'BENCH_RUN';
 
 export interface Run {
   readonly suite: string;

@@ -50,8 +50,13 @@ export function formatFigure({ value, unit = '', worst }: Figure): string {
 export const isFigure = (cell: Cell | undefined): cell is Figure =>
   typeof cell === 'object' && cell !== null;
 
+export const withoutWorst = ({ value, unit = '' }: Figure): Figure => ({ value, unit });
+
+/** A table may have several columns for Bellwether, with different settings. */
+export const isOurs = (column: string): boolean => column.startsWith('Bellwether');
+
 /** The columns with the row's best figure. Empty if the row is no comparison. */
-export function bestColumns({ cells, better }: Row): readonly number[] {
+function bestColumns({ cells, better }: Row): readonly number[] {
   if (better === undefined) return [];
   const values = cells.filter(isFigure).map(({ value }) => value);
   const best = better === 'lower' ? Math.min(...values) : Math.max(...values);

@@ -1,9 +1,12 @@
 import { sleep } from '../../support/agents.ts';
 import type { NodeProcess, ProcessCluster } from '../../support/node-process.ts';
-import { type Row, whole } from './row.ts';
+import { sum } from '../../support/statistics.ts';
+import { type Row, type Table, formatNumber } from '../../support/table.ts';
 
 const VALUE_BYTES = 200;
 const OTHER_LEASES = 10;
+
+const whole = (value: number): string => formatNumber(Math.round(value));
 
 /** What one run with many names has cost. */
 export interface NamesRun {
@@ -53,60 +56,43 @@ export async function runNames(cluster: ProcessCluster, count: number): Promise<
   const timed = async (what: string, work: () => Promise<unknown>): Promise<void> =>
     void phasesMs.set(what, await phase(what, work));
 
-  await timed('take all', () => holder.ask('take', 'name', count));
-  await timed('save all', () => holder.ask('save', VALUE_BYTES));
+  await timed('Take all', () => holder.ask('take', 'name', count));
+  await timed('Save all', () => holder.ask('save', VALUE_BYTES));
   let takenOver!: Promise<void>;
   // Nothing shows when the voters have all of the standby's bids, so this wait is not timed.
   await phase('stand by', () => {
     takenOver = standby.ask('take', 'name', count);
     return Promise.race([takenOver, sleep(1_000 + count / 5)]);
   });
-  await timed('kill the holder', () => {
+  await timed('From the kill until the standby has all', () => {
     running.delete(holder);
     holder.child.kill('SIGKILL');
     return takenOver;
   });
-  await timed('replace a voter', () => voters[0]!.ask('changeVoters', { replace: { n3: 'n4' } }));
+  await timed('Replace a voter', () => voters[0]!.ask('changeVoters', { replace: { n3: 'n4' } }));
   const wrongValues = await standby.ask('countWrong', VALUE_BYTES);
   return { count, phasesMs, lost: sum(lost.values()), wrongValues, voterMb, delay };
 }
 
-const sum = (values: Iterable<number>): number => [...values].reduce((a, b) => a + b, 0);
-
-/** Each phase is judged alone: in a sum, the leases that two of them wait for would hide the rest. */
-export function namesRows(few: NamesRun, many: NamesRun): Row[] {
-  const names = `${whole(many.count)} names`;
-  const allowed = (1.2 * many.count) / few.count;
-  const times = [...many.phasesMs].map(([what, ms]): Row => {
-    const fewMs = few.phasesMs.get(what)!;
-    return {
-      what: `${names}: ${what}`,
-      measured: `${whole(ms)} ms, ${whole(few.count)} names ${whole(fewMs)} ms: ${(ms / fewMs).toFixed(1)} ×`,
-      target: `at most ${Number(allowed.toFixed(1))} ×`,
-      isMet: ms <= allowed * fewMs,
-    };
+export function namesTable(runs: readonly NamesRun[]): Table {
+  const row = (label: string, of: (run: NamesRun) => number, unit = ''): Row => ({
+    label,
+    cells: runs.map((run) => ({ value: of(run), unit })),
   });
-  const none = (what: string, count: number): Row => ({
-    what: `${names}: ${what}`,
-    measured: whole(count),
-    target: '0',
-    isMet: count === 0,
-  });
-  return [
-    ...times,
-    none('other leases lost', few.lost + many.lost),
-    none('saved values lost', few.wrongValues + many.wrongValues),
-    {
-      what: `${names}: peak memory of a voter`,
-      measured: `${whole(many.voterMb)} MB`,
-      target: 'under 200 MB',
-      isMet: many.voterMb < 200,
-    },
-    {
-      what: `${names}: event loop delay, p99`,
-      measured: `${whole(many.delay.p99Ms)} ms (${many.delay.where})`,
-      target: 'under 50 ms',
-      isMet: many.delay.p99Ms < 50,
-    },
-  ];
+  const phases = [...runs[0]!.phasesMs.keys()];
+  return {
+    title: 'Many names',
+    method:
+      `One node takes all names and saves ${VALUE_BYTES} bytes for each. That node is killed, a ` +
+      'standby takes over, and a voter is replaced. The voters are those of the table above. The ' +
+      "event loop's delay is the highest 99th percentile of any process in any of these phases.",
+    columns: runs.map(({ count }) => `${whole(count)} names`),
+    rows: [
+      ...phases.map((phase) => row(phase, ({ phasesMs }) => phasesMs.get(phase)!, 'ms')),
+      row('Leases lost by running nodes', ({ lost }) => lost),
+      row('Saved values lost', ({ wrongValues }) => wrongValues),
+      row('Peak memory of a voter', ({ voterMb }) => voterMb, 'MB'),
+      row('Delay of the event loop', ({ delay }) => delay.p99Ms, 'ms'),
+    ],
+  };
 }

@@ -2,7 +2,8 @@ import { once } from 'node:events';
 import type { ClusterNode } from '../../../src/index.ts';
 import { sleep } from '../../support/agents.ts';
 import type { EtcdCluster } from './etcd-cluster.ts';
-import { type Row, whole } from './row.ts';
+import { median } from '../../support/statistics.ts';
+import { type Row, formatNumber } from '../../support/table.ts';
 
 const WARM_UP_MS = 1_000;
 /** The systems take turns, so that a change in the machine's load hits both. */
@@ -34,12 +35,9 @@ async function perSecond(workers: number, step: Step, ms: number): Promise<numbe
   return (done * 1_000) / (performance.now() - fromMs);
 }
 
-const median = (values: readonly number[]): number =>
-  values.toSorted((a, b) => a - b)[values.length >> 1]!;
-
 async function compare(
   what: string,
-  { workers, goal, ms }: { readonly workers: number; readonly goal: number; readonly ms: number },
+  { workers, ms }: { readonly workers: number; readonly ms: number },
   ...steps: [ours: Step, theirs: Step]
 ): Promise<Row> {
   const rates: [number[], number[]] = [[], []];
@@ -47,13 +45,8 @@ async function compare(
   for (let turn = 0; turn < TURNS; turn += 1)
     for (const [i, step] of steps.entries())
       rates[i]!.push(await perSecond(workers, step, ms / TURNS));
-  const [ours, theirs] = [median(rates[0]), median(rates[1])];
-  return {
-    what,
-    measured: `${whole(ours)}/s, etcd ${whole(theirs)}/s: ${(ours / theirs).toFixed(2)} ×`,
-    target: `${goal} ×`,
-    isMet: ours >= goal * theirs,
-  };
+  const cells = rates.map((turns) => ({ value: median(turns), unit: '/s' }));
+  return { label: what, cells, better: 'higher', chart: true };
 }
 
 /** All of etcd's locks share one lease, as those of its own mutex do. */
@@ -61,8 +54,8 @@ export async function locks({ nodes: [node], etcd, ms }: Sides, workers: number)
   const client = etcd.client();
   const { ID: lease } = await client.leaseClient.leaseGrant({ TTL: ETCD_LEASE_SECONDS });
   return compare(
-    `lock and release, ${workers} at a time`,
-    { workers, goal: 3, ms },
+    `Lock and release, ${workers} at a time`,
+    { workers, ms },
     async (i) => (await node.campaign(`lock${i}`)).release(),
     async (i) => {
       const key = `lock${i}`;
@@ -83,11 +76,8 @@ export async function saves({ nodes: [node], etcd, ms }: Sides, workers: number)
   const theirs: Step = (i) => client.put(names[i]!).value(VALUE).exec();
   try {
     for (const step of [ours, theirs]) await Promise.all(names.map((_, i) => step(i)));
-    const [what, goal] =
-      workers === 1
-        ? [`durable saves in series, beside ${whole(RECORDS)} records`, 1]
-        : [`durable saves, ${whole(workers)} at a time`, 2];
-    return await compare(what, { workers, goal, ms }, ours, theirs);
+    const what = `Durable saves, ${formatNumber(workers)} at a time`;
+    return await compare(what, { workers, ms }, ours, theirs);
   } finally {
     await Promise.all(leases.map((lease) => lease.release()));
   }
@@ -131,10 +121,6 @@ export async function handover({ nodes, etcd }: Sides): Promise<Row> {
     await Promise.all([resigned, watcher.cancel()]);
   }
   await lease.release();
-  return {
-    what: 'resign until the next node leads',
-    measured: `${median(ours).toFixed(1)} ms, etcd ${median(theirs).toFixed(1)} ms`,
-    target: 'no slower',
-    isMet: median(ours) <= median(theirs),
-  };
+  const cells = [ours, theirs].map((times) => ({ value: median(times), unit: 'ms' }));
+  return { label: 'From resigning until the next node leads', cells, better: 'lower' };
 }

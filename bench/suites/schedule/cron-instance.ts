@@ -12,6 +12,7 @@ export interface InstanceOptions {
   /** The UDP ports of all instances by name, or the port of Redis. */
   readonly ports: Readonly<Record<string, number>>;
   readonly stateDir: string;
+  readonly keyFile: string;
 }
 
 export interface InstanceLine {
@@ -21,7 +22,7 @@ export interface InstanceLine {
   readonly atMs: number;
 }
 
-const { system, name, cron, jobMs, ports, stateDir } = JSON.parse(
+const { system, name, cron, jobMs, ports, stateDir, keyFile } = JSON.parse(
   process.argv[2]!,
 ) as InstanceOptions;
 
@@ -57,6 +58,7 @@ if (system === 'redis') {
     voters: Object.keys(ports),
     seeds: Object.values(ports).map((port) => `127.0.0.1:${port}`),
     stateDir,
+    keyFile,
   });
   node.on('elected', () => say('leads'));
   void node.schedule('job', cron, ({ due }) => job(due), { guarantee: system });

@@ -1,6 +1,6 @@
-import { readFileSync, readdirSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type NodeOptions, createNode } from '../../../src/index.ts';
+import { cpuMs } from '../../support/process-figures.ts';
 
 // One node in a process of its own. Its parent calls the functions of `orders`.
 const node = await createNode(JSON.parse(process.argv[2]!) as NodeOptions);
@@ -15,12 +15,6 @@ function block(ms: number): void {
   counts.blocks += 1;
   counts.blockedMs += ms;
 }
-
-/** Of all threads. `process.cpuUsage` counts in ticks on some kernels, too coarse for an idle node. */
-const cpuMs = (): number =>
-  readdirSync('/proc/self/task')
-    .map((task) => Number.parseInt(readFileSync(`/proc/self/task/${task}/schedstat`, 'utf8')))
-    .reduce((sum, ns) => sum + ns / 1e6, 0);
 
 async function perSecond(
   workers: number,
@@ -45,10 +39,10 @@ const orders = {
   lead: (name: string): Promise<number> =>
     new Promise((resolve) => void node.lead(name, () => ((counts.jobs += 1), resolve(monoMs())))),
   async idle(ms: number): Promise<{ cpuMsPerSecond: number; rssMb: number }> {
-    const before = cpuMs();
+    const before = cpuMs(process.pid);
     await sleep(ms);
     return {
-      cpuMsPerSecond: ((cpuMs() - before) * 1_000) / ms,
+      cpuMsPerSecond: ((cpuMs(process.pid) - before) * 1_000) / ms,
       rssMb: process.memoryUsage.rss() / 1e6,
     };
   },
