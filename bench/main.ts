@@ -3,6 +3,7 @@ import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { ROOT, RUN_VARIABLE, type Run } from './support/results.ts';
+import { writePage } from './page/write.ts';
 
 // Each file in bench/suites is a suite. The first sentence of its first comment describes it.
 const SUITES = join(ROOT, 'bench', 'suites');
@@ -30,6 +31,7 @@ function usage(): string {
     ...names.map((suite) => `  ${suite.padEnd(width)}${summaryOf(suite)}`),
     '',
     '--save writes the tables to bench/results, and generates docs/benchmarks.md from them.',
+    'npm run bench -- page only generates that page.',
   ].join('\n');
 }
 
@@ -50,11 +52,15 @@ function run(suite: string, args: readonly string[]): void {
   });
   // The suite has processes and namespaces to remove, so it ends first.
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => child.kill(signal));
-  child.on('exit', (code) => process.exit(code ?? 1));
+  child.on('exit', (code) => {
+    if (description.isSaved) writePage();
+    process.exit(code ?? 1);
+  });
 }
 
 const [name, ...rest] = process.argv.slice(2);
 if (name === undefined || name === '--help') console.log(usage());
+else if (name === 'page') writePage();
 else if (!names.includes(name)) {
   console.error(`There is no suite "${name}".\n\n${usage()}`);
   process.exitCode = 2;

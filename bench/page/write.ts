@@ -1,0 +1,22 @@
+import { mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { RESULTS, ROOT, type Result } from '../support/results.ts';
+import { CHARTS, filesOf } from './page.ts';
+
+/** What docs/ must hold for the results in bench/results. */
+export function currentFiles(): Map<string, string> {
+  const names = readdirSync(RESULTS).sort();
+  const results = names.map((file): [string, Result] => [
+    basename(file, '.json'),
+    JSON.parse(readFileSync(join(RESULTS, file), 'utf8')) as Result,
+  ]);
+  return filesOf(readFileSync(join(ROOT, 'bench/page/template.md'), 'utf8'), new Map(results));
+}
+
+export function writePage(): void {
+  const files = currentFiles();
+  mkdirSync(join(ROOT, CHARTS), { recursive: true });
+  for (const chart of readdirSync(join(ROOT, CHARTS)))
+    if (!files.has(`${CHARTS}/${chart}`)) rmSync(join(ROOT, CHARTS, chart), { force: true });
+  for (const [path, text] of files) writeFileSync(join(ROOT, path), text);
+}

@@ -1,0 +1,75 @@
+import { readFileSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { CHARTS, PAGE, filesOf } from '../../bench/page/page.ts';
+import { currentFiles } from '../../bench/page/write.ts';
+import { ROOT } from '../../bench/support/results.ts';
+import { median, summary } from '../../bench/support/statistics.ts';
+import { formatFigure } from '../../bench/support/table.ts';
+
+const ms = (...values) => values.map((value) => ({ value, unit: 'ms' }));
+
+function generate(template, rows) {
+  const columns = ['Bellwether', 'Bellwether, tuned', 'one', 'two'];
+  const tables = [{ title: 'A race', method: 'How it ran.', columns, rows }];
+  const source = { command: 'run it', commit: 'abc', hardware: 'a box', busyPercent: 7 };
+  return filesOf(template, new Map([['race', { ...source, versions: { one: '1.2' }, tables }]]));
+}
+
+describe('the page of benchmarks', () => {
+  it('is what the committed results give: run `npm run bench -- page` otherwise', () => {
+    const charts = readdirSync(join(ROOT, CHARTS)).map((name) => `${CHARTS}/${name}`);
+    const committed = [PAGE, ...charts].map((path) => [
+      path,
+      readFileSync(join(ROOT, path), 'utf8'),
+    ]);
+    expect(Object.fromEntries(committed)).toEqual(Object.fromEntries(currentFiles()));
+  });
+
+  it('lists a row as lost only if a peer is better than our defaults', () => {
+    const page = generate('{{losses}}', [
+      { label: 'slower', cells: ms(5, 1, 4, 3), better: 'lower' },
+      { label: 'fewer', cells: ms(5, 9, 6, 4), better: 'higher' },
+      { label: 'tied', cells: ms(5, 5, 5, 6), better: 'lower' },
+      { label: 'beaten by ourselves', cells: ms(5, 1, 6, 6), better: 'lower' },
+      { label: 'no comparison', cells: ms(5, 1, 1, 1) },
+    ]).get(PAGE);
+    expect(page.split('\n').slice(2)).toEqual([
+      '| [A race](#a-race) | slower | 5 ms | two 3 ms, one 4 ms |',
+      '| [A race](#a-race) | fewer | 5 ms | one 6 ms |',
+    ]);
+  });
+
+  it('gives a table its method, best figure and source, also if the template omits it', () => {
+    const rows = [{ label: 'lap', cells: [...ms(5, 6, 4), null], better: 'lower' }];
+    const page = generate('{{others}}', rows).get(PAGE);
+    expect(page).toContain('### A race\n\nHow it ran.');
+    expect(page).toContain('| lap | 5 ms | 6 ms | **4 ms** | – |');
+    expect(page).toContain('`run it` · commit abc · one 1.2 · a box, 7 % busy');
+  });
+
+  it('refuses a template that names a missing result', () => {
+    expect(() => generate('{{walk}}', [])).toThrow('bench/results/walk.json');
+  });
+
+  it('draws bars in proportion, and keeps labels text', () => {
+    const rows = [{ label: '<a> & b', cells: ms(100, 50, 25, 0), chart: true }];
+    const svg = generate('{{race}}', rows).get(`${CHARTS}/a-race.svg`);
+    const widths = [...svg.matchAll(/<rect class="ours".*? width="(\d+)"/g)].map(([, it]) => +it);
+    expect(widths.map((width) => Math.round((20 * width) / widths[0]))).toEqual([20, 10, 5, 0]);
+    expect(svg).toContain('&#60;a&#62; &#38; b');
+  });
+});
+
+describe('figures', () => {
+  it.each([
+    [{ value: 1_724, unit: 'ms', worst: 1_990 }, '1.72 s (1.99)'],
+    [{ value: 6.184, unit: 'ms', worst: 1_200 }, '6.18 ms (1,200)'],
+    [{ value: 4_694.4, unit: '/s' }, '4,694/s'],
+    [{ value: 0 }, '0'],
+  ])('prints %j', (figure, text) => expect(formatFigure(figure)).toBe(text));
+
+  it('takes the median in numeric order, and has no summary of nothing', () => {
+    expect([median([10, 9, 2]), median([10, 9, 2, 1]), summary([], 'ms')]).toEqual([9, 5.5, null]);
+  });
+});
