@@ -64,10 +64,12 @@ function createTimer(elapsedUs: () => number): Runtime['wakeAt'] {
   const arm = (): void => {
     armedUs = dueUs;
     timeout = setTimeout(
-      fire,
+      onTimeout,
       Math.min(Math.max(0, Math.ceil((dueUs - elapsedUs()) / 1000)), SLEEP_MAX_MS),
     );
   };
+  // Each answered probe leaves a timeout that is too early. It needs no further turn of the loop.
+  const onTimeout = (): void => (elapsedUs() < dueUs ? arm() : fire());
   // Node runs expired timers before it reads queued datagrams. After a pause, an answer that has
   // already arrived must be handled before its timeout. So first let the poll phase run once, then
   // wake.

@@ -18,8 +18,10 @@ import {
 import { readTextFile } from '../input/text-file.ts';
 import { bare, readPath } from '../input/typed-text.ts';
 
-/** How often the key file is read again. */
+/** How often the key file is checked for changes. */
 const RELOAD_MS = 5_000;
+/** The coarsest timestamps of a file system. A second write within one tick does not show. */
+const TIMESTAMP_TICK_MS = 2_000;
 const FILE_MAX_BYTES = 64 * 1_024;
 /** The part of a node that `Keys` uses to announce changed keys. */
 export interface KeyedNode {
@@ -59,6 +61,10 @@ export class Keys {
   readonly #file: string | null;
   #keys: readonly ClusterKey[];
   #transport: SealedTransport | null = null;
+  /** The version of the file that was read last; null: not known. */
+  #stamp: string | null = null;
+  /** Some keys are no longer in the file, and stay only while members need them. */
+  #hasRemovedKeys = false;
   /** The last warning of each code about each subject. */
   readonly #warned = new Map<string, string>();
   /** The key file, if all users of this machine can read it. */
@@ -137,7 +143,7 @@ export class Keys {
     const timer = setInterval(() => {
       if (isReading) return;
       isReading = true;
-      this.reload(node)
+      this.#reloadIfChanged(node)
         .catch((error: unknown) =>
           this.#warn('key-file', node, '', {
             problem: error instanceof Error ? error.message : String(error),
@@ -147,6 +153,15 @@ export class Keys {
     }, RELOAD_MS);
     timer.unref();
     node.on('closed', () => clearInterval(timer));
+  }
+
+  /** Reading the file and deriving its keys costs an idle node as much as several probes. */
+  async #reloadIfChanged(node: KeyedNode): Promise<void> {
+    const stamp = await stampOf(this.#file!);
+    if (stamp !== null && stamp === this.#stamp && !this.#hasRemovedKeys) return;
+    this.#stamp = null;
+    await this.reload(node);
+    this.#stamp = stamp;
   }
 
   /**
@@ -162,6 +177,7 @@ export class Keys {
     const listed = await readKeys(this.#file, this.#cluster);
     this.#warned.delete('key-file');
     const keys = [...listed, ...(now ? [] : this.#stillNeeded(listed, node))];
+    this.#hasRemovedKeys = keys.length > listed.length;
     if (keys.length === this.#keys.length && keys.every((key, i) => isSameKey(key, this.#keys[i]!)))
       return;
     this.#keys = keys;
@@ -233,6 +249,13 @@ async function readKeys(file: string, cluster: string): Promise<readonly Cluster
     );
   }
   return keysIn(text, file, cluster);
+}
+
+/** A text that changes with the file; null if a change might not show. */
+async function stampOf(file: string): Promise<string | null> {
+  const stats = await stat(file).catch(() => null); // reading it will report the cause
+  if (stats === null || Date.now() - stats.ctimeMs < TIMESTAMP_TICK_MS) return null;
+  return [stats.dev, stats.ino, stats.size, stats.mtimeMs, stats.ctimeMs].join();
 }
 
 function keysIn(text: string, where: string, cluster: string): readonly ClusterKey[] {
