@@ -182,7 +182,7 @@ export class Election {
     if (message.from === this.#self.name) return; // with a wrong address, its own datagrams return
     this.#expire(now);
     this.#dispatch(from, message, now);
-    this.#wake();
+    if (!this.#mayWaitForOthers(message)) this.#wake();
   }
 
   /** Call this when the write that `host.persist` began has ended. @param failure Its cause. */
@@ -475,6 +475,19 @@ export class Election {
   get #needsSessions(): boolean {
     const isVoter = this.configuration.voters.includes(this.#self.name);
     return isVoter || !this.#candidacies.areIdle || !this.quorum.isHeld || !this.isSettled;
+  }
+
+  /**
+   * Whether one `advance` after the last answer can serve a whole round of keepalives. If an answer
+   * is lost, the repetition of its packet is due within R/4 (link.K7).
+   */
+  #mayWaitForOthers(message: ElectionMessage): boolean {
+    if (message.type !== 'answer' || message.states.length > 0) return false;
+    if (!this.#sessions.areRenewing || this.#candidacies.isBehind) return false;
+    // A rest begins in the step of an answer (session.S9).
+    return (
+      this.quorum.isHeld && this.isSettled && this.change.requested === null && this.#needsSessions
+    );
   }
 
   #report(change: LeadershipChange): void {

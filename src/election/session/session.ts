@@ -38,6 +38,8 @@ export class Session {
   /** How long to wait for an offer: doubled each time. */
   #offerUs = 0;
   #mustSend = false;
+  /** What the last `flush` returned. It holds while the session is quiet and gets no answer. */
+  #flushUs = -Infinity;
   #heardUs = -Infinity;
   /** The last answer came soon enough for polls to work on this path. */
   #isQuick = false;
@@ -65,6 +67,15 @@ export class Session {
 
   get isOpen(): boolean {
     return this.#link !== null;
+  }
+
+  /** It is open, and has nothing to send but keepalives. */
+  get isQuiet(): boolean {
+    return this.#link !== null && this.#link.isIdle && !this.#mustSend;
+  }
+
+  get isAwaitingAnswer(): boolean {
+    return this.#link !== null && this.#link.last.isOpen;
   }
 
   /** Until when the voter counts as reachable, on the monotonic clock. No lease depends on it. */
@@ -173,6 +184,7 @@ export class Session {
       this.#resetHello();
       return false;
     }
+    this.#flushUs = -Infinity;
     this.#id = id;
     this.#generation = generation;
     this.#voterBoot = boot;
@@ -193,6 +205,7 @@ export class Session {
   answered(answer: Body<'answer'>, now: Now): readonly VoterState[] | null {
     const link = this.#link;
     if (link === null || answer.id !== this.#id) return null;
+    this.#flushUs = -Infinity;
     const sentAt = link.acknowledged(answer.received, answer.before, now);
     if (sentAt !== null) {
       // Counted from when the packet was sent: the voter may have read it at any time since then.
@@ -269,9 +282,8 @@ export class Session {
   flush(now: Now): number {
     const link = this.#link;
     if (link === null) return this.#sayHello(now);
-    const keepaliveUs = this.#keepaliveUs(link);
-    if (link.isIdle && !this.#mustSend && now.elapsedUs < keepaliveUs) return keepaliveUs;
-    return this.#flushLink(link, now);
+    if (!this.isQuiet || now.elapsedUs >= this.#flushUs) this.#flushUs = this.#flushLink(link, now);
+    return this.#flushUs;
   }
 
   #flushLink(link: Link<NodeState>, now: Now): number {
@@ -343,6 +355,7 @@ export class Session {
     this.#helloUs = snapshot.helloUs;
     this.#offerUs = snapshot.offerUs;
     this.#mustSend = snapshot.mustSend;
+    this.#flushUs = -Infinity;
     this.#heardUs = snapshot.heardUs;
     this.#untilUs = snapshot.untilUs;
     this.#supportsUntilUs = snapshot.supportsUntilUs;

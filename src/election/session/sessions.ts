@@ -125,6 +125,16 @@ export class Sessions implements VoterSessions {
     return [...this.#sessions.values()].some(({ isOpen }) => isOpen);
   }
 
+  /** Whether all sessions are open and have nothing to send, and a keepalive awaits its answer. */
+  get areRenewing(): boolean {
+    let isAwaited = false;
+    for (const session of this.#all) {
+      if (!session.isQuiet) return false;
+      isAwaited ||= session.isAwaitingAnswer;
+    }
+    return isAwaited;
+  }
+
   /** The voters that have answered under the present configuration. */
   get agreeing(): readonly string[] {
     const { leaderUs } = this.#options.now();
