@@ -237,7 +237,8 @@ export class Session {
    * @returns Whether the session has ended.
    */
   beginRest(phase: number, now: Now): boolean {
-    if (this.#link === null || !this.#isQuick || this.#heardUs !== now.elapsedUs) return false;
+    const isFresh = now.elapsedUs - this.#heardUs < this.#options.config.renewUs / 2;
+    if (this.#link === null || !this.#isQuick || !isFresh) return false;
     this.end();
     this.#resetHello();
     this.rest.begin(phase, now);
