@@ -2,7 +2,8 @@ import { randomBytes } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, afterEach, describe, expect, it } from 'vitest';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { afterAll, afterEach, describe, expect, it, vi } from 'vitest';
 import { silentLogger } from '../../src/common/logger.ts';
 import { createNode } from '../../src/create-node.ts';
 import { NodeTags } from '../../src/node/tags.ts';
@@ -83,6 +84,30 @@ describe('the keys of a node', () => {
     expect(node.warnings).toEqual(['key-in-use']);
     await keys.reload(node, true);
     expect(node.ids).not.toContain(alone.ids);
+  });
+
+  it('follow a change of a file that has been the same for long', async () => {
+    vi.useFakeTimers({ toFake: ['setInterval', 'Date'], now: Date.now() + 60_000 });
+    try {
+      const file = join(folder, 'followed.key');
+      writeFileSync(file, keygen(), { mode: 0o600 });
+      const keys = (await find({ keyFile: file }))!;
+      const reload = vi.spyOn(keys, 'reload');
+      const node = keyed();
+      keys.follow(node);
+      const check = async () => {
+        vi.advanceTimersByTime(5_000);
+        await sleep(20);
+      };
+      for (let i = 0; i < 10 || reload.mock.settledResults.length === 0; i += 1) await check();
+      expect(reload).toHaveBeenCalledTimes(1);
+      const before = node.ids;
+      writeFileSync(file, keygen());
+      for (let i = 0; i < 200 && node.ids === before; i += 1) await check();
+      expect(node.ids).not.toBe(before);
+    } finally {
+      vi.useRealTimers();
+    }
   });
 
   it('are not shown in the error if one is given instead of its file', async () => {
