@@ -31,6 +31,9 @@ import { untilStep } from './until-step.ts';
 import { VoterAdmin, type VotersChanged, type VotersView } from './voter-admin.ts';
 import { VoterReplacement } from './voter-replacement.ts';
 
+/** How long a closing leader leaves the network to the election of its successor. */
+const HANDOVER_MS = 20;
+
 /** Stores what a voter must remember after a restart. */
 export interface Store {
   readonly write: Write;
@@ -63,6 +66,7 @@ export class LocalNode implements NodePort {
   #handlers: NodeHandlers | null = null;
   #replacement: VoterReplacement | null = null;
   #blockWatch: BlockWatch | null = null;
+  #hasReleasedToClose = false;
 
   constructor(
     settings: NodeSettings,
@@ -173,8 +177,12 @@ export class LocalNode implements NodePort {
   async leave(timeoutMs: number): Promise<void> {
     const { driver } = this;
     if (driver.isClosed || !driver.isOpen) return this.#shut('closed');
+    // The news that this node leaves would keep the voters and its successor busy.
+    const waitMs = this.#hasReleasedToClose ? Math.min(HANDOVER_MS, timeoutMs / 2) : 0;
+    if (waitMs > 0) await untilStep(driver, () => false, waitMs);
+    if (driver.isClosed) return;
     driver.run((now) => driver.membership.leave(now.elapsedUs));
-    await untilStep(driver, () => this.state() === 'left', timeoutMs);
+    await untilStep(driver, () => this.state() === 'left', timeoutMs - waitMs);
     // From here on, the election answers no message.
     const state = driver.election.leave(driver.runtime.now());
     // Closing the store waits for this write, and not for too long.
@@ -309,6 +317,7 @@ export class LocalNode implements NodePort {
 
   jobEnded(name: string, term: number): void {
     this.setAtWork(name, term, false);
+    this.#hasReleasedToClose ||= this.closing.signal.aborted;
     this.driver.run(() => this.driver.election.jobEnded(name, term));
   }
 
