@@ -38,6 +38,20 @@ describe('createNode over real UDP', () => {
     await lease.release();
   });
 
+  // In virtual time, no clock moves between reading an answer and the next step.
+  it('makes a member without elections rest, and wakes it for a lock', async () => {
+    const a = await open('a', [], { voters: ['a'] });
+    const x = await open('x', [a.self.address], { voters: ['a'] });
+    const { election, runtime } = x.driver;
+    await expect.poll(() => x.health().ready, { timeout: 10_000 }).toBe(true);
+    const isResting = () => {
+      x.driver.run((now) => election.pollVoters(now));
+      return election.isPolling(runtime.now());
+    };
+    await expect.poll(isResting, { timeout: 10_000, interval: 200 }).toBe(true);
+    expect(await x.withLock('job', () => 'done', { waitMs: 10_000 })).toBe('done');
+  });
+
   it('makes a node that drops random datagrams, counts them by reason, and keeps its lease', async () => {
     const a = await open('a', [], { voters: ['a'] });
     const lease = await a.campaign('job');

@@ -1,0 +1,92 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { parseArgs } from 'node:util';
+import { countOf } from '../support/arguments.ts';
+import { report } from '../support/results.ts';
+import type { Row, Table } from '../support/table.ts';
+import { type Load, rowsOf } from './voter-load/load.ts';
+import { NODES_PER_PROCESS, RealCluster } from './voter-load/real.ts';
+import { simulate } from './voter-load/simulated.ts';
+import { type Crowd, titleOf } from './voter-load/workload.ts';
+
+/**
+ * CPU, memory and traffic of a voter with up to 1,000 candidates, and the leases that they lose.
+ *
+ * `[--candidates 30,300] [--seconds 600]` runs real nodes, which needs root.
+ * `--simulated [--candidates 30,300,1000] [--seconds 60]` runs them in virtual time.
+ */
+const { values } = parseArgs({
+  options: {
+    simulated: { type: 'boolean', default: false },
+    candidates: { type: 'string' },
+    seconds: { type: 'string' },
+  },
+});
+const { simulated } = values;
+const sizes = (values.candidates ?? (simulated ? '30,300,1000' : '30,300'))
+  .split(',')
+  .map((size) => countOf('--candidates', size));
+const seconds = countOf('--seconds', values.seconds ?? (simulated ? '60' : '600'));
+const WARM_UP_SECONDS = 20;
+
+const crowds: readonly Crowd[] = [
+  { size: 0, areCandidates: false },
+  { size: sizes[0]!, areCandidates: false },
+  ...sizes.map((size) => ({ size, areCandidates: true })),
+];
+
+/** What each node adds to the first column, which has the voters alone. */
+function perNode(loads: readonly Load[], label: string, of: keyof Load, unit: string): Row {
+  const cellOf = ({ size }: Crowd, i: number): Row['cells'][number] =>
+    size === 0 ? null : { value: (loads[i]![of] - loads[0]![of]) / size, unit };
+  return { label, cells: crowds.map(cellOf) };
+}
+
+function tableOf(loads: readonly Load[], title: string, memory: string, method: string): Table {
+  const rows = [
+    ...rowsOf(loads, memory),
+    perNode(loads, 'CPU added by each node', 'cpu', '%'),
+    perNode(loads, 'Packets added by each node', 'packets', '/s'),
+  ];
+  return { title, method, columns: crowds.map(titleOf), rows };
+}
+
+async function measureReal(): Promise<Table> {
+  const clusters = crowds.map((crowd) => new RealCluster(crowd));
+  for (const cluster of clusters) await cluster.start();
+  await sleep(WARM_UP_SECONDS * 1_000);
+  const meters = clusters.map((cluster) => cluster.meter());
+  await sleep(seconds * 1_000);
+  const loads = meters.map((read) => read());
+  for (const cluster of clusters) cluster.stop();
+  return tableOf(
+    loads,
+    'Load of a voter',
+    'Resident memory',
+    'Three voters with state directories and a key, each a process on a host of its own, with the ' +
+      'default lease of 2 s, renewed every 0.5 s. The membership has the times of the preset `wan`, ' +
+      'because hundreds of nodes share the CPU. Each candidate competes for one common name and leads one of its own. ' +
+      `Idle members take part in no election. Up to ${NODES_PER_PROCESS} of these nodes share a ` +
+      'process and a host, each with its own socket. All clusters run at once. The figures are ' +
+      `means of the three voters over ${seconds} s, after ${WARM_UP_SECONDS} s of warm-up. CPU is ` +
+      "a share of one core. Traffic is the kernel's count of IP packets, with their headers.",
+  );
+}
+
+async function measureSimulated(): Promise<Table> {
+  await simulate(crowds[2]!, seconds); // so that no column pays for compiling
+  const loads: Load[] = [];
+  for (const crowd of crowds) loads.push(await simulate(crowd, seconds));
+  return tableOf(
+    loads,
+    'Load of a simulated voter',
+    'Heap',
+    `The same workload for ${seconds} s of virtual time, with the real codec but without a key, ` +
+      "disks or sockets. CPU is the real time spent in a voter's code, as a share of the virtual " +
+      'time. It leaves out system calls and encryption, so only its growth compares with the ' +
+      'table above. The heap is what a voter keeps after a garbage collection.',
+  );
+}
+
+if (simulated) report([await measureSimulated()], { name: 'voter-load-simulated' });
+else report([await measureReal()]);
+process.exit();

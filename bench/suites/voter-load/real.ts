@@ -1,0 +1,117 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
+import type { NodeOptions } from '../../../src/index.ts';
+import { placesOn } from '../../adapters/places.ts';
+import type { Place } from '../../adapters/system.ts';
+import { Network } from '../../support/network.ts';
+import { cpuMs, hostTraffic, memoryMb } from '../../support/process-figures.ts';
+import { Program, waitFor } from '../../support/processes.ts';
+import { mean } from '../../support/statistics.ts';
+import type { Load } from './load.ts';
+import { type Crowd, TIMES, VOTERS, leasesOf } from './workload.ts';
+
+/** A process for each of 300 nodes would take 15 GB. */
+export const NODES_PER_PROCESS = 50;
+const PROGRAM = fileURLToPath(new URL('crowd.js', import.meta.url));
+const PATIENCE_MS = 180_000;
+
+/** Three voters and a crowd, as processes on hosts of their own. */
+export class RealCluster {
+  readonly #crowd: Crowd;
+  readonly #programs: Program[] = [];
+  readonly #counts = new Map<string, number>();
+
+  constructor(crowd: Crowd) {
+    this.#crowd = crowd;
+  }
+
+  async start(): Promise<void> {
+    const { size, areCandidates } = this.#crowd;
+    const network = new Network(VOTERS.length + Math.ceil(size / NODES_PER_PROCESS));
+    const places = placesOn(network, VOTERS.length);
+    for (const place of places.slice(0, VOTERS.length)) {
+      const voter = { ...optionsOf(place, 0), name: place.host.name, stateDir: place.folder };
+      this.#run(place, [voter]);
+    }
+    await this.#untilCalm();
+    for (const [index, place] of places.slice(VOTERS.length).entries()) {
+      const length = Math.min(NODES_PER_PROCESS, size - index * NODES_PER_PROCESS);
+      const nodes = Array.from({ length }, (_, i) => optionsOf(place, i));
+      this.#run(place, nodes);
+      await this.#untilCalm();
+    }
+    for (const program of areCandidates ? this.#programs.slice(VOTERS.length) : []) {
+      program.kill('SIGUSR2');
+      await sleep(1_000);
+    }
+    await this.#until('all lead', () => this.#held === leasesOf(this.#crowd));
+  }
+
+  /** @returns A function that gives the mean load of a voter since this call. */
+  meter(): () => Load {
+    const pids = this.#programs.slice(0, VOTERS.length).map(({ pid }) => pid);
+    const read = (): Record<'cpuMs' | 'packets' | 'bytesSent', number> => {
+      const traffic = pids.map(hostTraffic);
+      return {
+        cpuMs: mean(pids.map(cpuMs)),
+        packets: mean(traffic.map((it) => it.packetsSent + it.packetsReceived)),
+        bytesSent: mean(traffic.map((it) => it.bytesSent)),
+      };
+    };
+    const fromMs = performance.now();
+    const before = read();
+    const lostBefore = this.#count('lost');
+    return () => {
+      const seconds = (performance.now() - fromMs) / 1_000;
+      const after = read();
+      const ended = this.#programs.find(({ isRunning }) => !isRunning);
+      if (ended !== undefined) throw new Error(`a process has ended\n${ended.tail}`);
+      return {
+        cpu: (after.cpuMs - before.cpuMs) / seconds / 10,
+        memory: mean(pids.map(memoryMb)),
+        packets: (after.packets - before.packets) / seconds,
+        bytesSent: (after.bytesSent - before.bytesSent) / seconds,
+        held: this.#held,
+        lost: this.#count('lost') - lostBefore,
+      };
+    };
+  }
+
+  stop(): void {
+    for (const program of this.#programs) program.kill('SIGKILL');
+  }
+
+  get #held(): number {
+    return this.#count('elected') - this.#count('lost');
+  }
+
+  #count(line: string): number {
+    return this.#counts.get(line) ?? 0;
+  }
+
+  #run({ host }: Place, nodes: readonly NodeOptions[]): void {
+    const command = [process.execPath, PROGRAM, JSON.stringify(nodes)];
+    const count = (line: string): void => void this.#counts.set(line, this.#count(line) + 1);
+    this.#programs.push(new Program(command, host, count));
+  }
+
+  #untilCalm(): Promise<void> {
+    return this.#until('all have joined', () => this.#count('calm') === this.#programs.length);
+  }
+
+  async #until(what: string, isMet: () => boolean): Promise<void> {
+    if (await waitFor(isMet, PATIENCE_MS)) return;
+    throw new Error(`waited in vain until ${what}\n${this.#programs.at(-1)!.tail}`);
+  }
+}
+
+function optionsOf({ host, servers, keyFile }: Place, index: number): NodeOptions {
+  return {
+    name: `${host.name}-${index}`,
+    bind: `${host.address}:${7946 + index}`,
+    seeds: servers.map(({ address }) => address),
+    voters: VOTERS,
+    keyFile,
+    ...TIMES,
+  };
+}
