@@ -11,12 +11,12 @@ import type { Cell, Row } from '../support/table.ts';
 /**
  * Failure detection and false failures beside memberlist, Serf and node-discover. Needs root.
  *
- * `[--systems bellwether,serf] [--size 32] [--rounds 7] [--loss 25,40] [--seconds 60]`
+ * `[--systems bellwether,serf] [--size 16] [--rounds 7] [--loss 25,40] [--seconds 60]`
  */
 const { values } = parseArgs({
   options: {
     systems: { type: 'string' },
-    size: { type: 'string', default: '32' },
+    size: { type: 'string', default: '16' },
     rounds: { type: 'string', default: '7' },
     loss: { type: 'string', default: '25,40' },
     seconds: { type: 'string', default: '60' },
@@ -73,7 +73,13 @@ async function falselyFailed(cluster: GossipingCluster, percent: number): Promis
   return members;
 }
 
-async function measure(cluster: GossipingCluster) {
+interface Measured {
+  readonly times: Readonly<Record<Fault, readonly number[]>>;
+  /** For each share of loss. */
+  readonly failed: readonly (readonly string[])[];
+}
+
+async function measure(cluster: GossipingCluster): Promise<Measured> {
   const times = await detectionTimes(cluster);
   const failed: string[][] = [];
   for (const percent of losses) failed.push(await falselyFailed(cluster, percent));
@@ -84,11 +90,7 @@ const clusters = systems.map((system) => new GossipingCluster(system, size));
 await Promise.all(clusters.map((cluster) => cluster.start()));
 const measured = await Promise.all(clusters.map(measure));
 
-const row = (
-  label: string,
-  cellOf: (it: (typeof measured)[number]) => Cell,
-  chart = false,
-): Row => ({
+const row = (label: string, cellOf: (it: Measured) => Cell, chart = false): Row => ({
   label,
   cells: measured.map(cellOf),
   better: 'lower',

@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { GossipingCluster, type Member, SEEDS } from '../adapters/gossiping-cluster.ts';
 import { MEMBERSHIP_SYSTEMS, versionsOf } from '../adapters/index.ts';
+import type { MembershipSystem } from '../adapters/system.ts';
 import { chosen, countOf } from '../support/arguments.ts';
 import { cpuMs, hostTraffic, memoryMb } from '../support/process-figures.ts';
 import { report } from '../support/results.ts';
@@ -11,13 +12,13 @@ import type { Figure, Row } from '../support/table.ts';
 /**
  * CPU, memory and traffic of an idle member beside memberlist, Serf and node-discover. Needs root.
  *
- * `[--systems bellwether,serf] [--sizes 8,32] [--warm-up 60] [--seconds 60]`
+ * `[--systems bellwether,serf] [--sizes 8,24] [--warm-up 40] [--seconds 60]`
  */
 const { values } = parseArgs({
   options: {
     systems: { type: 'string' },
-    sizes: { type: 'string', default: '8,32' },
-    'warm-up': { type: 'string', default: '60' },
+    sizes: { type: 'string', default: '8,24' },
+    'warm-up': { type: 'string', default: '40' },
     seconds: { type: 'string', default: '60' },
   },
 });
@@ -37,6 +38,13 @@ const COSTS = {
 type Cost = keyof typeof COSTS;
 type Costs = Readonly<Record<Cost, number>>;
 
+interface Measured {
+  readonly system: MembershipSystem;
+  readonly size: number;
+  readonly voters: readonly Costs[];
+  readonly members: readonly Costs[];
+}
+
 /** @returns A function that gives the member's costs since this call. */
 function meter({ program: { pid } }: Member): () => Costs {
   const [fromMs, cpuBefore, before] = [performance.now(), cpuMs(pid), hostTraffic(pid)];
@@ -54,16 +62,23 @@ function meter({ program: { pid } }: Member): () => Costs {
   };
 }
 
-const clusters = sizes.flatMap((size) => systems.map((it) => new GossipingCluster(it, size)));
-await Promise.all(clusters.map((cluster) => cluster.start()));
-await sleep(warmUpSeconds * 1_000);
-const meters = clusters.map(({ members }) => members.map(meter));
-await sleep(seconds * 1_000);
-const measured = clusters.map(({ system }, i) => {
-  const costs = meters[i]!.map((read) => read());
-  const voters = costs.slice(0, system.voterCount ?? 0);
-  return { system, size: costs.length, voters, members: costs.slice(SEEDS) };
-});
+async function measure(size: number): Promise<Measured[]> {
+  const clusters = systems.map((system) => new GossipingCluster(system, size));
+  await Promise.all(clusters.map((cluster) => cluster.start()));
+  await sleep(warmUpSeconds * 1_000);
+  const meters = clusters.map(({ members }) => members.map(meter));
+  await sleep(seconds * 1_000);
+  const all = meters.map((ofCluster) => ofCluster.map((read) => read()));
+  for (const cluster of clusters) cluster.stop();
+  return systems.map((system, i) => {
+    const voters = all[i]!.slice(0, system.voterCount ?? 0);
+    return { system, size, voters, members: all[i]!.slice(SEEDS) };
+  });
+}
+
+// One size at a time: beyond about 150 processes, two cores measure their own overload.
+const measured: Measured[] = [];
+for (const size of sizes) measured.push(...(await measure(size)));
 
 const costNames = Object.keys(COSTS) as Cost[];
 const figureOf = (all: readonly Costs[], cost: Cost): Figure => ({
@@ -83,7 +98,7 @@ report(
       title: 'Idle cost of a member',
       method:
         'Each member is a process on a host of its own, and all systems encrypt their traffic. ' +
-        `All clusters run at once. The figures are means over ${seconds} s, after ` +
+        `The systems run side by side. The figures are means over ${seconds} s, after ` +
         `${warmUpSeconds} s of warm-up, of the members that are neither seeds nor voters. CPU is ` +
         "a share of one core, for all threads. Traffic is the kernel's count of IP packets, with " +
         'their headers and with TCP. Resident memory includes the runtime, which a Node.js ' +
