@@ -20,8 +20,17 @@ export type { CloseCall } from './invariants/leases.ts';
 export { type StoryLine, type TraceLevel, Trace, firstDifference } from './kernel/trace.ts';
 
 /** Runs your own leader-only job on simulated nodes while faults happen. */
-export { type SimulateOptions, type SimulateReport, simulate } from './app/simulate.ts';
-export type { JobRun, SimulatedLeadership } from './app/jobs.ts';
+export { simulate } from './app/simulate.ts';
+export type {
+  SimulateDistributeOptions,
+  SimulateLockOptions,
+  SimulateOptions,
+  SimulateScheduleOptions,
+  SimulatedLeadership,
+  SimulatedRun,
+} from './app/options.ts';
+export type { SimulateReport } from './app/report.ts';
+export type { JobRun } from './app/jobs.ts';
 /** Simulated resources for jobs to write to. */
 export {
   type Resource,

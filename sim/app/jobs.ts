@@ -1,44 +1,25 @@
-import { BellwetherError } from '../../src/common/errors.ts';
-import type { ElectionChange } from '../../src/election/host.ts';
-import type { MembershipChange } from '../../src/membership/host.ts';
-import { exponential } from '../kernel/quantiles.ts';
+import type { Run } from '../../src/jobs/schedule.ts';
+import { sleepIn } from '../jobs/program-world.ts';
 import { Domain, keyed } from '../kernel/keyed-random.ts';
-import { orderOf } from '../plan/plan.ts';
-import { type Machine, type Process, canRun } from '../world/machine.ts';
-import type { ApplicationPort } from '../world/application-port.ts';
+import { exponential } from '../kernel/quantiles.ts';
+import type { RealWait, RealWaits } from './real-wait.ts';
+import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
-import type { Resource } from './resources.ts';
-
-/** What the simulator passes to a leader's job. */
-export interface SimulatedLeadership<R extends Record<string, Resource<unknown>>> {
-  readonly node: string;
-  readonly election: string;
-  readonly term: number;
-  readonly token: string;
-  readonly signal: AbortSignal;
-  readonly held: boolean;
-  readonly assertHeld: () => void;
-  /**
-   * Waits on the node's own clock. Never resolves if the process crashes, and not while it is
-   * stopped.
-   */
-  readonly sleep: (ms: number) => Promise<void>;
-  /**
-   * Simulates a request over the network and its answer. It takes a while, and longer if the
-   * process is stopped meanwhile.
-   */
-  readonly request: () => Promise<void>;
-  readonly use: { readonly [K in keyof R]: R[K] extends Resource<infer Handle> ? Handle : never };
-}
+import type { Aim } from './aim.ts';
+import type { Resources, Simulated } from './options.ts';
 
 /** One run of the job, in true time. */
 export interface JobRun {
   readonly node: string;
+  readonly election: string;
   readonly term: number;
+  /** Only under `schedule`. */
+  readonly due?: Date;
+  readonly attempt?: number;
   readonly fromUs: number;
   /** When the job's promise settled, or its process died. */
   toUs: number;
-  /** When the node reported the loss of the election; Infinity before. */
+  /** When its signal aborted; Infinity before. */
   lostUs: number;
   end: 'running' | 'settled' | 'threw' | 'crashed';
   /** The error that the job threw. */
@@ -47,209 +28,241 @@ export interface JobRun {
   readonly stops: { fromUs: number; toUs: number }[];
 }
 
+/** What the simulator knows of a run beyond the report. */
+export interface Work {
+  readonly run: JobRun;
+  /** How many simulated waits it has begun, and how many of them have not ended. */
+  waits: number;
+  pending: number;
+  /** Whether its function has returned or thrown, even after the end of the simulation. */
+  isOver: boolean;
+  /** Whether it still had its lease at that moment. */
+  endedAsLeader: boolean;
+  /** What it has started outside the simulation, and when. */
+  real: (RealWait & { readonly fromUs: number })[];
+}
+
+/** What all methods of the library pass to a job. */
+type Given = Pick<Run, 'name' | 'term' | 'signal' | 'assertHeld'> &
+  Partial<Pick<Run, 'due' | 'attempt'>>;
+
 const REQUEST_MEAN_US = 3_000;
-/** A job that threw runs again after this time, if its node still leads. */
-const RETRY_US = 1_000_000;
-/** How soon a supervisor restarts a process that the cluster refused. */
-const START_AGAIN_US = 1_000_000;
 
-/**
- * Runs the user's job on every simulated node as `lead` does: once in each tenure, and again if it
- * throws.
- */
-export class Jobs<R extends Record<string, Resource<unknown>>> implements ApplicationPort {
-  readonly runs: JobRun[] = [];
+/** Calls the user's job with the simulator's additions to its lease, and records each run. */
+export class Jobs<R extends Resources> {
+  readonly all: Work[] = [];
+  /** The runs whose function has not ended, in a process that still exists. */
+  readonly atWork = new Set<Work>();
+  /** The names of the resources that a job has used. */
+  readonly reached = new Set<string>();
+  hasSaved = false;
   readonly #world: World;
-  readonly #job: (leadership: SimulatedLeadership<R>) => Promise<void>;
   readonly #resources: R;
-  readonly #running = new Map<string, { run: JobRun; abort: AbortController; process: Process }>();
-  readonly #aborts: AbortController[] = [];
+  readonly #realWaits: RealWaits;
+  readonly #aim: Aim;
+  readonly #thrown = new Set<unknown>();
   #requests = 0;
+  #isClosed = false;
 
-  constructor(
-    world: World,
-    job: (leadership: SimulatedLeadership<R>) => Promise<void>,
-    resources: R,
-  ) {
+  constructor(world: World, resources: R, realWaits: RealWaits, aim: Aim) {
     this.#world = world;
-    this.#job = job;
     this.#resources = resources;
+    this.#realWaits = realWaits;
+    this.#aim = aim;
   }
 
-  onChange(machine: Machine, process: Process, change: MembershipChange | ElectionChange): void {
-    switch (change.type) {
-      case 'elected':
-        return this.#begin(machine, process, change.name, change.term);
-      case 'lost': {
-        const running = this.#running.get(`${machine.name} ${change.name}`);
-        if (running?.process !== process) {
-          // The job has already ended, so nothing uses the lease any more.
-          const { name, term } = change;
-          return this.#world.after(0, () =>
-            this.#enter(machine, process, () => this.#world.jobEnded(process, name, term)),
-          );
-        }
-        running.run.lostUs = this.#world.nowUs;
-        running.abort.abort(
-          new BellwetherError('ERR_LEASE_LOST', `lost: ${change.reason}`, {
-            election: change.name,
-            term: change.term,
-            reason: change.reason,
-          }),
+  /** Returns the function to pass to the library in the present process of this machine. */
+  on<L extends Given>(
+    machine: Machine,
+    job: (lease: L & Simulated<R>) => unknown,
+  ): (lease: L) => Promise<void> {
+    const sleep = this.sleeper(machine);
+    return async (lease) => {
+      if (this.#isClosed) return;
+      if (this.#aim.reached('start', machine, lease.name)) await sleep(0);
+      const work = this.#begin(machine, lease);
+      const onAbort = (): void => {
+        if (this.atWork.has(work)) work.run.lostUs = this.#world.nowUs;
+      };
+      if (lease.signal.aborted) onAbort();
+      lease.signal.addEventListener('abort', onAbort);
+      const context = this.#contextOf(lease, machine, work, sleep);
+      try {
+        await this.#realWaits.watch(
+          (wait) => work.real.push({ ...wait, fromUs: this.#world.nowUs }),
+          () => job(context),
         );
-        return;
+        this.#end(work, lease, 'settled');
+      } catch (error) {
+        this.#thrown.add(error);
+        if (this.atWork.has(work)) work.run.error = error;
+        this.#end(work, lease, 'threw');
+        throw error;
+      } finally {
+        lease.signal.removeEventListener('abort', onAbort);
       }
-      case 'ended':
-        if (process.isLeaving) return;
-        return this.#enter(machine, process, () =>
-          process.node.campaign(
-            change.name,
-            machine.plan.priority,
-            orderOf(this.#world.plan, change.name),
-          ),
-        );
-      case 'refused':
-        return this.#world.after(0, () => {
-          if (machine.process !== process) return;
-          this.#world.crash(machine);
-          this.#world.after(START_AGAIN_US, () => this.#world.start(machine, false));
-        });
-      default:
-    }
+      if (this.#aim.reached('end', machine, lease.name)) await sleep(0);
+    };
+  }
+
+  /** Returns a function that waits in the present process of this machine. */
+  sleeper(machine: Machine): (forUs: number, signal?: AbortSignal) => Promise<void> {
+    const process = machine.process!;
+    return (forUs, signal) => sleepIn(this.#world, machine, process, forUs, signal);
+  }
+
+  hasThrown(error: unknown): boolean {
+    return this.#thrown.has(error);
   }
 
   /** The process has ended, and its jobs with it. */
   crashed(machine: Machine): void {
-    for (const [key, { run }] of this.#running) {
-      if (run.node !== machine.name) continue;
-      this.#running.delete(key);
-      this.#end(run, 'crashed');
+    for (const work of this.#on(machine)) {
+      this.atWork.delete(work);
+      work.run.toUs = this.#world.nowUs;
+      work.run.end = 'crashed';
     }
   }
 
-  /** Tells all jobs to stop, so that one that waits for real time does not run for ever. */
-  end(): void {
-    this.#running.clear(); // nothing changes the report any more
-    for (const abort of this.#aborts)
-      abort.abort(new BellwetherError('ERR_CLOSED', 'the simulation has ended'));
-  }
-
   stopped(machine: Machine): void {
-    for (const { run } of this.#running.values())
-      if (run.node === machine.name) run.stops.push({ fromUs: this.#world.nowUs, toUs: Infinity });
+    for (const { run } of this.#on(machine))
+      run.stops.push({ fromUs: this.#world.nowUs, toUs: Infinity });
   }
 
   resumed(machine: Machine): void {
-    for (const { run } of this.#running.values())
-      if (run.node === machine.name && run.stops.length > 0)
-        run.stops.at(-1)!.toUs = this.#world.nowUs;
+    for (const { run } of this.#on(machine))
+      if (run.stops.length > 0) run.stops.at(-1)!.toUs = this.#world.nowUs;
   }
 
-  #begin(machine: Machine, process: Process, election: string, term: number): void {
-    const abort = new AbortController();
-    this.#aborts.push(abort);
+  /** From now on, nothing that a job does changes its run or the resources. */
+  close(atUs: number): void {
+    this.#isClosed = true;
+    for (const { run } of this.atWork) run.toUs = atUs;
+    this.atWork.clear();
+  }
+
+  #on(machine: Machine): Work[] {
+    return [...this.atWork].filter(({ run }) => run.node === machine.name);
+  }
+
+  #begin(machine: Machine, { name, term, due, attempt }: Given): Work {
     const run: JobRun = {
       node: machine.name,
+      election: name,
       term,
+      ...(due === undefined ? {} : { due, attempt: attempt! }),
       fromUs: this.#world.nowUs,
       toUs: Infinity,
       lostUs: Infinity,
       end: 'running',
       stops: [],
     };
-    const key = `${machine.name} ${election}`;
-    this.runs.push(run);
-    this.#running.set(key, { run, abort, process });
+    const work = { run, waits: 0, pending: 0, isOver: false, endedAsLeader: false, real: [] };
+    this.all.push(work);
+    this.atWork.add(work);
+    return work;
+  }
+
+  #end(work: Work, lease: Given, end: 'settled' | 'threw'): void {
+    work.isOver = true;
+    if (!this.atWork.has(work)) return;
+    work.endedAsLeader = isHeld(lease);
+    this.atWork.delete(work);
+    work.run.toUs = this.#world.nowUs;
+    work.run.end = end;
+    if (work.endedAsLeader) this.#aim.completed(work.waits);
+  }
+
+  #contextOf<L extends Given>(
+    lease: L,
+    machine: Machine,
+    work: Work,
+    sleep: ReturnType<Jobs<R>['sleeper']>,
+  ): L & Simulated<R> {
     const world = this.#world;
-    const isHeld = (): boolean => {
-      if (machine.process !== process) return false;
-      let held = false;
-      // `isHeld` is a transition, too: it reads the clock, and may end a lease.
-      world.enter(machine, () => (held = process.node.isHeld(election)));
-      return held && !abort.signal.aborted;
+    const waitFor = <T>(begin: () => Promise<T>): Promise<T> => {
+      work.waits += 1;
+      work.pending += 1;
+      this.#aim.reached('wait', machine, lease.name);
+      return begin().finally(() => (work.pending -= 1));
     };
-    const writer = { node: machine.name, term, nowUs: () => world.nowUs };
-    const use = Object.fromEntries(
-      Object.entries(this.#resources).map(([name, resource]) => [name, resource.handle(writer)]),
-    );
-    const sleep = (ms: number): Promise<void> =>
-      this.#wait(machine, process, Math.max(0, Math.round(ms * 1_000)));
-    const leadership = {
+    const added: Simulated<R> = {
       node: machine.name,
-      election,
-      term,
-      token: `${election}@${term}`,
-      signal: abort.signal,
-      use,
-      sleep,
+      election: lease.name,
+      use: this.#handlesFor(work.run),
+      sleep: (ms, { signal } = {}) =>
+        waitFor(async () => {
+          if (!(Math.abs(ms) >= 0))
+            throw new TypeError(`sleep needs milliseconds, and got ${String(ms)}`);
+          signal?.throwIfAborted();
+          await sleep(Math.max(0, Math.round(ms * 1_000)), signal);
+          signal?.throwIfAborted();
+        }),
       request: () => {
         this.#requests += 1;
-        return this.#wait(
-          machine,
-          process,
-          exponential(
-            REQUEST_MEAN_US,
-            keyed(world.plan.seed, Domain.application, machine.index, this.#requests),
-          ),
-        );
+        const draw = keyed(world.plan.seed, Domain.application, machine.index, this.#requests);
+        return waitFor(() => sleep(exponential(REQUEST_MEAN_US, draw)));
       },
-      assertHeld: () => {
-        if (!isHeld())
-          throw new BellwetherError(
-            'ERR_NOT_LEADER',
-            `the lease of '${election}' in term ${term} is not held`,
-            { election, term },
-          );
-      },
-      get held() {
-        return isHeld();
-      },
-    } as SimulatedLeadership<R>;
-    const again = (): void => {
-      if (process.node.isHeld(election) && process.node.election.termOf(election) === term)
-        this.#begin(machine, process, election, term);
     };
-    const done = (end: 'settled' | 'threw'): void => {
-      if (this.#running.get(key)?.run !== run) return;
-      this.#running.delete(key);
-      this.#end(run, end);
-      this.#enter(machine, process, () => {
-        if (run.lostUs !== Infinity) this.#world.jobEnded(process, election, term);
-        else if (end === 'threw')
-          this.#world.after(RETRY_US, () => this.#enter(machine, process, again));
-      });
-    };
-    // As in the library the job starts after the transition that elected us, not inside it.
-    void Promise.resolve()
-      .then(() => this.#job(leadership))
-      .then(
-        () => done('settled'),
-        (error: unknown) => {
-          if (this.#running.get(key)?.run === run) run.error = error;
-          done('threw');
-        },
-      );
-  }
-
-  #end(run: JobRun, end: JobRun['end']): void {
-    run.toUs = this.#world.nowUs;
-    run.end = end;
-  }
-
-  #wait(machine: Machine, process: Process, delayUs: number): Promise<void> {
-    return new Promise((resolve) => {
-      const wake = (): void => {
-        if (machine.process !== process) return;
-        if (canRun(machine, process)) resolve();
-        else process.deferred.push(wake);
+    // Descriptors keep the getters, such as `held`, alive.
+    const fields: PropertyDescriptorMap = Object.getOwnPropertyDescriptors(lease);
+    for (const name of ASKS_VOTERS) {
+      const ask = fields[name]?.value as ((...args: unknown[]) => Promise<unknown>) | undefined;
+      if (ask === undefined) continue;
+      const value = (...args: unknown[]): Promise<unknown> => {
+        if (name === 'save') this.hasSaved = true;
+        return waitFor(() => ask(...args));
       };
-      this.#world.after(delayUs, wake);
+      fields[name] = { value, enumerable: true };
+    }
+    return Object.defineProperties(added, fields) as L & Simulated<R>;
+  }
+
+  #handlesFor({ node, election, term }: JobRun): Simulated<R>['use'] {
+    const writer = { node, election, term, nowUs: () => this.#world.nowUs };
+    const handles = Object.entries(this.#resources).map(([name, resource]) => [
+      name,
+      this.#noteUse(name, resource.handle(writer)),
+    ]);
+    return Object.fromEntries(handles) as Simulated<R>['use'];
+  }
+
+  /** Watches the handle itself, because a user's own resource need not list its `writes`. */
+  #noteUse(name: string, handle: unknown): unknown {
+    const noted =
+      (method: unknown, self: unknown) =>
+      (...args: unknown[]): unknown => {
+        if (this.#isClosed) return undefined;
+        this.reached.add(name);
+        return Reflect.apply(method as () => unknown, self, args);
+      };
+    if (typeof handle === 'function') return noted(handle, undefined);
+    if (typeof handle !== 'object' || handle === null) return handle;
+    // The target is empty, because a proxy may not replace the methods of a frozen one.
+    return new Proxy(Object.create(handle) as object, {
+      get: (_, key) => {
+        const value: unknown = Reflect.get(handle, key);
+        if (typeof value === 'function') return noted(value, handle);
+        if (value !== undefined) this.reached.add(name);
+        return value;
+      },
+      set: (_, key, value) => {
+        this.reached.add(name);
+        return Reflect.set(handle, key, value);
+      },
     });
   }
+}
 
-  #enter(machine: Machine, process: Process, act: () => void): void {
-    if (machine.process !== process) return;
-    if (canRun(machine, process)) this.#world.enter(machine, act);
-    else process.deferred.push(() => this.#enter(machine, process, act));
+/** The methods of a lease that wait in simulated time. */
+const ASKS_VOTERS = ['verify', 'save', 'saved', 'inspectSaved', 'deleteSaved', 'handover'];
+
+/** A run of `schedule` has no `held`. */
+function isHeld(lease: Given): boolean {
+  try {
+    lease.assertHeld();
+    return true;
+  } catch {
+    return false;
   }
 }

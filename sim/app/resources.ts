@@ -3,6 +3,8 @@ export interface Write {
   /** Simulated true time, µs. */
   readonly atUs: number;
   readonly node: string;
+  /** Terms of different elections, such as two items of `distribute`, cannot be compared. */
+  readonly election?: string;
   readonly term: number;
   readonly value: unknown;
   readonly accepted: boolean;
@@ -11,6 +13,7 @@ export interface Write {
 /** The writer of a resource and its clock. The simulator fills it in for each job. */
 export interface Writer {
   readonly node: string;
+  readonly election?: string;
   readonly term: number;
   nowUs(): number;
 }
@@ -43,33 +46,27 @@ export function plainStore(): Resource<StoreHandle> {
  * 2016).
  */
 export function fencedStore(): Resource<StoreHandle> {
-  let highest = 0;
-  return store('fenced store', (term) => {
-    if (term < highest) return false;
-    highest = term;
+  const highest = new Map<string | undefined, number>();
+  return store('fenced store', ({ election, term }) => {
+    if (term < (highest.get(election) ?? 0)) return false;
+    highest.set(election, term);
     return true;
   });
 }
 
-function store(kind: string, takes: (term: number) => boolean): Resource<StoreHandle> {
+function store(kind: string, takes: (writer: Writer) => boolean): Resource<StoreHandle> {
   const writes: Write[] = [];
   return {
     kind,
     writes,
     handle: (writer) => ({
       write: (value) => {
-        const accepted = takes(writer.term);
-        writes.push({
-          atUs: writer.nowUs(),
-          node: writer.node,
-          term: writer.term,
-          value,
-          accepted,
-        });
+        const accepted = takes(writer);
+        writes.push(writeOf(writer, value, accepted));
         return accepted;
       },
     }),
-    problems: () => staleWrites(kind, writes),
+    problems: () => byElection(writes).flatMap((some) => staleWrites(kind, some)),
   };
 }
 
@@ -91,17 +88,11 @@ export function counter(): Resource<CounterHandle> & { readonly value: number } 
     handle: (writer) => ({
       add: (by = 1) => {
         value += by;
-        writes.push({
-          atUs: writer.nowUs(),
-          node: writer.node,
-          term: writer.term,
-          value,
-          accepted: true,
-        });
+        writes.push(writeOf(writer, value, true));
         return value;
       },
     }),
-    problems: () => staleWrites('counter', writes),
+    problems: () => byElection(writes).flatMap((some) => staleWrites('counter', some)),
   };
 }
 
@@ -116,7 +107,6 @@ export interface CronHandle {
 export function cron(everyMs: number): Resource<CronHandle> {
   const writes: Write[] = [];
   const everyUs = everyMs * 1_000;
-  const runs = new Map<number, number>();
   return {
     kind: 'cron',
     writes,
@@ -127,30 +117,39 @@ export function cron(everyMs: number): Resource<CronHandle> {
           const slot = Math.floor(writer.nowUs() / everyUs);
           if (slot === last) return;
           last = slot;
-          runs.set(slot, (runs.get(slot) ?? 0) + 1);
-          writes.push({
-            atUs: writer.nowUs(),
-            node: writer.node,
-            term: writer.term,
-            value: slot,
-            accepted: true,
-          });
+          writes.push(writeOf(writer, slot, true));
           run(slot);
         },
       };
     },
-    problems: () => {
-      const slots = [...runs.keys()];
-      const twice = slots
-        .filter((slot) => runs.get(slot)! > 1)
-        .map((slot) => `slot ${slot} ran ${runs.get(slot)} times`);
-      const [first, last] = [Math.min(...slots), Math.max(...slots)];
-      const never: string[] = [];
-      for (let slot = first; slot <= last; slot += 1)
-        if (!runs.has(slot)) never.push(`slot ${slot} never ran`);
-      return [...twice, ...never];
-    },
+    problems: () => byElection(writes).flatMap(wrongSlots),
   };
+}
+
+function writeOf(writer: Writer, value: unknown, accepted: boolean): Write {
+  const { node, election = '', term } = writer;
+  return { atUs: writer.nowUs(), node, election, term, value, accepted };
+}
+
+function byElection(writes: readonly Write[]): Write[][] {
+  const groups = new Map<string | undefined, Write[]>();
+  for (const write of writes) {
+    if (!groups.has(write.election)) groups.set(write.election, []);
+    groups.get(write.election)!.push(write);
+  }
+  return [...groups.values()];
+}
+
+function wrongSlots(writes: readonly Write[]): string[] {
+  const runs = new Map<unknown, number>();
+  for (const { value } of writes) runs.set(value, (runs.get(value) ?? 0) + 1);
+  const twice = [...runs]
+    .filter(([, count]) => count > 1)
+    .map(([slot, count]) => `slot ${Number(slot)} ran ${count} times`);
+  const never: string[] = [];
+  for (let slot = Number(writes[0]!.value); slot <= Number(writes.at(-1)!.value); slot += 1)
+    if (!runs.has(slot)) never.push(`slot ${slot} never ran`);
+  return [...twice, ...never];
 }
 
 function staleWrites(kind: string, writes: readonly Write[]): string[] {

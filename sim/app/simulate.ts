@@ -1,164 +1,144 @@
+import type { ClusterNode } from '../../src/cluster-node.ts';
 import { Observer } from '../invariants/observer.ts';
-import type { Violation } from '../invariants/invariants.ts';
+import { observePrograms, worldWithPrograms } from '../jobs/program-world.ts';
 import { Trace } from '../kernel/trace.ts';
-import { planOf } from '../plan/generate.ts';
-import { counted } from '../run/numbers.ts';
 import type { Plan } from '../plan/plan.ts';
-import { byReference } from '../run/transports.ts';
-import { clusterNode } from '../world/cluster-node.ts';
-import { World } from '../world/world.ts';
-import { type JobRun, Jobs, type SimulatedLeadership } from './jobs.ts';
-import type { Resource } from './resources.ts';
+import { duration } from '../run/numbers.ts';
+import type { RealWaits } from './real-wait.ts';
+import type { World } from '../world/world.ts';
+import { Aim, isAimed } from './aim.ts';
+import { BUSY_LOOP, OutsideWaits, alwaysThrows } from './doubts.ts';
+import { Jobs } from './jobs.ts';
+import { type Method, checkJob, methodOf } from './methods.ts';
+import type { AnyOptions, DefaultResources, Resources } from './options.ts';
+import { planFor, withJob } from './plan-for-job.ts';
+import { type SimulateReport, reportOf } from './report.ts';
+import { plainStore } from './resources.ts';
 
-export interface SimulateOptions<R extends Record<string, Resource<unknown>>> {
-  /** A shipped scenario's name, a seed of the swarm, or a plan. */
-  readonly scenario: string | number | Plan;
-  /** A seed that replaces the scenario's own. */
-  readonly seed?: number;
-  /** The resources that jobs write to. Make new ones for each call. */
-  readonly resources: R;
-  /** The leader-only job, as you would pass it to `node.lead`. */
-  readonly job: (leadership: SimulatedLeadership<R>) => Promise<void>;
-}
+/** How long the jobs go on after the last fault has ended. */
+const AFTER_CALM_US = 2_000_000;
+/** How long a fault waits for a long-running job to wait again. */
+const PATIENCE_US = 3_000_000;
 
-/** The result of running a job only on leaders. */
-export interface SimulateReport {
-  readonly runs: readonly JobRun[];
-  /** Pairs of runs that overlapped, and for how long. */
-  readonly overlaps: readonly {
-    readonly first: JobRun;
-    readonly second: JobRun;
-    readonly ms: number;
-  }[];
-  /**
-   * Runs that went on after their node reported `lost`, and for how long. Times in which the
-   * process was stopped are included.
-   */
-  readonly ranAfterLost: readonly { readonly run: JobRun; readonly ms: number }[];
-  /** The longest time between two runs in which no job ran. */
-  readonly longestGapMs: number;
-  /** The problems that the resources report, in words. */
-  readonly problems: readonly string[];
-  /** Broken invariants of Bellwether itself. There should be none. */
-  readonly violations: readonly Violation[];
-  /** One sentence. */
-  readonly verdict: string;
-  readonly safe: boolean;
-}
+/** Simulations take turns, because each must see when all promises of the process have run. */
+let lastTurn: Promise<unknown> = Promise.resolve();
 
 /**
- * Runs a leader-only job on every node of a simulated cluster while faults happen. The report says
- * whether two runs of the job overlapped, whether one went on after its node lost the election, and
- * which problems the resources saw.
+ * Runs a job of `lead`, `schedule`, `distribute` or `withLock` on every node of a simulated cluster
+ * while faults happen. The report says whether two runs of the job overlapped, whether one went on
+ * after its node lost the lease, and which problems the resources saw.
  *
- * @throws ScenarioError if there is no scenario of that name.
+ * @throws ScenarioError if the scenario is wrong or does not exist. BellwetherError `ERR_OPTIONS`.
  */
-export async function simulate<R extends Record<string, Resource<unknown>>>(
-  options: SimulateOptions<R>,
+export async function simulate<R extends Resources = DefaultResources>(
+  options: AnyOptions<R>,
 ): Promise<SimulateReport> {
-  const planned = await planFor(options.scenario, options.seed);
-  // The job runs in one election.
-  const plan: Plan = { ...planned, elections: planned.elections.slice(0, 1) };
-  const observer = new Observer(plan);
-  let jobs: Jobs<R> | null = null;
-  const world = new World({
-    plan,
-    node: clusterNode,
-    messagePath: byReference,
-    trace: new Trace(),
-    observer,
-    application: (made) => (jobs = new Jobs(made, options.job, options.resources)),
-  });
-  const untilUs = plan.calmUs + 2_000_000;
-  while (world.step(untilUs)) await microtasks();
-  for (const run of jobs!.runs) if (run.end === 'running') run.toUs = untilUs;
-  const report = reportOf(jobs!.runs, Object.values(options.resources), observer.violations.list);
-  jobs!.end();
-  return report;
-}
-
-async function planFor(scenario: string | number | Plan, seed: number | undefined): Promise<Plan> {
-  if (typeof scenario === 'number') return planOf(scenario);
-  if (typeof scenario !== 'string') return scenario;
-  const { readScenario } = await import('../runner/files.ts'); // only this module reads files
-  return readScenario(scenario, seed).plan;
-}
-
-/**
- * Lets the jobs run between two events of the world, at one moment of simulated time. The number of
- * turns is fixed, so that a seed always gives the same run.
- */
-async function microtasks(): Promise<void> {
-  for (let i = 0; i < 16; i += 1) await Promise.resolve();
-}
-
-function reportOf(
-  runs: readonly JobRun[],
-  resources: readonly Resource<unknown>[],
-  violations: readonly Violation[],
-): SimulateReport {
-  const overlaps: { first: JobRun; second: JobRun; ms: number }[] = [];
-  const ordered = [...runs].sort((a, b) => a.fromUs - b.fromUs);
-  for (const [i, first] of ordered.entries()) {
-    for (const second of ordered.slice(i + 1)) {
-      const us = togetherUs(first, second);
-      if (us > 0) overlaps.push({ first, second, ms: us / 1_000 });
+  checkJob(options);
+  const given = options as unknown as AnyOptions<Resources>;
+  const plan = await planFor(given);
+  const method = methodOf(given, plan);
+  const { HookedWaits } = await import('../runner/real-waits.ts');
+  const turn = lastTurn.then(async () => {
+    const realWaits = new HookedWaits();
+    try {
+      return await new Simulation(given, withJob(plan, method.elections), method, realWaits).run();
+    } finally {
+      realWaits.close();
     }
-  }
-  const ranAfterLost = runs
-    .filter((run) => run.toUs > run.lostUs)
-    .map((run) => ({ run, ms: (run.toUs - run.lostUs) / 1_000 }));
-  const problems = [...mistakesOf(runs), ...resources.flatMap((resource) => resource.problems())];
-  let [longestGapUs, endUs] = [0, Infinity];
-  for (const { fromUs, toUs } of runs.flatMap(active).sort((a, b) => a.fromUs - b.fromUs)) {
-    longestGapUs = Math.max(longestGapUs, fromUs - endUs);
-    endUs = endUs === Infinity ? toUs : Math.max(endUs, toUs);
-  }
-  const safe = problems.length === 0 && violations.length === 0;
-  const [worst] = [...overlaps].sort((a, b) => b.ms - a.ms);
-  const overlap =
-    worst === undefined
-      ? 'never two at once'
-      : `${worst.first.node} (term ${worst.first.term}) and ${worst.second.node} (term ${worst.second.term}) ran at once for ${worst.ms.toFixed(1)} ms`;
-  return {
-    runs,
-    overlaps,
-    ranAfterLost,
-    longestGapMs: longestGapUs / 1_000,
-    problems,
-    violations,
-    safe,
-    verdict: `${counted(runs.length, 'run')} of the job, ${overlap}; ${problems.length === 0 ? 'no problem' : problems[0]!}${problems.length > 1 ? ` (and ${problems.length - 1} more)` : ''}`,
-  };
+  });
+  lastTurn = Promise.allSettled([turn]).then(() => {});
+  return turn;
 }
 
-/**
- * Mistakes in the job itself, each once. Other errors are part of the test: a job may throw because
- * its lease is lost, or because a resource refuses it.
- */
-function mistakesOf(runs: readonly JobRun[]): string[] {
-  const mistakes = runs.flatMap(({ error }) =>
-    error instanceof TypeError || error instanceof ReferenceError ? [String(error)] : [],
-  );
-  return [...new Set(mistakes)].map((mistake) => `the job threw a ${mistake}`);
-}
+class Simulation {
+  readonly #options: AnyOptions<Resources>;
+  readonly #resources: Resources;
+  readonly #realWaits: RealWaits;
+  readonly #world: World;
+  readonly #aim: Aim;
+  readonly #jobs: Jobs<Resources>;
+  /** Whether the run proves nothing unless a fault meets the job at work. */
+  readonly #needsHit: boolean;
+  /** The nodes of all processes, also of those that have crashed. */
+  readonly #nodes: ClusterNode[] = [];
+  /** Why the library refused a program, such as a wrong cron expression. */
+  readonly #refusals: unknown[] = [];
 
-/** How long both runs overlapped while neither process was stopped. */
-function togetherUs(a: JobRun, b: JobRun): number {
-  let us = 0;
-  for (const x of active(a))
-    for (const y of active(b))
-      us += Math.max(0, Math.min(x.toUs, y.toUs) - Math.max(x.fromUs, y.fromUs));
-  return us;
-}
-
-function active(run: JobRun): { fromUs: number; toUs: number }[] {
-  const pieces: { fromUs: number; toUs: number }[] = [];
-  let fromUs = run.fromUs;
-  for (const stop of run.stops) {
-    pieces.push({ fromUs, toUs: Math.min(stop.fromUs, run.toUs) });
-    fromUs = stop.toUs;
+  constructor(options: AnyOptions<Resources>, plan: Plan, method: Method, realWaits: RealWaits) {
+    this.#options = options;
+    this.#resources = options.resources ?? { store: plainStore() };
+    this.#realWaits = realWaits;
+    const isAiming = method.hasShortRuns || options.scenario === undefined;
+    const aimed = new Set(isAiming ? plan.steps.filter(isAimed) : []);
+    this.#needsHit = method.hasShortRuns && aimed.size > 0;
+    this.#world = worldWithPrograms({
+      plan: { ...plan, steps: plan.steps.filter((step) => !aimed.has(step)) },
+      trace: new Trace(),
+      observer: new Observer(plan),
+      start: (machine, node) => {
+        this.#nodes.push(node);
+        method.program(node, machine, this.#jobs).catch((error) => this.#refusals.push(error));
+      },
+      isExpected: (error) => this.#jobs.hasThrown(error),
+      application: {
+        crashed: (machine) => this.#jobs.crashed(machine),
+        stopped: (machine) => this.#jobs.stopped(machine),
+        resumed: (machine) => this.#jobs.resumed(machine),
+      },
+    });
+    this.#aim = new Aim(this.#world, [...aimed], method.hasShortRuns ? Infinity : PATIENCE_US);
+    this.#jobs = new Jobs(this.#world, this.#resources, realWaits, this.#aim);
   }
-  pieces.push({ fromUs, toUs: run.toUs });
-  return pieces.filter((piece) => piece.toUs > piece.fromUs);
+
+  async run(): Promise<SimulateReport> {
+    const world = this.#world;
+    const jobs = this.#jobs;
+    const outside = new OutsideWaits();
+    const untilUs = world.plan.calmUs + AFTER_CALM_US;
+    let isBusy = false;
+    while (!isBusy && this.#refusals.length === 0 && world.step(untilUs)) {
+      isBusy = !(await this.#realWaits.settle());
+      observePrograms(world);
+      if (!isBusy) outside.check(jobs.atWork, world.nowUs);
+    }
+    outside.checkLeftOver(jobs.all);
+    jobs.close(isBusy ? world.nowUs : untilUs);
+    const violations = [...world.observer.violations.list];
+    const refusals = [...this.#refusals];
+    // This aborts every signal, so that a job that waits for real time does not run for ever.
+    for (const node of this.#nodes) node.halt();
+    await this.#realWaits.settle();
+    outside.checkStuck(jobs.all);
+    if (refusals.length > 0) throw refusals[0];
+    return reportOf({
+      runs: jobs.all.map(({ run }) => run),
+      harms: Object.values(this.#resources).flatMap((resource) => resource.problems()),
+      doubts: isBusy ? [BUSY_LOOP] : this.#doubts(outside),
+      violations,
+    });
+  }
+
+  /** The first reason is enough: it usually causes the later ones. */
+  #doubts(outside: OutsideWaits): string[] {
+    const { all } = this.#jobs;
+    const time = duration(this.#world.nowUs);
+    const advice = 'cron' in this.#options ? '; leave out cron, and it is due every second' : '';
+    const reasons = [
+      all.length === 0 ? [`the job never ran in ${time} of simulated time${advice}`] : [],
+      outside.doubts,
+      alwaysThrows(all),
+      this.#unreached().map((name) => `the job never reached the resource '${name}'`),
+      this.#needsHit && this.#aim.hits === 0 ? [`no fault met the job at work${advice}`] : [],
+    ];
+    return reasons.find((some) => some.length > 0) ?? [];
+  }
+
+  #unreached(): string[] {
+    const { reached, hasSaved } = this.#jobs;
+    // A job that only saves with its lease has no use for the default store.
+    if (this.#options.resources === undefined && hasSaved) return [];
+    return Object.entries(this.#resources)
+      .filter(([name, { writes }]) => !reached.has(name) && writes.length === 0)
+      .map(([name]) => name);
+  }
 }

@@ -3,16 +3,17 @@ import type { ShutdownState } from '../../src/election/persistence.ts';
 import type { Store } from '../../src/node/local-node.ts';
 import { errorTrap, settingsFor, simulatedNode } from '../world/cluster-node.ts';
 import type { NodeSetup, SimulatedNode } from '../world/node-interface.ts';
-import { PLANNED_FAILURE } from './program.ts';
 
 /**
  * A whole node as an application has it. Its program decides what it leads.
  *
  * @param start Starts the program.
+ * @param isExpected Whether an error that the node logs is one that a job threw.
  */
 export function nodeWithProgram(
   setup: NodeSetup,
   start: (node: ClusterNode) => void,
+  isExpected: (error: unknown) => boolean,
 ): SimulatedNode {
   let shutdown: ShutdownState | null = null;
   const store: Store = {
@@ -20,7 +21,7 @@ export function nodeWithProgram(
     writeShutdown: async (state) => void (shutdown = state),
     close: async () => {},
   };
-  const { logger, rethrow } = errorTrap((error) => error === PLANNED_FAILURE);
+  const { logger, rethrow } = errorTrap(isExpected);
   const { wire, runtime, observer } = setup;
   const node = new ClusterNode(settingsFor(setup), wire, runtime, logger, store, observer);
   node.driver.afterRun(rethrow);

@@ -7,6 +7,7 @@ import { timingOf } from '../plan/timings.ts';
 import type { Machine, Process } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import type { JobChecks } from './checks.ts';
+import { sleepIn } from './program-world.ts';
 import { AT_LEAST_ONCE, AT_MOST_ONCE, DISTRIBUTION, LOCK } from './workload.ts';
 import type { Version, Workload } from './workload.ts';
 
@@ -76,19 +77,14 @@ export class Program {
       call.catch((error: unknown) => world.observer.stepped(node.name, false, error, world.nowUs));
   }
 
-  /** Shows the checks two things that pass between the library and its node, and have no event. */
+  /** Shows the checks that a record may be lost. There is no event for that. */
   #tapPort(): void {
     const { port } = this.#node;
     const saved = port.saved.bind(port);
-    const jobEnded = port.jobEnded.bind(port);
     port.saved = async (election, ...rest) => {
       const found = await saved(election, ...rest);
       if (found.mayBeLost) this.#checks.schedules.get(election)?.recordLost();
       return found;
-    };
-    port.jobEnded = (election, term) => {
-      this.#world.observer.jobEnded(this.#process, election, term);
-      jobEnded(election, term);
     };
   }
 
@@ -191,18 +187,8 @@ export class Program {
     return this.#sleep(this.#draw() % (this.#leaseUs / 2));
   }
 
-  /** Never resolves if the process ends, and not while it is stopped. */
   #sleep(forUs: number, signal?: AbortSignal): Promise<void> {
-    return new Promise((resolve) => {
-      const wake = (): void => {
-        if (this.#machine.process !== this.#process) return;
-        if (this.#machine.state !== 'running') return void this.#process.deferred.push(wake);
-        signal?.removeEventListener('abort', wake);
-        resolve();
-      };
-      signal?.addEventListener('abort', wake);
-      if (forUs < Infinity) this.#world.after(forUs, wake);
-    });
+    return sleepIn(this.#world, this.#machine, this.#process, forUs, signal);
   }
 
   #tell(text: string): void {

@@ -4,13 +4,10 @@ import { Trace, type TraceLevel } from '../kernel/trace.ts';
 import type { Plan } from '../plan/plan.ts';
 import { convergenceUs, timingOf } from '../plan/timings.ts';
 import type { RunResult } from '../run/run-result.ts';
-import { messagePathOf } from '../run/transports.ts';
-import type { ApplicationPort } from '../world/application-port.ts';
-import { Application } from '../world/application.ts';
-import { World } from '../world/world.ts';
+import type { World } from '../world/world.ts';
 import { JobChecks } from './checks.ts';
-import { nodeWithProgram } from './node.ts';
-import { Program } from './program.ts';
+import { observePrograms, worldWithPrograms } from './program-world.ts';
+import { PLANNED_FAILURE, Program } from './program.ts';
 import { workloadOf } from './workload.ts';
 
 /** Saved before a test replaces it with a fake. */
@@ -35,18 +32,17 @@ export async function runJobs(
   const trace = new Trace(traceLevel);
   const observer = new Observer(plan);
   const checks = new JobChecks(workload, observer.violations);
-  const world: World = new World({
+  const world: World = worldWithPrograms({
     plan,
-    messagePath: messagePathOf(plan),
     trace,
     observer,
-    application: (made) => supervisorOf(made, checks),
-    node: (setup) =>
-      nodeWithProgram(setup, (node) => {
-        const machine = world.machines.find(({ process }) => process?.boot === setup.runtime.boot)!;
-        if (machine.plan.witness !== true)
-          new Program(world, workload, checks, machine, node).start();
-      }),
+    start: (machine, node) => new Program(world, workload, checks, machine, node).start(),
+    isExpected: (error) => error === PLANNED_FAILURE,
+    application: {
+      onChange: (_, __, change) => {
+        if (change.type === 'voters') checks.noteVoters(change.configuration.voters.length);
+      },
+    },
   });
   onWorld?.(world);
   const isBroken = (): boolean => observer.violations.list.length > 0;
@@ -54,8 +50,7 @@ export async function runJobs(
     while (!isBroken() && world.step(untilUs)) {
       // The programs go on at this moment of simulated time, until all of them wait.
       await new Promise((resolve) => setImmediate(resolve));
-      for (const machine of world.machines)
-        if ((machine.process?.changes.length ?? 0) > 0) world.enter(machine, () => {});
+      observePrograms(world);
     }
     if (!isBroken()) world.nowUs = Math.max(world.nowUs, untilUs);
   };
@@ -90,18 +85,5 @@ export async function runJobs(
     simulatedUs: world.nowUs,
     traceHash: trace.hash,
     story: trace.story,
-  };
-}
-
-/** The programs lead and resign by themselves. All else is left to the usual application. */
-function supervisorOf(world: World, checks: JobChecks): ApplicationPort {
-  const usual = new Application(world);
-  return {
-    onChange: (machine, process, change) => {
-      if (change.type === 'voters') checks.noteVoters(change.configuration.voters.length);
-      if (change.type === 'lost') world.marks.hit(`lost-${change.reason}`);
-      if (!['elected', 'lost', 'ended'].includes(change.type))
-        usual.onChange(machine, process, change);
-    },
   };
 }

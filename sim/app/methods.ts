@@ -1,0 +1,95 @@
+import type { ClusterNode } from '../../src/cluster-node.ts';
+import { BellwetherError } from '../../src/common/errors.ts';
+import { electionOf, readItems } from '../../src/jobs/items.ts';
+import type { Run } from '../../src/jobs/schedule.ts';
+import type { Lease } from '../../src/leadership/lease.ts';
+import { optionsError } from '../../src/options/election-options.ts';
+import { type Plan, orderOf } from '../plan/plan.ts';
+import type { Machine } from '../world/machine.ts';
+import type { Jobs } from './jobs.ts';
+import type { AnyOptions, Resources } from './options.ts';
+
+/** How a program hands the user's function to one method of the library. */
+export interface Method {
+  readonly elections: readonly string[];
+  /** Whether runs are so short that a fault at a fixed time would probably miss them. */
+  readonly hasShortRuns: boolean;
+  /** The program of one process. It ends when the node closes. */
+  readonly program: (node: ClusterNode, machine: Machine, jobs: Jobs<Resources>) => Promise<void>;
+}
+
+const FUNCTIONS = ['job', 'schedule', 'distribute', 'withLock'] as const;
+const DISTRIBUTION = 'items';
+const ITEMS = ['a', 'b', 'c', 'd', 'e', 'f'];
+const ITEMS_MOST = 1_000;
+/** How long a node waits before it asks for the lock again. */
+const BETWEEN_TURNS_US = 500_000;
+
+/** @throws BellwetherError `ERR_OPTIONS` unless the options have exactly one job. */
+export function checkJob(options: unknown): void {
+  const fields = (options ?? {}) as Record<string, unknown>;
+  const given = FUNCTIONS.filter((name) => fields[name] !== undefined);
+  if (given.length !== 1)
+    throw optionsError(
+      `simulate needs exactly one of the options ${FUNCTIONS.join(', ')}; it has ${given.join(' and ') || 'none'}`,
+    );
+  if (typeof fields[given[0]!] !== 'function')
+    throw optionsError(`the option ${given[0]} of simulate must be the job's function`);
+}
+
+export function methodOf(options: AnyOptions<Resources>, plan: Plan): Method {
+  const [name = 'leader'] = plan.elections;
+  const has = (key: string): boolean => Reflect.get(options, key) !== undefined;
+  if ('schedule' in options && has('schedule')) {
+    const { schedule, cron = '* * * * * *', guarantee, timeZone, maxLateMs } = options;
+    const given = Object.entries({ guarantee, timeZone, maxLateMs });
+    const more = Object.fromEntries(given.filter(([, value]) => value !== undefined));
+    return {
+      elections: [name],
+      hasShortRuns: true,
+      program: (node, machine, jobs) =>
+        node.schedule(name, cron, jobs.on<Run>(machine, schedule), more),
+    };
+  }
+  if ('distribute' in options && has('distribute')) {
+    const items = [...readItems(options.items ?? ITEMS, ITEMS_MOST)];
+    if (items.length === 0) throw optionsError('the option items of simulate must not be empty');
+    return {
+      elections: items.map((item) => electionOf(DISTRIBUTION, item)),
+      hasShortRuns: false,
+      program: (node, machine, jobs) =>
+        node.distribute(DISTRIBUTION, items, (item, lease) =>
+          jobs.on<Lease>(machine, options.distribute.bind(null, item))(lease),
+        ),
+    };
+  }
+  if ('withLock' in options && has('withLock'))
+    return {
+      elections: [name],
+      hasShortRuns: true,
+      program: async (node, machine, jobs) => {
+        const fn = jobs.on<Lease>(machine, options.withLock);
+        const pause = jobs.sleeper(machine);
+        while (!node.port.closing.signal.aborted) {
+          await node.withLock(name, fn).catch((error: unknown) => {
+            if (!jobs.hasThrown(error) && !isOrdinary(error)) throw error;
+          });
+          await pause(BETWEEN_TURNS_US);
+        }
+      },
+    };
+  const { job } = options as Extract<typeof options, { job: unknown }>;
+  const { group } = orderOf(plan, name);
+  return {
+    elections: [name],
+    hasShortRuns: false,
+    program: (node, machine, jobs) =>
+      node.lead(name, jobs.on<Lease>(machine, job), {
+        priority: machine.plan.priority,
+        ...(group === undefined ? {} : { group }),
+      }),
+  };
+}
+
+const isOrdinary = (error: unknown): boolean =>
+  error instanceof BellwetherError && ['ERR_LEASE_LOST', 'ERR_CLOSED'].includes(error.code);

@@ -1,0 +1,50 @@
+import { currentScenario } from '../../src/deprecated/scenario.ts';
+import { planOf } from '../plan/generate.ts';
+import type { Plan } from '../plan/plan.ts';
+import type { Scenario } from '../runner/scenario-schema.ts';
+import type { CommonOptions, Resources } from './options.ts';
+
+/** Most steps are pauses: each meets the job at another wait, and only some waits are dangerous. */
+const USUAL_FAULTS: Scenario = {
+  name: 'job-under-faults',
+  question: 'Is the job safe if its leader is paused, cut off, killed and shut down?',
+  nodes: 3,
+  stateDirs: true,
+  steps: [
+    { at: '10s', every: '7s', until: '60s', do: 'pause', node: 'leader', for: '4s' },
+    { at: '66s', do: 'partition', sides: ['leader', 'rest'], for: '6s' },
+    { at: '76s', every: '7s', until: '100s', do: 'restart', node: 'leader', down: '2s' },
+    { at: '104s', do: 'leave', node: 'leader', down: '2s' },
+    { at: '112s', do: 'suspend', node: 'leader', for: '20s' },
+  ],
+  duration: '180s',
+};
+
+/** @throws ScenarioError */
+export async function planFor(options: CommonOptions<Resources>): Promise<Plan> {
+  const { scenario = USUAL_FAULTS, seed } = options;
+  if (typeof scenario === 'number') return planOf(scenario);
+  if (isPlan(scenario)) return scenario;
+  // Only these modules read files, and load the schema.
+  if (typeof scenario === 'string')
+    return (await import('../runner/files.ts')).readScenario(scenario, seed).plan;
+  const { planOfScenario } = await import('../runner/scenario.ts');
+  return planOfScenario(currentScenario(scenario).scenario, seed).plan;
+}
+
+const isPlan = (scenario: unknown): scenario is Plan =>
+  typeof scenario === 'object' && scenario !== null && 'calmUs' in scenario;
+
+/**
+ * Puts the job in the place of all that the usual application does. Steps of the plan's first
+ * election go to the job's first one. A blocked event loop stops the node, too.
+ */
+export function withJob(base: Plan, elections: readonly string[]): Plan {
+  const { parts: _1, turns: _2, saves: _3, records: _4, maxBlockUs: _5, ...kept } = base;
+  const steps = base.steps.map((step) =>
+    'election' in step && step.election === base.elections[0]
+      ? { ...step, election: elections[0]! }
+      : step,
+  );
+  return { ...kept, elections, steps };
+}
