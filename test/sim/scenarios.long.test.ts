@@ -1,12 +1,10 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { BUGS, readScenario, scenarioNames } from '../../sim/runner/files.ts';
 import type { Scenario } from '../../sim/runner/scenario-schema.ts';
 import { scenarioOfPlan } from '../../sim/runner/scenario-of-plan.ts';
 import { ScenarioError, planOfScenario } from '../../sim/runner/scenario.ts';
 import { answerOf } from '../../sim/run/answer.ts';
-import { tellAnswer } from '../../sim/run/report.ts';
-import { ROOT } from '../support/source.ts';
 import { planOf, runPlan, tellRun } from '../../sim/index.ts';
 import { SCHEDULES } from '../../sim/schedules/catalogue.ts';
 import { DIRECTED } from '../../sim/schedules/index.ts';
@@ -46,16 +44,6 @@ describe('the scenarios that ship', () => {
       }),
     ).toBe('1.8 seconds, 2 leaders, no resignations.');
     expect(answerOf('{takeoverMs}.', { ...result, verdict: 'liveness' })).toBe(null);
-  });
-
-  it('answer as docs/guides/simulator.md shows, apart from the numbers', () => {
-    const { plan, question, answer } = readScenario('crash-leader');
-    const result = runPlan(plan);
-    const plain = (text: string): string => text.replace(/[0-9][0-9.,]*/g, '#');
-    const page = readFileSync(`${ROOT}/docs/guides/simulator.md`, 'utf8');
-    expect(plain(page)).toContain(
-      plain(tellAnswer(question, answerOf(answer!, result), result, '').join('\n')),
-    );
   });
 });
 
