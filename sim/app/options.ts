@@ -1,7 +1,6 @@
 import type { Run, ScheduleOptions } from '../../src/jobs/schedule.ts';
 import type { Lease } from '../../src/leadership/lease.ts';
 import type { Plan } from '../plan/plan.ts';
-import type { Scenario } from '../runner/scenario-schema.ts';
 import type { Resource, StoreHandle } from './resources.ts';
 
 export type Resources = Record<string, Resource<unknown>>;
@@ -41,7 +40,7 @@ export interface CommonOptions<R extends Resources> {
    * A shipped scenario's name, a scenario file or its content, a seed of the swarm, or a plan.
    * Default: the leader is paused, cut off, killed and shut down, each time while its job waits.
    */
-  readonly scenario?: string | number | Scenario | Plan;
+  readonly scenario?: string | number | Plan | Readonly<Record<string, unknown>>;
   /** A seed that replaces the scenario's own. */
   readonly seed?: number;
   /**

@@ -4,8 +4,12 @@ import { setTimeout as realSleep } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
 import { type SimulatedLeadership, fencedStore, plainStore, simulate } from '../../../sim/index.ts';
 
-const scenarioWith = (...steps: object[]) =>
-  ({ preset: 'loopback', nodes: 3, steps, duration: '7s' }) as never;
+const scenarioWith = (...steps: object[]) => ({
+  preset: 'loopback',
+  nodes: 3,
+  steps,
+  duration: '7s',
+});
 const PAUSE = scenarioWith({ at: '2500ms', do: 'pause', node: 'leader', for: '3s' });
 const CRASH = scenarioWith({ at: '2500ms', do: 'crash', node: 'leader' });
 
