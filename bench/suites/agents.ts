@@ -1,6 +1,8 @@
 import { Agent, sleep, tell } from '../support/agents.ts';
 
 /**
+ * Deaths, leaves and restarts of agents and voters on one machine.
+ *
  * Measures what a user does by hand with agents on one machine: members die, leave and come back,
  * and voters are lost and return. Loopback preset. `npm run bench -- agents [REPETITIONS]`.
  */

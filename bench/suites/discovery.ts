@@ -9,9 +9,10 @@ import { type Started, endAll } from '../../test/support/processes.ts';
 import { sleep, tell } from '../support/agents.ts';
 
 /**
- * Measures the time from the last start to the first leader. Three hosts run the same command with
- * a key file, without any address. Default timings. Needs Linux and root.
- * `npm run bench -- discovery [REPETITIONS [PAUSE_MS]]`.
+ * The time to a first leader for hosts that find each other by multicast DNS.
+ *
+ * Three hosts run the same command with a key file, without any address. Default timings. Needs
+ * Linux and root. `npm run bench -- discovery [REPETITIONS [PAUSE_MS]]`.
  *
  * Without a pause between the starts, three processes start on the processors of one machine. This
  * takes longer than on three machines.

@@ -15,6 +15,8 @@ import { sum } from '../support/statistics.ts';
 import { type Cell, type Figure, formatNumber } from '../support/table.ts';
 
 /**
+ * `distribute` with many items, through a kill and a join.
+ *
  * Shares items among five processes, kills one that votes, and adds another.
  * `npm run bench -- distribute [ITEMS...] [--profile DIR]`.
  */

@@ -10,9 +10,11 @@ import { report as reportTables } from '../support/results.ts';
 import { type Cell, formatNumber } from '../support/table.ts';
 
 /**
- * Floods three voters. The attacker has recorded everything that they and their former instances
- * ever sent. It sends these datagrams, altered ones and forged ones. Prints what the voters accept,
- * who leads, and how much memory they use. `npm run bench -- flood [COUNT [PER_SECOND]] [no-key]`.
+ * Three voters under a flood of replayed and forged datagrams.
+ *
+ * The attacker has recorded everything that they and their former instances ever sent. It sends
+ * these datagrams, altered ones and forged ones. Prints what the voters accept, who leads, and how
+ * much memory they use. `npm run bench -- flood [COUNT [PER_SECOND]] [no-key]`.
  */
 const hasKey = !process.argv.includes('no-key');
 const [count = 10_000_000, perSecond = 50_000] = process.argv

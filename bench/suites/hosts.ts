@@ -17,6 +17,8 @@ import { report as reportTables } from '../support/results.ts';
 import { sum, summary } from '../support/statistics.ts';
 
 /**
+ * Random faults on six hosts, with a check for two leaders.
+ *
  * Runs two clusters on six hosts for an hour: one with three named voters and no state directories,
  * and one founded by `init`. Troubles and calm take turns. The exit code is 1 if two processes ever
  * led one election at the same time, if a term was not higher than all before it, or if an election

@@ -15,6 +15,8 @@ import { median } from '../support/statistics.ts';
 import type { Row } from '../support/table.ts';
 
 /**
+ * Installed size and import time, beside node-discover and etcd3.
+ *
  * Measures what a service pays for a library before it uses it: the size of the installation, and
  * the processor time of the import. Each import runs in a process of its own, and the libraries
  * take turns. Processor time is used because a busy machine changes it least.

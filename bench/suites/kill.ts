@@ -10,6 +10,8 @@ import { temporaryFolder, writeKeyFile } from '../support/scratch.ts';
 import { summary } from '../support/statistics.ts';
 
 /**
+ * Failover with and without `releaseOnExit`.
+ *
  * Measures how long an election has no leader after `kill -9` of the leader, with and without
  * `releaseOnExit`. Two clusters of three voters run at the same time, on loopback, with the default
  * timings. `npm run bench -- kill [KILLS]`.

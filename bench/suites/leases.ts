@@ -14,6 +14,8 @@ import { writeKeyFile } from '../support/scratch.ts';
 import { summary } from '../support/statistics.ts';
 
 /**
+ * Leases over HTTP under kills, freezes and cuts.
+ *
  * Kills, freezes and cuts off the HTTP client that holds a lease, or its agent. Three hosts have an
  * agent and two clients each. A client counts as a holder from its grant to the end of the last
  * time that it was promised, even if it is dead. The exit code is 1 if two such times overlap, or

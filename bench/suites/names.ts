@@ -15,6 +15,8 @@ import { median, summary } from '../support/statistics.ts';
 import { type Figure, type Row, formatNumber } from '../support/table.ts';
 
 /**
+ * The cost of many elections, and their failover.
+ *
  * Measures what additional election names cost, and how soon all of them have a leader again when
  * the leader of all dies. The voters are processes on loopback with the default timings. The first
  * one wins all names, because it is the only candidate. Then the others become candidates, too.

@@ -6,11 +6,12 @@ import { summary } from '../support/statistics.ts';
 import type { Cell, Row } from '../support/table.ts';
 
 /**
+ * Detection time, false failures and gossip of each preset, simulated.
+ *
  * Measures what each preset trades: the time until a death is known, false failures, and bytes.
  * Also measures the same with half and twice its probe period and tolerance. Simulates 32 nodes on
  * a network for which the preset is meant, with many seeds.
- * `npm run bench -- presets [SEEDS
- * [SEEDS_OF_ALTERNATIVES]]`.
+ * `npm run bench -- presets [SEEDS [SEEDS_OF_ALTERNATIVES]]`.
  */
 const [SEEDS, FEWER] = [Number(process.argv[2] ?? 25), Number(process.argv[3] ?? 20)];
 const N = 32;

@@ -9,10 +9,12 @@ import { report } from '../support/results.ts';
 import { summary } from '../support/statistics.ts';
 
 /**
+ * Key rotation under load.
+ *
  * Changes the shared key of a cluster again and again, in the three steps of docs/guides/keys.md,
  * while nodes lead 20 elections and change their tags. No member may be declared failed, and no
- * lease may be lost. All nodes are in this process, and use UDP over loopback. `npm run
- * bench:rotation -- [ROTATIONS [NODES]]`.
+ * lease may be lost. All nodes are in this process, and use UDP over loopback.
+ * `npm run bench -- rotation [ROTATIONS [NODES]]`.
  */
 const [rotations = 30, count = 32] = process.argv.slice(2).map(Number);
 const ELECTIONS = 20;

@@ -3,6 +3,8 @@ import { Cluster, lan } from '../../sim/schedules/membership/world.ts';
 import { createNode } from '../../src/index.ts';
 
 /**
+ * The cost of membership alone, without voters or a key, by cluster size.
+ *
  * Measures how the cost of membership grows with the number of members, with the lan preset: for
  * real nodes over real UDP, all in this process, and for simulated ones. Packets and bytes are what
  * a node sends per second when nothing happens. Bytes include the 28 of IPv4 and UDP. Memory is the

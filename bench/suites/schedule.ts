@@ -14,9 +14,11 @@ import { writeKeyFile } from '../support/scratch.ts';
 import type { Row } from '../support/table.ts';
 
 /**
- * Kills the instance that runs a cron job, around each of its due times, and counts the runs that are
- * missed, doubled and late. Bellwether with both guarantees and node-cron with a lock in Redis run
- * at the same time, with three instances each. `npm run bench -- schedule [KILLS]`.
+ * A cron job under kills, beside node-cron with a lock in Redis.
+ *
+ * Kills the instance that runs a cron job, around each of its due times, and counts the runs that
+ * are missed, doubled and late. Bellwether with both guarantees and node-cron with a lock in Redis
+ * run at the same time, with three instances each. `npm run bench -- schedule [KILLS]`.
  */
 const INSTANCE = fileURLToPath(new URL('schedule/cron-instance.js', import.meta.url));
 const NAMES = ['n1', 'n2', 'n3'];

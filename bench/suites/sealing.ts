@@ -11,8 +11,9 @@ import { median, summary } from '../support/statistics.ts';
 import type { Figure } from '../support/table.ts';
 
 /**
- * Measures what a shared key costs. Two clusters of three voters run at the same time, one of them
- * with a key. Default timings.
+ * The cost of a shared key.
+ *
+ * Two clusters of three voters run at the same time, one of them with a key. Default timings.
  * `npm run bench -- sealing [TAKEOVERS [IDLE_SECONDS]]`.
  */
 const [takeovers = 15, idleSeconds = 40] = process.argv.slice(2).map(Number);

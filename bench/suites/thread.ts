@@ -11,7 +11,9 @@ import { median, summary } from '../support/statistics.ts';
 import type { Row } from '../support/table.ts';
 
 /**
- * Measures `maxBlockMs`, with the default timings.
+ * The cost of `maxBlockMs`.
+ *
+ * It runs with the default timings.
  *
  * `npm run bench -- thread [cost] [failover] [names=COUNT] [blocks=SECONDS]`; `blocks` needs root.
  */
