@@ -34,6 +34,8 @@ text { font: 13px system-ui, sans-serif; fill: #1f2328 }
 const escaped = (markdown: string): string =>
   markdown.replaceAll('`', '').replace(/[&<>"]/g, (sign) => `&#${sign.charCodeAt(0)};`);
 
+const sizeOf = (width: number, height: number): string => `width="${width}" height="${height}"`;
+
 /** One row as bars on a linear scale from zero. */
 function panelOf(row: Row, columns: readonly string[]): string[] {
   const labelWidth = CHARACTER_WIDTH * Math.max(...columns.map(({ length }) => length));
@@ -49,7 +51,7 @@ function panelOf(row: Row, columns: readonly string[]): string[] {
     const kind = row.better === undefined || isOurs(columns[i]!) ? 'ours' : 'peer';
     return [
       `<text y="${baseline}">${escaped(columns[i]!)}</text>`,
-      `<rect class="${kind}" x="${labelWidth + 8}" y="${top}" width="${width}" height="${BAR_HEIGHT}" rx="2"/>`,
+      `<rect class="${kind}" x="${labelWidth + 8}" y="${top}" ${sizeOf(width, BAR_HEIGHT)} rx="2"/>`,
       `<text x="${labelWidth + width + 14}" y="${baseline}">${text}</text>`,
     ];
   });
@@ -68,11 +70,12 @@ export function chartOf({ title, columns, rows }: Table): string | null {
     const y = PADDING + Math.floor(i / PANELS_PER_LINE) * panelHeight;
     return [`<g transform="translate(${x} ${y})">`, ...panelOf(row, columns), '</g>'];
   });
+  const viewBox = `viewBox="0 0 ${width} ${height}"`;
   return [
-    `<svg xmlns="http://www.w3.org/2000/svg" width="${width}" height="${height}" viewBox="0 0 ${width} ${height}" role="img">`,
+    `<svg xmlns="http://www.w3.org/2000/svg" ${sizeOf(width, height)} ${viewBox} role="img">`,
     `<title>${escaped(title)}</title>`,
     `<style>${STYLE}\n</style>`,
-    `<rect class="paper" x="0.5" y="0.5" width="${width - 1}" height="${height - 1}" rx="6"/>`,
+    `<rect class="paper" x="0.5" y="0.5" ${sizeOf(width - 1, height - 1)} rx="6"/>`,
     ...panels,
     '</svg>\n',
   ].join('\n');

@@ -208,9 +208,9 @@ report([
   {
     title: 'Sharing out items',
     method:
-      'Five processes on loopback call `distribute`, with a key and the default timings. Three are ' +
-      'voters with state directories. A voter is killed, and then a node joins. Each job takes ' +
-      `10 ms to stop. With one election instead, the five send ${singleTraffic} per second.`,
+      'Five processes on loopback call `distribute`, with a key and the default timings. Three ' +
+      'are voters with state directories. A voter is killed, and then a node joins. Each job ' +
+      `takes 10 ms to stop. With one election instead, the five send ${singleTraffic} per second.`,
     columns: sizes.map((size) => `${formatNumber(size)} items`),
     rows: Object.keys(columns[0]!).map((label) => ({
       label,

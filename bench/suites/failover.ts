@@ -102,8 +102,8 @@ const INTRODUCTIONS: Readonly<Record<Layout, Pick<Table, 'title' | 'method'>>> =
     method:
       'The same with three hosts in all. Each Bellwether candidate is also a voter, so every ' +
       'fault costs a voter too. Each client of etcd or ZooKeeper uses the server on its host. A ' +
-      "kill or SIGTERM hits only the client; a cut also hits that server, which may be the store's " +
-      'leader.',
+      'kill or SIGTERM hits only the client; a cut also hits that server, which may be the ' +
+      "store's leader.",
   },
 };
 

@@ -140,9 +140,9 @@ const columns = reports.map(rowOf);
 const table = {
   title: `A flood ${hasKey ? 'with' : 'without'} a key`,
   method:
-    `An attacker has recorded ${formatNumber(former)} datagrams of three voters, also from before ` +
-    `their restarts, and goes on recording. It sends ${formatNumber(count)} datagrams to them, ` +
-    `${formatNumber(count / seconds)} a second: a third as recorded, a third with one bit ` +
+    `An attacker has recorded ${formatNumber(former)} datagrams of three voters, also from ` +
+    `before their restarts, and goes on recording. It sends ${formatNumber(count)} datagrams to ` +
+    `them, ${formatNumber(count / seconds)} a second: a third as recorded, a third with one bit ` +
     'changed, and a third with forged content. All run on loopback.',
   columns: NAMES.map((_, i) => `Voter ${i + 1}`),
   rows: Object.keys(columns[0]!).map((label) => ({

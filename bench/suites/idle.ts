@@ -110,7 +110,8 @@ report(
       title: 'Idle cost of a voter',
       method:
         "The mean of Bellwether's three voters in the same run, with the defaults. They are the " +
-        'only candidates of one election. The other three systems have no quorum, and so no voters.',
+        'only candidates of one election. The other three systems have no quorum, and so no ' +
+        'voters.',
       columns: ours.map(({ size }) => `${size} members`),
       rows: costNames.map((cost) => ({
         label: COSTS[cost].label,

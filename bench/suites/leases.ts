@@ -162,10 +162,11 @@ async function measure(): Promise<void> {
         title: 'Leases over HTTP under faults',
         method:
           'Three hosts have an agent and two HTTP clients each, which want the same name. The ' +
-          `agents are the voters, with a key and a lease of ${leaseMs} ms. The holder or its agent ` +
-          `gets ${values.faults} faults. A freeze or cut lasts 0.5 to 2.5 leases. A client counts ` +
-          'as the holder until the last time that it was promised, even if it is dead. The holder ' +
-          `changed ${changes.length} times, never with an overlap, and each term was higher.`,
+          `agents are the voters, with a key and a lease of ${leaseMs} ms. The holder or its ` +
+          `agent gets ${values.faults} faults. A freeze or cut lasts 0.5 to 2.5 leases. A client ` +
+          'counts as the holder until the last time that it was promised, even if it is dead. ' +
+          `The holder changed ${changes.length} times, never with an overlap, and each term was ` +
+          'higher.',
         columns: ['From the end of the promised time to the next grant'],
         rows: kinds.map((kind) => ({ label: kind, cells: [summary(gapsOf(kind), 'ms')] })),
       },

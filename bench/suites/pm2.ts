@@ -20,8 +20,8 @@ import { refuse } from '../support/arguments.ts';
 
 /**
  * Reloads and kills workers under pm2, on three hosts with four workers each. It reloads the
- * leader's host, kills the leader, and restarts and scales a host. The exit code is 1 if two workers
- * ever worked at once, or if a gap was above 1 s for a reload or two leases for a kill.
+ * leader's host, kills the leader, and restarts and scales a host. The exit code is 1 if two
+ * workers ever worked at once, or if a gap was above 1 s for a reload or two leases for a kill.
  *
  * `[--pm2 PATH] [--rounds 30]`. Needs Linux, root, iproute2, and pm2 on the PATH or as `--pm2`.
  */
@@ -140,10 +140,10 @@ report(
       title: 'Reloads and kills under pm2',
       method:
         `Three hosts run ${WORKERS} workers each in pm2's cluster mode, with a key, state ` +
-        "directories and a lease of 2 s. Each round reloads the leader's host, and then kills the " +
-        'leader. Every other kill also ends the process that votes for that host. A gap is the ' +
-        'longest time in which no worker wrote a line; the leader writes one every 20 ms. Two ' +
-        `workers were at work at once ${overlaps()} times.`,
+        "directories and a lease of 2 s. Each round reloads the leader's host, and then kills " +
+        'the leader. Every other kill also ends the process that votes for that host. A gap is ' +
+        'the longest time in which no worker wrote a line; the leader writes one every 20 ms. ' +
+        `Two workers were at work at once ${overlaps()} times.`,
       columns: ['Times', 'Gap'],
       rows: [...gapsMs].map(([kind, gaps]) => ({
         label: kind === 'kill' ? '`kill -9`' : `\`pm2 ${kind}\``,

@@ -173,10 +173,11 @@ report([
     title: 'Presets',
     method:
       `${N} simulated members, on a network for which the preset is meant: the mean delays are ` +
-      `0.1, 0.5, 20 and 90 ms. Each time is of ${SEEDS} deaths. A report is one observer declaring ` +
-      `a running member failed, summed over ${runsOf(SEEDS)} runs. In each, the loss lasts a ` +
-      "minute, or one member pauses for 0.9 of the preset's tolerance. This is the membership " +
-      'protocol alone: the bytes are those of one member without voters, elections or a key.',
+      `0.1, 0.5, 20 and 90 ms. Each time is of ${SEEDS} deaths. A report is one observer ` +
+      `declaring a running member failed, summed over ${runsOf(SEEDS)} runs. In each, the loss ` +
+      "lasts a minute, or one member pauses for 0.9 of the preset's tolerance. This is the " +
+      'membership protocol alone: the bytes are those of one member without voters, elections or ' +
+      'a key.',
     columns,
     rows: presets,
   },

@@ -52,8 +52,8 @@ report([
     title: 'The cost of a key',
     method:
       'Two clusters of three voters run at once on loopback, with the default timings. They are ' +
-      `idle for ${idleSeconds} s, and then the leader is killed ${takeovers} times. A voter's CPU ` +
-      'is that of its main thread.',
+      `idle for ${idleSeconds} s, and then the leader is killed ${takeovers} times. A voter's ` +
+      'CPU is that of its main thread.',
     columns: ['Without a key', 'With a key'],
     rows: [
       {

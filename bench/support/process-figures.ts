@@ -22,7 +22,7 @@ export function droppedByKernel(port: number): number {
   return Number(sockets.find(([, address]) => address!.endsWith(local))?.at(-1) ?? 0);
 }
 
-/** Of all threads. `process.cpuUsage` counts in ticks on some kernels, too coarse for idle nodes. */
+/** Of all threads. `process.cpuUsage` counts in ticks on some kernels, which is too coarse. */
 export function cpuMs(pid: number): number {
   const msOf = (thread: string): number =>
     Number(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'utf8').split(' ')[0]) / 1e6;
