@@ -1,5 +1,5 @@
 import { type JSX, render } from 'preact';
-import type { PageData } from '../sim/timeline/page-data.ts';
+import type { Packed, PageData } from '../sim/timeline/page-data.ts';
 import { Playground } from './playground/playground.tsx';
 import { ReportView } from './report/report-view.tsx';
 
@@ -12,5 +12,12 @@ function App({ data }: { readonly data: PageData }): JSX.Element {
   }
 }
 
-const data = JSON.parse(document.getElementById('data')!.textContent) as PageData;
+async function unpacked({ gzip }: Packed): Promise<PageData> {
+  const bytes = Uint8Array.from(atob(gzip), (character) => character.charCodeAt(0));
+  const stream = new Blob([bytes]).stream().pipeThrough(new DecompressionStream('gzip'));
+  return (await new Response(stream).json()) as PageData;
+}
+
+const given = JSON.parse(document.getElementById('data')!.textContent) as PageData | Packed;
+const data = 'gzip' in given ? await unpacked(given) : given;
 render(<App data={data} />, document.getElementById('app')!);

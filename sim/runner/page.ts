@@ -1,12 +1,15 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import type { PageData } from '../timeline/page-data.ts';
+import { gzipSync } from 'node:zlib';
+import type { PageData, Packed } from '../timeline/page-data.ts';
 
 /** Where the page is, seen from `dist/sim/runner`, from `dist/cjs` and from the sources. */
 const PLACES = ['../../web', '../web', '../../dist/web'];
 /** Only the built page has a script. `web/index.html` among the sources is its template. */
 const isBuilt = (html: string): boolean => html.includes('<script type="module">');
 const DATA = /(<script type="application\/json" id="data">)[^<]*/;
+/** The data of a larger page is compressed, to about a tenth. */
+const PLAIN_MAX_BYTES = 1_000_000;
 
 function readPage(): string {
   const self = (import.meta.url as string | undefined) ?? 'file:///'; // a CommonJS bundle has none
@@ -22,7 +25,12 @@ function readPage(): string {
 
 /** The page as one HTML text that shows `data`. */
 export function pageWith(data: PageData): string {
+  const page = readPage();
   // Without any `<`, no text in the data can end the script element or begin a comment.
   const json = JSON.stringify(data).replaceAll('<', '\\u003c');
-  return readPage().replace(DATA, (_, start: string) => start + json);
+  const isSmall = Buffer.byteLength(page) + Buffer.byteLength(json) <= PLAIN_MAX_BYTES;
+  const text = isSmall
+    ? json
+    : JSON.stringify({ gzip: gzipSync(json).toString('base64') } satisfies Packed);
+  return page.replace(DATA, (_, start: string) => start + text);
 }

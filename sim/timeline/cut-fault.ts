@@ -20,7 +20,12 @@ export function cutFault(
   }
   const links: Links[] = [...byTargets.values()];
   const { nodes, text } = describe(links, pairs.length);
-  if (kind === 'slow') return { kind: 'slow', nodes, text: `slow links: ${text}` };
+  if (kind === 'slow')
+    return {
+      kind: 'slow',
+      nodes,
+      text: `${namesText(nodes)} ${nodes.length === 1 ? 'has' : 'have'} slow links`,
+    };
   return { kind: 'cut', nodes, text: kind === 'jam' ? `${text} (jammed)` : text, links };
 }
 

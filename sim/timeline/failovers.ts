@@ -84,7 +84,9 @@ function causeOf(tenure: Tenure, stopMs: number, { faults, leaseMs }: Timeline):
     own.find(stops) ??
     own.findLast(hinders) ??
     recent.findLast((fault) => hinders(fault) || stops(fault)) ??
-    own.findLast(({ kind }) => kind === 'clock' || kind === 'paused') ??
+    own.findLast(
+      ({ kind }) => kind === 'paused' || (kind === 'clock' && tenure.reason === 'suspended'),
+    ) ??
     null
   );
 }

@@ -91,7 +91,7 @@ export class FaultLog {
 
   #drift({ name }: Machine, ratePpm: number, nowUs: number): void {
     if (ratePpm === 0) return this.#close(`${name} clock`, nowUs);
-    const how = `${Math.abs(ratePpm) / 10_000}% ${ratePpm > 0 ? 'fast' : 'slow'}`;
+    const how = `${Number((Math.abs(ratePpm) / 10_000).toPrecision(2))}% ${ratePpm > 0 ? 'fast' : 'slow'}`;
     const text = `the clock of ${name} runs ${how}`;
     this.#begin(`${name} clock`, { kind: 'clock', nodes: [name], text, ratePpm }, nowUs);
   }

@@ -6,6 +6,11 @@ export type PageData =
   /** `scenario` is the JSON of a scenario file to begin with. */
   | { readonly view: 'playground'; readonly scenario?: unknown };
 
+/** The JSON of large data, compressed and in Base64. */
+export interface Packed {
+  readonly gzip: string;
+}
+
 /** A finished run. */
 export interface Report {
   /** The scenario's name, or the seed. */

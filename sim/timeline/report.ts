@@ -48,7 +48,7 @@ export function reportOf(result: RunResult, recorder: Recorder, subject: Subject
   };
   return {
     name: subject.name ?? `seed ${plan.seed}`,
-    title: subject.question ?? `Random faults from seed ${plan.seed}`,
+    title: subject.question ?? 'Does the cluster survive random faults?',
     outcome: verdict === 'pass' ? 'pass' : 'fail',
     verdict: verdicts[verdict],
     problems:

@@ -44,8 +44,9 @@ export interface Tenure {
   readonly isHearsay?: boolean;
 }
 
-/** `waiting`: a voter has started, and does not vote yet. */
-export type FaultKind = 'cut' | 'down' | 'paused' | 'slow' | 'disk' | 'clock' | 'waiting' | 'other';
+/** `waiting`: a voter has started, and does not vote yet. `job`: a job outlives its lease. */
+export type FaultKind =
+  'cut' | 'down' | 'paused' | 'slow' | 'disk' | 'clock' | 'waiting' | 'job' | 'other';
 
 export interface Fault {
   readonly kind: FaultKind;

@@ -7,7 +7,6 @@ import { lacksBrowser, overflows, useBrowser } from '../support/browser.ts';
 import { ROOT } from '../support/source.ts';
 
 const PAGE = join(ROOT, 'dist/web/index.html');
-const MUTANT = 'session-short';
 const PHONE = { viewport: { width: 360, height: 740 }, hasTouch: true, isMobile: true };
 const HOSTILE = `</script><script>alert(1)</script><!-- $& $' $\` <img src=x onerror=alert(2)>`;
 
@@ -47,6 +46,7 @@ describe.skipIf(lacksBrowser)('in a browser', { timeout: 120_000 }, () => {
   async function report(args: readonly string[], code = 0): Promise<string> {
     const file = fileOf(`${args.join('').replace(/\W/g, '').slice(-40)}.html`);
     expect(await sim(['run', ...args, '--html', file])).toMatchObject({ code });
+    expect(statSync(file).size).toBeLessThanOrEqual(1_000_000);
     return file;
   }
 
@@ -109,8 +109,15 @@ describe.skipIf(lacksBrowser)('in a browser', { timeout: 120_000 }, () => {
       expect(await overflows(page)).toBe(false);
     });
 
-    it('of a seed that failed in a swarm opens at the violation', async () => {
-      const swarm = await sim(['swarm', '--seeds', '1..8', '--jobs', '1', '--mutant', MUTANT]);
+    it('of a seed that failed in a sweep opens at the violation', async () => {
+      // No lease is safe with such a clock. The planted bug makes a worker write the report.
+      const steps = [
+        { at: '4s', do: 'handover', node: 'leader', to: 'n1' },
+        { at: '5s', do: 'drift', node: 'n1', rate: '-50%' },
+        { at: '8s', do: 'partition', sides: ['n1'] },
+      ];
+      const bug = ['--seeds', '1', '--mutant', 'no-drift'];
+      const swarm = await sim(['sweep', fileOf('slow-clock.json', { steps }), ...bug]);
       const [, args] =
         /safety\.S1: .*\n.*\n +on a timeline: bellwether sim run (.*) --html seed-\d+\.html/.exec(
           swarm.out,
@@ -139,7 +146,7 @@ describe.skipIf(lacksBrowser)('in a browser', { timeout: 120_000 }, () => {
         expect: [{ measure: 'tenures', atLeast: 2 }],
       };
       const page = await browser.open(await report([fileOf('nodes.json', scenario)]));
-      expect(await page.locator('.lane').count()).toBe(100);
+      await expect.poll(() => page.locator('.lane').count()).toBe(100);
       expect(await page.locator('.lane').first().locator('.tenure').count()).toBe(1);
       expect((await cursor(page).boundingBox())!.height).toBeLessThan(900);
       await cursor(page).press('End');

@@ -13,10 +13,13 @@ interface ExportProps {
   readonly onClose: () => void;
 }
 
-/** JSON with a line for each step. */
+/** JSON with a line for each setting and each step. */
 function textOf({ steps = [], ...settings }: Scenario): string {
-  const lines = steps.map((step) => `    ${JSON.stringify(step)}`).join(',\n');
-  return `${JSON.stringify(settings, null, 2).slice(0, -2)},\n  "steps": [\n${lines}\n  ]\n}\n`;
+  const fields = Object.entries(settings).map(
+    ([key, value]) => `  "${key}": ${JSON.stringify(value)},`,
+  );
+  const list = steps.map((step) => `    ${JSON.stringify(step)}`).join(',\n');
+  return ['{', ...fields, '  "steps": [', list, '  ]', '}', ''].join('\n');
 }
 
 function download(name: string, text: string): void {

@@ -1,6 +1,6 @@
 import { Dices } from 'lucide-preact';
 import type { JSX } from 'preact';
-import { useRef } from 'preact/hooks';
+import { useRef, useState } from 'preact/hooks';
 import { planOf } from '../../sim/plan/generate.ts';
 import type { Report } from '../../sim/timeline/page-data.ts';
 import { recordPlan } from '../../sim/timeline/record-plan.ts';
@@ -13,11 +13,14 @@ export function SeedForm({
   readonly onReport: (report: Report) => void;
 }): JSX.Element {
   const input = useRef<HTMLInputElement>(null);
+  const [isRunning, setRunning] = useState(false);
   const run = (event: Event): void => {
     event.preventDefault();
     const seed = input.current!.valueAsNumber;
     const command = `bellwether sim run --seed ${seed}`;
-    onReport(recordPlan(planOf(seed), { command }).report);
+    setRunning(true);
+    // The run blocks the page, so the button is painted first.
+    setTimeout(() => onReport(recordPlan(planOf(seed), { command }).report), 50);
   };
   return (
     <Card title="Random faults">
@@ -32,8 +35,8 @@ export function SeedForm({
           max={0xffff_ffff}
           defaultValue="1"
         />
-        <button class="button">
-          <Dices size={15} aria-hidden="true" /> Run this seed
+        <button class="button" disabled={isRunning}>
+          <Dices size={15} aria-hidden="true" /> {isRunning ? 'Running…' : 'Run this seed'}
         </button>
       </form>
     </Card>

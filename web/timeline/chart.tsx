@@ -128,7 +128,7 @@ function Overview(props: Omit<ChartProps, 'summary'> & { readonly x: Scale }): J
     placed(spans, x, timeline.toMs)
       .map((at) => `M${at.left} ${top}h${at.width}v${height}h${-at.width}z`)
       .join('');
-  const faults = timeline.faults.filter(({ kind }) => kind !== 'waiting');
+  const faults = timeline.faults.filter(({ kind }) => kind !== 'waiting' && kind !== 'clock');
   return (
     <svg
       class="overview"

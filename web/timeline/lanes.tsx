@@ -17,8 +17,8 @@ export interface LaneProps {
 const AXIS_PX = 24;
 const ROW_PX = 28;
 export const HEAD_PX = AXIS_PX + 3 * ROW_PX + 4;
-/** With more nodes, lanes are thin, and those of leaders come first. */
-const FEW_NODES = 16;
+/** With more nodes, lanes are thin, and those in which something happens come first. */
+const FEW_NODES = 12;
 
 export const laneHeightOf = ({ nodes }: Timeline): number => (nodes.length > FEW_NODES ? 18 : 28);
 
@@ -79,7 +79,7 @@ export function HeadLanes({ timeline, history, x, ticks }: LaneProps): JSX.Eleme
           height={ROW_PX - 6}
           class="fault kind-cut"
           title={at.item.text}
-          labels={[at.item.text]}
+          labels={[at.item.text, at.item.text.replace(/ from .*/, '')]}
           roomPx={roomAfter(cuts, i)}
         />
       ))}
@@ -155,9 +155,13 @@ export function NodeLanes({ timeline, history, x, ticks }: LaneProps): JSX.Eleme
   );
   const faults = byNode(shown);
   const overlaps = byNode(placed(history.overlaps, x, toMs, 4));
+  const harmed = new Set(
+    timeline.faults.flatMap(({ kind, nodes }) => (kind === 'clock' ? [] : nodes)),
+  );
+  const rankOf = (name: string): number => (tenures.has(name) ? 0 : harmed.has(name) ? 1 : 2);
   const nodes =
     timeline.nodes.length > FEW_NODES
-      ? timeline.nodes.toSorted((a, b) => Number(tenures.has(b.name)) - Number(tenures.has(a.name)))
+      ? timeline.nodes.toSorted((a, b) => rankOf(a.name) - rankOf(b.name))
       : timeline.nodes;
   const classOf = shadesOf(history);
   const inset = lanePx > 20 ? 5 : 2;
@@ -183,9 +187,9 @@ export function NodeLanes({ timeline, history, x, ticks }: LaneProps): JSX.Eleme
           return (
             <Bar
               at={at}
-              top={isStrip ? lanePx - 4 : 1}
-              height={isStrip ? 3 : lanePx - 2}
-              class={`fault kind-${kind}${isStrip || at.width <= 2 ? ' solid' : ''}`}
+              top={isStrip ? (kind === 'disk' ? 1 : lanePx - 3) : 1}
+              height={isStrip ? 2 : lanePx - 2}
+              class={`fault kind-${kind}${isStrip ? ' strip' : at.width <= 2 ? ' solid' : ''}`}
               title={text}
               labels={isCut(at.item) || isCovered ? [] : [text, SHORT[kind]]}
             />
@@ -234,6 +238,7 @@ const SHORT: Readonly<Record<Fault['kind'], string>> = {
   disk: 'disk',
   clock: 'clock',
   waiting: 'waits',
+  job: 'late job',
   other: '',
 };
 

@@ -122,18 +122,19 @@ export function FailoverList(props: ListProps & { readonly history: History }): 
   );
 }
 
+const EVENTS = 10;
 const byTime = bisector((note: Note) => note.atMs);
 
 /** The events around the cursor. */
 export function EventList({ timeline, viewport }: ListProps): JSX.Element {
   const { notes, clock } = timeline;
   const next = byTime.right(notes, viewport.cursorMs);
-  const first = Math.max(0, Math.min(next - ROWS + 3, notes.length - ROWS));
+  const first = Math.max(0, Math.min(next - EVENTS + 4, notes.length - EVENTS));
   return (
     <Card title="Events around the cursor">
       {notes.length === 0 && <p class="muted">Nothing has happened yet.</p>}
       <ol class="events">
-        {notes.slice(first, first + ROWS).map(({ atMs, text, flag }, i) => (
+        {notes.slice(first, first + EVENTS).map(({ atMs, text, flag }, i) => (
           <li key={first + i} class={first + i >= next ? 'coming' : ''}>
             <button class="link" onClick={() => viewport.point(atMs)}>
               {timeText(atMs, clock)}

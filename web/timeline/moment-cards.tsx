@@ -142,7 +142,7 @@ function SightingsTable({ names, rows, views }: SightingsProps): JSX.Element {
               </th>
             ))}
             <th scope="col" class="belief">
-              its leader
+              leader
             </th>
           </tr>
         </thead>

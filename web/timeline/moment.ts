@@ -62,6 +62,10 @@ const REASONS: Readonly<Record<NoLeaderReason, string>> = {
   'no-candidate': 'that no node wants to lead',
 };
 
+const ORDER = new Intl.Collator('en', { numeric: true });
+const sorted = (names: readonly string[]): string[] =>
+  names.toSorted((a, b) => ORDER.compare(a, b));
+
 /** Explains a moment without a leader, in sentences. */
 export function whyNobodyLed({ atMs, faults, views }: Moment, { tenures }: History): string[] {
   const lines: string[] = [];
@@ -71,7 +75,7 @@ export function whyNobodyLed({ atMs, faults, views }: Moment, { tenures }: Histo
     lines.push(`${last.node} stopped leading ${lengthText(atMs - endOf(last))} ago${why}.`);
   }
   const nodesWith = (kind: Fault['kind']): string[] =>
-    faults.filter((fault) => fault.kind === kind).flatMap(({ nodes }) => nodes);
+    sorted(faults.filter((fault) => fault.kind === kind).flatMap(({ nodes }) => nodes));
   const waiting = nodesWith('waiting');
   if (waiting.length > 0)
     lines.push(
@@ -81,13 +85,13 @@ export function whyNobodyLed({ atMs, faults, views }: Moment, { tenures }: Histo
   const running = [...views].filter(([name]) => !paused.has(name));
   for (const [leader, same] of group(running, ([, view]) => view.leader)) {
     if (leader === null) continue;
-    const names = same.map(([name]) => name);
+    const names = sorted(same.map(([name]) => name));
     const take = names.length === 1 ? 'takes' : 'take';
     lines.push(`${namesText(names)} still ${take} ${leader} for the leader.`);
   }
   for (const [reason, same] of group(running, ([, view]) => view.reason)) {
     if (reason === null) continue;
-    const names = same.map(([name]) => name);
+    const names = sorted(same.map(([name]) => name));
     lines.push(`${namesText(names)} report${names.length === 1 ? 's' : ''} ${REASONS[reason]}.`);
   }
   if (last !== undefined && running.some(([, { leader }]) => leader === last.node))

@@ -148,6 +148,7 @@ const KIND_NAMES: Readonly<Record<Fault['kind'], string>> = {
   disk: 'disk fault',
   clock: 'clock fault',
   waiting: 'not voting yet',
+  job: 'job without a lease',
   other: 'other',
 };
 
