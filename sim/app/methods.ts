@@ -35,6 +35,9 @@ export function checkJob(options: unknown): void {
     );
   if (typeof fields[given[0]!] !== 'function')
     throw optionsError(`the option ${given[0]} of simulate must be the job's function`);
+  const { html } = fields;
+  if (html !== undefined && (typeof html !== 'string' || html === ''))
+    throw optionsError('the option html of simulate must be the path of the file to write');
 }
 
 export function methodOf(options: AnyOptions<Resources>, plan: Plan): Method {

@@ -48,6 +48,8 @@ export interface CommonOptions<R extends Resources> {
    * `{ store: plainStore() }`.
    */
   readonly resources?: R;
+  /** Writes a report with a timeline to this file: one HTML page that needs no network. */
+  readonly html?: string;
 }
 
 export interface SimulateOptions<R extends Resources = DefaultResources> extends CommonOptions<R> {

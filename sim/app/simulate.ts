@@ -5,9 +5,12 @@ import { Trace } from '../kernel/trace.ts';
 import type { Plan } from '../plan/plan.ts';
 import { duration } from '../run/numbers.ts';
 import type { RealWaits } from './real-wait.ts';
+import type { Report } from '../timeline/page-data.ts';
+import { Recorder } from '../timeline/recorder.ts';
 import type { World } from '../world/world.ts';
 import { Aim, isAimed } from './aim.ts';
 import { BUSY_LOOP, OutsideWaits, alwaysThrows } from './doubts.ts';
+import { htmlReportOf } from './html-report.ts';
 import { Jobs } from './jobs.ts';
 import { type Method, checkJob, methodOf } from './methods.ts';
 import type { AnyOptions, DefaultResources, Resources } from './options.ts';
@@ -47,7 +50,9 @@ export async function simulate<R extends Resources = DefaultResources>(
     }
   });
   lastTurn = Promise.allSettled([turn]).then(() => {});
-  return turn;
+  const { report, page } = await turn;
+  if (page !== null) (await import('../runner/page.ts')).writeReportPage(given.html!, page);
+  return report;
 }
 
 class Simulation {
@@ -90,9 +95,10 @@ class Simulation {
     this.#jobs = new Jobs(this.#world, this.#resources, realWaits, this.#aim);
   }
 
-  async run(): Promise<SimulateReport> {
+  async run(): Promise<{ report: SimulateReport; page: Report | null }> {
     const world = this.#world;
     const jobs = this.#jobs;
+    const recorder = this.#options.html === undefined ? null : new Recorder(world);
     const outside = new OutsideWaits();
     const untilUs = world.plan.calmUs + AFTER_CALM_US;
     let isBusy = false;
@@ -105,17 +111,21 @@ class Simulation {
     jobs.close(isBusy ? world.nowUs : untilUs);
     const violations = [...world.observer.violations.list];
     const refusals = [...this.#refusals];
+    const timeline = recorder?.timeline();
+    world.watcher = null;
     // This aborts every signal, so that a job that waits for real time does not run for ever.
     for (const node of this.#nodes) node.halt();
     await this.#realWaits.settle();
     outside.checkStuck(jobs.all);
     if (refusals.length > 0) throw refusals[0];
-    return reportOf({
+    const report = reportOf({
       runs: jobs.all.map(({ run }) => run),
       harms: Object.values(this.#resources).flatMap((resource) => resource.problems()),
       doubts: isBusy ? [BUSY_LOOP] : this.#doubts(outside),
       violations,
     });
+    const page = timeline && htmlReportOf(report, this.#resources, world, timeline);
+    return { report, page: page ?? null };
   }
 
   /** The first reason is enough: it usually causes the later ones. */

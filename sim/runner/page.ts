@@ -1,7 +1,7 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { gzipSync } from 'node:zlib';
-import type { PageData, Packed } from '../timeline/page-data.ts';
+import type { PageData, Packed, Report } from '../timeline/page-data.ts';
 
 /** Where the page is, seen from `dist/sim/runner`, from `dist/cjs` and from the sources. */
 const PLACES = ['../../web', '../web', '../../dist/web'];
@@ -33,4 +33,8 @@ export function pageWith(data: PageData): string {
     ? json
     : JSON.stringify({ gzip: gzipSync(json).toString('base64') } satisfies Packed);
   return page.replace(DATA, (_, start: string) => start + text);
+}
+
+export function writeReportPage(file: string, report: Report): void {
+  writeFileSync(file, pageWith({ view: 'report', report }));
 }

@@ -1,6 +1,8 @@
 import { execFile } from 'node:child_process';
 import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { promisify } from 'node:util';
 import type { Page } from 'playwright-core';
 import { describe, expect, it } from 'vitest';
 import { lacksBrowser, overflows, useBrowser } from '../support/browser.ts';
@@ -166,6 +168,48 @@ describe.skipIf(lacksBrowser)('in a browser', { timeout: 120_000 }, () => {
       await card(page, 'Failovers').getByRole('cell').first().getByRole('button').click();
       await expect.poll(() => page.locator('.lane .tenure').count()).toBeLessThan(10);
       await shows(card(page, /^At /)).toMatch(/Nobody leads[^]*it handed over/);
+    });
+  });
+
+  describe('a report of simulate()', () => {
+    /** In a process of its own, as a user's script runs it. */
+    async function simulated(options: string): Promise<string> {
+      const html = fileOf('simulated.html');
+      const entry = JSON.stringify(pathToFileURL(join(ROOT, 'dist/sim/index.js')));
+      const script = `import { simulate } from ${entry};
+        const hostile = ${JSON.stringify(HOSTILE)};
+        await simulate({ html: ${JSON.stringify(html)}, ${options} });`;
+      await promisify(execFile)(process.execPath, [fileOf('simulate.mjs', script)]);
+      return html;
+    }
+
+    it('opens at the late write of an unsafe job, and keeps its errors as text', async () => {
+      const page = await browser.open(
+        await simulated(`scenario: 'pause-leader', job: async ({ signal, sleep, use }) => {
+          while (!signal.aborted) await sleep(100), use.store.write(1);
+          throw new Error(hostile);
+        }`),
+      );
+      await shows(page.getByRole('alert')).toContain('FAIL');
+      await shows(card(page, /^At /)).toMatch(/store accepts a write of n\d .*after one in term/);
+      await shows(card(page, 'Events around the cursor')).toContain(`throws Error: ${HOSTILE}`);
+    });
+
+    it('stays usable with 1,000 elections', async () => {
+      const page = await browser.open(
+        await simulated(`resources: {},
+          scenario: { nodes: 3, duration: '8s', steps: [{ at: '5s', do: 'crash', node: 'leader' }] },
+          items: Array.from({ length: 1000 }, (_, i) => i === 777 ? '</script><b>$&' : 'item-' + i),
+          distribute: (_, { signal, sleep }) => sleep(60_000, { signal })`),
+      );
+      const choices = page.getByLabel('Election', { exact: true }).locator('option');
+      await expect.poll(() => choices.count()).toBe(1_000);
+      await page.getByLabel('Find an election').fill('script');
+      await expect
+        .poll(() => choices.allTextContents())
+        .toEqual([expect.stringContaining('</script><b>$&')]);
+      await cursor(page).press('End');
+      await shows(card(page, /^At /)).toMatch(/n\d leads/);
     });
   });
 

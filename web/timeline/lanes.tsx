@@ -16,6 +16,8 @@ export interface LaneProps {
 
 const AXIS_PX = 24;
 const ROW_PX = 28;
+/** The most that the label of a failover takes. */
+const LABEL_PX = 180;
 export const HEAD_PX = AXIS_PX + 3 * ROW_PX + 4;
 /** With more nodes, lanes are thin, and those in which something happens come first. */
 const FEW_NODES = 12;
@@ -69,7 +71,9 @@ export function HeadLanes({ timeline, history, x, ticks }: LaneProps): JSX.Eleme
           x={x}
           middle={topOf(1) + ROW_PX / 2}
           roomPx={roomAfter(failovers, i) - at.width}
-          roomBeforePx={failovers.length === 1 ? at.left - left : 0}
+          roomBeforePx={
+            at.left - (i === 0 ? left : failovers[i - 1]!.left + failovers[i - 1]!.width + LABEL_PX)
+          }
         />
       ))}
       {cuts.map((at, i) => (

@@ -1,0 +1,67 @@
+import { ms } from '../../src/common/clocks.ts';
+import { counted } from '../run/numbers.ts';
+import type { Report } from '../timeline/page-data.ts';
+import { figuresOf } from '../timeline/report.ts';
+import type { Fault, Note, Timeline } from '../timeline/timeline.ts';
+import type { World } from '../world/world.ts';
+import type { JobRun } from './jobs.ts';
+import type { Resources } from './options.ts';
+import type { SimulateReport } from './report.ts';
+
+const OUTCOMES = { safe: 'pass', unsafe: 'fail', inconclusive: 'inconclusive' } as const;
+const PROBLEMS_SHOWN = 8;
+
+/** The page's report of `simulate()`: the run's timeline, with what the job did. */
+export function htmlReportOf(
+  { runs, ranAfterLost, outcome, verdict, problems }: SimulateReport,
+  resources: Resources,
+  world: World,
+  recorded: Timeline,
+): Report {
+  const notes = [...recorded.notes, ...runs.flatMap(notesOf), ...lateWrites(resources)];
+  notes.sort((a, b) => a.atMs - b.atMs);
+  const late = ranAfterLost.map(({ run: { node, lostUs, toUs } }): Fault => {
+    const text = `the job on ${node} runs on without its lease`;
+    return { kind: 'job', nodes: [node], text, fromMs: ms(lostUs), toMs: ms(toUs) };
+  });
+  const faults = [...recorded.faults, ...late].sort((a, b) => a.fromMs - b.fromMs);
+  const jobs = {
+    label: 'Job',
+    value: counted(runs.length, 'run'),
+    detail: `${late.length === 0 ? 'none' : late.length} went on after losing the lease`,
+  };
+  return {
+    name: 'simulate()',
+    title: 'Is the job safe under these faults?',
+    outcome: OUTCOMES[outcome],
+    verdict,
+    problems: problems.slice(1, PROBLEMS_SHOWN), // the verdict has the first
+    figures: [...figuresOf(world.plan, recorded), jobs],
+    traceHash: world.trace.hash,
+    timeline: { ...recorded, faults, notes },
+  };
+}
+
+function notesOf({ node, election, fromUs, toUs, end, error }: JobRun): Note[] {
+  const job = `the job of '${election}' on ${node}`;
+  const started = { atMs: ms(fromUs), text: `${job} starts` };
+  if (end === 'running' || end === 'crashed') return [started];
+  const how = end === 'settled' ? 'ends' : `throws${error instanceof Error ? ` ${error}` : ''}`;
+  return [started, { atMs: ms(toUs), text: `${job} ${how}` }];
+}
+
+/** The writes that came after one of a later term. Those that a resource accepted are problems. */
+function lateWrites(resources: Resources): Note[] {
+  return Object.entries(resources).flatMap(([name, resource]) => {
+    const highest = new Map<string | undefined, number>();
+    const isHarmed = resource.problems().length > 0;
+    return resource.writes.flatMap(({ atUs, node, election, term, accepted }): Note[] => {
+      const latest = Math.max(term, highest.get(election) ?? 0);
+      highest.set(election, latest);
+      if (term === latest) return [];
+      const of = election === undefined ? '' : ` for '${election}'`;
+      const text = `${name} ${accepted ? 'accepts' : 'refuses'} a write of ${node}${of} in term ${term}, after one in term ${latest}`;
+      return [{ atMs: ms(atUs), text, ...(accepted && isHarmed ? { flag: 'problem' } : {}) }];
+    });
+  });
+}
