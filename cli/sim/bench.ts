@@ -1,7 +1,8 @@
 import { Command, Option } from 'commander';
 import { missingLeaders, missingViews } from '../../sim/invariants/liveness.ts';
 import { Observer } from '../../sim/invariants/observer.ts';
-import { CALM_APPLICATION, NO_NOISE, type Plan, Trace } from '../../sim/index.ts';
+import { Trace } from '../../sim/kernel/trace.ts';
+import { calmPlan } from '../../sim/plan/calm.ts';
 import { byReference, throughCodec } from '../../sim/run/transports.ts';
 import { clusterNode } from '../../sim/world/cluster-node.ts';
 import { World } from '../../sim/world/world.ts';
@@ -20,7 +21,6 @@ const SIZES: readonly Size[] = [
   { nodes: 1_000, warmS: 8, measuredS: 10 },
 ];
 const START_MAX_US = 60_000_000;
-const LONG_US = 8_000_000_000;
 
 interface Row {
   readonly nodes: number;
@@ -60,27 +60,7 @@ export function benchCommand(): Command {
  * each other and the leader.
  */
 function measure({ nodes, warmS, measuredS }: Size, codec: boolean): Row {
-  const plan: Plan = {
-    seed: 1,
-    timing: 'lan',
-    voters: Math.min(5, nodes),
-    elections: ['leader'],
-    noise: NO_NOISE,
-    application: CALM_APPLICATION,
-    steps: [],
-    lyingView: false,
-    features: [],
-    nodes: Array.from({ length: nodes }, (_, i) => ({
-      name: `n${i + 1}`,
-      ratePpm: 0,
-      wallMs: 0,
-      wallDrifts: true,
-      priority: 0,
-      startUs: i * 1_000,
-    })),
-    calmUs: LONG_US, // nothing goes wrong before it either
-    endUs: LONG_US,
-  };
+  const plan = calmPlan(nodes);
   const observer = new Observer(plan);
   const trace = new Trace();
   const world = new World({

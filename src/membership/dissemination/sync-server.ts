@@ -121,7 +121,7 @@ export class SyncServer {
       listHeadBytes(16);
     let next = '';
     let last = '';
-    const { sorted } = table;
+    const sorted = differ.includes(true) ? table.sorted : [];
     for (let place = table.placeAfter(request.after); place < sorted.length; place += 1) {
       const peer = sorted[place]!;
       const { profile } = peer;
