@@ -67,10 +67,13 @@ const tags: WireType<Tags> = {
 
 /** Encoded size of tags; at most `TAGS_MAX_BYTES`. */
 export function tagsBytes(value: Tags): number {
-  const keys = Object.keys(value);
-  let bytes = listHeadBytes(keys.length * 2);
-  for (const key of keys) bytes += stringBytes(key) + stringBytes(value[key]!);
-  return bytes;
+  let count = 0;
+  let bytes = 0;
+  for (const key in value) {
+    count += 2;
+    bytes += stringBytes(key) + stringBytes(value[key]!);
+  }
+  return listHeadBytes(count) + bytes;
 }
 
 function isEmpty(value: Tags): boolean {
