@@ -1,10 +1,13 @@
 import { type JSX, render } from 'preact';
 import type { Packed, PageData } from '../sim/timeline/page-data.ts';
+import { LiveView } from './live/live-view.tsx';
 import { Playground } from './playground/playground.tsx';
 import { ReportView } from './report/report-view.tsx';
 
 function App({ data }: { readonly data: PageData }): JSX.Element {
   switch (data.view) {
+    case 'live':
+      return <LiveView source={data} />;
     case 'report':
       return <ReportView report={data.report} />;
     case 'playground':

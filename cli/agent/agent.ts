@@ -36,7 +36,7 @@ campaign ELECTION, leave, members, leader [ELECTION], explain [ELECTION|NODE], v
 tag K=V, priority N.
 Commands such as \`bellwether members\` or \`bellwether leave\` find the agent by themselves. They work for the user that
 runs the agent and for root. With --http, everybody who can reach the port can GET /members,
-/leader?election=, /explain?about= and /health as JSON, and /metrics for Prometheus.
+/leader?election=, /explain?about= and /health as JSON, /metrics for Prometheus, and a live page at /ui.
 Programs in any language take leases through the agent's Unix socket: POST /v1/leases. So do \`bellwether lock\` and
 \`bellwether exec --agent\`. An agent that is asked to end first waits for them to stop, for one lease at most.
 

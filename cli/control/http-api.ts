@@ -1,23 +1,18 @@
-import {
-  type IncomingMessage,
-  type Server,
-  type ServerOptions,
-  type ServerResponse,
-  createServer,
-} from 'node:http';
+import { type IncomingMessage, type Server, type ServerOptions, createServer } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import { hostname } from 'node:os';
 import type { Registry } from 'prom-client';
 import { type Address, hostOf, parseAddress, portOf } from '../../src/common/address.ts';
 import { BellwetherError } from '../../src/common/errors.ts';
+import { AgentHistory } from '../live/agent-history.ts';
+import { JSON_TEXT, TO_PAGE, pageReply } from '../live/page.ts';
 import { type Controlled, type Viewed, leaderOf, membersOf, runControl } from './control.ts';
 import { type Lending, OPERATIONS, answerLease, isLeasePath } from './lease-api.ts';
 import { registryOf } from './registry.ts';
+import { type Answerer, BODY_MAX, type Reply, readBody, respond } from './reply.ts';
 import { statusOf } from './status-view.ts';
 import { listenAt } from './sockets.ts';
 
-/** The longest body. A command is one line, and needs no more. */
-const BODY_MAX = 4_096;
 /** How many connections the port keeps, so that the node does not run out of file descriptors. */
 const CONNECTIONS_MAX = 64;
 /** How long a request to the port may take to arrive: its headers, and the whole request. */
@@ -34,11 +29,6 @@ const COMMAND = '/command';
 const VIEW_METHODS = ['GET', 'HEAD', 'OPTIONS'];
 /** The system limits who can open a Unix socket, so a client may take its time there. */
 const TRUSTED: ServerOptions = { headersTimeout: 0, requestTimeout: 0 };
-
-/** The body is sent as JSON, unless the reply gives another type. */
-type Reply = readonly [status: number, body?: unknown, type?: string];
-/** @param hangUp Aborts if the client closes the connection before it has the answer. */
-type Answerer = (request: IncomingMessage, url: URL, hangUp: AbortSignal) => Reply | Promise<Reply>;
 
 /** State that all views share. */
 interface Shared {
@@ -74,9 +64,12 @@ const VIEWS: Readonly<
   },
 };
 
-/** Every path that an agent answers. */
+const PAGE = '/ui';
+
+/** Every path that an agent answers, apart from the page's own data. */
 export const ROUTES: readonly string[] = [
   ...Object.keys(VIEWS),
+  PAGE,
   COMMAND,
   ...Object.keys(OPERATIONS),
 ];
@@ -108,9 +101,10 @@ export class ControlServer {
       requestTimeout: REQUEST_WITHIN_MS,
       connectionsCheckingInterval: 1_000,
     };
+    const ofPage = pageViews(this.#on);
     const server = this.#serve(
       limits,
-      (request, url) => refusal(request, url) ?? this.#view(request, url),
+      (request, url) => refusal(request, url) ?? ofPage(request, url) ?? this.#view(request, url),
     );
     // Node answers all requests of one packet without a break. With thousands of them, a leader
     // would lose its lease meanwhile.
@@ -185,13 +179,32 @@ export class ControlServer {
       return [
         404,
         {
-          message: `there are ${Object.keys(VIEWS).join(', ')} and, through the agent's Unix socket, ${COMMAND} and /v1/leases`,
+          message: `there are ${Object.keys(VIEWS).join(', ')}, on the port also ${PAGE}, and, through the agent's Unix socket, ${COMMAND} and /v1/leases`,
         },
       ];
     if (!VIEW_METHODS.includes(request.method!))
       return [405, { message: 'views are read with GET' }];
     return view(this.#on, searchParams, this.#shared);
   }
+}
+
+/** The page and its timeline, which begins now. The function returns null for other paths. */
+function pageViews(on: Viewed): (request: IncomingMessage, url: URL) => Reply | null {
+  const history = new AgentHistory(on);
+  const { name: node, port } = on.node;
+  let page: Reply | undefined;
+  return ({ method }, { pathname, searchParams }) => {
+    if (![PAGE, `${PAGE}/`, `${PAGE}/timeline`].includes(pathname)) return null;
+    if (!VIEW_METHODS.includes(method!)) return [405, { message: 'views are read with GET' }];
+    if (pathname === `${PAGE}/`) return TO_PAGE;
+    if (pathname !== PAGE) return [200, history.json(searchParams.get('known')), JSON_TEXT];
+    return (page ??= pageReply({
+      view: 'live',
+      source: 'agent',
+      node,
+      cluster: port.settings.cluster,
+    }));
+  };
 }
 
 async function command(on: Controlled, request: IncomingMessage): Promise<Reply> {
@@ -202,34 +215,6 @@ async function command(on: Controlled, request: IncomingMessage): Promise<Reply>
   if (line === null) return [400, { message: 'the body must be {"command": "LINE"}' }];
   const done = await runControl(on, line);
   return [done.ok ? 200 : 409, done];
-}
-
-async function respond(
-  request: IncomingMessage,
-  response: ServerResponse,
-  answer: Answerer,
-): Promise<void> {
-  const hangUp = new AbortController();
-  response.once('close', () => response.writableEnded || hangUp.abort());
-  let reply: Reply;
-  try {
-    const { url = '/' } = request;
-    reply = URL.canParse(url, 'http://agent')
-      ? await answer(request, new URL(url, 'http://agent'), hangUp.signal)
-      : [400, { message: 'the request names no valid path' }];
-  } catch (error) {
-    if (error instanceof BellwetherError)
-      reply = [400, { code: error.code, message: error.message }];
-    else
-      reply = [
-        500,
-        { code: 'ERR_INTERNAL', message: error instanceof Error ? error.message : String(error) },
-      ];
-  }
-  const [status, body, type = 'application/json'] = reply;
-  if (status === 204) return void response.writeHead(status).end();
-  response.writeHead(status, { 'content-type': type, 'cache-control': 'no-store' });
-  response.end(type === 'application/json' ? `${JSON.stringify(body)}\n` : body);
 }
 
 /**
@@ -287,17 +272,6 @@ function refusal(request: IncomingMessage, { pathname }: URL): Reply | null {
       message: `on this machine, ask by address, by "localhost" or by the host's own name, not by "${host}"`,
     },
   ];
-}
-
-async function readBody(request: IncomingMessage): Promise<string | null> {
-  const parts: Buffer[] = [];
-  let bytes = 0;
-  for await (const part of request as AsyncIterable<Buffer>) {
-    bytes += part.length;
-    if (bytes > BODY_MAX) return null;
-    parts.push(part);
-  }
-  return Buffer.concat(parts).toString('utf8');
 }
 
 function commandIn(body: string): string | null {

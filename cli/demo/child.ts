@@ -1,6 +1,7 @@
 import { readSync } from 'node:fs';
 import type { MemberState } from '../../src/common/member.ts';
 import { createUdpTransport } from '../../src/platform/network/udp-socket.ts';
+import type { ClusterStatus } from '../../src/status/cluster-status.ts';
 import { type AgentFlags, planAgent } from '../agent/agent-options.ts';
 import { startAgent, stopper } from '../agent/agent.ts';
 import { runControl } from '../control/control.ts';
@@ -14,7 +15,9 @@ export type Order =
   /** Do nothing at all until a byte arrives on standard input, or the demo ends. */
   | { readonly do: 'freeze' }
   | { readonly do: 'block'; readonly addresses: readonly string[] }
-  /** Send a `Status` this often, for the screen. */
+  /** Send a `Surveyed` once. */
+  | { readonly do: 'survey' }
+  /** Send a `Status` this often, for the screen and the page. */
   | { readonly do: 'report'; readonly everyMs: number };
 
 /** What a child reports for the screen. */
@@ -26,6 +29,11 @@ export interface Status {
   readonly reason: string | null;
   /** How long its lease still lasts; 0 if it does not lead. */
   readonly remainingMs: number;
+}
+
+/** What `bellwether status` would show. */
+export interface Surveyed {
+  readonly cluster: ClusterStatus;
 }
 
 /** A child of the demo: an agent that takes orders from its parent. Its transport can be cut. */
@@ -63,6 +71,12 @@ function main(): void {
       } else if (next.do === 'stop') stop('demo');
       else if (next.do === 'freeze') readSync(0, Buffer.alloc(1));
       else if (next.do === 'block') cable.block(next.addresses);
+      else if (next.do === 'survey')
+        // Later orders must not wait for voters that do not answer.
+        agent.node.status().then(
+          (cluster) => process.send?.({ cluster } satisfies Surveyed),
+          () => {}, // the node is closing
+        );
       else if (next.do === 'report') {
         setInterval(() => {
           const { name, term, reason } = agent.node.leader(election);

@@ -11,6 +11,9 @@ import {
   writeLine,
   writeNow,
 } from '../common/output.ts';
+import { openBrowser } from '../common/browser.ts';
+import { DemoHistory } from './demo-history.ts';
+import { servePage } from './page-server.ts';
 import { type DemoProcess, DemoProcesses, freePorts } from './processes.ts';
 import { openScreen } from './live.ts';
 import { DAYS_MAX, LONGEST_MS, type Step, durationMs, parseScript } from './script.ts';
@@ -24,6 +27,7 @@ interface DemoFlags {
   readonly script?: string;
   readonly seconds?: string;
   readonly json?: boolean;
+  readonly open?: boolean;
 }
 
 const NODES_MAX = 31;
@@ -41,6 +45,7 @@ export function demoCommand(): Command {
       'do these things and nothing else, such as "kill leader @4s; pause leader @8s for 3s"',
     )
     .option('--seconds <S>', 'end S seconds after all processes have started')
+    .option('--open', 'show the cluster in a browser, with buttons to kill, pause, cut and heal')
     .option('--json', 'one JSON object per line, the summary last')
     .addHelpText(
       'after',
@@ -50,6 +55,7 @@ follower or a node's name) and heal; times such as 4s or 250ms, from when all pr
 
 Examples:
   bellwether demo
+  bellwether demo --open
   bellwether demo --nodes 5 --seconds 18 --json --script 'kill leader @4s; pause leader @8s for 3s; resign leader @13s'
 
 Exit code 0: every promise held (never two leaders at once, and terms only rose). 1: a promise was broken.`,
@@ -66,6 +72,7 @@ interface DemoPlan {
   /** Null: until the user quits. */
   readonly seconds: number | null;
   readonly mode: 'json' | 'screen' | 'lines';
+  readonly hasPage: boolean;
 }
 
 function readFlags(flags: DemoFlags): DemoPlan {
@@ -97,10 +104,11 @@ function readFlags(flags: DemoFlags): DemoPlan {
     preset: flags.preset as PresetName,
     steps: script.steps,
     seconds: seconds ?? unattended,
+    hasPage: flags.open === true,
     mode:
       flags.json === true
         ? 'json'
-        : process.stdout.isTTY && process.stdin.isTTY
+        : process.stdout.isTTY && process.stdin.isTTY && flags.open !== true
           ? 'screen'
           : 'lines',
   };
@@ -119,6 +127,7 @@ async function runDemo(plan: DemoPlan): Promise<number> {
 
   const write = (line: Line): void => {
     lines.push(line);
+    history?.add(line);
     if (plan.mode === 'json') writeLine(line);
     else if (screen !== null) screen.addLine(line);
     else if (!isRoutine(line) && line.event !== 'leader' && line.event !== 'self')
@@ -168,11 +177,13 @@ async function runDemo(plan: DemoPlan): Promise<number> {
       election: ['leader'],
       logLevel: 'silent',
     },
-    screen === null ? null : 100,
+    screen === null && !plan.hasPage ? null : 100,
     onLine,
     onExit,
   );
   const actions = new DemoActions(processes, write);
+  const history = plan.hasPage ? new DemoHistory(processes.all, voters, leaseMs) : null;
+  const page = history === null ? null : await servePage({ processes, actions, history });
   process.on('SIGINT', () => finish(Exit.interrupted));
   process.on('SIGTERM', () => finish(Exit.interrupted));
   process.on('SIGHUP', () => finish(Exit.interrupted));
@@ -182,6 +193,7 @@ async function runDemo(plan: DemoPlan): Promise<number> {
       `Starting ${plan.nodes} processes; preset ${plan.preset}, a lease lasts ${leaseMs} ms. Press Ctrl-C to stop.\n`,
     );
   for (const node of processes.all) processes.start(node);
+  if (page !== null) void showPage(page.url, plan.mode);
 
   await Promise.race([begun, finished]); // on a busy machine, starting takes seconds
   const timers = plan.steps.map((step) =>
@@ -200,6 +212,7 @@ async function runDemo(plan: DemoPlan): Promise<number> {
 
   const interrupted = await finished;
   ending = true;
+  page?.close();
   for (const timer of timers) clearTimeout(timer);
   const endMono = monoMs();
   await actions.wakeLeaders(WAKING_MS); // only they can tell when they lost the lead
@@ -211,6 +224,13 @@ async function runDemo(plan: DemoPlan): Promise<number> {
   if (plan.mode === 'json') writeLine(lineOf('demo', 'summary', final));
   else writeNow(summaryText(final, leaseMs));
   return interrupted ?? (final.promisesHeld ? Exit.ok : Exit.failed);
+}
+
+async function showPage(url: string, mode: DemoPlan['mode']): Promise<void> {
+  if (mode === 'json') writeLine(lineOf('demo', 'page', { url }));
+  else writeNow(`The page is at ${url}\n`);
+  if (!(await openBrowser(url)) && mode !== 'json')
+    writeNow('No browser was started. Open that address in one on this machine.\n');
 }
 
 function demoLine(line: Line): string {

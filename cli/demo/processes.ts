@@ -5,9 +5,10 @@ import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { SECRET_BYTES } from '../../src/common/sealing.ts';
 import { withoutKeys } from '../../src/platform/storage/key-file.ts';
+import type { ClusterStatus } from '../../src/status/cluster-status.ts';
 import type { AgentFlags } from '../agent/agent-options.ts';
 import type { Line } from '../common/output.ts';
-import type { Order, Status } from './child.ts';
+import type { Order, Status, Surveyed } from './child.ts';
 
 export type DemoProcessState = 'starting' | 'running' | 'paused' | 'dead';
 
@@ -51,6 +52,7 @@ export class DemoProcesses {
   readonly #onLine: (node: DemoProcess, line: Line) => void;
   readonly #onExit: (node: DemoProcess, how: string) => void;
   readonly #frozen = new Set<DemoProcess>();
+  #surveyed: ClusterStatus | null = null;
   readonly #key = randomBytes(SECRET_BYTES).toString('base64url');
 
   constructor(
@@ -80,6 +82,20 @@ export class DemoProcesses {
 
   get running(): DemoProcess[] {
     return this.all.filter(({ state }) => state === 'running');
+  }
+
+  /**
+   * Asks a process on the larger side of the network for the cluster's status.
+   *
+   * @returns The last answer that has come; null if no process runs.
+   */
+  survey(): ClusterStatus | null {
+    const { running } = this;
+    const isCut = 2 * running.filter((node) => node.isCut).length > running.length;
+    const asked = running.find((node) => node.isCut === isCut);
+    if (asked === undefined) this.#surveyed = null;
+    else this.order(asked, { do: 'survey' });
+    return this.#surveyed;
   }
 
   byName(name: string): DemoProcess | undefined {
@@ -119,7 +135,10 @@ export class DemoProcesses {
       if (node.child === child && line.event === 'lost') node.leads = null;
       this.#onLine(node, line);
     });
-    child.on('message', (status: Status) => (node.status = status));
+    child.on('message', (message: Status | Surveyed) => {
+      if ('cluster' in message) this.#surveyed = message.cluster;
+      else node.status = message;
+    });
     child.on('exit', (code, signal) => {
       if (node.child !== child) return;
       node.child = null;

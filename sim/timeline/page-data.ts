@@ -2,6 +2,14 @@ import type { Timeline } from './timeline.ts';
 
 /** What a copy of the page is given. It decides which view the page shows. */
 export type PageData =
+  /** The page asks the server that has served it for `LiveData`. */
+  | {
+      readonly view: 'live';
+      readonly source: 'agent';
+      readonly node: string;
+      readonly cluster: string;
+    }
+  | { readonly view: 'live'; readonly source: 'demo' }
   | { readonly view: 'report'; readonly report: Report }
   /** `scenario` is the JSON of a scenario file to begin with. */
   | { readonly view: 'playground'; readonly scenario?: unknown };

@@ -1,0 +1,63 @@
+import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:http';
+import { BellwetherError } from '../../src/common/errors.ts';
+
+/** The longest body. A command is one line, and needs no more. */
+export const BODY_MAX = 4_096;
+
+/** The body is sent as JSON, unless the reply gives another type. */
+export type Reply = readonly [
+  status: number,
+  body?: unknown,
+  type?: string,
+  headers?: OutgoingHttpHeaders,
+];
+/** @param hangUp Aborts if the client closes the connection before it has the answer. */
+export type Answerer = (
+  request: IncomingMessage,
+  url: URL,
+  hangUp: AbortSignal,
+) => Reply | Promise<Reply>;
+
+export async function respond(
+  request: IncomingMessage,
+  response: ServerResponse,
+  answer: Answerer,
+): Promise<void> {
+  const hangUp = new AbortController();
+  response.once('close', () => response.writableEnded || hangUp.abort());
+  let reply: Reply;
+  try {
+    const { url = '/' } = request;
+    reply = URL.canParse(url, 'http://agent')
+      ? await answer(request, new URL(url, 'http://agent'), hangUp.signal)
+      : [400, { message: 'the request names no valid path' }];
+  } catch (error) {
+    if (error instanceof BellwetherError)
+      reply = [400, { code: error.code, message: error.message }];
+    else
+      reply = [
+        500,
+        { code: 'ERR_INTERNAL', message: error instanceof Error ? error.message : String(error) },
+      ];
+  }
+  const [status, body, type = 'application/json', headers] = reply;
+  if (status === 204) return void response.writeHead(status).end();
+  response.writeHead(status, {
+    'content-type': type,
+    'cache-control': 'no-store',
+    'x-content-type-options': 'nosniff',
+    ...headers,
+  });
+  response.end(type === 'application/json' ? `${JSON.stringify(body)}\n` : body);
+}
+
+export async function readBody(request: IncomingMessage): Promise<string | null> {
+  const parts: Buffer[] = [];
+  let bytes = 0;
+  for await (const part of request as AsyncIterable<Buffer>) {
+    bytes += part.length;
+    if (bytes > BODY_MAX) return null;
+    parts.push(part);
+  }
+  return Buffer.concat(parts).toString('utf8');
+}

@@ -1,0 +1,126 @@
+import type { LiveData } from '../../sim/timeline/live-data.ts';
+import { ms } from '../../src/common/clocks.ts';
+import type { Member } from '../../src/common/member.ts';
+import { onEachEvent } from '../../src/node/event-text.ts';
+import type { ElectedEvent, LeaderEvent, QuorumEvent } from '../../src/node/events.ts';
+import { lineOf } from '../common/output.ts';
+import type { Viewed } from '../control/control.ts';
+import { History } from './history.ts';
+
+/** A timeline is written out at most this often, however many clients ask. */
+const FRESH_MS = 200;
+const FAILOVER_LEASES = 2;
+
+/** The cluster's past as one agent saw it. What it knows of other leaders is hearsay. */
+export class AgentHistory {
+  readonly #on: Viewed;
+  readonly #history: History;
+  readonly #leaseMs: number;
+  /** Since when each member has been suspected or failed. */
+  readonly #silentSinceMs = new Map<string, number>();
+  #written = { version: '', atMs: -Infinity, json: '' };
+
+  constructor(on: Viewed) {
+    const { node } = on;
+    this.#leaseMs = ms(node.port.settings.election.leaseUs);
+    const history = new History(Date.now(), this.#leaseMs);
+    this.#on = on;
+    this.#history = history;
+    this.#recordPresent();
+    // These come first, because they amend the tenure that the next listener follows with another.
+    node.on('elected', (event) => this.#onElected(event));
+    node.on('leader', (event) => this.#onLeader(event));
+    node.on('member', ({ member }) => this.#onMember(member));
+    node.on('quorum', (event) => this.#onQuorum(event));
+    node.on('forgotten', ({ member: { name } }) => {
+      this.#silentSinceMs.delete(name);
+      history.see([Date.now(), node.name, name, null]);
+      history.setFault(`member ${name}`, Date.now(), null);
+    });
+    onEachEvent(node, (event, facts) => {
+      if (event === 'closed' || event === 'partition') return;
+      const line = lineOf(node.name, event, facts);
+      history.add(line);
+      history.tell(line);
+    });
+  }
+
+  /** A `LiveData` as JSON. @param known The version that the page has. */
+  json(known: string | null): string {
+    const { node, elections } = this.#on;
+    const nowMs = Date.now();
+    const version = `${node.instance} ${this.#history.version}`;
+    if (known === version)
+      return JSON.stringify({ version, nowMs, timeline: null } satisfies LiveData);
+    if (performance.now() - this.#written.atMs > FRESH_MS) {
+      const timeline = this.#history.timeline(nowMs, node.voters.voters, elections);
+      const json = JSON.stringify({ version, nowMs, timeline } satisfies LiveData);
+      this.#written = { version, atMs: performance.now(), json };
+    }
+    return this.#written.json;
+  }
+
+  /** The node has joined before its port opens. */
+  #recordPresent(): void {
+    const { node, elections } = this.#on;
+    const history = this.#history;
+    for (const member of node.members) {
+      history.see([Date.now(), node.name, member.name, member.state]);
+      this.#onMember(member);
+    }
+    for (const election of new Set(['leader', ...elections])) {
+      const { name: leader, term, reason } = node.knownLeader(election);
+      const event = { election, leader, previous: null, term, reason };
+      this.#onLeader(event);
+      history.add(lineOf(node.name, 'leader', event));
+      if (node.isHeld(election)) history.add(lineOf(node.name, 'elected', { election, term }));
+    }
+  }
+
+  #onLeader({ election, leader, previous, term }: LeaderEvent): void {
+    const self = this.#on.node.name;
+    const toMs = Date.now();
+    if (previous !== null && previous !== self) {
+      // A longer silence was on the way to this node only, or the voters would have acted sooner.
+      const silentMs = this.#silentSinceMs.get(previous) ?? toMs;
+      const endMs = toMs - silentMs < FAILOVER_LEASES * this.#leaseMs ? silentMs : toMs;
+      this.#history.end(previous, election, { toMs: endMs, troubleMs: endMs });
+    }
+    if (leader === null || leader === self) return;
+    this.#history.begin({
+      election,
+      node: leader,
+      term,
+      fromMs: toMs,
+      toMs: null,
+      isHearsay: true,
+    });
+  }
+
+  /** A new leader learns from the voters for how long nobody has led. */
+  #onElected({ election, takeover: { former, leaderlessMs } }: ElectedEvent): void {
+    const last = this.#history.lastTenure(election);
+    if (last?.isHearsay !== true || last.node !== former || leaderlessMs === null) return;
+    const toMs = Math.max(last.fromMs, Date.now() - leaderlessMs);
+    this.#history.end(last.node, election, { toMs });
+    Object.assign(last, { toMs, troubleMs: toMs });
+  }
+
+  #onMember({ name, state }: Member): void {
+    const atMs = Date.now();
+    if (state === 'alive' || state === 'left') this.#silentSinceMs.delete(name);
+    else if (!this.#silentSinceMs.has(name)) this.#silentSinceMs.set(name, atMs);
+    const text = { alive: null, suspect: null, failed: 'does not answer', left: 'has left' }[state];
+    this.#history.setFault(
+      `member ${name}`,
+      this.#silentSinceMs.get(name) ?? atMs,
+      text === null ? null : { kind: 'down', nodes: [name], text: `${name} ${text}` },
+    );
+  }
+
+  #onQuorum({ held }: QuorumEvent): void {
+    const { name } = this.#on.node;
+    const fault = { kind: 'cut', nodes: [name], text: `${name} reaches no quorum` } as const;
+    this.#history.setFault('quorum', Date.now(), held ? null : fault);
+  }
+}

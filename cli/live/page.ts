@@ -1,0 +1,20 @@
+import { pageWith } from '../../sim/runner/page.ts';
+import type { PageData } from '../../sim/timeline/page-data.ts';
+import type { Reply } from '../control/reply.ts';
+
+/** The page, with its own policy as a header. Only there can a policy forbid framing. */
+export function pageReply(data: PageData): Reply {
+  const html = pageWith(data);
+  const policy = /http-equiv="Content-Security-Policy"\s+content="([^"]+)"/.exec(html)![1]!;
+  const headers = {
+    'content-security-policy': `${policy}; frame-ancestors 'none'`,
+    'referrer-policy': 'same-origin',
+  };
+  return [200, Buffer.from(html), 'text/html; charset=utf-8', headers];
+}
+
+/** The page asks for its data by relative paths, so that it also works behind a proxy. */
+export const TO_PAGE: Reply = [308, '', 'text/plain', { location: '../ui' }];
+
+/** A body that is JSON already. */
+export const JSON_TEXT = 'application/json; charset=utf-8';

@@ -1,0 +1,99 @@
+import type { JSX } from 'preact';
+import type { PageData } from '../../sim/timeline/page-data.ts';
+import { Shell } from '../shell/shell.tsx';
+import { Badge, Banner } from '../shell/widgets.tsx';
+import { timeText } from '../timeline/format.ts';
+import { TimelineView } from '../timeline/timeline-view.tsx';
+import { DemoControls } from './demo-controls.tsx';
+import { StatusTables, Verdict, Warnings } from './status-cards.tsx';
+import { type Live, useLive } from './use-live.ts';
+
+type Source = Extract<PageData, { view: 'live' }>;
+
+export function LiveView({ source }: { readonly source: Source }): JSX.Element {
+  const isDemo = source.source === 'demo';
+  const live = useLive(isDemo ? 200 : 1_000);
+  const { data, isLost } = live;
+  const connection = (
+    <span data-testid="connection">
+      <Badge tone={isLost ? 'bad' : data === null ? 'plain' : 'good'}>
+        {isLost ? 'Disconnected' : data === null ? 'Connecting' : 'Live'}
+      </Badge>
+    </span>
+  );
+  const name = source.source === 'agent' ? source.node : undefined;
+  return (
+    <Shell view={isDemo ? 'demo' : 'live'} {...(name && { subject: name })} actions={connection}>
+      {source.source === 'agent' ? (
+        <div>
+          <p class="muted">As the agent {source.node} sees it</p>
+          <h1>Cluster {source.cluster}</h1>
+        </div>
+      ) : (
+        <div>
+          <p class="muted">Real processes on this machine</p>
+          <h1>Break the cluster, and watch it fail over</h1>
+        </div>
+      )}
+      {isLost && (
+        <div class="lost">
+          <Banner tone="bad">
+            <b>{isDemo ? 'The demo has ended, or does not answer.' : `Lost the agent ${name}.`}</b>{' '}
+            {data !== null && `This is the state at ${timeText(data.nowMs, 'wall', 1_000)}. `}
+            {isDemo ? '' : 'The cluster may be fine. This page keeps trying to reconnect.'}
+          </Banner>
+        </div>
+      )}
+      <div class={`live${isLost ? ' stale' : ''}`}>
+        {isDemo ? <Demo {...live} /> : <Agent {...live} name={name!} />}
+      </div>
+    </Shell>
+  );
+}
+
+function Agent({ data, status, isLost, name }: Live & { readonly name: string }): JSX.Element {
+  return (
+    <>
+      {status !== null && <Verdict status={status} isStale={isLost} />}
+      {status !== null && <Warnings status={status} />}
+      {status !== null && <StatusTables status={status} />}
+      {data !== null && (
+        <>
+          <TimelineView
+            timeline={data.timeline}
+            title={`Timeline, as ${name} saw it`}
+            follow
+            windowMs={120_000}
+          />
+          <p class="muted">
+            {name} knows its own tenures exactly. For other nodes, the times are those at which it
+            heard of a change, so a failover may have been longer than it looks here.
+          </p>
+        </>
+      )}
+    </>
+  );
+}
+
+function Demo({ data, status, isLost }: Live): JSX.Element | null {
+  if (data === null) return null;
+  return (
+    <>
+      <DemoControls processes={data.processes ?? []} isDisabled={isLost} />
+      <TimelineView timeline={data.timeline} follow windowMs={30_000} />
+      {status !== null && (
+        <>
+          <div>
+            <h2>Status, as {status.node} sees it</h2>
+            <p class="muted">
+              All processes share one machine, so the cluster cannot spare that one.
+            </p>
+          </div>
+          <Verdict status={status} isStale={isLost} />
+          <Warnings status={status} />
+          <StatusTables status={status} />
+        </>
+      )}
+    </>
+  );
+}
