@@ -346,4 +346,18 @@ export const ELECTION_BUGS: readonly Mutant[] = [
     find: '- Math.max(this.#unitUs, TICK_US)',
     replace: '',
   },
+  {
+    id: 'never-wakes',
+    bug: 'a resting node goes on polling when it wants to lead (session.S9)',
+    file: 'src/election/session/rest.ts',
+    find: 'this.poll(Infinity, now); this.#isOn = false;',
+    replace: 'this.poll(Infinity, now);',
+  },
+  {
+    id: 'sessions-never-end',
+    bug: 'a voter never looks for sessions that have run out (session.S8)',
+    file: 'src/election/voter/voter.ts',
+    find: 'this.#expiresUs = Math.min(this.#expiresUs, untilUs);',
+    replace: '',
+  },
 ];
