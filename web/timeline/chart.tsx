@@ -34,8 +34,13 @@ export function Chart({ timeline, history, viewport, summary }: ChartProps): JSX
   // Moving the cursor leaves the lanes as they are.
   const { ticks, head, lanes } = useMemo(() => {
     const count = Math.max(2, (right - left) / TICK_PX);
+    // Times of day step from 1 s to 5 s, so there can be twice as many ticks as were asked for.
     const ticks =
-      timeline.clock === 'run' ? x.ticks(count) : scaleTime(range, []).ticks(count).map(Number);
+      timeline.clock === 'run'
+        ? x.ticks(count)
+        : scaleTime(range, [])
+            .ticks(0.7 * count)
+            .map(Number);
     const props = { timeline, history, x, ticks };
     return { ticks, head: <HeadLanes {...props} />, lanes: <NodeLanes {...props} /> };
   }, [timeline, history, range[0], range[1], left, right]);
