@@ -7,6 +7,7 @@ import { recordRun } from '../../sim/timeline/recorded-run.ts';
 import type { Subject } from '../../sim/timeline/report.ts';
 import { tellAnswer } from '../../sim/run/report.ts';
 import { type Plan, type RunResult, planOf, runPlan, tellRun } from '../../sim/index.ts';
+import { quoted } from '../../src/node/voter-text.ts';
 import { writeLine, writeNow } from '../common/output.ts';
 import { checkHtmlFile, writeReport } from './html.ts';
 import {
@@ -101,7 +102,7 @@ async function simRun(name: string | undefined, flags: RunFlags): Promise<number
     'bellwether sim run',
     ...(name === undefined
       ? [`--seed ${plan.seed}`]
-      : [name, ...(seed === undefined ? [] : [`--seed ${seed}`])]),
+      : [quoted(name), ...(seed === undefined ? [] : [`--seed ${seed}`])]),
     ...(['nodes', 'voters', 'preset', 'time', 'workload', 'mutant'] as const).flatMap((flag) =>
       flags[flag] === undefined ? [] : [`--${flag} ${flags[flag]}`],
     ),

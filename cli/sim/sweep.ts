@@ -9,6 +9,7 @@ import {
 } from '../../sim/runner/summary.ts';
 import { type Plan, Trace, firstDifference, planOf, runPlan } from '../../sim/index.ts';
 import { counted, duration } from '../../sim/run/numbers.ts';
+import { quoted } from '../../src/node/voter-text.ts';
 import { writeLine, writeNow } from '../common/output.ts';
 import { keepBugs } from './keep.ts';
 import {
@@ -172,7 +173,8 @@ export function sweepCommand(): Command {
         to - from + 1,
         flags,
         {
-          replayOf: (row) => `bellwether sim run ${name} --seed ${row.seed} ${toldBy(flags)}`,
+          replayOf: (row) =>
+            `bellwether sim run ${quoted(name)} --seed ${row.seed} ${toldBy(flags)}`,
           planOf: (row) => readScenario(name, row.seed).plan,
         },
         false,

@@ -18,7 +18,7 @@ export function htmlReportOf(
   world: World,
   recorded: Timeline,
 ): Report {
-  const notes = [...recorded.notes, ...runs.flatMap(notesOf), ...lateWrites(resources)];
+  const notes = [...recorded.notes, ...lateWrites(resources), ...runs.flatMap(notesOf)];
   notes.sort((a, b) => a.atMs - b.atMs);
   const late = ranAfterLost.map(({ run: { node, lostUs, toUs } }): Fault => {
     const text = `the job on ${node} runs on without its lease`;
@@ -28,7 +28,7 @@ export function htmlReportOf(
   const jobs = {
     label: 'Job',
     value: counted(runs.length, 'run'),
-    detail: `${late.length === 0 ? 'none' : late.length} went on after losing the lease`,
+    detail: `${late.length === 0 ? 'none' : late.length} outlived the lease`,
   };
   return {
     name: 'simulate()',

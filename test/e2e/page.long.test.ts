@@ -138,6 +138,7 @@ describe.skipIf(lacksBrowser)('in a browser', { timeout: 120_000 }, () => {
       expect(await page.getByRole('heading', { level: 1 }).textContent()).toBe(HOSTILE);
       expect(await page.getByRole('status').textContent()).toContain(scenario.answer);
       expect(await page.locator('img').count()).toBe(0);
+      await shows(card(page, 'Run it again')).toContain(`sim run '${fileOf('$&.json')}'`);
     });
 
     it('stays usable with 100 nodes', async () => {

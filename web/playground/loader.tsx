@@ -54,10 +54,12 @@ export function Loader({ onLoad, onError }: LoaderProps): JSX.Element {
       <select
         class="loader"
         aria-label="Load a scenario"
-        value=""
-        onChange={({ currentTarget }) => onLoad(Script.of(choices.get(currentTarget.value)))}
+        onChange={({ currentTarget }) => {
+          onLoad(Script.of(choices.get(currentTarget.value)));
+          currentTarget.value = ''; // or the same scenario could not be chosen again
+        }}
       >
-        <option value="" hidden>
+        <option value="" hidden selected>
           Load…
         </option>
         <optgroup label="New cluster">

@@ -27,15 +27,20 @@ export function ReportView({ report, actions }: ReportProps): JSX.Element {
       <Banner tone={TONES[outcome]}>
         <b class="toned">{outcome.toUpperCase()}</b>
         <p>{verdict.split('`').map((part, i) => (i % 2 === 0 ? part : <code>{part}</code>))}</p>
-        {problems.map((problem) => (
-          <p class="muted">{problem}</p>
-        ))}
+        {problems.length > 0 && (
+          <details open={problems.length <= 3}>
+            <summary>Details</summary>
+            {problems.map((problem) => (
+              <p class="muted">{problem}</p>
+            ))}
+          </details>
+        )}
       </Banner>
       <Stats stats={figures} />
       <TimelineView timeline={report.timeline} />
       <Card title="Run it again" actions={hash}>
         {command === undefined ? (
-          <p class="muted">The same call gives the same run, on every machine.</p>
+          <p class="muted">The same call gives the same run, if the job is deterministic.</p>
         ) : (
           <Command text={command} />
         )}

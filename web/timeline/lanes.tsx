@@ -185,8 +185,10 @@ export function NodeLanes({ timeline, history, x, ticks }: LaneProps): JSX.Eleme
         const faultBar = (at: Placed<Fault>): JSX.Element => {
           const { kind, text } = at.item;
           const isStrip = (kind === 'clock' || kind === 'disk') && at.width > 2;
-          const isCovered = [...led, ...own].some(
-            (other) => other !== at && overlapsLabel(other, at),
+          const above = led.find(({ left, width }) => left <= at.left && at.left < left + width);
+          const coveredPx = above === undefined ? 0 : above.left + above.width - at.left;
+          const isCrowded = [...led, ...own].some(
+            (other) => other !== at && other !== above && overlapsLabel(other, at, coveredPx),
           );
           return (
             <Bar
@@ -195,7 +197,8 @@ export function NodeLanes({ timeline, history, x, ticks }: LaneProps): JSX.Eleme
               height={isStrip ? 2 : lanePx - 2}
               class={`fault kind-${kind}${isStrip ? ' strip' : at.width <= 2 ? ' solid' : ''}`}
               title={text}
-              labels={isCut(at.item) || isCovered ? [] : [text, SHORT[kind]]}
+              labels={isCut(at.item) || isCrowded ? [] : [text, SHORT[kind]]}
+              coveredPx={coveredPx}
             />
           );
         };
@@ -247,10 +250,15 @@ const SHORT: Readonly<Record<Fault['kind'], string>> = {
 };
 
 /** Whether another bar with a label of its own lies where the label of `at` would begin. */
-function overlapsLabel(other: Placed<Fault | Tenure>, at: Placed<Fault>): boolean {
+function overlapsLabel(
+  other: Placed<Fault | Tenure>,
+  at: Placed<Fault>,
+  coveredPx: number,
+): boolean {
   const hasLabel = !('kind' in other.item) || ['down', 'paused'].includes(other.item.kind);
-  const labelPx = Math.min(at.width, at.item.text.length * CHARACTER_PX);
-  return hasLabel && other.left < at.left + labelPx - 1 && other.left + other.width > at.left + 6;
+  const from = at.left + coveredPx;
+  const to = Math.min(at.left + at.width, from + at.item.text.length * CHARACTER_PX);
+  return hasLabel && other.left < to - 1 && other.left + other.width > from + 6;
 }
 
 /** Terms begin at the clock, so they are long, and only their last digits differ. */

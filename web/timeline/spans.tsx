@@ -51,17 +51,20 @@ interface BarProps {
   readonly labels?: readonly string[];
   /** The room for the label, if another bar covers a part of this one. */
   readonly roomPx?: number;
+  /** How much of its start another bar covers. */
+  readonly coveredPx?: number;
 }
 
 export function Bar({ at, top, height, title, labels = [], ...props }: BarProps): JSX.Element {
-  const roomPx = Math.min(at.width, props.roomPx ?? Infinity) - 10;
+  const { coveredPx = 0 } = props;
+  const roomPx = Math.min(at.width, props.roomPx ?? Infinity) - coveredPx - 10;
   const label = height < 12 || labels.length === 0 ? '' : fitted(roomPx, ...labels);
   return (
     <g class={props.class}>
       <title>{title}</title>
       <rect x={at.left} y={top} width={at.width} height={height} rx={at.width > 8 ? 3 : 0} />
       {label !== '' && (
-        <text x={at.left + 6} y={top + height / 2}>
+        <text x={at.left + coveredPx + 6} y={top + height / 2}>
           {label}
         </text>
       )}
