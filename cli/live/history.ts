@@ -126,13 +126,15 @@ export class History {
       ...this.#tenures.map(({ node }) => node),
       ...this.#faults.flatMap(({ nodes }) => nodes),
     ]);
-    const { compare } = new Intl.Collator('en', { numeric: true });
+    const collator = new Intl.Collator('en', { numeric: true });
     return {
       fromMs: this.#fromMs,
       toMs,
       clock: 'wall',
       leaseMs: this.#leaseMs,
-      nodes: [...names].sort(compare).map((name) => ({ name, isVoter: voters.includes(name) })),
+      nodes: [...names]
+        .sort((a, b) => collator.compare(a, b))
+        .map((name) => ({ name, isVoter: voters.includes(name) })),
       elections: [...new Set([...first, ...this.#tenures.map(({ election }) => election)])],
       // The lines of several processes arrive a little out of order.
       tenures: this.#tenures.toSorted((a, b) => a.fromMs - b.fromMs),
