@@ -87,7 +87,7 @@ export const scenarioSchema = v.pipe(
     ),
     nodes: v.optional(
       described(
-        v.union([between(1, 64), v.array(node)]),
+        v.union([between(1, 64), v.array(node)], 'must be a whole number, or a list of settings'),
         'how many nodes there are, or the settings of each; their names are n1, n2 and so on',
       ),
       5,

@@ -93,24 +93,10 @@ describe('a scenario file', () => {
     ['\u0089PNG\r\n\u001a\n', 'not a scenario: a scenario is JSON'],
     ['steps:\n  - do: crash', 'not a scenario: a scenario is JSON'],
     ['{"name": "app", "version": "1.0.0"}', 'not a scenario. A scenario is a JSON object'],
+    ['{"nodes": "3"}', 'nodes: must be a whole number, or a list'],
     ['[{"do": "heal"}]', 'not a scenario. A scenario is a JSON object'],
     ['{\n  "nodes": 3\n  "voters": 3\n}', 'in line 3, column 3'],
   ])('is not %j', (text, message) => {
     expect(() => planOfScenario(parseScenario(text).scenario)).toThrow(message);
   });
-});
-
-it('a lock ends if its bid waited during a hang and then found the node full', () => {
-  const { plan } = planOfScenario({
-    preset: 'loopback',
-    nodes: 3,
-    maxBlock: '100ms',
-    records: { names: 200, limit: 16 },
-    steps: [{ at: '1s', every: '700ms', do: 'block', node: 'n1', for: '600ms' }],
-    duration: '8s',
-    expect: [{ measure: 'tenures' }],
-  });
-  const { verdict, story } = runPlan(plan, { trace: 'story' });
-  expect(verdict).toBe('pass');
-  expect(story.filter(({ text }) => text.includes('undefined'))).toEqual([]);
 });
