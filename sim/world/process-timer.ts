@@ -88,7 +88,7 @@ export class ProcessTimer implements Timer, Task {
     assert(node.partition.nextDeadlineUs > elapsedUs, unserved.partition);
   };
 
-  /** Makes sure that a task comes no later than the timer. One that comes too early arms it again. */
+  /** Makes sure that a task comes no later than the timer. One that is too early arms it again. */
   #arm(): void {
     if (this.#dueUs >= this.#queuedUs || this.#machine.process !== this.#process) return;
     const { scheduler } = this.#stage;
