@@ -56,7 +56,8 @@ function lossesOf({ title, columns, rows }: Table): Row[] {
  * The page and its charts, by their paths in the repository.
  *
  * @param template `{{NAME}}` stands for a result's tables, and `{{losses}}` for the rows that we
- *   lose. `{{others}}` gets the results that the template does not name.
+ *   lose. `{{others}}` gets the results that the template does not name. A suite without a result
+ *   has no table.
  */
 export function filesOf(
   template: string,
@@ -68,7 +69,7 @@ export function filesOf(
   const tables = [...placed, ...others].flatMap((name) => results.get(name)?.tables ?? []);
   const sectionsOf = (name: string): string => {
     const result = results.get(name);
-    if (result === undefined) throw new Error(`the template needs bench/results/${name}.json`);
+    if (result === undefined) return '';
     return result.tables.map((table) => sectionOf(table, result)).join('\n\n');
   };
   const page = template.replace(placeholder, (_, name: string) => {

@@ -48,8 +48,8 @@ describe('the page of benchmarks', () => {
     expect(page).toContain('`run it` · commit abc · one 1.2 · a box, 7 % busy');
   });
 
-  it('refuses a template that names a missing result', () => {
-    expect(() => generate('{{walk}}', [])).toThrow('bench/results/walk.json');
+  it('leaves out a suite that has no result', () => {
+    expect(generate('before\n\n{{walk}}\n\nafter', []).get(PAGE)).toBe('before\n\nafter');
   });
 
   it('draws bars in proportion, and keeps labels text', () => {
