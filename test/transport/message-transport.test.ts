@@ -84,7 +84,15 @@ const said: {
   readonly [T in ElectionBody['type']]: fc.Arbitrary<Omit<Body<T>, 'type'>>;
 } = {
   hello: fc.record({ nonce: u48, former: u32, abilities: u32 }),
-  offer: fc.record({ nonce: u48, id: u48, generation: u48, abilities: u32 }),
+  offer: fc.record({
+    nonce: u48,
+    id: u48,
+    generation: u48,
+    abilities: u32,
+    troubles: u32,
+    wallMs: u48,
+    clockMs: u32,
+  }),
   packet: fc.record({ ...session, states: fc.array(nodeState, { maxLength: 4 }) }),
   answer: fc.record({
     ...session,
