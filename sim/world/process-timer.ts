@@ -36,9 +36,14 @@ export class ProcessTimer implements Timer, Task {
     this.#count += 1;
     const isLate = latenessUs > 0 && !isCalm;
     const lateUs = isLate ? keyed(plan.seed, Domain.lateness, index, this.#count) % latenessUs : 0;
+    const whenUs = clock.when(localUs);
+    // Each datagram sets an overdue timer anew, and its lateness would add up. The bounds of
+    // `maxBlockMs` (thread.T4) assume at most `latenessUs`; other plans keep the harsher timer.
+    const keepsDue =
+      plan.maxBlockUs !== undefined && whenUs <= nowUs && clock.when(this.#localUs) <= nowUs;
     this.#localUs = localUs;
     this.#wake = wake;
-    this.#dueUs = Math.max(nowUs, clock.when(localUs)) + lateUs;
+    if (!keepsDue) this.#dueUs = Math.max(nowUs, whenUs) + lateUs;
     this.#arm();
   }
 
