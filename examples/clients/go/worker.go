@@ -147,7 +147,10 @@ func (l *Lease) refresh() time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.deadline = sent.Add(valid)
-	return max(valid/3, 20*time.Millisecond)
+	if valid < 60*time.Millisecond {
+		return 20 * time.Millisecond
+	}
+	return valid / 3
 }
 
 func main() {
