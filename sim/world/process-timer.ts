@@ -37,10 +37,8 @@ export class ProcessTimer implements Timer, Task {
     const isLate = latenessUs > 0 && !isCalm;
     const lateUs = isLate ? keyed(plan.seed, Domain.lateness, index, this.#count) % latenessUs : 0;
     const whenUs = clock.when(localUs);
-    // Each datagram sets an overdue timer anew, and its lateness would add up. The bounds of
-    // `maxBlockMs` (thread.T4) assume at most `latenessUs`; other plans keep the harsher timer.
-    const keepsDue =
-      plan.maxBlockUs !== undefined && whenUs <= nowUs && clock.when(this.#localUs) <= nowUs;
+    // Each datagram sets an overdue timer anew. Like the real timer, it is not put off by that.
+    const keepsDue = whenUs <= nowUs && clock.when(this.#localUs) <= nowUs;
     this.#localUs = localUs;
     this.#wake = wake;
     if (!keepsDue) this.#dueUs = Math.max(nowUs, whenUs) + lateUs;
