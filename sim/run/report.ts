@@ -27,7 +27,8 @@ export function tellRun(result: RunResult, replay: string): string[] {
       : [
           `  close call  a leader's lease was over ${duration(closest.slackUs)} before the next one began`,
         ]),
-    `  recovery    ${recoveryOf(result)}`,
+    // A violation ends the run before the recovery is checked.
+    ...(result.verdict === 'safety' ? [] : [`  recovery    ${recoveryOf(result)}`]),
     `  network     ${counted(network.sent, 'packet')}, ${(network.lost + network.cut).toLocaleString('en')} of them lost`,
   ];
   const reasons = [...result.views.missing, ...result.leaders.missing, ...result.missed]
