@@ -56,7 +56,9 @@ export function planOfScenario(json: unknown, seed?: number): Named {
     elections: s.elections,
     ...(s.parts.length === 0 ? {} : { parts: s.parts }),
     calmUs,
-    ...(s.stateDirs ? { stateDirs: true } : {}),
+    ...(s.stateDirs || s.steps.some((one) => one.do.startsWith('disk-'))
+      ? { stateDirs: true }
+      : {}),
     ...(s.maxBlock === undefined ? {} : { maxBlockUs: us(s.maxBlock) }),
     ...(s.diskWrite === undefined ? {} : { diskUs: us(s.diskWrite) }),
     ...(s.turns === undefined

@@ -292,31 +292,31 @@ const applicationSteps = [
 const diskSteps = [
   stepOf(
     'disk-full',
-    'Fails every write to the state directory with `ENOSPC`. Needs `stateDirs`.',
+    'Fails every write to the state directory with `ENOSPC`. Implies `stateDirs`.',
     { node, for: lasts },
     { node: 'leader', for: '10s' },
   ),
   stepOf(
     'disk-read-only',
-    'Fails every write to the state directory with `EROFS`. Needs `stateDirs`.',
+    'Fails every write to the state directory with `EROFS`. Implies `stateDirs`.',
     { node, for: lasts },
     { node: 'leader', for: '10s' },
   ),
   stepOf(
     'disk-stalled',
-    'Lets no write to the state directory end. Needs `stateDirs`.',
+    'Lets no write to the state directory end. Implies `stateDirs`.',
     { node, for: lasts },
     { node: 'leader', for: '10s' },
   ),
   stepOf(
     'disk-flaky',
-    'Fails half of the syncs of the state directory with `EIO`. Needs `stateDirs`.',
+    'Fails half of the syncs of the state directory with `EIO`. Implies `stateDirs`.',
     { node, for: lasts },
     { node: 'leader', for: '10s' },
   ),
   stepOf(
     'disk-slow',
-    'Delays every write to the state directory. Needs `stateDirs`.',
+    'Delays every write to the state directory. Implies `stateDirs`.',
     { node, for: lasts, each: described(duration, 'how much longer each write takes') },
     { node: 'leader', for: '10s', each: '1s' },
   ),

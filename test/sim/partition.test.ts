@@ -81,6 +81,13 @@ describe('the step partition', () => {
 });
 
 describe('a scenario file', () => {
+  it('has state directories if a step harms one', () => {
+    const steps = [{ at: '3s', do: 'disk-stalled', node: 'n1', for: '1s' }];
+    expect(runPlan(planWith(...steps), { trace: 'story' }).story).toContainEqual(
+      expect.objectContaining({ text: expect.stringContaining('the state directory of n1') }),
+    );
+  });
+
   it('needs only its steps', () => {
     const { plan } = planOfScenario({ steps: [split(['leader'])] });
     expect(plan).toMatchObject({ voters: 5, calmUs: 60_000_000, timing: 'lan' });
