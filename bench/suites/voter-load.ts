@@ -5,7 +5,7 @@ import { report } from '../support/results.ts';
 import type { Row, Table } from '../support/table.ts';
 import { type Load, rowsOf } from './voter-load/load.ts';
 import { NODES_PER_PROCESS, RealCluster } from './voter-load/real.ts';
-import { simulate } from './voter-load/simulated.ts';
+import { REPLAYS, simulate } from './voter-load/simulated.ts';
 import { type Crowd, titleOf } from './voter-load/workload.ts';
 
 /**
@@ -41,15 +41,6 @@ function perNode(loads: readonly Load[], label: string, of: keyof Load, unit: st
   return { label, cells: crowds.map(cellOf) };
 }
 
-function tableOf(loads: readonly Load[], title: string, memory: string, method: string): Table {
-  const rows = [
-    ...rowsOf(loads, memory),
-    perNode(loads, 'CPU added by each node', 'cpu', '%'),
-    perNode(loads, 'Packets added by each node', 'packets', '/s'),
-  ];
-  return { title, method, columns: crowds.map(titleOf), rows };
-}
-
 async function measureReal(): Promise<Table> {
   const clusters = crowds.map((crowd) => new RealCluster(crowd));
   for (const cluster of clusters) await cluster.start();
@@ -58,33 +49,32 @@ async function measureReal(): Promise<Table> {
   await sleep(seconds * 1_000);
   const loads = meters.map((read) => read());
   for (const cluster of clusters) cluster.stop();
-  return tableOf(
-    loads,
-    'Load of a voter',
-    'Resident memory',
+  const method =
     'Three voters with state directories and a key, each a process on a host of its own, with the ' +
-      'default lease of 2 s, renewed every 0.5 s. The membership has the times of the preset `wan`, ' +
-      'because hundreds of nodes share the CPU. Each candidate competes for one common name and leads one of its own. ' +
-      `Idle members take part in no election. Up to ${NODES_PER_PROCESS} of these nodes share a ` +
-      'process and a host, each with its own socket. All clusters run at once. The figures are ' +
-      `means of the three voters over ${seconds} s, after ${WARM_UP_SECONDS} s of warm-up. CPU is ` +
-      "a share of one core. Traffic is the kernel's count of IP packets, with their headers.",
-  );
+    'default lease of 2 s, renewed every 0.5 s. The membership has the times of the preset `wan`, ' +
+    'because hundreds of nodes share the CPU. Each candidate competes for one common name and leads one of its own. ' +
+    `Idle members take part in no election. Up to ${NODES_PER_PROCESS} of these nodes share a ` +
+    'process and a host, each with its own socket. All clusters run at once. The figures are ' +
+    `means of the three voters over ${seconds} s, after ${WARM_UP_SECONDS} s of warm-up. CPU is ` +
+    "a share of one core. Traffic is the kernel's count of IP packets, with their headers.";
+  const rows = [
+    ...rowsOf(loads, 'Resident memory'),
+    perNode(loads, 'CPU added by each node', 'cpu', '%'),
+    perNode(loads, 'Packets added by each node', 'packets', '/s'),
+  ];
+  return { title: 'Load of a voter', method, columns: crowds.map(titleOf), rows };
 }
 
 async function measureSimulated(): Promise<Table> {
-  await simulate(crowds[2]!, seconds); // so that no column pays for compiling
-  const loads: Load[] = [];
-  for (const crowd of crowds) loads.push(await simulate(crowd, seconds));
-  return tableOf(
-    loads,
-    'Load of a simulated voter',
-    'Heap',
+  const loads = await simulate(sizes, seconds);
+  const method =
     `The same workload for ${seconds} s of virtual time, with the real codec but without a key, ` +
-      "disks or sockets. CPU is the real time spent in a voter's code, as a share of the virtual " +
-      'time. It leaves out system calls and encryption, so only its growth compares with the ' +
-      'table above. The heap is what a voter keeps after a garbage collection.',
-  );
+    "disks or sockets. One voter's datagrams are recorded, and replayed to that voter alone. Its " +
+    `CPU and its heap after a garbage collection are medians of ${REPLAYS} replays. CPU is a ` +
+    'share of the virtual time. It leaves out wake-ups, system calls and encryption, so only its ' +
+    'growth compares with the table above.';
+  const columns = sizes.map((size) => titleOf({ size, areCandidates: true }));
+  return { title: 'Load of a simulated voter', method, columns, rows: rowsOf(loads, 'Heap') };
 }
 
 if (simulated) report([await measureSimulated()], { name: 'voter-load-simulated' });

@@ -1,78 +1,126 @@
-import { type Port, socketOf } from '../../../sim/run/transports.ts';
-import type { Machine } from '../../../sim/testing/machine.ts';
+import { setImmediate } from 'node:timers/promises';
+import { type Payload, type Port, socketOf } from '../../../sim/run/transports.ts';
+import { Machine, type MachineSetup } from '../../../sim/testing/machine.ts';
 import { Machines } from '../../../sim/testing/machines.ts';
 import { MachineClock } from '../../../sim/world/clock.ts';
 import { ClusterNode } from '../../../src/cluster-node.ts';
+import type { Address } from '../../../src/common/address.ts';
 import { silentLogger } from '../../../src/common/logger.ts';
-import type { Runtime } from '../../../src/common/runtime.ts';
 import { settingsOf } from '../../../src/options/options.ts';
 import { DatagramMessageTransport } from '../../../src/transport/message-transport.ts';
-import { sum } from '../../support/statistics.ts';
+import { median } from '../../support/statistics.ts';
 import type { Load } from './load.ts';
 import { type Crowd, TIMES, VOTERS, compete, leasesOf } from './workload.ts';
 
+// A cluster runs in virtual time, and one voter's input is recorded. Its CPU and heap are measured
+// in a replay of that voter alone. Beside 1,000 nodes in one heap, cache misses would dominate.
+
+export const REPLAYS = 9;
 const IP_UDP_BYTES = 28;
 const JOIN_EVERY_MS = 7;
 const SETTLE_MS = 15_000;
 
-const addressOf = (index: number): string => `10.0.${index >> 8}.${index & 0xff}:7946`;
+const addressOf = (index: number): string => `10.0.${(index + 1) >> 8}.${(index + 1) & 0xff}:7946`;
+const SEEDS = VOTERS.map((_, index) => addressOf(index));
 
-/** Three voters and a crowd in virtual time, with the real codec. */
-class SimulatedCluster {
-  readonly machines = new Machines();
-  readonly counts = { elected: 0, lost: 0 };
-  /** The real time that the voters' code has taken. */
-  votersMs = 0;
-  #size = 0;
+interface Arrival {
+  readonly atUs: number;
+  readonly payload: Payload;
+  readonly from: Address;
+}
 
-  add(name: string): Machine {
-    const index = (this.#size += 1);
-    const address = addressOf(index);
-    const settings = settingsOf({ name, voters: VOTERS, ...TIMES }, 'host', address, null);
-    const isVoter = VOTERS.includes(name);
-    const machine = this.machines.add({
-      label: name,
-      address,
-      cluster: 'bench',
-      clock: new MachineClock(0, 0, false),
-      boot: index,
-      seed: index,
-      build: (port, runtime) => {
-        const socket = socketOf(isVoter ? this.#timedPort(port) : port);
-        const wire = new DatagramMessageTransport(socket, port.cluster, silentLogger);
-        const clocks = isVoter ? this.#timedRuntime(runtime) : runtime;
-        return new ClusterNode(settings, wire, clocks, silentLogger, null);
-      },
-    });
-    void machine.node.open(VOTERS.map((_, i) => addressOf(i + 1)));
-    return machine;
+/** All that the first voter received, and what happened between `fromUs` and `toUs`. */
+interface Recording {
+  readonly arrivals: readonly Arrival[];
+  readonly fromUs: number;
+  readonly toUs: number;
+  /** Since the start. */
+  readonly sentBytes: number;
+  readonly load: Omit<Load, 'cpu' | 'memory'>;
+}
+
+function setupOf(index: number, wrap = (port: Port): Port => port): MachineSetup {
+  const name = VOTERS[index] ?? `m${index}`;
+  const address = addressOf(index);
+  const settings = settingsOf({ name, voters: VOTERS, ...TIMES }, 'host', address, null);
+  return {
+    label: name,
+    address,
+    cluster: 'bench',
+    clock: new MachineClock(0, 0, false),
+    boot: index + 1,
+    seed: index + 1,
+    build: (port, runtime) => {
+      const wire = new DatagramMessageTransport(socketOf(wrap(port)), port.cluster, silentLogger);
+      return new ClusterNode(settings, wire, runtime, silentLogger, null);
+    },
+  };
+}
+
+const tapped = (port: Port, arrivals: Arrival[]): Port => ({
+  ...port,
+  listen: (receive) =>
+    port.listen((payload, from) => {
+      arrivals.push({ atUs: port.nowUs(), payload, from });
+      receive?.(payload, from);
+    }),
+});
+
+async function record(crowd: Crowd, seconds: number): Promise<Recording> {
+  const machines = new Machines();
+  const run = (ms: number): Promise<unknown> => machines.find(() => null, ms);
+  const add = (setup: MachineSetup): void => void machines.add(setup).node.open(SEEDS);
+  const arrivals: Arrival[] = [];
+  add(setupOf(0, (port) => tapped(port, arrivals)));
+  for (let index = 1; index < VOTERS.length + crowd.size; index += 1) {
+    add(setupOf(index));
+    await run(JOIN_EVERY_MS);
   }
+  const counts = { elected: 0, lost: 0 };
+  for (const { node } of machines.all.slice(VOTERS.length))
+    compete(node, (event) => (counts[event] += 1));
+  await run(SETTLE_MS);
+  if (counts.elected - counts.lost !== leasesOf(crowd)) throw new Error('not all nodes lead');
 
-  async run(ms: number): Promise<void> {
-    await this.machines.find(() => null, ms);
-  }
+  const voter = machines.all[0]!.node;
+  const [fromUs, before, lostBefore] = [machines.nowUs, voter.metrics(), counts.lost];
+  await run(seconds * 1_000);
+  const after = voter.metrics();
+  const rate = (counter: string): number => (after[counter]! - before[counter]!) / seconds;
+  const load = {
+    packets: rate('wire.sent') + rate('wire.received'),
+    bytesSent: rate('wire.sentBytes') + rate('wire.sent') * IP_UDP_BYTES,
+    held: counts.elected - counts.lost,
+    lost: counts.lost - lostBefore,
+  };
+  return { arrivals, fromUs, toUs: machines.nowUs, sentBytes: after['wire.sentBytes']!, load };
+}
 
-  /** The sum of one counter over the voters. */
-  total(counter: string): number {
-    const voters = this.machines.all.slice(0, VOTERS.length);
-    return sum(voters.map(({ node }) => node.metrics()[counter]!));
+/** @returns The voter, and the CPU time that it took from `fromUs` on. */
+async function replay(recording: Recording): Promise<{ voter: Machine; cpuUs: number }> {
+  const { arrivals, fromUs, toUs, sentBytes } = recording;
+  let nowUs = 0;
+  const voter = new Machine(setupOf(0), { nowUs: () => nowUs, send: () => {} });
+  void voter.node.open(SEEDS);
+  await setImmediate();
+  const wakeBefore = (untilUs: number): void => {
+    while (voter.wakeAtUs < untilUs) {
+      nowUs = Math.max(nowUs, voter.wakeAtUs);
+      voter.wake();
+    }
+    nowUs = untilUs;
+  };
+  let start: NodeJS.CpuUsage | undefined;
+  for (const { atUs, payload, from } of arrivals) {
+    if (atUs >= fromUs) start ??= process.cpuUsage();
+    if (atUs > nowUs) wakeBefore(atUs);
+    voter.deliver(payload, from);
   }
-
-  #timedPort(port: Port): Port {
-    return { ...port, listen: (receive) => port.listen(receive && this.#timed(receive)) };
-  }
-
-  #timedRuntime(runtime: Runtime): Runtime {
-    return { ...runtime, wakeAt: (atUs, wake) => runtime.wakeAt(atUs, this.#timed(wake)) };
-  }
-
-  #timed<A extends unknown[]>(step: (...args: A) => void): (...args: A) => void {
-    return (...args) => {
-      const fromMs = performance.now();
-      step(...args);
-      this.votersMs += performance.now() - fromMs;
-    };
-  }
+  wakeBefore(toUs + 1);
+  const { user, system } = process.cpuUsage(start);
+  const replayed = voter.node.metrics()['wire.sentBytes'];
+  if (replayed !== sentBytes) throw new Error(`the replay sent ${replayed} B, not ${sentBytes}`);
+  return { voter, cpuUs: user + system };
 }
 
 function heapMb(): number {
@@ -80,43 +128,25 @@ function heapMb(): number {
   return process.memoryUsage().heapUsed / 2 ** 20;
 }
 
-export async function simulate(crowd: Crowd, seconds: number): Promise<Load> {
-  const emptyMb = heapMb();
-  const cluster = new SimulatedCluster();
-  const { counts, machines } = cluster;
-  for (const name of VOTERS) cluster.add(name);
-  for (let i = 0; i < crowd.size; i += 1) {
-    await cluster.run(JOIN_EVERY_MS);
-    cluster.add(`m${i}`);
-  }
-  await cluster.run(JOIN_EVERY_MS);
-  for (const { node } of machines.all.slice(VOTERS.length))
-    if (crowd.areCandidates) compete(node, (event) => (counts[event] += 1));
-  await cluster.run(SETTLE_MS);
-  if (counts.elected - counts.lost !== leasesOf(crowd)) throw new Error('not all nodes lead');
-
-  const read = (): Record<'ms' | 'sent' | 'received' | 'bytes' | 'lost', number> => ({
-    ms: cluster.votersMs,
-    sent: cluster.total('wire.sent'),
-    received: cluster.total('wire.received'),
-    bytes: cluster.total('wire.sentBytes'),
-    lost: counts.lost,
-  });
-  const before = read();
-  await cluster.run(seconds * 1_000);
-  const after = read();
-  const rate = (of: keyof typeof after): number =>
-    (after[of] - before[of]) / seconds / VOTERS.length;
-  const load = {
-    cpu: rate('ms') / 10,
-    packets: rate('sent') + rate('received'),
-    bytesSent: rate('bytes') + rate('sent') * IP_UDP_BYTES,
-    held: counts.elected - counts.lost,
-    lost: after.lost - before.lost,
-  };
-  // What is left without the crowd belongs to the voters, which have not noticed its end yet.
-  machines.all.slice(VOTERS.length).forEach((machine) => machines.remove(machine));
-  await cluster.run(1_000);
-  const memory = (heapMb() - emptyMb) / machines.all.length;
-  return { ...load, memory };
+/** The load of a voter beside each number of candidates. */
+export async function simulate(sizes: readonly number[], seconds: number): Promise<Load[]> {
+  const recordings: Recording[] = [];
+  for (const size of sizes) recordings.push(await record({ size, areCandidates: true }, seconds));
+  for (const recording of recordings) await replay(recording); // compiles the code
+  const samples = recordings.map(() => ({ cpu: [] as number[], memory: [] as number[] }));
+  // The sizes take turns, so that a change in the machine's speed hits all of them.
+  const kept: Machine[] = [];
+  for (let turn = 0; turn < REPLAYS; turn += 1)
+    for (const [i, recording] of recordings.entries()) {
+      const beforeMb = heapMb();
+      const { voter, cpuUs } = await replay(recording);
+      kept.push(voter);
+      samples[i]!.cpu.push(cpuUs / seconds / 10_000);
+      samples[i]!.memory.push(heapMb() - beforeMb);
+    }
+  return recordings.map(({ load }, i) => ({
+    ...load,
+    cpu: median(samples[i]!.cpu),
+    memory: median(samples[i]!.memory),
+  }));
 }

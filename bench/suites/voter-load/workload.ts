@@ -16,7 +16,9 @@ export interface Crowd {
 }
 
 export const titleOf = ({ size, areCandidates }: Crowd): string =>
-  size === 0 ? 'Voters alone' : `${size} ${areCandidates ? 'candidates' : 'idle members'}`;
+  size === 0
+    ? 'Voters alone'
+    : `${size.toLocaleString('en')} ${areCandidates ? 'candidates' : 'idle members'}`;
 
 /** One lease for each candidate, and the one that all compete for. */
 export const leasesOf = ({ size, areCandidates }: Crowd): number => (areCandidates ? size + 1 : 0);
