@@ -70,8 +70,8 @@ async function measureSimulated(): Promise<Table> {
   const method =
     `The same workload for ${seconds} s of virtual time, with the real codec but without a key, ` +
     "disks or sockets. One voter's datagrams are recorded, and replayed to that voter alone. Its " +
-    `CPU and its heap after a garbage collection are medians of ${REPLAYS} replays. CPU is a ` +
-    'share of the virtual time. It leaves out wake-ups, system calls and encryption, so only its ' +
+    `heap is the mean of ${REPLAYS} replays, and its CPU their median, as a share of the virtual ` +
+    'time. That leaves out wake-ups, system calls and encryption, so only its ' +
     'growth compares with the table above.';
   const columns = sizes.map((size) => titleOf({ size, areCandidates: true }));
   return { title: 'Load of a simulated voter', method, columns, rows: rowsOf(loads, 'Heap') };

@@ -96,8 +96,8 @@ async function record(crowd: Crowd, seconds: number): Promise<Recording> {
   return { arrivals, fromUs, toUs: machines.nowUs, sentBytes: after['wire.sentBytes']!, load };
 }
 
-/** @returns The voter, and the CPU time that it took from `fromUs` on. */
-async function replay(recording: Recording): Promise<{ voter: Machine; cpuUs: number }> {
+/** Adds a voter to `voters`. @returns The microseconds of CPU that it took from `fromUs` on. */
+async function replay(recording: Recording, voters: Machine[] = []): Promise<number> {
   const { arrivals, fromUs, toUs, sentBytes } = recording;
   let nowUs = 0;
   const voter = new Machine(setupOf(0), { nowUs: () => nowUs, send: () => {} });
@@ -120,7 +120,8 @@ async function replay(recording: Recording): Promise<{ voter: Machine; cpuUs: nu
   const { user, system } = process.cpuUsage(start);
   const replayed = voter.node.metrics()['wire.sentBytes'];
   if (replayed !== sentBytes) throw new Error(`the replay sent ${replayed} B, not ${sentBytes}`);
-  return { voter, cpuUs: user + system };
+  voters.push(voter);
+  return user + system;
 }
 
 function heapMb(): number {
@@ -133,20 +134,17 @@ export async function simulate(sizes: readonly number[], seconds: number): Promi
   const recordings: Recording[] = [];
   for (const size of sizes) recordings.push(await record({ size, areCandidates: true }, seconds));
   for (const recording of recordings) await replay(recording); // compiles the code
-  const samples = recordings.map(() => ({ cpu: [] as number[], memory: [] as number[] }));
+  const replays = recordings.map(() => ({ cpuUs: [] as number[], voters: [] as Machine[] }));
   // The sizes take turns, so that a change in the machine's speed hits all of them.
-  const kept: Machine[] = [];
   for (let turn = 0; turn < REPLAYS; turn += 1)
     for (const [i, recording] of recordings.entries()) {
-      const beforeMb = heapMb();
-      const { voter, cpuUs } = await replay(recording);
-      kept.push(voter);
-      samples[i]!.cpu.push(cpuUs / seconds / 10_000);
-      samples[i]!.memory.push(heapMb() - beforeMb);
+      globalThis.gc!();
+      replays[i]!.cpuUs.push(await replay(recording, replays[i]!.voters));
     }
-  return recordings.map(({ load }, i) => ({
-    ...load,
-    cpu: median(samples[i]!.cpu),
-    memory: median(samples[i]!.memory),
-  }));
+  return replays.map(({ cpuUs, voters }, i) => {
+    const beforeMb = heapMb();
+    voters.length = 0;
+    const memory = (beforeMb - heapMb()) / REPLAYS;
+    return { ...recordings[i]!.load, cpu: median(cpuUs) / seconds / 10_000, memory };
+  });
 }
