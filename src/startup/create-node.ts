@@ -39,7 +39,11 @@ export async function createNode(options: NodeOptions = {}): Promise<ClusterNode
 
 async function openInItsThread(settings: NodeSettings, options: NodeOptions): Promise<ClusterNode> {
   const { maxBlockMs } = settings;
-  if (maxBlockMs === undefined) return (await openNode(settings, options)).node;
+  if (maxBlockMs === undefined) {
+    const { node } = await openNode(settings, options);
+    (await import('./start-node.ts')).rehearseOnce(node);
+    return node;
+  }
   const { startInThread, whyNoThread } = await import('./start-in-thread.ts');
   try {
     return await forApplication(options, (logger, beforeOpen) =>

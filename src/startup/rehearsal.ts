@@ -1,0 +1,86 @@
+import { once } from 'node:events';
+import { ClusterNode } from '../cluster-node.ts';
+import { silentLogger } from '../common/logger.ts';
+import { createRandom } from '../common/random.ts';
+import type { Runtime } from '../common/runtime.ts';
+import { LocalNode } from '../node/local-node.ts';
+import { settingsOf } from '../options/options.ts';
+import type { MessageTransport } from '../transport/message-transport.ts';
+
+const NAME = 'rehearsal';
+const ADDRESS = '127.0.0.1:1';
+/** By then the start of the node is over, and most short scripts have ended. */
+const AFTER_MS = 1_000;
+
+let isDone = false;
+
+/**
+ * Makes the first handover of this process as fast as later ones. V8 compiles a function when it is
+ * first called, and that is nearly half of a handover between processes that have never had one.
+ * So once `node` takes part in an election, a private node without a socket leads and closes.
+ */
+export function rehearseOnce(node: ClusterNode): void {
+  const stop = node.on('leader', () => {
+    stop();
+    const timer = setTimeout(() => {
+      if (isDone) return;
+      isDone = true;
+      rehearse().catch(() => {}); // all that is lost is a few milliseconds
+    }, AFTER_MS).unref();
+    node.on('closed', () => clearTimeout(timer));
+  });
+}
+
+/** @returns The private node's term. */
+export async function rehearse(runtime = skippingRuntime()): Promise<number> {
+  const settings = settingsOf({ voters: [NAME] }, NAME, ADDRESS, null);
+  const local = new LocalNode({ settings, wire: NO_WIRE, runtime, logger: silentLogger });
+  const node = new ClusterNode(local);
+  await local.open([]);
+  let term = 0;
+  await node.lead(NAME, async (lease) => {
+    term = lease.term;
+    local.setTimer(0, () => void node.close());
+    await once(lease.signal, 'abort');
+  });
+  await node.close();
+  return term;
+}
+
+const NO_WIRE: MessageTransport = {
+  open: async () => ({ bound: ADDRESS, receiveBufferBytes: null }),
+  send: () => {},
+  probe: () => {},
+  close: async () => {},
+  counters: {},
+};
+
+/**
+ * Its clocks skip to each deadline. Each step has a turn of the event loop to itself, and none keeps
+ * the process alive.
+ */
+export function skippingRuntime(later = inNextTurn): Runtime {
+  const startMs = Date.now();
+  let nowUs = 0;
+  let due = { atUs: Infinity, wake: (): void => {} };
+  let isArmed = false;
+  const step = (): void => {
+    isArmed = false;
+    if (due.atUs === Infinity) return;
+    nowUs = Math.max(nowUs, due.atUs);
+    due.wake();
+  };
+  return {
+    elapsedUs: () => nowUs,
+    now: () => ({ elapsedUs: nowUs, leaderUs: nowUs, wallMs: startMs + Math.floor(nowUs / 1_000) }),
+    random: createRandom(1),
+    boot: 1,
+    wakeAt: (atUs, wake) => {
+      due = { atUs, wake };
+      if (!isArmed) later(step);
+      isArmed = true;
+    },
+  };
+}
+
+const inNextTurn = (step: () => void): void => void setTimeout(step).unref();
