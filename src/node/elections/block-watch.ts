@@ -8,10 +8,12 @@ import type { NodeDriver } from '../driver.ts';
 const REPORTED_US = 60_000_000;
 /** A heartbeat may be this late before the application counts as blocked, in periods. */
 const LATE = 0.25;
+/** Each heartbeat wakes both threads. One for each renewal of a short lease costs too much CPU. */
+const BEAT_MIN_MS = 250;
 
 /** The time between two heartbeats of the application's event loop. */
 export const beatPeriodMs = ({ election }: NodeSettings, maxBlockMs: number): number =>
-  Math.min(ms(election.renewUs), maxBlockMs / 4);
+  Math.min(Math.max(ms(election.renewUs), BEAT_MIN_MS), maxBlockMs / 4);
 
 /** Tells from the application's heartbeat whether its event loop turns, is blocked, or hangs. */
 export class BlockWatch {
