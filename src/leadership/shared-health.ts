@@ -14,6 +14,7 @@ export class SharedHealth {
   readonly #renewMs: number;
   /** Null until the first answer. */
   #latest: boolean | null = null;
+  #answers = 0;
   #isFit: boolean | null = null;
   /** How many answers in a row differ from `isFit`. */
   #against = 0;
@@ -38,6 +39,7 @@ export class SharedHealth {
     const take = (isHealthy: boolean | null): void => {
       if (isHealthy === null) return;
       this.#latest = isHealthy;
+      this.#answers += 1;
       if (!isHealthy) for (const wake of this.#sleepers) wake();
       this.#against = isHealthy === this.#isFit ? 0 : this.#against + 1;
       if (this.#isFit !== null && this.#against < ANSWERS) return;
@@ -51,12 +53,17 @@ export class SharedHealth {
     }
   }
 
-  /** What one election sees of it. */
+  /** What one election sees of it. Each answer counts once, however long the next one takes. */
   view(): Health {
+    let seen = 0;
     return {
-      poll: () => this.#latest,
+      poll: () => {
+        const isNew = seen !== this.#answers;
+        seen = this.#answers;
+        return isNew ? this.#latest : null;
+      },
       take: () => null,
-      forget: () => {},
+      forget: () => void (seen = 0),
       onAnswer: () => {},
       untilNextPoll: async (over) => {
         if (this.#latest === true) await this.#untilBad(over);

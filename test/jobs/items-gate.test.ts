@@ -84,6 +84,26 @@ describe('items', () => {
     expect(checks).toBeLessThan(60);
   });
 
+  it('stay after one bad answer, although the next one is slow', async () => {
+    const answers = [];
+    const isHealthy = () => answers.shift()?.() ?? true;
+    const { cluster, begun } = await distributed(
+      () => {},
+      (node) => (node === 'a' ? { isHealthy } : {}),
+    );
+    await cluster.runUntil(10);
+    begun.length = 0;
+    let answer;
+    answers.push(
+      () => false,
+      () => new Promise((resolve) => (answer = resolve)),
+    );
+    await cluster.runUntil(12.4);
+    answer(true);
+    await cluster.runUntil(20);
+    expect(begun).toEqual([]);
+  });
+
   it('are reported if no node is healthy', async () => {
     const { cluster, status } = await distributed(
       () => {},
@@ -153,4 +173,17 @@ describe('items', () => {
     await cluster.run(15_000);
     expect(a.distributions[0]!.held).toBe(200);
   });
+});
+
+it('the preset `fast` moves the items of a dead node within half a second', async () => {
+  const cluster = await startCluster(
+    (node) => node.distribute('work', numbered('item', 9), (_, { signal }) => aborted(signal)),
+    { preset: 'fast' },
+  );
+  const held = (name) => cluster.node(name).distributions[0].held;
+  await cluster.runUntil(10);
+  expect(voters.map(held)).toEqual([3, 3, 3]);
+  cluster.kill('a');
+  await cluster.run(500);
+  expect(held('b') + held('c')).toBe(9);
 });
