@@ -35,11 +35,11 @@ export function limitWait(
     cancelLast();
     stopListening();
   };
+  /** If this node holds the name for this caller, the caller is about to hear that it has won. */
+  const hasWon = ({ holder }: Unavailable): boolean => holder === host.name && isBidding();
   const decide = (isLast: boolean): void => {
     const why = whyUnavailable(host, name);
-    // If this node holds the name for this caller, the caller is about to hear that it has won.
-    const hasWon = why.holder === host.name && isBidding();
-    if (!isLast && (hasWon || !isDecided(host, why))) return;
+    if (!isLast && (hasWon(why) || !isDecided(host, why))) return;
     end();
     if (why.reason === 'no-quorum') host.warnOfNoQuorum(name);
     giveUp(why);
@@ -48,7 +48,12 @@ export function limitWait(
     stopListening = host.onLeader(({ election }) => election === name && decide(false));
     decide(false);
   });
-  const cancelLast = host.setTimer(Math.max(waitMs, 2 * host.renewMs), () => decide(true));
+  let cancelLast = host.setTimer(Math.max(waitMs, 2 * host.renewMs), () => {
+    // The node's thread may have won while the event loop was blocked.
+    if (hasWon(whyUnavailable(host, name)))
+      cancelLast = host.setTimer(host.renewMs, () => decide(true));
+    else decide(true);
+  });
   return end;
 }
 

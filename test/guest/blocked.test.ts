@@ -50,6 +50,14 @@ describe('an application that is blocked for less than maxBlockMs', () => {
     expect(world.log('b').join()).not.toMatch(/(suspected|failed) a/);
   });
 
+  it('gets a free lock whose wait has ended during the block', async () => {
+    const { world, a, block } = await three();
+    const locked = a.withLock('db', () => 'ran', { waitMs: 0 });
+    await world.run(0);
+    block('a', 1_000);
+    expect(await world.until(locked, 2_000)).toBe('ran');
+  });
+
   it('does not hang by many blocks in a row', async () => {
     const { world, a, block } = await three();
     const lease = await world.until(a.campaign('job'), 1_000);
