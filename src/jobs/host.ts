@@ -78,6 +78,8 @@ export interface ScheduleHost<L extends ScheduleLease = ScheduleLease> extends H
     use: (lock: ControlsLock) => Promise<void>,
     signal: AbortSignal,
   ): Promise<void>;
+  /** The lease is lost and no job works under it, although a save may still wait for the voters. */
+  onWorkEnded?(lease: L): void;
   /** A job has ignored its timeout for `drainMs`. */
   onStuck(details: DetailsOf<'run-stuck'>): void;
   time(): ClusterTime;

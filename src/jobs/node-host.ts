@@ -107,6 +107,7 @@ export function nodeHost(port: NodePort, campaigns: Campaigns): NodeHost {
     warnOfNoQuorum: (election) => quorumWatch.warn(election),
     callbackFailed: (callback, error) => port.logger.error({ err: error }, `${callback} threw`),
     jobFailed: (details, error) => events.jobFailed(details, error),
+    onWorkEnded: ({ name, term }) => port.setJobRunning(name, term, false),
     onStuck: (details) => {
       warn('run-stuck', details);
       port.reportStuck(details.election, details.term);

@@ -85,10 +85,18 @@ export class ScheduleRunner<L extends ScheduleLease> {
    */
   async run(): Promise<void> {
     const { signal } = this.#lease;
+    onAbort(signal, () => {
+      this.#wake();
+      this.#reportIfIdle();
+    });
     await this.#load();
-    onAbort(signal, () => this.#wake());
     void this.#controls.keep(signal);
     while (!signal.aborted) await (this.#seat.moveIfDue() ? this.#wait(CHECK_MS) : this.#step());
+  }
+
+  /** Without a quorum, a save waits until the lease ends, when `onOverrun` would kill the process. */
+  #reportIfIdle(): void {
+    if (this.#lease.signal.aborted && this.#running === null) this.#host.onWorkEnded?.(this.#lease);
   }
 
   /** If the record may be lost or outdated, the node has warned of that. */
@@ -259,6 +267,7 @@ export class ScheduleRunner<L extends ScheduleLease> {
       },
     });
     this.#running = null;
+    this.#reportIfIdle();
     const nowMs = this.#host.time().nowMs ?? beganMs;
     if (!('error' in ending)) {
       const { outcome } = ending;

@@ -3,6 +3,7 @@ import type { Run, ScheduleOptions } from '../../src/jobs/schedule.ts';
 import { voters } from '../support/machines.ts';
 import { stateOf } from '../support/promises.ts';
 import { EPOCH_MS, type JobCluster, aborted, startCluster } from './cluster.ts';
+import { localOf } from '../support/local-node.ts';
 
 const TEN_SECONDS = '*/10 * * * * *';
 const HOUR = 3_600_000;
@@ -58,6 +59,24 @@ async function scheduled(
 }
 
 describe('a schedule', () => {
+  it('is not at work for `onOverrun` while it only waits for a save without a quorum', async () => {
+    const { cluster, leader } = await scheduled(async ({ signal }, machines) => {
+      await aborted(signal);
+      await machines.sleep(50);
+      throw signal.reason;
+    });
+    await cluster.runUntil(11);
+    const local = localOf(cluster.node(leader()));
+    const term = local.termOf('job');
+    let isLost = false;
+    local.events.on('lost', () => (isLost = true));
+    cluster.isolate(local.name);
+    await cluster.find(() => isLost || null, 3_000);
+    expect(local.isRunning('job', term)).toBe(true);
+    await cluster.run(100);
+    expect([local.termOf('job'), local.isRunning('job', term)]).toEqual([term, false]);
+  });
+
   it('runs each due time once and on time, and none from before its start', async () => {
     const { cluster, begun, runs, outcomes, leader } = await scheduled();
     await cluster.runUntil(35);

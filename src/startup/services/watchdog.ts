@@ -1,3 +1,4 @@
+import { isControls } from '../../common/controls-name.ts';
 import type { LocalNode } from '../../node/local-node.ts';
 import type { WatchdogThread } from './watchdog-thread.ts';
 
@@ -41,6 +42,7 @@ export class Watchdog {
     });
     this.#timer = setInterval(() => this.#move(), everyMs).unref();
     node.events.on('elected', ({ election, term }) => {
+      if (isControls(election)) return; // none of the application's code runs under that lock
       this.#leases.set(election, { term, endUs: NONE });
       this.#move();
     });
