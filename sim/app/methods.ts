@@ -25,6 +25,16 @@ export interface Method {
 }
 
 const FUNCTIONS = ['job', 'schedule', 'distribute', 'withLock', 'service'] as const;
+const SCHEDULE_OPTIONS = [
+  'guarantee',
+  'timeZone',
+  'maxLateMs',
+  'timeoutMs',
+  'retries',
+  'onError',
+  'isHealthy',
+  'priority',
+] as const;
 const DISTRIBUTION = 'items';
 const ITEMS = ['a', 'b', 'c', 'd', 'e', 'f'];
 const ITEMS_MOST = 1_000;
@@ -82,9 +92,8 @@ export function methodOf(options: AnyOptions<Resources>, plan: Plan): Method {
     };
   }
   if ('schedule' in options && has('schedule')) {
-    const { schedule, cron = '* * * * * *', guarantee, timeZone, maxLateMs } = options;
-    const given = Object.entries({ guarantee, timeZone, maxLateMs });
-    const more = Object.fromEntries(given.filter(([, value]) => value !== undefined));
+    const { schedule, cron = '* * * * * *' } = options;
+    const more = Object.fromEntries(SCHEDULE_OPTIONS.filter(has).map((key) => [key, options[key]]));
     return {
       elections: [name],
       ...aimingAt(name, 'schedule'),

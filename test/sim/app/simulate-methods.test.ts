@@ -98,6 +98,16 @@ describe('the lease of a simulated job', () => {
     const { runs } = await simulate({ scenario: CRASH, guarantee, schedule: once });
     expect(runs.filter(({ attempt }) => attempt === 2)).toHaveLength(n);
   });
+
+  it('under schedule, a run gets the timeout of the options', async () => {
+    const reasons = new Set();
+    const schedule = async ({ signal }) => {
+      await untilAborted(signal);
+      reasons.add(signal.reason.code);
+    };
+    await simulate({ scenario: CRASH, timeoutMs: 100, schedule });
+    expect(reasons).toContain('ERR_TIMEOUT');
+  });
 });
 
 describe('a job that was not exercised is not safe', () => {
