@@ -1,6 +1,6 @@
 import { createInterface } from 'node:readline';
 import { checkCandidacy } from '../../src/options/election-options.ts';
-import { ms, us } from '../../src/common/clocks.ts';
+import { us } from '../../src/common/clocks.ts';
 import { BellwetherError } from '../../src/common/errors.ts';
 import { IDLE_TAG } from '../../src/common/reserved-tags.ts';
 import { openNode } from '../../src/startup/create-node.ts';
@@ -10,7 +10,7 @@ import type { NodeSettings } from '../../src/options/options.ts';
 import type { Transport } from '../../src/transport/transport.ts';
 import { type AgentFlags, type AgentPlan, addAgentOptions, planAgent } from './agent-options.ts';
 import { type Controlled, runControl } from '../control/control.ts';
-import { DRAIN_MAX_MS, LeaseBroker } from '../control/lease-broker.ts';
+import { DRAIN_DEFAULT_MS, DRAIN_MAX_MS, LeaseBroker } from '../control/lease-broker.ts';
 import { openEndpoints } from '../control/listen.ts';
 import { ConfigurableCommand } from '../common/environment.ts';
 import { loggerOf } from './logger.ts';
@@ -35,7 +35,7 @@ export function agentCommand(): ConfigurableCommand {
 SIGTERM, SIGINT or SIGHUP: resign, leave, exit 0; a second one exits at once.
 With --control, the agent reads commands from standard input, one per line: resign [ELECTION], handover ELECTION NODE,
 campaign ELECTION, cordon [REASON], uncordon, leave, members, leader [ELECTION], explain [ELECTION|NODE], voters [...], keys reload, metrics,
-tag K=V, priority N.
+tag K=V, priority N, schedule run|pause|resume NAME.
 Commands such as \`bellwether members\` or \`bellwether leave\` find the agent by themselves. They work for the user that
 runs the agent and for root. With --http, everybody who can reach the port can GET /members,
 /leader?election=, /explain?about= and /health as JSON, /metrics for Prometheus, and a live page at /ui.
@@ -95,7 +95,7 @@ Examples (three voters on one machine):
 
 export interface Agent extends Omit<Controlled, 'leave'> {
   readonly leases: LeaseBroker;
-  /** How long the node may take to close, after its clients have stopped. */
+  /** How long the node may take to close, after its clients have stopped. Those of other agents may need its vote. */
   readonly closeMs: number;
   write(line: Line): void;
 }
@@ -154,7 +154,7 @@ export async function startAgent(
     leading,
     elections,
     leases: new LeaseBroker(node),
-    closeMs: ms(plan.settings.election.drainTimeoutUs) + 1_000,
+    closeMs: (plan.options.drainTimeoutMs ?? DRAIN_DEFAULT_MS) + 1_000,
     write,
     campaign: (election) => {
       if (elections.includes(election) || internalsOf(node).jobs.isLock(election))

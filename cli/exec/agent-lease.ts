@@ -66,6 +66,11 @@ export class AgentLease implements ScheduleLease {
     return !this.signal.aborted;
   }
 
+  /** How long the work has to stop, according to the last refresh. */
+  get stopMs(): number {
+    return this.#stopMs;
+  }
+
   /** How long no other holder can begin. */
   keptMs(): number {
     return this.#deadlineMs + this.#stopMs - nowMs();

@@ -14,7 +14,12 @@ export type ToGuard =
    */
   | ({ readonly type: 'prepare' } & GuardOptions)
   /** Run the command, with these variables added to its environment. */
-  | { readonly type: 'start'; readonly env: Readonly<Record<string, string>> }
+  | {
+      readonly type: 'start';
+      readonly env: Readonly<Record<string, string>>;
+      /** Replaces that of the options. An agent may have been restarted with other times. */
+      readonly stopBeforeMs?: number | undefined;
+    }
   /**
    * The answer to `ask-lease`. The lease lasts for `leftMs` from `askedMs`, a time on the guard's
    * clock.

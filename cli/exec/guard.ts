@@ -74,6 +74,7 @@ onMessage(exec, (message: ToGuard) => {
       return;
     case 'start':
       toStart = message.env;
+      options = { ...options, stopBeforeMs: message.stopBeforeMs ?? options.stopBeforeMs };
       return askLease();
     case 'lease':
       leaseEndMs = message.askedMs + message.leftMs;
@@ -158,9 +159,11 @@ function check(): void {
   else if (drainEndMs < Infinity) processes.askOrphans(now >= killMs - options.stopBeforeMs / 2);
   if (!isOrphaned) askLease();
   const nextMs = [stopMs, killMs].filter((at) => at > now).map((at) => at - now);
+  // A stale answer shortens the pause that the command survives, so a short lease is asked for sooner.
+  const askMs = now < stopMs ? Math.max(CHECK_GONE_MS, (stopMs - now) / 8) : Infinity;
   timer = setTimeout(
     check,
-    Math.min(ending !== null && now < killMs ? CHECK_GONE_MS : CHECK_MS, ...nextMs),
+    Math.min(ending !== null && now < killMs ? CHECK_GONE_MS : CHECK_MS, askMs, ...nextMs),
   );
 }
 

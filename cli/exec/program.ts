@@ -22,6 +22,8 @@ export interface ProgramSettings<L> {
   readonly drainMs: number;
   /** How long no other holder can begin. This goes on after the lease's signal has aborted. */
   readonly keptMs: (lease: L) => number;
+  /** The time to stop that comes with a lease. Default: that of the guard. */
+  readonly stopMs?: (lease: L) => number;
   readonly write: (line: Line) => void;
 }
 
@@ -75,7 +77,7 @@ export class Program<L extends ProgramLease> {
     variables: Readonly<Record<string, string>> = {},
     signal = lease.signal,
   ): Promise<Outcome> {
-    const { node, cluster, election, drainMs, keptMs } = this.settings;
+    const { node, cluster, election, drainMs, keptMs, stopMs } = this.settings;
     const { term, token } = lease;
     let drainEndMs = Infinity;
     // The lease is renewed while the program drains. After that time the name is released, so the
@@ -94,10 +96,11 @@ export class Program<L extends ProgramLease> {
       BELLWETHER_CLUSTER: cluster,
       ...variables,
     };
-    const outcome = await this.guarded.run(env, leftMs, (pid) => {
+    const onStarted = (pid: number): void => {
       this.#isRunning = true;
       this.#say('started', { term, pid });
-    });
+    };
+    const outcome = await this.guarded.run(env, leftMs, onStarted, stopMs?.(lease));
     this.#isRunning = false;
     signal.removeEventListener('abort', stop);
     const { error, ...ending } = outcome;

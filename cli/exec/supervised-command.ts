@@ -93,16 +93,18 @@ export class GuardedCommand {
   /**
    * @param leftMs Reads a clock and returns how long the lease lasts.
    * @param onStarted Called with the process id when the command has started.
+   * @param stopBeforeMs Default: that of the options.
    * @returns Settles when no process of the command is left.
    */
   run(
     env: Readonly<Record<string, string>>,
     leftMs: () => number,
     onStarted: (pid: number) => void,
+    stopBeforeMs?: number,
   ): Promise<Outcome> {
     return new Promise((resolve) => {
       this.#run = { env, leftMs, onStarted, resolve };
-      this.#send({ type: 'start', env });
+      this.#send({ type: 'start', env, stopBeforeMs });
       this.#watchLease();
       if (this.#isGuardLost) this.#end(GUARD_LOST);
     });

@@ -2,7 +2,7 @@ import { NAME_RULE, isName } from '../../src/common/wire/read-fields.ts';
 import type { ClientFlags } from '../client/agent-client.ts';
 import { type Line, UsageError, neverWaitForReaders, writeNow } from '../common/output.ts';
 import { exitOnStopSignal } from '../common/stop-signals.ts';
-import { DRAIN_MAX_MS } from '../control/lease-broker.ts';
+import { DRAIN_DEFAULT_MS, DRAIN_MAX_MS } from '../control/lease-broker.ts';
 import { RENEW_MS } from './address/floating-address.ts';
 import { checkLease } from './address/plan.ts';
 import { AgentHealth } from './agent-health.ts';
@@ -14,8 +14,6 @@ import type { SchedulePlan } from './scheduled-command.ts';
 import { Service } from './service.ts';
 import type { ServicePlan } from './service-flags.ts';
 import { GuardedCommand, refuseOnWindows } from './supervised-command.ts';
-
-const DRAIN_DEFAULT_MS = 10_000;
 
 export interface ThroughAgentFlags extends Omit<ClientFlags, 'http'> {
   readonly drainTimeoutMs?: string;
@@ -57,9 +55,16 @@ export async function withAgent(
   neverWaitForReaders((lines) => leases.warn('log-dropped', { lines }));
   const { name: node, cluster, stopMs } = leases.facts;
   const guarded = new GuardedCommand({ command, stopBeforeMs: stopMs, drainMs });
-  const keptMs = (lease: AgentLease): number => lease.keptMs();
   opened();
-  const program = new Program(guarded, { node, cluster, election, drainMs, keptMs, write });
+  const program = new Program<AgentLease>(guarded, {
+    node,
+    cluster,
+    election,
+    drainMs,
+    keptMs: (lease) => lease.keptMs(),
+    stopMs: (lease) => lease.stopMs,
+    write,
+  });
   try {
     return await use(leases, program);
   } finally {

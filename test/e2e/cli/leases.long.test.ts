@@ -126,6 +126,16 @@ describe('exec --agent', () => {
     await expect.poll(() => noted().slice(3), SOON).toEqual(['b out', 'b in']);
   });
 
+  it('goes on when its agent is back with a shorter lease', async () => {
+    const { started, socket } = await alone('--stop-before-ms', '900', '--lease-ms', '6000');
+    exec(socket, `${note('in')}; sleep 1.5; ${note('stayed')}; sleep 60`);
+    await expect.poll(noted, SOON).toEqual(['in', 'stayed']);
+    started.kill('SIGTERM');
+    await started.ended();
+    await alone('--lease-ms', '1000');
+    await expect.poll(() => noted().slice(2), SOON).toContain('stayed');
+  }, 60_000);
+
   it('runs a schedule, and the next leader repeats a run that was killed', async () => {
     const { socket } = await alone();
     const begun = note('$BELLWETHER_DUE $BELLWETHER_ATTEMPT');

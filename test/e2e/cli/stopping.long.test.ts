@@ -23,8 +23,8 @@ async function start(name: string, ...flags: string[]) {
 }
 
 /** A program that needs more than a lease to stop, and then leaves a file. */
-function exec(name: string) {
-  const script = `trap 'sleep 3; touch ${dir}/clean-${name}; exit' TERM; touch ${dir}/runs-${name}; while :; do sleep 0.1; done`;
+function exec(name: string, seconds = 3) {
+  const script = `trap 'sleep ${seconds}; touch ${dir}/clean-${name}; exit' TERM; touch ${dir}/runs-${name}; while :; do sleep 0.1; done`;
   const flags = ['--agent', '--socket', socket(name), '--election', 'db'];
   return new Started(['exec', ...flags, '--', 'sh', '-c', script]);
 }
@@ -39,6 +39,17 @@ it('an agent that stops lets its client drain, also after its socket was removed
   expect((await run('leave', '--socket', socket('n1'))).code).toBe(0);
   expect(has('clean-n1')).toBe(true);
 });
+
+it('a voter with a short lease stays for the default drain of another agent', async () => {
+  const n1 = await start('n1', '--lease-ms', '1000');
+  const n2 = await start('n2', '--lease-ms', '1000', '--join', await addressOf(n1));
+  exec('n2', 8);
+  await expect.poll(() => has('runs-n2'), SOON).toBe(true);
+  n2.kill('SIGTERM');
+  n1.kill('SIGTERM');
+  await n2.ended();
+  expect(has('clean-n2')).toBe(true);
+}, 60_000);
 
 it('cordon moves a client, says whether the quorum needs the machine, and lasts', async () => {
   const state = ['--state-dir', join(dir, 'state')];
