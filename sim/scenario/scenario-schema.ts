@@ -130,10 +130,7 @@ export const scenarioSchema = v.pipe(
       ['leader'],
     ),
     parts: v.optional(
-      described(
-        v.array(v.picklist(PARTS)),
-        'names that are led once in every part of a partitioned cluster',
-      ),
+      described(v.array(v.picklist(PARTS)), 'names that have one leader in each partition'),
       [],
     ),
     network: v.optional(
@@ -182,7 +179,10 @@ export const scenarioSchema = v.pipe(
         'when a leader steps down by choice',
       ),
     ),
-    handOn: described(no, 'a node that leaves hands its holds on to its next process'),
+    handOn: described(
+      no,
+      'a voter that leaves stores its grants, so that its next process votes without a wait',
+    ),
     earlierLease: v.optional(
       described(
         duration,

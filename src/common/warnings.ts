@@ -297,7 +297,7 @@ const WARNINGS = {
       `the state directory has no state for this node's name, but that of ${name}, which does not run: ${files}; this node does not use the saved values in it. If this machine was ${name}, carry them over: start it with --name ${quoted(name)} and the voters that it was given then, whatever its host is called now`,
     lasts: 'until-restart',
   }),
-  /** A write has taken longer than a lease, with the same effects. */
+  /** A write to the state directory has taken longer than a lease. The effects are those of `not-kept`. */
   'disk-stalled': warning<{ afterMs: number }>({
     message: ({ afterMs }) =>
       `a write to the state directory has not ended after ${duration(afterMs)}; leases go on, but this voter confirms no saved values meanwhile`,

@@ -135,7 +135,7 @@ export interface QuorumEvent {
 
 /**
  * - `done`: the job returned.
- * - `failed`: the job threw. That time is not run again.
+ * - `failed`: the job threw or timed out. That time runs again only with `retries`.
  * - `interrupted`: the job threw after its signal had aborted, or its node was lost during the run.
  * - `skipped`: the job does not run for that time, or not again.
  */
