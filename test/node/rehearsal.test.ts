@@ -5,7 +5,7 @@ it('the rehearsal of a handover leads and closes in a few turns, and leaves no t
   let turns = 0;
   const later = (step) => {
     turns += 1;
-    setImmediate(step);
+    setImmediate(() => step());
   };
   expect(await rehearse(skippingRuntime(later))).toBeGreaterThan(0);
   const untilClosed = turns;
