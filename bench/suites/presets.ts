@@ -3,7 +3,7 @@ import { settingsOf } from '../../src/options/options.ts';
 import { PRESETS, type Preset, type PresetName } from '../../src/options/presets.ts';
 import { report } from '../support/results.ts';
 import { summary } from '../support/statistics.ts';
-import type { Cell, Row } from '../support/table.ts';
+import { type Cell, type Row, markdownOf } from '../support/table.ts';
 
 /**
  * Detection time, false failures and gossip of each preset, simulated.
@@ -182,12 +182,8 @@ report([
     columns,
     rows: presets,
   },
-  {
-    title: 'Other timings than the presets',
-    method:
-      'The same with half and twice the probe period, and half and twice the pause tolerance. ' +
-      `Each time is of ${FEWER} deaths, and reports are summed over ${runsOf(FEWER)} runs.`,
-    columns,
-    rows: alternatives,
-  },
 ]);
+// These check the choice of the presets, and are not published.
+console.log(
+  `\n## Other timings, of ${FEWER} deaths\n\n${markdownOf({ columns, rows: alternatives })}`,
+);
