@@ -103,18 +103,14 @@ async function start(): Promise<Row[]> {
 }
 
 async function handover(): Promise<Row[]> {
-  const medians = await Promise.all(
-    systems.map(async (system) => {
-      const contest = new Contest(system, 'apart');
-      await contest.start();
-      const times = [];
-      for (let round = 0; round < rounds; round += 1)
-        times.push((await contest.measure('term', Math.random() * 500)).failoverMs);
-      contest.stop();
-      return median(times);
-    }),
-  );
-  return [row('First handover of a process', 'ms', medians)];
+  const contests = systems.map((system) => new Contest(system, 'apart'));
+  await Promise.all(contests.map((contest) => contest.start()));
+  const times = contests.map((): number[] => []);
+  for (let round = 0; round < rounds; round += 1)
+    for (const [side, contest] of contests.entries())
+      times[side]!.push((await contest.measure('term', Math.random() * 500)).failoverMs);
+  for (const contest of contests) contest.stop();
+  return [row('First handover of a process', 'ms', times.map(median))];
 }
 
 async function idle(): Promise<Row[]> {

@@ -198,6 +198,7 @@ export class Contest {
     return inTurn(async () => {
       const candidate = new Candidate(this.system, place);
       await candidate.started();
+      await sleep(QUIET_MS); // it is still busy joining
       return candidate;
     });
   }
