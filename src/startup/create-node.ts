@@ -39,11 +39,7 @@ export async function createNode(options: NodeOptions = {}): Promise<ClusterNode
 
 async function openInItsThread(settings: NodeSettings, options: NodeOptions): Promise<ClusterNode> {
   const { maxBlockMs } = settings;
-  if (maxBlockMs === undefined) {
-    const { node } = await openNode(settings, options);
-    (await import('./start-node.ts')).rehearseOnce(node);
-    return node;
-  }
+  if (maxBlockMs === undefined) return (await openNode(settings, options)).node;
   const { startInThread, whyNoThread } = await import('./start-in-thread.ts');
   try {
     return await forApplication(options, (logger, beforeOpen) =>
@@ -94,7 +90,7 @@ export async function openNode(
   keepReleaseDatagrams: NodeParts['keepReleaseDatagrams'] = null,
 ): Promise<OpenNode> {
   // The protocols are most of the library. With `maxBlockMs`, only the node's thread loads them.
-  const { startNode } = await import('./start-node.ts');
+  const { rehearseOnce, startNode } = await import('./start-node.ts');
   let local!: LocalNode;
   const node = await forApplication(options, async (logger, connect) => {
     local = await startNode({ ...settings, maxBlockMs: undefined }, options, {
@@ -105,6 +101,7 @@ export async function openNode(
       keepReleaseDatagrams,
     });
   });
+  rehearseOnce(node);
   return { node, local };
 }
 

@@ -16,7 +16,7 @@ let isDone = false;
 
 /**
  * Makes the first handover of this process as fast as later ones. V8 compiles a function when it is
- * first called, and that is nearly half of a handover between processes that have never had one.
+ * first called, and that is a third of a handover between processes that have never had one.
  * So once `node` takes part in an election, a private node without a socket leads and closes.
  */
 export function rehearseOnce(node: ClusterNode): void {
