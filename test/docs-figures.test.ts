@@ -69,6 +69,7 @@ it('the README has the figures of docs/benchmarks.md', async () => {
       ['etcd', 'ZooKeeper'],
     ),
     '| **The costs** | | |',
+    cron('Cron runs completed twice in those kills', 'Runs completed twice'),
     cron('The latest cron run in those kills', 'Latest run'),
     line('Handover after SIGTERM', 'Failover', 'Failover after SIGTERM', ['etcd', 'ZooKeeper']),
     ...fast('CPU of an idle voter with `fast`', 'Idle CPU of a voter', ['etcd', 'ZooKeeper']),

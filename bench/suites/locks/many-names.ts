@@ -85,7 +85,8 @@ export function namesTable(runs: readonly NamesRun[]): Table {
     method:
       `One node takes all names and saves ${VALUE_BYTES} bytes for each. That node is killed, a ` +
       'standby takes over, and a voter is replaced. The voters are those of the table above. The ' +
-      "event loop's delay is the highest 99th percentile of any process in any of these phases.",
+      "event loop's delay is the highest 99th percentile of any process in any of these phases. " +
+      'It includes the loop in which the program makes all its calls at once.',
     columns: runs.map(({ count }) => `${whole(count)} names`),
     rows: [
       ...phases.map((phase) => row(phase, ({ phasesMs }) => phasesMs.get(phase)!, 'ms')),
