@@ -36,7 +36,7 @@ export const DISK_BUGS: readonly Mutant[] = [
     bug: 'writes raise no stamp (restart.R8)',
     schedule: 'restored-waits',
     file: LOCAL,
-    find: 'this.stamps.onWrite();',
+    find: 'this.stamps.onWrite(now.elapsedUs);',
     replace: '',
   },
   {

@@ -77,7 +77,13 @@ export class LocalVoter {
     });
     const { generations } = this;
     const { isDurable } = config;
-    const stamps = new Stamps({ self, isDurable, durable, generation: () => generations.own });
+    const stamps = new Stamps({
+      self,
+      isDurable,
+      renewUs,
+      durable,
+      generation: () => generations.own,
+    });
     const records = new Records({
       config,
       durable,
@@ -424,7 +430,7 @@ export class LocalVoter {
     let nextUs = Math.min(this.#recovery.advance(mayVote, now), generations.advance(now));
     if (mayVote) nextUs = Math.min(nextUs, this.#serve(now));
     if (durable.hasNewRecords) {
-      this.stamps.onWrite();
+      this.stamps.onWrite(now.elapsedUs);
       if (this.#recovery.remembers) this.stamps.bypassUnchecked();
     }
     return Math.min(nextUs, this.#othersUs, durable.advance(mayVote, now));

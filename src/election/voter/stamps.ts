@@ -13,6 +13,7 @@ export interface Evidence {
 interface Options {
   readonly self: string;
   readonly isDurable: boolean;
+  readonly renewUs: number;
   readonly durable: DurableState;
   /** The generation of this process. */
   readonly generation: () => number;
@@ -35,6 +36,8 @@ export class Stamps {
   readonly #checked = new Set<string>();
   /** Those that have got their present stamp, so that the next write needs a new one. */
   readonly #upToDate = new Set<string>();
+  /** From this time on, a write also raises the stamps that were not told. */
+  #staleUs = -Infinity;
 
   constructor(options: Options) {
     this.#options = options;
@@ -96,7 +99,12 @@ export class Stamps {
   }
 
   /** Call this before records are written, so that the same write has new stamps. */
-  onWrite(): void {
+  onWrite(nowUs: number): void {
+    if (nowUs >= this.#staleUs) {
+      // A backup may have such a stamp by now, and must not get the same one as this write.
+      this.#staleUs = nowUs + this.#options.renewUs;
+      for (const voter of this.#checked) this.#upToDate.add(voter);
+    }
     if (this.#upToDate.size > 0) this.#raise((voter) => this.#upToDate.has(voter));
   }
 
