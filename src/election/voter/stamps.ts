@@ -1,5 +1,6 @@
 import { Capability, type Received, type SeenStamp, type Stamp } from '../messages.ts';
 import type { PeerStamps, StampState } from '../persistence.ts';
+import type { Snapshot } from '../snapshot.ts';
 import type { DurableState } from './durable-state.ts';
 
 /** What another voter has proved about this one's state directory. */
@@ -159,7 +160,12 @@ export class Stamps {
 
   /** @internal See `Snapshot`. */
   snapshot() {
-    return { checked: this.#checked, upToDate: this.#upToDate };
+    return { checked: this.#checked, upToDate: this.#upToDate, staleUs: this.#staleUs };
+  }
+
+  /** @internal */
+  restore(snapshot: Snapshot<Stamps>): void {
+    this.#staleUs = snapshot.staleUs;
   }
 }
 
