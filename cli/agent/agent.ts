@@ -95,7 +95,10 @@ Examples (three voters on one machine):
 
 export interface Agent extends Omit<Controlled, 'leave'> {
   readonly leases: LeaseBroker;
-  /** How long the node may take to close, after its clients have stopped. Those of other agents may need its vote. */
+  /**
+   * How long the node may take to close, after its clients have stopped. The clients of other agents
+   * may need its vote while they drain.
+   */
   readonly closeMs: number;
   write(line: Line): void;
 }

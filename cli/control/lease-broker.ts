@@ -10,7 +10,7 @@ import { ClientSchedules } from './client-schedules.ts';
 
 /** The longest drain that a client may ask for. */
 export const DRAIN_MAX_MS = 86_400_000;
-/** That of `exec --agent` and `lock`, whatever the agent's preset. */
+/** The default drain timeout of `exec --agent` and `lock`, whatever the agent's preset. */
 export const DRAIN_DEFAULT_MS = 10_000;
 /** After these, the node still renews the lease. */
 const VOLUNTARY: readonly unknown[] = ['shutdown', 'released', 'handover'];

@@ -17,7 +17,7 @@ export type ToGuard =
   | {
       readonly type: 'start';
       readonly env: Readonly<Record<string, string>>;
-      /** Replaces that of the options. An agent may have been restarted with other times. */
+      /** Overrides the option, because the agent may have restarted with other timings. */
       readonly stopBeforeMs?: number | undefined;
     }
   /**

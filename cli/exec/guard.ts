@@ -159,7 +159,7 @@ function check(): void {
   else if (drainEndMs < Infinity) processes.askOrphans(now >= killMs - options.stopBeforeMs / 2);
   if (!isOrphaned) askLease();
   const nextMs = [stopMs, killMs].filter((at) => at > now).map((at) => at - now);
-  // A stale answer shortens the pause that the command survives, so a short lease is asked for sooner.
+  // Ask more often near the deadline, or a stale answer could stop a command with a renewed lease.
   const askMs = now < stopMs ? Math.max(CHECK_GONE_MS, (stopMs - now) / 8) : Infinity;
   timer = setTimeout(
     check,

@@ -53,7 +53,7 @@ export class SharedHealth {
     }
   }
 
-  /** What one election sees of it. Each answer counts once, however long the next one takes. */
+  /** The check for one election. `poll` returns each answer once, so a failure counts once. */
   view(): Health {
     let seen = 0;
     return {

@@ -15,7 +15,7 @@ const AFTER_MS = 1_000;
 let isDone = false;
 
 /**
- * Makes the first handover of this process as fast as later ones. V8 compiles a function when it is
+ * Speeds up the first handover of this process. V8 compiles a function when it is
  * first called, and that is a third of a handover between processes that have never had one.
  * So once `node` takes part in an election, a private node without a socket leads and closes.
  */
@@ -25,7 +25,7 @@ export function rehearseOnce(node: ClusterNode): void {
     const timer = setTimeout(() => {
       if (isDone) return;
       isDone = true;
-      rehearse().catch(() => {}); // all that is lost is a few milliseconds
+      rehearse().catch(() => {}); // a failure only leaves the first handover slower
     }, AFTER_MS).unref();
     node.on('closed', () => clearTimeout(timer));
   });

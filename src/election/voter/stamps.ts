@@ -37,7 +37,7 @@ export class Stamps {
   readonly #checked = new Set<string>();
   /** Those that have got their present stamp, so that the next write needs a new one. */
   readonly #upToDate = new Set<string>();
-  /** From this time on, a write also raises the stamps that were not told. */
+  /** From this time on, a write also raises the stamps that no voter has asked for. */
   #staleUs = -Infinity;
 
   constructor(options: Options) {
@@ -102,7 +102,7 @@ export class Stamps {
   /** Call this before records are written, so that the same write has new stamps. */
   onWrite(nowUs: number): void {
     if (nowUs >= this.#staleUs) {
-      // A backup may have such a stamp by now, and must not get the same one as this write.
+      // If this write kept its stamp, a restore of an earlier backup would go unnoticed.
       this.#staleUs = nowUs + this.#options.renewUs;
       for (const voter of this.#checked) this.#upToDate.add(voter);
     }

@@ -8,7 +8,7 @@ import type { NodeDriver } from '../driver.ts';
 const REPORTED_US = 60_000_000;
 /** A heartbeat may be this late before the application counts as blocked, in periods. */
 const LATE = 0.25;
-/** Each heartbeat wakes both threads. One for each renewal of a short lease costs too much CPU. */
+/** Each heartbeat wakes both threads, so more frequent ones would cost too much CPU. */
 const BEAT_MIN_MS = 250;
 
 /** The time between two heartbeats of the application's event loop. */
