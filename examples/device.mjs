@@ -16,6 +16,8 @@ if (name === 'device') {
   });
   thermometer.maxConnections = 1;
   thermometer.listen(DEVICE);
+  // Ctrl-C reaches all four processes. The device stays until the nodes have stopped, as a real one would.
+  process.once('SIGINT', () => setTimeout(() => thermometer.close(), 1_000));
 } else {
   const node = await createNode({
     name,

@@ -59,8 +59,7 @@ it.each([
   async (file, expected) => {
     const printed = await run(commandOf(file), expected);
     expect(printed.match(/ left the cluster$/gm)).toHaveLength(3);
-    // Ctrl-C also ends the device. A node that takes over at this moment cannot reach it any more.
-    expect(printed.replace(/^job-failed: .*ECONNREFUSED[^]*?^}\n/gm, '')).not.toMatch(/error/i);
+    expect(printed).not.toMatch(/error/i);
   },
   TIMEOUT_MS,
 );
