@@ -4,7 +4,8 @@ import type { WaitHost } from './host.ts';
 export interface Unavailable {
   /**
    * - `held`: a node holds the name.
-   * - `no-quorum`: too few voters answer, so this node cannot know whether anybody does.
+   * - `no-quorum`: too few voters answer, so this node cannot know whether anybody does. Or too few
+   *   can write a new term to their disks.
    * - `recovering`: voters have just started, and wait until earlier leases have ended.
    * - `electing`: the voters answer, but have not decided.
    */
@@ -41,7 +42,7 @@ export function limitWait(
     const why = whyUnavailable(host, name);
     if (!isLast && (hasWon(why) || !isDecided(host, why))) return;
     end();
-    if (why.reason === 'no-quorum') host.warnOfNoQuorum(name);
+    if (why.reason === 'no-quorum' && host.quorum() !== 'held') host.warnOfNoQuorum(name);
     giveUp(why);
   };
   const cancelFirst = host.setTimer(waitMs, () => {
@@ -61,7 +62,8 @@ function whyUnavailable(host: WaitHost, name: string): Unavailable {
   const { name: holder, reason } = host.leaderOf(name);
   if (reason === 'recovering') return { reason, holder: null };
   // Without a quorum, the holder that this node last heard of may be long gone.
-  if (host.quorum() !== 'held') return { reason: 'no-quorum', holder: null };
+  if (reason === 'no-quorum' || host.quorum() !== 'held')
+    return { reason: 'no-quorum', holder: null };
   return { reason: holder === null ? 'electing' : 'held', holder };
 }
 

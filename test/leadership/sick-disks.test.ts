@@ -90,6 +90,22 @@ it('nodes are not ready while disks keep the voters from electing, and say so', 
   expect(a.health().ready).toBe(true);
 });
 
+it('a wait for a lock that full disks keep from being granted ends with `no-quorum`', async () => {
+  world.fullDisks.add('c');
+  world.kill('c');
+  world.start('c', { voters, stateDir: 'c' });
+  await world.run(12_000);
+  world.kill('b');
+  await world.run(2_000);
+  const locked = a.withLock('lock', () => {}, { waitMs: 1_000 });
+  await expect(within(1_500, locked)).rejects.toMatchObject({
+    code: 'ERR_TIMEOUT',
+    details: { reason: 'no-quorum' },
+  });
+  // That warning would send the operator to look for voters that do not answer.
+  expect(warnings('a', 'no-quorum')).toEqual([]);
+});
+
 it('a change of the voters is refused before its first step if too few could store it', async () => {
   const mixed = new TestMachines();
   const [first] = [...voters, 'd', 'e'].map(
