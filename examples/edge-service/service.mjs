@@ -3,6 +3,7 @@
 export const SENSORS = ['cellar', 'garage', 'hall', 'living room', 'roof', 'yard'];
 
 const MISDIRECTED = { status: 421, body: { error: 'this box is not the owner' } };
+const TRIES = 4;
 
 /**
  * @param send Passes a request to `serve` on the box that `locate` has found.
@@ -43,14 +44,19 @@ export function startService(node, { send, readSensor, writeReport }) {
       return { status: 404, body: { error: 'no such sensor' } };
     let afterTerm = 0;
     try {
-      for (;;) {
+      for (let tries = 0; tries < TRIES; tries += 1) {
         const owner = await node.locate(name, { item, afterTerm });
         const answer = await (owner.isSelf
           ? serve(request)
-          : send(owner, request).catch(() => MISDIRECTED));
-        if (answer.status !== MISDIRECTED.status) return answer;
-        afterTerm = owner.term; // wait for the next owner
+          : send(owner, request).catch(() => null));
+        if (answer === null) {
+          // The owner may be dead, or only this request was lost. So wait just a while for the next.
+          await node.locate(name, { item, afterTerm: owner.term, waitMs: 1_000 }).catch(() => {});
+        } else if (answer.status === MISDIRECTED.status) {
+          afterTerm = owner.term; // wait for the next owner
+        } else return answer;
       }
+      return { status: 503, body: { error: 'the owner does not answer' } };
     } catch (error) {
       return { status: 503, body: { error: error.message } };
     }

@@ -10,8 +10,12 @@ async function startBoxes(t) {
   t.after(() => cluster.close());
   const services = new Map();
   const reports = [];
+  const network = { losses: 0 };
   const parts = {
-    send: async ({ name }, request) => services.get(name).serve(request),
+    async send({ name }, request) {
+      if (network.losses-- > 0) throw new Error('connection reset');
+      return services.get(name).serve(request);
+    },
     readSensor: (sensor) => `21 °C in the ${sensor}`,
     writeReport: (due) => reports.push(due.getUTCDate()),
   };
@@ -23,7 +27,7 @@ async function startBoxes(t) {
     services.delete(box);
     return [...services.keys()][0];
   };
-  return { cluster, reports, ask, kill };
+  return { cluster, network, reports, ask, kill };
 }
 
 await test('any box answers for any sensor, also when its owner has died', async (t) => {
@@ -37,6 +41,17 @@ await test('any box answers for any sensor, also when its owner has died', async
   const { value, box } = await ask(survivor, { name: 'sensors', item: SENSORS[0] });
   assert.equal(value, '21 °C in the cellar');
   assert.notEqual(box, owners[0]);
+});
+
+await test('a request that is lost is sent again, but not for ever', async (t) => {
+  const { network, ask } = await startBoxes(t);
+  const request = { name: 'sensors', item: 'roof' };
+  const { box } = await ask('a', request);
+  const other = box === 'a' ? 'b' : 'a';
+  network.losses = 1;
+  assert.equal((await ask(other, request)).box, box);
+  network.losses = Infinity;
+  assert.deepEqual(await ask(other, request), { error: 'the owner does not answer' });
 });
 
 await test('settings outlive their leader', async (t) => {

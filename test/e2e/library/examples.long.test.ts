@@ -124,5 +124,5 @@ it(
 
 it('the test of the example edge-service passes', () => {
   const command = commandOf('edge-service/service.test.mjs');
-  expect(execFileSync('sh', ['-c', command], { cwd: ROOT, encoding: 'utf8' })).toMatch(/pass 4/);
+  expect(execFileSync('sh', ['-c', command], { cwd: ROOT, encoding: 'utf8' })).toMatch(/pass 5/);
 });
