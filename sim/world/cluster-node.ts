@@ -61,7 +61,7 @@ export function simulatedNode(driver: NodeDriver, setup: NodeSetup): SimulatedNo
     begin: () => {
       void wire.open(driver.handlers);
       driver.begin(bound, setup.seeds);
-      if (setup.votersWanted > 0) new VoterReplacement(driver);
+      if (setup.election.isDurable) new VoterReplacement(driver);
     },
     join: (seeds) => driver.join(seeds),
     catchUp: () => driver.run(() => {}),

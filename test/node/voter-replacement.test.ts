@@ -298,3 +298,28 @@ it.each([
   await world.run(30_000);
   expect(votersOf(a!)).toBe('abd');
 });
+
+it('a change that a crash has interrupted is finished, so that deletions are dropped again', async () => {
+  world.namesMax = 5;
+  const options = { voters: ['a', 'b', 'c', 'd'], replaceVoterAfterMs: 0 };
+  const [a, b] = options.voters.map((name) => start(name, options));
+  await world.run(3_000);
+  void b!.changeVoters({ remove: ['d'] });
+  await world.find(() => (votersOf(a!) === 'abc' ? true : null), 5_000);
+  world.kill('b');
+  start('b', options);
+  const stored = () => world.disks.get('a')!.configuration;
+  await world.run(1_000);
+  expect(stored().before!.voters).toEqual(options.voters);
+
+  // Twice as many names as a voter keeps values and deletions for.
+  for (let i = 0; i < 20; i += 1) {
+    const lease = await world.until(a!.campaign(`job-${i}`), 5_000);
+    await world.until(lease.save('done'), 5_000);
+    await world.until(lease.deleteSaved(), 5_000);
+    await world.until(lease.release(), 5_000);
+    await world.run(500);
+  }
+  expect(world.log('a')).not.toContain('warning records-full');
+  expect(stored().before!.voters).toEqual(['a', 'b', 'c']);
+});
