@@ -1,9 +1,11 @@
+import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { planOfScenario } from '../../sim/scenario/scenario.ts';
 import { createTestCluster } from '../../sim/testing/index.ts';
 import { survivedPauseMs } from '../../src/options/options.ts';
 import { PRESETS, type PresetName } from '../../src/options/presets.ts';
+import { tolerate } from '../support/promises.ts';
 
 const NAMES = Object.keys(PRESETS) as PresetName[];
 const voters = ['a', 'b', 'c'];
@@ -69,6 +71,38 @@ describe('the preset `fast`', () => {
     expect(await termsAfter(1_900)).toBe(1);
     expect(await termsAfter(3_000)).toBe(2);
     expect(await termsAfter(3_000, { maxBlockMs: 5_000 })).toBe(1);
+  });
+
+  it('passes a lock on within its lease', async () => {
+    const cluster = createTestCluster({ voters, preset: 'fast' });
+    const holders: string[] = [];
+    for (const node of cluster.nodes)
+      node
+        .withLock('lock', ({ signal }) => {
+          holders.push(node.name);
+          return once(signal, 'abort');
+        })
+        .catch(tolerate('ERR_CLOSED', 'ERR_LEASE_LOST'));
+    await cluster.advance('2s');
+    expect(holders).toHaveLength(1);
+    cluster.kill(holders[0]!);
+    await cluster.advance(420);
+    expect(holders).toHaveLength(2);
+    await cluster.close();
+  });
+
+  it('misses no run of a schedule for every second when its leader dies', async () => {
+    const cluster = createTestCluster({ voters, preset: 'fast' });
+    const dues: number[] = [];
+    for (const node of cluster.nodes)
+      void node.schedule('tick', '* * * * * *', ({ due }) => void dues.push(due.getTime()));
+    await cluster.advance(3_900);
+    const before = dues.length;
+    cluster.kill(await cluster.leader('tick'));
+    await cluster.advance('3s');
+    expect(dues).toHaveLength(before + 3);
+    expect(dues).toEqual(dues.map((_, i) => dues[0]! + 1_000 * i));
+    await cluster.close();
   });
 
   it('has its thread in a scenario too, unless that turns it off', () => {

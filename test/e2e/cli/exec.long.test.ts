@@ -539,6 +539,25 @@ describe('exec', () => {
     expect(elected.mono).toBeGreaterThan(lastMs);
   });
 
+  it('fails over with the preset `fast` when the leader is frozen', async () => {
+    const port = freePorts();
+    const seeds = [1, 2, 3].map((i) => `127.0.0.1:${port + i}`);
+    const flags = ['--preset', 'fast', '--voters', 'n1,n2,n3', '--join', seeds.join()];
+    const running = new Map(
+      seeds.map((bind, i) => [
+        `n${i + 1}`,
+        exec([...flags, '--name', `n${i + 1}`, '--bind', bind], 'sh', '-c', BEAT),
+      ]),
+    );
+    const { node, term } = await until(() => beats().at(-1), 'a leader');
+    const victim = running.get(node)!;
+    await until(() => victim.group, 'its command');
+    victim.child.kill('SIGSTOP');
+    const next = await until(() => beats().find((beat) => beat.node !== node), 'another leader');
+    expect(next.term).toBeGreaterThan(term);
+    await until(() => !isGroupAlive(victim.group!), 'the guard to end the first command');
+  });
+
   it('leaves no command running when another node starts its own, even if exec is killed or stopped', async () => {
     // Everything that does not wait for the lease is faster, even on a busy machine.
     const leaseMs = 2_000;

@@ -126,6 +126,15 @@ describe('exec --agent', () => {
     await expect.poll(() => noted().slice(3), SOON).toEqual(['b out', 'b in']);
   });
 
+  it('runs its program under an agent with the preset `fast`, and hands it on', async () => {
+    const { socket } = await alone('--preset', 'fast');
+    const first = exec(socket, `${note('a')}; sleep 60`);
+    await expect.poll(noted, SOON).toContain('a');
+    exec(socket, `${note('b')}; sleep 60`);
+    first.kill('SIGKILL');
+    await expect.poll(noted, SOON).toContain('b');
+  });
+
   it('goes on when its agent is back with a shorter lease', async () => {
     const { started, socket } = await alone('--stop-before-ms', '900', '--lease-ms', '6000');
     exec(socket, `${note('in')}; sleep 1.5; ${note('stayed')}; sleep 60`);
