@@ -9,6 +9,7 @@ import { createUdpTransport } from '../../../src/platform/network/udp-socket.ts'
 import { silentLogger } from '../../../src/common/logger.ts';
 import { agent, endAll } from '../../support/processes.ts';
 import { ROOT } from '../../support/source.ts';
+import { stateFilesOf } from '../../../src/platform/storage/state-files.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'bellwether-'));
 afterEach(endAll);
@@ -67,6 +68,8 @@ it('an agent protects its state from other users, and warns if they can read its
   );
   for (const file of files) expect(permissions(join(stateDir, file)), file).toBe('600');
   chmodSync(stateDir, 0o750);
+  const { cordon } = stateFilesOf(stateDir, 'default', 'n2');
+  writeFileSync(cordon, '{}'); // of another node, so that this one still leads
   expect(await run()).toEqual([
     {
       code: 'state-dir-exposed',
