@@ -11,7 +11,8 @@ import { type Crowd, titleOf } from './voter-load/workload.ts';
 /**
  * CPU, memory and traffic of a voter with up to 1,000 candidates, and the leases that they lose.
  *
- * `[--candidates 30,300] [--seconds 600]` runs real nodes, which needs root.
+ * `[--candidates 30,300] [--seconds 600]` runs real nodes, which needs root. 300 of them can
+ * saturate two slow cores, so that the cluster never forms. 100 fit there.
  * `--simulated [--candidates 30,300,1000] [--seconds 60]` runs them in virtual time.
  */
 const { values } = parseArgs({
