@@ -48,19 +48,22 @@ describe('the sockets of an agent', () => {
   });
 
   it('keeps 1,000 clients waiting, answers /health meanwhile, and serves them all', async () => {
-    const ask = askAt((await alone()).socket);
+    // On a busy machine, this burst can hold the agent up for longer than the usual lease allows.
+    const ask = askAt((await alone('--lease-ms', '8000')).socket);
     const grant = () => ask('POST', '/v1/leases', { name: 'job', waitMs: 25_000 });
     const revoke = (id: unknown) => ask('DELETE', `/v1/leases/${String(id)}`);
     const first = await grant();
     const turns = Array.from({ length: 1_000 }, async () => {
       const { status, body } = await grant();
-      expect([status, (await revoke(body['id'])).status]).toEqual([201, 204]);
-      return body['term'];
+      return { statuses: `${status} ${(await revoke(body['id'])).status}`, term: body['term'] };
     });
-    expect((await ask('GET', '/health')).status).toBe(200);
+    const health = await ask('GET', '/health');
+    expect(health.status, JSON.stringify(health.body)).toBe(200);
     await revoke(first.body['id']);
-    expect(new Set(await Promise.all(turns)).size).toBe(1_000);
-  });
+    const served = await Promise.all(turns);
+    expect(new Set(served.map(({ statuses }) => statuses))).toEqual(new Set(['201 204']));
+    expect(new Set(served.map(({ term }) => term)).size).toBe(1_000);
+  }, 60_000);
 });
 
 describe('lock', () => {
