@@ -50,7 +50,7 @@ export function startService(node, { send, readSensor, writeReport }) {
           ? serve(request)
           : send(owner, request).catch(() => null));
         if (answer === null) {
-          // The owner may be dead, or only this request was lost. So wait just a while for the next.
+          // The owner may be alive, with only this request lost. So wait briefly for a new owner.
           await node.locate(name, { item, afterTerm: owner.term, waitMs: 1_000 }).catch(() => {});
         } else if (answer.status === MISDIRECTED.status) {
           afterTerm = owner.term; // wait for the next owner

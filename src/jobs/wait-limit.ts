@@ -4,8 +4,8 @@ import type { WaitHost } from './host.ts';
 export interface Unavailable {
   /**
    * - `held`: a node holds the name.
-   * - `no-quorum`: too few voters answer, so this node cannot know whether anybody does. Or too few
-   *   can write a new term to their disks.
+   * - `no-quorum`: too few voters answer, so this node cannot know who holds the name. Or too few
+   *   voters can write a new term to their disks.
    * - `recovering`: voters have just started, and wait until earlier leases have ended.
    * - `electing`: the voters answer, but have not decided.
    */
