@@ -53,6 +53,35 @@ async function runSchedules(nodes) {
   writeFileSync(file, `${JSON.stringify(records, null, 2)}\n`);
 }
 
+/** Leaves each kind of control, and a cordon. `controls.json` holds the controls as they were saved. */
+async function controlSchedules([n1, , n3]) {
+  const stop = new AbortController();
+  const jobs = {
+    paused: nothing,
+    'paused-until': nothing,
+    requested: ({ signal }) => sleep(60_000, null, { signal }),
+  };
+  const ended = Object.entries(jobs).map(([name, job]) =>
+    n1.schedule(name, '* * * * * *', job, { signal: stop.signal }),
+  );
+  await sleep(2_500);
+  await n1.pauseSchedule('paused', { reason: 'größe "0.4"' });
+  await n1.pauseSchedule('paused-until', { forMs: 3_600_000 });
+  // The request stays, because the run before it never ends.
+  await n1.runSchedule('requested');
+  stop.abort();
+  await Promise.allSettled(ended);
+  const controls = {};
+  for (const name of Object.keys(jobs)) {
+    const lease = await n1.campaign(`~controls/${name}`);
+    controls[name] = await lease.saved();
+    await lease.release();
+  }
+  await n3.cordon({ reason: 'new disk' });
+  const file = join(import.meta.dirname, 'released', `${release}-controls`, 'controls.json');
+  writeFileSync(file, `${JSON.stringify(controls, null, 2)}\n`);
+}
+
 const nothing = () => {};
 const replace = ([n1]) => n1.changeVoters({ replace: { n3: 'n4' } });
 
@@ -84,4 +113,5 @@ if (release === '0.1') {
     await nodes[2].close();
   });
   if (release !== '0.2') await record('schedules', 3, { voters }, runSchedules);
+  if (!['0.2', '0.3'].includes(release)) await record('controls', 3, { voters }, controlSchedules);
 }
