@@ -95,7 +95,7 @@ export default defineConfig([
   },
   // One guard runs beside each `exec`, so it has a copy of the little that it needs of the library.
   {
-    input: 'cli/exec/guard.ts',
+    input: 'cli/exec/guard/guard.ts',
     platform: 'node',
     plugins: [ascii],
     output: { file: 'dist/lib/guard.js', comments },

@@ -28,13 +28,13 @@ export type { SavedText, SaveOptions } from './leadership/lease-record.ts';
 export type { Job, LeadOptions } from './leadership/lead.ts';
 export type { StepDownOptions } from './leadership/step-down.ts';
 /** Jobs that run once: `schedule`, `distribute` and `withLock`. */
-export type { PauseOptions } from './jobs/schedule-calls.ts';
-export type { Run, ScheduleOptions, ScheduleStatus } from './jobs/schedule.ts';
-export type { Guarantee } from './jobs/schedule-runner.ts';
-export type { DistributeOptions, DistributionStatus, Items } from './jobs/distribute.ts';
-export type { LockOptions } from './jobs/with-lock.ts';
-export type { TryAcquireOptions } from './jobs/try-acquire.ts';
-export type { Unavailable } from './jobs/wait-limit.ts';
+export type { PauseOptions } from './jobs/schedule/schedule-calls.ts';
+export type { Run, ScheduleOptions, ScheduleStatus } from './jobs/schedule/schedule.ts';
+export type { Guarantee } from './jobs/schedule/schedule-runner.ts';
+export type { DistributeOptions, DistributionStatus, Items } from './jobs/distribute/distribute.ts';
+export type { LockOptions } from './jobs/locks/with-lock.ts';
+export type { TryAcquireOptions } from './jobs/locks/try-acquire.ts';
+export type { Unavailable } from './jobs/locks/wait-limit.ts';
 /** One leader in each partition, for work that may be done twice. */
 export type {
   PartitionLeader,
@@ -76,8 +76,8 @@ export {
   checkFenceHeader,
   fenceHeaders,
   fencedTransaction,
-} from './leadership/fencing.ts';
-export type { Fence, PooledSqlClient, SqlClient, SqlPool } from './leadership/fencing.ts';
+} from './fencing/fencing.ts';
+export type { Fence, PooledSqlClient, SqlClient, SqlPool } from './fencing/fencing.ts';
 
 /** A member of the cluster. */
 export type { Member, MemberState, Tags } from './common/member.ts';

@@ -78,7 +78,7 @@ describe('the source code', () => {
       ...filesBelow('src/embedded'),
       'cli/main.ts',
       'cli/demo/child.ts',
-      'cli/exec/guard.ts',
+      'cli/exec/guard/guard.ts',
       'web/main.tsx',
       'sim/index.ts',
       'sim/testing/index.ts',

@@ -1,7 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { duration } from '../../src/common/words.ts';
 import { withoutSettings } from '../common/environment.ts';
-import { CommandProcesses } from './command-processes.ts';
+import { CommandProcesses } from './guard/command-processes.ts';
 
 /** How much of the end of a check's error output is kept for the log. */
 const SAID_MAX = 200;

@@ -31,8 +31,8 @@ import {
   addServiceOptions,
   planService,
 } from './service-flags.ts';
-import { GuardedCommand } from './supervised-command.ts';
-import { execThroughAgent } from './through-agent.ts';
+import { GuardedCommand } from './guard/supervised-command.ts';
+import { execThroughAgent } from './via-agent/through-agent.ts';
 
 /** The flags that have a meaning with `--agent`. All others set up a node. */
 const WITH_AGENT = [

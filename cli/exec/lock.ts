@@ -2,7 +2,12 @@ import type { Command } from 'commander';
 import { clientCommand } from '../client/agent-client.ts';
 import { type Line, monoMs } from '../common/output.ts';
 import { NOT_FOUND } from './program.ts';
-import { type ThroughAgentFlags, isMissing, millisecondsOf, withAgent } from './through-agent.ts';
+import {
+  type ThroughAgentFlags,
+  isMissing,
+  millisecondsOf,
+  withAgent,
+} from './via-agent/through-agent.ts';
 
 /** EX_TEMPFAIL of sysexits.h, and the code after it. Programs rarely use these. */
 const NOT_ACQUIRED = 75;

@@ -1,9 +1,9 @@
 import type { Command } from 'commander';
 import type { ClusterNode } from '../../src/cluster-node.ts';
 import { BellwetherError } from '../../src/common/errors.ts';
-import { dueTimesOf } from '../../src/jobs/due-times.ts';
+import { dueTimesOf } from '../../src/jobs/schedule/due-times.ts';
 import { RETRIES_MAX, TIMEOUT_MAX_MS } from '../../src/jobs/jobs.ts';
-import type { Run, ScheduleOptions, ScheduleStatus } from '../../src/jobs/schedule.ts';
+import type { Run, ScheduleOptions, ScheduleStatus } from '../../src/jobs/schedule/schedule.ts';
 import type { LeadOptions } from '../../src/leadership/lead.ts';
 import type { Lease } from '../../src/leadership/lease.ts';
 import { type Line, UsageError, lineOf } from '../common/output.ts';

@@ -6,7 +6,7 @@ import type {
   MemberStatus,
 } from '../../src/status/cluster-status.ts';
 import { age } from '../../src/common/words.ts';
-import { isManual } from '../../src/jobs/schedule-controls.ts';
+import { isManual } from '../../src/jobs/schedule/schedule-controls.ts';
 import { rowsOf } from '../client/client.ts';
 
 const MEMBERS_MAX = 30;

@@ -1,7 +1,7 @@
 import type { ClusterNode } from '../../src/cluster-node.ts';
 import { BellwetherError } from '../../src/common/errors.ts';
 import { electionOf, readItems } from '../../src/jobs/items.ts';
-import type { Run } from '../../src/jobs/schedule.ts';
+import type { Run } from '../../src/jobs/schedule/schedule.ts';
 import type { Lease } from '../../src/leadership/lease.ts';
 import { optionsError } from '../../src/options/election-options.ts';
 import { type Plan, orderOf } from '../plan/plan.ts';

@@ -1,5 +1,5 @@
 import type { ClusterNode } from '../../src/cluster-node.ts';
-import type { Run, ScheduleOptions } from '../../src/jobs/schedule.ts';
+import type { Run, ScheduleOptions } from '../../src/jobs/schedule/schedule.ts';
 import type { Lease } from '../../src/leadership/lease.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { Resource, StoreHandle } from './resources.ts';

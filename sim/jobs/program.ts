@@ -1,8 +1,8 @@
 import type { ClusterNode } from '../../src/cluster-node.ts';
 import { BellwetherError } from '../../src/common/errors.ts';
-import { DueTimes } from '../../src/jobs/due-times.ts';
-import { controlsOf } from '../../src/jobs/schedule-controls.ts';
-import type { Run } from '../../src/jobs/schedule.ts';
+import { DueTimes } from '../../src/jobs/schedule/due-times.ts';
+import { controlsOf } from '../../src/jobs/schedule/schedule-controls.ts';
+import type { Run } from '../../src/jobs/schedule/schedule.ts';
 import type { Control } from '../invariants/controls.ts';
 import { Domain, chance, keyed } from '../kernel/keyed-random.ts';
 import { timingOf } from '../plan/timings.ts';

@@ -7,7 +7,7 @@ import type { SharedHealth } from '../leadership/shared-health.ts';
 import type { Survey } from '../node/elections/survey.ts';
 import type { LeaderEvent, RunEvent } from '../node/events/types.ts';
 import type { LeaderInfo } from '../node/elections/leader-info.ts';
-import type { Shares } from './share-tags.ts';
+import type { Shares } from './distribute/share-tags.ts';
 
 /*
  * What `schedule`, `distribute` and `withLock` need. A node provides all of it (`node-host.ts`). A

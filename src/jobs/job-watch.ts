@@ -3,8 +3,8 @@ import { JOBS_TAG } from '../common/reserved-tags.ts';
 import type { Warn } from '../common/warnings.ts';
 import type { NodeHost } from './host.ts';
 import { type Trouble, digestIn, encodeJobsTag } from './jobs-tag.ts';
-import { decodeRecord } from './schedule-record.ts';
-import type { Pending, ScheduleStatus } from './schedule.ts';
+import { decodeRecord } from './schedule/schedule-record.ts';
+import type { Pending, ScheduleStatus } from './schedule/schedule.ts';
 
 const TICK_MS = 1_000;
 /** A run is overdue when it has gone on for this long after the next due time. */

@@ -21,16 +21,21 @@ import {
   Distribution,
   type DistributionStatus,
   type Items,
-} from './distribute.ts';
+} from './distribute/distribute.ts';
 import type { ClusterTime, NodeHost, ScheduleHost } from './host.ts';
 import { DISTRIBUTION_NAME_MAX } from './items.ts';
 import { JobWatch } from './job-watch.ts';
-import { type PauseOptions, ScheduleCalls } from './schedule-calls.ts';
-import { REASON_BYTES } from './schedule-controls.ts';
-import { explainSchedule } from './schedule-text.ts';
-import { type Run, Schedule, type ScheduleOptions, type ScheduleStatus } from './schedule.ts';
-import { type TryAcquireOptions, tryAcquire } from './try-acquire.ts';
-import { type LockOptions, Locks } from './with-lock.ts';
+import { type PauseOptions, ScheduleCalls } from './schedule/schedule-calls.ts';
+import { REASON_BYTES } from './schedule/schedule-controls.ts';
+import { explainSchedule } from './schedule/schedule-text.ts';
+import {
+  type Run,
+  Schedule,
+  type ScheduleOptions,
+  type ScheduleStatus,
+} from './schedule/schedule.ts';
+import { type TryAcquireOptions, tryAcquire } from './locks/try-acquire.ts';
+import { type LockOptions, Locks } from './locks/with-lock.ts';
 
 export const TIMEOUT_MAX_MS = 24 * 86_400_000;
 export const RETRIES_MAX = 1_000_000;

@@ -10,9 +10,9 @@ import type { NodePort } from '../node/port.ts';
 import { checkCandidacy } from '../options/election-options.ts';
 import type { NodeHost } from './host.ts';
 import { QuorumWatch } from './quorum-watch.ts';
-import { RECORD_PREFIX } from './schedule-record.ts';
-import { sharesIn } from './share-tags.ts';
-import { type Clocks, WrongClocks, votersTime } from './voters-time.ts';
+import { RECORD_PREFIX } from './schedule/schedule-record.ts';
+import { sharesIn } from './distribute/share-tags.ts';
+import { type Clocks, WrongClocks, votersTime } from './schedule/voters-time.ts';
 
 /** Adapts a node to what the jobs need. No other file in this folder knows the node. */
 export function nodeHost(port: NodePort, campaigns: Campaigns): NodeHost {

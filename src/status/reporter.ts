@@ -7,7 +7,7 @@ import type { Tags } from '../common/member.ts';
 import { SPARE_TAG, isReservedTag } from '../common/reserved-tags.ts';
 import { isVisitor } from '../common/visitors.ts';
 import type { Jobs } from '../jobs/jobs.ts';
-import { RECORD_PREFIX } from '../jobs/schedule-record.ts';
+import { RECORD_PREFIX } from '../jobs/schedule/schedule-record.ts';
 import type { NodePort } from '../node/port.ts';
 import { type Schema, numeric } from '../options/arguments.ts';
 import type { ClusterStatus, MemberStatus, StatusOptions } from './cluster-status.ts';

@@ -2,9 +2,14 @@ import { JOBS_TAG } from '../common/reserved-tags.ts';
 import type { Member } from '../common/member.ts';
 import { OVERRUN_MS, missedAfterMs } from '../jobs/job-watch.ts';
 import { type Trouble, troublesIn } from '../jobs/jobs-tag.ts';
-import { type Pause, controlsOf, decodeControls, isActive } from '../jobs/schedule-controls.ts';
-import { timesOf } from '../jobs/schedule-edit.ts';
-import { type ScheduleRecord, decodeRecord } from '../jobs/schedule-record.ts';
+import {
+  type Pause,
+  controlsOf,
+  decodeControls,
+  isActive,
+} from '../jobs/schedule/schedule-controls.ts';
+import { timesOf } from '../jobs/schedule/schedule-edit.ts';
+import { type ScheduleRecord, decodeRecord } from '../jobs/schedule/schedule-record.ts';
 import type { Survey } from '../node/elections/survey.ts';
 import type { ClusterSchedule } from './cluster-status.ts';
 import { byName } from './elections.ts';

@@ -2,8 +2,8 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import type { Socket } from 'node:net';
-import { send } from '../../cli/exec/guard-messages.ts';
-import { CommandProcesses, findByEnvironment } from '../../cli/exec/command-processes.ts';
+import { send } from '../../cli/exec/guard/guard-messages.ts';
+import { CommandProcesses, findByEnvironment } from '../../cli/exec/guard/command-processes.ts';
 
 /** Higher than any process id. */
 const NO_SUCH_PID = 2 ** 30;

@@ -2,11 +2,15 @@ import { fc, test } from '@fast-check/vitest';
 import { describe, expect, it } from 'vitest';
 import { isName } from '../../src/common/wire/read-fields.ts';
 import { electionOf } from '../../src/jobs/items.ts';
-import { type ScheduleRecord, decodeRecord, encodeRecord } from '../../src/jobs/schedule-record.ts';
-import { explainSchedule } from '../../src/jobs/schedule-text.ts';
-import type { ScheduleStatus } from '../../src/jobs/schedule.ts';
-import { planMoves } from '../../src/jobs/share-plan.ts';
-import { votersTime } from '../../src/jobs/voters-time.ts';
+import {
+  type ScheduleRecord,
+  decodeRecord,
+  encodeRecord,
+} from '../../src/jobs/schedule/schedule-record.ts';
+import { explainSchedule } from '../../src/jobs/schedule/schedule-text.ts';
+import type { ScheduleStatus } from '../../src/jobs/schedule/schedule.ts';
+import { planMoves } from '../../src/jobs/distribute/share-plan.ts';
+import { votersTime } from '../../src/jobs/schedule/voters-time.ts';
 
 describe("the voters' time", () => {
   const timeOf = (readings: Record<string, number>, hasQuorum = true, clockless = 0) =>

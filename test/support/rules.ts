@@ -77,6 +77,7 @@ const MAY_IMPORT: Readonly<
     ],
     types: ['src/node/port.ts'],
   },
+  'src/fencing/': { any: ['src/common/', 'src/options/'] },
   'src/thread/': { any: ['src/common/', 'src/election/', 'src/options/', 'src/node/'] },
   'src/jobs/': {
     any: ['src/common/', 'src/election/', 'src/options/', 'src/leadership/'],
@@ -132,6 +133,7 @@ const MAY_IMPORT: Readonly<
       'src/options/',
       'src/node/',
       'src/leadership/',
+      'src/fencing/',
       'src/cluster-node.ts',
       'src/internals.ts',
     ],
@@ -155,7 +157,7 @@ const MACHINE = [
 const PACKAGES: Readonly<Record<string, readonly string[]>> = {
   'fastest-levenshtein': ['src/options/describe.ts'],
   'pure-rand': ['src/common/random.ts'],
-  croner: ['src/jobs/due-times.ts'],
+  croner: ['src/jobs/schedule/due-times.ts'],
   msgpackr: ['src/transport/message-transport.ts'],
   hyperid: ['cli/', 'src/platform/process/boot.ts'],
   valibot: ['src/options/validate.ts', 'sim/runner/', 'sim/scenario/'],

@@ -1,6 +1,6 @@
 import { request } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { CommandProcesses } from '../command-processes.ts';
+import { CommandProcesses } from '../guard/command-processes.ts';
 import { ip } from './ip.ts';
 
 /** The saved value that lets the leader after this term take the address at once. */

@@ -3,7 +3,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { CommandProcesses } from '../../../cli/exec/command-processes.ts';
+import { CommandProcesses } from '../../../cli/exec/guard/command-processes.ts';
 import { monoMs } from '../../../cli/common/output.ts';
 import { MAIN, agent, endAll, run } from '../../support/processes.ts';
 import { freePorts } from '../../support/ports.ts';

@@ -1,0 +1,79 @@
+import type { Socket } from 'node:net';
+import { createInterface } from 'node:readline';
+import type { ReleaseDatagrams } from '../../../src/startup/services/companion.ts';
+import type { HeldAddress } from '../address/removal.ts';
+
+/**
+ * Messages from exec to its guard: one JSON object per line, over a socket that only these two
+ * processes have.
+ */
+export type ToGuard =
+  /**
+   * The first message. The options are not arguments of the guard, because a command may be longer
+   * than one argument can be.
+   */
+  | ({ readonly type: 'prepare' } & GuardOptions)
+  /** Run the command, with these variables added to its environment. */
+  | {
+      readonly type: 'start';
+      readonly env: Readonly<Record<string, string>>;
+      /** Overrides the option, because the agent may have restarted with other timings. */
+      readonly stopBeforeMs?: number | undefined;
+    }
+  /**
+   * The answer to `ask-lease`. The lease lasts for `leftMs` from `askedMs`, a time on the guard's
+   * clock.
+   */
+  | { readonly type: 'lease'; readonly askedMs: number; readonly leftMs: number }
+  /**
+   * Datagrams that release the leases. If exec is killed, the guard sends them after the command
+   * has ended.
+   */
+  | { readonly type: 'release-datagrams'; readonly releaseDatagrams: ReleaseDatagrams }
+  /** The floating address that the guard must remove if exec is killed; null: none any more. */
+  | { readonly type: 'address'; readonly held: HeldAddress | null }
+  /** Ask the command to end. */
+  | { readonly type: 'stop' }
+  /** Kill the command. */
+  | { readonly type: 'kill' };
+
+export type FromGuard =
+  | { readonly type: 'ask-lease'; readonly askedMs: number }
+  | { readonly type: 'started'; readonly pid: number }
+  /**
+   * The command has opened another session. Once the process that opened it has ended, exec could
+   * not find it by itself.
+   */
+  | { readonly type: 'session'; readonly id: number }
+  | { readonly type: 'failed'; readonly error: string }
+  /** No process of the command is left, or it was not started because the lease was ending. */
+  | ({ readonly type: 'ended' } & Ending);
+
+export interface Ending {
+  readonly code: number | null;
+  readonly signal: NodeJS.Signals | null;
+  /** Why the command was told to end; null if it ended by itself. */
+  readonly by: 'deadline' | 'asked' | null;
+}
+
+export interface GuardOptions {
+  readonly command: readonly string[];
+  /** How long before the end of the lease the command is asked to end. */
+  readonly stopBeforeMs: number;
+  /** How long the command may take to end after it was asked to, if the lease lasts that long. */
+  readonly drainMs: number;
+}
+
+export function send(socket: Socket, message: ToGuard | FromGuard): void {
+  // Node 24 takes these two characters for the end of a line.
+  const line = JSON.stringify(message).replace(/[\u2028\u2029]/g, (character) =>
+    character === '\u2028' ? '\\u2028' : '\\u2029',
+  );
+  if (!socket.destroyed) socket.write(`${line}\n`);
+}
+
+export function onMessage(socket: Socket, listener: (message: never) => void): void {
+  const lines = createInterface({ input: socket });
+  lines.on('line', (line) => listener(JSON.parse(line) as never));
+  lines.on('error', () => {}); // repeats the socket's errors, after which the socket closes
+}

@@ -1,0 +1,209 @@
+import { type ChildProcess, spawn } from 'node:child_process';
+import { Socket } from 'node:net';
+import { LeaderClock } from '../../../src/common/leader-clock.ts';
+import {
+  type ReleaseDatagrams,
+  releaseWhenGone,
+} from '../../../src/startup/services/release-when-gone.ts';
+import { uptimeUs } from '../../../src/platform/process/uptime.ts';
+import { monoMs } from '../../common/output.ts';
+import { type HeldAddress, cleanUpAddress } from '../address/removal.ts';
+import { CommandProcesses } from './command-processes.ts';
+import { type Ending, type GuardOptions, type ToGuard, onMessage, send } from './guard-messages.ts';
+
+/**
+ * The process between `exec` and its command. It makes sure that no command runs past the lease if
+ * `exec` is stopped or killed. The guard knows nothing of elections. It asks `exec` how long the
+ * lease lasts, and ends all processes of the command at that time, or when the socket closes. If
+ * `exec` was killed, the guard then removes its floating address and releases the leases.
+ *
+ * The guard counts the lease from the moment of its question, by its own clock. So a pause of
+ * `exec`, the guard or the host can only make the lease look shorter than it is.
+ *
+ * If only the guard is stopped or killed, `exec` ends the command, because it watches the lease
+ * too. If both are stopped or killed together, nothing ends the command.
+ */
+
+/** SIGKILL is sent this long before the lease ends, because it may not take effect at once. */
+const KILL_AHEAD_MS = 20;
+/**
+ * How often the clocks are read while a command runs. One long timer would not do: timers stand
+ * still while the host is suspended, but the lease does not.
+ */
+const CHECK_MS = 50;
+/**
+ * The same after the command's first process has ended. The next leader has to wait until the
+ * others have ended, too.
+ */
+const CHECK_GONE_MS = 5;
+
+const exec = new Socket({ fd: 3 });
+const clock = new LeaderClock();
+/** Reads the monotonic clock last, as `LeaderClock` requires. */
+function nowMs(): number {
+  const wallUs = Date.now() * 1_000;
+  const hostUptimeUs = uptimeUs();
+  return clock.read(Math.floor(monoMs() * 1_000), wallUs, hostUptimeUs) / 1_000;
+}
+
+let options: GuardOptions = { command: [], stopBeforeMs: 0, drainMs: 0 };
+/** Environment of a command that starts as soon as `exec` has said how long the lease lasts. */
+let toStart: Readonly<Record<string, string>> | null = null;
+let leaseEndMs = -Infinity;
+let isOrphaned = false;
+
+let processes: CommandProcesses | null = null;
+/** Datagrams that release the leases; null before exec has joined the cluster. */
+let releaseDatagrams: ReleaseDatagrams | null = null;
+let address: HeldAddress | null = null;
+/** When a command that was asked to end is killed; infinite before it is asked. */
+let drainEndMs = Infinity;
+let stoppedBy: Ending['by'] = null;
+/** How the command's first process ended. */
+let ending: Ending | null = null;
+let timer: NodeJS.Timeout | undefined;
+
+// Ignores these signals, because a supervisor may send them to all processes of a service. `exec`
+// handles them and ends the command in good order.
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => {});
+
+onMessage(exec, (message: ToGuard) => {
+  switch (message.type) {
+    case 'prepare':
+      options = message;
+      return;
+    case 'start':
+      toStart = message.env;
+      options = { ...options, stopBeforeMs: message.stopBeforeMs ?? options.stopBeforeMs };
+      return askLease();
+    case 'lease':
+      leaseEndMs = message.askedMs + message.leftMs;
+      if (toStart !== null) start(toStart);
+      return;
+    case 'release-datagrams':
+      releaseDatagrams = message.releaseDatagrams;
+      return;
+    case 'address':
+      address = message.held;
+      return;
+    case 'stop':
+      return stop('asked');
+    case 'kill':
+      drainEndMs = -Infinity;
+      return stop('asked');
+  }
+});
+exec.on('error', () => {}); // 'close' follows
+exec.on('close', () => {
+  isOrphaned = true;
+  // Nothing renews the lease any more, and exec may have been restarted. So the command gets only
+  // `stopBeforeMs` to end.
+  leaseEndMs = Math.min(leaseEndMs, nowMs() + options.stopBeforeMs + KILL_AHEAD_MS);
+  stop('asked');
+});
+
+function askLease(): void {
+  send(exec, { type: 'ask-lease', askedMs: nowMs() });
+}
+
+function start(env: Readonly<Record<string, string>>): void {
+  toStart = null;
+  drainEndMs = Infinity;
+  stoppedBy = null;
+  ending = null;
+  const [file, ...args] = options.command;
+  if (leaseEndMs - nowMs() <= options.stopBeforeMs)
+    return finish({ code: null, signal: null, by: 'deadline' });
+  let child: ChildProcess;
+  try {
+    child = spawn(file!, args, {
+      stdio: ['inherit', 'inherit', 'inherit'],
+      env: { ...process.env, ...env },
+      detached: true,
+    });
+  } catch (error) {
+    // `spawn` reports some failures by an event, and throws others (no such directory, arguments
+    // too long, empty name).
+    return send(exec, {
+      type: 'failed',
+      error: error instanceof Error ? error.message : String(error),
+    });
+  }
+  child.on('error', (error) => {
+    if (child.pid === undefined) send(exec, { type: 'failed', error: error.message });
+  });
+  if (child.pid === undefined) return;
+  send(exec, { type: 'started', pid: child.pid });
+  processes = new CommandProcesses(child.pid, (id) => send(exec, { type: 'session', id }));
+  child.on('exit', (code, signal) => {
+    ending = { code, signal, by: stoppedBy };
+    if (processes?.isAlive() === true) askToEnd(); // other processes of the command still run
+    check();
+  });
+  check();
+}
+
+/** Reads the clocks, does what is due, and sets the timer for the next check. */
+function check(): void {
+  clearTimeout(timer);
+  if (processes === null) return;
+  if (ending !== null && !processes.isAlive()) return finish(ending);
+  const now = nowMs();
+  const killMs = Math.min(drainEndMs, leaseEndMs - KILL_AHEAD_MS);
+  const stopMs = leaseEndMs - options.stopBeforeMs;
+  if (now >= stopMs) {
+    stoppedBy ??= 'deadline';
+    askToEnd();
+  }
+  if (now >= killMs) processes.kill();
+  else if (drainEndMs < Infinity) processes.askOrphans(now >= killMs - options.stopBeforeMs / 2);
+  if (!isOrphaned) askLease();
+  const nextMs = [stopMs, killMs].filter((at) => at > now).map((at) => at - now);
+  // Ask more often near the deadline, or a stale answer could stop a command with a renewed lease.
+  const askMs = now < stopMs ? Math.max(CHECK_GONE_MS, (stopMs - now) / 8) : Infinity;
+  timer = setTimeout(
+    check,
+    Math.min(ending !== null && now < killMs ? CHECK_GONE_MS : CHECK_MS, askMs, ...nextMs),
+  );
+}
+
+function stop(by: 'asked'): void {
+  if (toStart !== null) {
+    toStart = null;
+    return finish({ code: null, signal: null, by });
+  }
+  if (processes === null) {
+    if (isOrphaned) end();
+    return;
+  }
+  stoppedBy ??= by;
+  askToEnd();
+  check();
+}
+
+function askToEnd(): void {
+  if (drainEndMs < Infinity) return;
+  drainEndMs = nowMs() + options.drainMs;
+  processes?.askToEnd();
+}
+
+function finish(how: Ending): void {
+  processes = null;
+  if (isOrphaned) return end();
+  send(exec, { type: 'ended', ...how });
+}
+
+/**
+ * Releases the leases and ends the guard. Called when exec has gone and no process of the command
+ * is left.
+ */
+function end(): void {
+  if (address !== null) {
+    // A released lease tells the next leader that the address is gone.
+    void cleanUpAddress(address).then((isGone) => (isGone ? end() : process.exit(1)));
+    address = null;
+    return;
+  }
+  if (releaseDatagrams === null) process.exit(0);
+  releaseWhenGone(releaseDatagrams);
+}

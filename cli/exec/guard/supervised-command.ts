@@ -1,0 +1,228 @@
+import { type ChildProcess, spawn } from 'node:child_process';
+import type { Socket } from 'node:net';
+import { fileURLToPath } from 'node:url';
+import type { ReleaseDatagrams } from '../../../src/startup/services/companion.ts';
+import { withoutSettings } from '../../common/environment.ts';
+import { UsageError } from '../../common/output.ts';
+import type { HeldAddress } from '../address/removal.ts';
+import { CommandProcesses, findByEnvironment, killChildrenOf } from './command-processes.ts';
+import {
+  type Ending,
+  type FromGuard,
+  type GuardOptions,
+  type ToGuard,
+  onMessage,
+  send,
+} from './guard-messages.ts';
+
+const GUARD = fileURLToPath(new URL('./guard.js', import.meta.url));
+/** Windows has no process groups, and Node.js offers no job object that would hold a whole tree. */
+const NOT_ON_WINDOWS =
+  'this command does not run on Windows: it could not end all processes of the program when the lease ends, so the program could run twice. Use the library, the leases of `bellwether agent`, or WSL';
+const CHECK_GONE_MS = 5;
+/**
+ * `exec` kills the command this long before the lease ends. The guard should have killed it before.
+ */
+const BACKSTOP_AHEAD_MS = 10;
+/** If the guard sends nothing for this long after that, it is killed, too. */
+const GUARD_TIMEOUT_MS = 1_000;
+
+/** @throws UsageError */
+export function refuseOnWindows(): void {
+  if (process.platform === 'win32') throw new UsageError([NOT_ON_WINDOWS]);
+}
+
+/** How a run of the command ended. */
+export interface Outcome extends Omit<Ending, 'by'> {
+  readonly by: Ending['by'] | 'guard-lost';
+  /** Why the command could not be started; null if it was. */
+  readonly error: string | null;
+}
+
+const GUARD_LOST: Outcome = { code: null, signal: 'SIGKILL', by: 'guard-lost', error: null };
+
+interface Run {
+  readonly env: Readonly<Record<string, string>>;
+  readonly leftMs: () => number;
+  readonly onStarted: (pid: number) => void;
+  readonly resolve: (outcome: Outcome) => void;
+}
+
+/**
+ * A command that runs behind a guard. The guard process is started at once and waits for the first
+ * lease, because starting a process takes a good part of a short lease.
+ */
+export class GuardedCommand {
+  /** Resolves if the guard ends while no command runs: none could be started any more. */
+  readonly lost: Promise<Outcome>;
+  readonly #guard: ChildProcess;
+  readonly #socket: Socket;
+  #processes: CommandProcesses | null = null;
+  #run: Run | null = null;
+  /** Fires when the guard should have ended the command. */
+  #backstop: NodeJS.Timeout | undefined;
+  #isOverdue = false;
+  #isGuardLost = false;
+  #isClosed = false;
+
+  /** @throws UsageError on Windows. */
+  constructor(options: GuardOptions) {
+    refuseOnWindows();
+    // In its own session, the guard does not get Ctrl-C from the terminal. Only exec gets it, and
+    // ends the command in good order.
+    this.#guard = spawn(process.execPath, [GUARD], {
+      stdio: ['inherit', 'inherit', 'inherit', 'pipe'],
+      detached: true,
+      env: withoutSettings(process.env),
+    });
+    this.#socket = this.#guard.stdio[3] as Socket;
+    this.#socket.on('error', () => {});
+    onMessage(this.#socket, (message: FromGuard) => this.#receive(message));
+    this.lost = new Promise((resolve) => {
+      // Not 'exit', which may come before the guard's last messages have been read.
+      this.#guard.on('close', () => {
+        this.#isGuardLost = true;
+        if (this.#isClosed) return;
+        if (this.#run === null) resolve(GUARD_LOST);
+        else void this.#onGuardLost();
+      });
+    });
+    this.#send({ type: 'prepare', ...options });
+  }
+
+  /**
+   * @param leftMs Reads a clock and returns how long the lease lasts.
+   * @param onStarted Called with the process id when the command has started.
+   * @param stopBeforeMs Default: that of the options.
+   * @returns Settles when no process of the command is left.
+   */
+  run(
+    env: Readonly<Record<string, string>>,
+    leftMs: () => number,
+    onStarted: (pid: number) => void,
+    stopBeforeMs?: number,
+  ): Promise<Outcome> {
+    return new Promise((resolve) => {
+      this.#run = { env, leftMs, onStarted, resolve };
+      this.#send({ type: 'start', env, stopBeforeMs });
+      this.#watchLease();
+      if (this.#isGuardLost) this.#end(GUARD_LOST);
+    });
+  }
+
+  /** Asks the command to end. */
+  stop(): void {
+    this.#send({ type: 'stop' });
+    clearTimeout(this.#backstop);
+    this.#watchLease(); // less may be left now
+  }
+
+  kill(): void {
+    this.#send({ type: 'kill' });
+  }
+
+  /** Gives the guard the datagrams that release the leases if exec is killed. */
+  keepReleaseDatagrams(releaseDatagrams: ReleaseDatagrams): void {
+    // If earlier messages are still waiting, the guard is stopped.
+    if (this.#socket.writableLength === 0)
+      this.#send({ type: 'release-datagrams', releaseDatagrams });
+  }
+
+  /** Tells the guard of the address that it must remove if exec is killed. */
+  keepAddress(held: HeldAddress | null): void {
+    this.#send({ type: 'address', held });
+  }
+
+  /** Lets the guard end. */
+  close(): void {
+    this.#isClosed = true;
+    this.#socket.end();
+    setTimeout(() => this.#guard.kill('SIGKILL'), GUARD_TIMEOUT_MS).unref(); // it may be stopped
+  }
+
+  #send(message: ToGuard): void {
+    send(this.#socket, message);
+  }
+
+  #receive(message: FromGuard): void {
+    if (this.#isOverdue) this.#waitForGuard(); // it works, and the command takes long to die
+    switch (message.type) {
+      case 'ask-lease':
+        if (this.#run !== null)
+          this.#send({
+            type: 'lease',
+            askedMs: message.askedMs,
+            leftMs: Math.max(0, this.#run.leftMs()),
+          });
+        return;
+      case 'started':
+        this.#processes = new CommandProcesses(message.pid);
+        this.#run?.onStarted(message.pid);
+        if (this.#isOverdue) this.#killOverdue();
+        return;
+      case 'session':
+        return this.#processes?.addSession(message.id);
+      case 'failed':
+        return this.#end({ code: null, signal: null, by: null, error: message.error });
+      case 'ended':
+        return this.#end({
+          code: message.code,
+          signal: message.signal,
+          by: message.by,
+          error: null,
+        });
+    }
+  }
+
+  #watchLease(): void {
+    if (this.#run === null) return;
+    const leftMs = this.#run.leftMs() - BACKSTOP_AHEAD_MS;
+    // After a pause of this process, the guard's report that the command has ended may be waiting
+    // unread. Its process id may belong to another program by now.
+    if (leftMs <= 0) return void setImmediate(() => this.#killIfOverdue());
+    this.#backstop = setTimeout(() => this.#watchLease(), leftMs);
+  }
+
+  #killIfOverdue(): void {
+    if (this.#run !== null && this.#run.leftMs() <= BACKSTOP_AHEAD_MS) this.#killOverdue();
+  }
+
+  /**
+   * Called when the lease ends and the command still runs: the guard is stopped, or too slow. If it
+   * soon goes on, it reports as usual how the command ended. Otherwise it is killed, so that the
+   * lease can be released.
+   */
+  #killOverdue(): void {
+    this.#isOverdue = true;
+    this.#processes?.kill(); // null if the guard has not reported the process yet: see 'started'
+    this.#waitForGuard();
+  }
+
+  #waitForGuard(): void {
+    clearTimeout(this.#backstop);
+    this.#backstop = setTimeout(() => {
+      // It may be blocked while it starts the command, which would then run without a guard.
+      if (this.#processes === null) killChildrenOf(this.#guard.pid!);
+      this.#guard.kill('SIGKILL');
+    }, GUARD_TIMEOUT_MS);
+  }
+
+  /** Kills the command, because nothing else would end it in time without the guard. */
+  async #onGuardLost(): Promise<void> {
+    // The guard may have died between starting the command and reporting it.
+    const processes = this.#processes ?? findByEnvironment(this.#run!.env);
+    while (processes?.isAlive() === true) {
+      processes.kill(); // again and again, because the command may start others meanwhile
+      await new Promise((resolve) => setTimeout(resolve, CHECK_GONE_MS));
+    }
+    this.#end(GUARD_LOST);
+  }
+
+  #end(outcome: Outcome): void {
+    clearTimeout(this.#backstop);
+    this.#isOverdue = false;
+    this.#processes = null;
+    this.#run?.resolve(outcome);
+    this.#run = null;
+  }
+}

@@ -1,0 +1,171 @@
+import type { Tags } from '../../../src/common/member.ts';
+import type { DetailsOf, WarningCode } from '../../../src/common/warnings.ts';
+import { type Unavailable, formatUnavailable } from '../../../src/jobs/locks/wait-limit.ts';
+import { abortsWith, onAbort, pause } from '../../../src/leadership/waiting.ts';
+import { AgentClient, type ClientFlags, isObject } from '../../client/agent-client.ts';
+import { type Line, UsageError, lineOf, monoMs } from '../../common/output.ts';
+import { type AgentFacts, WAIT_MAX_MS } from '../../control/lease-api.ts';
+import type { Granted } from '../../control/lease-broker.ts';
+import type { AgentHealth } from './agent-health.ts';
+import { AgentLease } from './agent-lease.ts';
+import { type AgentAnswer, type AskAgent, askAgentAt } from './ask-agent.ts';
+import { isIdleLeader } from '../idle-leader.ts';
+
+/** The pause before an agent that has gone or is ending is asked again. */
+const RETRY_MS = 200;
+
+/** The local agent as the source of leases for `exec --agent` and `lock`. It outlasts restarts. */
+export class AgentLeases {
+  readonly facts: AgentFacts;
+  readonly socket: string;
+  readonly ask: AskAgent;
+  readonly write: (line: Line) => void;
+  /** If set, `serve` takes and keeps a lease only while this machine is healthy. */
+  health: AgentHealth | null = null;
+  /** The longest time between two refreshes. */
+  refreshEveryMs = Infinity;
+  /** Further fields of each request for a grant. */
+  terms: { drainMs?: number; lock?: boolean; schedule?: boolean } = {};
+
+  private constructor(socket: string, facts: AgentFacts, write: (line: Line) => void) {
+    this.socket = socket;
+    this.ask = askAgentAt(socket);
+    this.facts = facts;
+    this.write = write;
+  }
+
+  /** @throws UsageError if no agent answers. */
+  static async find(flags: ClientFlags, write: (line: Line) => void): Promise<AgentLeases> {
+    const agent = await AgentClient.find(flags);
+    const facts = await agent.view('/v1/agent', (body) => isObject(body) && 'stopMs' in body);
+    return new AgentLeases(agent.at, facts as AgentFacts, write);
+  }
+
+  /**
+   * Waits for the name, and says what it waits for.
+   *
+   * @param untilMs On the monotonic clock. A free name is taken also after that time.
+   * @returns Null if the time is over or `signal` has aborted.
+   * @throws UsageError if the agent will never grant this name.
+   */
+  async acquire(name: string, signal: AbortSignal, untilMs = Infinity): Promise<AgentLease | null> {
+    let said: string | null = null;
+    while (!signal.aborted) {
+      // A short wait tells who holds the name. Only a long one keeps the place in the line.
+      const mostMs = said === null ? 0 : WAIT_MAX_MS;
+      const waitMs = Math.ceil(Math.max(0, Math.min(mostMs, untilMs - monoMs())));
+      const answer = await this.askForGrant(name, waitMs, signal);
+      if (answer.status === 400) throw new UsageError([String(answer.body['message'])]);
+      const lease = answer.status === 201 ? await this.#begin(answer, signal) : null;
+      if (lease !== null || signal.aborted) return lease;
+      const why = whyNotGranted(answer);
+      const isOver = monoMs() >= untilMs;
+      if (isOver) this.#say('unavailable', name, `did not get '${name}': ${why}`);
+      else if (why !== said) this.#say('waiting', name, `waiting for '${name}': ${why}`);
+      if (why !== said && answer.status === 409) await this.#warnIfIdle(name, answer, signal);
+      if (isOver) return null;
+      said = why;
+      if (answer.status !== 409) await pause(this, RETRY_MS, signal);
+    }
+    return null;
+  }
+
+  /** Runs `job`, and revokes the lease when it has ended. `signal` tells it to stop. */
+  async hold<T>(lease: AgentLease, signal: AbortSignal, job: () => T): Promise<Awaited<T>> {
+    const stopResigning = onAbort(signal, lease.resign);
+    onAbort(lease.signal, () => {
+      const { name, lostReason } = lease;
+      if (lostReason === 'released') return;
+      const why = LOST[lostReason!] ?? lostReason;
+      this.#say('lost', name, `lost '${name}': ${why} (term ${lease.term})`);
+    });
+    try {
+      return await job();
+    } finally {
+      stopResigning();
+      await lease.revoke();
+    }
+  }
+
+  /** Runs `job` under one lease after another, until `signal` aborts. */
+  async serve(
+    name: string,
+    job: (lease: AgentLease) => unknown,
+    signal: AbortSignal,
+  ): Promise<void> {
+    for (;;) {
+      const acquire = (until: AbortSignal): Promise<AgentLease | null> => this.acquire(name, until);
+      const lease = await (this.health?.acquire(acquire, signal) ?? acquire(signal));
+      if (lease === null) return;
+      await this.hold(lease, signal, () => job(lease));
+    }
+  }
+
+  setTimer(afterMs: number, callback: () => void): () => void {
+    const timer = setTimeout(callback, afterMs);
+    return () => clearTimeout(timer);
+  }
+
+  warn<C extends WarningCode>(code: C, details: DetailsOf<C>): void {
+    this.write(lineOf(this.facts.name, 'warning', { code, details }));
+  }
+
+  /** A frozen agent never answers, so the wait is limited here too. */
+  async askForGrant(
+    name: string,
+    waitMs: number,
+    signal: AbortSignal,
+    terms = this.terms,
+  ): Promise<AgentAnswer> {
+    const giveUp = abortsWith(signal);
+    const cancel = this.setTimer(waitMs + 2 * this.facts.leaseMs, giveUp.abort);
+    const ask = (more: object): Promise<AgentAnswer> =>
+      this.ask('POST', '/v1/leases', giveUp.signal, { name, waitMs, ...more });
+    let answer = await ask(terms);
+    // An agent of 0.3 refuses these fields, and a rollback may bring one at any time.
+    if (answer.status === 400 && String(answer.body['message']).startsWith('there is no field'))
+      answer = await ask({});
+    cancel();
+    giveUp.end();
+    return answer;
+  }
+
+  async #begin({ body }: AgentAnswer, signal: AbortSignal): Promise<AgentLease | null> {
+    const lease = new AgentLease(this.ask, body as unknown as Granted, this.facts.leaseMs);
+    await lease.begin(this.refreshEveryMs);
+    if (lease.held && !signal.aborted) return lease;
+    await lease.revoke();
+    return null;
+  }
+
+  async #warnIfIdle(election: string, { body }: AgentAnswer, signal: AbortSignal): Promise<void> {
+    const leader = String(body['holder']);
+    const giveUp = abortsWith(signal, AbortSignal.timeout(this.facts.leaseMs));
+    const members: unknown = (await this.ask('GET', '/members', giveUp.signal)).body;
+    giveUp.end();
+    if (!Array.isArray(members)) return;
+    if (isIdleLeader(members as { name: string; tags: Tags }[], leader, election))
+      this.warn('idle-leader', { election, leader });
+  }
+
+  #say(action: string, election: string, message: string): void {
+    this.write(lineOf(this.facts.name, 'lease', { action, election, message }));
+  }
+}
+
+const LOST: Readonly<Record<string, string>> = {
+  'not-refreshed': 'no refresh was answered in time',
+  'no-quorum': 'the agent has no quorum',
+  shutdown: 'the agent is ending',
+  unhealthy: 'this machine is not healthy',
+  handover: 'it is handed over',
+  unknown: 'the agent no longer knows the lease',
+};
+
+function whyNotGranted({ status, body }: AgentAnswer): string {
+  if (status === 201) return 'the lease ended before it could be used';
+  if (status === 409) return formatUnavailable({ reason: 'held', holder: String(body['holder']) });
+  if (status !== 503) return 'the agent does not answer';
+  if (body['reason'] === 'shutdown') return LOST['shutdown']!;
+  return formatUnavailable({ reason: body['reason'] as Unavailable['reason'], holder: null });
+}

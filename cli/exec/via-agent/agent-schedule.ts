@@ -1,0 +1,84 @@
+import { BellwetherError } from '../../../src/common/errors.ts';
+import type { ClusterTime, ScheduleHost } from '../../../src/jobs/host.ts';
+import { Schedule } from '../../../src/jobs/schedule/schedule.ts';
+import { pause } from '../../../src/leadership/waiting.ts';
+import { lineOf, monoMs } from '../../common/output.ts';
+import type { AgentLease } from './agent-lease.ts';
+import type { AgentLeases } from './agent-leases.ts';
+import { AgentSeat } from './agent-seat.ts';
+import type { Program } from '../program.ts';
+import { type SchedulePlan, runDue, scheduleLine, stuckAfterMs } from '../scheduled-command.ts';
+
+/** How often the leader reads the voters' time. */
+const TIME_EVERY_MS = 1_000;
+const NO_TIME: ClusterTime = { nowMs: null, isAgreed: false, source: 'voters' };
+
+/** Runs the program at each due time, with leases and time from the agent, until it is over. */
+export async function runOnAgentSchedule(
+  leases: AgentLeases,
+  election: string,
+  { cron, options }: SchedulePlan,
+  program: Program<AgentLease>,
+): Promise<void> {
+  const { signal } = program.over;
+  const node = leases.facts.name;
+  const seat = new AgentSeat(leases);
+  leases.terms = { ...leases.terms, schedule: true };
+  let time = NO_TIME;
+  // When the answer arrived, not when it was asked for, so that no run is early.
+  let readMs = 0;
+
+  const followTime = async (over: AbortSignal): Promise<void> => {
+    time = NO_TIME;
+    while (!over.aborted) {
+      const { status, body } = await leases.ask('GET', '/v1/time', over);
+      if (status === 200) {
+        time = body as unknown as ClusterTime;
+        readMs = monoMs();
+      }
+      await pause(leases, TIME_EVERY_MS, over);
+    }
+  };
+
+  const lead: ScheduleHost<AgentLease>['lead'] = (name, runTenure, over) => {
+    const job = async (lease: AgentLease): Promise<void> => {
+      await seat.begin(lease);
+      void followTime(lease.signal);
+      try {
+        await runTenure(lease, seat);
+      } catch (error) {
+        // The lease ended before the voters had answered. The next leader takes up the record.
+        if (!(error instanceof BellwetherError && error.code === 'ERR_NOT_LEADER')) throw error;
+      }
+    };
+    return leases.serve(name, job, over);
+  };
+
+  const host: ScheduleHost<AgentLease> = {
+    lead,
+    closing: signal,
+    drainMs: stuckAfterMs(program),
+    onStuck: (details) => leases.warn('run-stuck', details),
+    withControls: (...args) => seat.withControls(...args),
+    setTimer: (afterMs, callback) => leases.setTimer(afterMs, callback),
+    time: () => {
+      if (time.nowMs === null) return time;
+      const { nowMs, latestMs = nowMs } = time;
+      const sinceMs = monoMs() - readMs;
+      return {
+        ...time,
+        nowMs: Math.floor(nowMs + sinceMs),
+        latestMs: Math.floor(latestMs + sinceMs),
+      };
+    },
+    wallMs: () => Date.now(),
+    warn: (code, details) => leases.warn(code, details),
+    jobFailed: (details, error) =>
+      leases.warn('job-failed', { ...details, message: (error as Error).message }),
+    reportRun: (event) => leases.write(lineOf(node, 'run', event)),
+  };
+  const schedule = new Schedule(host, election, cron, { ...options, signal });
+  leases.write(scheduleLine(node, schedule.status));
+  void seat.keepReporting(schedule, signal);
+  await schedule.run((run, lease) => runDue(program, lease, run));
+}

@@ -1,0 +1,133 @@
+import { BellwetherError } from '../../../src/common/errors.ts';
+import type { ControlsLock, ScheduleSeat } from '../../../src/jobs/host.ts';
+import type { Schedule } from '../../../src/jobs/schedule/schedule.ts';
+import { abortsWith, pause, untilAborted } from '../../../src/leadership/waiting.ts';
+import { lineOf } from '../../common/output.ts';
+import type { ScheduleAdvice, ScheduleReport } from '../../control/client-schedules.ts';
+import { WAIT_MAX_MS } from '../../control/lease-api.ts';
+import type { Granted } from '../../control/lease-broker.ts';
+import { AgentLease } from './agent-lease.ts';
+import type { AgentLeases } from './agent-leases.ts';
+
+/** How often the leader reports, and so hears that its controls are wanted; and how often others do. */
+const LEADER_MS = 250;
+const FOLLOWER_MS = 1_000;
+
+/**
+ * A schedule's seat at the gate of the local agent. It reports the schedule's state, and the answer
+ * says when to give up the lease or the companion lock. An agent of 0.3 takes no reports: the
+ * schedule then runs without controls, and moves only when its lease is lost.
+ */
+export class AgentSeat implements ScheduleSeat {
+  failures = 0;
+  readonly #leases: AgentLeases;
+  /** The schedule's lease, and whether the agent has advised to give it up. */
+  #tenure: { readonly lease: AgentLease; shouldMove: boolean } | null = null;
+  /** Aborts when the present hold of the companion lock is wanted. */
+  #wanted: (() => void) | null = null;
+  #backoffMs: number | null = null;
+  #isAgentOld = false;
+  /** Reports go one at a time, so that no answer overtakes a later one. */
+  #report = (): Promise<void> => Promise.resolve();
+
+  constructor(leases: AgentLeases) {
+    this.#leases = leases;
+  }
+
+  /** Reports until `over` aborts. */
+  async keepReporting(schedule: Schedule<AgentLease>, over: AbortSignal): Promise<void> {
+    let last = Promise.resolve();
+    this.#report = () => (last = last.then(() => this.#send(schedule)));
+    while (!over.aborted) {
+      await this.#report();
+      await pause(this.#leases, schedule.isLeader ? LEADER_MS : FOLLOWER_MS, over);
+    }
+  }
+
+  /** Resolves when the agent has said whether this node should keep the lease. */
+  async begin(lease: AgentLease): Promise<void> {
+    this.#tenure = { lease, shouldMove: false };
+    await this.#report();
+  }
+
+  async failed(backoffMs: number): Promise<void> {
+    this.failures += 1;
+    this.#backoffMs = Math.ceil(backoffMs);
+    await this.#report();
+  }
+
+  succeeded(): void {
+    this.failures = 0;
+    this.#backoffMs = 0;
+  }
+
+  moveIfDue(): boolean {
+    if (this.#tenure?.shouldMove !== true) return false;
+    this.#tenure.lease.resign();
+    return true;
+  }
+
+  /** See `ScheduleHost.withControls`. */
+  async withControls(
+    name: string,
+    use: (lock: ControlsLock) => Promise<void>,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const leases = this.#leases;
+    if (this.#isAgentOld) throw new BellwetherError('ERR_OPTIONS', 'the agent knows no controls');
+    const { status, body } = await leases.askForGrant(name, WAIT_MAX_MS, signal, { lock: true });
+    if (status !== 201)
+      throw new BellwetherError(status === 400 ? 'ERR_OPTIONS' : 'ERR_TIMEOUT', 'no grant');
+    const lease = new AgentLease(leases.ask, body as unknown as Granted, leases.facts.leaseMs);
+    const untilWanted = async (over: AbortSignal): Promise<void> => {
+      const wanted = abortsWith(over, lease.signal);
+      this.#wanted = wanted.abort;
+      await untilAborted(wanted.signal);
+      wanted.end();
+    };
+    try {
+      await lease.begin();
+      await use({
+        get held() {
+          return lease.held;
+        },
+        save: lease.save,
+        inspectSaved: lease.inspectSaved,
+        untilWanted,
+      });
+    } finally {
+      await lease.revoke();
+    }
+  }
+
+  async #send(schedule: Schedule<AgentLease>): Promise<void> {
+    const leases = this.#leases;
+    const [tenure, wanted, backoffMs] = [this.#tenure, this.#wanted, this.#backoffMs];
+    const { name, cron, timeZone, running, paused, next, lastSuccess, outcomes } = schedule.status;
+    const report: ScheduleReport = {
+      client: String(process.pid),
+      name,
+      cron: cron.slice(0, 200),
+      timeZone,
+      hash: schedule.hash,
+      isLeader: tenure?.lease.held === true,
+      isRunning: running !== null,
+      isPaused: paused !== null,
+      pendingMs: schedule.pending?.dueMs ?? null,
+      nextMs: next?.getTime() ?? null,
+      successMs: lastSuccess?.getTime() ?? null,
+      outcomes,
+      backoffMs,
+    };
+    this.#backoffMs = null;
+    const giveUp = AbortSignal.timeout(Math.ceil(leases.facts.leaseMs));
+    const { status, body } = await leases.ask('POST', '/v1/schedules', giveUp, report);
+    if (status !== 0) this.#isAgentOld = status === 404;
+    if (status !== 200) return schedule.onLeader(this.#isAgentOld);
+    const { hasLeader, shouldMove, isWanted, warnings } = body as unknown as ScheduleAdvice;
+    schedule.onLeader(hasLeader);
+    if (tenure !== null) tenure.shouldMove = shouldMove;
+    if (isWanted) wanted?.();
+    for (const warning of warnings) leases.write(lineOf(leases.facts.name, 'warning', warning));
+  }
+}

@@ -1,0 +1,127 @@
+import { NAME_RULE, isName } from '../../../src/common/wire/read-fields.ts';
+import type { ClientFlags } from '../../client/agent-client.ts';
+import { type Line, UsageError, neverWaitForReaders, writeNow } from '../../common/output.ts';
+import { exitOnStopSignal } from '../../common/stop-signals.ts';
+import { DRAIN_DEFAULT_MS, DRAIN_MAX_MS } from '../../control/lease-broker.ts';
+import { RENEW_MS } from '../address/floating-address.ts';
+import { checkLease } from '../address/plan.ts';
+import { AgentHealth } from './agent-health.ts';
+import type { AgentLease } from './agent-lease.ts';
+import { AgentLeases } from './agent-leases.ts';
+import { runOnAgentSchedule } from './agent-schedule.ts';
+import { NOT_FOUND, Program, codeOfSignal, programProblem, reporter } from '../program.ts';
+import type { SchedulePlan } from '../scheduled-command.ts';
+import { Service } from '../service.ts';
+import type { ServicePlan } from '../service-flags.ts';
+import { GuardedCommand, refuseOnWindows } from '../guard/supervised-command.ts';
+
+export interface ThroughAgentFlags extends Omit<ClientFlags, 'http'> {
+  readonly drainTimeoutMs?: string;
+}
+
+export interface AgentProgram {
+  readonly command: readonly string[];
+  readonly election: string;
+  readonly flags: ThroughAgentFlags;
+  /** Default: all of them. */
+  readonly isShown?: (line: Line) => boolean;
+}
+
+/** @throws UsageError */
+export function millisecondsOf(flag: string, text: string, mostMs: number): number {
+  const value = text.trim() === '' ? NaN : Number(text);
+  if (value >= 0 && value <= mostMs) return value;
+  throw new UsageError([`${flag} must be 0 to ${mostMs} milliseconds; it is "${text}"`]);
+}
+
+/**
+ * Finds the local agent, and starts the guard for a program that runs under its leases.
+ *
+ * @returns The exit code that `use` returns.
+ */
+export async function withAgent(
+  { command, election, flags, isShown = () => true }: AgentProgram,
+  use: (leases: AgentLeases, program: Program<AgentLease>) => Promise<number>,
+): Promise<number> {
+  if (!isName(election)) throw new UsageError([`a name ${NAME_RULE}; it is "${String(election)}"`]);
+  const drainText = flags.drainTimeoutMs ?? String(DRAIN_DEFAULT_MS);
+  const drainMs = millisecondsOf('--drain-timeout-ms', drainText, DRAIN_MAX_MS);
+  refuseOnWindows(); // first, because it would not help to start an agent
+  const opened = exitOnStopSignal(codeOfSignal);
+  const report = reporter(flags.json);
+  const write = (line: Line): void => void (isShown(line) && report(line));
+  const leases = await AgentLeases.find(flags, write);
+  leases.terms.drainMs = Math.ceil(drainMs);
+  neverWaitForReaders((lines) => leases.warn('log-dropped', { lines }));
+  const { name: node, cluster, stopMs } = leases.facts;
+  const guarded = new GuardedCommand({ command, stopBeforeMs: stopMs, drainMs });
+  opened();
+  const program = new Program<AgentLease>(guarded, {
+    node,
+    cluster,
+    election,
+    drainMs,
+    keptMs: (lease) => lease.keptMs(),
+    stopMs: (lease) => lease.stopMs,
+    write,
+  });
+  try {
+    return await use(leases, program);
+  } finally {
+    guarded.close();
+  }
+}
+
+/** Says so if the program cannot be run. Otherwise that would show only after the wait. */
+export function isMissing([program = '']: readonly string[]): boolean {
+  const problem = programProblem(program);
+  if (problem !== null) writeNow(`bellwether: ${problem}\n`, 2);
+  return problem !== null;
+}
+
+/** `exec --agent`. @returns The exit code. */
+export async function execThroughAgent(
+  wanted: AgentProgram,
+  plan: SchedulePlan | null,
+  servicePlan: ServicePlan,
+): Promise<number> {
+  const { command, election } = wanted;
+  if (servicePlan.hasProgram && isMissing(command)) return NOT_FOUND;
+  return withAgent(wanted, async (leases, program) => {
+    const service = serviceOf(servicePlan, leases, program);
+    if (plan === null) {
+      await leases.serve(election, (lease) => service.serve(lease), program.over.signal);
+      return program.exitCode;
+    }
+    await runOnAgentSchedule(leases, election, plan, program);
+    return program.exitCodeOfSchedule;
+  });
+}
+
+/** @throws UsageError */
+function serviceOf(
+  plan: ServicePlan,
+  leases: AgentLeases,
+  program: Program<AgentLease>,
+): Service<AgentLease> {
+  const { leaseMs } = leases.facts;
+  const { election } = program.settings;
+  if (plan.address !== null) {
+    checkLease(leaseMs);
+    // The address's lifetime comes out of what the last refresh has promised.
+    leases.refreshEveryMs = RENEW_MS;
+  }
+  const service = new Service(plan, program, {
+    leaseMs,
+    warn: (code, details) => leases.warn(code, details),
+    predecessor: async (lease) => {
+      const { value, mayBeLost } = await lease.inspectSaved();
+      return { saved: mayBeLost ? null : value, releasedTerm: null };
+    },
+    agentOf: ({ path }) => ({ socket: leases.socket, path }),
+  });
+  const { isHealthy } = service.health;
+  const warn = (): void => leases.warn('unhealthy-leader', { election });
+  if (isHealthy !== undefined) leases.health = new AgentHealth(isHealthy, leaseMs / 4, warn);
+  return service;
+}

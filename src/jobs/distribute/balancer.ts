@@ -1,0 +1,119 @@
+import type { DistributionHost } from '../host.ts';
+import { type Move, planAcross, planMoves } from './share-plan.ts';
+import type { Shares } from './share-tags.ts';
+import type { Share } from './share.ts';
+
+/** A share is published at most this often, because each change is gossiped to all members. */
+const PUBLISH_MS = 200;
+/** Items move when the shares have not changed for this time. */
+const STEADY_MS = 1_000;
+/** The shares of a busy list are never steady. After this time, items move all the same… */
+const UNSTEADY_MS = 5_000;
+/** …but not for a surplus that the changes of the list may have caused, and will undo. */
+const UNSTEADY_SURPLUS = 1;
+
+type Timer = 'publish' | 'balance' | 'unsteady' | 'across';
+
+/** The part of a distribution that its balancer asks. */
+export interface Balanced {
+  /** Publishes this node's share. */
+  publish(): void;
+  /** How many of this node's items are about to move by themselves, because they fail. */
+  leaving(): number;
+  /** Called when the shares are steady. */
+  onSteady(): void;
+}
+
+/** Decides when this node publishes its share of one distribution, and hands items over. */
+export class Balancer {
+  readonly #host: DistributionHost;
+  readonly #name: string;
+  readonly #share: Share;
+  readonly #owner: Balanced;
+  /** The shares of this distribution, and of all, as this node last saw them. */
+  #seen = '';
+  #seenAll = '';
+  #isMoving = false;
+  #isOver = false;
+  readonly #timers = new Map<Timer, () => void>();
+
+  constructor(host: DistributionHost, name: string, share: Share, owner: Balanced) {
+    this.#host = host;
+    this.#name = name;
+    this.#share = share;
+    this.#owner = owner;
+  }
+
+  get shares(): Shares {
+    return this.#host.shares().get(this.#name) ?? new Map();
+  }
+
+  publishSoon(): void {
+    if (this.#timers.has('publish')) return;
+    this.#after('publish', PUBLISH_MS, () => {
+      this.#owner.publish();
+      this.onShares();
+    });
+  }
+
+  /** Call this when a member has changed. */
+  onShares(): void {
+    const all = this.#host.shares();
+    const seen = textOf(this.shares);
+    const seenAll = all.size < 2 ? '' : [...all.values()].map(textOf).join();
+    if (seen !== this.#seen) this.#balanceLater();
+    if (seenAll !== this.#seenAll) this.#after('across', 2 * STEADY_MS, () => this.#evenTotals());
+    [this.#seen, this.#seenAll] = [seen, seenAll];
+  }
+
+  end(): void {
+    this.#isOver = true;
+    for (const cancel of this.#timers.values()) cancel();
+  }
+
+  #balanceLater(): void {
+    if (!this.#timers.has('unsteady'))
+      this.#after('unsteady', UNSTEADY_MS, () => this.#balance(UNSTEADY_SURPLUS));
+    this.#after('balance', STEADY_MS, () => {
+      if (this.#timers.has('publish')) return this.#balanceLater();
+      this.#timers.get('unsteady')?.();
+      this.#timers.delete('unsteady');
+      if (!this.#isMoving) this.#owner.onSteady();
+      this.#balance(0);
+    });
+  }
+
+  /** Every node makes the same plan, and does its own part of it. */
+  #balance(toleratedSurplus: number): void {
+    const moves = planMoves(this.shares).filter(({ from }) => from === this.#host.name);
+    if (moves.length > toleratedSurplus) void this.#give(moves, toleratedSurplus > 0);
+  }
+
+  #evenTotals(): void {
+    const move = planAcross(this.#host.shares()).get(this.#name);
+    if (move?.from === this.#host.name) void this.#give([move]);
+  }
+
+  async #give(moves: readonly Move[], isBusy = false): Promise<void> {
+    if (this.#isMoving) return;
+    // An item that fails everywhere must not push a working one off each node that it visits.
+    const takers = moves.slice(this.#owner.leaving()).map(({ to }) => to);
+    this.#isMoving = true;
+    await this.#share.give(takers, (member) => !this.#isOver && this.shares.has(member), isBusy);
+    this.#isMoving = false;
+    this.#balanceLater();
+  }
+
+  /** Sets one of the timers anew. At rest, none is set. */
+  #after(timer: Timer, afterMs: number, callback: () => void): void {
+    if (this.#isOver) return;
+    this.#timers.get(timer)?.();
+    const cancel = this.#host.setTimer(afterMs, () => {
+      this.#timers.delete(timer);
+      callback();
+    });
+    this.#timers.set(timer, cancel);
+  }
+}
+
+const textOf = (shares: Shares): string => JSON.stringify([...shares]);

@@ -1,0 +1,318 @@
+import { messageOf } from '../../common/guard.ts';
+import type { LeadOptions } from '../../leadership/lead.ts';
+import type { Lease } from '../../leadership/lease.ts';
+import type { SharedHealth } from '../../leadership/shared-health.ts';
+import { abortsWith, pause, untilAborted } from '../../leadership/waiting.ts';
+import { Balancer } from './balancer.ts';
+import type { DistributionHost } from '../host.ts';
+import { ItemBids } from './item-bids.ts';
+import { FAILURES_MAX, ItemFailures } from './item-failures.ts';
+import { electionOf, readItems } from '../items.ts';
+import type { Trouble } from '../jobs-tag.ts';
+import { shareText } from './share-tags.ts';
+import { Share } from './share.ts';
+
+/** The items of `distribute`. A function is called each second, and must not be `async`. */
+export type Items = Iterable<string> | (() => Iterable<string>);
+
+export interface DistributeOptions extends Pick<LeadOptions, 'isHealthy'> {
+  /**
+   * What happens when the job of an item throws. Default: `retry`, and `resign` after three failures
+   * in a row.
+   *
+   * - `retry`: this node runs the job again, after growing delays of up to a minute.
+   * - `resign`: the item moves. This node bids for it again after the same delay.
+   * - `throw`: all items of this node move, and `distribute` rejects with the job's error.
+   */
+  readonly onError?: 'retry' | 'resign' | 'throw';
+  /**
+   * −1,000 to 1,000. The nodes of the highest priority share the items, and the others stand by.
+   * Without it, the shares are even, and the node's priority only decides who takes over first.
+   */
+  readonly priority?: number;
+  /** Ends the distribution on this node. Its items move as their jobs end. */
+  readonly signal?: AbortSignal;
+}
+
+/** What a node knows about one of its distributions. */
+export interface DistributionStatus {
+  readonly name: string;
+  /** How many items this node's list has. */
+  readonly listed: number;
+  /** How many items this node holds. */
+  readonly held: number;
+  /** How many items keep failing on this node. */
+  readonly failing: number;
+  /** How many items each member holds that is alive and takes items. */
+  readonly shares: Readonly<Record<string, number>>;
+}
+
+/** How often a function of items is called. */
+const LIST_MS = 1_000;
+/** Items may be without a healthy node for this long, as they are while a service starts. */
+const UNSERVED_MS = 10_000;
+
+/** One call of `ClusterNode.distribute`. */
+export class Distribution {
+  readonly #host: DistributionHost;
+  readonly #name: string;
+  readonly #job: (item: string, lease: Lease) => unknown;
+  readonly #options: DistributeOptions;
+  readonly #room: () => number;
+  readonly #bids: ItemBids;
+  readonly #share: Share;
+  readonly #balancer: Balancer;
+  readonly #failures: ItemFailures;
+  readonly #health: SharedHealth | null;
+  /** Null if the list is fixed. */
+  readonly #listItems: (() => unknown) | null;
+  readonly #firstList: ReadonlySet<string>;
+  /** What was wrong with the list last time; null: nothing. */
+  #listProblem: string | null = null;
+  /** Until this node has bid for all its items, it would refuse those that it is offered. */
+  #hasBid = false;
+  #logged = 0;
+  #isOver = false;
+  /** Aborts with `[error]` when a job has thrown under `onError: 'throw'`. */
+  readonly #thrown = new AbortController();
+  /** The warnings whose cause still holds. */
+  readonly #warned = new Set<'unhealthy' | Trouble['kind']>();
+  #servedMs: number;
+
+  /**
+   * @param room How many more items this node can have.
+   * @throws BellwetherError `ERR_OPTIONS`
+   */
+  constructor(
+    host: DistributionHost,
+    name: string,
+    items: Items,
+    job: (item: string, lease: Lease) => unknown,
+    options: DistributeOptions,
+    room: () => number,
+  ) {
+    const publishSoon = (): void => this.#balancer.publishSoon();
+    this.#host = host;
+    this.#room = room;
+    this.#name = name;
+    this.#job = job;
+    this.#options = options;
+    this.#servedMs = host.monotonicMs();
+    this.#share = new Share(host, publishSoon);
+    this.#failures = new ItemFailures(host, publishSoon);
+    this.#health = options.isHealthy ? host.sharedHealth(name, options.isHealthy) : null;
+    this.#balancer = new Balancer(host, name, this.#share, {
+      publish: () => this.#publish(),
+      leaving: () => (options.onError === 'retry' ? 0 : this.#heldAndFailing),
+      onSteady: () => this.#logShare(),
+    });
+    this.#bids = new ItemBids(host, name, {
+      lead: (item, election, signal) => this.#lead(item, election, signal),
+      onComplete: () => {
+        if (!this.#hasBid) publishSoon();
+        this.#hasBid = true;
+      },
+    });
+    this.#listItems = typeof items === 'function' ? items : null;
+    this.#firstList = this.#readFirst(items);
+  }
+
+  get status(): DistributionStatus {
+    const counts = [...this.#balancer.shares].map(
+      ([member, { count }]) => [member, count] as const,
+    );
+    return {
+      name: this.#name,
+      listed: this.#bids.listed,
+      held: this.#share.held,
+      failing: this.#failures.lasting.length,
+      shares: Object.fromEntries(counts),
+    };
+  }
+
+  /** How many elections this distribution will still take up. */
+  get queued(): number {
+    return this.#bids.queued;
+  }
+
+  has(election: string): boolean {
+    return this.#bids.has(election);
+  }
+
+  /**
+   * @returns Resolves when `options.signal` aborts or the node closes, and all jobs have ended.
+   * @throws BellwetherError `ERR_OPTIONS` if the node's tags have no room for its share. With
+   * `onError: 'throw'`, the error of a job.
+   */
+  async run(): Promise<void> {
+    const host = this.#host;
+    const { signal } = this.#options;
+    if (signal?.aborted === true || host.closing.aborted) return;
+    this.#publish();
+    const over = abortsWith(signal, host.closing, this.#thrown.signal);
+    const stops = [
+      host.onMember(() => this.#balancer.onShares()),
+      host.gate.onChange(() => this.#publish()),
+      host.onLeader((event) => {
+        this.#bids.onLeader(event);
+        this.#share.onLeader(event);
+      }),
+    ];
+    void this.#health?.run(over.signal, () => {
+      this.#warned.delete('unhealthy');
+      this.#balancer.publishSoon();
+    });
+    this.#bids.setList(this.#firstList);
+    const bidding = this.#bids.run();
+    void this.#followList(over.signal);
+
+    await untilAborted(over.signal);
+    this.#isOver = true;
+    over.end();
+    for (const stop of stops) stop();
+    this.#balancer.end();
+    this.#failures.end();
+    host.publishShare(this.#name, null);
+    this.#share.end();
+    this.#bids.end();
+    await bidding;
+    this.#logShare();
+    if (this.#thrown.signal.aborted) throw (this.#thrown.signal.reason as unknown[])[0];
+  }
+
+  /** What other nodes should know. Call this regularly: it also warns of each new trouble. */
+  troubles(): readonly Trouble[] {
+    const [name, { lasting }] = [this.#name, this.#failures];
+    const nowMs = this.#host.monotonicMs();
+    const isUnfit = this.#health?.isFit === false && this.#share.held === 0;
+    if (!isUnfit || this.#balancer.shares.size > 0 || this.#isHeldElsewhere) this.#servedMs = nowMs;
+    const counts = {
+      failing: lasting.length,
+      unserved: nowMs - this.#servedMs < UNSERVED_MS ? 0 : this.#bids.listed,
+    };
+    return (['failing', 'unserved'] as const).flatMap((kind) => {
+      const count = counts[kind];
+      if (count === 0) this.#warned.delete(kind);
+      else if (this.#isNews(kind))
+        this.#host.warn(kind === 'failing' ? 'items-failing' : 'items-unserved', {
+          distribution: name,
+          count,
+          node: this.#host.name,
+        });
+      return count === 0 ? [] : [{ kind, name, count }];
+    });
+  }
+
+  /** A node that is unhealthy or cordoned hides its share, but keeps what nobody else takes. */
+  get #isHeldElsewhere(): boolean {
+    const [item] = this.#bids.list;
+    if (item === undefined) return true;
+    const election = electionOf(this.#name, item);
+    this.#host.follow(election);
+    return this.#host.leaderOf(election).name !== null;
+  }
+
+  get #heldAndFailing(): number {
+    return this.#failures.recent.filter((election) => this.#share.has(election)).length;
+  }
+
+  #isNews(warning: 'unhealthy' | Trouble['kind']): boolean {
+    return this.#warned.size < this.#warned.add(warning).size;
+  }
+
+  async #lead(item: string, election: string, signal: AbortSignal): Promise<void> {
+    const { onError, priority } = this.#options;
+    const job = async (lease: Lease): Promise<void> => {
+      this.#share.add(lease);
+      try {
+        await this.#job(item, lease);
+      } catch (error) {
+        if (onError !== 'throw' || lease.signal.aborted) throw error;
+        this.#thrown.abort([error]);
+      }
+    };
+    const options = { signal, ...(priority !== undefined && { priority }) };
+    const resignAfter = onError === undefined ? FAILURES_MAX : onError === 'resign' ? 1 : Infinity;
+    try {
+      await this.#host.leadByHash(election, job, options, {
+        ...(this.#health !== null && { health: this.#health.view() }),
+        onUnhealthyLeader: () => {
+          if (this.#isNews('unhealthy'))
+            this.#host.warn('unhealthy-leader', { election: this.#name });
+        },
+        retries: {
+          resignAfter,
+          onFailures: (inARow, restMs) => {
+            this.#failures.note(election, inARow, restMs);
+            this.#balancer.publishSoon();
+          },
+        },
+      });
+    } finally {
+      this.#failures.note(election, 0, 0);
+    }
+  }
+
+  /**
+   * The number of items held, and not a count by this node's list: where lists differ, such counts
+   * would move items back and forth. A node that should get no items publishes no number.
+   */
+  #publish(): void {
+    const { count, held } = this.#share;
+    // A node on which nothing works would only fail with further items.
+    const isSick = this.#failures.isResting && held === this.#heldAndFailing;
+    const takes =
+      this.#hasBid && !isSick && !this.#host.gate.isClosed && this.#health?.isFit !== false;
+    this.#host.publishShare(
+      this.#name,
+      shareText(takes ? count : null, this.#options.priority ?? 0),
+    );
+  }
+
+  /** A list of the wrong kind is a mistake in the program. A function that throws may work later. */
+  #readFirst(items: Items): ReadonlySet<string> {
+    let list: unknown = items;
+    try {
+      if (typeof items === 'function') list = items();
+    } catch (error) {
+      this.#onListProblem(error);
+      return new Set();
+    }
+    return readItems(list, this.#room());
+  }
+
+  async #followList(over: AbortSignal): Promise<void> {
+    const listItems = this.#listItems;
+    while (listItems !== null) {
+      await pause(this.#host, LIST_MS, over);
+      if (over.aborted) return;
+      try {
+        const room = this.#room() + this.#bids.size + this.#bids.queued;
+        this.#bids.setList(readItems(listItems(), room));
+        this.#listProblem = null;
+      } catch (error) {
+        this.#onListProblem(error);
+      }
+    }
+  }
+
+  /** The function is called each second, so only the first of its failures in a row is reported. */
+  #onListProblem(error: unknown): void {
+    if (this.#listProblem !== null) return;
+    this.#listProblem = messageOf(error);
+    this.#host.warn('items-failed', { distribution: this.#name, message: this.#listProblem });
+  }
+
+  #logShare(): void {
+    const before = this.#logged;
+    const { held } = this.#share;
+    if (held === before) return;
+    this.#logged = held;
+    const { listed } = this.#bids;
+    const ofAll = this.#isOver ? '' : ` of ${listed}`;
+    this.#host.logShare(
+      { distribution: this.#name, held, before, listed },
+      `${this.#host.name} holds ${held}${ofAll} items of '${this.#name}'; it held ${before}`,
+    );
+  }
+}

@@ -1,0 +1,35 @@
+import type { Member } from '../../common/member.ts';
+import { SHARE_TAG } from '../../common/reserved-tags.ts';
+
+/** What a member has published about one distribution. */
+export interface PublishedShare {
+  readonly count: number;
+  readonly priority: number;
+}
+
+/** Member → its share. */
+export type Shares = ReadonlyMap<string, PublishedShare>;
+
+/**
+ * Earlier releases ignore a share with a priority, so they offer that node nothing.
+ *
+ * @param count Null: the node takes no items for now.
+ */
+export const shareText = (count: number | null, priority: number): string =>
+  `${count ?? ''}${priority === 0 ? '' : `@${priority}`}`;
+
+/** The shares of the live members that take items, by distribution. */
+export function sharesIn(members: readonly Member[]): ReadonlyMap<string, Shares> {
+  const all = new Map<string, Map<string, PublishedShare>>();
+  for (const { name: member, state, tags } of members) {
+    if (state !== 'alive') continue;
+    for (const [key, text] of Object.entries(tags)) {
+      const match = key.startsWith(SHARE_TAG) ? /^(\d{1,6})(?:@(-?\d{1,4}))?$/.exec(text) : null;
+      if (match === null) continue;
+      const name = key.slice(SHARE_TAG.length);
+      const share = { count: Number(match[1]), priority: Number(match[2] ?? 0) };
+      all.set(name, (all.get(name) ?? new Map()).set(member, share));
+    }
+  }
+  return all;
+}

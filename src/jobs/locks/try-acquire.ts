@@ -1,0 +1,48 @@
+import { guard } from '../../common/guard.ts';
+import type { CampaignOptions } from '../../leadership/campaigns.ts';
+import type { Lease } from '../../leadership/lease.ts';
+import { abortsWith } from '../../leadership/waiting.ts';
+import type { WaitHost } from '../host.ts';
+import { type Unavailable, limitWait } from './wait-limit.ts';
+
+export interface TryAcquireOptions extends CampaignOptions {
+  /**
+   * How long to wait for a name that is taken, in milliseconds. A free name is taken also with 0.
+   * Default: two renewal times (`renewMs`).
+   */
+  readonly waitMs?: number;
+  /** Called before `tryAcquire` returns null. Says whether somebody holds the name, and who. */
+  readonly onUnavailable?: (why: Unavailable) => unknown;
+}
+
+/**
+ * Implements `ClusterNode.tryAcquire`.
+ *
+ * @param campaign Makes this node a candidate until it is elected or the signal aborts.
+ */
+export async function tryAcquire(
+  host: WaitHost,
+  name: string,
+  { waitMs = 2 * host.renewMs, signal, onUnavailable }: TryAcquireOptions,
+  campaign: (signal: AbortSignal) => Promise<Lease>,
+): Promise<Lease | null> {
+  const candidacy = abortsWith(signal);
+  let unavailable: Unavailable | null = null;
+  const endWait = limitWait(host, name, waitMs, (why) => {
+    unavailable = why;
+    candidacy.abort();
+  });
+  try {
+    return await campaign(candidacy.signal);
+  } catch (error) {
+    if (unavailable === null || error !== candidacy.signal.reason) throw error;
+    guard(
+      () => onUnavailable?.(unavailable!),
+      (thrown) => host.callbackFailed('onUnavailable', thrown),
+    );
+    return null;
+  } finally {
+    endWait();
+    candidacy.end();
+  }
+}

@@ -1,0 +1,85 @@
+import type { WaitHost } from '../host.ts';
+
+/** Why a caller did not get a name in time. */
+export interface Unavailable {
+  /**
+   * - `held`: a node holds the name.
+   * - `no-quorum`: too few voters answer, so this node cannot know who holds the name. Or too few
+   *   voters can write a new term to their disks.
+   * - `recovering`: voters have just started, and wait until earlier leases have ended.
+   * - `electing`: the voters answer, but have not decided.
+   */
+  readonly reason: 'held' | 'no-quorum' | 'recovering' | 'electing';
+  /** With `held`, the name of that node; otherwise null. */
+  readonly holder: string | null;
+}
+
+/**
+ * Limits the wait of a candidate. A free name takes two round trips, so a wait that is shorter than
+ * two renewal times goes on until the voters' answers have decided, but no longer than that.
+ *
+ * @param giveUp Called once, unless the wait was ended before.
+ * @param isBidding False while the caller waits behind another one in this node.
+ * @returns A function that ends the wait.
+ */
+export function limitWait(
+  host: WaitHost,
+  name: string,
+  waitMs: number,
+  giveUp: (why: Unavailable) => void,
+  isBidding: () => boolean = () => true,
+): () => void {
+  if (waitMs === Infinity) return () => {};
+  let stopListening = (): void => {};
+  const end = (): void => {
+    cancelFirst();
+    cancelLast();
+    stopListening();
+  };
+  /** If this node holds the name for this caller, the caller is about to hear that it has won. */
+  const hasWon = ({ holder }: Unavailable): boolean => holder === host.name && isBidding();
+  const decide = (isLast: boolean): void => {
+    const why = whyUnavailable(host, name);
+    if (!isLast && (hasWon(why) || !isDecided(host, why))) return;
+    end();
+    if (why.reason === 'no-quorum' && host.quorum() !== 'held') host.warnOfNoQuorum(name);
+    giveUp(why);
+  };
+  const cancelFirst = host.setTimer(waitMs, () => {
+    stopListening = host.onLeader(({ election }) => election === name && decide(false));
+    decide(false);
+  });
+  let cancelLast = host.setTimer(Math.max(waitMs, 2 * host.renewMs), () => {
+    // The node's thread may have won while the event loop was blocked.
+    if (hasWon(whyUnavailable(host, name)))
+      cancelLast = host.setTimer(host.renewMs, () => decide(true));
+    else decide(true);
+  });
+  return end;
+}
+
+function whyUnavailable(host: WaitHost, name: string): Unavailable {
+  const { name: holder, reason } = host.leaderOf(name);
+  if (reason === 'recovering') return { reason, holder: null };
+  // Without a quorum, the holder that this node last heard of may be long gone.
+  if (reason === 'no-quorum' || host.quorum() !== 'held')
+    return { reason: 'no-quorum', holder: null };
+  return { reason: holder === null ? 'electing' : 'held', holder };
+}
+
+function isDecided(host: WaitHost, { reason }: Unavailable): boolean {
+  return reason === 'no-quorum' ? host.quorum() === 'lost' : reason !== 'electing';
+}
+
+export function formatUnavailable({ reason, holder }: Unavailable): string {
+  switch (reason) {
+    case 'held':
+      return `${holder} holds it`;
+    case 'no-quorum':
+      return 'there is no quorum';
+    case 'recovering':
+      return 'voters that have just started wait until earlier leases have ended';
+    case 'electing':
+      return 'an election is under way';
+  }
+}

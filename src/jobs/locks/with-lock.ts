@@ -1,0 +1,155 @@
+import { isControls } from '../../common/controls-name.ts';
+import { BellwetherError } from '../../common/errors.ts';
+import type { Seat } from '../../leadership/gate.ts';
+import type { Lease } from '../../leadership/lease.ts';
+import { onAbort } from '../../leadership/waiting.ts';
+import type { LockHost } from '../host.ts';
+import { type Unavailable, limitWait, formatUnavailable } from './wait-limit.ts';
+
+export interface LockOptions {
+  /**
+   * How long to wait for the lock, in milliseconds. A free lock is taken also with 0. Default: no
+   * limit. It has no effect once the function runs.
+   */
+  readonly waitMs?: number;
+  /** Ends the wait. It has no effect once the function runs. */
+  readonly signal?: AbortSignal;
+}
+
+/** After these, the lease goes on while the function ends. */
+const VOLUNTARY: readonly unknown[] = ['shutdown', 'released', 'handover'];
+
+/** A caller that has waited this long for one other caller in its node may be inside that one. */
+const NESTED_MS = 60_000;
+
+/** The callers of `withLock` in one node. The first caller of each name is a candidate for it. */
+export class Locks {
+  readonly #host: LockHost;
+  /** For each name, the functions that start the callers' turns, in order of arrival. */
+  readonly #queues = new Map<string, Set<() => void>>();
+  /** The leases under which a function runs. */
+  readonly #held = new Map<string, Lease>();
+
+  constructor(host: LockHost) {
+    this.#host = host;
+  }
+
+  has(name: string): boolean {
+    return this.#queues.has(name);
+  }
+
+  /** Whether a caller waits behind another one in this node. */
+  isAwaited(name: string): boolean {
+    return (this.#queues.get(name)?.size ?? 0) > 1;
+  }
+
+  async withLock<T>(
+    name: string,
+    fn: (lease: Lease) => T,
+    { waitMs = Infinity, signal }: LockOptions,
+    seat: Seat | null = null,
+  ): Promise<Awaited<T>> {
+    const host = this.#host;
+    signal?.throwIfAborted();
+    if (host.closing.aborted) throw closed(name);
+    // Its reason is the caller's error, unless `fn` has run.
+    const stop = new AbortController();
+    const place = this.#enqueue(name, stop.signal);
+    const stopsOfWait = [
+      onAbort(signal, () => stop.abort(signal!.reason)),
+      onAbort(host.closing, () => stop.abort(closed(name))),
+      seat === null ? this.#watchNesting(name) : () => {},
+      limitWait(
+        host,
+        name,
+        waitMs,
+        (why) => stop.abort(timedOut(name, waitMs, why)),
+        place.isFirst,
+      ),
+    ];
+    const endWait = (): void => stopsOfWait.forEach((end) => end());
+    let result = null as Promise<Awaited<T>> | null;
+    // As a job of `lead`, so that `close` waits for it.
+    const job = async (lease: Lease): Promise<void> => {
+      if (!lease.held) return; // `lead` bids again
+      endWait();
+      this.#held.set(name, lease);
+      result = this.#hold(lease, fn);
+      await Promise.allSettled([result]);
+      this.#held.delete(name);
+      stop.abort(DONE);
+    };
+    try {
+      await place.turn;
+      if (!stop.signal.aborted) await host.leadInTurn(name, job, stop.signal, seat);
+    } finally {
+      endWait();
+      place.leave();
+    }
+    if (result === null) throw stop.signal.reason;
+    return result;
+  }
+
+  /** Warns once if the function that holds the lock now still does later. @returns Ends this. */
+  #watchNesting(election: string): () => void {
+    const lease = this.#held.get(election);
+    if (lease === undefined || isControls(election)) return () => {};
+    return this.#host.setTimer(NESTED_MS, () => {
+      if (this.#held.get(election) !== lease) return;
+      this.#held.delete(election);
+      this.#host.warn('lock-nested', { election, waitedMs: NESTED_MS });
+    });
+  }
+
+  /** @throws What `fn` throws; `ERR_LEASE_LOST` if another node may have had the lock meanwhile. */
+  async #hold<T>(lease: Lease, fn: (lease: Lease) => T): Promise<Awaited<T>> {
+    const value = await fn(lease);
+    if (lease.held) return value;
+    const lost: unknown = lease.signal.reason;
+    const reason = lost instanceof BellwetherError ? (lost.details['reason'] ?? null) : null;
+    if (reason !== null && !VOLUNTARY.includes(reason)) throw lost;
+    if (this.#host.isKept(lease)) return value;
+    throw new BellwetherError(
+      'ERR_LEASE_LOST',
+      `the lock '${lease.name}' ended before the function had returned`,
+      { election: lease.name, term: lease.term, reason },
+    );
+  }
+
+  /** @param stop Ends the wait for the turn. */
+  #enqueue(
+    name: string,
+    stop: AbortSignal,
+  ): { readonly turn: Promise<void>; readonly isFirst: () => boolean; leave(): void } {
+    const queue = this.#queues.get(name) ?? new Set();
+    this.#queues.set(name, queue);
+    let start = (): void => {};
+    const turn = new Promise<void>((resolve) => (start = () => resolve()));
+    const first = (): (() => void) | undefined => queue.values().next().value;
+    queue.add(start);
+    first()?.();
+    stop.addEventListener('abort', start);
+    return {
+      turn,
+      isFirst: () => first() === start,
+      leave: () => {
+        queue.delete(start);
+        first()?.();
+        if (queue.size === 0) this.#queues.delete(name);
+      },
+    };
+  }
+}
+
+/** Without a reason, `abort` would make an exception with a stack trace. */
+const DONE = new Error('the function has ended');
+
+const closed = (election: string): BellwetherError =>
+  new BellwetherError('ERR_CLOSED', 'the node is closing', { election });
+
+const timedOut = (election: string, waitMs: number, why: Unavailable): BellwetherError =>
+  new BellwetherError(
+    'ERR_TIMEOUT',
+    `did not get the lock '${election}' within ${waitMs} ms: ${formatUnavailable(why)}`,
+    { election, waitMs, ...why },
+  );

@@ -1,0 +1,209 @@
+import { BellwetherError } from '../../common/errors.ts';
+import { versionNumber } from '../../common/version.ts';
+import { CONTROLS_SINCE } from '../../leadership/gate.ts';
+import type { Lease } from '../../leadership/lease.ts';
+import { abortsWith, onAbort, pause } from '../../leadership/waiting.ts';
+import type { ControlsLock, NodeHost } from '../host.ts';
+import {
+  type Controls,
+  controlsOf,
+  decodeControls,
+  encodeControls,
+  isActive,
+  manualDue,
+} from './schedule-controls.ts';
+import { decodeRecord } from './schedule-record.ts';
+import type { Locks } from '../locks/with-lock.ts';
+
+export interface PauseOptions {
+  /** Shown in `status`. At most 160 bytes. */
+  readonly reason?: string;
+  /** The schedule resumes by itself after this time. Milliseconds; default: never. */
+  readonly forMs?: number;
+}
+
+/** How long a call waits for the schedule's leader to yield the controls. */
+const WAIT_MS = 10_000;
+/** How often this node looks whether another one waits for controls that it keeps. */
+const WANTED_MS = 200;
+/** A new leader needs a moment to save its record and take the controls, so a call looks again. */
+const LOOKS = 4;
+
+/** `runSchedule`, `pauseSchedule` and `resumeSchedule`, and the lock that carries them. */
+export class ScheduleCalls {
+  readonly #host: NodeHost;
+  readonly #locks: Locks;
+  /** The companion locks that this node keeps, each with the function that yields it. */
+  readonly #kept = new Map<string, () => void>();
+  #isLooking = false;
+
+  constructor(host: NodeHost, locks: Locks) {
+    this.#host = host;
+    this.#locks = locks;
+  }
+
+  /** A request that already waits stands for this one too. */
+  async run(name: string): Promise<void> {
+    await this.#change(name, ({ requestMs }, nowMs) => ({
+      requestMs: requestMs ?? manualDue(nowMs),
+    }));
+  }
+
+  async pause(name: string, { reason, forMs = Infinity }: PauseOptions): Promise<void> {
+    await this.#change(name, ({ pause: before }, nowMs) => ({
+      pause: {
+        sinceMs: isActive(before, nowMs) ? before.sinceMs : nowMs,
+        untilMs: forMs === Infinity ? null : nowMs + Math.ceil(forMs),
+        isResumed: false,
+        reason: reason ?? null,
+      },
+    }));
+    const members = this.#host.members().filter(({ version }) => !takesControls(version));
+    if (members.length > 0)
+      this.#host.warn('pause-ignored', {
+        election: name,
+        members: members.map((member) => member.name).join(', '),
+      });
+  }
+
+  async resume(name: string): Promise<void> {
+    await this.#change(name, ({ pause: before }, nowMs) =>
+      isActive(before, nowMs) ? { pause: { ...before, untilMs: nowMs, isResumed: true } } : {},
+    );
+  }
+
+  /** See `ScheduleHost.withControls`. */
+  withControls(
+    name: string,
+    use: (lock: ControlsLock) => Promise<void>,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const lockOf = (lease: Lease): ControlsLock => ({
+      get held() {
+        return lease.held;
+      },
+      save: lease.save,
+      inspectSaved: lease.inspectSaved,
+      untilWanted: (over) => this.#untilWanted(lease, over),
+    });
+    return this.#locks.withLock(name, (lease) => use(lockOf(lease)), { signal });
+  }
+
+  /** Whether a caller on this node or another one waits for a lock that this node holds. */
+  isWanted(name: string): boolean {
+    return this.#locks.isAwaited(name) || this.#host.withSuccessor([name]).length > 0;
+  }
+
+  #untilWanted({ name, signal }: Lease, over: AbortSignal): Promise<void> {
+    const wanted = abortsWith(signal, over);
+    if (this.#locks.isAwaited(name)) wanted.abort();
+    if (wanted.signal.aborted) return Promise.resolve(wanted.end());
+    this.#kept.set(name, wanted.abort);
+    this.#lookSoon();
+    return new Promise((resolve) =>
+      onAbort(wanted.signal, () => {
+        wanted.end();
+        this.#kept.delete(name);
+        resolve();
+      }),
+    );
+  }
+
+  /** Voters tell a holder who waits, so this sends nothing. */
+  #lookSoon(): void {
+    if (this.#isLooking || this.#kept.size === 0) return;
+    this.#isLooking = true;
+    this.#host.setTimer(WANTED_MS, () => {
+      this.#isLooking = false;
+      for (const name of this.#host.withSuccessor([...this.#kept.keys()])) this.#kept.get(name)?.();
+      this.#lookSoon();
+    });
+  }
+
+  async #change(
+    name: string,
+    change: (controls: Controls, nowMs: number) => Partial<Controls>,
+  ): Promise<void> {
+    const host = this.#host;
+    await this.#check(name);
+    const companion = controlsOf(name);
+    const save = async (lock: Lease): Promise<void> => {
+      const { value, mayBeLost } = await lock.inspectSaved();
+      // Saving ends the doubt, and a request in an outdated value may have had its run.
+      const controls = { ...decodeControls(value), ...(mayBeLost && { requestMs: null }) };
+      const nowMs = Math.floor(host.time().nowMs ?? host.wallMs());
+      await lock.save(encodeControls({ ...controls, ...change(controls, nowMs) }));
+    };
+    const saved = this.#locks.withLock(companion, save, { waitMs: WAIT_MS });
+    this.#kept.get(companion)?.();
+    try {
+      await saved;
+    } catch (error) {
+      if (!(error instanceof BellwetherError) || error.code === 'ERR_CLOSED') throw error;
+      const { reason = null, holder = null } = error.details;
+      if (error.code === 'ERR_OPTIONS') throw refusal(error.code, name, error.message);
+      if (error.code !== 'ERR_TIMEOUT')
+        throw refusal('ERR_TIMEOUT', name, 'the quorum was lost; the call may have taken effect', {
+          reason: 'no-quorum',
+        });
+      const why =
+        holder === null
+          ? 'there is no quorum that can store the request'
+          : `${String(holder)} does not answer; its event loop may be blocked`;
+      throw refusal('ERR_TIMEOUT', name, why, { reason, holder });
+    }
+  }
+
+  /** @throws BellwetherError unless `name` is a schedule whose leader would obey. */
+  async #check(name: string): Promise<void> {
+    const host = this.#host;
+    for (let look = 1; ; look += 1) {
+      const { elections, isComplete, voters } = await host.surveySchedules();
+      if (host.closing.aborted) throw refusal('ERR_CLOSED', name, 'the node is closing');
+      const { leader = null, record = null } = elections.get(name) ?? {};
+      const answering = voters.filter(({ state }) => state === 'answers').length;
+      if (!isComplete && answering * 2 > voters.length && host.members().some(isOf02))
+        throw refusal('ERR_VERSION', name, 'most voters run release 0.2; upgrade them');
+      if (!isComplete)
+        throw refusal('ERR_TIMEOUT', name, 'there is no quorum', { reason: 'no-quorum' });
+      const value = record?.value ?? null;
+      const isSchedule = value !== null && decodeRecord(new TextDecoder().decode(value)) !== null;
+      if (isSchedule && (leader === null || elections.has(controlsOf(name)))) {
+        const member = host.members().find((one) => one.name === leader);
+        if (member === undefined || takesControls(member.version)) return;
+      }
+      if (look < LOOKS && elections.has(name)) {
+        await pause(host, host.renewMs, host.closing);
+        continue;
+      }
+      if (isSchedule)
+        throw refusal(
+          'ERR_VERSION',
+          name,
+          `its leader ${leader} runs a release before 0.4, or an exec of one; upgrade it`,
+          { leader },
+        );
+      const why = elections.has(name)
+        ? 'it is an election, but no schedule has begun under this name'
+        : 'no running node is a candidate for a schedule of this name';
+      throw refusal('ERR_OPTIONS', name, why, { problems: [why] });
+    }
+  }
+}
+
+const takesControls = (version: string | null | undefined): boolean =>
+  versionNumber(version ?? '0') >= CONTROLS_SINCE;
+
+const isOf02 = ({ version = null }: { readonly version?: string | null }): boolean =>
+  version === null;
+
+const refusal = (
+  code: BellwetherError['code'],
+  election: string,
+  why: string,
+  details: BellwetherError['details'] = {},
+): BellwetherError =>
+  new BellwetherError(code, `cannot control the schedule '${election}': ${why}`, {
+    election,
+    ...details,
+  });

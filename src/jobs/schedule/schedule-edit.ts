@@ -1,0 +1,36 @@
+import { BellwetherError } from '../../common/errors.ts';
+import { DueTimes } from './due-times.ts';
+import type { ScheduleRecord } from './schedule-record.ts';
+
+/** How often the two expressions take turns in the search for a time that both name. */
+const TURNS = 100;
+
+/**
+ * The time after which an edited schedule goes on. Nothing runs for the past, unless the former
+ * expression named that time too: then the run was owed whichever version leads.
+ */
+export function editedUpToMs(record: ScheduleRecord, times: DueTimes, nowMs: number): number {
+  const former = timesOf(record);
+  let afterMs = record.upToMs;
+  for (let turn = 0; turn < TURNS; turn += 1) {
+    const dueMs = times.next(afterMs);
+    if (dueMs > nowMs) break;
+    // Of an expression that was too long to save, only its next due time is known.
+    const formerMs = former === null ? (record.nextMs ?? Infinity) : former.next(dueMs - 1);
+    if (formerMs === dueMs) return dueMs - 1;
+    if (formerMs < dueMs || formerMs > nowMs) break;
+    afterMs = formerMs - 1;
+  }
+  return Math.max(nowMs, record.upToMs);
+}
+
+/** The expression by which a record was written; null if it is not known. */
+export function timesOf({ source }: ScheduleRecord): DueTimes | null {
+  try {
+    return source === undefined ? null : new DueTimes(source.cron, source.timeZone);
+  } catch (error) {
+    // Another release may have written an expression or a zone that this one does not know.
+    if (error instanceof BellwetherError) return null;
+    throw error;
+  }
+}

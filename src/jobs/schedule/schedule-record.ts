@@ -1,0 +1,136 @@
+import { RECORD_MAX } from '../../election/messages.ts';
+import type { RunOutcome } from '../../node/events/types.ts';
+
+/** A run that was begun and is not known to be finished. */
+export interface OpenRun {
+  readonly dueMs: number;
+  /** How many times the job was begun for this due time. */
+  readonly attempts: number;
+  /** Attempts of which nothing more was heard: the node crashed, was blocked or was cut off. */
+  readonly crashes: number;
+  /** Whether the last attempt is among `crashes`, so that nobody has reported its outcome. */
+  readonly isSilent: boolean;
+  /** Attempts that threw or timed out. Missing if there are none. */
+  readonly failures?: number;
+  /** When the next attempt begins, if the last one has failed and ended. */
+  readonly retryMs?: number;
+}
+
+export interface LastRun {
+  readonly dueMs: number;
+  readonly attempt: number;
+  readonly outcome: RunOutcome;
+}
+
+/** What the leaders of a schedule pass on to each other. Times are Unix milliseconds. */
+export interface ScheduleRecord {
+  /** `DueTimes.hash` of the expression and zone. */
+  readonly hash: string;
+  /** All due times until this one are dealt with, except that of `open`. */
+  readonly upToMs: number;
+  /** What `upToMs` was before the voters' time went back; null if it has not. */
+  readonly formerMs: number | null;
+  readonly open: OpenRun | null;
+  readonly last: LastRun | null;
+  /** When the job last returned. */
+  readonly successMs: number | null;
+  /** What `hash` was made of, for `status` on other nodes. Missing if it is too long to save. */
+  readonly source?: { readonly cron: string; readonly timeZone: string };
+  /** The first due time after `upToMs`. Missing if there is none, or release 0.3 has saved this. */
+  readonly nextMs?: number;
+}
+
+/**
+ * The record is saved as a JSON array that begins with this text. Voters store it across upgrades:
+ * a later release may append to each array, but must not change what is there.
+ */
+const FORMAT = 'schedule';
+/** How each encoded record begins, and also the controls of a schedule. */
+export const RECORD_PREFIX = `["${FORMAT}`;
+const OUTCOMES: readonly unknown[] = ['done', 'failed', 'interrupted', 'skipped'];
+
+/** Leaves out `source` if a saved value has no room for it. */
+export function encodeRecord(record: ScheduleRecord): string {
+  const { hash, upToMs, formerMs, open, last, successMs, source, nextMs } = record;
+  const encode = (cron?: string, timeZone?: string): string =>
+    JSON.stringify(
+      trimmed([
+        FORMAT,
+        hash,
+        upToMs,
+        formerMs,
+        open && encodeOpen(open),
+        last && [last.dueMs, last.attempt, last.outcome],
+        successMs,
+        cron,
+        timeZone,
+        nextMs,
+      ]),
+    );
+  const whole = encode(source?.cron, source?.timeZone);
+  return new TextEncoder().encode(whole).length <= RECORD_MAX ? whole : encode();
+}
+
+const encodeOpen = ({
+  dueMs,
+  attempts,
+  crashes,
+  isSilent,
+  failures,
+  retryMs,
+}: OpenRun): unknown[] => trimmed([dueMs, attempts, crashes, isSilent ? 1 : 0, failures, retryMs]);
+
+/** Without the missing fields at its end. JSON writes null for the others. */
+const trimmed = (fields: readonly unknown[]): unknown[] =>
+  fields.slice(0, fields.findLastIndex((field) => field !== undefined) + 1);
+
+/** @returns Null if the text is no schedule's record: a job of `lead` may have saved it. */
+export function decodeRecord(text: string): ScheduleRecord | null {
+  const [format, hash, upToMs, formerMs, open, last, successMs, cron, timeZone, nextMs] = listOf(
+    parse(text),
+  );
+  if (format !== FORMAT || typeof hash !== 'string' || !isNumber(upToMs)) return null;
+  return {
+    hash,
+    upToMs,
+    formerMs: isNumber(formerMs) ? formerMs : null,
+    open: openOf(listOf(open)),
+    last: lastOf(listOf(last)),
+    successMs: isNumber(successMs) ? successMs : null,
+    ...(typeof cron === 'string' && typeof timeZone === 'string' && { source: { cron, timeZone } }),
+    ...(isNumber(nextMs) && { nextMs }),
+  };
+}
+
+function openOf(fields: readonly unknown[]): OpenRun | null {
+  const [dueMs, attempts, crashes, isSilent, failures, retryMs] = fields;
+  if (!isNumber(dueMs) || !isNumber(attempts) || !isNumber(crashes)) return null;
+  return {
+    dueMs,
+    attempts,
+    crashes,
+    isSilent: isSilent === 1,
+    ...(isNumber(failures) && { failures }),
+    ...(isNumber(retryMs) && { retryMs }),
+  };
+}
+
+function lastOf([dueMs, attempt, outcome]: readonly unknown[]): LastRun | null {
+  return isNumber(dueMs) && isNumber(attempt) && OUTCOMES.includes(outcome)
+    ? { dueMs, attempt, outcome: outcome as RunOutcome }
+    : null;
+}
+
+export function parse(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return null;
+  }
+}
+
+export const listOf = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : []);
+
+/** Whether it is a whole number that a `Date` can hold. */
+export const isNumber = (value: unknown): value is number =>
+  Number.isInteger(value) && Math.abs(value as number) <= 8.64e15;

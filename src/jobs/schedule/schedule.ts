@@ -1,0 +1,259 @@
+import { LONGEST_DELAY_MS } from '../../leadership/job-runner.ts';
+import type { LeadOptions } from '../../leadership/lead.ts';
+import type { Lease } from '../../leadership/lease.ts';
+import { abortsWith } from '../../leadership/waiting.ts';
+import type { RunEvent, RunOutcome } from '../../node/events/types.ts';
+import { type DueTimes, dueTimesOf } from './due-times.ts';
+import type { ScheduleHost, ScheduleLease, ScheduleSeat } from '../host.ts';
+import { type Pause, isActive, isManual } from './schedule-controls.ts';
+import type { OpenRun, ScheduleRecord } from './schedule-record.ts';
+import { type Guarantee, ScheduleRunner } from './schedule-runner.ts';
+
+/**
+ * A node whose run has failed bids last for this many due times, and twice as many after each further
+ * failure, up to `DOUBLINGS_MAX` times. A backoff in seconds would give a nightly job back by morning.
+ */
+const BACKOFF_DUE_TIMES = 10;
+const DOUBLINGS_MAX = 3;
+const BACKOFF_MAX_MS = 2 ** 31 - 1;
+
+/** One run of a scheduled job. */
+export interface Run extends Pick<
+  Lease,
+  'name' | 'term' | 'token' | 'exclusive' | 'signal' | 'assertHeld' | 'verify'
+> {
+  /** The time for which the job runs. It is the same in each attempt: use it to refuse duplicates. */
+  readonly due: Date;
+  /** Counts from 1. A higher number means that an earlier attempt may have done any of the work. */
+  readonly attempt: number;
+  /** Whether `runSchedule` asked for it. Then `due` is the time of that call. */
+  readonly manual: boolean;
+}
+
+export interface ScheduleOptions extends Pick<LeadOptions, 'isHealthy'> {
+  /** An IANA name such as `Europe/Berlin`. Default: `UTC`, never the machine's zone. */
+  readonly timeZone?: string;
+  /**
+   * What happens to a run whose node dies or loses its lease before the run is saved as finished:
+   *
+   * - `at-least-once` (default): the next leader repeats it, even if its work was complete.
+   * - `at-most-once`: it is not repeated, even if its work had not begun.
+   */
+  readonly guarantee?: Guarantee;
+  /** No run begins later than this after its due time. Milliseconds; default: no limit. */
+  readonly maxLateMs?: number;
+  /**
+   * After this time the run's signal aborts, and the run has failed even if the job then returns. No
+   * other run begins until the job has ended. Milliseconds; default: no limit.
+   */
+  readonly timeoutMs?: number;
+  /**
+   * How often a run that has failed is tried again, after one second and then growing delays of up
+   * to a minute, until a later time is due. Default: 0. Not with `at-most-once`.
+   */
+  readonly retries?: number;
+  /**
+   * What happens to the schedule when a run has failed:
+   *
+   * - `resign` (default): it moves to another node, if there is one.
+   * - `retry`: it stays on this node.
+   * - `throw`: it ends on this node, and `schedule` rejects with the job's error.
+   */
+  readonly onError?: 'retry' | 'resign' | 'throw';
+  /**
+   * −1,000 to 1,000. Between two runs, the schedule moves to a candidate of higher priority.
+   * Default: the node's priority.
+   */
+  readonly priority?: number;
+  /** Ends the schedule on this node. A running job is told to stop. */
+  readonly signal?: AbortSignal;
+}
+
+/** What a node knows about one of its schedules. */
+export interface ScheduleStatus {
+  readonly name: string;
+  readonly cron: string;
+  readonly timeZone: string;
+  readonly guarantee: Guarantee;
+  /** Whether this node leads the schedule. Only then are `last` and `lastSuccess` up to date. */
+  readonly isLeader: boolean;
+  /** The first due time that no run has begun for. If it is in the past, the job is overdue. */
+  readonly next: Date | null;
+  /** The run that is at work on this node. */
+  readonly running: Pick<Run, 'due' | 'attempt'> | null;
+  /** The next attempt of a run that has failed, if this node leads. */
+  readonly retry: (Pick<Run, 'due' | 'attempt'> & { readonly at: Date }) | null;
+  /** The pause that is in force, if this node leads. `until` is null if it has no end. */
+  readonly paused: {
+    readonly since: Date;
+    readonly until: Date | null;
+    readonly reason: string | null;
+  } | null;
+  /** The latest outcome on any node, as of this node's last tenure. */
+  readonly last: Pick<RunEvent, 'due' | 'attempt' | 'outcome'> | null;
+  /** When the job last returned on any node, as of this node's last tenure. */
+  readonly lastSuccess: Date | null;
+  /** How many `run` events this node has emitted. */
+  readonly outcomes: Readonly<Record<RunOutcome, number>>;
+}
+
+/** The first due time that no run has begun for, as the node knows it that would have to know. */
+export interface Pending {
+  readonly dueMs: number;
+  /** Whether an earlier run is in its way. */
+  readonly isRunning: boolean;
+}
+
+/** One call of `ClusterNode.schedule`. */
+export class Schedule<L extends ScheduleLease = ScheduleLease> {
+  readonly #host: ScheduleHost<L>;
+  readonly name: string;
+  readonly #cron: string;
+  readonly #options: ScheduleOptions & Pick<ScheduleStatus, 'timeZone' | 'guarantee'>;
+  readonly #times: DueTimes;
+  readonly #outcomes = { done: 0, failed: 0, interrupted: 0, skipped: 0 };
+  /** The runner of the present tenure. */
+  #runner: ScheduleRunner<L> | null = null;
+  /** The record as this node's last tenure left it. */
+  #record: ScheduleRecord | null = null;
+  /** Since when no leader is known, in Unix milliseconds; null while one is. */
+  #leaderlessMs: number | null;
+
+  /** @throws BellwetherError `ERR_OPTIONS` if the expression or zone is wrong, or never due. */
+  constructor(host: ScheduleHost<L>, name: string, cron: string, options: ScheduleOptions) {
+    const { timeZone = 'UTC', guarantee = 'at-least-once' } = options;
+    this.#host = host;
+    this.name = name;
+    this.#cron = cron;
+    this.#options = { ...options, timeZone, guarantee };
+    this.#leaderlessMs = this.#nowMs();
+    this.#times = dueTimesOf(cron, timeZone, this.#leaderlessMs);
+    for (const message of this.#times.warnings(this.#leaderlessMs))
+      host.warn('doubtful-argument', { message: `schedule '${name}': ${message}` });
+  }
+
+  get hash(): string {
+    return this.#times.hash;
+  }
+
+  get isLeader(): boolean {
+    return this.#runner !== null;
+  }
+
+  /** Null during a pause, and on a follower: it takes it that the leader does its work. */
+  get pending(): Pending | null {
+    const runner = this.#runner;
+    const upToMs = runner?.record?.upToMs ?? this.#leaderlessMs;
+    if (upToMs === null || this.#pause !== null) return null;
+    const dueMs = this.#times.next(upToMs);
+    return dueMs === Infinity ? null : { dueMs, isRunning: (runner?.running ?? null) !== null };
+  }
+
+  /**
+   * Runs the schedule in each tenure of this node.
+   *
+   * @param job Also gets the schedule's lease.
+   * @returns Resolves as `lead` does.
+   * @throws With `onError: 'throw'`, the error of a run.
+   */
+  async run(job: (run: Run, lease: L) => unknown): Promise<void> {
+    const { guarantee, maxLateMs = Infinity, timeoutMs = Infinity, retries = 0 } = this.#options;
+    const { signal, onError = 'resign' } = this.#options;
+    const over = abortsWith(signal);
+    const errors: unknown[] = [];
+    const settings = {
+      times: this.#times,
+      guarantee,
+      maxLateMs,
+      timeoutMs,
+      retries,
+      job: (lease: L, open: OpenRun, stop: AbortSignal) => job(runOf(lease, open, stop), lease),
+      report: (event: RunEvent): void => {
+        this.#outcomes[event.outcome] += 1;
+        this.#host.reportRun(event);
+      },
+      onFailure: async (seat: ScheduleSeat, error: unknown): Promise<void> => {
+        if (onError === 'resign') await seat.failed(this.#backoffMs(seat.failures));
+        if (onError !== 'throw') return;
+        errors.push(error);
+        over.abort();
+      },
+    };
+    const leadTenure = async (lease: L, seat: ScheduleSeat): Promise<void> => {
+      const runner = new ScheduleRunner(this.#host, lease, seat, settings);
+      this.#runner = runner;
+      try {
+        await runner.run();
+      } finally {
+        this.#record = runner.record ?? this.#record;
+        this.#runner = null;
+      }
+    };
+    await this.#host.lead(this.name, leadTenure, over.signal).finally(() => over.end());
+    if (errors.length > 0) throw errors[0];
+  }
+
+  /** Call this when a leader becomes known, or none is known any more. */
+  onLeader(isKnown: boolean): void {
+    this.#leaderlessMs = isKnown ? null : (this.#leaderlessMs ?? this.#nowMs());
+  }
+
+  get status(): ScheduleStatus {
+    const present = this.#runner?.record ?? null;
+    const { last = null, successMs = null } = present ?? this.#record ?? {};
+    const running = this.#runner?.running ?? null;
+    // A follower takes it that the leader does its work. Without a leader, nobody does.
+    const upToMs = present?.upToMs ?? this.#leaderlessMs ?? this.#nowMs();
+    const pause = this.#pause;
+    const afterMs = pause === null ? upToMs : pause.untilMs;
+    const nextMs = afterMs === null ? Infinity : this.#times.next(afterMs);
+    const { dueMs = 0, attempts = 0, retryMs } = present?.open ?? {};
+    return {
+      name: this.name,
+      cron: this.#cron,
+      timeZone: this.#options.timeZone,
+      guarantee: this.#options.guarantee,
+      isLeader: this.isLeader,
+      next: nextMs === Infinity ? null : new Date(nextMs),
+      running: running && { due: new Date(running.dueMs), attempt: running.attempts },
+      retry:
+        retryMs === undefined
+          ? null
+          : { due: new Date(dueMs), attempt: attempts + 1, at: new Date(retryMs) },
+      paused: pause && {
+        since: new Date(pause.sinceMs),
+        until: pause.untilMs === null ? null : new Date(pause.untilMs),
+        reason: pause.reason,
+      },
+      last: last && { due: new Date(last.dueMs), attempt: last.attempt, outcome: last.outcome },
+      lastSuccess: successMs === null ? null : new Date(successMs),
+      outcomes: { ...this.#outcomes },
+    };
+  }
+
+  get #pause(): Pause | null {
+    const pause = this.#runner?.pause ?? null;
+    return pause !== null && isActive(pause, this.#nowMs()) ? pause : null;
+  }
+
+  /** @param failures How often the job had failed here before. */
+  #backoffMs(failures: number): number {
+    const nowMs = this.#nowMs();
+    let untilMs = nowMs;
+    for (let i = 0; i < BACKOFF_DUE_TIMES && untilMs < Infinity; i += 1)
+      untilMs = this.#times.next(untilMs);
+    const firstMs = Math.max(LONGEST_DELAY_MS, untilMs - nowMs);
+    return Math.min(BACKOFF_MAX_MS, firstMs * 2 ** Math.min(failures, DOUBLINGS_MAX));
+  }
+
+  #nowMs(): number {
+    return this.#host.time().nowMs ?? this.#host.wallMs();
+  }
+}
+
+/** A run gets neither `save` nor `release`: the record and the lease belong to the schedule. */
+function runOf(lease: ScheduleLease, { dueMs, attempts }: OpenRun, signal: AbortSignal): Run {
+  const { name, term, token, exclusive, assertHeld, verify } = lease;
+  const ofRun = { signal, due: new Date(dueMs), attempt: attempts, manual: isManual(dueMs) };
+  return { name, term, token, exclusive, assertHeld, verify, ...ofRun };
+}
