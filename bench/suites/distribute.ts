@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { monoMs } from '../../cli/common/output.ts';
-import { freePorts } from '../../cli/demo/processes.ts';
+import { freePorts } from '../../cli/demo/demo-processes.ts';
 import type { Figures, Question, Span } from './distribute/sharing-node.ts';
 import { sleep } from '../support/agents.ts';
 import { report } from '../support/results.ts';

@@ -2,7 +2,7 @@ import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { createNode } from '../../src/index.ts';
-import { freePorts } from '../../cli/demo/processes.ts';
+import { freePorts } from '../../cli/demo/demo-processes.ts';
 import { monoMs } from '../../cli/common/output.ts';
 import { sleep } from '../support/agents.ts';
 import { report } from '../support/results.ts';

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
-import { freePorts } from '../../cli/demo/processes.ts';
+import { freePorts } from '../../cli/demo/demo-processes.ts';
 import type { InstanceLine, InstanceOptions } from './schedule/cron-instance.ts';
 import { sleep } from '../support/agents.ts';
 import { debianVersion } from '../adapters/system.ts';

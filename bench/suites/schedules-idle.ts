@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { gunzipSync } from 'node:zlib';
-import { freePorts } from '../../cli/demo/processes.ts';
+import { freePorts } from '../../cli/demo/demo-processes.ts';
 import { countOf } from '../support/arguments.ts';
 import { ROOT, report } from '../support/results.ts';
 import { temporaryFolder, writeKeyFile } from '../support/scratch.ts';

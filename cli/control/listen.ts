@@ -1,6 +1,6 @@
 import type { AgentPlan } from '../agent/agent-options.ts';
 import type { Controlled } from './control.ts';
-import { ControlServer } from './http-api.ts';
+import { ControlServer } from './control-server.ts';
 import type { Lending } from './lease-api.ts';
 import { type Line, lineOf } from '../common/output.ts';
 import { defaultSocket } from './sockets.ts';

@@ -3,7 +3,7 @@ import type { Fault, Tenure } from '../../sim/timeline/timeline.ts';
 import { namesText } from '../../sim/timeline/words.ts';
 import { type Line, monoMs } from '../common/output.ts';
 import { History } from '../live/history.ts';
-import type { DemoProcess } from './processes.ts';
+import type { DemoProcess } from './demo-processes.ts';
 
 const ELECTION = 'leader';
 

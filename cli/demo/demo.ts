@@ -14,10 +14,10 @@ import {
 import { openBrowser } from '../common/browser.ts';
 import { DemoHistory } from './demo-history.ts';
 import { servePage } from './page-server.ts';
-import { type DemoProcess, DemoProcesses, freePorts } from './processes.ts';
+import { type DemoProcess, DemoProcesses, freePorts } from './demo-processes.ts';
 import { openScreen } from './live.ts';
 import { DAYS_MAX, LONGEST_MS, type Step, durationMs, parseScript } from './script.ts';
-import { DemoActions } from './faults.ts';
+import { DemoActions } from './demo-actions.ts';
 import { type Takeover, formatAction, formatCause, summarize, summaryText } from './summary.ts';
 import { withIgnoredFlags } from '../deprecated.ts';
 

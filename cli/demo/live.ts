@@ -1,9 +1,9 @@
 import { createLogUpdate } from 'log-update';
 import { entryOf, timeOf } from '../agent/event-lines.ts';
 import type { Line } from '../common/output.ts';
-import type { DemoProcess, DemoProcesses } from './processes.ts';
+import type { DemoProcess, DemoProcesses } from './demo-processes.ts';
 import { RECENT, type Scene, draw } from './screen.ts';
-import type { DemoActions } from './faults.ts';
+import type { DemoActions } from './demo-actions.ts';
 import { type Takeover, formatAction } from './summary.ts';
 
 const FRAME_MS = 100;

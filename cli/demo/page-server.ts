@@ -5,8 +5,8 @@ import type { DemoAction } from '../../sim/timeline/live-data.ts';
 import { type Reply, readBody, respond } from '../control/reply.ts';
 import { TO_PAGE, pageReply } from '../live/page.ts';
 import type { DemoHistory } from './demo-history.ts';
-import type { DemoActions } from './faults.ts';
-import type { DemoProcesses } from './processes.ts';
+import type { DemoActions } from './demo-actions.ts';
+import type { DemoProcesses } from './demo-processes.ts';
 import { VERBS } from './script.ts';
 
 interface Demo {

@@ -2,7 +2,7 @@ import { styleText } from 'node:util';
 import sliceAnsi from 'slice-ansi';
 import { printable } from '../common/output.ts';
 import { formatCause, type Takeover } from './summary.ts';
-import type { DemoProcess } from './processes.ts';
+import type { DemoProcess } from './demo-processes.ts';
 
 export interface Scene {
   readonly nodes: readonly DemoProcess[];

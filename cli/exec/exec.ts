@@ -7,7 +7,7 @@ import type { Lease } from '../../src/leadership/lease.ts';
 import { type AgentFlags, addAgentOptions, planAgent } from '../agent/agent-options.ts';
 import { ConfigurableCommand } from '../common/environment.ts';
 import { loggerOf } from '../agent/logger.ts';
-import { ControlServer } from '../control/http-api.ts';
+import { ControlServer } from '../control/control-server.ts';
 import { nameTaken, writeEvents } from '../agent/event-lines.ts';
 import { createUdpTransport } from '../../src/platform/network/udp-socket.ts';
 import { type Line, UsageError, lineOf, neverWaitForReaders } from '../common/output.ts';
@@ -31,7 +31,7 @@ import {
   addServiceOptions,
   planService,
 } from './service-flags.ts';
-import { GuardedCommand } from './guard/supervised-command.ts';
+import { GuardedCommand } from './guard/guarded-command.ts';
 import { execThroughAgent } from './via-agent/through-agent.ts';
 
 /** The flags that have a meaning with `--agent`. All others set up a node. */

@@ -5,7 +5,7 @@ import type { Lease } from '../../src/leadership/lease.ts';
 import { humanLine } from '../agent/event-lines.ts';
 import { Exit, type Line, lineOf, monoMs, writeNow } from '../common/output.ts';
 import { type StopSignal, onStopSignal } from '../common/stop-signals.ts';
-import type { GuardedCommand, Outcome } from './guard/supervised-command.ts';
+import type { GuardedCommand, Outcome } from './guard/guarded-command.ts';
 
 /** Exit codes as shells use them. */
 export const NOT_FOUND = 127;

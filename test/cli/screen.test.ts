@@ -1,6 +1,6 @@
 import { stripVTControlCharacters } from 'node:util';
 import { describe, expect, it } from 'vitest';
-import type { DemoProcess } from '../../cli/demo/processes.ts';
+import type { DemoProcess } from '../../cli/demo/demo-processes.ts';
 import { type Scene, draw } from '../../cli/demo/screen.ts';
 
 /** `count` nodes. The third one leads, with most of its lease left, and the last one is dead. */

@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { GuardedCommand } from '../../cli/exec/guard/supervised-command.ts';
+import { GuardedCommand } from '../../cli/exec/guard/guarded-command.ts';
 
 // What can be shown without Wine. test/e2e/cli/windows.long.test.ts runs the real thing.
 

@@ -4,7 +4,7 @@ import type { Command } from 'commander';
 import { expect, it } from 'vitest';
 import { COMMANDS } from '../../cli/commands.ts';
 import { COMMANDS as AGENT_COMMANDS } from '../../cli/control/control.ts';
-import { ROUTES } from '../../cli/control/http-api.ts';
+import { ROUTES } from '../../cli/control/control-server.ts';
 import manifest from '../../package.json' with { type: 'json' };
 import scenarioSchema from '../../sim/scenario.schema.json' with { type: 'json' };
 import { ROOT } from '../support/source.ts';

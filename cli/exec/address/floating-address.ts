@@ -6,7 +6,7 @@ import type { Lease } from '../../../src/leadership/lease.ts';
 import { abortsWith, onAbort } from '../../../src/leadership/waiting.ts';
 import { monoMs } from '../../common/output.ts';
 import { Reminder, rest } from '../timing.ts';
-import { AddressHolder, EARLY_MS, PROBE_MS } from './holder.ts';
+import { AddressHolder, EARLY_MS, PROBE_MS } from './address-holder.ts';
 import { IpBatch } from './ip.ts';
 import { type AddressPlan, LIFETIME_MAX } from './plan.ts';
 import { type HeldAddress, freeAfter } from './removal.ts';

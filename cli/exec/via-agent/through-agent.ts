@@ -13,7 +13,7 @@ import { NOT_FOUND, Program, codeOfSignal, programProblem, reporter } from '../p
 import type { SchedulePlan } from '../scheduled-command.ts';
 import { Service } from '../service.ts';
 import type { ServicePlan } from '../service-flags.ts';
-import { GuardedCommand, refuseOnWindows } from '../guard/supervised-command.ts';
+import { GuardedCommand, refuseOnWindows } from '../guard/guarded-command.ts';
 
 export interface ThroughAgentFlags extends Omit<ClientFlags, 'http'> {
   readonly drainTimeoutMs?: string;

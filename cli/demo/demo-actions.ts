@@ -1,5 +1,5 @@
 import { type Line, lineOf } from '../common/output.ts';
-import type { DemoProcess, DemoProcesses } from './processes.ts';
+import type { DemoProcess, DemoProcesses } from './demo-processes.ts';
 import type { Step, Verb } from './script.ts';
 
 /** Does to the processes what keys and scripts ask for, and reports each action as it happens. */
