@@ -38,13 +38,18 @@ export interface Answer {
   readonly [fact: string]: unknown;
 }
 
-type Run = (on: Controlled, words: readonly string[]) => unknown;
+type CommandHandler = (on: Controlled, words: readonly string[]) => unknown;
 
 /** The commands, each with its usage, how many words it takes, and what it does. */
 export const COMMANDS: Readonly<
   Record<
     string,
-    { readonly usage: string; readonly least: number; readonly most: number; readonly run: Run }
+    {
+      readonly usage: string;
+      readonly least: number;
+      readonly most: number;
+      readonly run: CommandHandler;
+    }
   >
 > = {
   resign: {

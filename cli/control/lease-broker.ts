@@ -16,7 +16,7 @@ export const DRAIN_DEFAULT_MS = 10_000;
 const VOLUNTARY: readonly unknown[] = ['shutdown', 'released', 'handover'];
 
 /** The options that a client sends with its request for a lease. */
-export interface Terms {
+export interface GrantOptions {
   /** A lock stays here when the node is cordoned. */
   readonly isLock?: boolean;
   /** The client moves the lease itself between two runs, when the answer to its report says so. */
@@ -88,7 +88,7 @@ export class LeaseBroker {
     name: string,
     waitMs: number,
     hangUp: AbortSignal,
-    { isLock = false, isSchedule = false, drainMs = 0 }: Terms = {},
+    { isLock = false, isSchedule = false, drainMs = 0 }: GrantOptions = {},
   ): Promise<Granted> {
     const { jobs } = internalsOf(this.#node);
     const seat = isSchedule ? this.schedules.seatOf(name) : jobs.seat('lead');

@@ -58,7 +58,7 @@ async function runLock(
     event !== 'command' ||
     (action !== 'started' && (by !== null || error !== undefined));
   return withAgent({ command, election, flags, isShown }, async (leases, program) => {
-    leases.terms.lock = true;
+    leases.grantOptions.lock = true;
     const { signal } = program.over;
     const untilMs = monoMs() + waitMs;
     for (;;) {

@@ -5,7 +5,7 @@ import type { Lease } from '../../src/leadership/lease.ts';
 import { humanLine } from '../agent/event-lines.ts';
 import { Exit, type Line, lineOf, monoMs, writeNow } from '../common/output.ts';
 import { type StopSignal, onStopSignal } from '../common/stop-signals.ts';
-import type { GuardedCommand, Outcome } from './guard/guarded-command.ts';
+import type { GuardedCommand, CommandEnding } from './guard/guarded-command.ts';
 
 /** Exit codes as shells use them. */
 export const NOT_FOUND = 127;
@@ -33,7 +33,7 @@ export class Program<L extends ProgramLease> {
   readonly over = new AbortController();
   readonly guarded: GuardedCommand;
   readonly settings: ProgramSettings<L>;
-  #ended: Outcome | null = null;
+  #ended: CommandEnding | null = null;
   #stoppedBy: StopSignal | null = null;
   #isRunning = false;
 
@@ -54,7 +54,7 @@ export class Program<L extends ProgramLease> {
   }
 
   /** How the last run ended; null while the program may run again. */
-  get ended(): Outcome | null {
+  get ended(): CommandEnding | null {
     return this.#ended;
   }
 
@@ -76,7 +76,7 @@ export class Program<L extends ProgramLease> {
     lease: L,
     variables: Readonly<Record<string, string>> = {},
     signal = lease.signal,
-  ): Promise<Outcome> {
+  ): Promise<CommandEnding> {
     const { node, cluster, election, drainMs, keptMs, stopMs } = this.settings;
     const { term, token } = lease;
     let drainEndMs = Infinity;
@@ -110,7 +110,7 @@ export class Program<L extends ProgramLease> {
   }
 
   /** Takes the last run of a tenure, for a program that should not end by itself. */
-  settle(lease: L, outcome: Outcome): void {
+  settle(lease: L, outcome: CommandEnding): void {
     if (this.wasInterrupted(lease, outcome)) lease.resign();
     else this.finish(outcome);
   }
@@ -120,12 +120,12 @@ export class Program<L extends ProgramLease> {
    * because the guard stops the program at that very moment. A program that ended by itself is
    * done, even if the lease was lost meanwhile.
    */
-  wasInterrupted({ signal }: L, { by }: Outcome): boolean {
+  wasInterrupted({ signal }: L, { by }: CommandEnding): boolean {
     return by !== null && (signal.aborted || by === 'deadline') && !this.over.signal.aborted;
   }
 
   /** Makes this run the last one. */
-  finish(outcome: Outcome): void {
+  finish(outcome: CommandEnding): void {
     this.#ended = outcome;
     this.over.abort();
   }

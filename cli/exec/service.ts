@@ -26,7 +26,7 @@ export interface ServiceHost<L> extends Pick<AddressHost<L>, 'predecessor' | 'ag
 }
 
 /** A run of the program, as `--check-running` sees it. */
-interface Run {
+interface CheckedRun {
   readonly signal: AbortSignal;
   readonly startedMs: number;
   failures: number;
@@ -41,7 +41,7 @@ export class Service<L extends ProgramLease & AddressLease> {
   readonly #host: ServiceHost<L>;
   readonly #address: FloatingAddress<L> | null;
   readonly #checks = new Map<CheckFlag, { check: Check; reminder: Reminder; isFailing: boolean }>();
-  #run: Run | null = null;
+  #run: CheckedRun | null = null;
 
   constructor(plan: ServicePlan, program: Program<L>, host: ServiceHost<L>) {
     this.#plan = plan;

@@ -47,7 +47,7 @@ export interface AddressHost<L> {
   readonly warn: Warn;
 }
 
-/** Keeps an address on the leader's machine. `docs/internals/floating-address.md` says why so. */
+/** Keeps an address on the leader's machine, as `docs/internals/floating-address.md` explains. */
 export class FloatingAddress<L extends AddressLease> {
   readonly #plan: AddressPlan;
   readonly #host: AddressHost<L>;
@@ -84,8 +84,11 @@ export class FloatingAddress<L extends AddressLease> {
       () => host.keptMs(lease),
       (pid) => void (held !== null && tellGuard(pid)),
     );
-    // Without `free`, the next leader waits too, which it must if this one had not finished that.
-    if (!(await this.#claim(lease, holder))) return holder.close();
+    if (!(await this.#claim(lease, holder))) {
+      // The lease ended before the old holder's address expired. Do not save `free`: the next
+      // leader must wait too.
+      return holder.close();
+    }
     tellGuard(holder.ipPid);
     // Not for a client of the agent, which also releases the lease of one that has died.
     if (host.agentOf(lease) === null) lease.save(heldIn(lease.term)).catch(() => {});

@@ -33,19 +33,19 @@ export function refuseOnWindows(): void {
 }
 
 /** How a run of the command ended. */
-export interface Outcome extends Omit<Ending, 'by'> {
+export interface CommandEnding extends Omit<Ending, 'by'> {
   readonly by: Ending['by'] | 'guard-lost';
   /** Why the command could not be started; null if it was. */
   readonly error: string | null;
 }
 
-const GUARD_LOST: Outcome = { code: null, signal: 'SIGKILL', by: 'guard-lost', error: null };
+const GUARD_LOST: CommandEnding = { code: null, signal: 'SIGKILL', by: 'guard-lost', error: null };
 
-interface Run {
+interface RunningCommand {
   readonly env: Readonly<Record<string, string>>;
   readonly leftMs: () => number;
   readonly onStarted: (pid: number) => void;
-  readonly resolve: (outcome: Outcome) => void;
+  readonly resolve: (outcome: CommandEnding) => void;
 }
 
 /**
@@ -54,11 +54,11 @@ interface Run {
  */
 export class GuardedCommand {
   /** Resolves if the guard ends while no command runs: none could be started any more. */
-  readonly lost: Promise<Outcome>;
+  readonly lost: Promise<CommandEnding>;
   readonly #guard: ChildProcess;
   readonly #socket: Socket;
   #processes: CommandProcesses | null = null;
-  #run: Run | null = null;
+  #run: RunningCommand | null = null;
   /** Fires when the guard should have ended the command. */
   #backstop: NodeJS.Timeout | undefined;
   #isOverdue = false;
@@ -101,7 +101,7 @@ export class GuardedCommand {
     leftMs: () => number,
     onStarted: (pid: number) => void,
     stopBeforeMs?: number,
-  ): Promise<Outcome> {
+  ): Promise<CommandEnding> {
     return new Promise((resolve) => {
       this.#run = { env, leftMs, onStarted, resolve };
       this.#send({ type: 'start', env, stopBeforeMs });
@@ -218,7 +218,7 @@ export class GuardedCommand {
     this.#end(GUARD_LOST);
   }
 
-  #end(outcome: Outcome): void {
+  #end(outcome: CommandEnding): void {
     clearTimeout(this.#backstop);
     this.#isOverdue = false;
     this.#processes = null;

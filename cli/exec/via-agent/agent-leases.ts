@@ -25,7 +25,7 @@ export class AgentLeases {
   /** The longest time between two refreshes. */
   refreshEveryMs = Infinity;
   /** Further fields of each request for a grant. */
-  terms: { drainMs?: number; lock?: boolean; schedule?: boolean } = {};
+  grantOptions: { drainMs?: number; lock?: boolean; schedule?: boolean } = {};
 
   private constructor(socket: string, facts: AgentFacts, write: (line: Line) => void) {
     this.socket = socket;
@@ -115,13 +115,13 @@ export class AgentLeases {
     name: string,
     waitMs: number,
     signal: AbortSignal,
-    terms = this.terms,
+    options = this.grantOptions,
   ): Promise<AgentAnswer> {
     const giveUp = abortsWith(signal);
     const cancel = this.setTimer(waitMs + 2 * this.facts.leaseMs, giveUp.abort);
     const ask = (more: object): Promise<AgentAnswer> =>
       this.ask('POST', '/v1/leases', giveUp.signal, { name, waitMs, ...more });
-    let answer = await ask(terms);
+    let answer = await ask(options);
     // An agent of 0.3 refuses these fields, and a rollback may bring one at any time.
     if (answer.status === 400 && String(answer.body['message']).startsWith('there is no field'))
       answer = await ask({});

@@ -23,7 +23,7 @@ export async function runOnAgentSchedule(
   const { signal } = program.over;
   const node = leases.facts.name;
   const seat = new AgentSeat(leases);
-  leases.terms = { ...leases.terms, schedule: true };
+  leases.grantOptions = { ...leases.grantOptions, schedule: true };
   let time = NO_TIME;
   // When the answer arrived, not when it was asked for, so that no run is early.
   let readMs = 0;

@@ -51,7 +51,7 @@ export async function withAgent(
   const report = reporter(flags.json);
   const write = (line: Line): void => void (isShown(line) && report(line));
   const leases = await AgentLeases.find(flags, write);
-  leases.terms.drainMs = Math.ceil(drainMs);
+  leases.grantOptions.drainMs = Math.ceil(drainMs);
   neverWaitForReaders((lines) => leases.warn('log-dropped', { lines }));
   const { name: node, cluster, stopMs } = leases.facts;
   const guarded = new GuardedCommand({ command, stopBeforeMs: stopMs, drainMs });
