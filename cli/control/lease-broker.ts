@@ -4,7 +4,7 @@ import { ms } from '../../src/common/clocks.ts';
 import { BellwetherError } from '../../src/common/errors.ts';
 import type { SavedText } from '../../src/leadership/lease-record.ts';
 import { type Lease, noSuccessor } from '../../src/leadership/lease.ts';
-import { abortsWith, onAbort, pause } from '../../src/leadership/waiting.ts';
+import { abortsWith, onAbort, pause } from '../../src/waiting.ts';
 import { internalsOf } from '../../src/internals.ts';
 import { ClientSchedules } from './client-schedules.ts';
 

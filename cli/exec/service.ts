@@ -1,6 +1,6 @@
 import type { Warn } from '../../src/common/warnings.ts';
 import { duration } from '../../src/common/words.ts';
-import { untilAborted } from '../../src/leadership/waiting.ts';
+import { untilAborted } from '../../src/waiting.ts';
 import { lineOf, monoMs } from '../common/output.ts';
 import {
   type AddressHost,

@@ -1,7 +1,7 @@
 import type { ClusterNode } from '../../src/cluster-node.ts';
 import type { CordonState } from '../../src/common/cordon.ts';
 import { majorityOf } from '../../src/common/majority.ts';
-import { untilAborted } from '../../src/leadership/waiting.ts';
+import { untilAborted } from '../../src/waiting.ts';
 import type { LocalNode } from '../../src/node/local-node.ts';
 import { Dice } from '../kernel/keyed-random.ts';
 import { HALF, MS, Part } from '../plan/features.ts';

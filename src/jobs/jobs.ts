@@ -2,7 +2,7 @@ import { BellwetherError } from '../common/errors.ts';
 import { Seat, type SeatKind } from '../leadership/gate.ts';
 import { GATE_OPTIONS, type LeadOptions } from '../leadership/lead.ts';
 import type { Lease } from '../leadership/lease.ts';
-import { abortsWith } from '../leadership/waiting.ts';
+import { abortsWith } from '../waiting.ts';
 import {
   Arguments,
   type Schema,

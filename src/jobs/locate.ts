@@ -1,5 +1,5 @@
 import { isName } from '../common/wire/read-fields.ts';
-import { onAbort } from '../leadership/waiting.ts';
+import { onAbort } from '../waiting.ts';
 import type { NodePort, Owner } from '../node/port.ts';
 import * as is from '../options/arguments.ts';
 import { checkElectionName } from '../options/election-options.ts';

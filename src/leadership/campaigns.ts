@@ -9,7 +9,7 @@ import type { Loss, NodePort } from '../node/port.ts';
 import { Gate } from './gate.ts';
 import { type Lease, type Tenure, createTenure } from './lease.ts';
 import { Pacer } from './pacer.ts';
-import { type Outcome, abortsWith, pause, untilElected } from './waiting.ts';
+import { type Outcome, abortsWith, pause, untilElected } from '../waiting.ts';
 
 export interface CampaignOptions extends DeprecatedCampaignOptions {
   /** Ends the candidacy. If this node was elected at that very moment, it keeps the lease. */

@@ -6,7 +6,7 @@ import { versionNumber } from '../common/version.ts';
 import type { NodePort } from '../node/port.ts';
 import * as is from '../options/arguments.ts';
 import type { Gate } from './gate.ts';
-import { abortsWith, pause } from './waiting.ts';
+import { abortsWith, pause } from '../waiting.ts';
 
 export interface CordonOptions {
   /** Shown by `status`. One line of at most 200 characters. */

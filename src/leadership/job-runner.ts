@@ -2,7 +2,7 @@ import * as is from '../options/arguments.ts';
 import { ms } from '../common/clocks.ts';
 import type { BellwetherError } from '../common/errors.ts';
 import type { NodePort } from '../node/port.ts';
-import { abortsWith, pause } from './waiting.ts';
+import { abortsWith, pause } from '../waiting.ts';
 
 export interface JobOptions {
   /**

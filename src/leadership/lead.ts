@@ -8,7 +8,7 @@ import { type Health, HealthCheck } from './health-check.ts';
 import { JOB_OPTIONS, type JobOptions, type Retries, runJob } from './job-runner.ts';
 import type { Lease, Tenure } from './lease.ts';
 import { STEP_DOWN_OPTIONS, type StepDownOptions, StepDownPolicy } from './step-down.ts';
-import { abortsWith, pause } from './waiting.ts';
+import { abortsWith, pause } from '../waiting.ts';
 
 /**
  * The work of a leader. It runs until it is done or `lease.signal` aborts. When it returns while

@@ -9,7 +9,7 @@ import * as rules from '../options/method-rules.ts';
 import { isInJeopardy } from '../options/jeopardy.ts';
 import type { JobTenure } from './job-runner.ts';
 import { createLeaseRecord, type LeaseRecord } from './lease-record.ts';
-import { untilAborted } from './waiting.ts';
+import { untilAborted } from '../waiting.ts';
 
 /**
  * Leadership of one election, for as long as it lasts. You may take its functions off the object:

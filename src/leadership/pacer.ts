@@ -1,5 +1,5 @@
 import type { NodePort } from '../node/port.ts';
-import { onAbort } from './waiting.ts';
+import { onAbort } from '../waiting.ts';
 
 /** So many calls begin in one turn of the event loop. They take about ten milliseconds. */
 const AT_ONCE = 128;

@@ -5,7 +5,7 @@ import {
   tokenOf,
 } from '../election/per-partition/partition-claim.ts';
 import type { JobTenure } from './job-runner.ts';
-import { untilAborted } from './waiting.ts';
+import { untilAborted } from '../waiting.ts';
 
 /**
  * What `onMerge` gets: two parts of the cluster have met, and the leader of the other part gives

@@ -17,7 +17,7 @@ import {
   type PartitionTenure,
   createPartitionTenure,
 } from './partition-lease.ts';
-import { type Outcome, pause, untilElected } from './waiting.ts';
+import { type Outcome, pause, untilElected } from '../waiting.ts';
 
 export interface PartitionOptions {
   /** Ends the candidacy. Under `lead`, it also ends the job. */

@@ -3,7 +3,7 @@ import { type CandidateOptions, optionsError } from '../options/election-options
 import type { Campaigns } from './campaigns.ts';
 import { BellwetherError } from '../common/errors.ts';
 import type { Lease, Tenure } from './lease.ts';
-import { abortsWith } from './waiting.ts';
+import { abortsWith } from '../waiting.ts';
 
 /** The maximum number of holders of one semaphore. Each slot is an election. */
 export const HOLDERS_MAX = 64;

@@ -2,7 +2,7 @@ import { ms } from '../common/clocks.ts';
 import type { NodePort } from '../node/port.ts';
 import { type Health, HealthCheck } from './health-check.ts';
 import { ANSWERS } from './step-down.ts';
-import { onAbort, pause } from './waiting.ts';
+import { onAbort, pause } from '../waiting.ts';
 
 /**
  * One `isHealthy` for many elections, such as the items of a distribution. It is asked once per

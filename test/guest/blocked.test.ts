@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { untilAborted } from '../../src/leadership/waiting.ts';
+import { untilAborted } from '../../src/waiting.ts';
 import { WAITING_MAX } from '../../src/thread/outbox.ts';
 import { TestMachines, voters } from '../support/machines.ts';
 import { stateOf } from '../support/promises.ts';

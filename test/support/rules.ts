@@ -55,10 +55,12 @@ const MAY_IMPORT: Readonly<
     any: ['src/common/', 'src/membership/wire/codec.ts', 'src/election/messages.ts'],
     types: ['src/membership/wire/messages.ts'],
   },
+  'src/waiting.ts': { any: [] },
   'src/options/': { any: ['src/common/', 'src/membership/', 'src/election/', 'src/deprecated/'] },
   'src/node/': {
     any: [
       'src/common/',
+      'src/waiting.ts',
       'src/deprecated/',
       'src/membership/',
       'src/election/',
@@ -69,6 +71,7 @@ const MAY_IMPORT: Readonly<
   'src/leadership/': {
     any: [
       'src/common/',
+      'src/waiting.ts',
       'src/deprecated/',
       'src/membership/',
       'src/election/',
@@ -77,14 +80,23 @@ const MAY_IMPORT: Readonly<
     ],
     types: ['src/node/port.ts'],
   },
-  'src/fencing/': { any: ['src/common/', 'src/options/'] },
-  'src/thread/': { any: ['src/common/', 'src/election/', 'src/options/', 'src/node/'] },
+  'src/fencing/': { any: ['src/common/', 'src/waiting.ts', 'src/options/'] },
+  'src/thread/': {
+    any: ['src/common/', 'src/waiting.ts', 'src/election/', 'src/options/', 'src/node/'],
+  },
   'src/jobs/': {
-    any: ['src/common/', 'src/election/', 'src/options/', 'src/leadership/'],
+    any: ['src/common/', 'src/waiting.ts', 'src/election/', 'src/options/', 'src/leadership/'],
     types: ['src/node/'],
   },
   'src/status/': {
-    any: ['src/common/', 'src/election/', 'src/options/', 'src/node/', 'src/jobs/'],
+    any: [
+      'src/common/',
+      'src/waiting.ts',
+      'src/election/',
+      'src/options/',
+      'src/node/',
+      'src/jobs/',
+    ],
   },
   'src/internals.ts': { any: [], types: ['src/'] },
   'src/cluster-node.ts': {
@@ -93,6 +105,7 @@ const MAY_IMPORT: Readonly<
       'src/status/',
       'src/jobs/',
       'src/common/',
+      'src/waiting.ts',
       'src/deprecated/',
       'src/membership/',
       'src/election/',
@@ -106,6 +119,7 @@ const MAY_IMPORT: Readonly<
     // The files in the state directory have the same fields and limits as the messages of voters.
     any: [
       'src/common/',
+      'src/waiting.ts',
       'src/transport/',
       'src/election/reconfiguration/configuration.ts',
       'src/election/messages.ts',
@@ -114,7 +128,12 @@ const MAY_IMPORT: Readonly<
     types: ['src/'],
   },
   'src/deprecated/': {
-    any: ['src/common/', 'src/options/election-options.ts', 'src/node/until-step.ts'],
+    any: [
+      'src/common/',
+      'src/waiting.ts',
+      'src/options/election-options.ts',
+      'src/node/until-step.ts',
+    ],
     types: ['src/'],
   },
   'src/embedded/': { any: ['src/'] },
@@ -126,6 +145,7 @@ const MAY_IMPORT: Readonly<
       'src/thread/',
       'src/jobs/',
       'src/common/',
+      'src/waiting.ts',
       'src/deprecated/',
       'src/membership/',
       'src/election/',

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../../../src/common/guard.ts';
 import type { Warn } from '../../../src/common/warnings.ts';
 import type { Lease } from '../../../src/leadership/lease.ts';
-import { abortsWith, onAbort } from '../../../src/leadership/waiting.ts';
+import { abortsWith, onAbort } from '../../../src/waiting.ts';
 import { monoMs } from '../../common/output.ts';
 import { Reminder, rest } from '../timing.ts';
 import { AddressHolder, EARLY_MS, PROBE_MS } from './address-holder.ts';

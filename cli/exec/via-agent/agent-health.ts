@@ -1,4 +1,4 @@
-import { abortsWith } from '../../../src/leadership/waiting.ts';
+import { abortsWith } from '../../../src/waiting.ts';
 import { monoMs } from '../../common/output.ts';
 import type { AgentLease } from './agent-lease.ts';
 import { rest } from '../timing.ts';

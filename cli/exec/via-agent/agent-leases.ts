@@ -1,7 +1,7 @@
 import type { Tags } from '../../../src/common/member.ts';
 import type { DetailsOf, WarningCode } from '../../../src/common/warnings.ts';
 import { type Unavailable, formatUnavailable } from '../../../src/jobs/locks/wait-limit.ts';
-import { abortsWith, onAbort, pause } from '../../../src/leadership/waiting.ts';
+import { abortsWith, onAbort, pause } from '../../../src/waiting.ts';
 import { AgentClient, type ClientFlags, isObject } from '../../client/agent-client.ts';
 import { type Line, UsageError, lineOf, monoMs } from '../../common/output.ts';
 import { type AgentFacts, WAIT_MAX_MS } from '../../control/lease-api.ts';

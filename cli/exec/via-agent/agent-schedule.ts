@@ -1,7 +1,7 @@
 import { BellwetherError } from '../../../src/common/errors.ts';
 import type { ClusterTime, ScheduleHost } from '../../../src/jobs/host.ts';
 import { Schedule } from '../../../src/jobs/schedule/schedule.ts';
-import { pause } from '../../../src/leadership/waiting.ts';
+import { pause } from '../../../src/waiting.ts';
 import { lineOf, monoMs } from '../../common/output.ts';
 import type { AgentLease } from './agent-lease.ts';
 import type { AgentLeases } from './agent-leases.ts';

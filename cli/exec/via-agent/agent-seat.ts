@@ -1,7 +1,7 @@
 import { BellwetherError } from '../../../src/common/errors.ts';
 import type { ControlsLock, ScheduleSeat } from '../../../src/jobs/host.ts';
 import type { Schedule } from '../../../src/jobs/schedule/schedule.ts';
-import { abortsWith, pause, untilAborted } from '../../../src/leadership/waiting.ts';
+import { abortsWith, pause, untilAborted } from '../../../src/waiting.ts';
 import { lineOf } from '../../common/output.ts';
 import type { ScheduleAdvice, ScheduleReport } from '../../control/client-schedules.ts';
 import { WAIT_MAX_MS } from '../../control/lease-api.ts';

@@ -2,7 +2,7 @@ import { messageOf } from '../../common/guard.ts';
 import type { LeadOptions } from '../../leadership/lead.ts';
 import type { Lease } from '../../leadership/lease.ts';
 import type { SharedHealth } from '../../leadership/shared-health.ts';
-import { abortsWith, pause, untilAborted } from '../../leadership/waiting.ts';
+import { abortsWith, pause, untilAborted } from '../../waiting.ts';
 import { Balancer } from './balancer.ts';
 import type { DistributionHost } from '../host.ts';
 import { ItemBids } from './item-bids.ts';

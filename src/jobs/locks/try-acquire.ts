@@ -1,7 +1,7 @@
 import { guard } from '../../common/guard.ts';
 import type { CampaignOptions } from '../../leadership/campaigns.ts';
 import type { Lease } from '../../leadership/lease.ts';
-import { abortsWith } from '../../leadership/waiting.ts';
+import { abortsWith } from '../../waiting.ts';
 import type { WaitHost } from '../host.ts';
 import { type Unavailable, limitWait } from './wait-limit.ts';
 

@@ -2,7 +2,7 @@ import { isControls } from '../../common/controls-name.ts';
 import { BellwetherError } from '../../common/errors.ts';
 import type { Seat } from '../../leadership/gate.ts';
 import type { Lease } from '../../leadership/lease.ts';
-import { onAbort } from '../../leadership/waiting.ts';
+import { onAbort } from '../../waiting.ts';
 import type { LockHost } from '../host.ts';
 import { type Unavailable, limitWait, formatUnavailable } from './wait-limit.ts';
 

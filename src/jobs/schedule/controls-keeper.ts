@@ -1,5 +1,5 @@
 import { BellwetherError } from '../../common/errors.ts';
-import { abortsWith, pause } from '../../leadership/waiting.ts';
+import { abortsWith, pause } from '../../waiting.ts';
 import type { ControlsLock, ScheduleHost } from '../host.ts';
 import {
   type Controls,

@@ -1,6 +1,6 @@
 import { BellwetherError } from '../../common/errors.ts';
 import { duration } from '../../common/words.ts';
-import { onAbort } from '../../leadership/waiting.ts';
+import { onAbort } from '../../waiting.ts';
 import type { ScheduleHost, ScheduleLease } from '../host.ts';
 
 /** How the job's function has ended. */

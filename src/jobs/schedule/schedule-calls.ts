@@ -2,7 +2,7 @@ import { BellwetherError } from '../../common/errors.ts';
 import { versionNumber } from '../../common/version.ts';
 import { CONTROLS_SINCE } from '../../leadership/gate.ts';
 import type { Lease } from '../../leadership/lease.ts';
-import { abortsWith, onAbort, pause } from '../../leadership/waiting.ts';
+import { abortsWith, onAbort, pause } from '../../waiting.ts';
 import type { ControlsLock, NodeHost } from '../host.ts';
 import {
   type Controls,

@@ -1,5 +1,5 @@
 import { LONGEST_DELAY_MS, backoffMs } from '../../leadership/job-runner.ts';
-import { onAbort } from '../../leadership/waiting.ts';
+import { onAbort } from '../../waiting.ts';
 import type { RunEvent, RunOutcome, SkipReason } from '../../node/events/types.ts';
 import { ControlsKeeper, type HeldControls } from './controls-keeper.ts';
 import type { DueTimes } from './due-times.ts';

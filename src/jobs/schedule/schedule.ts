@@ -1,7 +1,7 @@
 import { LONGEST_DELAY_MS } from '../../leadership/job-runner.ts';
 import type { LeadOptions } from '../../leadership/lead.ts';
 import type { Lease } from '../../leadership/lease.ts';
-import { abortsWith } from '../../leadership/waiting.ts';
+import { abortsWith } from '../../waiting.ts';
 import type { RunEvent, RunOutcome } from '../../node/events/types.ts';
 import { type DueTimes, dueTimesOf } from './due-times.ts';
 import type { ScheduleHost, ScheduleLease, ScheduleSeat } from '../host.ts';

@@ -1,4 +1,8 @@
-import type { NodePort } from '../node/port.ts';
+/** A source of timers, such as a port, a driver or `hostTimers`. */
+export interface TimerSource {
+  /** @returns A function that cancels the timer. */
+  setTimer(afterMs: number, callback: () => void): () => void;
+}
 
 /** The callbacks that end a campaign. */
 export interface Outcome<T> {
@@ -82,11 +86,7 @@ export function untilAborted(signal: AbortSignal): Promise<void> {
 }
 
 /** Waits for `forMs` milliseconds, or until `signal` aborts. */
-export function pause(
-  port: Pick<NodePort, 'setTimer'>,
-  forMs: number,
-  signal: AbortSignal,
-): Promise<void> {
+export function pause(port: TimerSource, forMs: number, signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     if (signal.aborted) return resolve();
     const end = (): void => {
