@@ -4,6 +4,77 @@ export interface TimerSource {
   setTimer(afterMs: number, callback: () => void): () => void;
 }
 
+/** What ends a wait early. */
+export interface WaitLimits {
+  readonly signal?: AbortSignal | undefined;
+  /** Default: no limit. */
+  readonly timeoutMs?: number | undefined;
+}
+
+/** Starts to listen, and may call `done` or `fail` at once. @returns A function that stops it. */
+type Subscribe<T> = (
+  done: (value: T) => void,
+  fail: (reason: unknown) => void,
+) => (() => void) | void;
+
+/**
+ * Waits until `subscribe` calls `done` or `fail` or throws, `signal` aborts, or `timeoutMs` have
+ * passed. The first of these decides, and at once removes the timer, the listener and the
+ * subscription. If `signal` has aborted already, `subscribe` is not called.
+ *
+ * @param orElse Gives the result of a wait that a limit has ended, or throws its error. It is
+ * called after the clean-up. Without it, such a wait resolves with undefined.
+ */
+export function waitFor<T = void>(
+  timers: TimerSource,
+  limits: WaitLimits,
+  subscribe: Subscribe<T>,
+): Promise<T | undefined>;
+export function waitFor<T = void>(
+  timers: TimerSource,
+  limits: WaitLimits,
+  subscribe: Subscribe<T>,
+  orElse: () => T,
+): Promise<T>;
+export function waitFor<T>(
+  timers: TimerSource,
+  { signal, timeoutMs = Infinity }: WaitLimits,
+  subscribe: Subscribe<T>,
+  orElse?: () => T,
+): Promise<T | undefined> {
+  return new Promise((resolve, reject) => {
+    if (signal?.aborted === true) return resolve(orElse?.());
+    let isOver = false;
+    let unsubscribe: (() => void) | void;
+    let cancelTimer: (() => void) | undefined;
+    /** @returns False if the wait had ended before. */
+    const end = (): boolean => {
+      if (isOver) return false;
+      isOver = true;
+      cancelTimer?.();
+      stopListening();
+      unsubscribe?.();
+      return true;
+    };
+    const fail = (reason: unknown): void => void (end() && reject(reason));
+    const giveUp = (): void => {
+      try {
+        if (end()) resolve(orElse?.());
+      } catch (error) {
+        reject(error);
+      }
+    };
+    const stopListening = onAbort(signal, giveUp);
+    try {
+      unsubscribe = subscribe((value) => void (end() && resolve(value)), fail);
+    } catch (error) {
+      return fail(error);
+    }
+    if (isOver) unsubscribe?.();
+    else if (timeoutMs !== Infinity) cancelTimer = timers.setTimer(timeoutMs, giveUp);
+  });
+}
+
 /** The callbacks that end a campaign. */
 export interface Outcome<T> {
   won(tenure: T): void;
@@ -86,17 +157,8 @@ export function untilAborted(signal: AbortSignal): Promise<void> {
 }
 
 /** Waits for `forMs` milliseconds, or until `signal` aborts. */
-export function pause(port: TimerSource, forMs: number, signal: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    if (signal.aborted) return resolve();
-    const end = (): void => {
-      cancel();
-      signal.removeEventListener('abort', end);
-      resolve();
-    };
-    const cancel = port.setTimer(forMs, end);
-    signal.addEventListener('abort', end, { once: true });
-  });
+export function pause(timers: TimerSource, forMs: number, signal?: AbortSignal): Promise<void> {
+  return waitFor(timers, { signal, timeoutMs: forMs }, () => {});
 }
 
 /**

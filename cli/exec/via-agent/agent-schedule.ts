@@ -1,6 +1,7 @@
 import { BellwetherError } from '../../../src/common/errors.ts';
 import type { ClusterTime, ScheduleHost } from '../../../src/jobs/host.ts';
 import { Schedule } from '../../../src/jobs/schedule/schedule.ts';
+import { hostTimers } from '../../../src/platform/host-timers.ts';
 import { pause } from '../../../src/waiting.ts';
 import { lineOf, monoMs } from '../../common/output.ts';
 import type { AgentLease } from './agent-lease.ts';
@@ -60,7 +61,7 @@ export async function runOnAgentSchedule(
     drainMs: stuckAfterMs(program),
     onStuck: (details) => leases.warn('run-stuck', details),
     withControls: (...args) => seat.withControls(...args),
-    setTimer: (afterMs, callback) => leases.setTimer(afterMs, callback),
+    ...hostTimers,
     time: () => {
       if (time.nowMs === null) return time;
       const { nowMs, latestMs = nowMs } = time;
