@@ -5,18 +5,23 @@ import { withSection } from './support/protocol-page.ts';
 import { ROOT } from './support/source.ts';
 
 const PAGE = 'docs/reference/errors.md';
-const ENTRY = /^ {2}(?:\/\/ ── (.+) ──|\/\*\*([^]*?)\*\/\n {2}'?([a-z-]+)'?: warning<)/gm;
+const ENTRY = /^ {2}\/\*\*([^]*?)\*\/\n {2}'?([a-z-]+)'?: warning</gm;
+
+function tableOf(topic: string): string {
+  const source = read(`src/common/warnings/${topic.toLowerCase().replace('_', '-')}.ts`);
+  const [, heading, table] = new RegExp(`/\\*\\* (.+) \\*/\nexport const ${topic} = ([^]+)`).exec(
+    source,
+  );
+  const rows = [...table.matchAll(ENTRY)].map(
+    ([, comment, code]) => `| \`${code}\` | ${comment.replace(/\n +\*?/g, '').trim()} |`,
+  );
+  expect(rows).toHaveLength(table.match(/: warning</g).length);
+  return [`### ${heading}`, '', '| Code | Meaning |', '|---|---|', ...rows].join('\n');
+}
 
 /** To update the page, run this file with `--update`. */
 it(`${PAGE} explains every warning with its comment in the table`, async () => {
-  const table = read('src/common/warnings.ts').split('const WARNINGS = {')[1];
-  const entries = [...table.matchAll(ENTRY)];
-  expect(entries.filter(([, heading]) => !heading)).toHaveLength(table.match(/: warning</g).length);
-  const lines = entries.map(([, heading, comment, code]) =>
-    heading
-      ? `\n### ${heading}\n\n| Code | Meaning |\n|---|---|`
-      : `| \`${code}\` | ${comment.replace(/\n +\*?/g, '').trim()} |`,
-  );
-  const page = withSection(read(PAGE), 'warnings', lines.join('\n').trim());
+  const topics = read('src/common/warnings.ts').match(/(?<=^ {2}\.\.\.)[A-Z_]+/gm);
+  const page = withSection(read(PAGE), 'warnings', topics.map(tableOf).join('\n\n'));
   await expect(page).toMatchFileSnapshot(join(ROOT, PAGE));
 });

@@ -1,0 +1,53 @@
+import { warning } from './kind.ts';
+
+/** Command line */
+export const COMMAND_LINE = {
+  /** `exec` cannot find or run its program. */
+  'no-program': warning<{ message: string }>({
+    message: ({ message }) => message,
+    advice: 'install the program, or correct its path and rights',
+  }),
+  /** A [check](exec.md#checks) of `exec` has failed. It is repeated each minute while that lasts. */
+  'check-failed': warning<{ election: string; flag: string; problem: string }>({
+    message: ({ election, flag, problem }) => `${flag} of '${election}' fails: ${problem}`,
+    advice: 'repair what it checks; until then, the program goes to a machine where it passes',
+  }),
+  /** Another machine answers for the [floating address](exec.md#exec---address). `exec` waits. */
+  'address-in-use': warning<{ address: string; mac: string }>({
+    message: ({ address, mac }) =>
+      `the machine with the MAC ${mac} answers for ${address}, so this one does not take the address`,
+    advice: 'remove the address there and from the pool of the DHCP server, or choose another',
+  }),
+  /** The floating address cannot be set or removed here. Another machine takes over if it can. */
+  'address-failed': warning<{ address: string; problem: string }>({
+    message: ({ address, problem }) => `this machine cannot keep ${address}: ${problem}`,
+    advice: 'check the interface with `ip address`',
+  }),
+  /**
+   * An agent leads the election that `exec` waits for, so the program runs nowhere. Give `exec` its
+   * own `--election`, or the agent `--no-election`.
+   */
+  'idle-leader': warning<{ election: string; leader: string }>({
+    message: ({ election, leader }) =>
+      `the agent ${leader} leads '${election}' and runs no program, so this one runs nowhere; give exec an --election of its own, or start the agent with --no-election`,
+  }),
+  /** The agent cannot open its control socket. Choose a path with `--socket`. */
+  'no-socket': warning<{ message: string }>({
+    message: ({ message }) =>
+      `commands such as \`bellwether leave\` cannot reach this agent: ${message}`,
+    advice: 'choose a path with --socket',
+    lasts: 'until-restart',
+  }),
+  /** The file of an agent's socket was deleted. The agent creates it again, or says why it cannot. */
+  'socket-removed': warning<{ path: string; problem: string }>({
+    message: ({ path, problem }) =>
+      `the socket ${path} was removed, ${problem === '' ? 'and has been created again' : `so commands and leases cannot reach this agent: ${problem}`}`,
+    advice: 'keep cleaners of temporary files away from it, or choose another path with --socket',
+  }),
+  /** The reader of the output stalled, and `lines` lines were dropped. */
+  'log-dropped': warning<{ lines: number }>({
+    message: ({ lines }) =>
+      `${lines} lines of output were dropped, because their reader had stalled`,
+    advice: 'check the log collector',
+  }),
+};

@@ -1,0 +1,164 @@
+import { duration } from '../words.ts';
+import { warning } from './kind.ts';
+
+/** The command line and scenario files say the same of their deprecated names. */
+export const withoutEffect = (names: string): string =>
+  `deprecated and without effect, so you can leave out: ${names}`;
+
+/** Jobs */
+export const JOBS = {
+  /** A job threw. The log has the stack trace. */
+  'job-failed': warning<{
+    election: string;
+    message: string;
+    term?: number;
+    token?: string;
+    retryMs?: number;
+    due?: string;
+    attempt?: number;
+  }>({
+    message: ({ election, retryMs, due, message }) =>
+      `the job of '${election}' threw "${message}"; ${due === undefined ? `next try in ${duration(retryMs ?? 0)}` : `the run due at ${due} is ${retryMs === undefined ? 'not repeated' : `tried again in ${duration(retryMs)}`}`}`,
+    advice: 'the log of that node has the stack',
+  }),
+  /** A job still runs after its lease has ended. Make it honour `signal`. */
+  'job-outlives-lease': warning<{ election: string; term: number }>({
+    message: ({ election, term }) =>
+      `the job of '${election}' still runs although its lease has ended (term ${term})`,
+    advice: 'make the job stop when the signal of its lease aborts',
+  }),
+  /**
+   * The node closed while your code held a lease, so the next leader must wait for it to expire.
+   */
+  'lease-not-released': warning<{ election: string; term: number }>({
+    message: ({ election }) =>
+      `this node closed while the lease of '${election}' was still held; no other node can lead until the lease has run out`,
+  }),
+  /** The helper process of `releaseOnExit` is not running. */
+  'no-companion': warning<{ problem: string }>({
+    message: ({ problem }) =>
+      `the process that releases leases after \`kill -9\` does not run (${problem}); after a kill, the next leader has to wait until the lease has run out`,
+    advice: 'remove the cause and restart the node',
+    lasts: 'until-restart',
+  }),
+  /** `isHealthy` fails, but no other node can take over. */
+  'unhealthy-leader': warning<{ election: string }>({
+    message: ({ election }) =>
+      `this node leads '${election}' although it is not healthy, because no other node can take over`,
+    advice: 'repair this node, or start another candidate',
+  }),
+  /**
+   * A scheduled run was [skipped](../guides/schedules.md#check-that-it-ran). Check whether you must
+   * do its work yourself.
+   */
+  'run-skipped': warning<{ election: string; due: string; reason: string; attempts: number }>({
+    message: ({ election, due, reason, attempts }) => {
+      const why =
+        reason === 'too-late'
+          ? 'could not begin within maxLateMs'
+          : reason === 'paused'
+            ? 'is not repeated, because the schedule is paused'
+            : reason === 'at-most-once'
+              ? 'was interrupted, and is not repeated because the guarantee is at-most-once'
+              : `is given up after ${attempts} attempts, of which three ended with the loss of the node or its lease; the job may crash the process, or block the event loop for too long (see maxBlockMs)`;
+      return `the run of '${election}' due at ${due} ${why}`;
+    },
+    advice: 'check whether the work of that run must be done by hand',
+  }),
+  /**
+   * A run is still going when the next one is due, or a due time has passed without a run. `others`
+   * counts the schedules that became overdue at the same moment.
+   */
+  'schedule-overdue': warning<{
+    election: string;
+    due: string;
+    isRunning: boolean;
+    others: number;
+  }>({
+    message: ({ election, due, isRunning, others }) =>
+      `the run of '${election}' due at ${due} has not begun${isRunning ? ', because an earlier run is still going' : ''}${others > 0 ? `; ${others} more schedules are overdue` : ''}`,
+    advice:
+      'if a run hangs, restart its node and set timeoutMs (--timeout-ms); otherwise the schedule needs a quorum and a healthy candidate',
+    lasts: 'while-true',
+  }),
+  /** A job has ignored its `timeoutMs` for `drainTimeoutMs`, and blocks the next run. */
+  'run-stuck': warning<{ election: string; term: number; due: string }>({
+    message: ({ election, due }) =>
+      `the run of '${election}' due at ${due} has timed out and does not stop; no other run begins until it has ended`,
+    advice:
+      "restart this process; make the job stop when run.signal aborts, or set onOverrun: 'exit'",
+  }),
+  /** For ten seconds, this node has had another expression or zone than the schedule's leader. */
+  'schedules-differ': warning<{ election: string; ours: string; leader: string; theirs: string }>({
+    message: ({ election, ours, leader, theirs }) =>
+      `the schedule '${election}' has the expression ${ours} here, but its leader ${leader} runs ${theirs}`,
+    advice: 'finish the deploy, or give different jobs different names (--election)',
+    lasts: 'while-true',
+  }),
+  /** A schedule was paused while `members` run a release that does not know pauses. */
+  'pause-ignored': warning<{ election: string; members: string }>({
+    message: ({ election, members }) =>
+      `'${election}' is paused, but it runs again if one of these nodes of an earlier release takes it over: ${members}`,
+    advice: 'upgrade those nodes, or stop the schedule there',
+  }),
+  /** Items of a distribution have failed or resigned three times in a row on one node. */
+  'items-failing': warning<{ distribution: string; count: number; node: string }>({
+    message: ({ distribution, count, node }) =>
+      `${count === 1 ? 'an item' : `${count} items`} of '${distribution}' keep${count === 1 ? 's' : ''} failing on ${node}`,
+    advice: 'look for job-failed in the log of that node',
+    lasts: 'while-true',
+  }),
+  /** For ten seconds, `isHealthy` has kept every node from the items of a distribution. */
+  'items-unserved': warning<{ distribution: string; count: number }>({
+    message: ({ distribution, count }) =>
+      `no node takes the ${count} items of '${distribution}', because none is healthy`,
+    advice: 'repair what isHealthy checks',
+    lasts: 'while-true',
+  }),
+  /** A caller of `withLock` has waited for a minute while another one in this node held the lock. */
+  'lock-nested': warning<{ election: string; waitedMs: number }>({
+    message: ({ election, waitedMs }) =>
+      `a caller has waited ${duration(waitedMs)} for the lock '${election}', which this node holds; if the holder waits for that caller, neither ever ends`,
+    advice: 'a lock is not reentrant: pass the lease to the inner function, or set waitMs',
+  }),
+  /** A schedule has overwritten a value that `lead` or `withLock` saved under the same name. */
+  'record-replaced': warning<{ election: string }>({
+    message: ({ election }) =>
+      `the saved text of '${election}' was not written by a schedule; the schedule replaces it, and starts with the next due time`,
+    advice: 'if another job uses this name, give the two different names',
+  }),
+  /** The function that lists a distribution's items failed. The last list stays in use. */
+  'items-failed': warning<{ distribution: string; message: string }>({
+    message: ({ distribution, message }) =>
+      `the items of '${distribution}' could not be listed, so the last list stays: ${message}`,
+    advice: 'correct the function that lists the items',
+  }),
+  /**
+   * The node uses an item's election for something else, or has too many elections. It retries
+   * every 5 s.
+   */
+  'item-refused': warning<{ distribution: string; election: string; message: string }>({
+    message: ({ election, message }) =>
+      `this node cannot bid for the item '${election}', and keeps trying: ${message}`,
+    advice: 'give the distribution a name that no other election uses, or fewer items',
+  }),
+  /** An item called `setPayload`, which fails for all but a few items. */
+  'item-payload': warning<{ distribution: string }>({
+    message: ({ distribution }) =>
+      `an item of '${distribution}' sets a payload; all payloads share the 512 bytes of this node's tags, so from about the eighth item setPayload throws and the item is not served`,
+    advice: 'publish the port once with `setTags`, and find the owner of an item with `locate`',
+  }),
+  /** A method got a [doubtful argument](library.md#argument-checks). */
+  'doubtful-argument': warning<{ message: string }>({
+    message: ({ message }) => message,
+    advice: 'correct the call',
+  }),
+  /**
+   * The `options` are [from 0.1](../guides/upgrading.md#programs-written-for-01) and have no
+   * effect.
+   */
+  deprecated: warning<{ options: string }>({
+    message: ({ options }) => withoutEffect(options),
+    lasts: 'until-restart',
+  }),
+};

@@ -1,0 +1,84 @@
+import { age, duration } from '../words.ts';
+import { SLOWER, warning } from './kind.ts';
+
+/** Network */
+export const NETWORK = {
+  /**
+   * No seed has answered for 5 s. See
+   * [troubleshooting](../guides/troubleshooting.md#a-node-finds-nobody).
+   */
+  'silent-seeds': warning<{ seeds: string; hint: string }>({
+    message: ({ seeds, hint }) => `no answer from ${seeds}; ${hint}`,
+    lasts: 'while-alone',
+  }),
+  /**
+   * No datagram has arrived for 5 s. The other nodes are down, or a firewall drops inbound traffic.
+   */
+  'nothing-received': warning<{ hint: string }>({
+    message: ({ hint }) => hint,
+    lasts: 'while-alone',
+  }),
+  /**
+   * Multicast discovery failed at `step`. For `open`, another program holds port 5353 exclusively.
+   * For `join`, check `net.ipv4.igmp_max_memberships`. For `send`, check the firewall.
+   */
+  'discovery-unavailable': warning<{ step: string; error: string }>({
+    message: ({ step, error }) =>
+      step === 'join'
+        ? `others are not heard on some local networks, because multicast DNS cannot be joined there (${error}); name them as seeds, or advertise one interface`
+        : step === 'send'
+          ? `others cannot be found on the local network, because multicast DNS cannot be sent on any interface (${error}); name them as seeds, or check the firewall`
+          : `others cannot be found on the local network, because the port of multicast DNS cannot be opened (${error}); name them as seeds, or let the program that holds it share it`,
+  }),
+  /** The interface in `advertise` is missing or has no address yet. */
+  'interface-not-ready': warning<{ interface: string; advertised: string; interfaces: string }>({
+    message: ({ interface: name, advertised, interfaces }) =>
+      `the interface ${name} has no address, so others are told ${advertised}; interfaces with an address: ${interfaces === '' ? 'none' : interfaces}`,
+    advice: 'check the name of the interface in `advertise`',
+  }),
+  /** A member answers at another address than it advertises. Correct its `advertise`. */
+  'address-mismatch': warning<{ member: string; claimed: string; reached: string }>({
+    message: ({ member, claimed, reached }) =>
+      `${member} tells others the address ${claimed}, but is reached at ${reached}; correct the address that it advertises`,
+  }),
+  /** Datagrams between this node and a member pass in one direction only. */
+  'one-way-link': warning<{ member: string; address: string; broken: string; probes: number }>({
+    message: ({ member, address, broken }) =>
+      `${member} at ${address} answers other members, but no datagrams get through ${broken}`,
+    advice: 'look for a firewall between the two machines',
+  }),
+  /** A cluster with another name sends to this node. Check the seeds. */
+  'foreign-cluster': warning<{ from: string }>({
+    message: ({ from }) =>
+      `${from} sends datagrams of another cluster; check the seeds there and here`,
+  }),
+  /** A node runs an [incompatible release](../guides/upgrading.md#from-01). */
+  'other-version': warning<{ from: string }>({
+    message: ({ from }) =>
+      `${from} runs a version of Bellwether that does not understand this one, so the two ignore each other; run the same version on all nodes`,
+  }),
+  /**
+   * Another process uses this node's name. The library emits an [event](events.md) of this name
+   * instead.
+   */
+  'name-conflict': warning<{ rival: string; gaveUp: boolean }>({
+    message: ({ rival, gaveUp }) =>
+      `another process at ${rival} has the same name as this node${gaveUp ? ', so this node has left the cluster' : ''}; give each node a name of its own`,
+  }),
+  /**
+   * A member has failed or crashed three times within ten minutes, or a voter has left five times
+   * soon after its start.
+   */
+  'member-flapping': warning<{ member: string; times: number; withinMs: number }>({
+    message: ({ member, times, withinMs }) =>
+      `${member} has failed or restarted ${times} times within ${age(withinMs)}`,
+    advice:
+      "read its log, and check its network, power and load; if all members are named, check this node's",
+  }),
+  /** The voters answer so slowly that one lost datagram can cost a lease. Use a slower preset. */
+  'slow-network': warning<{ rttMs: number; allowedMs: number }>({
+    message: ({ rttMs, allowedMs }) =>
+      `a majority of the voters takes ${duration(rttMs)} to answer; above ${duration(allowedMs)} one lost packet can cost a leader its lease`,
+    advice: SLOWER,
+  }),
+};

@@ -1,0 +1,57 @@
+import { warning } from './kind.ts';
+
+/** Security */
+export const SECURITY = {
+  /** The node is reachable from other machines and has no [key](../guides/keys.md). */
+  'no-key': warning<Record<never, never>>({
+    message: () =>
+      'anybody who can send datagrams to this node can take over the cluster; make a key with `bellwether keygen` and give it to every node',
+    lasts: 'until-restart',
+  }),
+  /** A sender has no key. Its datagrams are dropped. */
+  'plain-peer': warning<{ from: string }>({
+    message: ({ from }) =>
+      `${from} sends datagrams that are not encrypted; it is a node without a key, or a stranger`,
+    advice: 'if it is one of your nodes, give it the key file',
+  }),
+  /** A sender uses a key, but this node has none. */
+  'sealed-peer': warning<{ from: string }>({
+    message: ({ from }) =>
+      `${from} sends encrypted datagrams, and this node has no key; give it the key file of the others`,
+  }),
+  /** A sender has another key or cluster name. */
+  'unknown-key': warning<{ from: string }>({
+    message: ({ from }) =>
+      `${from} sends datagrams that were encrypted with another key, or for another cluster; check the key file and the cluster name there and here`,
+  }),
+  /** `sealing` is not `require`, so the node still accepts plaintext. */
+  unsealed: warning<{ sealing: string }>({
+    message: ({ sealing }) =>
+      `this node accepts datagrams that are not encrypted, because sealing is '${sealing}'; strangers can take over the cluster until every node uses 'require'`,
+    lasts: 'until-restart',
+  }),
+  /** The key file cannot be reloaded. The node keeps its current keys. */
+  'key-file': warning<{ problem: string }>({
+    message: ({ problem }) =>
+      `the key file could not be read again, so this node keeps its present keys: ${problem}`,
+    advice: 'repair the key file',
+  }),
+  /** The node keeps a removed key, because `members` still encrypt with it. */
+  'key-in-use': warning<{ key: string; members: string }>({
+    message: ({ key, members }) =>
+      `the key ${key} was removed from the key file, but stays in use while these members still encrypt with it: ${members}`,
+    advice: 'give these members the new key file',
+  }),
+  /** All local users can read the key file. */
+  'key-file-exposed': warning<{ file: string }>({
+    message: ({ file }) =>
+      `all users of this machine can read the key file ${file}; \`chmod 600\` prevents that`,
+    lasts: 'until-restart',
+  }),
+  /** Other users can enter the state directory. */
+  'state-dir-exposed': warning<{ directory: string; mode: string; advice: string }>({
+    message: ({ directory, mode, advice }) =>
+      `other users may enter the state directory ${directory} (mode ${mode}); ${advice}`,
+    lasts: 'until-restart',
+  }),
+};

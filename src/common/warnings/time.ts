@@ -1,0 +1,75 @@
+import { age, duration } from '../words.ts';
+import { SLOWER, warning } from './kind.ts';
+
+const percent = (ppm: number): string => `${(Math.abs(ppm) / 10_000).toFixed(1)} %`;
+
+/** Time and load */
+export const TIME = {
+  /**
+   * A peer's clock drifts by more than half of `driftPpm`. Fix it before it [endangers
+   * safety](guarantees.md).
+   */
+  'clock-rate': warning<{ peer: string; ppm: number; allowed: number }>({
+    message: ({ peer, ppm, allowed }) =>
+      `the clock of ${peer} runs ${percent(ppm)} ${ppm < 0 ? 'slower' : 'faster'} than ours; leases are safe up to ${percent(allowed)}`,
+    advice: 'correct the clock of that machine',
+  }),
+  /**
+   * The wall clock of `member` is `offsetMs` away from the voters' time, or that time has gone back
+   * by more than an hour.
+   */
+  'clock-wrong': warning<{ offsetMs: number; member?: string; election?: string }>({
+    message: ({ member, election, offsetMs }) => {
+      const by = `${age(Math.abs(offsetMs))} ${offsetMs < 0 ? 'behind' : 'ahead of'}`;
+      return member === undefined
+        ? `the voters' time is ${by} the last due time of '${election}', so most clocks are wrong or were; the schedule goes on from now`
+        : `the clock of ${member} is ${by} the time that a majority of the voters has reached`;
+    },
+    advice: 'check the time service of that machine',
+  }),
+  /** A wall clock shows a day before 2020, so it was never set. */
+  'clock-unset': warning<{ members: string; day: string }>({
+    message: ({ members, day }) =>
+      `the clock of ${members} shows ${day}; if most voters' clocks do, schedules run at wrong times, and terms may fall when voters lose their state`,
+    advice: 'set the clock, and enable a time service such as systemd-timesyncd',
+    lasts: 'while-true',
+  }),
+  /** The process was late three times in a minute. Reduce its load, or set `maxBlockMs`. */
+  'slow-host': warning<{ times: number; lateMs: number; allowedMs: number }>({
+    message: ({ lateMs, allowedMs }) =>
+      `this process was late three times within a minute, by up to ${duration(lateMs)}; above ${duration(allowedMs)} a leader may learn too late that its lease has ended`,
+    advice: `give the process more CPU or the event loop less work at a time, set maxBlockMs, or ${SLOWER}`,
+  }),
+  /** The preset `fast` runs without its thread, so a long garbage collection can cost a lease. */
+  'no-thread': warning<{ problem: string; pauseMs: number }>({
+    message: ({ problem, pauseMs }) =>
+      `the node runs in the application's thread, because its own does not start (${problem}); a block of the event loop or a garbage collection of more than ${duration(pauseMs)} can cost a lease`,
+    advice: `use Node.js and allow worker threads, or ${SLOWER}`,
+    lasts: 'until-restart',
+  }),
+  /** The event loop was blocked for longer than `maxBlockMs`. */
+  'blocked-too-long': warning<{ maxBlockMs: number }>({
+    message: ({ maxBlockMs }) =>
+      `the event loop was blocked for longer than maxBlockMs (${duration(maxBlockMs)}), so this node gave up its leases and was no candidate until the loop turned again`,
+    advice: 'look for the hang, or raise maxBlockMs',
+  }),
+  /**
+   * `count` events were dropped while the event loop was blocked. Read `members` and `leader()`
+   * again.
+   */
+  'events-dropped': warning<{ count: number }>({
+    message: ({ count }) =>
+      `${count} events and log lines were dropped while the event loop was blocked; read the present state from the node`,
+  }),
+  /** A [limit](../internals/limits.md) was reached for the first time. */
+  limit: warning<{ limit: string; value: number }>({
+    message: ({ limit, value }) => `the limit '${limit}' (${value}) was reached`,
+    advice: '`metrics()` counts how often; docs/internals/limits.md explains the limit',
+  }),
+  /** The node cannot follow any more elections. */
+  'names-limit': warning<{ limit: number }>({
+    message: ({ limit }) =>
+      `this node was asked about more than ${limit} elections; it does not follow the rest`,
+    advice: 'stop following elections that are no longer needed',
+  }),
+};

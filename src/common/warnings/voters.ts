@@ -1,0 +1,168 @@
+import { type VoterFacts, adviceOnVoter, formatVoter, quoted } from '../voter-text.ts';
+import { duration } from '../words.ts';
+import { warning } from './kind.ts';
+
+/** Voters and storage */
+export const VOTERS = {
+  /** The node knows no [voters](../guides/voters.md), so nobody can lead. */
+  'no-voters': warning<{ othersFiles: string }>({
+    message: ({ othersFiles }) =>
+      `this node knows no voters, so nobody can lead; ${
+        othersFiles === ''
+          ? 'name them with `voters` on every node, or create the cluster with `bellwether init`'
+          : `its state directory has only files for another name or cluster: ${othersFiles}`
+      }`,
+    lasts: 'while-true',
+  }),
+  /** The node waits for an election, but too few voters answer. */
+  'no-quorum': warning<{ election: string; others: number; missing: string }>({
+    message: ({ election, others, missing }) =>
+      `this node waits for '${election}'${others > 0 ? ` and ${others} more` : ''}, but too few voters answer to elect anybody${missing === '' ? '' : `; no answer from ${missing}`}`,
+    lasts: 'while-true',
+  }),
+  /**
+   * A voter has been gone or unseen for 10 s, or two leases if that is longer. `cause` points out a
+   * likely typo in its name.
+   */
+  'voter-missing': warning<{
+    voter: string;
+    state: VoterFacts['state'];
+    cause: string;
+    canReplace?: boolean;
+  }>({
+    message: ({ voter, state, cause, canReplace = true }) => {
+      const facts = { name: voter, state, cause: cause === '' ? null : cause };
+      return `${formatVoter(facts)}; ${adviceOnVoter(facts, canReplace)}`;
+    },
+    lasts: 'while-true',
+  }),
+  /** One of several machines holds a quorum by itself. */
+  'votes-on-one-machine': warning<{ voters: string; total: number }>({
+    message: ({ voters, total }) =>
+      `one machine has a quorum by itself, so nobody can lead if it fails: it runs ${voters}, of ${total} in all; run nodes with a state directory on three machines, or move a vote with \`bellwether voters replace\``,
+    lasts: 'while-true',
+  }),
+  /**
+   * This process cannot [take over its machine's vote](../guides/several-processes.md). It keeps
+   * trying.
+   */
+  'no-machine-node': warning<{ name: string; problem: string }>({
+    message: ({ name, problem }) =>
+      `${name}, the node of this machine, does not run, and this process cannot start it: ${problem}`,
+  }),
+  /**
+   * `peer` has another `leaseMs`, `driftPpm` or first list of voters, so the two ignore each other
+   * in elections.
+   */
+  'config-mismatch': warning<{
+    peer: string;
+    leaseMs: number;
+    ourLeaseMs: number;
+    driftPpm: number;
+    ourDriftPpm: number;
+    voters: string;
+  }>({
+    message: ({ peer, leaseMs, ourLeaseMs, driftPpm, ourDriftPpm, voters }) => {
+      const why =
+        leaseMs !== ourLeaseMs
+          ? `its leaseMs is ${leaseMs}, ours ${ourLeaseMs}`
+          : driftPpm !== ourDriftPpm
+            ? `its driftPpm is ${driftPpm}, ours ${ourDriftPpm}`
+            : `it belongs to another cluster, whose voters are ${voters}`;
+      return `${peer} takes no part in elections with this node: ${why}`;
+    },
+    advice: 'give all nodes the same preset and times, and each cluster its own name',
+  }),
+  /** [Two clusters](../guides/troubleshooting.md#two-nodes-lead) with the same name have met. */
+  'foreign-voters': warning<{ member: string; address: string; ours: string; theirs: string }>({
+    message: ({ member, address }) =>
+      `${member} at ${address} belongs to another cluster of the same name, with voters and leaders of its own; stop the nodes of one of the two clusters, or give each its own cluster name`,
+  }),
+  /**
+   * The state directory cannot be written (`cause`). Leases continue, but this voter confirms no
+   * saves or voter changes and may refuse new leaders. It recovers when the disk does.
+   */
+  'not-kept': warning<{ cause: string }>({
+    message: ({ cause }) =>
+      `the state directory cannot be written (${cause}); until it can be, this voter confirms no saved values and no changes of the voters, and may refuse new leaders`,
+    lasts: 'while-true',
+  }),
+  /**
+   * This voter's state directory was emptied or replaced, as `peer` can prove. It catches up by
+   * itself. See [maintenance](../guides/maintenance.md#replace-a-disk).
+   */
+  'state-lost': warning<{ peer: string }>({
+    message: ({ peer }) =>
+      `the state directory of this voter was emptied: ${peer} knows an earlier one; the voter copies the saved values from the others, and flags those that it cannot be sure of`,
+    advice: 'if nobody has replaced its disk, put the state directory where it outlasts a restart',
+  }),
+  /**
+   * This voter's state directory is an [older copy](../guides/maintenance.md#after-a-restore). It
+   * does not vote until it has caught up.
+   */
+  'state-restored': warning<{ peer: string }>({
+    message: ({ peer }) =>
+      `the state directory of this voter was restored from a backup or an image: ${peer} knows a later start or write of it; the voter does not vote until it has caught up with the others`,
+    advice: 'leave the state directory out of backups',
+  }),
+  /** A restored voter cannot catch up, because too few of the others answer it. */
+  'voter-restored': warning<{ voter: string; missing: string; running: string }>({
+    message: ({ voter, missing, running }) =>
+      `${voter} does not vote, because its state directory was restored from a backup and too few voters answer it to catch up; ${
+        missing === ''
+          ? 'look at the network between it and the other voters'
+          : `start these voters: ${missing}. Only if they are gone for good, and are not running anywhere, go on without their saved values: \`bellwether voters force ${running.split(' ').map(quoted).join(' ')} --yes\``
+      }`,
+  }),
+  /**
+   * Voters have served before they learned that they had lost state. All older values are
+   * [flagged](guarantees.md#lost-and-restored-disks), and every leader steps down once.
+   */
+  'values-in-doubt': warning<{ voter: string }>({
+    message: ({ voter }) =>
+      `voters have served with an emptied or restored state directory, as ${voter} reports; saved values may have gone back or vanished, and are flagged mayBeLost until they are saved again`,
+    advice:
+      'check the work that depends on saved values; a restart of this node clears the warning',
+    lasts: 'until-restart',
+  }),
+  /**
+   * The state directory has nothing for this node, but the state of one that does not run. The host
+   * may have been [renamed](../guides/maintenance.md#rename-hosts).
+   */
+  'state-of-other-name': warning<{ name: string; files: string }>({
+    message: ({ name, files }) =>
+      `the state directory has no state for this node's name, but that of ${name}, which does not run: ${files}; this node does not use the saved values in it. If this machine was ${name}, carry them over: start it with --name ${quoted(name)} and the voters that it was given then, whatever its host is called now`,
+    lasts: 'until-restart',
+  }),
+  /** A write to the state directory has taken longer than a lease. The effects are those of `not-kept`. */
+  'disk-stalled': warning<{ afterMs: number }>({
+    message: ({ afterMs }) =>
+      `a write to the state directory has not ended after ${duration(afterMs)}; leases go on, but this voter confirms no saved values meanwhile`,
+    lasts: 'while-true',
+  }),
+  /** A save or a read has waited for longer than a lease. `disks` names the failing voters. */
+  'save-waits': warning<{ election: string; waitedMs: number; disks: string }>({
+    message: ({ election, waitedMs, disks }) =>
+      `a saved value of '${election}' has waited for a majority of the voters for ${duration(waitedMs)}${disks === '' ? '' : `; the disks of these voters fail or stall: ${disks}`}`,
+    advice: 'check the disks of the voters',
+  }),
+  /** A saved value [may have been lost](guarantees.md#saved-values). */
+  'record-doubtful': warning<{ election: string; hasValue: boolean }>({
+    message: ({ election, hasValue }) =>
+      `${hasValue ? `the saved value of '${election}' may not be the latest` : `'${election}' has no saved value, but one may have been lost`}; values can be lost when voters without a state directory start together, when state directories are lost or restored, when voters are forced, and by eviction`,
+    advice: 'check the value and save it again; give each voter a state directory',
+  }),
+  /** The voter is full and has evicted the oldest unused value. */
+  'record-evicted': warning<{ election: string; limit: number }>({
+    message: ({ election, limit }) =>
+      `this voter keeps ${limit} saved values, so it has evicted the oldest unused one, that of '${election}'; delete values that are no longer needed`,
+  }),
+  /**
+   * The voter keeps too many deletions for an absent voter, and refuses new names. Restore or
+   * replace the absent one.
+   */
+  'records-full': warning<{ limit: number }>({
+    message: ({ limit }) =>
+      `this voter keeps ${limit} saved values and deletions, and takes none for further names; deletions stay until every voter has seen them, so bring back or replace the voter that is away`,
+  }),
+};
