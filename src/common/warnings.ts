@@ -38,6 +38,8 @@ export type DetailsOf<C extends WarningCode> = Readonly<
 
 export type Warn = <C extends WarningCode>(code: C, details: DetailsOf<C>) => void;
 
+export type ClearWarning = <C extends WarningCode>(code: C, about?: Partial<DetailsOf<C>>) => void;
+
 /** Says which job has failed. */
 export type JobFacts = Omit<DetailsOf<'job-failed'>, 'message'>;
 

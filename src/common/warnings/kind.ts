@@ -7,8 +7,17 @@ export interface WarningKind<D> {
    * `while-true`: `status/conditions.ts` checks it anew, so it goes as soon as its cause does.
    */
   readonly lasts?: 'until-restart' | 'while-true' | 'while-alone';
+  /**
+   * When it is given again, however often `warn` is called: after a time, or only after
+   * `clearWarning`, which also ends that time. Default: each time.
+   */
+  readonly repeat?: 'until-cleared' | { readonly everyMs: number };
+  /** The details that name its subject. `repeat` counts for each subject by itself. */
+  readonly per?: readonly (keyof D & string)[];
 }
 
 export const warning = <D>(kind: WarningKind<D>): WarningKind<D> => kind;
+
+export const EACH_MINUTE = { everyMs: 60_000 };
 
 export const SLOWER = 'choose a slower preset on all nodes';

@@ -1,5 +1,5 @@
 import { age, duration } from '../words.ts';
-import { SLOWER, warning } from './kind.ts';
+import { EACH_MINUTE, SLOWER, warning } from './kind.ts';
 
 /** Network */
 export const NETWORK = {
@@ -74,6 +74,8 @@ export const NETWORK = {
       `${member} has failed or restarted ${times} times within ${age(withinMs)}`,
     advice:
       "read its log, and check its network, power and load; if all members are named, check this node's",
+    repeat: EACH_MINUTE,
+    per: ['member'],
   }),
   /** The voters answer so slowly that one lost datagram can cost a lease. Use a slower preset. */
   'slow-network': warning<{ rttMs: number; allowedMs: number }>({

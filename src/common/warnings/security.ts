@@ -41,6 +41,8 @@ export const SECURITY = {
     message: ({ key, members }) =>
       `the key ${key} was removed from the key file, but stays in use while these members still encrypt with it: ${members}`,
     advice: 'give these members the new key file',
+    repeat: 'until-cleared',
+    per: ['key', 'members'],
   }),
   /** All local users can read the key file. */
   'key-file-exposed': warning<{ file: string }>({

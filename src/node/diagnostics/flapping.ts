@@ -9,14 +9,12 @@ const FAILURES = 3;
 /** A voter whose program throws may still leave in good order. So does one that is deployed. */
 const SHORT_LIVES = 5;
 const SHORT_LIFE_MS = 30_000;
-const REPEAT_MS = 60_000;
 
 interface History {
   last: Member;
   /** When this node first saw the present process. */
   seenMs: number;
   ends: { readonly atMs: number; readonly isFailure: boolean }[];
-  warnedMs: number;
 }
 
 /**
@@ -33,12 +31,7 @@ export function warnOfFlapping(driver: NodeDriver): void {
     const { name, state, boot } = member;
     if (name === settings.name || isVisitor(name)) return;
     const atMs = ms(runtime.elapsedUs());
-    const history = histories.get(name) ?? {
-      last: member,
-      seenMs: atMs,
-      ends: [],
-      warnedMs: -REPEAT_MS,
-    };
+    const history = histories.get(name) ?? { last: member, seenMs: atMs, ends: [] };
     histories.set(name, history);
     const { last, seenMs } = history;
     history.last = member;
@@ -58,8 +51,7 @@ export function warnOfFlapping(driver: NodeDriver): void {
     history.ends = ends;
     const isOften =
       ends.length >= SHORT_LIVES || ends.filter((end) => end.isFailure).length >= FAILURES;
-    if (!isOften || atMs - history.warnedMs < REPEAT_MS) return;
-    history.warnedMs = atMs;
+    if (!isOften) return;
     const withinMs = Math.round(atMs - ends[0]!.atMs);
     events.warn('member-flapping', { member: name, times: ends.length, withinMs });
   });

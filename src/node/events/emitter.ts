@@ -2,6 +2,7 @@ import { controlledBy, isControls } from '../../common/controls-name.ts';
 import { guard, messageOf } from '../../common/guard.ts';
 import type { VoterList } from '../../election/reconfiguration/configuration.ts';
 import type { Logger } from '../../common/logger.ts';
+import type { Runtime } from '../../common/runtime.ts';
 import type { Member } from '../../common/member.ts';
 import { ms } from '../../common/clocks.ts';
 import type { ElectionConfig } from '../../election/settings.ts';
@@ -15,6 +16,7 @@ import {
   type WarningCode,
   formatWarning,
 } from '../../common/warnings.ts';
+import { WarningLimiter } from '../../common/warnings/warning-limiter.ts';
 import type {
   LostEvent,
   MemberEvent,
@@ -38,6 +40,7 @@ const START_WARNINGS_MAX = 100;
 export class Events {
   readonly #listeners = new Map<keyof NodeEvents, Set<Listener<never>>>();
   readonly #logger: Logger;
+  readonly #limiter: WarningLimiter;
   /** How many times a listener has thrown or rejected. */
   failures = 0;
   /** How many warnings there were, by code. */
@@ -48,8 +51,9 @@ export class Events {
   #ofStart: Warning[] = [];
 
   /** @param logger Must not throw. */
-  constructor(logger: Logger) {
+  constructor(logger: Logger, clock: Pick<Runtime, 'elapsedUs'>) {
     this.#logger = logger;
+    this.#limiter = new WarningLimiter(() => ms(clock.elapsedUs()));
   }
 
   /** @returns A function that removes the listener. */
@@ -103,11 +107,23 @@ export class Events {
       this.guard(event, () => listener(payload));
   }
 
+  /** Gives a warning, unless the table of warnings says that it is too soon to repeat it. */
   warn<C extends WarningCode>(code: C, details: DetailsOf<C>): void {
+    if (!this.#limiter.admit(code, details)) return;
     this.warnings[code] = (this.warnings[code] ?? 0) + 1;
     const all = details as Details;
     const shown = isAboutControls(all) ? { ...all, election: controlledBy(all.election) } : all;
     this.emit('warning', { code, details: shown });
+  }
+
+  /**
+   * Says that the cause of a warning is gone. With `maxBlockMs` each thread limits the warnings that
+   * it gives, so call this in the thread that calls `warn`.
+   *
+   * @param about Selects the subjects by fields of `per`. Default: all.
+   */
+  clearWarning<C extends WarningCode>(code: C, about?: Partial<DetailsOf<C>>): void {
+    this.#limiter.clear(code, about);
   }
 
   /**

@@ -1,0 +1,64 @@
+import { type Details, type DetailsOf, type WarningCode, warningKind } from '../warnings.ts';
+import { EACH_MINUTE } from './kind.ts';
+
+/** How many subjects of one code are remembered. Their names may come from data or the network. */
+export const SUBJECTS_MAX = 1_024;
+
+interface Given {
+  readonly details: Details;
+  /** When it may be given again. */
+  readonly againMs: number;
+}
+
+/** Decides by `repeat` and `per` in the table of warnings whether a warning is given. */
+export class WarningLimiter {
+  readonly #nowMs: () => number;
+  /** By code and then by subject, the oldest first. */
+  readonly #given = new Map<WarningCode, Map<string, Given>>();
+  /** When a code with too many subjects may next forget one. */
+  readonly #evictMs = new Map<WarningCode, number>();
+
+  /** @param nowMs Reads a monotonic clock. */
+  constructor(nowMs: () => number) {
+    this.#nowMs = nowMs;
+  }
+
+  /** @returns Whether to give this warning now. If so, it counts as given. */
+  admit<C extends WarningCode>(code: C, details: DetailsOf<C>): boolean {
+    const { repeat, per = [] } = warningKind(code) ?? {};
+    if (repeat === undefined) return true;
+    const nowMs = this.#nowMs();
+    const subject = JSON.stringify(per.map((field) => (details as Details)[field]));
+    const given = this.#given.get(code) ?? new Map<string, Given>();
+    this.#given.set(code, given);
+    if (nowMs < (given.get(subject)?.againMs ?? -Infinity)) return false;
+    given.delete(subject);
+    if (given.size >= SUBJECTS_MAX && !this.#forgetOldest(code, given, nowMs)) return false;
+    const againMs = repeat === 'until-cleared' ? Infinity : nowMs + repeat.everyMs;
+    given.set(subject, { details: details as Details, againMs });
+    return true;
+  }
+
+  /**
+   * Says that the cause of a warning is gone, so that its return is reported at once.
+   *
+   * @param about Selects the subjects by fields of `per`. Default: all.
+   */
+  clear<C extends WarningCode>(code: C, about: Partial<DetailsOf<C>> = {}): void {
+    const given = this.#given.get(code);
+    if (given === undefined) return;
+    const fields = Object.entries(about);
+    for (const [subject, { details }] of given)
+      if (fields.every(([field, value]) => details[field] === value)) given.delete(subject);
+  }
+
+  /** Forgetting always would flood the log, and never would silence the code for good. */
+  #forgetOldest(code: WarningCode, given: Map<string, Given>, nowMs: number): boolean {
+    const [subject, { againMs }] = given.entries().next().value!;
+    if (nowMs < againMs) {
+      if (nowMs < (this.#evictMs.get(code) ?? -Infinity)) return false;
+      this.#evictMs.set(code, nowMs + EACH_MINUTE.everyMs);
+    }
+    return given.delete(subject);
+  }
+}
