@@ -1,5 +1,5 @@
 import { type Plugin, defineConfig } from 'vitest/config';
-import { embedded } from './rolldown.plugins.ts';
+import { embedded } from './scripts/build/rolldown.plugins.ts';
 
 /** A test that is slow or needs root has such a name. `npm test` leaves it out. */
 const LONG = '**/*.long.test.ts';

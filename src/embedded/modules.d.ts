@@ -1,7 +1,7 @@
 /**
  * `#embedded/NAME` is the program `src/embedded/NAME.ts`, bundled with all that it imports into one
  * CommonJS script for `node -e` or `new Worker(source, { eval: true })`. It is a string, because a
- * user's bundler would lose a separate file. `rolldown.plugins.ts` makes it.
+ * user's bundler would lose a separate file. `scripts/build/rolldown.plugins.ts` makes it.
  */
 declare module '#embedded/*' {
   export const source: string;

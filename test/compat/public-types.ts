@@ -35,7 +35,7 @@ export function publicTypes(
   const api = new API({ cwd: root });
   try {
     const [project] = api
-      .updateSnapshot({ openProject: join(root, 'tsconfig.build.json') })
+      .updateSnapshot({ openProject: join(root, 'scripts/build/tsconfig.build.json') })
       .getProjects();
     const { checker, program } = project!;
     const exported = Object.entries(entries).flatMap(([entry, file]) => {

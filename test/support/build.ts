@@ -14,8 +14,8 @@ const below = (folder: string) => [
 ];
 
 function isBuilt(): boolean {
-  const settings = readdirSync(ROOT).filter((name) => /^(package|rolldown|tsconfig)/.test(name));
-  const sources = [...settings, ...['src', 'sim', 'cli', 'web'].flatMap(below)];
+  const settings = readdirSync(ROOT).filter((name) => /^(package|tsconfig)/.test(name));
+  const sources = [...settings, ...['src', 'sim', 'cli', 'web', 'scripts/build'].flatMap(below)];
   const builtMs = Math.min(...['dist/index.js', 'dist/cli/main.js'].map(changedMs));
   return sources.every((path) => changedMs(path) < builtMs);
 }

@@ -22,7 +22,7 @@ function repository(): string {
   const cwd = join(folder, 'repository');
   mkdirSync(join(cwd, 'compiler'), { recursive: true });
   const write = (file, text) => writeFileSync(join(cwd, file), text);
-  copyFileSync(join(ROOT, 'prepare.mjs'), join(cwd, 'prepare.mjs'));
+  copyFileSync(join(ROOT, 'scripts/build/prepare.mjs'), join(cwd, 'prepare.mjs'));
   write('compiler/package.json', '{ "name": "typescript", "version": "1.0.0" }');
   write('compiler/index.js', "require('fs').cpSync('main.js', 'dist/main.js');");
   write('main.js', "#!/usr/bin/env node\nconsole.log(require('library'));");

@@ -2,11 +2,12 @@ import { readFileSync, readdirSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
 import { join } from 'node:path';
 import { type Plugin, build } from 'rolldown';
+import { ROOT } from './root.ts';
 
 const PREFIX = '#embedded/';
 /** Marks a module that is no file, by the convention of Rollup and Vite. */
 const VIRTUAL = '\0embedded/';
-const FOLDER = join(import.meta.dirname, 'src/embedded');
+const FOLDER = join(ROOT, 'src/embedded');
 
 /**
  * A thread's program lies in memory several times: as a module, as a string, and in the thread.

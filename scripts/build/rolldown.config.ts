@@ -4,6 +4,7 @@ import { chunks } from './rolldown.chunks.ts';
 import { publicDeclarations } from './rolldown.declarations.ts';
 import { page } from './rolldown.page.ts';
 import { ascii, builtIns, embeddedFiles, licences, pickedBuiltIns } from './rolldown.plugins.ts';
+import { ROOT } from './root.ts';
 
 // The package ships these bundles, the page and the declarations. The modules that `tsc` writes
 // beside the declarations stay in the clone, for the mutants and for tests.
@@ -34,7 +35,7 @@ const promClient: Plugin = {
   resolveId: {
     filter: { id: /prom-client$|metrics[^/]*\.ts$/ },
     async handler(source, importer = '') {
-      const isForCli = /^[\\/]cli[\\/]/.test(importer.slice(import.meta.dirname.length));
+      const isForCli = /^[\\/]cli[\\/]/.test(importer.slice(ROOT.length));
       const isCopy = isForCli || importer.endsWith(FOR_CLI);
       if (source === 'prom-client') return isCopy ? null : { id: source, external: true };
       const file = isCopy ? await this.resolve(source, importer) : null;

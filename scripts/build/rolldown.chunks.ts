@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import type { CodeSplittingOptions } from 'rolldown';
+import { ROOT } from './root.ts';
 
 interface Graph {
   getModuleInfo(id: string): { readonly importedIds: readonly string[] } | null;
@@ -22,14 +23,14 @@ export function chunks(): CodeSplittingOptions {
   function name(id: string, graph: Graph): string | null {
     if (layerOf.size === 0)
       for (const [layer, file] of Object.entries(LAYERS)) {
-        const found = new Set([join(import.meta.dirname, file)]);
+        const found = new Set([join(ROOT, file)]);
         for (const one of found) {
           if (!layerOf.has(one)) layerOf.set(one, layer);
           for (const next of graph.getModuleInfo(one)?.importedIds ?? []) found.add(next);
         }
       }
     // The entry stays a file of its own, which exports only the public names.
-    return id === join(import.meta.dirname, LAYERS.api) ? null : (layerOf.get(id) ?? null);
+    return id === join(ROOT, LAYERS.api) ? null : (layerOf.get(id) ?? null);
   }
   return { includeDependenciesRecursively: false, groups: [{ name, debugName: 'layers' }] };
 }

@@ -5,9 +5,10 @@ import { fileURLToPath } from 'node:url';
 import { gzipSync } from 'node:zlib';
 import type { Plugin, RolldownOptions } from 'rolldown';
 import { licenceTexts } from './rolldown.plugins.ts';
+import { ROOT } from './root.ts';
 
-const WEB = join(import.meta.dirname, 'web');
-const SCENARIOS = join(import.meta.dirname, 'sim/scenarios');
+const WEB = join(ROOT, 'web');
+const SCENARIOS = join(ROOT, 'sim/scenarios');
 const PAGE_MAX_BYTES = 1_000_000;
 
 const filesIn = (folder: string, ending: string): string[] =>

@@ -1,8 +1,9 @@
 import { readFileSync, readdirSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Plugin } from 'rolldown';
+import { ROOT } from './root.ts';
 
-const DIST = join(import.meta.dirname, 'dist');
+const DIST = join(ROOT, 'dist');
 const RELATIVE_IMPORT = /(?:from |import ?\(?)['"](\.[^'"]+)\.[jt]s['"]/g;
 
 /**
