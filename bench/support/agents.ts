@@ -2,7 +2,6 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import type { Line } from '../../cli/common/output.ts';
-import { median } from './statistics.ts';
 
 const MAIN = fileURLToPath(new URL('../../cli/main.js', import.meta.url));
 
@@ -68,9 +67,3 @@ export class Agent {
 
 export const sleep = (ms: number): Promise<void> =>
   new Promise((resolve) => setTimeout(resolve, ms));
-
-/** `5 measured: median 412 ms, worst 520 ms`. */
-export function tell(values: readonly number[]): string {
-  const [medianMs, worstMs] = [median(values), Math.max(...values)].map(Math.round);
-  return `${values.length} measured: median ${medianMs} ms, worst ${worstMs} ms`;
-}

@@ -11,7 +11,7 @@ import { filesBelow, ROOT } from '../support/source.ts';
  * Conformance scenario 25: malformed datagrams from strangers take a limited time and change
  * nothing. They are counted, and nothing that the node keeps grows. The test makes them from real
  * datagrams of a running cluster: it cuts them, flips bits, joins two of them, or fills them with
- * random bytes. `bench:hostile` does the same to processes and measures their memory.
+ * random bytes.
  */
 const COUNT = 1_000_000;
 
