@@ -22,7 +22,7 @@ import type { LockOptions } from './jobs/locks/with-lock.ts';
 import type { SelfState } from './membership/host.ts';
 import { LeaderReaders } from './leadership/leader-readers.ts';
 import { attachInternals } from './internals.ts';
-import type { NodePort, Owner } from './node/port.ts';
+import type { News, NodePort, Owner } from './node/port.ts';
 import type { LeaderInfo } from './node/elections/leader-info.ts';
 import { LatestValueIterator } from './leadership/latest-value.ts';
 import { PerPartition } from './leadership/per-partition.ts';
@@ -93,21 +93,32 @@ export class ClusterNode implements AsyncDisposable {
     this.#status = new StatusReporter(port, this.#jobs);
     this.#deprecated = new DeprecatedBehaviour(port, campaigns);
     attachInternals(this, { port, jobs: this.#jobs });
-    port.attach({
-      onElected: (name, term) => campaigns.onElected(name, term),
-      onLost: (name, term, loss) => campaigns.onLost(name, term, loss),
-      onEnded: (name, term) => campaigns.onEnded(name, term),
-      onRefused: (name, error) => campaigns.onRefused(name, error),
-      onPartitionChange: (change) => this.perPartition.onChange(change),
-      onLeader: (name, leader) => this.#readers.push(name, leader),
-      onCordon: (isOn) => this.#cordoning.onChange(isOn),
-      onDismissed: () => void this.close(),
-      onHalted: () => {
+    port.attach((news) => this.#onNews(news));
+  }
+
+  #onNews(news: News): void {
+    switch (news.type) {
+      case 'elected':
+        return this.#campaigns.onElected(news.name, news.term);
+      case 'lost':
+        return this.#campaigns.onLost(news.name, news.term, news.loss);
+      case 'ended':
+        return this.#campaigns.onEnded(news.name, news.term);
+      case 'refused':
+        return this.#campaigns.onRefused(news.name, news.problem);
+      case 'partition':
+        return this.perPartition.onChange(news.change);
+      case 'leader':
+        return this.#readers.push(news.name, news.leader);
+      case 'cordon':
+        return this.#cordoning.onChange(news.isOn);
+      case 'dismissed':
+        return void this.close();
+      case 'halted':
         this.#readers.end();
-        campaigns.end();
-        void this.perPartition.close();
-      },
-    });
+        this.#campaigns.end();
+        return void this.perPartition.close();
+    }
   }
 
   // ── opening and closing ──

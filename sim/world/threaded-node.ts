@@ -20,15 +20,11 @@ export function withThread(
   const leases = new LeasePublisher(driver, memory);
   const bids = new Bids(driver, new FollowedNames(driver));
   const slots = new Map<string, Slot>();
-  const nothing = (): void => {};
   driver.beforeLoss = ({ name, reason }) => leases.lose(name, reason);
-  driver.dispatch.handlers = bids.before({
-    onElected: (name) => void slots.set(name, leases.open(name)),
-    onLost: nothing,
-    onEnded: nothing,
-    onRefused: nothing,
-    onPartitionChange: nothing,
-  });
+  driver.dispatch.onNews = (news) => {
+    bids.onNews(news);
+    if (news.type === 'elected') slots.set(news.name, leases.open(news.name));
+  };
   // The election reports what voters refuse. It never sees a bid that waited during a hang and
   // then found the node's own table full.
   const refuse = driver.dispatch.refuse.bind(driver.dispatch);

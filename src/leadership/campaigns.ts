@@ -1,6 +1,6 @@
 import * as is from '../options/arguments.ts';
 import { priority } from '../options/method-rules.ts';
-import { type CandidateOptions, rankOf } from '../options/election-options.ts';
+import { type CandidateOptions, optionsError, rankOf } from '../options/election-options.ts';
 import { ms } from '../common/clocks.ts';
 import { isControls } from '../common/controls-name.ts';
 import { BellwetherError } from '../common/errors.ts';
@@ -194,11 +194,11 @@ export class Campaigns {
     if (tenure?.term === term) tenure.lose(loss);
   }
 
-  onRefused(name: string, error: BellwetherError): void {
+  onRefused(name: string, problem: string): void {
     const campaign = this.#campaigns.get(name);
     if (campaign?.tenure !== null) return;
     this.#campaigns.delete(name);
-    campaign.failed(error);
+    campaign.failed(optionsError(problem));
   }
 
   onEnded(name: string, term: number): void {

@@ -8,7 +8,6 @@ import type { ElectionChange } from '../election/host.ts';
 import type { MembershipChange } from '../membership/host.ts';
 import { NAMES_MAX } from '../election/settings.ts';
 import type { Election } from '../election/election.ts';
-import { optionsError } from '../options/election-options.ts';
 import type { NodeSettings } from '../options/options.ts';
 import type { PartitionChange } from '../election/per-partition/partition-claim.ts';
 import type { Cores } from './cores.ts';
@@ -32,17 +31,11 @@ import { MemberBatches } from './events/member-batches.ts';
 import { LateLosses } from './elections/late-losses.ts';
 import { joinError } from './diagnostics/join-errors.ts';
 import { type NodeTags, votersTags } from './tags.ts';
-import type { NodeHandlers } from './handlers.ts';
+import type { NewsHandler } from './news.ts';
 import type { Timers } from './timers.ts';
 
 type Changed<T extends ElectionChange['type']> = ElectionChange & { readonly type: T };
 type MemberChange = MembershipChange & { readonly type: 'member' };
-
-/** Called before the event listeners, so that a job is told to stop first. */
-export type TenureHandlers = Pick<
-  NodeHandlers,
-  'onElected' | 'onLost' | 'onEnded' | 'onRefused' | 'onPartitionChange'
->;
 
 /** Called when a majority has a record, and when a tenure can save no more. */
 export interface RecordHandlers {
@@ -71,7 +64,7 @@ const REPEATED_US = 90_000_000;
  * line.
  */
 export class Dispatch {
-  handlers: TenureHandlers | null = null;
+  onNews: NewsHandler | null = null;
   admission: AdmissionHandlers | null = null;
   records: RecordHandlers | null = null;
   screen: LeaderScreen | null = null;
@@ -195,7 +188,7 @@ export class Dispatch {
         return this.records?.onSaved(change.name, change.term, change.version);
       case 'ended':
         this.records?.onEnded(change.name, change.term);
-        return this.handlers?.onEnded(change.name, change.term);
+        return this.onNews?.({ type: 'ended', name: change.name, term: change.term });
       case 'dropped':
         this.screen?.forget(change.name);
         return this.leaders.forget(change.name);
@@ -251,7 +244,7 @@ export class Dispatch {
       return election.resign(name, 'released', now);
     this.announced.set(name, term);
     const remainingMs = ms(election.leaseEndUs(name) - now.leaderUs);
-    this.handlers?.onElected(name, term);
+    this.onNews?.({ type: 'elected', name, term });
     this.#events.emit('elected', {
       election: name,
       term,
@@ -273,7 +266,7 @@ export class Dispatch {
     const mayBeBlocked = maxBlockMs === undefined && ['suspended', 'no-quorum'].includes(reason);
     const blockedMs = mayBeBlocked ? this.overruns.blockedMs(now.elapsedUs, config.renewUs) : 0;
     const blocked = blockedMs > 0 ? { blockedMs } : {};
-    this.handlers?.onLost(name, term, { reason, overrunMs, ...blocked });
+    this.onNews?.({ type: 'lost', name, term, loss: { reason, overrunMs, ...blocked } });
     const event = lostEvent(change, this.#runtime.now().leaderUs, overrunMs);
     this.#events.emit('lost', { ...event, ...blocked });
   }
@@ -286,7 +279,7 @@ export class Dispatch {
   }
 
   #refuse(name: string, problem: string): void {
-    this.handlers?.onRefused(name, optionsError(problem));
+    this.onNews?.({ type: 'refused', name, problem });
   }
 
   /** A new leader of the voters confirms the present list under its own term: that is no news. */
@@ -300,7 +293,7 @@ export class Dispatch {
   }
 
   partition(change: PartitionChange): void {
-    this.handlers?.onPartitionChange(change);
+    this.onNews?.({ type: 'partition', change });
     this.#events.emit('partition', partitionEvent(change));
   }
 

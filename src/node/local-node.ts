@@ -26,7 +26,7 @@ import { Drains } from './elections/drains.ts';
 import { FollowedNames } from './elections/followed-names.ts';
 import { watchJeopardy } from './elections/jeopardy.ts';
 import type { LeaderInfo } from './elections/leader-info.ts';
-import type { NodeHandlers, NodePort, Successor, VoterClocks } from './port.ts';
+import type { NewsHandler, NodePort, Successor, VoterClocks } from './port.ts';
 import { type Owner, Owners } from './elections/owners.ts';
 import { type Found, Records } from './elections/records.ts';
 import { type Health, healthOf, metricsOf } from './diagnostics/health.ts';
@@ -87,7 +87,7 @@ export class LocalNode implements NodePort {
   /** The tenures under which the application works, as `name@term`. */
   readonly #jobRunning = new Set<string>();
   readonly #wantedEvents = new Set<string>();
-  #handlers: NodeHandlers | null = null;
+  #onNews: NewsHandler | null = null;
   #replacement: VoterReplacement | null = null;
   #blockWatch: BlockWatch | null = null;
   #hasReleasedToClose = false;
@@ -118,8 +118,8 @@ export class LocalNode implements NodePort {
     this.#surveyor = new Surveyor(driver);
     this.#drains = new Drains(driver);
     this.cordon = new Cordon(driver, (isOn) => {
-      this.#handlers?.onCordon(isOn);
-      return this.#handlers !== null;
+      this.#onNews?.({ type: 'cordon', isOn });
+      return this.#onNews !== null;
     });
     warnOfFlapping(driver);
   }
@@ -128,11 +128,14 @@ export class LocalNode implements NodePort {
     return this.settings.name;
   }
 
-  attach(handlers: NodeHandlers): void {
-    this.#handlers = handlers;
-    this.driver.dispatch.handlers = this.#bids.before(handlers);
+  attach(onNews: NewsHandler): void {
+    this.#onNews = onNews;
+    this.driver.dispatch.onNews = (news) => {
+      this.#bids.onNews(news);
+      onNews(news);
+    };
     this.driver.dispatch.leaders.onChange = (name, leader) => {
-      if (this.#followed.has(name)) handlers.onLeader(name, leader);
+      if (this.#followed.has(name)) onNews({ type: 'leader', name, leader });
     };
   }
 
@@ -228,8 +231,8 @@ export class LocalNode implements NodePort {
   #dismissed({ code, message }: BellwetherError): void {
     if (this.closing.signal.aborted) return;
     this.events.warn(code, { message });
-    if (this.#handlers === null) void this.close();
-    else this.#handlers.onDismissed();
+    if (this.#onNews === null) void this.close();
+    else this.#onNews({ type: 'dismissed' });
   }
 
   beginClosing(): void {
@@ -262,7 +265,7 @@ export class LocalNode implements NodePort {
     this.#replacement?.end();
     this.#records.end();
     this.#owners.end();
-    this.#handlers?.onHalted();
+    this.#onNews?.({ type: 'halted' });
     return true;
   }
 

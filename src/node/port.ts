@@ -9,7 +9,7 @@ import type { Arguments } from '../options/arguments.ts';
 import type { CandidateOptions } from '../options/election-options.ts';
 import type { NodeSettings } from '../options/options.ts';
 import type { Events } from './events/emitter.ts';
-import type { Loss, NodeHandlers } from './handlers.ts';
+import type { Loss, News, NewsHandler } from './news.ts';
 import type { LeaderInfo } from './elections/leader-info.ts';
 import type { Owner } from './elections/owners.ts';
 import type { Found } from './elections/records.ts';
@@ -27,7 +27,7 @@ import type { VotersChanged, VotersView } from './voters/admin.ts';
  * also take an AbortSignal as one of its arguments.
  */
 
-export type { LeaderInfo, Loss, NodeHandlers, Owner };
+export type { LeaderInfo, Loss, News, NewsHandler, Owner };
 
 /** The node that would lead next. */
 export interface Successor {
@@ -56,7 +56,7 @@ export interface NodeCommands {
   setDraining(name: string, term: number): void;
   jobEnded(name: string, term: number): void;
   requireHigherTerm(name: string, seenTerm: number): void;
-  /** Asks the voters who leads `name`, until its place is needed. `onLeader` gets each change. */
+  /** Asks the voters who leads `name`, until its place is needed. Each change comes as news. */
   follow(name: string): void;
   /** A name that is followed keeps its place while it is observed. */
   setObserved(name: string, isObserved: boolean): void;
@@ -131,7 +131,7 @@ export interface NodeRequests {
   changeVoters(change: VotersChange, signal: AbortSignal | undefined): Promise<VotersChanged>;
   /** Asks the voters for all elections. @param prefix Selects the saved values to fetch. */
   survey(prefix: Uint8Array): Promise<Survey>;
-  /** Resolves after `onCordon`, when the state is stored. @param reason Null keeps the last one. */
+  /** Resolves after its news, when the state is stored. @param reason Null keeps the last one. */
   setCordon(isOn: boolean, reason: string | null): Promise<void>;
   /** Leaves the cluster and closes the node. Waits for other nodes for at most `timeoutMs`. */
   leave(timeoutMs: number): Promise<void>;
@@ -150,7 +150,7 @@ export interface NodePort extends NodeCalls {
   readonly closing: AbortController;
   readonly isClosed: boolean;
   /** There is one receiver. A later call replaces it. */
-  attach(handlers: NodeHandlers): void;
+  attach(onNews: NewsHandler): void;
   /** Timers stop when the node does. @returns A function that cancels the timer. */
   setTimer(afterMs: number, callback: () => void): () => void;
   /** Reads the clock, never waits for the node, and reports a loss before it returns. */

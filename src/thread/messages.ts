@@ -1,10 +1,9 @@
 import { BellwetherError, type ErrorCode, type ErrorDetails } from '../common/errors.ts';
 import { messageOf } from '../common/guard.ts';
 import type { Logger } from '../common/logger.ts';
-import type { PartitionChange } from '../election/per-partition/partition-claim.ts';
+import type { LostReason } from '../election/host.ts';
 import type { NodeEvents } from '../node/events/types.ts';
-import type { LeaderInfo } from '../node/elections/leader-info.ts';
-import type { Loss, NodeCommands, NodeRequests, NodeViews } from '../node/port.ts';
+import type { News, NodeCommands, NodeRequests, NodeViews } from '../node/port.ts';
 import type { Slot } from './shared-memory.ts';
 
 /** The argument must name every method of `Calls`, so the compiler reports a missing one. */
@@ -89,25 +88,21 @@ export interface PackedError {
   readonly cause: PackedError | 'signal' | undefined;
 }
 
-export type Outcome =
+export type CallResult =
   | readonly ['value', unknown]
   /** `signal`: the reason of the call's signal, which stays with the application. */
   | readonly ['error', PackedError | 'signal'];
 
 /** `same`: the very object that this view returned last, such as an unchanged list of members. */
-export type Answer = Outcome | readonly ['same'];
+export type Answer = CallResult | readonly ['same'];
 
 export type Notice =
+  | readonly ['news', news: News]
+  /** These three take the place of the news, because the application's thread needs more. */
   | readonly ['elected', name: string, term: number, slot: Slot]
-  | readonly ['lost', name: string, term: number, loss: Loss, leaseEndUs: number]
-  | readonly ['ended', name: string, term: number]
-  | readonly ['refused', name: string, error: PackedError | 'signal']
-  | readonly ['part', change: PartitionChange]
-  | readonly ['leader', name: string, leader: LeaderInfo]
-  | readonly ['cordon', isOn: boolean]
-  | readonly ['dismissed']
+  | readonly ['lost', name: string, term: number, reason: LostReason, leaseEndUs: number]
   | readonly ['halted', views: KeptViews]
-  | readonly ['settled', id: number, outcome: Outcome]
+  | readonly ['settled', id: number, result: CallResult]
   | readonly ['event', event: keyof NodeEvents, payload: unknown]
   | readonly [
       'log',

@@ -1,4 +1,4 @@
-import type { LeaderInfo } from '../node/elections/leader-info.ts';
+import type { News } from '../node/port.ts';
 import type { NodeChannel, Notice } from './messages.ts';
 import type { SharedMemory } from './shared-memory.ts';
 
@@ -14,7 +14,7 @@ const PER_NAME = 8;
 export class Outbox {
   readonly #channel: NodeChannel;
   readonly #memory: SharedMemory;
-  readonly #leaders = new Map<string, LeaderInfo>();
+  readonly #leaders = new Map<string, News>();
   #posted = 0;
   #dropped = 0;
   #limit = WAITING_MAX;
@@ -39,9 +39,9 @@ export class Outbox {
     else this.post(notice);
   }
 
-  postLeader(name: string, leader: LeaderInfo): void {
-    if (this.#isFull) this.#leaders.set(name, leader);
-    else this.post(['leader', name, leader]);
+  postNews(news: News): void {
+    if (news.type === 'leader' && this.#isFull) this.#leaders.set(news.name, news);
+    else this.post(['news', news]);
   }
 
   /**
@@ -51,7 +51,7 @@ export class Outbox {
    */
   resume(): number {
     if (!this.#isHolding || this.#waiting > this.#limit / 2) return 0;
-    for (const [name, leader] of this.#leaders) this.post(['leader', name, leader]);
+    for (const news of this.#leaders.values()) this.post(['news', news]);
     this.#leaders.clear();
     const dropped = this.#dropped;
     this.#dropped = 0;

@@ -7,7 +7,7 @@ import {
   KEPT_VIEWS,
   type KeptViews,
   type Order,
-  type Outcome,
+  type CallResult,
   type Question,
   call,
   packError,
@@ -47,24 +47,20 @@ export class PortServer {
       leases.lose(name, reason);
       if (driver.dispatch.announced.get(name) === term) leaseEnds.set(name, leaseEndUs);
     };
-    node.attach({
-      onElected: (name, term) => outbox.post(['elected', name, term, leases.open(name)]),
-      onLost: (name, term, loss) => {
-        outbox.post(['lost', name, term, loss, leaseEnds.get(name)!]);
-        leaseEnds.delete(name);
-      },
-      onEnded: (name, term) => outbox.post(['ended', name, term]),
-      onRefused: (name, error) => outbox.post(['refused', name, packError(error)]),
-      onPartitionChange: (change) => {
-        if (change.type !== 'leader') outbox.post(['part', change]);
-      },
-      onLeader: (name, leader) => outbox.postLeader(name, leader),
-      onCordon: (isOn) => outbox.post(['cordon', isOn]),
-      onDismissed: () => outbox.post(['dismissed']),
-      onHalted: () => {
-        leases.loseAll();
-        outbox.post(['halted', this.#lastViews()]);
-      },
+    node.attach((news) => {
+      switch (news.type) {
+        case 'elected':
+          return outbox.post(['elected', news.name, news.term, leases.open(news.name)]);
+        case 'lost':
+          outbox.post(['lost', news.name, news.term, news.loss.reason, leaseEnds.get(news.name)!]);
+          return void leaseEnds.delete(news.name);
+        case 'halted':
+          leases.loseAll();
+          return outbox.post(['halted', this.#lastViews()]);
+        default:
+          // Nobody acts on the leaders of partitions, and they would pile up during a block.
+          if (news.type !== 'partition' || news.change.type !== 'leader') outbox.postNews(news);
+      }
     });
     for (const event of EVENT_NAMES) {
       if (event === 'lost') continue; // the application's side makes it from the notice
@@ -107,14 +103,14 @@ export class PortServer {
       this.#aborts.set(id, abort);
       args[signalAt] = abort.signal;
     }
-    let outcome: Outcome;
+    let result: CallResult;
     try {
-      outcome = ['value', await call(this.#node, method, args)];
+      result = ['value', await call(this.#node, method, args)];
     } catch (error) {
-      outcome = ['error', packError(error, abort?.signal)];
+      result = ['error', packError(error, abort?.signal)];
     }
     this.#aborts.delete(id);
-    this.#outbox.post(['settled', id, outcome]);
+    this.#outbox.post(['settled', id, result]);
   }
 
   #lastViews(): KeptViews {

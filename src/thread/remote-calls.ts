@@ -6,7 +6,7 @@ import {
   type ApplicationChannel,
   COMMANDS,
   type KeptViews,
-  type Outcome,
+  type CallResult,
   REQUESTS,
   VIEWS,
   call,
@@ -14,7 +14,7 @@ import {
 } from './messages.ts';
 
 interface Pending {
-  settle(outcome: Outcome): void;
+  settle(result: CallResult): void;
   /** Lets another node answer. */
   redirect(node: NodeCalls): void;
 }
@@ -53,8 +53,8 @@ export class RemoteCalls {
     ]) as unknown as NodeCalls;
   }
 
-  settle(id: number, outcome: Outcome): void {
-    this.#pending.get(id)?.settle(outcome);
+  settle(id: number, result: CallResult): void {
+    this.#pending.get(id)?.settle(result);
   }
 
   /** From now on, `standIn` answers, except for the views whose last value is known. */
@@ -103,10 +103,10 @@ export class RemoteCalls {
         signal?.removeEventListener('abort', abort);
       };
       this.#pending.set(id, {
-        settle: (outcome) => {
+        settle: (result) => {
           forget();
-          if (outcome[0] === 'value') resolve(outcome[1]);
-          else reject(unpackError(outcome[1], signal));
+          if (result[0] === 'value') resolve(result[1]);
+          else reject(unpackError(result[1], signal));
         },
         redirect: (node) => {
           forget();

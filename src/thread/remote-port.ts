@@ -1,5 +1,4 @@
 import { ms, us } from '../common/clocks.ts';
-import type { BellwetherError } from '../common/errors.ts';
 import { GuardedLogger, type Logger } from '../common/logger.ts';
 import type { Runtime } from '../common/runtime.ts';
 import type { LostReason } from '../election/host.ts';
@@ -7,7 +6,7 @@ import { beatPeriodMs } from '../node/elections/block-watch.ts';
 import { Events, lostEvent } from '../node/events/emitter.ts';
 import type { NodeEvents } from '../node/events/types.ts';
 import { LateLosses } from '../node/elections/late-losses.ts';
-import type { NodeCalls, NodeHandlers, NodePort } from '../node/port.ts';
+import type { NewsHandler, NodeCalls, NodePort } from '../node/port.ts';
 import { Timers } from '../node/timers.ts';
 import { Arguments } from '../options/arguments.ts';
 import type { NodeSettings } from '../options/options.ts';
@@ -59,7 +58,7 @@ class RemoteNode {
   readonly #overruns = new LateLosses();
   /** Tenures whose loss this side has reported before the node's notice came, by token. */
   readonly #reported = new Set<string>();
-  #handlers: NodeHandlers | null = null;
+  #onNews: NewsHandler | null = null;
   #notices: Notice[] = [];
   #next = 0;
   #delivered = 0;
@@ -85,8 +84,8 @@ class RemoteNode {
     this.#pulse();
   }
 
-  attach(handlers: NodeHandlers): void {
-    this.#handlers = handlers;
+  attach(onNews: NewsHandler): void {
+    this.#onNews = onNews;
   }
 
   // ── time ──
@@ -176,7 +175,7 @@ class RemoteNode {
     const { leaderUs } = this.runtime.now();
     const leaseEndUs = endUs ?? leaderUs;
     const overrunMs = this.#overruns.record(leaseEndUs, leaderUs);
-    this.#handlers?.onLost(name, term, { reason, overrunMs });
+    this.#onNews?.({ type: 'lost', name, term, loss: { reason, overrunMs } });
     const change = { type: 'lost', name, term, reason, leaseEndUs } as const;
     this.events.emit('lost', lostEvent(change, leaderUs, overrunMs));
   }
@@ -191,7 +190,7 @@ class RemoteNode {
     }
     this.#leases.set(name, { term, slot });
     this.#isElecting = true;
-    this.#handlers?.onElected(name, term);
+    this.#onNews?.({ type: 'elected', name, term });
     this.#isElecting = false;
   }
 
@@ -241,24 +240,13 @@ class RemoteNode {
 
   #deliver(notice: Notice): void {
     if (this.#hasEnded) return;
-    const handlers = this.#handlers;
     switch (notice[0]) {
       case 'elected':
         return this.#onElected(notice[1], notice[2], notice[3]);
       case 'lost':
-        return this.#onLost(notice[1], notice[2], notice[3].reason, notice[4]);
-      case 'ended':
-        return handlers?.onEnded(notice[1], notice[2]);
-      case 'refused':
-        return handlers?.onRefused(notice[1], unpackError(notice[2]) as BellwetherError);
-      case 'part':
-        return handlers?.onPartitionChange(notice[1]);
-      case 'leader':
-        return handlers?.onLeader(notice[1], notice[2]);
-      case 'cordon':
-        return handlers?.onCordon(notice[1]);
-      case 'dismissed':
-        return handlers?.onDismissed();
+        return this.#onLost(notice[1], notice[2], notice[3], notice[4]);
+      case 'news':
+        return this.#onNews?.(notice[1]);
       case 'halted':
         return this.#halt(notice[1]);
       case 'settled':
@@ -301,7 +289,7 @@ class RemoteNode {
     this.#remote.stop(closedNode(this.settings, this.runtime), views);
     this.#setWakeUp();
     this.closing.abort();
-    this.#handlers?.onHalted();
+    this.#onNews?.({ type: 'halted' });
   }
 
   #end(closed: NodeEvents['closed']): void {

@@ -2,8 +2,8 @@ import { type Now, us } from '../../common/clocks.ts';
 import type { PartitionLostReason } from '../../election/per-partition/partition-claim.ts';
 import { VOTERS } from '../../election/reconfiguration/configuration.ts';
 import type { CandidateOptions } from '../../options/election-options.ts';
-import type { TenureHandlers } from '../dispatch.ts';
 import type { NodeDriver } from '../driver.ts';
+import type { News } from '../news.ts';
 import type { FollowedNames } from './followed-names.ts';
 
 /**
@@ -49,25 +49,13 @@ export class Bids {
     return [...this.#wanted.keys()];
   }
 
-  /** Returns handlers that forget the bid of each tenure that has ended, and then call `next`. */
-  before(next: TenureHandlers): TenureHandlers {
-    return {
-      onElected: (name, term) => next.onElected(name, term),
-      onLost: (name, term, loss) => next.onLost(name, term, loss),
-      onEnded: (name, term) => {
-        this.#wanted.delete(name);
-        next.onEnded(name, term);
-      },
-      onRefused: (name, error) => {
-        this.#wanted.delete(name);
-        next.onRefused(name, error);
-      },
-      onPartitionChange: (change) => {
-        if (change.type === 'lost' && ['merged', 'blocked'].includes(change.reason))
-          this.#wantedInPartition.delete(change.claim.name);
-        next.onPartitionChange(change);
-      },
-    };
+  /** Forgets the bid of each tenure that has ended. Call this before the application hears it. */
+  onNews(news: News): void {
+    if (news.type === 'ended' || news.type === 'refused') this.#wanted.delete(news.name);
+    if (news.type !== 'partition') return;
+    const { change } = news;
+    if (change.type === 'lost' && ['merged', 'blocked'].includes(change.reason))
+      this.#wantedInPartition.delete(change.claim.name);
   }
 
   /** @returns False if this node already has as many elections as it may. */

@@ -1,0 +1,26 @@
+import type { PartitionChange } from '../election/per-partition/partition-claim.ts';
+import type { LostEvent } from './events/types.ts';
+import type { LeaderInfo } from './elections/leader-info.ts';
+
+export type Loss = Pick<LostEvent, 'reason' | 'overrunMs' | 'blockedMs'>;
+
+/**
+ * What the node tells the application's side, each before the event that reports the same, so that
+ * a job is told to stop first. It must survive a structured clone.
+ */
+export type News =
+  | { readonly type: 'elected'; readonly name: string; readonly term: number }
+  | { readonly type: 'lost'; readonly name: string; readonly term: number; readonly loss: Loss }
+  /** Another node may lead. This can come without `elected`, if the lease ended before that. */
+  | { readonly type: 'ended'; readonly name: string; readonly term: number }
+  /** The node cannot bid for this name. */
+  | { readonly type: 'refused'; readonly name: string; readonly problem: string }
+  | { readonly type: 'partition'; readonly change: PartitionChange }
+  | { readonly type: 'leader'; readonly name: string; readonly leader: LeaderInfo }
+  | { readonly type: 'cordon'; readonly isOn: boolean }
+  /** The cluster has refused this node after its start, so it must close. */
+  | { readonly type: 'dismissed' }
+  /** The node has stopped, and no news follows. */
+  | { readonly type: 'halted' };
+
+export type NewsHandler = (news: News) => void;
