@@ -14,7 +14,6 @@ import type { Lease } from './leadership/lease.ts';
 import type { DistributeOptions, DistributionStatus, Items } from './jobs/distribute/distribute.ts';
 import { Jobs } from './jobs/jobs.ts';
 import { type ItemOption, type LocateOptions, Locator } from './jobs/locate.ts';
-import { nodeHost } from './jobs/node-host.ts';
 import type { PauseOptions } from './jobs/schedule/schedule-calls.ts';
 import type { Run, ScheduleOptions, ScheduleStatus } from './jobs/schedule/schedule.ts';
 import type { TryAcquireOptions } from './jobs/locks/try-acquire.ts';
@@ -85,7 +84,7 @@ export class ClusterNode implements AsyncDisposable {
     this.instance = instanceOf({ name: this.name, boot: port.runtime.boot });
     const campaigns = new Campaigns(port);
     this.#campaigns = campaigns;
-    this.#jobs = new Jobs(nodeHost(port, campaigns));
+    this.#jobs = new Jobs(port, campaigns);
     this.#locator = new Locator(port);
     this.perPartition = new PerPartition(port);
     this.#semaphores = new Semaphores(campaigns);

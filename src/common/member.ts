@@ -26,6 +26,10 @@ export interface Member {
   readonly machine?: number;
 }
 
+/** Whether a member is alive or suspected. Most suspected members turn out to run. */
+export const isRunning = (member: Pick<Member, 'state'> | null | undefined): boolean =>
+  member?.state === 'alive' || member?.state === 'suspect';
+
 /** The name of an instance in logs: `n1#7cac8bcd`. */
 export function instanceOf({ name, boot }: Pick<Member, 'name' | 'boot'>): string {
   return `${name}#${boot.toString(16).padStart(8, '0')}`;

@@ -1,10 +1,13 @@
+import { ms } from '../common/clocks.ts';
 import { hash32 } from '../common/hash.ts';
+import { isRunning } from '../common/member.ts';
 import { JOBS_TAG } from '../common/reserved-tags.ts';
 import type { Warn } from '../common/warnings.ts';
-import type { NodeHost } from './host.ts';
+import type { NodePort } from '../node/port.ts';
 import { type Trouble, digestIn, encodeJobsTag } from './jobs-tag.ts';
-import { decodeRecord } from './schedule/schedule-record.ts';
+import { decodeRecord, surveySchedules } from './schedule/schedule-record.ts';
 import type { Pending, ScheduleStatus } from './schedule/schedule.ts';
+import { roughNowMs } from './schedule/voters-time.ts';
 
 const TICK_MS = 1_000;
 /** A run is overdue when it has gone on for this long after the next due time. */
@@ -53,7 +56,7 @@ interface Notes extends Findings {
 
 /** Notices when work does not get done, warns, and tells the other nodes through a tag. */
 export class JobWatch {
-  readonly #host: NodeHost;
+  readonly #port: NodePort;
   readonly #schedules = new Map<WatchedSchedule, Notes>();
   readonly #byName = new Map<string, Set<Notes>>();
   readonly #distributions = new Set<WatchedDistribution>();
@@ -66,9 +69,9 @@ export class JobWatch {
   #compared = 0;
   #compareMs: number | null = null;
 
-  constructor(host: NodeHost) {
-    this.#host = host;
-    host.onLeader(({ election, leader }) => {
+  constructor(port: NodePort) {
+    this.#port = port;
+    port.events.on('leader', ({ election, leader }) => {
       for (const notes of this.#byName.get(election) ?? []) notes.leader = leader;
     });
   }
@@ -89,7 +92,7 @@ export class JobWatch {
   /** @returns A function that ends the watch. */
   addSchedule(schedule: WatchedSchedule): () => void {
     const { name, hash } = schedule;
-    const leader = this.#host.leaderOf(name).name;
+    const leader = this.#port.knownLeader(name).name;
     const notes = {
       leader,
       isOverdue: false,
@@ -120,9 +123,9 @@ export class JobWatch {
   #tickSoon(): void {
     if (this.#isTicking) return;
     this.#isTicking = true;
-    this.#host.setTimer(TICK_MS, () => {
+    this.#port.setTimer(TICK_MS, () => {
       this.#isTicking = false;
-      if (this.#host.closing.aborted) return;
+      if (this.#port.closing.signal.aborted) return;
       this.#tick();
       if (this.#schedules.size + this.#distributions.size > 0) this.#tickSoon();
     });
@@ -141,34 +144,35 @@ export class JobWatch {
     }
     this.#troubles = troubles;
     const tag = encodeJobsTag(digest, troubles);
-    if (tag !== this.#tag) this.#host.publishJobs((this.#tag = tag));
+    if (tag !== this.#tag) this.#port.setJobsTag((this.#tag = tag));
   }
 
   #checkOverdue(): void {
-    const host = this.#host;
-    const monotonicMs = host.monotonicMs();
+    const port = this.#port;
+    const monotonicMs = ms(port.runtime.elapsedUs());
+    const missedMs = missedAfterMs(ms(port.settings.election.leaseUs));
     let nowMs: number | undefined;
     const news: [WatchedSchedule, Pending][] = [];
     for (const [schedule, notes] of this.#schedules) {
       const { pending } = schedule;
-      const lateMs = pending === null ? -1 : (nowMs ??= host.roughNowMs()) - pending.dueMs;
+      const lateMs = pending === null ? -1 : (nowMs ??= roughNowMs(port)) - pending.dueMs;
       // Counted here and not from the due time, because the wall clocks may have jumped.
       notes.lateSinceMs = lateMs < 0 ? null : (notes.lateSinceMs ?? monotonicMs);
       const waitedMs = monotonicMs - (notes.lateSinceMs ?? Infinity);
       notes.isOverdue =
         pending?.isRunning === true
           ? lateMs >= OVERRUN_MS
-          : lateMs >= missedAfterMs(host.leaseMs) &&
-            waitedMs >= missedAfterMs(host.leaseMs) - TICK_MS;
+          : lateMs >= missedMs && waitedMs >= missedMs - TICK_MS;
       if (!notes.isOverdue || monotonicMs < notes.warnedMs + WARN_AGAIN_MS) continue;
       notes.warnedMs = monotonicMs;
       news.push([schedule, pending!]);
     }
     // Without a quorum, a thousand schedules are overdue together. One line says that.
-    for (const [i, [{ name: election, warn }, { dueMs, isRunning }]] of news.entries()) {
-      const details = { election, due: new Date(dueMs).toISOString(), isRunning, others: 0 };
+    for (const [i, [{ name: election, warn }, pending]] of news.entries()) {
+      const due = new Date(pending.dueMs).toISOString();
+      const details = { election, due, isRunning: pending.isRunning, others: 0 };
       warn?.('schedule-overdue', details);
-      if (i === 0) host.warn('schedule-overdue', { ...details, others: news.length - 1 });
+      if (i === 0) port.events.warn('schedule-overdue', { ...details, others: news.length - 1 });
     }
   }
 
@@ -177,11 +181,14 @@ export class JobWatch {
    * it may only have other schedules, so its records decide, once after each change.
    */
   #checkExpressions(digest: string): void {
-    const host = this.#host;
+    const port = this.#port;
     const digests = new Map(
-      host.members().map(({ name, tags }) => [name, digestIn(tags[JOBS_TAG])]),
+      port
+        .members()
+        .filter(isRunning)
+        .map(({ name, tags }) => [name, digestIn(tags[JOBS_TAG])]),
     );
-    digests.delete(host.name); // two programs of one agent may differ too
+    digests.delete(port.settings.name); // two programs of one agent may differ too
     let state = 0;
     for (const [{ name, isLeader }, notes] of this.#schedules) {
       const { leader } = notes;
@@ -189,7 +196,7 @@ export class JobWatch {
       else if (leader !== null)
         state += 1 + hash32(`${name} ${digest} ${leader} ${digests.get(leader)}`);
     }
-    const nowMs = host.monotonicMs();
+    const nowMs = ms(port.runtime.elapsedUs());
     if (state === 0) this.#compareMs = null;
     else if (state !== this.#compared)
       this.#compareMs = Math.min(this.#compareMs ?? Infinity, nowMs + DIFFER_MS - TICK_MS / 2);
@@ -200,8 +207,8 @@ export class JobWatch {
   }
 
   async #compare(): Promise<void> {
-    const host = this.#host;
-    const { elections, isComplete } = await host.surveySchedules();
+    const port = this.#port;
+    const { elections, isComplete } = await surveySchedules(port);
     let isSettled = isComplete;
     for (const [schedule, notes] of isComplete ? this.#schedules : []) {
       const { leader = null, record: saved = null } = elections.get(schedule.name) ?? {};
@@ -213,12 +220,12 @@ export class JobWatch {
         const theirs = record.source && `'${record.source.cron}' in ${record.source.timeZone}`;
         const ours = `'${cron}' in ${timeZone}`;
         const details = { election: schedule.name, ours, leader, theirs: theirs ?? 'another one' };
-        host.warn('schedules-differ', details);
+        port.events.warn('schedules-differ', details);
         schedule.warn?.('schedules-differ', details);
       }
       notes.differs = differs;
       isSettled &&= record !== null && !differs;
     }
-    if (!isSettled) this.#compareMs ??= host.monotonicMs() + DIFFER_AGAIN_MS;
+    if (!isSettled) this.#compareMs ??= ms(port.runtime.elapsedUs()) + DIFFER_AGAIN_MS;
   }
 }

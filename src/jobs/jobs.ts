@@ -1,7 +1,11 @@
+import { ms } from '../common/clocks.ts';
 import { BellwetherError } from '../common/errors.ts';
+import { NAMES_MAX } from '../election/settings.ts';
+import type { Campaigns } from '../leadership/campaigns.ts';
 import { Seat, type SeatKind } from '../leadership/gate.ts';
-import { GATE_OPTIONS, type LeadOptions } from '../leadership/lead.ts';
+import { GATE_OPTIONS, type LeadOptions, lead } from '../leadership/lead.ts';
 import type { Lease } from '../leadership/lease.ts';
+import type { NodePort } from '../node/port.ts';
 import { abortsWith } from '../waiting.ts';
 import {
   Arguments,
@@ -15,14 +19,16 @@ import {
   text,
   whole,
 } from '../options/arguments.ts';
-import { checkElectionName, optionsError } from '../options/election-options.ts';
+import { checkCandidacy, checkElectionName, optionsError } from '../options/election-options.ts';
 import {
   type DistributeOptions,
   Distribution,
   type DistributionStatus,
   type Items,
 } from './distribute/distribute.ts';
-import type { ClusterTime, NodeHost, ScheduleHost } from './host.ts';
+import type { ClusterTime, ScheduleHost } from './host.ts';
+import { QuorumWatch } from './quorum-watch.ts';
+import { checkedTime } from './schedule/voters-time.ts';
 import { DISTRIBUTION_NAME_MAX } from './items.ts';
 import { JobWatch } from './job-watch.ts';
 import { type PauseOptions, ScheduleCalls } from './schedule/schedule-calls.ts';
@@ -87,17 +93,21 @@ const check = new Arguments((_, problem) => {
 export class Jobs {
   readonly watch: JobWatch;
   readonly #calls: ScheduleCalls;
-  readonly #host: NodeHost;
+  readonly #port: NodePort;
+  readonly #campaigns: Campaigns;
+  readonly #quorum: QuorumWatch;
   readonly #locks: Locks;
   readonly #schedules = new Map<string, Schedule<Lease>>();
   readonly #distributions = new Map<string, Distribution>();
 
-  constructor(host: NodeHost) {
-    this.#host = host;
-    this.#locks = new Locks(host);
-    this.#calls = new ScheduleCalls(host, this.#locks);
-    this.watch = new JobWatch(host);
-    host.onLeader(({ election, leader }) =>
+  constructor(port: NodePort, campaigns: Campaigns) {
+    this.#port = port;
+    this.#campaigns = campaigns;
+    this.#quorum = new QuorumWatch(port, campaigns);
+    this.#locks = new Locks(port, campaigns, this.#quorum);
+    this.#calls = new ScheduleCalls(port, this.#locks);
+    this.watch = new JobWatch(port);
+    port.events.on('leader', ({ election, leader }) =>
       this.#schedules.get(election)?.onLeader(leader !== null),
     );
   }
@@ -112,7 +122,7 @@ export class Jobs {
 
   /** The time by which schedules run. */
   time(): ClusterTime {
-    return this.#host.time();
+    return checkedTime(this.#port);
   }
 
   /** Whether this election is that of an item. Logs and metrics show the distribution instead. */
@@ -135,7 +145,7 @@ export class Jobs {
     given: ScheduleOptions | undefined,
     extras?: ScheduleExtras,
   ): Promise<void> {
-    const host = this.#host;
+    const port = this.#port;
     checkElectionName(name);
     check.one('schedule', 'cron', cron, text);
     check.one('schedule', 'job', job, callable);
@@ -144,10 +154,10 @@ export class Jobs {
       throw optionsError('retries cannot be used with at-most-once: a retry begins a run again');
     const schedule = new Schedule(this.#scheduleHost(options, extras), name, cron, options);
     if (this.#schedules.has(name)) throw busy('schedule', name);
-    host.checkCandidacy(name);
+    checkCandidacy(port.settings, name, {});
     // An unhealthy node does not bid, and must still learn whether another one leads.
-    if ((options.isHealthy ?? extras?.lead?.isHealthy) !== undefined) host.follow(name);
-    schedule.onLeader(host.leaderOf(name).name !== null);
+    if ((options.isHealthy ?? extras?.lead?.isHealthy) !== undefined) port.follow(name);
+    schedule.onLeader(port.knownLeader(name).name !== null);
     this.#schedules.set(name, schedule);
     const stopWatching = this.watch.addSchedule(schedule);
     try {
@@ -175,27 +185,45 @@ export class Jobs {
 
   #scheduleHost(
     { isHealthy, priority }: ScheduleOptions,
-    { lead, drainMs = this.#host.drainMs }: ScheduleExtras = {},
+    { lead: extra, drainMs }: ScheduleExtras = {},
   ): ScheduleHost<Lease> {
-    const host = this.#host;
+    const port = this.#port;
+    const { events, settings } = port;
     const options = {
-      ...lead,
+      ...extra,
       ...(isHealthy && { isHealthy }),
       ...(priority !== undefined && { priority }),
     };
     // These have a rule of their own for when the lease moves.
-    const spreads = lead?.preemptAfterMs === undefined && lead?.maxTenureMs === undefined;
-    const seat = new Seat(host.gate, 'schedule', spreads);
+    const spreads = extra?.preemptAfterMs === undefined && extra?.maxTenureMs === undefined;
+    const seat = new Seat(this.#campaigns.gate, 'schedule', spreads);
     return {
-      ...host,
-      drainMs,
-      lead: (name, job, signal) => {
-        const over = abortsWith(signal, lead?.signal);
-        const leadOptions = { ...options, signal: over.signal };
-        const leading = host.leadByHash(name, (lease) => job(lease, seat), leadOptions, { seat });
-        return leading.finally(() => over.end());
+      drainMs: drainMs ?? ms(settings.election.drainTimeoutUs),
+      setTimer: (afterMs, callback) => port.setTimer(afterMs, callback),
+      time: () => this.time(),
+      wallMs: () => port.runtime.now().wallMs,
+      lead: async (name, runTenure, signal) => {
+        const candidate = { ...checkCandidacy(settings, name, options), ranking: 'hash' } as const;
+        const over = abortsWith(signal, extra?.signal);
+        const job = (lease: Lease): unknown => runTenure(lease, seat);
+        const untilOver = { ...options, signal: over.signal };
+        await lead(port, this.#campaigns, name, job, candidate, untilOver, { seat }).finally(() =>
+          over.end(),
+        );
       },
       withControls: (...args) => this.#calls.withControls(...args),
+      warn: (code, details) => events.warn(code, details),
+      jobFailed: (details, error) => events.jobFailed(details, error),
+      reportRun: (event) => {
+        // The schedule goes on, so another jump of the voters' time is news again.
+        events.clearWarning('clock-wrong', { election: event.election });
+        events.emit('run', event);
+      },
+      onWorkEnded: ({ name, term }) => port.setJobRunning(name, term, false),
+      onStuck: (details) => {
+        events.warn('run-stuck', details);
+        port.reportStuck(details.election, details.term);
+      },
     };
   }
 
@@ -212,10 +240,16 @@ export class Jobs {
       );
     check.one('distribute', 'job', job, callable);
     const options = check.options('distribute', given, DISTRIBUTE);
-    const distribution = new Distribution(this.#host, name, items, job, options, () =>
-      this.#room(),
+    const distribution = new Distribution(
+      this.#port,
+      this.#campaigns,
+      name,
+      items,
+      job,
+      options,
+      () => this.#room(),
     );
-    this.#host.checkCandidacy(name);
+    checkCandidacy(this.#port.settings, name, {});
     if (this.#distributions.has(name)) throw busy('distribution', name);
     this.#distributions.set(name, distribution);
     const stopWatching = this.watch.addDistribution(distribution);
@@ -234,7 +268,7 @@ export class Jobs {
 
   /** A place at the gate, for a lease that is lent to another program. */
   seat(kind: SeatKind): Seat {
-    return new Seat(this.#host.gate, kind);
+    return new Seat(this.#campaigns.gate, kind);
   }
 
   /** @param seat With one, the lease is no lock: it moves when this node is cordoned. */
@@ -255,14 +289,14 @@ export class Jobs {
     options: TryAcquireOptions,
     campaign: (signal: AbortSignal) => Promise<Lease>,
   ): Promise<Lease | null> {
-    return tryAcquire(this.#host, name, options, campaign);
+    return tryAcquire(this.#port, this.#quorum, name, options, campaign);
   }
 
   /** @param about A schedule or a distribution. Default: all of them. */
   explain(about: string | undefined): readonly string[] {
     const isAsked = ({ name }: { readonly name: string }): boolean => (about ?? name) === name;
     return [
-      ...this.schedules.filter(isAsked).flatMap((one) => explainSchedule(one, this.#host.time())),
+      ...this.schedules.filter(isAsked).flatMap((one) => explainSchedule(one, this.time())),
       ...this.distributions.filter(isAsked).map(explainDistribution),
     ];
   }
@@ -270,7 +304,7 @@ export class Jobs {
   /** How many more items this node can have. */
   #room(): number {
     const queued = [...this.#distributions.values()].reduce((sum, one) => sum + one.queued, 0);
-    return Math.max(0, this.#host.freeElections() - queued);
+    return Math.max(0, NAMES_MAX - this.#campaigns.size - queued);
   }
 }
 

@@ -1,6 +1,7 @@
 import { ms } from '../common/clocks.ts';
 import { type PublishedCordon, REASON_MAX, isCordoned, readCordon } from '../common/cordon.ts';
 import { BellwetherError } from '../common/errors.ts';
+import { isRunning } from '../common/member.ts';
 import { areSiblings } from '../common/siblings.ts';
 import { versionNumber } from '../common/version.ts';
 import type { NodePort } from '../node/port.ts';
@@ -124,7 +125,7 @@ export class Cordoning {
     return this.#port
       .members()
       .filter(({ name }) => areSiblings(name, settings.name))
-      .filter(({ state }) => state === 'alive' || state === 'suspect')
+      .filter(isRunning)
       .filter(({ version }) => versionNumber(version ?? '0') >= CORDONS_SINCE)
       .map(({ tags }) => readCordon(tags));
   }

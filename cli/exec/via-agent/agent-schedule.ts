@@ -57,7 +57,6 @@ export async function runOnAgentSchedule(
 
   const host: ScheduleHost<AgentLease> = {
     lead,
-    closing: signal,
     drainMs: stuckAfterMs(program),
     onStuck: (details) => leases.warn('run-stuck', details),
     withControls: (...args) => seat.withControls(...args),

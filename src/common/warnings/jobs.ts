@@ -107,6 +107,8 @@ export const JOBS = {
       `${count === 1 ? 'an item' : `${count} items`} of '${distribution}' keep${count === 1 ? 's' : ''} failing on ${node}`,
     advice: 'look for job-failed in the log of that node',
     lasts: 'while-true',
+    repeat: 'until-cleared',
+    per: ['distribution'],
   }),
   /** For ten seconds, `isHealthy` has kept every node from the items of a distribution. */
   'items-unserved': warning<{ distribution: string; count: number }>({
@@ -114,6 +116,8 @@ export const JOBS = {
       `no node takes the ${count} items of '${distribution}', because none is healthy`,
     advice: 'repair what isHealthy checks',
     lasts: 'while-true',
+    repeat: 'until-cleared',
+    per: ['distribution'],
   }),
   /** A caller of `withLock` has waited for a minute while another one in this node held the lock. */
   'lock-nested': warning<{ election: string; waitedMs: number }>({
@@ -132,6 +136,8 @@ export const JOBS = {
     message: ({ distribution, message }) =>
       `the items of '${distribution}' could not be listed, so the last list stays: ${message}`,
     advice: 'correct the function that lists the items',
+    repeat: 'until-cleared',
+    per: ['distribution'],
   }),
   /**
    * The node uses an item's election for something else, or has too many elections. It retries

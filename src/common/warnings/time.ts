@@ -26,6 +26,8 @@ export const TIME = {
         : `the clock of ${member} is ${by} the time that a majority of the voters has reached`;
     },
     advice: 'check the time service of that machine',
+    repeat: 'until-cleared',
+    per: ['member', 'election'],
   }),
   /** A wall clock shows a day before 2020, so it was never set. */
   'clock-unset': warning<{ members: string; day: string }>({

@@ -1,6 +1,6 @@
 import { type VoterFacts, adviceOnVoter, formatVoter, quoted } from '../voter-text.ts';
 import { duration } from '../words.ts';
-import { warning } from './kind.ts';
+import { EACH_MINUTE, warning } from './kind.ts';
 
 /** Voters and storage */
 export const VOTERS = {
@@ -19,6 +19,7 @@ export const VOTERS = {
     message: ({ election, others, missing }) =>
       `this node waits for '${election}'${others > 0 ? ` and ${others} more` : ''}, but too few voters answer to elect anybody${missing === '' ? '' : `; no answer from ${missing}`}`,
     lasts: 'while-true',
+    repeat: EACH_MINUTE,
   }),
   /**
    * A voter has been gone or unseen for 10 s, or two leases if that is longer. `cause` points out a

@@ -1,6 +1,6 @@
-import type { DistributionHost } from '../host.ts';
+import type { NodePort } from '../../node/port.ts';
 import { type Move, planAcross, planMoves } from './share-plan.ts';
-import type { Shares } from './share-tags.ts';
+import { type Shares, sharesIn } from './share-tags.ts';
 import type { Share } from './share.ts';
 
 /** A share is published at most this often, because each change is gossiped to all members. */
@@ -26,7 +26,7 @@ export interface Balanced {
 
 /** Decides when this node publishes its share of one distribution, and hands items over. */
 export class Balancer {
-  readonly #host: DistributionHost;
+  readonly #port: NodePort;
   readonly #name: string;
   readonly #share: Share;
   readonly #owner: Balanced;
@@ -37,15 +37,15 @@ export class Balancer {
   #isOver = false;
   readonly #timers = new Map<Timer, () => void>();
 
-  constructor(host: DistributionHost, name: string, share: Share, owner: Balanced) {
-    this.#host = host;
+  constructor(port: NodePort, name: string, share: Share, owner: Balanced) {
+    this.#port = port;
     this.#name = name;
     this.#share = share;
     this.#owner = owner;
   }
 
   get shares(): Shares {
-    return this.#host.shares().get(this.#name) ?? new Map();
+    return sharesIn(this.#port.members()).get(this.#name) ?? new Map();
   }
 
   publishSoon(): void {
@@ -58,7 +58,7 @@ export class Balancer {
 
   /** Call this when a member has changed. */
   onShares(): void {
-    const all = this.#host.shares();
+    const all = sharesIn(this.#port.members());
     const seen = textOf(this.shares);
     const seenAll = all.size < 2 ? '' : [...all.values()].map(textOf).join();
     if (seen !== this.#seen) this.#balanceLater();
@@ -85,13 +85,13 @@ export class Balancer {
 
   /** Every node makes the same plan, and does its own part of it. */
   #balance(toleratedSurplus: number): void {
-    const moves = planMoves(this.shares).filter(({ from }) => from === this.#host.name);
+    const moves = planMoves(this.shares).filter(({ from }) => from === this.#port.settings.name);
     if (moves.length > toleratedSurplus) void this.#give(moves, toleratedSurplus > 0);
   }
 
   #evenTotals(): void {
-    const move = planAcross(this.#host.shares()).get(this.#name);
-    if (move?.from === this.#host.name) void this.#give([move]);
+    const move = planAcross(sharesIn(this.#port.members())).get(this.#name);
+    if (move?.from === this.#port.settings.name) void this.#give([move]);
   }
 
   async #give(moves: readonly Move[], isBusy = false): Promise<void> {
@@ -108,7 +108,7 @@ export class Balancer {
   #after(timer: Timer, afterMs: number, callback: () => void): void {
     if (this.#isOver) return;
     this.#timers.get(timer)?.();
-    const cancel = this.#host.setTimer(afterMs, () => {
+    const cancel = this.#port.setTimer(afterMs, () => {
       this.#timers.delete(timer);
       callback();
     });

@@ -1,10 +1,13 @@
+import { ms } from '../../common/clocks.ts';
 import { messageOf } from '../../common/guard.ts';
-import type { LeadOptions } from '../../leadership/lead.ts';
+import type { Campaigns } from '../../leadership/campaigns.ts';
+import { type LeadOptions, lead } from '../../leadership/lead.ts';
 import type { Lease } from '../../leadership/lease.ts';
-import type { SharedHealth } from '../../leadership/shared-health.ts';
+import { SharedHealth } from '../../leadership/shared-health.ts';
 import { abortsWith, pause, untilAborted } from '../../waiting.ts';
 import { Balancer } from './balancer.ts';
-import type { DistributionHost } from '../host.ts';
+import type { NodePort } from '../../node/port.ts';
+import { checkCandidacy } from '../../options/election-options.ts';
 import { ItemBids } from './item-bids.ts';
 import { FAILURES_MAX, ItemFailures } from './item-failures.ts';
 import { electionOf, readItems } from '../items.ts';
@@ -54,7 +57,8 @@ const UNSERVED_MS = 10_000;
 
 /** One call of `ClusterNode.distribute`. */
 export class Distribution {
-  readonly #host: DistributionHost;
+  readonly #port: NodePort;
+  readonly #campaigns: Campaigns;
   readonly #name: string;
   readonly #job: (item: string, lease: Lease) => unknown;
   readonly #options: DistributeOptions;
@@ -67,16 +71,14 @@ export class Distribution {
   /** Null if the list is fixed. */
   readonly #listItems: (() => unknown) | null;
   readonly #firstList: ReadonlySet<string>;
-  /** What was wrong with the list last time; null: nothing. */
-  #listProblem: string | null = null;
   /** Until this node has bid for all its items, it would refuse those that it is offered. */
   #hasBid = false;
   #logged = 0;
   #isOver = false;
   /** Aborts with `[error]` when a job has thrown under `onError: 'throw'`. */
   readonly #thrown = new AbortController();
-  /** The warnings whose cause still holds. */
-  readonly #warned = new Set<'unhealthy' | Trouble['kind']>();
+  /** One warning stands for all items that this node keeps although it is not healthy. */
+  #hasWarnedUnhealthy = false;
   #servedMs: number;
 
   /**
@@ -84,7 +86,8 @@ export class Distribution {
    * @throws BellwetherError `ERR_OPTIONS`
    */
   constructor(
-    host: DistributionHost,
+    port: NodePort,
+    campaigns: Campaigns,
     name: string,
     items: Items,
     job: (item: string, lease: Lease) => unknown,
@@ -92,21 +95,22 @@ export class Distribution {
     room: () => number,
   ) {
     const publishSoon = (): void => this.#balancer.publishSoon();
-    this.#host = host;
+    this.#port = port;
+    this.#campaigns = campaigns;
     this.#room = room;
     this.#name = name;
     this.#job = job;
     this.#options = options;
-    this.#servedMs = host.monotonicMs();
-    this.#share = new Share(host, publishSoon);
-    this.#failures = new ItemFailures(host, publishSoon);
-    this.#health = options.isHealthy ? host.sharedHealth(name, options.isHealthy) : null;
-    this.#balancer = new Balancer(host, name, this.#share, {
+    this.#servedMs = ms(port.runtime.elapsedUs());
+    this.#share = new Share(port, publishSoon);
+    this.#failures = new ItemFailures(port, publishSoon);
+    this.#health = options.isHealthy ? new SharedHealth(port, name, options.isHealthy) : null;
+    this.#balancer = new Balancer(port, name, this.#share, {
       publish: () => this.#publish(),
       leaving: () => (options.onError === 'retry' ? 0 : this.#heldAndFailing),
       onSteady: () => this.#logShare(),
     });
-    this.#bids = new ItemBids(host, name, {
+    this.#bids = new ItemBids(port, name, {
       lead: (item, election, signal) => this.#lead(item, election, signal),
       onComplete: () => {
         if (!this.#hasBid) publishSoon();
@@ -145,21 +149,21 @@ export class Distribution {
    * `onError: 'throw'`, the error of a job.
    */
   async run(): Promise<void> {
-    const host = this.#host;
+    const port = this.#port;
     const { signal } = this.#options;
-    if (signal?.aborted === true || host.closing.aborted) return;
+    if (signal?.aborted === true || port.closing.signal.aborted) return;
     this.#publish();
-    const over = abortsWith(signal, host.closing, this.#thrown.signal);
+    const over = abortsWith(signal, port.closing.signal, this.#thrown.signal);
     const stops = [
-      host.onMember(() => this.#balancer.onShares()),
-      host.gate.onChange(() => this.#publish()),
-      host.onLeader((event) => {
+      port.events.on('member', () => this.#balancer.onShares()),
+      this.#campaigns.gate.onChange(() => this.#publish()),
+      port.events.on('leader', (event) => {
         this.#bids.onLeader(event);
         this.#share.onLeader(event);
       }),
     ];
     void this.#health?.run(over.signal, () => {
-      this.#warned.delete('unhealthy');
+      this.#hasWarnedUnhealthy = false;
       this.#balancer.publishSoon();
     });
     this.#bids.setList(this.#firstList);
@@ -172,18 +176,21 @@ export class Distribution {
     for (const stop of stops) stop();
     this.#balancer.end();
     this.#failures.end();
-    host.publishShare(this.#name, null);
+    if (!port.isClosed) port.setShare(this.#name, null);
     this.#share.end();
     this.#bids.end();
     await bidding;
+    for (const code of ['items-failing', 'items-unserved', 'items-failed'] as const)
+      port.events.clearWarning(code, { distribution: this.#name });
     this.#logShare();
     if (this.#thrown.signal.aborted) throw (this.#thrown.signal.reason as unknown[])[0];
   }
 
   /** What other nodes should know. Call this regularly: it also warns of each new trouble. */
   troubles(): readonly Trouble[] {
+    const { events, runtime, settings } = this.#port;
     const [name, { lasting }] = [this.#name, this.#failures];
-    const nowMs = this.#host.monotonicMs();
+    const nowMs = ms(runtime.elapsedUs());
     const isUnfit = this.#health?.isFit === false && this.#share.held === 0;
     if (!isUnfit || this.#balancer.shares.size > 0 || this.#isHeldElsewhere) this.#servedMs = nowMs;
     const counts = {
@@ -192,13 +199,8 @@ export class Distribution {
     };
     return (['failing', 'unserved'] as const).flatMap((kind) => {
       const count = counts[kind];
-      if (count === 0) this.#warned.delete(kind);
-      else if (this.#isNews(kind))
-        this.#host.warn(kind === 'failing' ? 'items-failing' : 'items-unserved', {
-          distribution: name,
-          count,
-          node: this.#host.name,
-        });
+      if (count === 0) events.clearWarning(`items-${kind}`, { distribution: name });
+      else events.warn(`items-${kind}`, { distribution: name, count, node: settings.name });
       return count === 0 ? [] : [{ kind, name, count }];
     });
   }
@@ -208,16 +210,12 @@ export class Distribution {
     const [item] = this.#bids.list;
     if (item === undefined) return true;
     const election = electionOf(this.#name, item);
-    this.#host.follow(election);
-    return this.#host.leaderOf(election).name !== null;
+    this.#port.follow(election);
+    return this.#port.knownLeader(election).name !== null;
   }
 
   get #heldAndFailing(): number {
     return this.#failures.recent.filter((election) => this.#share.has(election)).length;
-  }
-
-  #isNews(warning: 'unhealthy' | Trouble['kind']): boolean {
-    return this.#warned.size < this.#warned.add(warning).size;
   }
 
   async #lead(item: string, election: string, signal: AbortSignal): Promise<void> {
@@ -234,11 +232,17 @@ export class Distribution {
     const options = { signal, ...(priority !== undefined && { priority }) };
     const resignAfter = onError === undefined ? FAILURES_MAX : onError === 'resign' ? 1 : Infinity;
     try {
-      await this.#host.leadByHash(election, job, options, {
+      // Bids rank by a hash, so the items of a dead node spread over all others.
+      const candidate = {
+        ...checkCandidacy(this.#port.settings, election, options),
+        ranking: 'hash',
+      } as const;
+      await lead(this.#port, this.#campaigns, election, job, candidate, options, {
         ...(this.#health !== null && { health: this.#health.view() }),
         onUnhealthyLeader: () => {
-          if (this.#isNews('unhealthy'))
-            this.#host.warn('unhealthy-leader', { election: this.#name });
+          if (this.#hasWarnedUnhealthy) return;
+          this.#hasWarnedUnhealthy = true;
+          this.#port.events.warn('unhealthy-leader', { election: this.#name });
         },
         retries: {
           resignAfter,
@@ -262,11 +266,9 @@ export class Distribution {
     // A node on which nothing works would only fail with further items.
     const isSick = this.#failures.isResting && held === this.#heldAndFailing;
     const takes =
-      this.#hasBid && !isSick && !this.#host.gate.isClosed && this.#health?.isFit !== false;
-    this.#host.publishShare(
-      this.#name,
-      shareText(takes ? count : null, this.#options.priority ?? 0),
-    );
+      this.#hasBid && !isSick && !this.#campaigns.gate.isClosed && this.#health?.isFit !== false;
+    if (this.#port.isClosed) return;
+    this.#port.setShare(this.#name, shareText(takes ? count : null, this.#options.priority ?? 0));
   }
 
   /** A list of the wrong kind is a mistake in the program. A function that throws may work later. */
@@ -284,23 +286,20 @@ export class Distribution {
   async #followList(over: AbortSignal): Promise<void> {
     const listItems = this.#listItems;
     while (listItems !== null) {
-      await pause(this.#host, LIST_MS, over);
+      await pause(this.#port, LIST_MS, over);
       if (over.aborted) return;
       try {
         const room = this.#room() + this.#bids.size + this.#bids.queued;
         this.#bids.setList(readItems(listItems(), room));
-        this.#listProblem = null;
+        this.#port.events.clearWarning('items-failed', { distribution: this.#name });
       } catch (error) {
         this.#onListProblem(error);
       }
     }
   }
 
-  /** The function is called each second, so only the first of its failures in a row is reported. */
   #onListProblem(error: unknown): void {
-    if (this.#listProblem !== null) return;
-    this.#listProblem = messageOf(error);
-    this.#host.warn('items-failed', { distribution: this.#name, message: this.#listProblem });
+    this.#port.events.warn('items-failed', { distribution: this.#name, message: messageOf(error) });
   }
 
   #logShare(): void {
@@ -310,9 +309,10 @@ export class Distribution {
     this.#logged = held;
     const { listed } = this.#bids;
     const ofAll = this.#isOver ? '' : ` of ${listed}`;
-    this.#host.logShare(
-      { distribution: this.#name, held, before, listed },
-      `${this.#host.name} holds ${held}${ofAll} items of '${this.#name}'; it held ${before}`,
+    const node = this.#port.settings.name;
+    this.#port.logger.info(
+      { node, distribution: this.#name, held, before, listed },
+      `${node} holds ${held}${ofAll} items of '${this.#name}'; it held ${before}`,
     );
   }
 }

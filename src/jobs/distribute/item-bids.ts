@@ -1,6 +1,6 @@
 import { messageOf } from '../../common/guard.ts';
 import type { LeaderEvent } from '../../node/events/types.ts';
-import type { DistributionHost } from '../host.ts';
+import type { NodePort } from '../../node/port.ts';
 import { electionOf } from '../items.ts';
 
 /**
@@ -26,7 +26,7 @@ export interface BidListener {
  * plan cannot give an item two owners.
  */
 export class ItemBids {
-  readonly #host: DistributionHost;
+  readonly #port: NodePort;
   readonly #name: string;
   readonly #listener: BidListener;
   #list: ReadonlySet<string> = new Set();
@@ -46,8 +46,8 @@ export class ItemBids {
   #isOver = false;
   #cancelRetry: (() => void) | null = null;
 
-  constructor(host: DistributionHost, name: string, listener: BidListener) {
-    this.#host = host;
+  constructor(port: NodePort, name: string, listener: BidListener) {
+    this.#port = port;
     this.#name = name;
     this.#listener = listener;
   }
@@ -91,7 +91,7 @@ export class ItemBids {
     if (!this.#unsettled.delete(election)) return;
     // Wait for room for many, because bids that are made together travel in one datagram. Without
     // the timer, a node that is the only voter would never let the event loop turn.
-    if (this.#unsettled.size === UNSETTLED_MAX / 2) this.#host.setTimer(0, () => this.#wake());
+    if (this.#unsettled.size === UNSETTLED_MAX / 2) this.#port.setTimer(0, () => this.#wake());
   }
 
   /**
@@ -126,7 +126,7 @@ export class ItemBids {
         resolve();
       };
       const cancel =
-        this.#queue.length === 0 ? null : this.#host.setTimer(isFull ? STALLED_MS : 1, onTimer);
+        this.#queue.length === 0 ? null : this.#port.setTimer(isFull ? STALLED_MS : 1, onTimer);
       this.#wake = () => {
         cancel?.();
         resolve();
@@ -136,7 +136,7 @@ export class ItemBids {
 
   #hasQuorum(): boolean {
     const [election] = this.#unsettled;
-    const reason = election === undefined ? null : this.#host.leaderOf(election).reason;
+    const reason = election === undefined ? null : this.#port.knownLeader(election).reason;
     return reason !== 'no-quorum' && reason !== 'recovering';
   }
 
@@ -155,25 +155,25 @@ export class ItemBids {
       () => {
         forget();
         // It was listed again while its job stopped.
-        if (this.#list.has(item) && !this.#host.closing.aborted) this.#enqueue([item]);
+        if (this.#list.has(item) && !this.#port.closing.signal.aborted) this.#enqueue([item]);
       },
       (error: unknown) => {
         forget();
         this.#retryLater(item, election, error);
       },
     );
-    if (this.#host.leaderOf(election).name !== null) this.#unsettled.delete(election);
+    if (this.#port.knownLeader(election).name !== null) this.#unsettled.delete(election);
   }
 
   /** The application uses the item's election for something else, or the node has too many. */
   #retryLater(item: string, election: string, error: unknown): void {
-    if (!this.#list.has(item) || this.#host.closing.aborted) return;
+    if (!this.#list.has(item) || this.#port.closing.signal.aborted) return;
     const message = messageOf(error);
     if (!this.#refused.has(item))
-      this.#host.warn('item-refused', { distribution: this.#name, election, message });
+      this.#port.events.warn('item-refused', { distribution: this.#name, election, message });
     this.#refused.add(item);
     this.#resting.add(item);
-    this.#cancelRetry ??= this.#host.setTimer(RETRY_MS, () => {
+    this.#cancelRetry ??= this.#port.setTimer(RETRY_MS, () => {
       this.#cancelRetry = null;
       const listed = [...this.#resting].filter((one) => this.#list.has(one));
       this.#resting.clear();

@@ -1,5 +1,6 @@
+import { ms } from '../../common/clocks.ts';
 import { LONGEST_DELAY_MS } from '../../leadership/job-runner.ts';
-import type { DistributionHost } from '../host.ts';
+import type { NodePort } from '../../node/port.ts';
 
 /** By default, an item moves after this many failures in a row. From then on it is reported. */
 export const FAILURES_MAX = 3;
@@ -14,7 +15,7 @@ interface Failure {
 
 /** The items of one distribution whose jobs have failed on this node lately. */
 export class ItemFailures {
-  readonly #host: Pick<DistributionHost, 'monotonicMs' | 'setTimer'>;
+  readonly #port: NodePort;
   readonly #onRested: () => void;
   /** By election. */
   readonly #failures = new Map<string, Failure>();
@@ -22,8 +23,8 @@ export class ItemFailures {
   #cancelRest: (() => void) | null = null;
 
   /** @param onRested Called when `isResting` has become false. */
-  constructor(host: Pick<DistributionHost, 'monotonicMs' | 'setTimer'>, onRested: () => void) {
-    this.#host = host;
+  constructor(port: NodePort, onRested: () => void) {
+    this.#port = port;
     this.#onRested = onRested;
   }
 
@@ -34,7 +35,7 @@ export class ItemFailures {
 
   /** The elections of the items that have failed lately. */
   get recent(): readonly string[] {
-    const nowMs = this.#host.monotonicMs();
+    const nowMs = ms(this.#port.runtime.elapsedUs());
     for (const [election, { atMs }] of this.#failures)
       if (nowMs - atMs > FORGET_MS) this.#failures.delete(election);
     return [...this.#failures.keys()];
@@ -47,13 +48,13 @@ export class ItemFailures {
 
   /** See `Retries.onFailures`. */
   note(election: string, inARow: number, restMs: number): void {
-    const atMs = this.#host.monotonicMs();
+    const atMs = ms(this.#port.runtime.elapsedUs());
     if (inARow === 0) this.#failures.delete(election);
     else this.#failures.set(election, { inARow, atMs });
     if (restMs === 0 || atMs + restMs <= this.#restEndMs) return;
     this.#restEndMs = atMs + restMs;
     this.#cancelRest?.();
-    this.#cancelRest = this.#host.setTimer(restMs, () => {
+    this.#cancelRest = this.#port.setTimer(restMs, () => {
       this.#cancelRest = null;
       this.#onRested();
     });

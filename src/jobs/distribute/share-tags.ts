@@ -18,9 +18,15 @@ export type Shares = ReadonlyMap<string, PublishedShare>;
 export const shareText = (count: number | null, priority: number): string =>
   `${count ?? ''}${priority === 0 ? '' : `@${priority}`}`;
 
+/** The list of members is the same object until one of them changes. */
+const parsed = new WeakMap<readonly Member[], ReadonlyMap<string, Shares>>();
+
 /** The shares of the live members that take items, by distribution. */
 export function sharesIn(members: readonly Member[]): ReadonlyMap<string, Shares> {
+  const known = parsed.get(members);
+  if (known !== undefined) return known;
   const all = new Map<string, Map<string, PublishedShare>>();
+  parsed.set(members, all);
   for (const { name: member, state, tags } of members) {
     if (state !== 'alive') continue;
     for (const [key, text] of Object.entries(tags)) {

@@ -1,6 +1,7 @@
+import { ms } from '../../common/clocks.ts';
 import type { Lease } from '../../leadership/lease.ts';
 import type { LeaderEvent } from '../../node/events/types.ts';
-import type { DistributionHost } from '../host.ts';
+import type { NodePort } from '../../node/port.ts';
 
 /** How many items a node hands over at a time. */
 export const MOVES_MAX = 16;
@@ -18,7 +19,7 @@ interface Holding {
 
 /** The items of one distribution that this node holds, and how it hands them over. */
 export class Share {
-  readonly #host: DistributionHost;
+  readonly #port: NodePort;
   readonly #onChange: () => void;
   /** By election, in the order in which this node got them. */
   readonly #holdings = new Map<string, Holding>();
@@ -27,8 +28,8 @@ export class Share {
   /** How many of those items' jobs were told to stop. */
   #leaving = 0;
 
-  constructor(host: DistributionHost, onChange: () => void) {
-    this.#host = host;
+  constructor(port: NodePort, onChange: () => void) {
+    this.#port = port;
     this.#onChange = onChange;
   }
 
@@ -96,7 +97,7 @@ export class Share {
    * node's items move on. Refused ones go last, so that all are tried in time.
    */
   #offersTo(member: string, isBusy: boolean): Holding[] {
-    const nowMs = this.#host.monotonicMs();
+    const nowMs = ms(this.#port.runtime.elapsedUs());
     const refusedMs = ({ refusals }: Holding): number => refusals?.get(member) ?? -REFUSED_MS;
     const holdings = [...this.#holdings.values()];
     return (isBusy ? holdings.reverse() : holdings)
@@ -113,7 +114,7 @@ export class Share {
       await lease.handover(to);
     } catch {
       // That member does not list the item or cannot lead, or this node has lost the lease.
-      (holding.refusals ??= new Map()).set(to, this.#host.monotonicMs());
+      (holding.refusals ??= new Map()).set(to, ms(this.#port.runtime.elapsedUs()));
       holding.isMoving = false;
       this.#moves.get(lease.name)?.(null);
       return;
@@ -138,10 +139,13 @@ export class Share {
         this.#moves.delete(name);
         resolve();
       };
-      const cancelLast = this.#host.setTimer(this.#host.drainMs + SUCCESSOR_MS, end);
+      const cancelLast = this.#port.setTimer(
+        ms(this.#port.settings.election.drainTimeoutUs) + SUCCESSOR_MS,
+        end,
+      );
       this.#moves.set(name, (event) => {
         if (event === null || (event.leader !== null && event.term > term)) end();
-        else cancel ??= this.#host.setTimer(SUCCESSOR_MS, end);
+        else cancel ??= this.#port.setTimer(SUCCESSOR_MS, end);
       });
     });
   }

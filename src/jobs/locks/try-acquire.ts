@@ -1,8 +1,10 @@
+import { ms } from '../../common/clocks.ts';
 import { guard } from '../../common/guard.ts';
 import type { CampaignOptions } from '../../leadership/campaigns.ts';
 import type { Lease } from '../../leadership/lease.ts';
 import { abortsWith } from '../../waiting.ts';
-import type { WaitHost } from '../host.ts';
+import type { NodePort } from '../../node/port.ts';
+import type { QuorumWatch } from '../quorum-watch.ts';
 import { type Unavailable, limitWait } from './wait-limit.ts';
 
 export interface TryAcquireOptions extends CampaignOptions {
@@ -21,14 +23,15 @@ export interface TryAcquireOptions extends CampaignOptions {
  * @param campaign Makes this node a candidate until it is elected or the signal aborts.
  */
 export async function tryAcquire(
-  host: WaitHost,
+  port: NodePort,
+  quorum: QuorumWatch,
   name: string,
-  { waitMs = 2 * host.renewMs, signal, onUnavailable }: TryAcquireOptions,
+  { waitMs = 2 * ms(port.settings.election.renewUs), signal, onUnavailable }: TryAcquireOptions,
   campaign: (signal: AbortSignal) => Promise<Lease>,
 ): Promise<Lease | null> {
   const candidacy = abortsWith(signal);
   let unavailable: Unavailable | null = null;
-  const endWait = limitWait(host, name, waitMs, (why) => {
+  const endWait = limitWait(port, quorum, name, waitMs, (why) => {
     unavailable = why;
     candidacy.abort();
   });
@@ -38,7 +41,7 @@ export async function tryAcquire(
     if (unavailable === null || error !== candidacy.signal.reason) throw error;
     guard(
       () => onUnavailable?.(unavailable!),
-      (thrown) => host.callbackFailed('onUnavailable', thrown),
+      (thrown) => port.logger.error({ err: thrown }, 'onUnavailable threw'),
     );
     return null;
   } finally {

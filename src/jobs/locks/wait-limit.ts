@@ -1,4 +1,6 @@
-import type { WaitHost } from '../host.ts';
+import { ms } from '../../common/clocks.ts';
+import type { NodePort } from '../../node/port.ts';
+import type { QuorumWatch } from '../quorum-watch.ts';
 
 /** Why a caller did not get a name in time. */
 export interface Unavailable {
@@ -23,13 +25,15 @@ export interface Unavailable {
  * @returns A function that ends the wait.
  */
 export function limitWait(
-  host: WaitHost,
+  port: NodePort,
+  quorum: QuorumWatch,
   name: string,
   waitMs: number,
   giveUp: (why: Unavailable) => void,
   isBidding: () => boolean = () => true,
 ): () => void {
   if (waitMs === Infinity) return () => {};
+  const renewMs = ms(port.settings.election.renewUs);
   let stopListening = (): void => {};
   const end = (): void => {
     cancelFirst();
@@ -37,38 +41,38 @@ export function limitWait(
     stopListening();
   };
   /** If this node holds the name for this caller, the caller is about to hear that it has won. */
-  const hasWon = ({ holder }: Unavailable): boolean => holder === host.name && isBidding();
+  const hasWon = ({ holder }: Unavailable): boolean => holder === port.settings.name && isBidding();
   const decide = (isLast: boolean): void => {
-    const why = whyUnavailable(host, name);
-    if (!isLast && (hasWon(why) || !isDecided(host, why))) return;
+    const why = whyUnavailable(port, quorum, name);
+    if (!isLast && (hasWon(why) || !isDecided(quorum, why))) return;
     end();
-    if (why.reason === 'no-quorum' && host.quorum() !== 'held') host.warnOfNoQuorum(name);
+    if (why.reason === 'no-quorum' && quorum.state !== 'held') quorum.warn(name);
     giveUp(why);
   };
-  const cancelFirst = host.setTimer(waitMs, () => {
-    stopListening = host.onLeader(({ election }) => election === name && decide(false));
+  const cancelFirst = port.setTimer(waitMs, () => {
+    stopListening = port.events.on('leader', ({ election }) => election === name && decide(false));
     decide(false);
   });
-  let cancelLast = host.setTimer(Math.max(waitMs, 2 * host.renewMs), () => {
+  let cancelLast = port.setTimer(Math.max(waitMs, 2 * renewMs), () => {
     // The node's thread may have won while the event loop was blocked.
-    if (hasWon(whyUnavailable(host, name)))
-      cancelLast = host.setTimer(host.renewMs, () => decide(true));
+    if (hasWon(whyUnavailable(port, quorum, name)))
+      cancelLast = port.setTimer(renewMs, () => decide(true));
     else decide(true);
   });
   return end;
 }
 
-function whyUnavailable(host: WaitHost, name: string): Unavailable {
-  const { name: holder, reason } = host.leaderOf(name);
+function whyUnavailable(port: NodePort, quorum: QuorumWatch, name: string): Unavailable {
+  const { name: holder, reason } = port.knownLeader(name);
   if (reason === 'recovering') return { reason, holder: null };
   // Without a quorum, the holder that this node last heard of may be long gone.
-  if (reason === 'no-quorum' || host.quorum() !== 'held')
+  if (reason === 'no-quorum' || quorum.state !== 'held')
     return { reason: 'no-quorum', holder: null };
   return { reason: holder === null ? 'electing' : 'held', holder };
 }
 
-function isDecided(host: WaitHost, { reason }: Unavailable): boolean {
-  return reason === 'no-quorum' ? host.quorum() === 'lost' : reason !== 'electing';
+function isDecided(quorum: QuorumWatch, { reason }: Unavailable): boolean {
+  return reason === 'no-quorum' ? quorum.state === 'lost' : reason !== 'electing';
 }
 
 export function formatUnavailable({ reason, holder }: Unavailable): string {

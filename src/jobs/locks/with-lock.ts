@@ -1,9 +1,13 @@
 import { isControls } from '../../common/controls-name.ts';
 import { BellwetherError } from '../../common/errors.ts';
+import type { Campaigns } from '../../leadership/campaigns.ts';
 import type { Seat } from '../../leadership/gate.ts';
+import { type Job, lead } from '../../leadership/lead.ts';
 import type { Lease } from '../../leadership/lease.ts';
 import { onAbort } from '../../waiting.ts';
-import type { LockHost } from '../host.ts';
+import type { NodePort } from '../../node/port.ts';
+import { checkCandidacy } from '../../options/election-options.ts';
+import type { QuorumWatch } from '../quorum-watch.ts';
 import { type Unavailable, limitWait, formatUnavailable } from './wait-limit.ts';
 
 export interface LockOptions {
@@ -24,14 +28,18 @@ const NESTED_MS = 60_000;
 
 /** The callers of `withLock` in one node. The first caller of each name is a candidate for it. */
 export class Locks {
-  readonly #host: LockHost;
+  readonly #port: NodePort;
+  readonly #campaigns: Campaigns;
+  readonly #quorum: QuorumWatch;
   /** For each name, the functions that start the callers' turns, in order of arrival. */
   readonly #queues = new Map<string, Set<() => void>>();
   /** The leases under which a function runs. */
   readonly #held = new Map<string, Lease>();
 
-  constructor(host: LockHost) {
-    this.#host = host;
+  constructor(port: NodePort, campaigns: Campaigns, quorum: QuorumWatch) {
+    this.#port = port;
+    this.#campaigns = campaigns;
+    this.#quorum = quorum;
   }
 
   has(name: string): boolean {
@@ -49,18 +57,19 @@ export class Locks {
     { waitMs = Infinity, signal }: LockOptions,
     seat: Seat | null = null,
   ): Promise<Awaited<T>> {
-    const host = this.#host;
+    const port = this.#port;
     signal?.throwIfAborted();
-    if (host.closing.aborted) throw closed(name);
+    if (port.closing.signal.aborted) throw closed(name);
     // Its reason is the caller's error, unless `fn` has run.
     const stop = new AbortController();
     const place = this.#enqueue(name, stop.signal);
     const stopsOfWait = [
       onAbort(signal, () => stop.abort(signal!.reason)),
-      onAbort(host.closing, () => stop.abort(closed(name))),
+      onAbort(port.closing.signal, () => stop.abort(closed(name))),
       seat === null ? this.#watchNesting(name) : () => {},
       limitWait(
-        host,
+        port,
+        this.#quorum,
         name,
         waitMs,
         (why) => stop.abort(timedOut(name, waitMs, why)),
@@ -81,7 +90,7 @@ export class Locks {
     };
     try {
       await place.turn;
-      if (!stop.signal.aborted) await host.leadInTurn(name, job, stop.signal, seat);
+      if (!stop.signal.aborted) await this.#lead(name, job, stop.signal, seat);
     } finally {
       endWait();
       place.leave();
@@ -90,14 +99,25 @@ export class Locks {
     return result;
   }
 
+  /** The bid that has waited longest goes first, except for a schedule, which is to spread. */
+  #lead(name: string, job: Job, signal: AbortSignal, seat: Seat | null): Promise<void> {
+    const port = this.#port;
+    const ranking = seat?.kind === 'schedule' ? 'hash' : 'age';
+    // Any node may control a schedule, also one that may not lead.
+    const candidate = isControls(name)
+      ? { priority: 0, group: '' }
+      : checkCandidacy(port.settings, name, {});
+    return lead(port, this.#campaigns, name, job, { ...candidate, ranking }, { signal }, { seat });
+  }
+
   /** Warns once if the function that holds the lock now still does later. @returns Ends this. */
   #watchNesting(election: string): () => void {
     const lease = this.#held.get(election);
     if (lease === undefined || isControls(election)) return () => {};
-    return this.#host.setTimer(NESTED_MS, () => {
+    return this.#port.setTimer(NESTED_MS, () => {
       if (this.#held.get(election) !== lease) return;
       this.#held.delete(election);
-      this.#host.warn('lock-nested', { election, waitedMs: NESTED_MS });
+      this.#port.events.warn('lock-nested', { election, waitedMs: NESTED_MS });
     });
   }
 
@@ -108,7 +128,8 @@ export class Locks {
     const lost: unknown = lease.signal.reason;
     const reason = lost instanceof BellwetherError ? (lost.details['reason'] ?? null) : null;
     if (reason !== null && !VOLUNTARY.includes(reason)) throw lost;
-    if (this.#host.isKept(lease)) return value;
+    // No other node may lead yet while a lease that was resigned drains.
+    if (!this.#port.isClosed && this.#port.termOf(lease.name) === lease.term) return value;
     throw new BellwetherError(
       'ERR_LEASE_LOST',
       `the lock '${lease.name}' ended before the function had returned`,

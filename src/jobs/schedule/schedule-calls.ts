@@ -1,9 +1,12 @@
+import { ms } from '../../common/clocks.ts';
 import { BellwetherError } from '../../common/errors.ts';
+import { isRunning } from '../../common/member.ts';
 import { versionNumber } from '../../common/version.ts';
 import { CONTROLS_SINCE } from '../../leadership/gate.ts';
 import type { Lease } from '../../leadership/lease.ts';
 import { abortsWith, onAbort, pause } from '../../waiting.ts';
-import type { ControlsLock, NodeHost } from '../host.ts';
+import type { NodePort } from '../../node/port.ts';
+import type { ControlsLock } from '../host.ts';
 import {
   type Controls,
   controlsOf,
@@ -12,7 +15,8 @@ import {
   isActive,
   manualDue,
 } from './schedule-controls.ts';
-import { decodeRecord } from './schedule-record.ts';
+import { decodeRecord, surveySchedules } from './schedule-record.ts';
+import { checkedTime } from './voters-time.ts';
 import type { Locks } from '../locks/with-lock.ts';
 
 export interface PauseOptions {
@@ -31,14 +35,14 @@ const LOOKS = 4;
 
 /** `runSchedule`, `pauseSchedule` and `resumeSchedule`, and the lock that carries them. */
 export class ScheduleCalls {
-  readonly #host: NodeHost;
+  readonly #port: NodePort;
   readonly #locks: Locks;
   /** The companion locks that this node keeps, each with the function that yields it. */
   readonly #kept = new Map<string, () => void>();
   #isLooking = false;
 
-  constructor(host: NodeHost, locks: Locks) {
-    this.#host = host;
+  constructor(port: NodePort, locks: Locks) {
+    this.#port = port;
     this.#locks = locks;
   }
 
@@ -58,9 +62,11 @@ export class ScheduleCalls {
         reason: reason ?? null,
       },
     }));
-    const members = this.#host.members().filter(({ version }) => !takesControls(version));
+    const members = this.#port
+      .members()
+      .filter((one) => isRunning(one) && !takesControls(one.version));
     if (members.length > 0)
-      this.#host.warn('pause-ignored', {
+      this.#port.events.warn('pause-ignored', {
         election: name,
         members: members.map((member) => member.name).join(', '),
       });
@@ -91,7 +97,7 @@ export class ScheduleCalls {
 
   /** Whether a caller on this node or another one waits for a lock that this node holds. */
   isWanted(name: string): boolean {
-    return this.#locks.isAwaited(name) || this.#host.withSuccessor([name]).length > 0;
+    return this.#locks.isAwaited(name) || this.#port.withSuccessor([name]).length > 0;
   }
 
   #untilWanted({ name, signal }: Lease, over: AbortSignal): Promise<void> {
@@ -113,9 +119,9 @@ export class ScheduleCalls {
   #lookSoon(): void {
     if (this.#isLooking || this.#kept.size === 0) return;
     this.#isLooking = true;
-    this.#host.setTimer(WANTED_MS, () => {
+    this.#port.setTimer(WANTED_MS, () => {
       this.#isLooking = false;
-      for (const name of this.#host.withSuccessor([...this.#kept.keys()])) this.#kept.get(name)?.();
+      for (const name of this.#port.withSuccessor([...this.#kept.keys()])) this.#kept.get(name)?.();
       this.#lookSoon();
     });
   }
@@ -124,14 +130,14 @@ export class ScheduleCalls {
     name: string,
     change: (controls: Controls, nowMs: number) => Partial<Controls>,
   ): Promise<void> {
-    const host = this.#host;
+    const port = this.#port;
     await this.#check(name);
     const companion = controlsOf(name);
     const save = async (lock: Lease): Promise<void> => {
       const { value, mayBeLost } = await lock.inspectSaved();
       // Saving ends the doubt, and a request in an outdated value may have had its run.
       const controls = { ...decodeControls(value), ...(mayBeLost && { requestMs: null }) };
-      const nowMs = Math.floor(host.time().nowMs ?? host.wallMs());
+      const nowMs = Math.floor(checkedTime(port).nowMs ?? port.runtime.now().wallMs);
       await lock.save(encodeControls({ ...controls, ...change(controls, nowMs) }));
     };
     const saved = this.#locks.withLock(companion, save, { waitMs: WAIT_MS });
@@ -156,24 +162,25 @@ export class ScheduleCalls {
 
   /** @throws BellwetherError unless `name` is a schedule whose leader would obey. */
   async #check(name: string): Promise<void> {
-    const host = this.#host;
+    const port = this.#port;
     for (let look = 1; ; look += 1) {
-      const { elections, isComplete, voters } = await host.surveySchedules();
-      if (host.closing.aborted) throw refusal('ERR_CLOSED', name, 'the node is closing');
+      const { elections, isComplete, voters } = await surveySchedules(port);
+      if (port.closing.signal.aborted) throw refusal('ERR_CLOSED', name, 'the node is closing');
       const { leader = null, record = null } = elections.get(name) ?? {};
+      const members = port.members().filter(isRunning);
       const answering = voters.filter(({ state }) => state === 'answers').length;
-      if (!isComplete && answering * 2 > voters.length && host.members().some(isOf02))
+      if (!isComplete && answering * 2 > voters.length && members.some(isOf02))
         throw refusal('ERR_VERSION', name, 'most voters run release 0.2; upgrade them');
       if (!isComplete)
         throw refusal('ERR_TIMEOUT', name, 'there is no quorum', { reason: 'no-quorum' });
       const value = record?.value ?? null;
       const isSchedule = value !== null && decodeRecord(new TextDecoder().decode(value)) !== null;
       if (isSchedule && (leader === null || elections.has(controlsOf(name)))) {
-        const member = host.members().find((one) => one.name === leader);
+        const member = members.find((one) => one.name === leader);
         if (member === undefined || takesControls(member.version)) return;
       }
       if (look < LOOKS && elections.has(name)) {
-        await pause(host, host.renewMs, host.closing);
+        await pause(port, ms(port.settings.election.renewUs), port.closing.signal);
         continue;
       }
       if (isSchedule)

@@ -1,3 +1,4 @@
+import type { NodePort } from '../../node/port.ts';
 import { RECORD_MAX } from '../../election/messages.ts';
 import type { RunOutcome } from '../../node/events/types.ts';
 
@@ -134,3 +135,7 @@ export const listOf = (value: unknown): readonly unknown[] => (Array.isArray(val
 /** Whether it is a whole number that a `Date` can hold. */
 export const isNumber = (value: unknown): value is number =>
   Number.isInteger(value) && Math.abs(value as number) <= 8.64e15;
+
+/** Asks for all elections, but only for the saved values of schedules: others may be secret. */
+export const surveySchedules = (port: NodePort): ReturnType<NodePort['survey']> =>
+  port.survey(new TextEncoder().encode(RECORD_PREFIX));

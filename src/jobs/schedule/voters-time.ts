@@ -1,5 +1,6 @@
 import { majorityOf, reachedBy } from '../../common/majority.ts';
-import type { DetailsOf } from '../../common/warnings.ts';
+import { type Member, isRunning } from '../../common/member.ts';
+import type { NodePort } from '../../node/port.ts';
 import type { ClusterTime } from '../host.ts';
 
 /** Clocks that differ by less than this agree. */
@@ -38,25 +39,31 @@ export function votersTime({ voters, readings, hasQuorum, clockless, ownMs }: Cl
   };
 }
 
-/** Reports each clock that is a minute or more from the voters' time, once until it is right. */
-export class WrongClocks {
-  readonly #self: string;
-  readonly #warn: (details: DetailsOf<'clock-wrong'>) => void;
-  readonly #reported = new Set<string>();
-
-  constructor(self: string, warn: (details: DetailsOf<'clock-wrong'>) => void) {
-    this.#self = self;
-    this.#warn = warn;
+/** Reads the voters' time, and warns of each clock that is a minute or more away from it. */
+export function checkedTime(port: NodePort): ClusterTime {
+  const clocks = clocksOf(port);
+  const time = votersTime(clocks);
+  if (time.nowMs === null) return time;
+  for (const [member, wallMs] of new Map(clocks.readings).set(port.settings.name, clocks.ownMs)) {
+    const offsetMs = Math.round(wallMs - time.nowMs);
+    // A clock that stays near the limit is not reported again and again.
+    if (Math.abs(offsetMs) < AGREEMENT_MS / 2) port.events.clearWarning('clock-wrong', { member });
+    if (Math.abs(offsetMs) >= AGREEMENT_MS) port.events.warn('clock-wrong', { member, offsetMs });
   }
+  return time;
+}
 
-  check({ readings, ownMs }: Clocks, nowMs: number): void {
-    for (const [member, wallMs] of new Map(readings).set(this.#self, ownMs)) {
-      const offsetMs = Math.round(wallMs - nowMs);
-      // A clock that stays near the limit is not reported again and again.
-      if (Math.abs(offsetMs) < AGREEMENT_MS / 2) this.#reported.delete(member);
-      if (Math.abs(offsetMs) < AGREEMENT_MS || this.#reported.has(member)) continue;
-      this.#reported.add(member);
-      this.#warn({ member, offsetMs });
-    }
-  }
+/** The voters' time or this node's. It checks no clock, because a follower's readings are old. */
+export function roughNowMs(port: NodePort): number {
+  const clocks = clocksOf(port);
+  return votersTime(clocks).nowMs ?? clocks.ownMs;
+}
+
+function clocksOf(port: NodePort): Clocks {
+  const read = port.voterClocks();
+  const isClockless = ({ name, version = null }: Member): boolean =>
+    version === null && read.voters.includes(name) && !read.readings.has(name);
+  const areAllRead = read.voters.every((voter) => read.readings.has(voter));
+  const clockless = areAllRead ? 0 : port.members().filter(isRunning).filter(isClockless).length;
+  return { ...read, clockless, ownMs: port.runtime.now().wallMs };
 }
