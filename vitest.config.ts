@@ -12,16 +12,12 @@ const unit = {
   isolate: false,
   restoreMocks: true,
   unstubEnvs: true,
-  // Both cores are busy, so the collector's threads only add work. Most garbage dies young.
 };
 
 /** Real processes, sockets and time: three files at a time, since they mostly wait, on the command line as it is built. */
 const e2e = {
   globalSetup: ['test/support/build.ts'],
   maxWorkers: 3,
-  // A busy machine can hold a process up for longer than any test allows. The report says which
-  // needed this.
-  retry: process.env['CI'] === undefined ? 0 : 1,
   sequence: { groupOrder: 1 },
   testTimeout: 30_000,
   hookTimeout: 30_000,

@@ -1,4 +1,3 @@
-import { existsSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { BUGS, readScenario, scenarioNames } from '../../sim/runner/files.ts';
 import type { Scenario } from '../../sim/scenario/scenario-schema.ts';
@@ -40,7 +39,7 @@ describe('the scenarios that ship', () => {
 
 describe('failures that were found once', () => {
   const bugs = scenarioNames(BUGS);
-  it.runIf(existsSync(BUGS))('are kept as scenarios', () => expect(bugs.length).toBeGreaterThan(0));
+  it('are kept as scenarios', () => expect(bugs.length).toBeGreaterThan(0));
   it.each(bugs)('do not come back: %s', (name) => {
     const result = runPlan(readScenario(name).plan);
     expect(result.verdict, tellRun(result, `bellwether sim run ${name} --story`).join('\n')).toBe(

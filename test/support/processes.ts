@@ -23,7 +23,7 @@ export class Started {
 
   /**
    * @param through A command that runs the process somewhere else, such as on another host.
-   * * @param script The script to run instead of `bellwether`.
+   * @param script The script to run instead of `bellwether`.
    */
   constructor(args: readonly string[], through: readonly string[] = [], script = MAIN) {
     const [command, ...rest] = [...through, process.execPath, script, ...args];

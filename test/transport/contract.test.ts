@@ -1,5 +1,5 @@
 import { createSocket } from 'node:dgram';
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Address } from '../../src/common/address.ts';
 import { MemoryNetwork } from '../support/memory-transport.ts';
 import type { SendFailure, Transport } from '../../src/transport/transport.ts';
@@ -15,26 +15,20 @@ const hasIPv6 = await new Promise<boolean>((resolve) => {
   socket.once('error', () => resolve(false));
   socket.bind(0, '::1', () => socket.close(() => resolve(true)));
 });
-if (!hasIPv6) console.warn('skipped: UDP over IPv6, because this machine has no ::1');
 
 const network = new MemoryNetwork();
 let memoryPort = 1;
 const kinds: readonly [string, () => Transport, string][] = [
   ['memory', () => network.transport(`10.0.0.1:${(memoryPort += 1)}`), '10.0.0.9:9'],
   ['UDP over IPv4', () => createUdpTransport({ bind: '127.0.0.1:0' }), '127.0.0.1:9'],
-  ...(hasIPv6
-    ? ([['UDP over IPv6', () => createUdpTransport({ bind: '[::1]:0' }), '[::1]:9']] as [
-        string,
-        () => Transport,
-        string,
-      ][])
-    : []),
+  ['UDP over IPv6', () => createUdpTransport({ bind: '[::1]:0' }), '[::1]:9'],
 ];
 
 const open: Transport[] = [];
 afterEach(() => Promise.all(open.splice(0).map((transport) => transport.close())));
 
-describe.each(kinds)('%s', (_, create, nobody) => {
+describe.each(kinds)('%s', (kind, create, nobody) => {
+  beforeEach(({ skip }) => skip(kind.endsWith('IPv6') && !hasIPv6, 'this machine has no ::1'));
   const start = async (): Promise<{
     transport: Transport;
     bound: Address;

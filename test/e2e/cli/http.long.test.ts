@@ -1,5 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import {
+  cpSync,
   existsSync,
   mkdirSync,
   mkdtempSync,
@@ -12,11 +13,12 @@ import { type Server, createServer, request } from 'node:http';
 import { type AddressInfo, connect } from 'node:net';
 import { hostname, networkInterfaces, tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { Lan, needsHosts } from '../../support/hosts.ts';
 import { scraped } from '../../support/scrape.ts';
-import { MAIN, Started, addressOf, agent, endAll, run, socketOf } from '../../support/processes.ts';
+import { Started, addressOf, agent, endAll, run, socketOf } from '../../support/processes.ts';
 import { tolerate } from '../../support/promises.ts';
+import { ROOT } from '../../support/source.ts';
 
 afterEach(endAll);
 
@@ -282,20 +284,36 @@ describe('the Unix socket of an agent', () => {
 
 /** Two user ids that nothing else on this machine uses. */
 const [ALICE, BOB] = ['54321', '54322'];
+/** A copy of the package, since these users may be unable to read the checkout. */
+const PUBLIC = join(tmpdir(), `bellwether-public-${process.pid}`);
+const PUBLIC_MAIN = join(PUBLIC, 'dist/cli/main.js');
 const as = (
   user: string,
   ...args: string[]
 ): ReturnType<typeof spawnSync> & { stdout: string; stderr: string } =>
   spawnSync(
     'setpriv',
-    [`--reuid=${user}`, `--regid=${user}`, '--clear-groups', process.execPath, MAIN, ...args],
+    [
+      `--reuid=${user}`,
+      `--regid=${user}`,
+      '--clear-groups',
+      process.execPath,
+      PUBLIC_MAIN,
+      ...args,
+    ],
     { encoding: 'utf8', cwd: '/' },
   );
 
 describe('an agent without --socket', () => {
+  beforeAll(() => {
+    for (const path of ['package.json', 'dist'])
+      cpSync(join(ROOT, path), join(PUBLIC, path), { recursive: true });
+    spawnSync('chmod', ['-R', 'a+rX', PUBLIC]);
+    return () => rmSync(PUBLIC, { recursive: true });
+  });
   beforeEach(({ skip }) => {
     if (process.getuid?.() !== 0 || as(ALICE, '--version').status !== 0)
-      skip('needs root, setpriv, and a checkout that other users may read');
+      skip('needs root, setpriv, and a Node.js that other users may run');
   });
   afterEach(() => rmSync(`/tmp/bellwether-${ALICE}`, { recursive: true, force: true }));
   const start = (name: string, ...args: string[]): Started =>
@@ -314,6 +332,7 @@ describe('an agent without --socket', () => {
         ...args,
       ],
       ['setpriv', `--reuid=${ALICE}`, `--regid=${ALICE}`, '--clear-groups'],
+      PUBLIC_MAIN,
     );
 
   it('is found by its user and by root, and other users are told what to do', async () => {

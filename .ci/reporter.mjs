@@ -1,0 +1,49 @@
+// A reporter for vitest that records each file for the summary. It fails a test that was skipped
+// without leave or passed only on a second try, since either could hide a broken guarantee.
+import { appendFileSync } from 'node:fs';
+
+/** The only tests that CI may skip, as `PROJECT FILE > NAME`. */
+const MAY_SKIP = [
+  // Debian packages neither Node.js for Windows nor .NET, and its Go is a large download.
+  /^e2e-long test\/e2e\/cli\/windows\.long\.test\.ts > /,
+  /^e2e-long \S+\/lease-clients\.long\.test\.ts > the client in '(go|csharp)' /,
+  // These two cannot happen across a thread. The project `unit` runs them.
+  /^unit-thread \S+ > the timer is set again after an exception inside the node$/,
+  /^unit-thread \S+ > .*the election is won at the moment when the signal aborts$/,
+  // The permission model of Node.js 24 forbids fsync.
+  ...(process.version.startsWith('v24.') ? [/runtimes\.test\.ts > .* may write there$/] : []),
+];
+
+/** @returns Why a test fails although vitest does not say so, or null. */
+function objectionTo(test, name) {
+  const { state, note } = test.result();
+  if (state === 'passed') return test.diagnostic().retryCount > 0 ? 'needed a second try' : null;
+  if (state === 'failed' || MAY_SKIP.some((allowed) => allowed.test(name))) return null;
+  return note === undefined ? 'was skipped' : `was skipped: ${note}`;
+}
+
+function recordOf(module) {
+  const file = `${module.project.name} ${module.relativeModuleId}`;
+  const { collectDuration, duration } = module.diagnostic();
+  const record = { file, ms: collectDuration + duration, passed: 0, skipped: 0, failures: [] };
+  for (const test of module.children.allTests()) {
+    const name = `${file} > ${test.fullName}`;
+    const { state } = test.result();
+    const objection = objectionTo(test, name);
+    if (objection !== null) record.failures.push(`${name} (${objection})`);
+    else if (state === 'failed') record.failures.push(name);
+    else record[state] += 1;
+  }
+  // A file can fail outside its tests: while it loads, or in a hook.
+  if (module.state() === 'failed' && record.failures.length === 0) record.failures.push(file);
+  return record;
+}
+
+export default class Reporter {
+  onTestRunEnd(modules) {
+    for (const record of modules.map(recordOf)) {
+      appendFileSync(process.env.TEST_RECORD, `${JSON.stringify(record)}\n`);
+      if (record.failures.length > 0) process.exitCode = 1;
+    }
+  }
+}
