@@ -18,11 +18,14 @@ export interface VoterFacts {
 export const formatVoter = ({ name, state, cause }: VoterFacts): string =>
   `the voter ${name} ${cause === null ? STATES[state] : `was never seen: ${cause}`}`;
 
-/**
- * What to do about a voter that has failed, has left or was never seen.
- *
- * @param canReplace Whether the list can change now. That takes a quorum, and state directories.
- */
+/** Whether the list can change now. That takes a quorum, and state directories on all who stay. */
+export const isReplaceable = (
+  voter: string,
+  hasQuorum: boolean,
+  diskless: readonly string[],
+): boolean => hasQuorum && diskless.every((name) => name === voter);
+
+/** What to do about a voter that has failed, has left or was never seen. */
 export const adviceOnVoter = ({ name, cause }: VoterFacts, canReplace: boolean): string =>
   cause === null
     ? `start a node with that name${canReplace ? `, or run \`bellwether voters replace ${quoted(name)} NEW\`` : ''}`

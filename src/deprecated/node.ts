@@ -7,7 +7,6 @@ import { Silences } from './silence.ts';
 export class DeprecatedBehaviour {
   readonly silences: Silences;
   readonly #port: NodePort;
-  #hasWarnedOfFair = false;
 
   constructor(port: NodePort, campaigns: Campaigns) {
     this.#port = port;
@@ -24,9 +23,7 @@ export class DeprecatedBehaviour {
 
   /** Call this with the options of each campaign. */
   onCampaign({ fair }: DeprecatedCampaignOptions): void {
-    if (fair === undefined || this.#hasWarnedOfFair) return;
-    this.#hasWarnedOfFair = true;
-    this.#warn(['fair']);
+    if (fair !== undefined) this.#warn(['fair']);
   }
 
   #warn(options: readonly string[]): void {

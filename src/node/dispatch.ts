@@ -1,7 +1,7 @@
 import type { BellwetherError } from '../common/errors.ts';
 import type { Logger } from '../common/logger.ts';
 import { ms, us } from '../common/clocks.ts';
-import type { Member } from '../common/member.ts';
+import { type Member, isRunning } from '../common/member.ts';
 import type { Runtime } from '../common/runtime.ts';
 import { isVisitor } from '../common/visitors.ts';
 import type { ElectionChange } from '../election/host.ts';
@@ -20,12 +20,6 @@ import {
 } from './events/emitter.ts';
 import type { VotersEvent } from './events/types.ts';
 import { ForeignNodes } from './diagnostics/foreign-nodes.ts';
-import {
-  type Details,
-  type DetailsOf,
-  type WarningCode,
-  formatWarning,
-} from '../common/warnings.ts';
 import { LeaderObservers } from './elections/known-leaders.ts';
 import { MemberBatches } from './events/member-batches.ts';
 import { LateLosses } from './elections/late-losses.ts';
@@ -55,9 +49,6 @@ export interface LeaderScreen {
   forget(name: string): void;
 }
 
-/** Longer than the minute after which each of these warnings is repeated. */
-const REPEATED_US = 90_000_000;
-
 /**
  * Passes on what has changed in the protocol cores: to the other cores, to the leases, and to the
  * event listeners. Each core has one method here, and so has each change that takes more than a
@@ -80,8 +71,6 @@ export class Dispatch {
   readonly #tags: NodeTags;
   readonly #setTimer: (afterMs: number, callback: () => void) => () => void;
   readonly #batches: MemberBatches;
-  /** The latest warning of each kind that wrong settings cause, and when it was given. */
-  readonly #misconfigured = new Map<string, { readonly text: string; readonly atUs: number }>();
   /** False once this node was removed from the voters, or could not write to its state directory. */
   #mayBecomeVoter = true;
   #wasVoter = false;
@@ -106,7 +95,7 @@ export class Dispatch {
     this.#tags = tags;
     this.#viewOf = viewOf;
     this.#setTimer = (afterMs, callback) => timers.set(runtime.elapsedUs() + us(afterMs), callback);
-    this.foreign = new ForeignNodes((code, details) => this.#warnOfSettings(code, details));
+    this.foreign = new ForeignNodes(events, runtime);
     this.#batches = new MemberBatches(
       ms(settings.membership.gossipTickUs),
       ms(settings.membership.pauseToleranceUs),
@@ -119,19 +108,6 @@ export class Dispatch {
   begin(cores: Cores): void {
     this.#reportedVoters = { names: cores.election.configuration.voters.join(), settled: true };
     this.announceVoters(cores);
-  }
-
-  /** In words: nodes that ignore this one now, or that it ignores, because their settings differ. */
-  get misconfigured(): readonly string[] {
-    const sinceUs = this.#runtime.elapsedUs() - REPEATED_US;
-    const warnings = [...this.#misconfigured.values()];
-    return warnings.filter(({ atUs }) => atUs > sinceUs).map(({ text }) => text);
-  }
-
-  #warnOfSettings<C extends WarningCode>(code: C, details: DetailsOf<C>): void {
-    const text = formatWarning(code, details as Details);
-    this.#misconfigured.set(code, { text, atUs: this.#runtime.elapsedUs() });
-    this.#events.warn(code, details);
   }
 
   membership(change: MembershipChange, cores: Cores): void {
@@ -150,9 +126,11 @@ export class Dispatch {
         return this.admission?.accepted();
       case 'refused':
         return this.admission?.refused(joinError(this.#settings.name, change));
-      case 'other-voters':
-        if (!change.leaves) return this.foreign.cluster(change, now.elapsedUs);
-        return this.admission?.refused(joinError(this.#settings.name, change));
+      case 'other-voters': {
+        if (change.leaves) return this.admission?.refused(joinError(this.#settings.name, change));
+        const { by: member, address, ours, theirs } = change;
+        return this.#events.warn('foreign-voters', { member, address, ours, theirs });
+      }
       case 'rival':
         if (change.gaveUp) cores.election.retire(now);
         return this.#events.emit('name-conflict', {
@@ -171,8 +149,7 @@ export class Dispatch {
     partition.onMember(change.before, change.after, now);
     const event = this.#events.emitMember(change);
     if (event === null || change.after.name === this.#settings.name) return;
-    const wasRunning = change.before?.state === 'alive' || change.before?.state === 'suspect';
-    if (change.after.state === 'alive' && !wasRunning)
+    if (change.after.state === 'alive' && !isRunning(change.before))
       election.onAppeared(change.after, membership.members.size);
     this.#batches.record(event, change.before, membership.others);
     this.leaders.onMember(change.before, change.after);
@@ -227,11 +204,9 @@ export class Dispatch {
           this.#mayBecomeVoter = false;
           this.announceVoters(cores);
         }
-        if (change.code !== 'config-mismatch')
-          return this.#events.warn(change.code, change.details);
         // A visitor learns the cluster's times only by trying its own.
-        if (!isVisitor(String(change.details['peer'])))
-          this.#warnOfSettings(change.code, change.details);
+        if (change.code === 'config-mismatch' && isVisitor(change.details.peer)) return;
+        return this.#events.warn(change.code, change.details);
     }
   }
 

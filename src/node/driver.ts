@@ -57,7 +57,7 @@ export class NodeDriver {
     onSendFailure: (to, failure) =>
       this.run((now) => this.#cores?.membership.sendFailed(to, failure, now.elapsedUs)),
     onUnreadable: (reason, from) => {
-      if (!this.#isClosed) this.dispatch.foreign.datagram(reason, from, this.runtime.elapsedUs());
+      if (!this.#isClosed) this.dispatch.foreign.datagram(reason, from);
     },
   };
   /**

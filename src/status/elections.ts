@@ -1,4 +1,4 @@
-import type { Member } from '../common/member.ts';
+import { type Member, isRunning } from '../common/member.ts';
 import {
   compareClaims,
   partTag,
@@ -21,7 +21,7 @@ export function allElections(survey: Survey, members: readonly Member[]): Electi
     const reason = leader === null ? survey.reason : null;
     all.push({ name, leader, term, candidates, reason, exclusive: true });
   }
-  const running = members.filter(({ state }) => state === 'alive' || state === 'suspect');
+  const running = members.filter(isRunning);
   const prefix = partTag('');
   const keys = new Set(running.flatMap(({ tags }) => Object.keys(tags)));
   for (const key of [...keys].filter((one) => one.startsWith(prefix))) {

@@ -1,4 +1,3 @@
-import { type Details, formatWarning, warningKind } from '../common/warnings.ts';
 import type { Survey } from '../node/elections/survey.ts';
 import type {
   ClusterSchedule,
@@ -6,6 +5,7 @@ import type {
   CurrentWarning,
   JobCounts,
 } from './cluster-status.ts';
+import { condition, fromTable } from './conditions.ts';
 import { type ScheduleContext, hasFailed, listedOf, schedulesOf } from './schedules.ts';
 
 /** How many conditions of one kind are spelt out. */
@@ -56,9 +56,9 @@ export function jobsReport(survey: Survey, context: ScheduleContext): JobsReport
       ...first(overdue, ofOverdue),
       ...first(leaderless, ofLeaderless),
       ...first(differing, ofDiffering),
-      ...first(failingItems, (details) => condition('items-failing', { ...details })),
+      ...first(failingItems, (details) => fromTable('items-failing', { ...details })),
       ...first(unserved, ({ name, count }) =>
-        condition('items-unserved', { distribution: name, count }),
+        fromTable('items-unserved', { distribution: name, count }),
       ),
       ...first(failed, ofFailed),
     ],
@@ -78,16 +78,10 @@ function remarksOn({ overdue, failed, paused, differing, failingItems }: JobCoun
   ];
 }
 
-const condition = (
-  code: string,
-  details: Details,
-  message = formatWarning(code, details),
-): CurrentWarning => ({ code, message, advice: warningKind(code)?.advice ?? null, at: null });
-
 const timeOf = (unixMs: number): string => new Date(unixMs).toISOString();
 
 const ofOverdue = ({ name, next, overdue }: ClusterSchedule): CurrentWarning =>
-  condition('schedule-overdue', {
+  fromTable('schedule-overdue', {
     election: name,
     due: timeOf(next!),
     isRunning: overdue === 'running',
@@ -95,12 +89,11 @@ const ofOverdue = ({ name, next, overdue }: ClusterSchedule): CurrentWarning =>
   });
 
 const ofLeaderless = (name: string): CurrentWarning =>
-  condition('schedule-overdue', {}, `a due time of '${name}' has passed, and no node leads it`);
+  condition('schedule-overdue', `a due time of '${name}' has passed, and no node leads it`);
 
 const ofDiffering = ({ name, cron, timeZone, leader, differsOn }: ClusterSchedule) =>
   condition(
     'schedules-differ',
-    {},
     `'${name}' has another expression or zone on ${differsOn.join(', ')} than on its leader ${leader ?? 'of late'}, whose${cron === null ? '' : ` '${cron}' in ${timeZone}`} counts`,
   );
 

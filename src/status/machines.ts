@@ -1,15 +1,18 @@
-import { adviceOnVoter, formatVoter, quoted } from '../common/voter-text.ts';
-import { formatWarning, warningKind } from '../common/warnings.ts';
+import { type Member, isRunning } from '../common/member.ts';
+import { adviceOnVoter, formatVoter, isReplaceable, quoted } from '../common/voter-text.ts';
 import { age } from '../common/words.ts';
-import { dayOf, isUnset } from '../node/diagnostics/unset-clock.ts';
+import { quorumOnOneMachine } from '../node/diagnostics/crowded-machine.ts';
+import { unsetClocks } from '../node/diagnostics/unset-clock.ts';
 import type { VoterStatus } from '../node/voters/states.ts';
 import type { ClusterStatus, CurrentWarning } from './cluster-status.ts';
-import { condition } from './conditions.ts';
+import { condition, fromTable } from './conditions.ts';
 
 export interface MachineFacts extends Pick<
   ClusterStatus,
   'at' | 'members' | 'voters' | 'quorum' | 'isComplete'
 > {
+  /** The members as the node knows them, without visitors. */
+  readonly known: readonly Member[];
   /** The voters that are known to have no state directory. With them, the list cannot change. */
   readonly diskless: readonly string[];
   /** The wall clocks of the voters and of this node, by name. */
@@ -25,6 +28,8 @@ export function conditionsOfMachines(facts: MachineFacts): CurrentWarning[] {
     ...facts.voters.flatMap((voter) => ofVoter(voter, facts)),
     ...ofClocks(facts),
     ...ofCordons(facts),
+    ...ofSpread(facts),
+    ...ofVersions(facts),
   ];
 }
 
@@ -64,8 +69,7 @@ function ofVoter(voter: VoterStatus, { quorum, diskless }: MachineFacts): Curren
     return [condition('not-kept', message, 'its disk is full, read-only or stalled: repair it')];
   }
   if (voter.state === 'answers' || voter.state === 'starting') return [];
-  const canReplace =
-    quorum!.reachable >= quorum!.needed && diskless.every((name) => name === voter.name);
+  const canReplace = isReplaceable(voter.name, quorum!.reachable >= quorum!.needed, diskless);
   const advice =
     voter.state === 'silent'
       ? 'check that it has the same preset and times as this node, and look at the network'
@@ -74,16 +78,12 @@ function ofVoter(voter: VoterStatus, { quorum, diskless }: MachineFacts): Curren
 }
 
 function* ofClocks({ clocks }: MachineFacts): Iterable<CurrentWarning> {
-  const unset = [...clocks].filter(([, wallMs]) => isUnset(wallMs));
-  if (unset.length === 0) return;
-  const code = 'clock-unset';
-  const members = unset.map(([name]) => name).sort();
-  const details = { members: members.join(', '), day: dayOf(unset[0]![1]) };
-  yield condition(code, formatWarning(code, details), warningKind(code)!.advice!);
+  const unset = unsetClocks(clocks);
+  if (unset !== null) yield fromTable('clock-unset', unset);
 }
 
 function* ofCordons({ members, at }: MachineFacts): Iterable<CurrentWarning> {
-  const running = members.filter(({ state }) => state === 'alive' || state === 'suspect');
+  const running = members.filter(isRunning);
   for (const { name, cordon, leads } of running.filter((one) => one.cordon).slice(0, CORDONS_MAX)) {
     const { reason, since } = cordon!;
     const why = reason === null ? '' : `: ${reason}`;
@@ -94,4 +94,21 @@ function* ofCordons({ members, at }: MachineFacts): Iterable<CurrentWarning> {
       'when its maintenance is over, run `bellwether uncordon` there, or call `node.uncordon()`',
     );
   }
+}
+
+function* ofSpread({ voters, known }: MachineFacts): Iterable<CurrentWarning> {
+  const names = voters.map(({ name }) => name);
+  const crowd = quorumOnOneMachine(names, known);
+  if (crowd !== null) yield fromTable('votes-on-one-machine', crowd);
+}
+
+function* ofVersions({ members }: MachineFacts): Iterable<CurrentWarning> {
+  const running = members.filter(isRunning);
+  const versions = new Set(running.map(({ version }) => version ?? '0.2'));
+  if (versions.size > 1)
+    yield condition(
+      'mixed-versions',
+      `the members run different releases: ${[...versions].sort().join(', ')}`,
+      'finish the upgrade, one node at a time',
+    );
 }

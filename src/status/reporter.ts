@@ -4,15 +4,15 @@ import { isControls } from '../common/controls-name.ts';
 import { BellwetherError } from '../common/errors.ts';
 import { machinesOf } from '../common/machines.ts';
 import type { Tags } from '../common/member.ts';
-import { SPARE_TAG, isReservedTag } from '../common/reserved-tags.ts';
+import { isReservedTag } from '../common/reserved-tags.ts';
 import { isVisitor } from '../common/visitors.ts';
 import type { Jobs } from '../jobs/jobs.ts';
 import { RECORD_PREFIX } from '../jobs/schedule/schedule-record.ts';
 import type { NodePort } from '../node/port.ts';
+import { votersWithoutStateDir } from '../node/tags.ts';
 import { type Schema, numeric } from '../options/arguments.ts';
 import type { ClusterStatus, MemberStatus, StatusOptions } from './cluster-status.ts';
 import { jobsReport } from './jobs.ts';
-import { conditionsOf } from './conditions.ts';
 import { allElections, leadsOf, summarise } from './elections.ts';
 import { conditionsOfMachines } from './machines.ts';
 import { formatQuorum, quorumStatus } from './quorum.ts';
@@ -82,9 +82,10 @@ export class StatusReporter {
     const isDown = quorum === null || quorum.reachable < quorum.needed || survey.isBlocked;
     const at = Math.floor(port.runtime.now().wallMs);
     const clocks = new Map([...port.voterClocks().readings, [port.settings.name, at]]);
-    const diskless = known
-      .filter(({ name, tags }) => isVoter(name) && tags[SPARE_TAG] === undefined)
-      .map(({ name }) => name);
+    const diskless = votersWithoutStateDir(
+      voters.map(({ name }) => name),
+      new Map(known.map((member) => [member.name, member])),
+    );
     return {
       node: port.settings.name,
       at,
@@ -110,8 +111,16 @@ export class StatusReporter {
       },
       isComplete,
       warnings: [
-        ...conditionsOfMachines({ at, members, voters, quorum, isComplete, diskless, clocks }),
-        ...conditionsOf({ members, voters, quorum }),
+        ...conditionsOfMachines({
+          at,
+          known,
+          members,
+          voters,
+          quorum,
+          isComplete,
+          diskless,
+          clocks,
+        }),
         ...ofJobs.conditions,
         ...this.#warnings.current(ms(port.runtime.elapsedUs()), hasCompany),
       ],

@@ -1,5 +1,5 @@
 import { JOBS_TAG } from '../common/reserved-tags.ts';
-import type { Member } from '../common/member.ts';
+import { type Member, isRunning } from '../common/member.ts';
 import { OVERRUN_MS, missedAfterMs } from '../jobs/job-watch.ts';
 import { type Trouble, troublesIn } from '../jobs/jobs-tag.ts';
 import {
@@ -29,7 +29,7 @@ export function troublesOf(
   own: readonly Trouble[],
 ): MemberTrouble[] {
   return members
-    .filter(({ state }) => state === 'alive' || state === 'suspect')
+    .filter(isRunning)
     .flatMap(({ name: node, tags }) =>
       (node === self ? own : troublesIn(tags[JOBS_TAG])).map((trouble) => ({ ...trouble, node })),
     );

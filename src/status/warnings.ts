@@ -1,6 +1,7 @@
 import type { NodeEvents } from '../node/events/types.ts';
-import { formatWarning, warningKind } from '../common/warnings.ts';
+import { warningKind } from '../common/warnings.ts';
 import type { CurrentWarning } from './cluster-status.ts';
+import { fromTable } from './conditions.ts';
 
 /** A warning counts as current for this long after the node last gave it. */
 const CURRENT_MS = 300_000;
@@ -33,11 +34,6 @@ export class RecentWarnings {
         return lasts === 'until-restart' || monotonicMs - sinceMs < CURRENT_MS;
       })
       .reverse()
-      .map(({ code, details, at }) => ({
-        code,
-        message: formatWarning(code, details),
-        advice: warningKind(code)?.advice ?? null,
-        at,
-      }));
+      .map(({ code, details, at }) => ({ ...fromTable(code, details), at }));
   }
 }

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { silentLogger } from '../../src/common/logger.ts';
 import type { ChangedEvent } from '../../src/node/events/types.ts';
-import { ForeignNodes } from '../../src/node/diagnostics/foreign-nodes.ts';
+import { Events } from '../../src/node/events/emitter.ts';
 import type { ClusterNode } from '../../src/cluster-node.ts';
 import { REMEMBERED_MAX } from '../../src/platform/storage/peer-cache.ts';
 import { SEEDS_MAX } from '../../src/membership/limits.ts';
@@ -298,21 +298,22 @@ describe('another cluster', () => {
 
   it('with the same name but other first voters causes one warning a minute, beside those about other clusters', () => {
     const told: string[] = [];
-    const watch = new ForeignNodes((code, details) =>
+    let nowUs = 0;
+    const events = new Events(silentLogger, { elapsedUs: () => nowUs });
+    events.on('warning', ({ code, details }) =>
       told.push([code, ...Object.values(details)].join(' ')),
     );
-    const stranger = { by: 'b', address: '10.0.0.8:7946', ours: 'a,b,c', theirs: 'x,y,z' };
-    watch.datagram('foreign-cluster', '10.0.0.9:7946', 0);
-    watch.cluster(stranger, 1);
-    for (const nowUs of [2, 59_999_999]) {
-      watch.datagram('foreign-cluster', '10.0.0.9:7946', nowUs);
-      watch.cluster(stranger, nowUs);
+    const stranger = { member: 'b', address: '10.0.0.8:7946', ours: 'a,b,c', theirs: 'x,y,z' };
+    for (nowUs of [0, 2, 59_999_999]) {
+      events.warn('foreign-cluster', { from: '10.0.0.9:7946' });
+      events.warn('foreign-voters', stranger);
     }
     expect(told).toEqual([
       'foreign-cluster 10.0.0.9:7946',
       'foreign-voters b 10.0.0.8:7946 a,b,c x,y,z',
     ]);
-    watch.cluster(stranger, 60_000_001);
+    nowUs = 60_000_001;
+    events.warn('foreign-voters', stranger);
     expect(told).toHaveLength(3);
   });
 });

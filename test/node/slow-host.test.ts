@@ -1,6 +1,8 @@
 import { describe, expect, it } from 'vitest';
+import { silentLogger } from '../../src/common/logger.ts';
 import { namedVoters } from '../../src/election/reconfiguration/configuration.ts';
 import { SlowHostWatch } from '../../src/node/diagnostics/slow-host.ts';
+import { Events } from '../../src/node/events/emitter.ts';
 import { settingsOf } from '../../src/options/options.ts';
 import { TestMachines } from '../support/machines.ts';
 
@@ -18,14 +20,18 @@ function watch(
   needed = 1,
 ): { wake: (lateUs: number, nowUs: number) => void; told: [string, object][] } {
   const told: [string, object][] = [];
-  const fit = new SlowHostWatch(election, (code, details) => told.push([code, details]));
+  let clockUs = 0;
+  const events = new Events(silentLogger, { elapsedUs: () => clockUs });
+  events.on('warning', ({ code, details }) => told.push([code, details]));
+  const fit = new SlowHostWatch(election, (code, details) => events.warn(code, details));
   const configuration = namedVoters(roundTripsMs.map((_, i) => String(i)));
   const roundTripUs = (voter: string): number | null => {
     const ms = roundTripsMs[Number(voter)];
     return ms == null ? null : ms * 1_000;
   };
   return {
-    wake: (lateUs, nowUs) => fit.record(lateUs, nowUs, { configuration, needed }, roundTripUs),
+    wake: (lateUs, nowUs) =>
+      fit.record(lateUs, (clockUs = nowUs), { configuration, needed }, roundTripUs),
     told,
   };
 }

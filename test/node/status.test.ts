@@ -94,7 +94,7 @@ describe('the reason why nobody leads', () => {
     await world.run(3_000);
     const { reason, says } = why(nodes[0]!);
     expect(reason).toBe('no-candidate');
-    expect(says).toContain('the voters answer, but no node is a candidate');
+    expect(says).toContain('no node is a candidate');
     expect(says).toContain('3 of 3 voters answer, 2 are needed.');
     expect(says).toContain("This node is not a candidate for 'job'.");
   });

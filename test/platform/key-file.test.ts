@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, afterEach, describe, expect, it, vi } from 'vitest';
 import { silentLogger } from '../../src/common/logger.ts';
+import { Events } from '../../src/node/events/emitter.ts';
 import { createNode } from '../../src/startup/create-node.ts';
 import { NodeTags } from '../../src/node/tags.ts';
 import { type KeyedNode, Keys, withoutKeys } from '../../src/platform/storage/key-file.ts';
@@ -26,7 +27,7 @@ function keyed(
     warnings: [] as string[],
     ids: '',
     keys: null,
-    events: { on: () => () => {}, warn: (code: string) => void node.warnings.push(code) },
+    events: new Events(silentLogger, { elapsedUs: () => 0 }),
     driver: {
       changeTags: (change: (tags: NodeTags) => void) => {
         const tags = new NodeTags({});
@@ -35,6 +36,7 @@ function keyed(
       },
     },
   };
+  node.events.on('warning', ({ code }) => node.warnings.push(code));
   return node;
 }
 

@@ -166,5 +166,7 @@ export const JOBS = {
   deprecated: warning<{ options: string }>({
     message: ({ options }) => withoutEffect(options),
     lasts: 'until-restart',
+    repeat: 'until-cleared',
+    per: ['options'],
   }),
 };

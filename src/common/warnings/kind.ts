@@ -4,7 +4,7 @@ export interface WarningKind<D> {
   readonly advice?: string;
   /**
    * For how long `status` shows it. Default: five minutes after the node last gave it.
-   * `while-true`: `status/conditions.ts` checks it anew, so it goes as soon as its cause does.
+   * `while-true`: `status` checks it anew, so it goes as soon as its cause does.
    */
   readonly lasts?: 'until-restart' | 'while-true' | 'while-alone';
   /**

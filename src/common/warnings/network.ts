@@ -29,12 +29,15 @@ export const NETWORK = {
         : step === 'send'
           ? `others cannot be found on the local network, because multicast DNS cannot be sent on any interface (${error}); name them as seeds, or check the firewall`
           : `others cannot be found on the local network, because the port of multicast DNS cannot be opened (${error}); name them as seeds, or let the program that holds it share it`,
+    repeat: 'until-cleared',
+    per: ['step'],
   }),
   /** The interface in `advertise` is missing or has no address yet. */
   'interface-not-ready': warning<{ interface: string; advertised: string; interfaces: string }>({
     message: ({ interface: name, advertised, interfaces }) =>
       `the interface ${name} has no address, so others are told ${advertised}; interfaces with an address: ${interfaces === '' ? 'none' : interfaces}`,
     advice: 'check the name of the interface in `advertise`',
+    repeat: 'until-cleared',
   }),
   /** A member answers at another address than it advertises. Correct its `advertise`. */
   'address-mismatch': warning<{ member: string; claimed: string; reached: string }>({
@@ -51,11 +54,13 @@ export const NETWORK = {
   'foreign-cluster': warning<{ from: string }>({
     message: ({ from }) =>
       `${from} sends datagrams of another cluster; check the seeds there and here`,
+    repeat: EACH_MINUTE,
   }),
   /** A node runs an [incompatible release](../guides/upgrading.md#from-01). */
   'other-version': warning<{ from: string }>({
     message: ({ from }) =>
       `${from} runs a version of Bellwether that does not understand this one, so the two ignore each other; run the same version on all nodes`,
+    repeat: EACH_MINUTE,
   }),
   /**
    * Another process uses this node's name. The library emits an [event](events.md) of this name
@@ -82,5 +87,6 @@ export const NETWORK = {
     message: ({ rttMs, allowedMs }) =>
       `a majority of the voters takes ${duration(rttMs)} to answer; above ${duration(allowedMs)} one lost packet can cost a leader its lease`,
     advice: SLOWER,
+    repeat: EACH_MINUTE,
   }),
 };

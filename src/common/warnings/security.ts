@@ -1,4 +1,4 @@
-import { warning } from './kind.ts';
+import { EACH_MINUTE, warning } from './kind.ts';
 
 /** Security */
 export const SECURITY = {
@@ -13,16 +13,19 @@ export const SECURITY = {
     message: ({ from }) =>
       `${from} sends datagrams that are not encrypted; it is a node without a key, or a stranger`,
     advice: 'if it is one of your nodes, give it the key file',
+    repeat: EACH_MINUTE,
   }),
   /** A sender uses a key, but this node has none. */
   'sealed-peer': warning<{ from: string }>({
     message: ({ from }) =>
       `${from} sends encrypted datagrams, and this node has no key; give it the key file of the others`,
+    repeat: EACH_MINUTE,
   }),
   /** A sender has another key or cluster name. */
   'unknown-key': warning<{ from: string }>({
     message: ({ from }) =>
       `${from} sends datagrams that were encrypted with another key, or for another cluster; check the key file and the cluster name there and here`,
+    repeat: EACH_MINUTE,
   }),
   /** `sealing` is not `require`, so the node still accepts plaintext. */
   unsealed: warning<{ sealing: string }>({
@@ -35,6 +38,8 @@ export const SECURITY = {
     message: ({ problem }) =>
       `the key file could not be read again, so this node keeps its present keys: ${problem}`,
     advice: 'repair the key file',
+    repeat: 'until-cleared',
+    per: ['problem'],
   }),
   /** The node keeps a removed key, because `members` still encrypt with it. */
   'key-in-use': warning<{ key: string; members: string }>({

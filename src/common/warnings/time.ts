@@ -1,5 +1,5 @@
 import { age, duration } from '../words.ts';
-import { SLOWER, warning } from './kind.ts';
+import { EACH_MINUTE, SLOWER, warning } from './kind.ts';
 
 const percent = (ppm: number): string => `${(Math.abs(ppm) / 10_000).toFixed(1)} %`;
 
@@ -41,6 +41,7 @@ export const TIME = {
     message: ({ lateMs, allowedMs }) =>
       `this process was late three times within a minute, by up to ${duration(lateMs)}; above ${duration(allowedMs)} a leader may learn too late that its lease has ended`,
     advice: `give the process more CPU or the event loop less work at a time, set maxBlockMs, or ${SLOWER}`,
+    repeat: EACH_MINUTE,
   }),
   /** The preset `fast` runs without its thread, so a long garbage collection can cost a lease. */
   'no-thread': warning<{ problem: string; pauseMs: number }>({
@@ -73,5 +74,6 @@ export const TIME = {
     message: ({ limit }) =>
       `this node was asked about more than ${limit} elections; it does not follow the rest`,
     advice: 'stop following elections that are no longer needed',
+    repeat: 'until-cleared',
   }),
 };

@@ -36,12 +36,16 @@ export const VOTERS = {
       return `${formatVoter(facts)}; ${adviceOnVoter(facts, canReplace)}`;
     },
     lasts: 'while-true',
+    repeat: 'until-cleared',
+    per: ['voter', 'cause'],
   }),
   /** One of several machines holds a quorum by itself. */
   'votes-on-one-machine': warning<{ voters: string; total: number }>({
     message: ({ voters, total }) =>
       `one machine has a quorum by itself, so nobody can lead if it fails: it runs ${voters}, of ${total} in all; run nodes with a state directory on three machines, or move a vote with \`bellwether voters replace\``,
     lasts: 'while-true',
+    repeat: 'until-cleared',
+    per: ['voters'],
   }),
   /**
    * This process cannot [take over its machine's vote](../guides/several-processes.md). It keeps
@@ -50,6 +54,8 @@ export const VOTERS = {
   'no-machine-node': warning<{ name: string; problem: string }>({
     message: ({ name, problem }) =>
       `${name}, the node of this machine, does not run, and this process cannot start it: ${problem}`,
+    repeat: 'until-cleared',
+    per: ['problem'],
   }),
   /**
    * `peer` has another `leaseMs`, `driftPpm` or first list of voters, so the two ignore each other
@@ -78,6 +84,7 @@ export const VOTERS = {
   'foreign-voters': warning<{ member: string; address: string; ours: string; theirs: string }>({
     message: ({ member, address }) =>
       `${member} at ${address} belongs to another cluster of the same name, with voters and leaders of its own; stop the nodes of one of the two clusters, or give each its own cluster name`,
+    repeat: EACH_MINUTE,
   }),
   /**
    * The state directory cannot be written (`cause`). Leases continue, but this voter confirms no
@@ -146,12 +153,14 @@ export const VOTERS = {
     message: ({ election, waitedMs, disks }) =>
       `a saved value of '${election}' has waited for a majority of the voters for ${duration(waitedMs)}${disks === '' ? '' : `; the disks of these voters fail or stall: ${disks}`}`,
     advice: 'check the disks of the voters',
+    repeat: EACH_MINUTE,
   }),
   /** A saved value [may have been lost](guarantees.md#saved-values). */
   'record-doubtful': warning<{ election: string; hasValue: boolean }>({
     message: ({ election, hasValue }) =>
       `${hasValue ? `the saved value of '${election}' may not be the latest` : `'${election}' has no saved value, but one may have been lost`}; values can be lost when voters without a state directory start together, when state directories are lost or restored, when voters are forced, and by eviction`,
     advice: 'check the value and save it again; give each voter a state directory',
+    repeat: EACH_MINUTE,
   }),
   /** The voter is full and has evicted the oldest unused value. */
   'record-evicted': warning<{ election: string; limit: number }>({

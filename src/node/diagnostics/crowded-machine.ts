@@ -1,7 +1,9 @@
 import { ms } from '../../common/clocks.ts';
 import { machinesOf, votersByMachine } from '../../common/machines.ts';
+import { majorityOf } from '../../common/majority.ts';
+import { type Member, isRunning } from '../../common/member.ts';
 import { isVisitor } from '../../common/visitors.ts';
-import { isActive } from '../../membership/state/member-update.ts';
+import type { DetailsOf } from '../../common/warnings.ts';
 import type { NodeDriver } from '../driver.ts';
 
 /** The voters must have stayed as they are for this long. A move takes a little over two leases. */
@@ -11,14 +13,11 @@ const TIMEOUT_LEASES = 3;
 export function warnOfCrowdedMachine(driver: NodeDriver): void {
   const timeoutMs = TIMEOUT_LEASES * ms(driver.settings.election.leaseUs);
   let cancel: (() => void) | null = null;
-  let warned: string | null = null;
   const check = (): void => {
     cancel = null;
-    const crowd = quorumOnOneMachine(driver)?.join(', ') ?? null;
-    const total = driver.election.configuration.voters.length;
-    if (crowd !== null && crowd !== warned)
-      driver.events.warn('votes-on-one-machine', { voters: crowd, total });
-    warned = crowd;
+    const crowd = quorumOnOneMachine(driver.election.configuration.voters, driver.members);
+    if (crowd === null) driver.events.clearWarning('votes-on-one-machine');
+    else driver.events.warn('votes-on-one-machine', crowd);
   };
   const checkLater = (): void => void (cancel ??= driver.setTimer(timeoutMs, check));
   driver.events.on('member', checkLater);
@@ -31,13 +30,17 @@ export function warnOfCrowdedMachine(driver: NodeDriver): void {
 }
 
 /** @returns The voters of that machine; null if there is none, or no other machine runs. */
-function quorumOnOneMachine({ election, members }: NodeDriver): readonly string[] | null {
+export function quorumOnOneMachine(
+  voters: readonly string[],
+  members: readonly Member[],
+): DetailsOf<'votes-on-one-machine'> | null {
   const machines = machinesOf(members);
-  const [crowd = []] = votersByMachine(election.configuration.voters, machines);
+  const [crowd = []] = votersByMachine(voters, machines);
   const machine = machines.get(crowd[0] ?? '');
-  if (machine === undefined || crowd.length < election.needed) return null;
+  if (machine === undefined || crowd.length < majorityOf(voters.length)) return null;
   const hasOthers = members.some(
-    ({ name, state }) => isActive(state) && !isVisitor(name) && machines.get(name) !== machine,
+    (member) =>
+      isRunning(member) && !isVisitor(member.name) && machines.get(member.name) !== machine,
   );
-  return hasOthers ? crowd : null;
+  return hasOthers ? { voters: crowd.join(', '), total: voters.length } : null;
 }

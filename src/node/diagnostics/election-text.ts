@@ -1,15 +1,7 @@
 import { ms, type Now } from '../../common/clocks.ts';
 import type { Election } from '../../election/election.ts';
-import type { NoLeaderReason } from '../../election/host.ts';
 import { VoterFault } from '../../election/messages.ts';
-
-const REASONS: Readonly<Record<NoLeaderReason, string>> = {
-  unknown: 'no voter has named a leader yet',
-  'no-quorum': 'too few voters answer, and no node can lead until more do',
-  recovering: 'voters that have just started wait until earlier leases have ended',
-  electing: 'an election is under way',
-  'no-candidate': 'the voters answer, but no node is a candidate',
-};
+import { NO_LEADER } from './no-leader.ts';
 
 const inMs = (us: number): string => `${Math.max(0, Math.round(ms(us)))} ms`;
 
@@ -30,7 +22,7 @@ export function explainElection(election: Election, name: string, now: Now): rea
   const says = [
     reason === null
       ? `${leader} leads '${name}' in term ${term}.`
-      : `No leader of '${name}' is known: ${whyNobodyIsElected(election, now) ?? REASONS[reason]}.`,
+      : `No leader of '${name}' is known: ${whyNobodyIsElected(election, now) ?? NO_LEADER[reason]}.`,
   ];
   if (voters.length === 0)
     return [

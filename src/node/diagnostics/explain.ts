@@ -33,7 +33,7 @@ export function explainNode(
     ...(isUnknown ? [`This node knows neither a member nor an election called '${about}'.`] : []),
     ...elections.flatMap((name) => explainElection(election, name, now)),
     ...parts,
-    ...driver.dispatch.misconfigured.map((text) => `Settings differ: ${text}.`),
+    ...driver.dispatch.foreign.present.map((text) => `Settings differ: ${text}.`),
     ...(isMember
       ? [
           ...membership.explain(member, now.elapsedUs),

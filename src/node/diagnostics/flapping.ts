@@ -1,5 +1,5 @@
 import { ms } from '../../common/clocks.ts';
-import type { Member } from '../../common/member.ts';
+import { type Member, isRunning } from '../../common/member.ts';
 import { isVisitor } from '../../common/visitors.ts';
 import type { NodeDriver } from '../driver.ts';
 
@@ -24,7 +24,6 @@ interface History {
 export function warnOfFlapping(driver: NodeDriver): void {
   const { events, runtime, settings } = driver;
   const histories = new Map<string, History>();
-  const isRunning = ({ state }: Member): boolean => state === 'alive' || state === 'suspect';
 
   events.on('forgotten', ({ member }) => histories.delete(member.name));
   events.on('member', ({ member }) => {

@@ -1,8 +1,10 @@
 import type { Address } from '../../common/address.ts';
-import type { DetailsOf, Warn } from '../../common/warnings.ts';
+import type { Runtime } from '../../common/runtime.ts';
+import { formatWarning } from '../../common/warnings.ts';
+import type { Events } from '../events/emitter.ts';
 
-/** One warning a minute is enough, however many such datagrams arrive. */
-const AGAIN_US = 60_000_000;
+/** Longer than the minute after which each of these warnings is repeated. */
+const REPEATED_US = 90_000_000;
 
 /** Why a datagram of Bellwether could not be read → the code of the warning. */
 const UNREADABLE = {
@@ -13,61 +15,40 @@ const UNREADABLE = {
   'unknown-key': 'unknown-key',
 } as const;
 
-type Code = (typeof UNREADABLE)[keyof typeof UNREADABLE] | 'foreign-voters';
+const OF_SETTINGS: readonly string[] = [
+  ...Object.values(UNREADABLE),
+  'foreign-voters',
+  'config-mismatch',
+];
 
 /**
- * Warns of nodes that belong to another cluster, run another version or use other keys. Such nodes
- * ignore each other, so a wrong configuration would go unnoticed without a warning.
+ * Nodes that belong to another cluster, or have another version, other keys or other times. Such
+ * nodes ignore each other, so a wrong configuration would go unnoticed without a warning.
  */
 export class ForeignNodes {
-  readonly #warn: Warn;
-  /**
-   * When each warning may be repeated. Each code has a time of its own, so that stray datagrams
-   * cannot hide a second cluster with leaders of its own.
-   */
-  readonly #quietUntilUs: Record<Code, number> = {
-    'foreign-cluster': -Infinity,
-    'foreign-voters': -Infinity,
-    'other-version': -Infinity,
-    'plain-peer': -Infinity,
-    'sealed-peer': -Infinity,
-    'unknown-key': -Infinity,
-  };
+  readonly #events: Events;
+  readonly #runtime: Runtime;
+  /** The latest warning of each kind, and when it was given. */
+  readonly #latest = new Map<string, { readonly text: string; readonly atUs: number }>();
 
-  constructor(warn: Warn) {
-    this.#warn = warn;
+  constructor(events: Events, runtime: Runtime) {
+    this.#events = events;
+    this.#runtime = runtime;
+    events.on('warning', ({ code, details }) => {
+      if (OF_SETTINGS.includes(code))
+        this.#latest.set(code, { text: formatWarning(code, details), atUs: runtime.elapsedUs() });
+    });
   }
 
   /** Call this for a datagram that looks like one of Bellwether's but cannot be read. */
-  datagram(reason: string, from: Address, nowUs: number): void {
-    if (!Object.hasOwn(UNREADABLE, reason)) return;
-    this.#once(nowUs, UNREADABLE[reason as keyof typeof UNREADABLE], { from });
+  datagram(reason: string, from: Address): void {
+    if (Object.hasOwn(UNREADABLE, reason))
+      this.#events.warn(UNREADABLE[reason as keyof typeof UNREADABLE], { from });
   }
 
-  /**
-   * Call this for a cluster of the same name that was created with other voters. The two clusters
-   * do not merge.
-   */
-  cluster(
-    {
-      by,
-      address,
-      ours,
-      theirs,
-    }: {
-      readonly by: string;
-      readonly address: Address;
-      readonly ours: string;
-      readonly theirs: string;
-    },
-    nowUs: number,
-  ): void {
-    this.#once(nowUs, 'foreign-voters', { member: by, address, ours, theirs });
-  }
-
-  #once<C extends Code>(nowUs: number, code: C, details: DetailsOf<C>): void {
-    if (nowUs < this.#quietUntilUs[code]) return;
-    this.#quietUntilUs[code] = nowUs + AGAIN_US;
-    this.#warn(code, details);
+  /** In words: the nodes that ignore this one now, or that it ignores. */
+  get present(): readonly string[] {
+    const sinceUs = this.#runtime.elapsedUs() - REPEATED_US;
+    return [...this.#latest.values()].filter(({ atUs }) => atUs > sinceUs).map(({ text }) => text);
   }
 }

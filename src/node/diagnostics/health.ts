@@ -87,7 +87,7 @@ export function healthOf(driver: NodeDriver): Health {
     reasons.push(...missing.map(formatVoter), ...diskReasons(driver));
   }
   if (state === 'alone') reasons.unshift('the node is alone: no seed has answered');
-  if (!ready || state === 'alone') reasons.push(...driver.dispatch.misconfigured);
+  if (!ready || state === 'alone') reasons.push(...driver.dispatch.foreign.present);
   const votes =
     quorum === null
       ? null

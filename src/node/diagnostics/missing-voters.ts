@@ -1,4 +1,5 @@
 import { ms } from '../../common/clocks.ts';
+import { isReplaceable } from '../../common/voter-text.ts';
 import type { NodeDriver } from '../driver.ts';
 import { votersWithoutStateDir } from '../tags.ts';
 import { missingVoters } from '../voters/states.ts';
@@ -14,31 +15,26 @@ const CHECK_MS = 1_000;
 export function warnOfMissingVoters(driver: NodeDriver): void {
   const { events, runtime } = driver;
   const afterMs = Math.max(WARN_AFTER_MS, 2 * ms(driver.settings.election.leaseUs));
-  let absences = new Map<string, { readonly sinceMs: number; warnedOf: string | null }>();
+  /** Since when each voter is missing. */
+  const absences = new Map<string, number>();
   let isDue = false;
 
-  const canReplace = (missing: string): boolean => {
-    const { quorum, configuration } = driver.election;
-    const others = configuration.voters.filter((name) => name !== missing);
-    return quorum.isHeld && votersWithoutStateDir(others, driver.membership.members).length === 0;
-  };
   const check = (): void => {
     isDue = false;
     const nowMs = ms(runtime.elapsedUs());
-    const known = absences;
-    absences = new Map();
-    for (const { name, state, cause } of missingVoters(driver)) {
-      const absence = known.get(name) ?? { sinceMs: nowMs, warnedOf: null };
-      absences.set(name, absence);
-      const isNews = absence.warnedOf === null || (cause !== null && cause !== absence.warnedOf);
-      if (nowMs - absence.sinceMs < afterMs || !isNews) continue;
-      absence.warnedOf = cause ?? '';
-      events.warn('voter-missing', {
-        voter: name,
-        state,
-        cause: cause ?? '',
-        canReplace: canReplace(name),
-      });
+    const missing = missingVoters(driver);
+    for (const voter of absences.keys()) {
+      if (missing.some(({ name }) => name === voter)) continue;
+      absences.delete(voter);
+      events.clearWarning('voter-missing', { voter });
+    }
+    const { quorum, configuration } = driver.election;
+    const diskless = votersWithoutStateDir(configuration.voters, driver.membership.members);
+    for (const { name, state, cause } of missing) {
+      if (!absences.has(name)) absences.set(name, nowMs);
+      if (nowMs - absences.get(name)! < afterMs) continue;
+      const canReplace = isReplaceable(name, quorum.isHeld, diskless);
+      events.warn('voter-missing', { voter: name, state, cause: cause ?? '', canReplace });
     }
     if (absences.size > 0) checkSoon();
   };

@@ -20,8 +20,6 @@ export class SlowHostWatch {
   readonly #warn: Warn;
   #late: { readonly atUs: number; readonly us: number }[] = [];
   #checkAtUs = 0;
-  #lateWarnedUs = -Infinity;
-  #farWarnedUs = -Infinity;
 
   constructor(config: ElectionConfig, warn: Warn) {
     this.#config = config;
@@ -45,7 +43,7 @@ export class SlowHostWatch {
     if (lateUs > this.#config.stopBeforeUs) this.#recordLate(lateUs, nowUs);
     if (nowUs < this.#checkAtUs) return;
     this.#checkAtUs = nowUs + CHECK_US;
-    this.#checkRoundTrips(nowUs, election, roundTripUs);
+    this.#checkRoundTrips(election, roundTripUs);
   }
 
   #recordLate(lateUs: number, nowUs: number): void {
@@ -53,28 +51,23 @@ export class SlowHostWatch {
       ...this.#late.filter(({ atUs }) => atUs > nowUs - WINDOW_US),
       { atUs: nowUs, us: lateUs },
     ];
-    if (this.#late.length < LATE_TIMES || nowUs < this.#lateWarnedUs + WINDOW_US) return;
-    this.#lateWarnedUs = nowUs;
+    if (this.#late.length < LATE_TIMES) return;
     const lateMs = Math.round(ms(Math.max(...this.#late.map(({ us }) => us))));
     this.#warn('slow-host', {
       times: this.#late.length,
       lateMs,
       allowedMs: ms(this.#config.stopBeforeUs),
     });
-    this.#late = [];
   }
 
   #checkRoundTrips(
-    nowUs: number,
     { configuration, needed }: Pick<Election, 'configuration' | 'needed'>,
     roundTripUs: (voter: string) => number | null,
   ): void {
-    if (nowUs < this.#farWarnedUs + WINDOW_US) return;
     const trips = configuration.voters.flatMap((voter) => roundTripUs(voter) ?? []);
     // If too few answer, there are other warnings.
     const rttUs = trips.sort((a, b) => a - b)[needed - 1] ?? 0;
     if (rttUs <= this.#config.renewUs / 2) return;
-    this.#farWarnedUs = nowUs;
     this.#warn('slow-network', {
       rttMs: Math.round(ms(rttUs)),
       allowedMs: ms(this.#config.renewUs) / 2,

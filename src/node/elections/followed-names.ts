@@ -16,7 +16,6 @@ export class FollowedNames {
   readonly #askedUs = new Map<string, number>();
   /** Names that `locate` asks about, and that may not exist. They give way first. */
   readonly #lookups = new Set<string>();
-  #hasWarned = false;
   /** Called when a name has lost its place. */
   onDropped: (name: string) => void = () => {};
 
@@ -48,7 +47,7 @@ export class FollowedNames {
     driver.run(() => {
       this.#dropOld(nowUs);
       if (this.withRoom(() => driver.election.watch(name))) this.#askedUs.set(name, nowUs);
-      else this.#warn();
+      else driver.events.warn('names-limit', { limit: driver.election.namesMax });
     });
   }
 
@@ -102,11 +101,5 @@ export class FollowedNames {
     this.#lookups.delete(name);
     this.#driver.election.unwatch(name);
     this.onDropped(name);
-  }
-
-  #warn(): void {
-    if (this.#hasWarned) return;
-    this.#hasWarned = true;
-    this.#driver.events.warn('names-limit', { limit: this.#driver.election.namesMax });
   }
 }

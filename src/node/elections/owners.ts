@@ -1,7 +1,8 @@
 import { ms } from '../../common/clocks.ts';
 import { BellwetherError } from '../../common/errors.ts';
-import type { Tags } from '../../common/member.ts';
+import { type Tags, isRunning } from '../../common/member.ts';
 import type { NoLeaderReason } from '../../election/host.ts';
+import { NO_LEADER } from '../diagnostics/no-leader.ts';
 import type { NodeDriver } from '../driver.ts';
 import { payloadOf } from '../tags.ts';
 import type { FollowedNames } from './followed-names.ts';
@@ -25,11 +26,7 @@ export interface Owner {
 type Reason = NoLeaderReason | 'owner-gone' | 'same-term';
 
 const REASONS: Readonly<Record<Reason, string>> = {
-  unknown: 'the voters have not answered yet',
-  'no-quorum': 'there is no quorum',
-  recovering: 'voters that have just started wait until earlier leases have ended',
-  electing: 'an election is under way',
-  'no-candidate': 'no node is a candidate',
+  ...NO_LEADER,
   'owner-gone': 'its owner has failed, left or stepped down, and has no successor yet',
   'same-term': 'its owner has not changed',
 };
@@ -66,7 +63,7 @@ export class Owners {
     if (!this.#followed.keep(name) && election.candidacyOf(name)?.isIdle !== false) return null;
     const { leader, term } = election.leaderOf(name);
     const member = leader === null ? undefined : membership.members.get(leader);
-    if (member === undefined || member.state === 'failed' || member.state === 'left') return null;
+    if (member === undefined || !isRunning(member)) return null;
     const isSelf = leader === settings.name;
     if (isSelf && dispatch.announced.get(name) !== term) return null;
     const { address, tags } = member;

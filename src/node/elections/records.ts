@@ -4,9 +4,6 @@ import type { Election } from '../../election/election.ts';
 import { type SavedRecord, VoterFault } from '../../election/messages.ts';
 import type { NodeDriver } from '../driver.ts';
 
-/** Each of the two warnings comes at most once in this time. */
-const WARN_AGAIN_US = 60_000_000;
-
 /** What a leader finds. */
 export interface Found {
   readonly value: Uint8Array | null;
@@ -30,8 +27,6 @@ export class Records {
   /** By election, the lowest version first. */
   readonly #waits = new Map<string, Set<Wait>>();
   #isWatching = false;
-  #slowWarnUs = -Infinity;
-  #lostWarnUs = -Infinity;
 
   constructor(driver: NodeDriver) {
     this.#driver = driver;
@@ -49,13 +44,11 @@ export class Records {
   }
 
   async read(name: string, term: number, signal: AbortSignal | undefined): Promise<Found> {
-    const { events, runtime } = this.#driver;
+    const { events } = this.#driver;
     const record = await this.#confirmed(name, term, (election) => election.load(name), signal);
     const mayBeLost = record.mayBeLost === true;
-    if (mayBeLost && runtime.elapsedUs() >= this.#lostWarnUs) {
-      this.#lostWarnUs = runtime.elapsedUs() + WARN_AGAIN_US;
+    if (mayBeLost)
       events.warn('record-doubtful', { election: name, hasValue: record.value !== null });
-    }
     return { value: record.value, mayBeLost };
   }
 
@@ -131,11 +124,9 @@ export class Records {
   #warnIfSlow(timeoutUs: number): void {
     const { election, events, runtime } = this.#driver;
     const now = runtime.now();
-    if (now.elapsedUs < this.#slowWarnUs) return;
     for (const [name, [oldest]] of this.#waits) {
       const waitedUs = now.elapsedUs - oldest!.sinceUs;
       if (waitedUs < timeoutUs) continue;
-      this.#slowWarnUs = now.elapsedUs + WARN_AGAIN_US;
       const disks = election.quorum.withFault(VoterFault.disk, now).join(', ');
       return events.warn('save-waits', {
         election: name,

@@ -3,7 +3,7 @@ import { guard, messageOf } from '../../common/guard.ts';
 import type { VoterList } from '../../election/reconfiguration/configuration.ts';
 import type { Logger } from '../../common/logger.ts';
 import type { Runtime } from '../../common/runtime.ts';
-import type { Member } from '../../common/member.ts';
+import { type Member, isRunning } from '../../common/member.ts';
 import { ms } from '../../common/clocks.ts';
 import type { ElectionConfig } from '../../election/settings.ts';
 import type { ElectionChange, Takeover } from '../../election/host.ts';
@@ -181,11 +181,10 @@ function memberEventName(
   before: Member | null,
   after: Member,
 ): 'joined' | 'updated' | 'suspected' | 'recovered' | 'failed' | 'left' {
-  const gone = before === null || before.state === 'failed' || before.state === 'left';
   if (after.state === before?.state) return 'updated';
   switch (after.state) {
     case 'alive':
-      return gone ? 'joined' : 'recovered';
+      return isRunning(before) ? 'recovered' : 'joined';
     case 'suspect':
       return 'suspected';
     case 'failed':

@@ -1,4 +1,4 @@
-import type { Member, MemberState } from '../../common/member.ts';
+import { type Member, type MemberState, isRunning } from '../../common/member.ts';
 import { isSameToUsers } from './emitter.ts';
 import type { ChangedEvent, MemberEvent } from './types.ts';
 
@@ -75,8 +75,8 @@ export class MemberBatches {
     this.#quiets = 0;
     this.#moved = false;
     let others = this.#others;
-    for (const { previous, latest } of this.#pending.values())
-      others += Number(isRunning(previous)) - Number(isRunning(latest.member.state));
+    for (const { before, latest } of this.#pending.values())
+      others += Number(isRunning(before)) - Number(isRunning(latest.member));
     const members: MemberEvent[] = [];
     for (const [name, { previous, before, latest }] of this.#pending) {
       // Stays in the next batch, until it has failed or answers again.
@@ -88,8 +88,6 @@ export class MemberBatches {
     if (members.length > 0) this.#emit({ members, cause: causeOf(members, others), others });
   }
 }
-
-const isRunning = (state: MemberState | null): boolean => state === 'alive' || state === 'suspect';
 
 /**
  * Returns the probable cause. If half of the other members fail at the same time, the network is

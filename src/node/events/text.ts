@@ -1,7 +1,8 @@
 import type { Logger } from '../../common/logger.ts';
 import { type Member, instanceOf } from '../../common/member.ts';
 import { blockedAdvice, duration, listed } from '../../common/words.ts';
-import type { LostReason, NoLeaderReason } from '../../election/host.ts';
+import type { LostReason } from '../../election/host.ts';
+import { NO_LEADER } from '../diagnostics/no-leader.ts';
 import type { Events } from './emitter.ts';
 import type { MemberEvent, NodeEvents } from './types.ts';
 import { formatWarning } from '../../common/warnings.ts';
@@ -250,12 +251,4 @@ const LOST: Readonly<Record<LostReason, string>> = {
   shutdown: 'it is shutting down',
   blocked: 'its event loop was blocked for longer than maxBlockMs',
   violation: 'a database or service has seen a higher term, or the voters have lost state',
-};
-
-const NO_LEADER: Readonly<Record<NoLeaderReason, string>> = {
-  unknown: 'no voter has named a leader',
-  'no-quorum': 'too few voters answer',
-  recovering: 'voters that have just started wait until earlier leases have ended',
-  electing: 'an election is under way',
-  'no-candidate': 'no node is a candidate',
 };

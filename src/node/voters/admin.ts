@@ -1,5 +1,6 @@
 import { BellwetherError } from '../../common/errors.ts';
 import { VOTER_NAMES_LENGTH_MAX } from '../../common/limits.ts';
+import { isRunning } from '../../common/member.ts';
 import { NAME_RULE, isName } from '../../common/wire/read-fields.ts';
 import {
   applyChange,
@@ -164,8 +165,7 @@ export class VoterAdmin {
     if (already.length > 0) problems.push(`already a voter: ${already.join(', ')}`);
     const { members } = this.#driver.membership;
     const isMissing = (name: string): boolean =>
-      !configuration.voters.includes(name) &&
-      !['alive', 'suspect'].includes(members.get(name)?.state ?? 'left');
+      !configuration.voters.includes(name) && !isRunning(members.get(name));
     const missing = wanted.filter(isMissing);
     if (missing.length > 0) problems.push(`not a running member: ${missing.join(', ')}`);
     const incapable = votersWithoutStateDir(wanted, members);

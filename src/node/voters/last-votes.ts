@@ -1,4 +1,5 @@
 import { ms } from '../../common/clocks.ts';
+import { isRunning } from '../../common/member.ts';
 import { VOTERS } from '../../election/reconfiguration/configuration.ts';
 import type { NodeDriver } from '../driver.ts';
 import { untilStep } from '../until-step.ts';
@@ -82,6 +83,3 @@ function othersLeases({ election, membership, settings }: NodeDriver): OthersLea
   }
   return { isAnyHeld, draining: null };
 }
-
-const isRunning = (member: { readonly state: string } | undefined): boolean =>
-  member?.state === 'alive' || member?.state === 'suspect';

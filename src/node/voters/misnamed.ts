@@ -1,5 +1,5 @@
 import { hostOf, parseAddress } from '../../common/address.ts';
-import type { Member } from '../../common/member.ts';
+import { type Member, isRunning } from '../../common/member.ts';
 
 type Named = Pick<Member, 'name' | 'address' | 'state'>;
 
@@ -28,7 +28,7 @@ export function likelyCause(
   members: Iterable<Named>,
 ): string | null {
   const others = [...members].filter(
-    ({ name, state }) => (state === 'alive' || state === 'suspect') && !voters.includes(name),
+    (member) => isRunning(member) && !voters.includes(member.name),
   );
   if (IS_ADDRESS.test(voter)) {
     const there = others.find(({ address }) => isAt(voter, address));

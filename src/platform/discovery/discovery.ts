@@ -1,4 +1,5 @@
 import type { Address } from '../../common/address.ts';
+import { isRunning } from '../../common/member.ts';
 import type { LocalNode } from '../../node/local-node.ts';
 import type { NodeSettings } from '../../options/options.ts';
 import type { Seeds } from '../network/seeds.ts';
@@ -64,7 +65,6 @@ export class Discovery {
   #announcementsSinceCheck = 0;
   #isClosed = false;
   /** The steps whose failure was told. Sending is told again after it has worked. */
-  readonly #warned = new Set<Step>();
 
   constructor(
     settings: Settings,
@@ -110,10 +110,7 @@ export class Discovery {
     const { name } = this.#node;
     return this.#node
       .members()
-      .filter(
-        (member) =>
-          member.name !== name && (member.state === 'alive' || member.state === 'suspect'),
-      )
+      .filter((member) => member.name !== name && isRunning(member))
       .map(({ address }) => address);
   }
 
@@ -150,8 +147,7 @@ export class Discovery {
   }
 
   #failed(step: Step, error: string): void {
-    if (this.#isClosed || this.#warned.has(step)) return;
-    this.#warned.add(step);
+    if (this.#isClosed) return;
     this.#node.events.warn('discovery-unavailable', { step, error });
   }
 
@@ -165,7 +161,8 @@ export class Discovery {
     const sent = [...this.#sockets.values()].map((socket) => socket.send(bytes));
     void Promise.all(sent).then((errors) => {
       // A single interface may fail at any time, as when its container ends.
-      if (errors.some((error) => typeof error !== 'string')) this.#warned.delete('send');
+      if (errors.some((error) => typeof error !== 'string'))
+        this.#node.events.clearWarning('discovery-unavailable', { step: 'send' });
       else if (errors.length > 0) this.#failed('send', errors[0]!);
     });
   }

@@ -50,7 +50,6 @@ export class OwnAddress {
   #port = 0;
   #present: Address | null = null;
   #isInterfaceMissing = false;
-  #isWarned = false;
 
   constructor(
     settings: Pick<NodeSettings, 'bind' | 'advertise'>,
@@ -133,17 +132,15 @@ export class OwnAddress {
    * mistyped.
    */
   #warnOfInterface(node: LocalNode): void {
-    if (this.#isInterfaceMissing && !this.#isWarned) {
-      const interfaces = Object.keys(networkInterfaces())
-        .filter((name) => this.#addressesOf(name).length > 0)
-        .join(', ');
-      node.events.warn('interface-not-ready', {
-        interface: this.#interface!,
-        advertised: this.#present!,
-        interfaces,
-      });
-    }
-    this.#isWarned = this.#isInterfaceMissing;
+    if (!this.#isInterfaceMissing) return node.events.clearWarning('interface-not-ready');
+    const interfaces = Object.keys(networkInterfaces())
+      .filter((name) => this.#addressesOf(name).length > 0)
+      .join(', ');
+    node.events.warn('interface-not-ready', {
+      interface: this.#interface!,
+      advertised: this.#present!,
+      interfaces,
+    });
   }
 
   /** Chooses an address to advertise; null if this host has none that others could use. */

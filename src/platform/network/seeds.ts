@@ -1,5 +1,6 @@
 import { type Address, parseAddress, splitZone, withDefaultPort } from '../../common/address.ts';
 import type { Logger } from '../../common/logger.ts';
+import { isRunning } from '../../common/member.ts';
 import type { LocalNode } from '../../node/local-node.ts';
 import type { SeedOrigin } from '../../membership/context.ts';
 import { type PeerCache, REMEMBERED_MAX } from '../storage/peer-cache.ts';
@@ -108,7 +109,7 @@ export class Seeds {
       passedMs += ALONE_MS;
       const alone = node
         .members()
-        .every(({ name, state }) => name === node.name || state === 'failed' || state === 'left');
+        .every((member) => member.name === node.name || !isRunning(member));
       if (!alone && passedMs < AMONG_OTHERS_MS) return;
       passedMs = 0;
       const before = this.addresses.join();

@@ -3,9 +3,9 @@ import { stat } from 'node:fs/promises';
 import { BellwetherError } from '../../common/errors.ts';
 import type { LocalNode } from '../../node/local-node.ts';
 import type { Sealing } from '../../common/sealing.ts';
-import type { Member } from '../../common/member.ts';
+import { type Member, isRunning } from '../../common/member.ts';
 import { KEYS_TAG } from '../../common/reserved-tags.ts';
-import type { DetailsOf } from '../../common/warnings.ts';
+import { messageOf } from '../../common/guard.ts';
 import type { Transport } from '../../transport/transport.ts';
 import { SealedTransport } from '../../transport/sealing/sealed-transport.ts';
 import {
@@ -28,7 +28,7 @@ export interface KeyedNode {
   readonly name: string;
   members(): readonly Pick<Member, 'name' | 'state' | 'tags'>[];
   readonly driver: Pick<LocalNode['driver'], 'changeTags'>;
-  readonly events: Pick<LocalNode['events'], 'on' | 'warn'>;
+  readonly events: Pick<LocalNode['events'], 'on' | 'warn' | 'clearWarning'>;
   /** Reads the key file again at once. */
   keys: { reload(now: boolean): Promise<void> } | null;
 }
@@ -63,8 +63,6 @@ export class Keys {
   #stamp: string | null = null;
   /** Some keys are no longer in the file, and stay only while members need them. */
   #hasRemovedKeys = false;
-  /** The last warning of each code about each subject. */
-  readonly #warned = new Map<string, string>();
   /** The key file, if all users of this machine can read it. */
   exposedFile: string | null = null;
 
@@ -142,11 +140,7 @@ export class Keys {
       if (isReading) return;
       isReading = true;
       this.#reloadIfChanged(node)
-        .catch((error: unknown) =>
-          this.#warn('key-file', node, '', {
-            problem: error instanceof Error ? error.message : String(error),
-          }),
-        )
+        .catch((error: unknown) => node.events.warn('key-file', { problem: messageOf(error) }))
         .finally(() => (isReading = false));
     }, RELOAD_MS);
     timer.unref();
@@ -173,7 +167,7 @@ export class Keys {
   async reload(node: KeyedNode, now = false): Promise<void> {
     if (this.#file === null) return;
     const listed = await readKeys(this.#file, this.#cluster);
-    this.#warned.delete('key-file');
+    node.events.clearWarning('key-file');
     const keys = [...listed, ...(now ? [] : this.#stillNeeded(listed, node))];
     this.#hasRemovedKeys = keys.length > listed.length;
     if (keys.length === this.#keys.length && keys.every((key, i) => isSameKey(key, this.#keys[i]!)))
@@ -201,27 +195,11 @@ export class Keys {
           (member) => isRunning(member) && member.name !== node.name && sealingKeyOf(member) === id,
         )
         .map(({ name }) => name);
-      if (users.length > 0) this.#warn('key-in-use', node, id, { key: id, members: users.join() });
+      if (users.length > 0) node.events.warn('key-in-use', { key: id, members: users.join() });
       return users.length > 0;
     });
   }
-
-  /** Logs a warning unless it repeats the last one, because the file is read every few seconds. */
-  #warn<C extends 'key-file' | 'key-in-use'>(
-    code: C,
-    node: KeyedNode,
-    subject: string,
-    details: DetailsOf<C>,
-  ): void {
-    const text = Object.values(details).join();
-    if (this.#warned.get(code + subject) === text) return;
-    this.#warned.set(code + subject, text);
-    node.events.warn(code, details);
-  }
 }
-
-const isRunning = ({ state }: Pick<Member, 'state'>): boolean =>
-  state === 'alive' || state === 'suspect';
 
 /** Returns the ids of the keys with which a member can read. It seals with the first one. */
 export function keysOf({ tags }: Pick<Member, 'tags'>): readonly string[] {

@@ -1,5 +1,6 @@
 import { type Address, parseAddress } from '../../common/address.ts';
 import type { Logger } from '../../common/logger.ts';
+import { isRunning } from '../../common/member.ts';
 import type { LocalNode } from '../../node/local-node.ts';
 import { type Disk, attempt, readText, replaceFile } from './disk.ts';
 import type { StateFiles } from './state-files.ts';
@@ -89,7 +90,7 @@ export class PeerCache {
     const node = this.#node!;
     const running = node
       .members()
-      .filter(({ name, state }) => name !== node.name && state !== 'failed' && state !== 'left')
+      .filter((member) => member.name !== node.name && isRunning(member))
       .map(({ address }) => address);
     this.#kept = [...new Set([...running, ...this.#kept])].slice(0, REMEMBERED_MAX);
     if (this.#isQueued) return;

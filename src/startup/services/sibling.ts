@@ -2,7 +2,7 @@ import type { LocalNode } from '../../node/local-node.ts';
 import { type Address, hostOf, isUnspecified, portOf, withPort } from '../../common/address.ts';
 import { BellwetherError } from '../../common/errors.ts';
 import { messageOf } from '../../common/guard.ts';
-import type { Member } from '../../common/member.ts';
+import { type Member, isRunning } from '../../common/member.ts';
 import type { DetailsOf, WarningCode } from '../../common/warnings.ts';
 import type { NodeOptions, NodeSettings } from '../../options/options.ts';
 import { hasLostPort, isPortTaken } from '../../platform/network/free-port.ts';
@@ -109,7 +109,6 @@ class Standby {
   #cancelTimer = (): void => {};
   /** How long the holder has been no member. Counted in steps: a blocked loop is not its fault. */
   #unknownMs = 0;
-  #warned: string | null = null;
 
   constructor(
     node: LocalNode,
@@ -209,7 +208,7 @@ class Standby {
     this.#proof?.resolve();
     this.#proof = null;
     this.#unknownMs = 0;
-    this.#warned = null;
+    this.#node.events.clearWarning('no-machine-node');
     return CALM_MS;
   }
 
@@ -217,9 +216,7 @@ class Standby {
   #report(error: unknown): void {
     const problem = messageOf(error);
     if (this.#proof !== null) return this.#proof.reject(error);
-    if (problem !== this.#warned)
-      this.#node.events.warn('no-machine-node', { name: this.#machineNode.name, problem });
-    this.#warned = problem;
+    this.#node.events.warn('no-machine-node', { name: this.#machineNode.name, problem });
   }
 
   /** The running members on this machine that have the machine's port. */
@@ -233,9 +230,9 @@ class Standby {
     const hosts = [self.address, localAddress(this.#machineNode.bind)].map(hostOf);
     return node
       .members()
+      .filter(isRunning)
       .filter(
-        ({ state, address, machine }) =>
-          (state === 'alive' || state === 'suspect') &&
+        ({ address, machine }) =>
           ports.includes(portOf(address)) &&
           (hosts.includes(hostOf(address)) || (isWildcard && machine === self.machine)),
       );

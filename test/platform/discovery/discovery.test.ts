@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { Events } from '../../../src/node/events/emitter.ts';
 import {
   type Announcement,
   announcementReader,
@@ -27,6 +28,7 @@ class Looking {
   readonly sent: Announcement[] = [];
   readonly joined: (readonly string[])[] = [];
   readonly warnings: string[] = [];
+  readonly events = new Events(silentLogger, { elapsedUs: () => 0 });
   readonly members: { name: string; state: string; address: string }[] = [
     { name: 'me', state: 'alive', address: '127.0.0.1:7946' },
   ];
@@ -39,18 +41,16 @@ class Looking {
     this.#receive = onDatagram;
     return { send: (bytes) => this.sent.push(read(bytes)!), close: () => {} };
   };
-  close = (): void => {};
+  close = (): void => this.events.emit('closed', { reason: 'closed' });
   #receive = (_bytes: Uint8Array, _host: string): void => {};
 
   async start(): Promise<this> {
+    this.events.on('warning', ({ code }) => this.warnings.push(code));
     const node = {
       name: 'me',
       members: () => this.members,
       join: (addresses: string[]) => this.joined.push(addresses),
-      events: {
-        on: (_: string, listener: () => void) => (this.close = listener),
-        warn: (code: string) => this.warnings.push(code),
-      },
+      events: this.events,
     } as unknown as LocalNode;
     const settings = { bind: '127.0.0.1:7946', advertise: null, cluster: 'test' };
     new Discovery(
