@@ -11,21 +11,25 @@ import type { Health } from './node/diagnostics/health.ts';
 import { type CordonOptions, type Cordoned, Cordoning } from './leadership/cordoning.ts';
 import { type Job, LEAD_OPTIONS, type LeadOptions, lead } from './leadership/lead.ts';
 import type { Lease } from './leadership/lease.ts';
-import type { DistributeOptions, DistributionStatus, Items } from './jobs/distribute/distribute.ts';
+import type {
+  DistributeOptions,
+  DistributionStatus,
+  Items,
+} from './jobs/distribute/distribution.ts';
 import { Jobs } from './jobs/jobs.ts';
-import { type ItemOption, type LocateOptions, Locator } from './jobs/locate.ts';
+import { type ItemOption, type LocateOptions, Locator } from './jobs/locator.ts';
 import type { PauseOptions } from './jobs/schedule/schedule-calls.ts';
 import type { Run, ScheduleOptions, ScheduleStatus } from './jobs/schedule/schedule.ts';
 import type { TryAcquireOptions } from './jobs/locks/try-acquire.ts';
-import type { LockOptions } from './jobs/locks/with-lock.ts';
+import type { LockOptions } from './jobs/locks/locks.ts';
 import type { SelfState } from './membership/host.ts';
 import { LeaderReaders } from './leadership/leader-readers.ts';
 import { attachInternals } from './internals.ts';
 import type { News, NodePort, Owner } from './node/port.ts';
 import type { LeaderInfo } from './node/elections/leader-info.ts';
-import { LatestValueIterator } from './leadership/latest-value.ts';
+import { LatestValueIterator } from './leadership/latest-value-iterator.ts';
 import { PerPartition } from './leadership/per-partition.ts';
-import { Semaphores } from './leadership/semaphore.ts';
+import { Semaphores } from './leadership/semaphores.ts';
 import type { ClusterStatus, StatusOptions } from './status/cluster-status.ts';
 import { StatusReporter } from './status/reporter.ts';
 import type { SilenceEvent } from './deprecated/events.ts';

@@ -26,13 +26,17 @@ export type { Lease } from './leadership/lease.ts';
 export type { SavedText, SaveOptions } from './leadership/lease-record.ts';
 /** The job that `lead` runs, and the options of `lead`. */
 export type { Job, LeadOptions } from './leadership/lead.ts';
-export type { StepDownOptions } from './leadership/step-down.ts';
+export type { StepDownOptions } from './leadership/step-down-policy.ts';
 /** Jobs that run once: `schedule`, `distribute` and `withLock`. */
 export type { PauseOptions } from './jobs/schedule/schedule-calls.ts';
 export type { Run, ScheduleOptions, ScheduleStatus } from './jobs/schedule/schedule.ts';
 export type { Guarantee } from './jobs/schedule/schedule-runner.ts';
-export type { DistributeOptions, DistributionStatus, Items } from './jobs/distribute/distribute.ts';
-export type { LockOptions } from './jobs/locks/with-lock.ts';
+export type {
+  DistributeOptions,
+  DistributionStatus,
+  Items,
+} from './jobs/distribute/distribution.ts';
+export type { LockOptions } from './jobs/locks/locks.ts';
 export type { TryAcquireOptions } from './jobs/locks/try-acquire.ts';
 export type { Unavailable } from './jobs/locks/wait-limit.ts';
 /** One leader in each partition, for work that may be done twice. */
@@ -48,7 +52,7 @@ export type { VotersChange } from './deprecated/voters-change.ts';
 /** What a node knows about the leader of an election. */
 export type { LeaderInfo } from './node/elections/leader-info.ts';
 /** What `locate` and `leaseOf` take, and what `locate` finds. */
-export type { ItemOption, LocateOptions } from './jobs/locate.ts';
+export type { ItemOption, LocateOptions } from './jobs/locator.ts';
 export type { Owner } from './node/elections/owners.ts';
 /** What event listeners get. */
 export type { WarningCode } from './common/warnings.ts';

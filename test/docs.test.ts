@@ -115,7 +115,7 @@ describe('the documents', () => {
       options: members('src/options/options.ts', 'NodeOptions'),
       events: members('src/node/events/types.ts', 'NodeEvents'),
       lease: members('src/leadership/lease.ts', 'Lease'),
-      turns: members('src/leadership/step-down.ts', 'StepDownOptions'),
+      turns: members('src/leadership/step-down-policy.ts', 'StepDownOptions'),
       campaigns: members('src/leadership/campaigns.ts', 'CampaignOptions'),
       node: Object.getOwnPropertyNames(ClusterNode.prototype).filter(
         (name) => !internal.includes(name),

@@ -4,7 +4,7 @@ import { internalsOf } from '../../src/internals.ts';
 import type { WatchedSchedule } from '../../src/jobs/job-watch.ts';
 import { controlsOf } from '../../src/jobs/schedule/schedule-controls.ts';
 import type { Pending, ScheduleStatus } from '../../src/jobs/schedule/schedule.ts';
-import type { Seat } from '../../src/leadership/gate.ts';
+import type { Seat } from '../../src/leadership/placement.ts';
 import * as is from '../../src/options/arguments.ts';
 import { optionsError } from '../../src/options/election-options.ts';
 

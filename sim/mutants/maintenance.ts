@@ -1,6 +1,6 @@
 import type { Mutant } from './mutant.ts';
 
-const GATE = 'src/leadership/gate.ts';
+const GATE = 'src/leadership/placement.ts';
 const LAST_VOTES = 'src/node/voters/last-votes.ts';
 
 const BUGS: readonly Omit<Mutant, 'workload'>[] = [

@@ -1,6 +1,6 @@
 import type { Lease } from '../leadership/lease.ts';
 import type { PartitionLease } from '../leadership/partition-lease.ts';
-import type { StepDownOptions } from '../leadership/step-down.ts';
+import type { StepDownOptions } from '../leadership/step-down-policy.ts';
 
 export type { ElectEvent, SilenceEvent } from './events.ts';
 export type { Leaders } from './options.ts';

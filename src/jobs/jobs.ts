@@ -2,7 +2,7 @@ import { ms } from '../common/clocks.ts';
 import { BellwetherError } from '../common/errors.ts';
 import { NAMES_MAX } from '../election/settings.ts';
 import type { Campaigns } from '../leadership/campaigns.ts';
-import { Seat, type SeatKind } from '../leadership/gate.ts';
+import { Seat, type SeatKind } from '../leadership/placement.ts';
 import { GATE_OPTIONS, type LeadOptions, lead } from '../leadership/lead.ts';
 import type { Lease } from '../leadership/lease.ts';
 import type { NodePort } from '../node/port.ts';
@@ -25,8 +25,8 @@ import {
   Distribution,
   type DistributionStatus,
   type Items,
-} from './distribute/distribute.ts';
-import type { ClusterTime, ScheduleHost } from './host.ts';
+} from './distribute/distribution.ts';
+import type { ClusterTime, ScheduleHost } from './schedule/schedule-host.ts';
 import { QuorumWatch } from './quorum-watch.ts';
 import { checkedTime } from './schedule/voters-time.ts';
 import { DISTRIBUTION_NAME_MAX } from './items.ts';
@@ -41,7 +41,7 @@ import {
   type ScheduleStatus,
 } from './schedule/schedule.ts';
 import { type TryAcquireOptions, tryAcquire } from './locks/try-acquire.ts';
-import { type LockOptions, Locks } from './locks/with-lock.ts';
+import { type LockOptions, Locks } from './locks/locks.ts';
 
 export const TIMEOUT_MAX_MS = 24 * 86_400_000;
 export const RETRIES_MAX = 1_000_000;

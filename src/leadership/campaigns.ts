@@ -6,7 +6,7 @@ import { isControls } from '../common/controls-name.ts';
 import { BellwetherError } from '../common/errors.ts';
 import type { DeprecatedCampaignOptions } from '../deprecated/options.ts';
 import type { Loss, NodePort } from '../node/port.ts';
-import { Gate } from './gate.ts';
+import { Gate } from './placement.ts';
 import { type Lease, type Tenure, createTenure } from './lease.ts';
 import { Pacer } from './pacer.ts';
 import { type Outcome, abortsWith, pause, untilElected } from '../waiting.ts';

@@ -6,7 +6,7 @@ import { areSiblings } from '../common/siblings.ts';
 import { versionNumber } from '../common/version.ts';
 import type { NodePort } from '../node/port.ts';
 import * as is from '../options/arguments.ts';
-import type { Gate } from './gate.ts';
+import type { Gate } from './placement.ts';
 import { abortsWith, pause } from '../waiting.ts';
 
 export interface CordonOptions {

@@ -3,11 +3,11 @@ import type { NodePort, Successor } from '../node/port.ts';
 import type { CandidateOptions } from '../options/election-options.ts';
 import type { Schema } from '../options/arguments.ts';
 import { CAMPAIGN_OPTIONS, type CampaignOptions, type Campaigns } from './campaigns.ts';
-import { Seat } from './gate.ts';
+import { Seat } from './placement.ts';
 import { type Health, HealthCheck } from './health-check.ts';
 import { JOB_OPTIONS, type JobOptions, type Retries, runJob } from './job-runner.ts';
 import type { Lease, Tenure } from './lease.ts';
-import { STEP_DOWN_OPTIONS, type StepDownOptions, StepDownPolicy } from './step-down.ts';
+import { STEP_DOWN_OPTIONS, type StepDownOptions, StepDownPolicy } from './step-down-policy.ts';
 import { abortsWith, pause } from '../waiting.ts';
 
 /**

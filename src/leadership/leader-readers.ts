@@ -1,5 +1,5 @@
 import type { LeaderInfo } from '../node/port.ts';
-import { LatestValueIterator } from './latest-value.ts';
+import { LatestValueIterator } from './latest-value-iterator.ts';
 
 /** The readers of `observe()`, by election. */
 export class LeaderReaders {

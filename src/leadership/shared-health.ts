@@ -1,7 +1,7 @@
 import { ms } from '../common/clocks.ts';
 import type { NodePort } from '../node/port.ts';
 import { type Health, HealthCheck } from './health-check.ts';
-import { ANSWERS } from './step-down.ts';
+import { ANSWERS } from './step-down-policy.ts';
 import { onAbort, pause } from '../waiting.ts';
 
 /**

@@ -2,7 +2,7 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { describe, expect, it } from 'vitest';
 import type { ClusterNode } from '../../src/cluster-node.ts';
 import { NAMES_MAX } from '../../src/election/settings.ts';
-import type { Items } from '../../src/jobs/distribute/distribute.ts';
+import type { Items } from '../../src/jobs/distribute/distribution.ts';
 import type { Lease } from '../../src/leadership/lease.ts';
 import { stateOf } from '../support/promises.ts';
 import { JobCluster, aborted, startCluster } from './cluster.ts';

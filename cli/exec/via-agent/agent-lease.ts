@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { BellwetherError } from '../../../src/common/errors.ts';
 import { LeaderClock } from '../../../src/common/leader-clock.ts';
-import type { ScheduleLease } from '../../../src/jobs/host.ts';
+import type { ScheduleLease } from '../../../src/jobs/schedule/schedule-host.ts';
 import type { SavedText } from '../../../src/leadership/lease-record.ts';
 import { uptimeUs } from '../../../src/platform/process/uptime.ts';
 import { monoMs } from '../../common/output.ts';

@@ -1,12 +1,12 @@
 import { BellwetherError } from '../../../src/common/errors.ts';
-import type { ClusterTime, ScheduleHost } from '../../../src/jobs/host.ts';
+import type { ClusterTime, ScheduleHost } from '../../../src/jobs/schedule/schedule-host.ts';
 import { Schedule } from '../../../src/jobs/schedule/schedule.ts';
 import { hostTimers } from '../../../src/platform/host-timers.ts';
 import { pause } from '../../../src/waiting.ts';
 import { lineOf, monoMs } from '../../common/output.ts';
 import type { AgentLease } from './agent-lease.ts';
 import type { AgentLeases } from './agent-leases.ts';
-import { AgentSeat } from './agent-seat.ts';
+import { AgentSeat } from './agent-placed-job.ts';
 import type { Program } from '../program.ts';
 import { type SchedulePlan, runDue, scheduleLine, stuckAfterMs } from '../scheduled-command.ts';
 

@@ -1,6 +1,6 @@
 import { BellwetherError } from '../../common/errors.ts';
 import { abortsWith, pause } from '../../waiting.ts';
-import type { ControlsLock, ScheduleHost } from '../host.ts';
+import type { ControlsLock, ScheduleHost } from './schedule-host.ts';
 import {
   type Controls,
   NO_CONTROLS,

@@ -1,7 +1,7 @@
 import { BellwetherError } from '../../common/errors.ts';
 import { duration } from '../../common/words.ts';
 import { onAbort } from '../../waiting.ts';
-import type { ScheduleHost, ScheduleLease } from '../host.ts';
+import type { ScheduleHost, ScheduleLease } from './schedule-host.ts';
 
 /** How the job's function has ended. */
 export type Ending =

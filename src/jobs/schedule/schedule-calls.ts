@@ -2,11 +2,11 @@ import { ms } from '../../common/clocks.ts';
 import { BellwetherError } from '../../common/errors.ts';
 import { isRunning } from '../../common/member.ts';
 import { versionNumber } from '../../common/version.ts';
-import { CONTROLS_SINCE } from '../../leadership/gate.ts';
+import { CONTROLS_SINCE } from '../../leadership/placement.ts';
 import type { Lease } from '../../leadership/lease.ts';
 import { abortsWith, onAbort, pause } from '../../waiting.ts';
 import type { NodePort } from '../../node/port.ts';
-import type { ControlsLock } from '../host.ts';
+import type { ControlsLock } from './schedule-host.ts';
 import {
   type Controls,
   controlsOf,
@@ -17,7 +17,7 @@ import {
 } from './schedule-controls.ts';
 import { decodeRecord, surveySchedules } from './schedule-record.ts';
 import { checkedTime } from './voters-time.ts';
-import type { Locks } from '../locks/with-lock.ts';
+import type { Locks } from '../locks/locks.ts';
 
 export interface PauseOptions {
   /** Shown in `status`. At most 160 bytes. */

@@ -3,7 +3,7 @@ import { onAbort } from '../../waiting.ts';
 import type { RunEvent, RunOutcome, SkipReason } from '../../node/events/types.ts';
 import { ControlsKeeper, type HeldControls } from './controls-keeper.ts';
 import type { DueTimes } from './due-times.ts';
-import type { ClusterTime, ScheduleHost, ScheduleLease, ScheduleSeat } from '../host.ts';
+import type { ClusterTime, ScheduleHost, ScheduleLease, ScheduleSeat } from './schedule-host.ts';
 import { runAttempt } from './schedule-attempt.ts';
 import { type Pause, isActive, isManual } from './schedule-controls.ts';
 import { editedUpToMs } from './schedule-edit.ts';

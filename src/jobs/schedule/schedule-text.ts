@@ -1,4 +1,4 @@
-import type { ClusterTime } from '../host.ts';
+import type { ClusterTime } from './schedule-host.ts';
 import type { ScheduleStatus } from './schedule.ts';
 
 /** Says in sentences when a schedule last ran, when it runs next, and by which clock. */

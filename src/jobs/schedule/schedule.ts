@@ -4,7 +4,7 @@ import type { Lease } from '../../leadership/lease.ts';
 import { abortsWith } from '../../waiting.ts';
 import type { RunEvent, RunOutcome } from '../../node/events/types.ts';
 import { type DueTimes, dueTimesOf } from './due-times.ts';
-import type { ScheduleHost, ScheduleLease, ScheduleSeat } from '../host.ts';
+import type { ScheduleHost, ScheduleLease, ScheduleSeat } from './schedule-host.ts';
 import { type Pause, isActive, isManual } from './schedule-controls.ts';
 import type { OpenRun, ScheduleRecord } from './schedule-record.ts';
 import { type Guarantee, ScheduleRunner } from './schedule-runner.ts';

@@ -1,7 +1,7 @@
 import { majorityOf, reachedBy } from '../../common/majority.ts';
 import { type Member, isRunning } from '../../common/member.ts';
 import type { NodePort } from '../../node/port.ts';
-import type { ClusterTime } from '../host.ts';
+import type { ClusterTime } from './schedule-host.ts';
 
 /** Clocks that differ by less than this agree. */
 export const AGREEMENT_MS = 60_000;

@@ -1,7 +1,7 @@
 import { isControls } from '../../common/controls-name.ts';
 import { BellwetherError } from '../../common/errors.ts';
 import type { Campaigns } from '../../leadership/campaigns.ts';
-import type { Seat } from '../../leadership/gate.ts';
+import type { Seat } from '../../leadership/placement.ts';
 import { type Job, lead } from '../../leadership/lead.ts';
 import type { Lease } from '../../leadership/lease.ts';
 import { onAbort } from '../../waiting.ts';

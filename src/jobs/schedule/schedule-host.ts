@@ -1,8 +1,8 @@
-import type { DetailsOf, JobFacts, Warn } from '../common/warnings.ts';
-import type { Seat } from '../leadership/gate.ts';
-import type { Lease } from '../leadership/lease.ts';
-import type { RunEvent } from '../node/events/types.ts';
-import type { TimerSource } from '../waiting.ts';
+import type { DetailsOf, JobFacts, Warn } from '../../common/warnings.ts';
+import type { Seat } from '../../leadership/placement.ts';
+import type { Lease } from '../../leadership/lease.ts';
+import type { RunEvent } from '../../node/events/types.ts';
+import type { TimerSource } from '../../waiting.ts';
 
 /** The time by which schedules run: see `votersTime`. */
 export interface ClusterTime {

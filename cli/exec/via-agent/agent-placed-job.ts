@@ -1,5 +1,5 @@
 import { BellwetherError } from '../../../src/common/errors.ts';
-import type { ControlsLock, ScheduleSeat } from '../../../src/jobs/host.ts';
+import type { ControlsLock, ScheduleSeat } from '../../../src/jobs/schedule/schedule-host.ts';
 import type { Schedule } from '../../../src/jobs/schedule/schedule.ts';
 import { abortsWith, pause, untilAborted } from '../../../src/waiting.ts';
 import { lineOf } from '../../common/output.ts';
