@@ -92,7 +92,7 @@ export class ClusterNode implements AsyncDisposable {
     this.#locator = new Locator(port);
     this.perPartition = new PerPartition(port);
     this.#semaphores = new Semaphores(campaigns);
-    this.#cordoning = new Cordoning(port, campaigns.gate);
+    this.#cordoning = new Cordoning(port, campaigns.placement);
     this.#status = new StatusReporter(port, this.#jobs);
     this.#deprecated = new DeprecatedBehaviour(port, campaigns);
     attachInternals(this, { port, jobs: this.#jobs });

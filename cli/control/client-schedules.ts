@@ -4,7 +4,7 @@ import { internalsOf } from '../../src/internals.ts';
 import type { WatchedSchedule } from '../../src/jobs/job-watch.ts';
 import { controlsOf } from '../../src/jobs/schedule/schedule-controls.ts';
 import type { Pending, ScheduleStatus } from '../../src/jobs/schedule/schedule.ts';
-import type { Seat } from '../../src/leadership/placement.ts';
+import type { PlacedJob } from '../../src/leadership/placement.ts';
 import * as is from '../../src/options/arguments.ts';
 import { optionsError } from '../../src/options/election-options.ts';
 
@@ -36,7 +36,7 @@ export interface ScheduleAdvice {
   readonly hasLeader: boolean;
   /** The client should revoke the schedule's lease between two runs. */
   readonly shouldMove: boolean;
-  /** The client should revoke the companion lock, and ask for it again. */
+  /** The client should revoke the controls lock, and ask for it again. */
   readonly isWanted: boolean;
   readonly warnings: readonly { readonly code: string; readonly details: Details }[];
 }
@@ -126,25 +126,26 @@ class ClientSchedule implements WatchedSchedule {
 
 /**
  * The schedules that run in the agent's clients. With their reports, the agent's metrics, warnings
- * and gate treat them as its own.
+ * and placement treat them as its own.
  */
 export class ClientSchedules {
   readonly #node: ClusterNode;
   /** By name, client and expression. */
   readonly #clients = new Map<string, ClientSchedule>();
-  /** A seat outlasts its grants, because it remembers that the job has failed here. */
-  readonly #seats = new Map<string, Seat>();
+  /** A placed job outlasts its grants, because it remembers that the job has failed here. */
+  readonly #placedJobs = new Map<string, PlacedJob>();
 
   constructor(node: ClusterNode) {
     this.#node = node;
   }
 
-  seatOf(name: string): Seat {
-    const seat = this.#seats.get(name) ?? internalsOf(this.#node).jobs.seat('schedule');
-    this.#seats.delete(name);
-    this.#seats.set(name, seat);
-    if (this.#seats.size > CLIENTS_MAX) this.#seats.delete(this.#seats.keys().next().value!);
-    return seat;
+  placedJobOf(name: string): PlacedJob {
+    const placed = this.#placedJobs.get(name) ?? internalsOf(this.#node).jobs.place('schedule');
+    this.#placedJobs.delete(name);
+    this.#placedJobs.set(name, placed);
+    if (this.#placedJobs.size > CLIENTS_MAX)
+      this.#placedJobs.delete(this.#placedJobs.keys().next().value!);
+    return placed;
   }
 
   /** @throws BellwetherError `ERR_OPTIONS` */
@@ -155,12 +156,12 @@ export class ClientSchedules {
     const { name, isLeader, backoffMs } = report;
     const { jobs, port } = internalsOf(this.#node);
     const schedule = this.#note(report);
-    const seat = this.seatOf(name);
-    if (backoffMs === 0) seat.succeeded();
-    else if (backoffMs !== null) seat.failed(backoffMs);
+    const placed = this.placedJobOf(name);
+    if (backoffMs === 0) placed.succeeded();
+    else if (backoffMs !== null) placed.failed(backoffMs);
     return {
       hasLeader: port.knownLeader(name).name !== null,
-      shouldMove: isLeader && seat.heir() !== null,
+      shouldMove: isLeader && placed.moveTarget() !== null,
       isWanted: isLeader && jobs.isWanted(controlsOf(name)),
       warnings: schedule.warnings.splice(0),
     };

@@ -91,7 +91,7 @@ export class LeaseBroker {
     { isLock = false, isSchedule = false, drainMs = 0 }: GrantOptions = {},
   ): Promise<Granted> {
     const { jobs } = internalsOf(this.#node);
-    const seat = isSchedule ? this.schedules.seatOf(name) : jobs.seat('lead');
+    const placed = isSchedule ? this.schedules.placedJobOf(name) : jobs.place('lead');
     const waiting = abortsWith(hangUp, this.#closing.signal);
     return new Promise((resolve, reject) => {
       const lend = (lease: Lease): Promise<void> =>
@@ -101,7 +101,7 @@ export class LeaseBroker {
           resolve({ id, name, term: lease.term });
         });
       const freed: Promise<void> = jobs
-        .withLock(name, lend, { waitMs, signal: waiting.signal }, isLock ? null : seat)
+        .withLock(name, lend, { waitMs, signal: waiting.signal }, isLock ? null : placed)
         .catch(reject)
         .finally(() => waiting.end());
     });

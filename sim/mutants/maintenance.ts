@@ -1,6 +1,6 @@
 import type { Mutant } from './mutant.ts';
 
-const GATE = 'src/leadership/placement.ts';
+const PLACEMENT = 'src/leadership/placement.ts';
 const LAST_VOTES = 'src/node/voters/last-votes.ts';
 
 const BUGS: readonly Omit<Mutant, 'workload'>[] = [
@@ -48,33 +48,33 @@ const BUGS: readonly Omit<Mutant, 'workload'>[] = [
     id: 'cordon-bids-as-usual',
     bug: 'a cordoned node keeps its priority',
     seed: 6,
-    file: GATE,
-    find: 'if (this.#gate.isClosed) return LAST;',
+    file: PLACEMENT,
+    find: 'if (this.#placement.isCordoned) return LAST;',
     replace: '',
   },
   {
     id: 'cordon-keeps-all',
     bug: 'a cordoned node hands nothing over',
     seed: 6,
-    file: GATE,
-    find: 'isClosed || this.#hasFailedInTenure',
+    file: PLACEMENT,
+    find: 'isCordoned || this.#hasFailedInTenure',
     replace: 'this.#hasFailedInTenure',
   },
   {
     id: 'cordon-to-cordoned',
     bug: 'a cordoned node hands over to another cordoned one',
     seed: 9,
-    file: GATE,
-    find: '|| this.#gate.isCordoned(next.name)',
+    file: PLACEMENT,
+    find: '|| this.#placement.isMemberCordoned(next.name)',
     replace: '',
   },
   {
     id: 'cordon-stops-run',
     bug: 'a cordon tells a scheduled run in progress to stop',
     seed: 6,
-    file: GATE,
-    find: "seat.kind === 'schedule' || seat.tenure === null",
-    replace: 'seat.tenure === null',
+    file: PLACEMENT,
+    find: "job.kind === 'schedule' || job.tenure === null",
+    replace: 'job.tenure === null',
   },
   {
     id: 'cordon-does-not-wait',

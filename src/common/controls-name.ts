@@ -1,5 +1,5 @@
 /**
- * Each schedule has a companion lock, whose saved value holds its controls. The lock is named like
+ * Each schedule has a controls lock, whose saved value holds its controls. The lock is named like
  * an item of this distribution, and is hidden from status, events and metrics.
  */
 export const CONTROLS = '~controls';
@@ -7,6 +7,6 @@ export const CONTROLS = '~controls';
 export const isControls = (election: string): boolean =>
   election.startsWith(`${CONTROLS}/`) || election.startsWith(`${CONTROLS}#`);
 
-/** The schedule to which a companion lock belongs. A long name is known only as its hash. */
+/** The schedule to which a controls lock belongs. A long name is known only as its hash. */
 export const controlledBy = (election: string): string =>
   election.startsWith(`${CONTROLS}/`) ? election.slice(CONTROLS.length + 1) : election;

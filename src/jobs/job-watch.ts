@@ -4,7 +4,7 @@ import { isRunning } from '../common/member.ts';
 import { JOBS_TAG } from '../common/reserved-tags.ts';
 import type { Warn } from '../common/warnings.ts';
 import type { NodePort } from '../node/port.ts';
-import { type Trouble, digestIn, encodeJobsTag } from './jobs-tag.ts';
+import { type JobProblem, digestIn, encodeJobsTag } from './jobs-tag.ts';
 import { decodeRecord, surveySchedules } from './schedule/schedule-record.ts';
 import type { Pending, ScheduleStatus } from './schedule/schedule.ts';
 import { roughNowMs } from './schedule/voters-time.ts';
@@ -38,7 +38,7 @@ export interface WatchedSchedule {
 }
 
 export interface WatchedDistribution {
-  troubles(): readonly Trouble[];
+  problems(): readonly JobProblem[];
 }
 
 /** What the watch has found out about one schedule. */
@@ -61,7 +61,7 @@ export class JobWatch {
   readonly #byName = new Map<string, Set<Notes>>();
   readonly #distributions = new Set<WatchedDistribution>();
   #isTicking = false;
-  #troubles: readonly Trouble[] = [];
+  #problems: readonly JobProblem[] = [];
   #tag: string | null = null;
   /** The sum of a hash of each schedule's name and expression. */
   #digest = 0;
@@ -81,8 +81,8 @@ export class JobWatch {
   }
 
   /** All of them, also those for which the tag has no room. */
-  get troubles(): readonly Trouble[] {
-    return this.#troubles;
+  get problems(): readonly JobProblem[] {
+    return this.#problems;
   }
 
   has(schedule: string): boolean {
@@ -137,13 +137,13 @@ export class JobWatch {
       this.#checkOverdue();
       this.#checkExpressions(digest);
     }
-    const troubles = [...this.#distributions].flatMap((one) => one.troubles());
+    const problems = [...this.#distributions].flatMap((one) => one.problems());
     for (const [{ name }, { leader, isOverdue, differs }] of this.#schedules) {
-      if (differs) troubles.push({ kind: 'differs', name, count: 1 });
-      if (isOverdue && leader === null) troubles.push({ kind: 'leaderless', name, count: 1 });
+      if (differs) problems.push({ kind: 'differs', name, count: 1 });
+      if (isOverdue && leader === null) problems.push({ kind: 'leaderless', name, count: 1 });
     }
-    this.#troubles = troubles;
-    const tag = encodeJobsTag(digest, troubles);
+    this.#problems = problems;
+    const tag = encodeJobsTag(digest, problems);
     if (tag !== this.#tag) this.#port.setJobsTag((this.#tag = tag));
   }
 

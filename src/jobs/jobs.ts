@@ -2,8 +2,8 @@ import { ms } from '../common/clocks.ts';
 import { BellwetherError } from '../common/errors.ts';
 import { NAMES_MAX } from '../election/settings.ts';
 import type { Campaigns } from '../leadership/campaigns.ts';
-import { Seat, type SeatKind } from '../leadership/placement.ts';
-import { GATE_OPTIONS, type LeadOptions, lead } from '../leadership/lead.ts';
+import { PlacedJob, type PlacedKind } from '../leadership/placement.ts';
+import { COMMON_JOB_OPTIONS, type LeadOptions, lead } from '../leadership/lead.ts';
 import type { Lease } from '../leadership/lease.ts';
 import type { NodePort } from '../node/port.ts';
 import { abortsWith } from '../waiting.ts';
@@ -63,9 +63,9 @@ const SCHEDULE: Schema<ScheduleOptions> = {
   ),
   retries: whole(0, RETRIES_MAX),
   signal,
-  ...GATE_OPTIONS,
+  ...COMMON_JOB_OPTIONS,
 };
-const DISTRIBUTE: Schema<DistributeOptions> = { signal, ...GATE_OPTIONS };
+const DISTRIBUTE: Schema<DistributeOptions> = { signal, ...COMMON_JOB_OPTIONS };
 const PAUSE: Schema<PauseOptions> = {
   reason: rule(
     // As it is saved: JSON spells a quote or a line break with more than one byte.
@@ -196,7 +196,7 @@ export class Jobs {
     };
     // These have a rule of their own for when the lease moves.
     const spreads = extra?.preemptAfterMs === undefined && extra?.maxTenureMs === undefined;
-    const seat = new Seat(this.#campaigns.gate, 'schedule', spreads);
+    const placed = new PlacedJob(this.#campaigns.placement, 'schedule', spreads);
     return {
       drainMs: drainMs ?? ms(settings.election.drainTimeoutUs),
       setTimer: (afterMs, callback) => port.setTimer(afterMs, callback),
@@ -205,9 +205,9 @@ export class Jobs {
       lead: async (name, runTenure, signal) => {
         const candidate = { ...checkCandidacy(settings, name, options), ranking: 'hash' } as const;
         const over = abortsWith(signal, extra?.signal);
-        const job = (lease: Lease): unknown => runTenure(lease, seat);
+        const job = (lease: Lease): unknown => runTenure(lease, placed);
         const untilOver = { ...options, signal: over.signal };
-        await lead(port, this.#campaigns, name, job, candidate, untilOver, { seat }).finally(() =>
+        await lead(port, this.#campaigns, name, job, candidate, untilOver, { placed }).finally(() =>
           over.end(),
         );
       },
@@ -266,21 +266,21 @@ export class Jobs {
     return this.#calls.isWanted(name);
   }
 
-  /** A place at the gate, for a lease that is lent to another program. */
-  seat(kind: SeatKind): Seat {
-    return new Seat(this.#campaigns.gate, kind);
+  /** Places a job whose lease is lent to another program. */
+  place(kind: PlacedKind): PlacedJob {
+    return new PlacedJob(this.#campaigns.placement, kind);
   }
 
-  /** @param seat With one, the lease is no lock: it moves when this node is cordoned. */
+  /** @param placed If given, the lease is no lock: it moves when this node is cordoned. */
   async withLock<T>(
     name: string,
     fn: (lease: Lease) => T,
     given: LockOptions | undefined,
-    seat: Seat | null = null,
+    placed: PlacedJob | null = null,
   ): Promise<Awaited<T>> {
     checkElectionName(name);
     check.one('withLock', 'fn', fn, callable);
-    return this.#locks.withLock(name, fn, check.options('withLock', given, LOCK), seat);
+    return this.#locks.withLock(name, fn, check.options('withLock', given, LOCK), placed);
   }
 
   /** @param campaign Makes this node a candidate until it is elected or the signal aborts. */

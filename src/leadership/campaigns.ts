@@ -6,7 +6,7 @@ import { isControls } from '../common/controls-name.ts';
 import { BellwetherError } from '../common/errors.ts';
 import type { DeprecatedCampaignOptions } from '../deprecated/options.ts';
 import type { Loss, NodePort } from '../node/port.ts';
-import { Gate } from './placement.ts';
+import { Placement } from './placement.ts';
 import { type Lease, type Tenure, createTenure } from './lease.ts';
 import { Pacer } from './pacer.ts';
 import { type Outcome, abortsWith, pause, untilElected } from '../waiting.ts';
@@ -44,7 +44,7 @@ interface Campaign extends Outcome<Tenure> {
  */
 export class Campaigns {
   readonly pacer: Pacer;
-  readonly gate: Gate;
+  readonly placement: Placement;
   readonly #port: NodePort;
   readonly #campaigns = new Map<string, Campaign>();
   /** Set when the node closes. Later campaigns are rejected with this error. */
@@ -62,7 +62,7 @@ export class Campaigns {
   constructor(port: NodePort) {
     this.#port = port;
     this.pacer = new Pacer(port);
-    this.gate = new Gate(port);
+    this.placement = new Placement(port);
   }
 
   /** The elections in which this node is a candidate or leads. */

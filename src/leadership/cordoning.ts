@@ -6,7 +6,7 @@ import { areSiblings } from '../common/siblings.ts';
 import { versionNumber } from '../common/version.ts';
 import type { NodePort } from '../node/port.ts';
 import * as is from '../options/arguments.ts';
-import type { Gate } from './placement.ts';
+import type { Placement } from './placement.ts';
 import { abortsWith, pause } from '../waiting.ts';
 
 export interface CordonOptions {
@@ -32,10 +32,10 @@ const reasonRule: is.Rule = (value) =>
 
 const OPTIONS: is.Schema<CordonOptions> = { reason: reasonRule, signal: is.signal };
 
-/** The application's side of a cordon. The gate moves the work, and this finds out when it has. */
+/** The application's side of a cordon. `Placement` moves the work, and this waits for that. */
 export class Cordoning {
   readonly #port: NodePort;
-  readonly #gate: Gate;
+  readonly #placement: Placement;
   readonly #renewMs: number;
   #isOn = false;
   /** The elections that have nowhere to go; null while work moves. */
@@ -45,11 +45,11 @@ export class Cordoning {
   #reported = new Set<string>();
   #cancelCheck = (): void => {};
 
-  constructor(port: NodePort, gate: Gate) {
+  constructor(port: NodePort, placement: Placement) {
     this.#port = port;
-    this.#gate = gate;
+    this.#placement = placement;
     this.#renewMs = ms(port.settings.election.renewUs);
-    gate.isCordoned = (name) =>
+    placement.isMemberCordoned = (name) =>
       name === port.settings.name
         ? this.#isOn
         : isCordoned(port.members().find((member) => member.name === name));
@@ -59,7 +59,7 @@ export class Cordoning {
   onChange(isOn: boolean): void {
     this.#isOn = isOn;
     this.#reported.clear();
-    this.#gate.refresh();
+    this.#placement.refresh();
     this.#checkAnew();
   }
 
@@ -102,7 +102,7 @@ export class Cordoning {
   #check(): void {
     const port = this.#port;
     const nowMs = ms(port.runtime.elapsedUs());
-    const { moving, kept } = this.#gate.leases;
+    const { moving, kept } = this.#placement.leases;
     const names = kept.join(' ');
     if (moving.length > 0) this.#left = null;
     else if (this.#left?.names !== names) this.#left = { names, sinceMs: nowMs };

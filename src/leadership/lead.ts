@@ -3,7 +3,7 @@ import type { NodePort, Successor } from '../node/port.ts';
 import type { CandidateOptions } from '../options/election-options.ts';
 import type { Schema } from '../options/arguments.ts';
 import { CAMPAIGN_OPTIONS, type CampaignOptions, type Campaigns } from './campaigns.ts';
-import { Seat } from './placement.ts';
+import { PlacedJob } from './placement.ts';
 import { type Health, HealthCheck } from './health-check.ts';
 import { JOB_OPTIONS, type JobOptions, type Retries, runJob } from './job-runner.ts';
 import type { Lease, Tenure } from './lease.ts';
@@ -26,16 +26,16 @@ export const LEAD_OPTIONS: Schema<LeadOptions> = {
 };
 
 /** The options that `lead`, `schedule` and `distribute` have in common. */
-export const GATE_OPTIONS = {
+export const COMMON_JOB_OPTIONS = {
   isHealthy: LEAD_OPTIONS.isHealthy,
   onError: LEAD_OPTIONS.onError,
   priority: LEAD_OPTIONS.priority,
 };
 
 /** How the jobs that are built on `lead` differ from it. */
-export interface Conduct {
-  /** Null for a lock, which stays where it was asked for. Default: a seat of the kind `lead`. */
-  readonly seat?: Seat | null;
+export interface LeadOverrides {
+  /** Null for a lock, which stays where it was asked for. Default: a job of the kind `lead`. */
+  readonly placed?: PlacedJob | null;
   /** Takes the place of `isHealthy`. */
   readonly health?: Health;
   /** Takes the place of the warning `unhealthy-leader`. */
@@ -56,20 +56,20 @@ export async function lead(
   job: Job,
   candidate: CandidateOptions,
   options: LeadOptions,
-  conduct: Conduct = {},
+  overrides: LeadOverrides = {},
 ): Promise<void> {
   const free = campaigns.reserve(name, candidate);
-  const { seat = new Seat(campaigns.gate, 'lead') } = conduct;
-  const leaveSeat = seat?.take(name, candidate);
+  const { placed = new PlacedJob(campaigns.placement, 'lead') } = overrides;
+  const leave = placed?.enter(name, candidate);
   try {
     const turn = campaigns.pacer.turn();
     if (turn !== null) {
       await turn;
       if (port.closing.signal.aborted) return;
     }
-    await leadReserved(port, campaigns, name, job, candidate, options, { ...conduct, seat });
+    await leadReserved(port, campaigns, name, job, candidate, options, { ...overrides, placed });
   } finally {
-    leaveSeat?.();
+    leave?.();
     free();
   }
 }
@@ -81,15 +81,15 @@ function leadReserved(
   job: Job,
   candidate: CandidateOptions,
   options: LeadOptions,
-  conduct: Conduct,
+  overrides: LeadOverrides,
 ): Promise<void> {
   const renewMs = ms(port.settings.election.renewUs);
   const leaseMs = ms(port.settings.election.leaseUs);
   const { onUnhealthyLeader = () => port.events.warn('unhealthy-leader', { election: name }) } =
-    conduct;
+    overrides;
   const policy = new StepDownPolicy(candidate, options, renewMs, onUnhealthyLeader);
   const health: Health | null =
-    conduct.health ??
+    overrides.health ??
     (options.isHealthy === undefined
       ? null
       : new HealthCheck(name, options.isHealthy, { renewMs, leaseMs }, port.logger));
@@ -128,7 +128,7 @@ function leadReserved(
       const verdict = policy.check(successorOf, nowMs(), health === null || health.poll());
       if (verdict === null) continue;
       // A cordoned node would hand the lease back at once.
-      if (verdict.reason === 'unhealthy' || !campaigns.gate.isCordoned(verdict.to!))
+      if (verdict.reason === 'unhealthy' || !campaigns.placement.isMemberCordoned(verdict.to!))
         return resign(verdict.reason, verdict.to);
     }
   };
@@ -140,7 +140,7 @@ function leadReserved(
     if (health !== null) void untilUnhealthy(health, candidacy.signal).then(candidacy.abort);
     try {
       const tenure = await campaigns.campaign(name, candidate, candidacy.signal);
-      conduct.seat?.begin(tenure);
+      overrides.placed?.begin(tenure);
       if (policy.begin(nowMs()) || health !== null) void checkWhileLeading(tenure);
       return tenure;
     } catch (error) {
@@ -151,5 +151,5 @@ function leadReserved(
       candidacy.end();
     }
   };
-  return runJob(port, job, options, campaign, conduct.retries);
+  return runJob(port, job, options, campaign, overrides.retries);
 }

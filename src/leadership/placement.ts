@@ -18,17 +18,17 @@ const STEADY_MS = 5_000;
 export const CONTROLS_SINCE = versionNumber('0.4.0');
 
 /**
- * Decides which work a node takes and keeps. Each call of `lead`, each schedule and each item has a
- * seat here. Locks have none, because their caller asked for them on this node.
+ * Decides which work a node takes and keeps. Each call of `lead`, each schedule and each item is a
+ * `PlacedJob`. Locks are not, because their caller asked for them on this node.
  */
-export class Gate {
-  /** Whether a member, or this node, is cordoned. Call `refresh` when that changes for this node. */
-  isCordoned: (member: string) => boolean = () => false;
+export class Placement {
+  /** Also answers for this node. Call `refresh` when that answer changes. */
+  isMemberCordoned: (member: string) => boolean = () => false;
   readonly port: NodePort;
-  /** The seats that bid or lead. */
-  readonly seats = new Set<Seat>();
+  /** The jobs that bid or lead. */
+  readonly jobs = new Set<PlacedJob>();
   readonly #listeners = new Set<() => void>();
-  #isClosed = false;
+  #isCordoned = false;
   #cancelMoves = (): void => {};
 
   constructor(port: NodePort) {
@@ -36,33 +36,33 @@ export class Gate {
   }
 
   /** Whether this node is cordoned, as of the last `refresh`. */
-  get isClosed(): boolean {
-    return this.#isClosed;
+  get isCordoned(): boolean {
+    return this.#isCordoned;
   }
 
   /** The elections that this node still leads: those that will move, and those that cannot. */
   get leases(): { readonly moving: readonly string[]; readonly kept: readonly string[] } {
     const moving: string[] = [];
     const kept: string[] = [];
-    for (const seat of this.seats) {
-      const { tenure } = seat;
+    for (const job of this.jobs) {
+      const { tenure } = job;
       if (tenure !== null)
-        (tenure.isLost || seat.heir() !== null ? moving : kept).push(tenure.lease.name);
+        (tenure.isLost || job.moveTarget() !== null ? moving : kept).push(tenure.lease.name);
     }
     return { moving, kept };
   }
 
   refresh(): void {
-    const isClosed = this.isCordoned(this.port.settings.name);
-    if (isClosed === this.#isClosed) return;
-    this.#isClosed = isClosed;
-    for (const seat of this.seats) seat.rank();
+    const isCordoned = this.isMemberCordoned(this.port.settings.name);
+    if (isCordoned === this.#isCordoned) return;
+    this.#isCordoned = isCordoned;
+    for (const job of this.jobs) job.updateBid();
     for (const listener of this.#listeners) listener();
     this.#cancelMoves();
-    if (isClosed) this.#moveSoon(MOVE_EVERY_MS);
+    if (isCordoned) this.#moveSoon(MOVE_EVERY_MS);
   }
 
-  /** Calls `listener` when `isClosed` has changed. @returns A function that removes it. */
+  /** Calls `listener` when `isCordoned` has changed. @returns A function that removes it. */
   onChange(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => void this.#listeners.delete(listener);
@@ -71,27 +71,27 @@ export class Gate {
   #moveSoon(afterMs: number): void {
     this.#cancelMoves = this.port.setTimer(afterMs, () => {
       let [asked, moved] = [0, 0];
-      for (const seat of this.seats) {
-        if (seat.kind === 'schedule' || seat.tenure === null) continue;
+      for (const job of this.jobs) {
+        if (job.kind === 'schedule' || job.tenure === null) continue;
         asked += 1;
-        if (seat.moveIfDue() && (moved += 1) === MOVES_AT_ONCE) break;
+        if (job.moveIfDue() && (moved += 1) === MOVES_AT_ONCE) break;
       }
       // Thousands of leases that have nowhere to go are looked at less often.
-      if (this.#isClosed) this.#moveSoon(MOVE_EVERY_MS + asked - moved);
+      if (this.#isCordoned) this.#moveSoon(MOVE_EVERY_MS + asked - moved);
     });
   }
 }
 
 /**
- * - `lead`: the gate moves it at any time.
+ * - `lead`: `Placement` moves it at any time.
  * - `schedule`: its owner moves it, between two runs. It also moves to a better candidate.
  */
-export type SeatKind = 'lead' | 'schedule';
+export type PlacedKind = 'lead' | 'schedule';
 
-/** One job's place at the gate: how this node bids for it, and when it hands the lease over. */
-export class Seat {
-  readonly kind: SeatKind;
-  readonly #gate: Gate;
+/** Decides how this node bids for one job, and when it hands the lease over. */
+export class PlacedJob {
+  readonly kind: PlacedKind;
+  readonly #placement: Placement;
   readonly #spreads: boolean;
   #bid: { readonly name: string; readonly candidate: CandidateOptions } | null = null;
   #tenure: Tenure | null = null;
@@ -105,8 +105,8 @@ export class Seat {
   #lookMs = 0;
 
   /** @param spreads Whether it moves to a better candidate. */
-  constructor(gate: Gate, kind: SeatKind, spreads = kind === 'schedule') {
-    this.#gate = gate;
+  constructor(placement: Placement, kind: PlacedKind, spreads = kind === 'schedule') {
+    this.#placement = placement;
     this.kind = kind;
     this.#spreads = spreads;
   }
@@ -121,12 +121,12 @@ export class Seat {
   }
 
   /** Call this before the first bid. @returns A function to call after the last tenure. */
-  take(name: string, candidate: CandidateOptions): () => void {
+  enter(name: string, candidate: CandidateOptions): () => void {
     this.#bid = { name, candidate };
-    this.#gate.seats.add(this);
+    this.#placement.jobs.add(this);
     candidate.ceiling = this.#ceiling;
     return () => {
-      this.#gate.seats.delete(this);
+      this.#placement.jobs.delete(this);
       this.#bid = null;
     };
   }
@@ -145,7 +145,7 @@ export class Seat {
     this.#failures += 1;
     this.#hasFailedInTenure = true;
     this.#backOff(true);
-    this.#cancelBackoff = this.#gate.port.setTimer(backoffMs, () => this.#backOff(false));
+    this.#cancelBackoff = this.#placement.port.setTimer(backoffMs, () => this.#backOff(false));
   }
 
   succeeded(): void {
@@ -154,24 +154,23 @@ export class Seat {
     this.#backOff(false);
   }
 
-  /** Brings the bid up to date. */
-  rank(): void {
+  updateBid(): void {
     if (this.#bid === null || this.#bid.candidate.ceiling === this.#ceiling) return;
     const { name, candidate } = this.#bid;
     candidate.ceiling = this.#ceiling;
-    this.#gate.port.setPriority(name, rankOf(candidate));
+    this.#placement.port.setPriority(name, rankOf(candidate));
   }
 
   /** The node that should lead in place of this one; null if there is none. */
-  heir(): string | null {
+  moveTarget(): string | null {
     if (this.#bid === null || this.#tenure?.isLost !== false) return null;
-    const { port, isClosed } = this.#gate;
-    const mustMove = isClosed || this.#hasFailedInTenure;
+    const { port, isCordoned } = this.#placement;
+    const mustMove = isCordoned || this.#hasFailedInTenure;
     const nowMs = ms(port.runtime.elapsedUs());
     if (!mustMove && (!this.#spreads || nowMs < this.#lookMs)) return null;
     const next = port.successor(this.#bid.name);
-    // The tag decides, because voters do not say when a successor's priority has fallen.
-    const successor = next === null || this.#gate.isCordoned(next.name) ? null : next;
+    // Check the successor's cordon tag: the voters may still report its old priority.
+    const successor = next === null || this.#placement.isMemberCordoned(next.name) ? null : next;
     if (mustMove) return successor?.name ?? null;
     const better = successor !== null && this.#isBetter(successor) ? successor.name : null;
     if (better !== null && better === this.#better) return better;
@@ -182,20 +181,20 @@ export class Seat {
 
   /** @returns Whether this node has begun to hand the lease over. */
   moveIfDue(): boolean {
-    const to = this.heir();
+    const to = this.moveTarget();
     if (to !== null) this.#tenure?.resign('handover', to);
     return to !== null;
   }
 
   get #ceiling(): number {
-    if (this.#gate.isClosed) return LAST;
+    if (this.#placement.isCordoned) return LAST;
     return this.#isBackingOff ? Math.max(LAST + 1, FAILED - this.#failures) : Infinity;
   }
 
   #backOff(isBackingOff: boolean): void {
     this.#cancelBackoff();
     this.#isBackingOff = isBackingOff;
-    this.rank();
+    this.updateBid();
   }
 
   /**
@@ -203,12 +202,12 @@ export class Seat {
    * spread without a plan, and a node that returns gets back only those that it had.
    */
   #isBetter(successor: Successor): boolean {
-    const { port } = this.#gate;
+    const { port } = this.#placement;
     const { name, candidate } = this.#bid!;
-    const lead = successor.priority - rankOf(candidate);
+    const margin = successor.priority - rankOf(candidate);
     const orderOf = (node: string): number => hash32(node, hash32(candidate.group || name));
-    if (successor.priority <= FAILED || lead < 0) return false;
-    if (lead === 0 && orderOf(successor.name) >= orderOf(port.settings.name)) return false;
+    if (successor.priority <= FAILED || margin < 0) return false;
+    if (margin === 0 && orderOf(successor.name) >= orderOf(port.settings.name)) return false;
     const { version } = port.members().find((member) => member.name === successor.name) ?? {};
     return versionNumber(version ?? '0') >= CONTROLS_SINCE;
   }

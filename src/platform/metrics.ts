@@ -278,7 +278,7 @@ function registerJobMetrics(node: ClusterNode, named: Naming): void {
     collect() {
       this.reset();
       for (const { name } of node.distributions) this.set({ distribution: name }, 0);
-      for (const { kind, name, count } of watch.troubles)
+      for (const { kind, name, count } of watch.problems)
         if (kind === 'failing' || kind === 'unserved') this.set({ distribution: name }, count);
     },
   });

@@ -21,7 +21,7 @@ export interface JobsReport extends Pick<ClusterStatus, 'schedules' | 'failingIt
 
 export function jobsReport(survey: Survey, context: ScheduleContext): JobsReport {
   const all = schedulesOf(survey, context);
-  const ofKind = (kind: string) => context.troubles.filter((trouble) => trouble.kind === kind);
+  const ofKind = (kind: string) => context.problems.filter((problem) => problem.kind === kind);
   const overdue = all.filter((one) => one.overdue !== null);
   const differing = all.filter(({ differsOn }) => differsOn.length > 0);
   const failed = all.filter(hasFailed);

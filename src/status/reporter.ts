@@ -16,7 +16,7 @@ import { jobsReport } from './jobs.ts';
 import { allElections, leadsOf, summarise } from './elections.ts';
 import { conditionsOfMachines } from './machines.ts';
 import { formatQuorum, quorumStatus } from './quorum.ts';
-import { troublesOf } from './schedules.ts';
+import { problemsOf } from './schedules.ts';
 import { RecentWarnings } from './warnings.ts';
 
 const LIMIT = 100;
@@ -72,7 +72,7 @@ export class StatusReporter {
     const { schedules, failingItems, jobs, total, ...ofJobs } = jobsReport(survey, {
       nowMs: this.#jobs.time().nowMs ?? port.runtime.now().wallMs,
       leaseMs: ms(port.settings.election.leaseUs),
-      troubles: troublesOf(known, port.settings.name, this.#jobs.watch.troubles),
+      problems: problemsOf(known, port.settings.name, this.#jobs.watch.problems),
       limit,
     });
     const hasCompany = known.some(

@@ -1,7 +1,7 @@
 import { JOBS_TAG } from '../common/reserved-tags.ts';
 import { type Member, isRunning } from '../common/member.ts';
 import { OVERRUN_MS, missedAfterMs } from '../jobs/job-watch.ts';
-import { type Trouble, troublesIn } from '../jobs/jobs-tag.ts';
+import { type JobProblem, problemsIn } from '../jobs/jobs-tag.ts';
 import {
   type Pause,
   controlsOf,
@@ -17,21 +17,21 @@ import { byName } from './elections.ts';
 /** Reading an expression takes up to a millisecond. Only a record of 0.3 or a pause needs that. */
 const EXPRESSIONS_MAX = 200;
 
-/** A trouble, and the member that has it. */
-export interface MemberTrouble extends Trouble {
+/** A problem, and the member that has it. */
+export interface MemberProblem extends JobProblem {
   readonly node: string;
 }
 
 /** What the running members have published. @param own Those of this node, which `self` names. */
-export function troublesOf(
+export function problemsOf(
   members: readonly Member[],
   self: string,
-  own: readonly Trouble[],
-): MemberTrouble[] {
+  own: readonly JobProblem[],
+): MemberProblem[] {
   return members
     .filter(isRunning)
     .flatMap(({ name: node, tags }) =>
-      (node === self ? own : troublesIn(tags[JOBS_TAG])).map((trouble) => ({ ...trouble, node })),
+      (node === self ? own : problemsIn(tags[JOBS_TAG])).map((problem) => ({ ...problem, node })),
     );
 }
 
@@ -39,7 +39,7 @@ export interface ScheduleContext {
   /** The voters' time. */
   readonly nowMs: number;
   readonly leaseMs: number;
-  readonly troubles: readonly MemberTrouble[];
+  readonly problems: readonly MemberProblem[];
   readonly limit: number;
 }
 
@@ -85,7 +85,7 @@ function scheduleOf(
   { name, leader, next }: Pick<ClusterSchedule, 'name' | 'leader' | 'next'>,
   { open, last, successMs, source }: ScheduleRecord,
   pause: Pause | null,
-  { nowMs, leaseMs, troubles }: ScheduleContext,
+  { nowMs, leaseMs, problems }: ScheduleContext,
 ): ClusterSchedule {
   const retryMs = open?.retryMs;
   const running = open !== null && open.attempts > 0 && retryMs === undefined ? open : null;
@@ -106,8 +106,8 @@ function scheduleOf(
     paused: isActive(pause, nowMs)
       ? { since: pause.sinceMs, until: pause.untilMs, reason: pause.reason }
       : null,
-    differsOn: troubles
-      .filter((trouble) => trouble.kind === 'differs' && trouble.name === name)
+    differsOn: problems
+      .filter((problem) => problem.kind === 'differs' && problem.name === name)
       .map(({ node }) => node),
   };
 }

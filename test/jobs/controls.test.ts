@@ -117,7 +117,7 @@ describe('a run that fails', () => {
   });
 });
 
-describe('the gate', () => {
+describe('the placement of a schedule', () => {
   it('moves a schedule off an unhealthy node, and back when it has recovered', async () => {
     let unhealthy = '';
     const { cluster, leader } = await scheduled(undefined, (node) => ({

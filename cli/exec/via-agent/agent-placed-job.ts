@@ -1,5 +1,5 @@
 import { BellwetherError } from '../../../src/common/errors.ts';
-import type { ControlsLock, ScheduleSeat } from '../../../src/jobs/schedule/schedule-host.ts';
+import type { ControlsLock, PlacedSchedule } from '../../../src/jobs/schedule/schedule-host.ts';
 import type { Schedule } from '../../../src/jobs/schedule/schedule.ts';
 import { abortsWith, pause, untilAborted } from '../../../src/waiting.ts';
 import { lineOf } from '../../common/output.ts';
@@ -14,16 +14,16 @@ const LEADER_MS = 250;
 const FOLLOWER_MS = 1_000;
 
 /**
- * A schedule's seat at the gate of the local agent. It reports the schedule's state, and the answer
- * says when to give up the lease or the companion lock. An agent of 0.3 takes no reports: the
+ * Stands for a schedule's `PlacedJob` in the local agent. It reports the schedule's state, and the
+ * answer says when to give up the lease or the controls lock. An agent of 0.3 takes no reports: the
  * schedule then runs without controls, and moves only when its lease is lost.
  */
-export class AgentSeat implements ScheduleSeat {
+export class AgentPlacedJob implements PlacedSchedule {
   failures = 0;
   readonly #leases: AgentLeases;
   /** The schedule's lease, and whether the agent has advised to give it up. */
   #tenure: { readonly lease: AgentLease; shouldMove: boolean } | null = null;
-  /** Aborts when the present hold of the companion lock is wanted. */
+  /** Aborts when the present hold of the controls lock is wanted. */
   #wanted: (() => void) | null = null;
   #backoffMs: number | null = null;
   #isAgentOld = false;

@@ -6,7 +6,7 @@ import { pause } from '../../../src/waiting.ts';
 import { lineOf, monoMs } from '../../common/output.ts';
 import type { AgentLease } from './agent-lease.ts';
 import type { AgentLeases } from './agent-leases.ts';
-import { AgentSeat } from './agent-placed-job.ts';
+import { AgentPlacedJob } from './agent-placed-job.ts';
 import type { Program } from '../program.ts';
 import { type SchedulePlan, runDue, scheduleLine, stuckAfterMs } from '../scheduled-command.ts';
 
@@ -23,7 +23,7 @@ export async function runOnAgentSchedule(
 ): Promise<void> {
   const { signal } = program.over;
   const node = leases.facts.name;
-  const seat = new AgentSeat(leases);
+  const placed = new AgentPlacedJob(leases);
   leases.grantOptions = { ...leases.grantOptions, schedule: true };
   let time = NO_TIME;
   // When the answer arrived, not when it was asked for, so that no run is early.
@@ -43,10 +43,10 @@ export async function runOnAgentSchedule(
 
   const lead: ScheduleHost<AgentLease>['lead'] = (name, runTenure, over) => {
     const job = async (lease: AgentLease): Promise<void> => {
-      await seat.begin(lease);
+      await placed.begin(lease);
       void followTime(lease.signal);
       try {
-        await runTenure(lease, seat);
+        await runTenure(lease, placed);
       } catch (error) {
         // The lease ended before the voters had answered. The next leader takes up the record.
         if (!(error instanceof BellwetherError && error.code === 'ERR_NOT_LEADER')) throw error;
@@ -59,7 +59,7 @@ export async function runOnAgentSchedule(
     lead,
     drainMs: stuckAfterMs(program),
     onStuck: (details) => leases.warn('run-stuck', details),
-    withControls: (...args) => seat.withControls(...args),
+    withControls: (...args) => placed.withControls(...args),
     ...hostTimers,
     time: () => {
       if (time.nowMs === null) return time;
@@ -79,6 +79,6 @@ export async function runOnAgentSchedule(
   };
   const schedule = new Schedule(host, election, cron, { ...options, signal });
   leases.write(scheduleLine(node, schedule.status));
-  void seat.keepReporting(schedule, signal);
+  void placed.keepReporting(schedule, signal);
   await schedule.run((run, lease) => runDue(program, lease, run));
 }

@@ -11,7 +11,7 @@ import { checkCandidacy } from '../../options/election-options.ts';
 import { ItemBids } from './item-bids.ts';
 import { FAILURES_MAX, ItemFailures } from './item-failures.ts';
 import { electionOf, readItems } from '../items.ts';
-import type { Trouble } from '../jobs-tag.ts';
+import type { JobProblem } from '../jobs-tag.ts';
 import { shareText } from './share-tags.ts';
 import { Share } from './share.ts';
 
@@ -156,7 +156,7 @@ export class Distribution {
     const over = abortsWith(signal, port.closing.signal, this.#thrown.signal);
     const stops = [
       port.events.on('member', () => this.#balancer.onShares()),
-      this.#campaigns.gate.onChange(() => this.#publish()),
+      this.#campaigns.placement.onChange(() => this.#publish()),
       port.events.on('leader', (event) => {
         this.#bids.onLeader(event);
         this.#share.onLeader(event);
@@ -186,8 +186,8 @@ export class Distribution {
     if (this.#thrown.signal.aborted) throw (this.#thrown.signal.reason as unknown[])[0];
   }
 
-  /** What other nodes should know. Call this regularly: it also warns of each new trouble. */
-  troubles(): readonly Trouble[] {
+  /** What other nodes should know. Call this regularly: it also warns of each new problem. */
+  problems(): readonly JobProblem[] {
     const { events, runtime, settings } = this.#port;
     const [name, { lasting }] = [this.#name, this.#failures];
     const nowMs = ms(runtime.elapsedUs());
@@ -266,7 +266,10 @@ export class Distribution {
     // A node on which nothing works would only fail with further items.
     const isSick = this.#failures.isResting && held === this.#heldAndFailing;
     const takes =
-      this.#hasBid && !isSick && !this.#campaigns.gate.isClosed && this.#health?.isFit !== false;
+      this.#hasBid &&
+      !isSick &&
+      !this.#campaigns.placement.isCordoned &&
+      this.#health?.isFit !== false;
     if (this.#port.isClosed) return;
     this.#port.setShare(this.#name, shareText(takes ? count : null, this.#options.priority ?? 0));
   }

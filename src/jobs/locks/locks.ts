@@ -1,7 +1,7 @@
 import { isControls } from '../../common/controls-name.ts';
 import { BellwetherError } from '../../common/errors.ts';
 import type { Campaigns } from '../../leadership/campaigns.ts';
-import type { Seat } from '../../leadership/placement.ts';
+import type { PlacedJob } from '../../leadership/placement.ts';
 import { type Job, lead } from '../../leadership/lead.ts';
 import type { Lease } from '../../leadership/lease.ts';
 import { onAbort } from '../../waiting.ts';
@@ -55,7 +55,7 @@ export class Locks {
     name: string,
     fn: (lease: Lease) => T,
     { waitMs = Infinity, signal }: LockOptions,
-    seat: Seat | null = null,
+    placed: PlacedJob | null = null,
   ): Promise<Awaited<T>> {
     const port = this.#port;
     signal?.throwIfAborted();
@@ -66,7 +66,7 @@ export class Locks {
     const stopsOfWait = [
       onAbort(signal, () => stop.abort(signal!.reason)),
       onAbort(port.closing.signal, () => stop.abort(closed(name))),
-      seat === null ? this.#watchNesting(name) : () => {},
+      placed === null ? this.#watchNesting(name) : () => {},
       limitWait(
         port,
         this.#quorum,
@@ -90,7 +90,7 @@ export class Locks {
     };
     try {
       await place.turn;
-      if (!stop.signal.aborted) await this.#lead(name, job, stop.signal, seat);
+      if (!stop.signal.aborted) await this.#lead(name, job, stop.signal, placed);
     } finally {
       endWait();
       place.leave();
@@ -100,14 +100,22 @@ export class Locks {
   }
 
   /** The bid that has waited longest goes first, except for a schedule, which is to spread. */
-  #lead(name: string, job: Job, signal: AbortSignal, seat: Seat | null): Promise<void> {
+  #lead(name: string, job: Job, signal: AbortSignal, placed: PlacedJob | null): Promise<void> {
     const port = this.#port;
-    const ranking = seat?.kind === 'schedule' ? 'hash' : 'age';
+    const ranking = placed?.kind === 'schedule' ? 'hash' : 'age';
     // Any node may control a schedule, also one that may not lead.
     const candidate = isControls(name)
       ? { priority: 0, group: '' }
       : checkCandidacy(port.settings, name, {});
-    return lead(port, this.#campaigns, name, job, { ...candidate, ranking }, { signal }, { seat });
+    return lead(
+      port,
+      this.#campaigns,
+      name,
+      job,
+      { ...candidate, ranking },
+      { signal },
+      { placed },
+    );
   }
 
   /** Warns once if the function that holds the lock now still does later. @returns Ends this. */

@@ -19,7 +19,7 @@ export interface HeldControls extends Controls {
 }
 
 /**
- * Keeps the companion lock for the leader of a schedule, and yields it only to a waiter. A run
+ * Keeps the controls lock for the leader of a schedule, and yields it only to a waiter. A run
  * begins only under this lock. So it costs no message, and whoever has saved a pause knows that no
  * run begins without seeing it.
  */

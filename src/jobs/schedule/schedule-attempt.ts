@@ -4,7 +4,7 @@ import { onAbort } from '../../waiting.ts';
 import type { ScheduleHost, ScheduleLease } from './schedule-host.ts';
 
 /** How the job's function has ended. */
-export type Ending =
+export type AttemptResult =
   | { readonly outcome: 'done' | 'interrupted' }
   | { readonly outcome: 'failed' | 'timed-out'; readonly error: unknown };
 
@@ -23,7 +23,7 @@ export async function runAttempt(
   host: Pick<ScheduleHost, 'setTimer' | 'drainMs' | 'onStuck'>,
   lease: ScheduleLease,
   { dueMs, timeoutMs, job, onStop, onTimeout }: Attempt,
-): Promise<Ending> {
+): Promise<AttemptResult> {
   const { name: election, term } = lease;
   const due = new Date(dueMs).toISOString();
   const stop = new AbortController();

@@ -37,7 +37,7 @@ const LOOKS = 4;
 export class ScheduleCalls {
   readonly #port: NodePort;
   readonly #locks: Locks;
-  /** The companion locks that this node keeps, each with the function that yields it. */
+  /** The controls locks that this node keeps, each with the function that yields it. */
   readonly #kept = new Map<string, () => void>();
   #isLooking = false;
 
@@ -132,16 +132,16 @@ export class ScheduleCalls {
   ): Promise<void> {
     const port = this.#port;
     await this.#check(name);
-    const companion = controlsOf(name);
+    const lockName = controlsOf(name);
     const save = async (lock: Lease): Promise<void> => {
       const { value, mayBeLost } = await lock.inspectSaved();
-      // Saving ends the doubt, and a request in an outdated value may have had its run.
+      // This save clears `mayBeLost`, so drop a request from an outdated value: it may have run.
       const controls = { ...decodeControls(value), ...(mayBeLost && { requestMs: null }) };
       const nowMs = Math.floor(checkedTime(port).nowMs ?? port.runtime.now().wallMs);
       await lock.save(encodeControls({ ...controls, ...change(controls, nowMs) }));
     };
-    const saved = this.#locks.withLock(companion, save, { waitMs: WAIT_MS });
-    this.#kept.get(companion)?.();
+    const saved = this.#locks.withLock(lockName, save, { waitMs: WAIT_MS });
+    this.#kept.get(lockName)?.();
     try {
       await saved;
     } catch (error) {

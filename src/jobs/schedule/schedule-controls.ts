@@ -13,7 +13,7 @@ export interface Pause {
 }
 
 /**
- * What operators have asked of a schedule. It is the saved value of a companion lock, and the
+ * What operators have asked of a schedule. It is the saved value of a controls lock, and the
  * schedule's leader removes each part when it has dealt with it.
  */
 export interface Controls {

@@ -1,5 +1,5 @@
 import type { DetailsOf, JobFacts, Warn } from '../../common/warnings.ts';
-import type { Seat } from '../../leadership/placement.ts';
+import type { PlacedJob } from '../../leadership/placement.ts';
 import type { Lease } from '../../leadership/lease.ts';
 import type { RunEvent } from '../../node/events/types.ts';
 import type { TimerSource } from '../../waiting.ts';
@@ -31,12 +31,12 @@ export type ScheduleLease = Pick<
   | 'inspectSaved'
 >;
 
-/** What a schedule needs of its `Seat`. */
-export interface ScheduleSeat extends Pick<Seat, 'failures' | 'succeeded' | 'moveIfDue'> {
+/** What a schedule needs of its `PlacedJob`. */
+export interface PlacedSchedule extends Pick<PlacedJob, 'failures' | 'succeeded' | 'moveIfDue'> {
   failed(backoffMs: number): void | Promise<void>;
 }
 
-/** One hold of a schedule's companion lock. */
+/** One hold of a schedule's controls lock. */
 export interface ControlsLock extends Pick<Lease, 'held' | 'save' | 'inspectSaved'> {
   /** Resolves when somebody else waits for the lock, when it is lost, or when `over` aborts. */
   untilWanted(over: AbortSignal): Promise<void>;
@@ -49,11 +49,11 @@ export interface ScheduleHost<L extends ScheduleLease = ScheduleLease> extends T
   /** Runs `job` in each tenure, as `ClusterNode.lead` does. */
   lead(
     name: string,
-    job: (lease: L, seat: ScheduleSeat) => unknown,
+    job: (lease: L, placed: PlacedSchedule) => unknown,
     signal: AbortSignal,
   ): Promise<void>;
   /**
-   * Waits for a companion lock, and holds it while `use` runs.
+   * Waits for a controls lock, and holds it while `use` runs.
    *
    * @throws As `withLock` does. `ERR_OPTIONS` means that the lock cannot be had at all.
    */

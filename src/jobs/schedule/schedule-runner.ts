@@ -3,7 +3,7 @@ import { onAbort } from '../../waiting.ts';
 import type { RunEvent, RunOutcome, SkipReason } from '../../node/events/types.ts';
 import { ControlsKeeper, type HeldControls } from './controls-keeper.ts';
 import type { DueTimes } from './due-times.ts';
-import type { ClusterTime, ScheduleHost, ScheduleLease, ScheduleSeat } from './schedule-host.ts';
+import type { ClusterTime, ScheduleHost, ScheduleLease, PlacedSchedule } from './schedule-host.ts';
 import { runAttempt } from './schedule-attempt.ts';
 import { type Pause, isActive, isManual } from './schedule-controls.ts';
 import { editedUpToMs } from './schedule-edit.ts';
@@ -36,7 +36,7 @@ export interface RunnerSettings<L> {
   readonly job: (lease: L, run: OpenRun, signal: AbortSignal) => unknown;
   readonly report: (event: RunEvent) => void;
   /** Called when a job that failed has ended, and the record says so. */
-  readonly onFailure: (seat: ScheduleSeat, error: unknown) => unknown;
+  readonly onFailure: (placed: PlacedSchedule, error: unknown) => unknown;
 }
 
 /**
@@ -47,7 +47,7 @@ export class ScheduleRunner<L extends ScheduleLease> {
   readonly #host: ScheduleHost<L>;
   readonly #lease: L;
   readonly #settings: RunnerSettings<L>;
-  readonly #seat: ScheduleSeat;
+  readonly #placed: PlacedSchedule;
   readonly #controls: ControlsKeeper;
   #record: ScheduleRecord | null = null;
   /** Under at-most-once: times after those of the record may have run. */
@@ -56,8 +56,13 @@ export class ScheduleRunner<L extends ScheduleLease> {
   /** Ends the present wait. */
   #wake = (): void => {};
 
-  constructor(host: ScheduleHost<L>, lease: L, seat: ScheduleSeat, settings: RunnerSettings<L>) {
-    this.#seat = seat;
+  constructor(
+    host: ScheduleHost<L>,
+    lease: L,
+    placed: PlacedSchedule,
+    settings: RunnerSettings<L>,
+  ) {
+    this.#placed = placed;
     this.#controls = new ControlsKeeper(host, lease.name, () => this.#wake());
     this.#host = host;
     this.#lease = lease;
@@ -91,7 +96,7 @@ export class ScheduleRunner<L extends ScheduleLease> {
     });
     await this.#load();
     void this.#controls.keep(signal);
-    while (!signal.aborted) await (this.#seat.moveIfDue() ? this.#wait(CHECK_MS) : this.#step());
+    while (!signal.aborted) await (this.#placed.moveIfDue() ? this.#wait(CHECK_MS) : this.#step());
   }
 
   /** Without a quorum, a save waits until the lease ends, when `onOverrun` would kill the process. */
@@ -121,12 +126,13 @@ export class ScheduleRunner<L extends ScheduleLease> {
     if (controls === null) return this.#wait(CHECK_MS);
     const { open } = record;
     const { requestMs, pause } = controls;
-    // The request goes only when the record has its run, and the run begins only when it has gone.
+    // Save the manual run as open, delete the request, then start. A crash in between neither loses
+    // nor repeats it.
     if (requestMs !== null && requestMs === open?.dueMs)
       return this.#controls.change({ requestMs: null });
     if (open !== null) return this.#resume(record, open, controls, nowMs);
     if (requestMs !== null) return this.#takeRequest(requestMs, controls);
-    // Only a save ends the doubt. Without one, every later leader would warn of it again.
+    // Save the controls unchanged to clear `mayBeLost`, or every later leader would warn again.
     if (controls.mayBeLost) return this.#controls.change({});
     if (isAgreed && record.upToMs > nowMs + AHEAD_MS) return this.#goBack(record.upToMs, nowMs);
     if (pause !== null) return this.#passOver(record, pause, nowMs);
@@ -149,7 +155,7 @@ export class ScheduleRunner<L extends ScheduleLease> {
     return this.#save({ hash, open, upToMs: Math.max(record.upToMs, latestMs) });
   }
 
-  /** A request that an outdated value has brought back may have had its run. */
+  /** Opens a manual run. If the controls may be outdated, the request may have run already. */
   #takeRequest(dueMs: number, { mayBeLost }: HeldControls): Promise<void> {
     const attempts = mayBeLost && this.#settings.guarantee === 'at-most-once' ? 1 : 0;
     return this.#save({ open: { dueMs, attempts, crashes: 0, isSilent: false } });
@@ -273,14 +279,14 @@ export class ScheduleRunner<L extends ScheduleLease> {
       const { outcome } = ending;
       this.#report(dueMs, attempts, outcome);
       if (outcome === 'done') this.#change({ successMs: nowMs });
-      if (outcome === 'done') this.#seat.succeeded();
+      if (outcome === 'done') this.#placed.succeeded();
       return this.#save({ open: outcome === 'interrupted' ? stopped : null });
     }
     if (ending.outcome === 'failed') fail(ending.error, null);
     try {
       await this.#save({ open: waitMs === null ? null : { ...failed, retryMs: nowMs + waitMs } });
     } finally {
-      await onFailure(this.#seat, ending.error);
+      await onFailure(this.#placed, ending.error);
     }
   }
 

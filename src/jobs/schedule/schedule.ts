@@ -4,7 +4,7 @@ import type { Lease } from '../../leadership/lease.ts';
 import { abortsWith } from '../../waiting.ts';
 import type { RunEvent, RunOutcome } from '../../node/events/types.ts';
 import { type DueTimes, dueTimesOf } from './due-times.ts';
-import type { ScheduleHost, ScheduleLease, ScheduleSeat } from './schedule-host.ts';
+import type { ScheduleHost, ScheduleLease, PlacedSchedule } from './schedule-host.ts';
 import { type Pause, isActive, isManual } from './schedule-controls.ts';
 import type { OpenRun, ScheduleRecord } from './schedule-record.ts';
 import { type Guarantee, ScheduleRunner } from './schedule-runner.ts';
@@ -172,15 +172,15 @@ export class Schedule<L extends ScheduleLease = ScheduleLease> {
         this.#outcomes[event.outcome] += 1;
         this.#host.reportRun(event);
       },
-      onFailure: async (seat: ScheduleSeat, error: unknown): Promise<void> => {
-        if (onError === 'resign') await seat.failed(this.#backoffMs(seat.failures));
+      onFailure: async (placed: PlacedSchedule, error: unknown): Promise<void> => {
+        if (onError === 'resign') await placed.failed(this.#backoffMs(placed.failures));
         if (onError !== 'throw') return;
         errors.push(error);
         over.abort();
       },
     };
-    const leadTenure = async (lease: L, seat: ScheduleSeat): Promise<void> => {
-      const runner = new ScheduleRunner(this.#host, lease, seat, settings);
+    const leadTenure = async (lease: L, placed: PlacedSchedule): Promise<void> => {
+      const runner = new ScheduleRunner(this.#host, lease, placed, settings);
       this.#runner = runner;
       try {
         await runner.run();

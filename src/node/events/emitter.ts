@@ -162,7 +162,7 @@ export class Events {
   }
 }
 
-/** Applications know a schedule, and not its companion lock. */
+/** Applications know a schedule, and not its controls lock. */
 const isAboutControls = <T extends object>(facts: T): facts is T & { readonly election: string } =>
   'election' in facts && typeof facts.election === 'string' && isControls(facts.election);
 
