@@ -25,7 +25,8 @@ import {
   writeNow,
 } from '../common/output.ts';
 import { exitOnStopSignal, onStopSignal } from '../common/stop-signals.ts';
-import { internalsOf } from '../../src/internals.ts';
+import { agentNodeOf } from '../common/agent-node.ts';
+import { untilAborted } from '../../src/waiting.ts';
 
 export function agentCommand(): ConfigurableCommand {
   return addAgentOptions(new ConfigurableCommand('agent'))
@@ -68,7 +69,7 @@ Examples (three voters on one machine):
       const logger = await loggerOf(flags.logLevel);
       const plan = await planAgent(flags, { logger });
       const agent = await startAgent(plan, write);
-      dropped = (lines) => agent.local.events.warn('log-dropped', { lines });
+      dropped = (lines) => agent.port.events.warn('log-dropped', { lines });
       const stop = stopper(agent);
       opened();
       onStopSignal(stop);
@@ -119,19 +120,11 @@ export async function startAgent(
     (settings) =>
       openNode(settings, plan.options, transportOf, (opening) => writeEvents(opening, write)),
   );
+  const agentNode = agentNodeOf(node);
   const stand = (election: string): void => {
     const job = (lease: Lease): Promise<void> => {
       leading.set(election, lease);
-      return new Promise((resolve) => {
-        lease.signal.addEventListener(
-          'abort',
-          () => {
-            leading.delete(election);
-            resolve();
-          },
-          { once: true },
-        );
-      });
+      return untilAborted(lease.signal).then(() => void leading.delete(election));
     };
     node.lead(election, job, plan.lead).catch((error: unknown) => {
       elections.splice(elections.indexOf(election), 1);
@@ -152,15 +145,15 @@ export async function startAgent(
   const { founded, isDurable } = plan.settings.election;
   if (elections.length === 0 && (founded !== null || isDurable)) node.leader('leader');
   return {
-    node,
-    local,
+    ...agentNode,
+    port: local,
     leading,
     elections,
-    leases: new LeaseBroker(node),
+    leases: new LeaseBroker(agentNode),
     closeMs: (plan.options.drainTimeoutMs ?? DRAIN_DEFAULT_MS) + 1_000,
     write,
     campaign: (election) => {
-      if (elections.includes(election) || internalsOf(node).jobs.isLock(election))
+      if (elections.includes(election) || agentNode.jobs.isLock(election))
         throw new BellwetherError(
           'ERR_BUSY',
           `this node is already a candidate for '${election}', or leads it`,

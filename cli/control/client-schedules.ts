@@ -1,6 +1,5 @@
-import type { ClusterNode } from '../../src/cluster-node.ts';
 import type { Details, Warn } from '../../src/common/warnings.ts';
-import { internalsOf } from '../../src/internals.ts';
+import type { Internals } from '../../src/internals.ts';
 import type { WatchedSchedule } from '../../src/jobs/job-watch.ts';
 import { controlsOf } from '../../src/jobs/schedule/schedule-controls.ts';
 import type { Pending, ScheduleStatus } from '../../src/jobs/schedule/schedule.ts';
@@ -129,18 +128,18 @@ class ClientSchedule implements WatchedSchedule {
  * and placement treat them as its own.
  */
 export class ClientSchedules {
-  readonly #node: ClusterNode;
+  readonly #internals: Internals;
   /** By name, client and expression. */
   readonly #clients = new Map<string, ClientSchedule>();
   /** A placed job outlasts its grants, because it remembers that the job has failed here. */
   readonly #placedJobs = new Map<string, PlacedJob>();
 
-  constructor(node: ClusterNode) {
-    this.#node = node;
+  constructor(internals: Internals) {
+    this.#internals = internals;
   }
 
   placedJobOf(name: string): PlacedJob {
-    const placed = this.#placedJobs.get(name) ?? internalsOf(this.#node).jobs.place('schedule');
+    const placed = this.#placedJobs.get(name) ?? this.#internals.jobs.place('schedule');
     this.#placedJobs.delete(name);
     this.#placedJobs.set(name, placed);
     if (this.#placedJobs.size > CLIENTS_MAX)
@@ -154,7 +153,7 @@ export class ClientSchedules {
       check.one('a report', field, fields[field], rule);
     const report = fields as unknown as ScheduleReport;
     const { name, isLeader, backoffMs } = report;
-    const { jobs, port } = internalsOf(this.#node);
+    const { jobs, port } = this.#internals;
     const schedule = this.#note(report);
     const placed = this.placedJobOf(name);
     if (backoffMs === 0) placed.succeeded();
@@ -168,7 +167,7 @@ export class ClientSchedules {
   }
 
   #note(report: ScheduleReport): ClientSchedule {
-    const { jobs, port } = internalsOf(this.#node);
+    const { jobs, port } = this.#internals;
     const key = `${report.name} ${report.client} ${report.hash}`;
     const known = this.#clients.get(key);
     if (known === undefined && this.#clients.size >= CLIENTS_MAX)

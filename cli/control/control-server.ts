@@ -14,7 +14,6 @@ import { registryOf } from './registry.ts';
 import { type Answerer, BODY_MAX, type Reply, readBody, respond } from './reply.ts';
 import { statusOf } from './status-view.ts';
 import { listenAt, restoreDirectory } from './sockets.ts';
-import { internalsOf } from '../../src/internals.ts';
 
 /** How many connections the port keeps, so that the node does not run out of file descriptors. */
 const CONNECTIONS_MAX = 64;
@@ -151,7 +150,7 @@ export class ControlServer {
 
   async #listen(server: Server, path: string, flag: '--socket' | '--lease-socket'): Promise<void> {
     await listenAt(server, path, flag);
-    keepSocket(internalsOf(this.#on.node).port, server, path, () => {
+    keepSocket(this.#on.port, server, path, () => {
       restoreDirectory(path);
       return listenAt(server, path, flag);
     });
@@ -206,7 +205,6 @@ export class ControlServer {
 function pageViews(on: Viewed): (request: IncomingMessage, url: URL) => Reply | null {
   const history = new AgentHistory(on);
   const node = on.node.name;
-  const { port } = internalsOf(on.node);
   let page: Reply | undefined;
   return ({ method }, { pathname, searchParams }) => {
     if (![PAGE, `${PAGE}/`, `${PAGE}/timeline`].includes(pathname)) return null;
@@ -217,7 +215,7 @@ function pageViews(on: Viewed): (request: IncomingMessage, url: URL) => Reply | 
       view: 'live',
       source: 'agent',
       node,
-      cluster: port.settings.cluster,
+      cluster: on.port.settings.cluster,
     }));
   };
 }

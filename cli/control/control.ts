@@ -11,17 +11,16 @@ import { isReservedTag } from '../../src/common/reserved-tags.ts';
 import { runCordon } from './cordon-control.ts';
 import { SCHEDULE_USAGE, runScheduleControl } from './schedule-control.ts';
 import { VOTERS_USAGE, VOTERS_WORDS_MAX, runVoters } from './voters-control.ts';
-import { internalsOf } from '../../src/internals.ts';
+import type { AgentNode } from '../common/agent-node.ts';
 
 /** What views read: a node, and the elections for which it is a candidate. */
-export interface Viewed {
-  readonly node: ClusterNode;
+export interface Viewed extends AgentNode {
   readonly elections: readonly string[];
 }
 
 /** What control commands act on. */
 export interface Controlled extends Viewed {
-  readonly local: LocalNode;
+  readonly port: LocalNode;
   /** The current leases, by election. */
   readonly leading: ReadonlyMap<string, Lease>;
   /** The leases that clients of the agent have. */
@@ -67,7 +66,7 @@ export const COMMANDS: Readonly<
     most: 2,
     run: async (on, [election, to]) => {
       const { name, term } = leaseOf(on, election!);
-      const port = on.local;
+      const { port } = on;
       if (!(await port.prepareHandover(name, term, to!))) throw noSuccessor(name, to!);
       port.resign(name, term, 'handover', to!);
       return `handed over to ${to}`;
@@ -138,12 +137,12 @@ export const COMMANDS: Readonly<
     usage: 'keys reload [now]',
     least: 1,
     most: 2,
-    run: async ({ node, local }, [word, now]) => {
+    run: async ({ node, port }, [word, now]) => {
       if (word !== 'reload' || (now !== undefined && now !== 'now'))
         throw usage('keys reload [now]');
-      if (local.keys === null)
+      if (port.keys === null)
         throw new BellwetherError('ERR_OPTIONS', 'this agent has no key file');
-      await local.keys.reload(now === 'now');
+      await port.keys.reload(now === 'now');
       return keysOf(node.self).join(', ');
     },
   },
@@ -199,11 +198,11 @@ export function leaderOf(
   election: string | undefined,
   mayFollow: (name: string) => boolean = () => true,
 ): LeaderInfo & { readonly election: string; readonly here: boolean; readonly followed?: false } {
-  const name = election ?? (on.elections.length === 0 ? 'leader' : electionOr(on, undefined));
+  const name = election ?? (on.elections.length === 0 ? 'leader' : onlyOf(on.elections));
   checkElectionName(name);
   const isHeld = on.node.isHeld(name);
   const isFollowed = mayFollow(name);
-  const leader = isFollowed ? on.node.leader(name) : internalsOf(on.node).port.knownLeader(name);
+  const leader = isFollowed ? on.node.leader(name) : on.port.knownLeader(name);
   const here =
     isHeld || (leader.known && leader.name !== null && areSiblings(leader.name, on.node.name));
   return {
@@ -246,15 +245,14 @@ function usage(text: string): BellwetherError {
   return new BellwetherError('ERR_OPTIONS', `usage: ${text}`);
 }
 
-function electionOr(on: Viewed, election: string | undefined): string {
-  if (election !== undefined) return election;
-  const [only, ...others] = on.elections;
+function onlyOf(elections: readonly string[]): string {
+  const [only, ...others] = elections;
   if (only === undefined || others.length > 0)
     throw new BellwetherError(
       'ERR_OPTIONS',
       only === undefined
         ? 'this agent is not a candidate for any election'
-        : `say which election: ${on.elections.join(', ')}`,
+        : `say which election: ${elections.join(', ')}`,
     );
   return only;
 }
@@ -262,8 +260,7 @@ function electionOr(on: Viewed, election: string | undefined): string {
 /** The agent's own election, or if it has none, the one that a client leads. */
 function onlyElectionOf(on: Controlled): string {
   const ofClients = (on.leases?.lent ?? []).map(({ name }) => name);
-  const elections = on.elections.length > 0 ? on.elections : ofClients;
-  return electionOr({ node: on.node, elections }, undefined);
+  return onlyOf(on.elections.length > 0 ? on.elections : ofClients);
 }
 
 function leaseOf(on: Controlled, election: string): Lease {

@@ -6,7 +6,6 @@ import { optionsError } from '../../src/options/election-options.ts';
 import { REPORT } from './client-schedules.ts';
 import type { Viewed } from './control.ts';
 import { DRAIN_MAX_MS, type LeaseBroker } from './lease-broker.ts';
-import { internalsOf } from '../../src/internals.ts';
 
 /** The longest wait of a grant or a watch. */
 export const WAIT_MAX_MS = 3_600_000;
@@ -114,11 +113,11 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
     takes: Object.keys(REPORT),
     run: ({ leases }, { fields }) => [200, leases.schedules.take(fields)],
   },
-  'GET /v1/time': { takes: [], run: ({ node }) => [200, internalsOf(node).jobs.time()] },
+  'GET /v1/time': { takes: [], run: ({ jobs }) => [200, jobs.time()] },
   'GET /v1/agent': {
     takes: [],
-    run: ({ node }) => {
-      const { name, cluster, election } = internalsOf(node).port.settings;
+    run: ({ port }) => {
+      const { name, cluster, election } = port.settings;
       const times = { leaseMs: ms(election.leaseUs), stopMs: ms(election.stopBeforeUs) };
       return [200, { name, cluster, ...times } satisfies AgentFacts];
     },

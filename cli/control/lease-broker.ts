@@ -1,11 +1,12 @@
 import hyperid from 'hyperid';
-import type { ClusterNode } from '../../src/cluster-node.ts';
 import { ms } from '../../src/common/clocks.ts';
 import { BellwetherError } from '../../src/common/errors.ts';
+import type { Jobs } from '../../src/jobs/jobs.ts';
 import type { SavedText } from '../../src/leadership/lease-record.ts';
 import { type Lease, noSuccessor } from '../../src/leadership/lease.ts';
 import { abortsWith, onAbort, pause } from '../../src/waiting.ts';
-import { internalsOf } from '../../src/internals.ts';
+import type { NodePort } from '../../src/node/port.ts';
+import type { AgentNode } from '../common/agent-node.ts';
 import { ClientSchedules } from './client-schedules.ts';
 
 /** The longest drain that a client may ask for. */
@@ -66,14 +67,16 @@ interface ClientLease {
  */
 export class LeaseBroker {
   readonly schedules: ClientSchedules;
-  readonly #node: ClusterNode;
+  readonly #port: NodePort;
+  readonly #jobs: Jobs;
   readonly #clientLeases = new Map<string, ClientLease>();
   readonly #nextId = hyperid({ urlSafe: true });
   readonly #closing = new AbortController();
 
-  constructor(node: ClusterNode) {
-    this.#node = node;
-    this.schedules = new ClientSchedules(node);
+  constructor({ node, port, jobs }: AgentNode) {
+    this.#port = port;
+    this.#jobs = jobs;
+    this.schedules = new ClientSchedules({ port, jobs });
     // The node's timers stop with it, so nothing would expire.
     node.on('closed', () => this.#clientLeases.forEach((_, id) => this.#free(id, 'shutdown')));
   }
@@ -90,8 +93,7 @@ export class LeaseBroker {
     hangUp: AbortSignal,
     { isLock = false, isSchedule = false, drainMs = 0 }: GrantOptions = {},
   ): Promise<Granted> {
-    const { jobs } = internalsOf(this.#node);
-    const placed = isSchedule ? this.schedules.placedJobOf(name) : jobs.place('lead');
+    const placed = isSchedule ? this.schedules.placedJobOf(name) : this.#jobs.place('lead');
     const waiting = abortsWith(hangUp, this.#closing.signal);
     return new Promise((resolve, reject) => {
       const lend = (lease: Lease): Promise<void> =>
@@ -100,7 +102,7 @@ export class LeaseBroker {
           this.#open(id, lease, release, freed, drainMs);
           resolve({ id, name, term: lease.term });
         });
-      const freed: Promise<void> = jobs
+      const freed: Promise<void> = this.#jobs
         .withLock(name, lend, { waitMs, signal: waiting.signal }, isLock ? null : placed)
         .catch(reject)
         .finally(() => waiting.end());
@@ -108,14 +110,13 @@ export class LeaseBroker {
   }
 
   refresh(id: string): Refreshed {
-    const clientLease = this.#loanOf(id);
+    const clientLease = this.#find(id);
     const { lease, asked } = clientLease;
-    const { port } = internalsOf(this.#node);
-    const stopMs = ms(port.settings.election.stopBeforeUs);
+    const stopMs = ms(this.#port.settings.election.stopBeforeUs);
     // This reads the clock, and so reports a loss that is due.
     const heldMs = lease.remainingMs();
-    const isDraining = asked.signal.aborted && port.termOf(lease.name) === lease.term;
-    const validMs = Math.floor((isDraining ? port.remainingMs(lease.name) : heldMs) - stopMs);
+    const isDraining = asked.signal.aborted && this.#port.termOf(lease.name) === lease.term;
+    const validMs = Math.floor((isDraining ? this.#port.remainingMs(lease.name) : heldMs) - stopMs);
     if (this.#nowMs >= clientLease.drainEndMs) clientLease.lost.abort(asked.signal.reason);
     if (validMs < 0) clientLease.lost.abort('no-quorum');
     throwIfLost(clientLease);
@@ -136,14 +137,13 @@ export class LeaseBroker {
    * @param ifSuccessor Throws `ERR_HANDOVER` instead, if no other node is a candidate.
    */
   async stepDown(id: string, ifSuccessor: boolean): Promise<void> {
-    const clientLease = this.#loanOf(id);
+    const clientLease = this.#find(id);
     const { name, term } = clientLease.lease;
-    const { port } = internalsOf(this.#node);
-    const mayGo = !ifSuccessor || (await port.prepareHandover(name, term, null));
+    const mayGo = !ifSuccessor || (await this.#port.prepareHandover(name, term, null));
     throwIfLost(clientLease);
     if (!mayGo) throw noSuccessor(name, null);
     clientLease.isSteppingDown = true;
-    if (clientLease.lease.held) port.setDraining(name, term);
+    if (clientLease.lease.held) this.#port.setDraining(name, term);
   }
 
   /** Whether the client that has this name is stopping, by its own wish or the agent's. */
@@ -161,9 +161,9 @@ export class LeaseBroker {
 
   /** Throws as soon as the lease is lost. Resolves after the wait, or when the client should stop. */
   async watch(id: string, waitMs: number, hangUp: AbortSignal): Promise<Pick<Refreshed, 'stop'>> {
-    const clientLease = this.#loanOf(id);
+    const clientLease = this.#find(id);
     const over = abortsWith(hangUp, clientLease.lost.signal, clientLease.asked.signal);
-    await pause(internalsOf(this.#node).port, waitMs, over.signal);
+    await pause(this.#port, waitMs, over.signal);
     over.end();
     throwIfLost(clientLease);
     return stopOf(clientLease);
@@ -183,8 +183,8 @@ export class LeaseBroker {
   async close(): Promise<void> {
     this.#closing.abort(new BellwetherError('ERR_CLOSED', 'the agent is ending'));
     const clientLeases = [...this.#clientLeases.values()];
-    const { port } = internalsOf(this.#node);
-    for (const { lease } of clientLeases) port.resign(lease.name, lease.term, 'shutdown', null);
+    for (const { lease } of clientLeases)
+      this.#port.resign(lease.name, lease.term, 'shutdown', null);
     await Promise.all(clientLeases.map(({ freed }) => freed));
   }
 
@@ -210,7 +210,7 @@ export class LeaseBroker {
       const { details } = lease.signal.reason as BellwetherError;
       const { reason } = details;
       // The node frees the name after its own drain time, and each refresh promises up to a lease.
-      const { drainTimeoutUs, leaseUs } = internalsOf(this.#node).port.settings.election;
+      const { drainTimeoutUs, leaseUs } = this.#port.settings.election;
       const forMs = Math.min(drainMs, ms(drainTimeoutUs - leaseUs));
       if (forMs <= 0 || !VOLUNTARY.includes(reason)) return clientLease.lost.abort(reason);
       clientLease.drainEndMs = this.#nowMs + forMs;
@@ -220,15 +220,14 @@ export class LeaseBroker {
   }
 
   get #nowMs(): number {
-    return ms(internalsOf(this.#node).port.runtime.elapsedUs());
+    return ms(this.#port.runtime.elapsedUs());
   }
 
   /** `leaseMs` is longer than any time that a refresh promises. */
   #expireLater(id: string, clientLease: ClientLease): void {
-    const { port } = internalsOf(this.#node);
-    const leaseMs = ms(port.settings.election.leaseUs);
+    const leaseMs = ms(this.#port.settings.election.leaseUs);
     clientLease.cancelExpiry();
-    clientLease.cancelExpiry = port.setTimer(leaseMs, () => this.#free(id, 'expired'));
+    clientLease.cancelExpiry = this.#port.setTimer(leaseMs, () => this.#free(id, 'expired'));
   }
 
   #free(id: string, reason: string): void {
@@ -241,7 +240,7 @@ export class LeaseBroker {
   }
 
   async #withRecord<T>(id: string, access: (lease: Lease) => Promise<T>): Promise<T> {
-    const clientLease = this.#loanOf(id);
+    const clientLease = this.#find(id);
     try {
       return await access(clientLease.lease);
     } catch (error) {
@@ -251,7 +250,7 @@ export class LeaseBroker {
     }
   }
 
-  #loanOf(id: string): ClientLease {
+  #find(id: string): ClientLease {
     const clientLease = this.#clientLeases.get(id);
     if (clientLease === undefined) throw leaseLost('unknown');
     return clientLease;

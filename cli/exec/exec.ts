@@ -5,6 +5,7 @@ import { BellwetherError } from '../../src/common/errors.ts';
 import { openNode } from '../../src/startup/create-node.ts';
 import type { Lease } from '../../src/leadership/lease.ts';
 import { type AgentFlags, addAgentOptions, planAgent } from '../agent/agent-options.ts';
+import { agentNodeOf } from '../common/agent-node.ts';
 import { ConfigurableCommand } from '../common/environment.ts';
 import { loggerOf } from '../agent/logger.ts';
 import { ControlServer } from '../control/control-server.ts';
@@ -163,6 +164,7 @@ async function runExec(command: readonly string[], flags: ExecFlags): Promise<nu
     throw error;
   });
 
+  const agentNode = agentNodeOf(node);
   dropped = (lines) => local.events.warn('log-dropped', { lines });
 
   opened();
@@ -181,7 +183,7 @@ async function runExec(command: readonly string[], flags: ExecFlags): Promise<nu
     predecessor: watchPredecessors(local),
     agentOf: () => null,
   });
-  warnOfIdleLeaders(node, election);
+  warnOfIdleLeaders(agentNode, election);
   // Otherwise a misspelt path would show only at a failover. It may be installed by then.
   const problem = servicePlan.hasProgram ? programProblem(command[0]!) : null;
   if (problem !== null) local.events.warn('no-program', { message: problem });
@@ -200,13 +202,13 @@ async function runExec(command: readonly string[], flags: ExecFlags): Promise<nu
 
   try {
     if (plan.http !== null) {
-      const server = new ControlServer({ node, elections: [election] });
+      const server = new ControlServer({ ...agentNode, elections: [election] });
       write(lineOf(node.name, 'http', { address: await server.openPort(plan.http) }));
     }
     const lead = { ...plan.lead, ...service.health, signal: over.signal };
     if (schedule === null) await node.lead(election, (lease) => service.serve(lease), lead);
     else {
-      const running = runOnSchedule(node, election, schedule, lead, program);
+      const running = runOnSchedule(agentNode, election, schedule, lead, program);
       for (const status of node.schedules) write(scheduleLine(node.name, status));
       await running;
     }

@@ -1,7 +1,6 @@
-import type { ClusterNode } from '../../src/cluster-node.ts';
 import type { Member } from '../../src/common/member.ts';
 import { IDLE_TAG } from '../../src/common/reserved-tags.ts';
-import { internalsOf } from '../../src/internals.ts';
+import type { AgentNode } from '../common/agent-node.ts';
 
 /** Whether `leader` is an agent that leads the election by itself, and so runs nothing for it. */
 export function isIdleLeader(
@@ -14,14 +13,14 @@ export function isIdleLeader(
 }
 
 /** Warns once for each tenure of an idle agent. The program runs nowhere for that time. */
-export function warnOfIdleLeaders(node: ClusterNode, election: string): void {
+export function warnOfIdleLeaders({ node, port }: AgentNode, election: string): void {
   let warnedTerm = 0;
   const check = (): void => {
-    const { name: leader, term } = internalsOf(node).port.knownLeader(election);
+    const { name: leader, term } = port.knownLeader(election);
     if (leader === null || term === warnedTerm) return;
     if (!isIdleLeader(node.members, leader, election)) return;
     warnedTerm = term;
-    internalsOf(node).port.events.warn('idle-leader', { election, leader });
+    port.events.warn('idle-leader', { election, leader });
   };
   node.on('leader', check);
   // Tags spread by gossip, so they may come later than the voters' word.

@@ -1,14 +1,13 @@
 import type { Command } from 'commander';
-import type { ClusterNode } from '../../src/cluster-node.ts';
 import { BellwetherError } from '../../src/common/errors.ts';
 import { dueTimesOf } from '../../src/jobs/schedule/due-times.ts';
 import { RETRIES_MAX, TIMEOUT_MAX_MS } from '../../src/jobs/jobs.ts';
 import type { Run, ScheduleOptions, ScheduleStatus } from '../../src/jobs/schedule/schedule.ts';
 import type { LeadOptions } from '../../src/leadership/lead.ts';
 import type { Lease } from '../../src/leadership/lease.ts';
+import type { AgentNode } from '../common/agent-node.ts';
 import { type Line, UsageError, lineOf } from '../common/output.ts';
 import type { Program, ProgramLease } from './program.ts';
-import { internalsOf } from '../../src/internals.ts';
 
 export interface ScheduleFlags {
   readonly schedule?: string;
@@ -138,14 +137,14 @@ export async function runDue<L extends ProgramLease>(
 
 /** Runs the program at each due time, until `lead.signal` aborts. */
 export function runOnSchedule(
-  node: ClusterNode,
+  { jobs }: AgentNode,
   election: string,
   { cron, options }: SchedulePlan,
   lead: LeadOptions,
   program: Program<Lease>,
 ): Promise<void> {
   const job = (run: Run, lease: Lease): Promise<void> => runDue(program, lease, run);
-  return internalsOf(node).jobs.schedule(election, cron, job, options, {
+  return jobs.schedule(election, cron, job, options, {
     lead,
     drainMs: stuckAfterMs(program),
   });

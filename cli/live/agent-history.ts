@@ -7,7 +7,6 @@ import { lineOf } from '../common/output.ts';
 import type { Viewed } from '../control/control.ts';
 import { FollowedElections, LOOK_EVERY_MS } from './followed-elections.ts';
 import { History } from './history.ts';
-import { internalsOf } from '../../src/internals.ts';
 
 /** A timeline is written out at most this often, however many clients ask. */
 const FRESH_MS = 200;
@@ -24,14 +23,14 @@ export class AgentHistory {
   #written = { version: '', atMs: -Infinity, json: '' };
 
   constructor(on: Viewed) {
-    const { node } = on;
-    this.#leaseMs = ms(internalsOf(node).port.settings.election.leaseUs);
+    const { node, port } = on;
+    this.#leaseMs = ms(port.settings.election.leaseUs);
     const history = new History(Date.now(), this.#leaseMs);
     this.#on = on;
     this.#history = history;
     this.#followed = new FollowedElections(node);
     this.#recordPresent();
-    if (internalsOf(node).port.settings.role === 'observer') this.#lookFromNowOn();
+    if (port.settings.role === 'observer') this.#lookFromNowOn();
     // These come first, because they amend the tenure that the next listener follows with another.
     node.on('elected', (event) => this.#onElected(event));
     node.on('leader', (event) => this.#onLeader(event));
@@ -76,14 +75,14 @@ export class AgentHistory {
 
   /** The node has joined before its port opens. */
   #recordPresent(): void {
-    const { node, elections } = this.#on;
+    const { node, port, elections } = this.#on;
     const history = this.#history;
     for (const member of node.members) {
       history.see([Date.now(), node.name, member.name, member.state]);
       this.#onMember(member);
     }
     for (const election of new Set(['leader', ...elections])) {
-      const { name: leader, term, reason } = internalsOf(node).port.knownLeader(election);
+      const { name: leader, term, reason } = port.knownLeader(election);
       const event = { election, leader, previous: null, term, reason };
       this.#onLeader(event);
       history.add(lineOf(node.name, 'leader', event));

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { agentNodeOf } from '../../cli/common/agent-node.ts';
 import { AgentHistory } from '../../cli/live/agent-history.ts';
 import { FollowedElections, ITEMS_MAX } from '../../cli/live/followed-elections.ts';
 import { CHANGES_KEPT, History } from '../../cli/live/history.ts';
@@ -52,7 +53,7 @@ describe('the history of a real cluster', () => {
     const first = await cluster.until(cluster.node('n1').campaign('leader'));
     void node.lead('leader', () => {});
     await cluster.advance('2s');
-    const history = new AgentHistory({ node, elections: ['leader'] });
+    const history = new AgentHistory({ ...agentNodeOf(node), elections: ['leader'] });
     await cluster.until(first.release());
     await cluster.advance('2s');
     const { timeline, version } = JSON.parse(history.json(null));

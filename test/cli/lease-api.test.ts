@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { OPERATIONS, answerLease } from '../../cli/control/lease-api.ts';
+import { agentNodeOf } from '../../cli/common/agent-node.ts';
 import { LeaseBroker } from '../../cli/control/lease-broker.ts';
 import type { ClusterNode } from '../../src/cluster-node.ts';
 import { PRESETS } from '../../src/options/presets.ts';
@@ -20,7 +21,7 @@ interface Answer {
 
 /** A client of a node's desk. Each answer is checked against the OpenAPI file. */
 function clientOf(world: TestMachines, node: ClusterNode) {
-  const leases = new LeaseBroker(node);
+  const leases = new LeaseBroker(agentNodeOf(node));
   /** The answer has the status 0 until it has come. */
   const send = (method: string, path: string, body: unknown = '') => {
     const hangUp = new AbortController();
@@ -28,7 +29,7 @@ function clientOf(world: TestMachines, node: ClusterNode) {
     const url = new URL(path, 'http://agent');
     const text = typeof body === 'string' ? body : JSON.stringify(body);
     const request = { method, url, body: text, hangUp: hangUp.signal };
-    void answerLease({ node, elections: ['own'], leases }, request).then(
+    void answerLease({ ...agentNodeOf(node), elections: ['own'], leases }, request).then(
       ([status, fields]) => {
         const operation = `${method} ${url.pathname.replace(/leases\/[^/]+/, 'leases/{id}')}`;
         if (DESCRIBED.has(operation)) expectDescribed(operation, status, fields);
