@@ -1,4 +1,3 @@
-import { type IncomingMessage, request } from 'node:http';
 import { connect } from 'node:net';
 import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -10,6 +9,7 @@ import { HTTP_PORT, pathOf, warn } from '../common/flag-values.ts';
 import { UsageError, printable } from '../common/output.ts';
 import { endpointOf } from '../control/named-pipes.ts';
 import { type LocalAgent, localAgents } from '../control/sockets.ts';
+import { askAgentAt, isObject } from './ask-agent.ts';
 
 const TIMEOUT_MS = 5_000;
 /**
@@ -20,8 +20,6 @@ const STARTING_MS = 3_000;
 const LOOK_AGAIN_MS = 50;
 /** A refusal takes one round trip. */
 const PROBE_MS = 500;
-/** Far more than the members of the largest cluster need. */
-const ANSWER_MAX_BYTES = 32 * 1_024 * 1_024;
 
 export interface ClientFlags {
   readonly name?: string;
@@ -60,9 +58,6 @@ function refusePort(): never {
   throw new InvalidArgumentError(NOT_AT_PORT);
 }
 
-type Fields = Readonly<Record<string, unknown>>;
-export const isObject = (body: unknown): body is Fields =>
-  typeof body === 'object' && body !== null;
 const isAnswer = (body: unknown): boolean =>
   isObject(body) && (body['ok'] === false || (body['ok'] === true && 'result' in body));
 
@@ -70,13 +65,11 @@ const isAnswer = (body: unknown): boolean =>
 export class AgentClient {
   /** The socket's path, or `http://HOST:PORT`. */
   readonly #at: string;
-  readonly #isPort: boolean;
   /** The error message if no agent answers. */
   readonly #noAnswer: string;
 
-  private constructor(at: string, isPort: boolean, noAnswer: string) {
+  private constructor(at: string, noAnswer: string) {
     this.#at = at;
-    this.#isPort = isPort;
     this.#noAnswer = noAnswer;
   }
 
@@ -93,7 +86,7 @@ export class AgentClient {
     while (performance.now() < untilMs && (await isAbsent())) await sleep(LOOK_AGAIN_MS);
     if (given !== null) return given;
     const agent = choose(await localAgents(), name);
-    return new AgentClient(agent.path, false, `the agent ${agent.name} has just ended`);
+    return new AgentClient(agent.path, `the agent ${agent.name} has just ended`);
   }
 
   /** The agent at the address that a flag or variable gives; null if none does. */
@@ -106,12 +99,12 @@ export class AgentClient {
     if (socket !== undefined) {
       const at = resolve(socket);
       const advice = 'name the path that the agent was given with --socket, or leave --socket out';
-      return new AgentClient(at, false, `no agent answers at ${at}; ${advice}`);
+      return new AgentClient(at, `no agent answers at ${at}; ${advice}`);
     }
     const variable = process.env['BELLWETHER_SOCKET'] ?? '';
     if (name === undefined && bare(variable) !== '') {
       const at = resolve(pathOf('BELLWETHER_SOCKET', variable));
-      return new AgentClient(at, false, `no agent answers at ${at}, which BELLWETHER_SOCKET names`);
+      return new AgentClient(at, `no agent answers at ${at}, which BELLWETHER_SOCKET names`);
     }
     return null;
   }
@@ -119,7 +112,7 @@ export class AgentClient {
   /** Whether nothing listens at the address. Any other failure is left for the request to report. */
   #isRefused(): Promise<boolean> {
     return new Promise((decided) => {
-      const url = this.#isPort ? new URL(this.#at) : null;
+      const url = this.#at.startsWith('http://') ? new URL(this.#at) : null;
       const socket = connect(
         url === null
           ? { path: endpointOf(this.#at) }
@@ -141,7 +134,7 @@ export class AgentClient {
   static #atPort(address: string): AgentClient {
     const at = `http://${address}`;
     const advice = 'name the address that the agent was given with --http';
-    return new AgentClient(at, true, `no agent answers at ${at}; ${advice}`);
+    return new AgentClient(at, `no agent answers at ${at}; ${advice}`);
   }
 
   /** An agent that is given no port listens at `HTTP_PORT`. One behind a proxy may be at port 80. */
@@ -195,72 +188,29 @@ export class AgentClient {
     command: object | undefined,
     timeoutMs: number,
   ): Promise<unknown> {
-    const { status, text } = await this.#fetch(path, command, timeoutMs);
-    let body: unknown;
-    try {
-      body = JSON.parse(text);
-    } catch {
-      body = null;
-    }
+    const giveUp = AbortSignal.timeout(Math.ceil(timeoutMs));
+    const method = command === undefined ? 'GET' : 'POST';
+    const { status, body, failure } = await askAgentAt(this.#at)(method, path, giveUp, command);
+    if (failure === 'denied')
+      throw new UsageError([
+        `${this.#at} answers only to the user that runs the agent and to root: try it with sudo`,
+      ]);
+    if (failure === 'silent')
+      throw new UsageError([
+        giveUp.aborted
+          ? `no answer from ${this.#at} within ${timeoutMs / 1_000} s`
+          : this.#noAnswer,
+      ]);
     // 409: the command cannot be carried out. 503: the node is not ready.
     if ([200, 409, 503].includes(status) && isIt(body)) return body;
-    if (status === 200 || !isObject(body) || typeof body['message'] !== 'string')
-      throw this.#isNone();
+    if (status === 200 || typeof body['message'] !== 'string')
+      throw new UsageError([
+        `the program that answers at ${this.#at} is not an agent of Bellwether`,
+      ]);
     const message = `the agent at ${this.#at} says: ${printable(body['message'])}`;
     const { code } = body;
     if (typeof code !== 'string' || code === 'ERR_OPTIONS') throw new UsageError([message]);
     throw new BellwetherError(printable(code) as ErrorCode, message);
-  }
-
-  /**
-   * Not with `fetch`: it gives up after five minutes, refuses some ports, and knows no Unix
-   * sockets.
-   */
-  async #fetch(
-    path: string,
-    command: object | undefined,
-    timeoutMs: number,
-  ): Promise<{ status: number; text: string }> {
-    const signal = AbortSignal.timeout(Math.ceil(timeoutMs));
-    const [url, where] = this.#isPort
-      ? [`${this.#at}${path}`, {}]
-      : [`http://agent${path}`, { socketPath: endpointOf(this.#at) }];
-    try {
-      const response = await new Promise<IncomingMessage>((answered, failed) => {
-        request(
-          url,
-          { ...where, method: command === undefined ? 'GET' : 'POST', agent: false, signal },
-          answered,
-        )
-          .on('error', failed)
-          .end(command === undefined ? undefined : JSON.stringify(command));
-      });
-      const parts: Buffer[] = [];
-      let bytes = 0;
-      for await (const part of response as AsyncIterable<Buffer>) {
-        bytes += part.length;
-        if (bytes > ANSWER_MAX_BYTES) throw this.#isNone();
-        parts.push(part);
-      }
-      return { status: response.statusCode!, text: Buffer.concat(parts).toString('utf8') };
-    } catch (error) {
-      if (error instanceof UsageError) throw error;
-      const { code = '' } = error as NodeJS.ErrnoException;
-      if (signal.aborted)
-        throw new UsageError([`no answer from ${this.#at} within ${timeoutMs / 1_000} s`]);
-      if (code.startsWith('HPE_')) throw this.#isNone();
-      if (code === 'EACCES')
-        throw new UsageError([
-          `${this.#at} answers only to the user that runs the agent and to root: try it with sudo`,
-        ]);
-      throw new UsageError([this.#noAnswer]);
-    }
-  }
-
-  #isNone(): UsageError {
-    return new UsageError([
-      `the program that answers at ${this.#at} is not an agent of Bellwether`,
-    ]);
   }
 }
 

@@ -5,13 +5,8 @@ import type { VotersEvent } from '../../src/node/events/types.ts';
 import type { Health } from '../../src/node/diagnostics/health.ts';
 import type { VotersChanged, VotersView } from '../../src/node/voters/admin.ts';
 import { formatVoter } from '../../src/common/voter-text.ts';
-import {
-  AgentClient,
-  type ClientFlags,
-  NOT_AT_PORT,
-  clientCommand,
-  isObject,
-} from './agent-client.ts';
+import { AgentClient, type ClientFlags, NOT_AT_PORT, clientCommand } from './agent-client.ts';
+import { isObject } from './ask-agent.ts';
 import type { Answer, MemberLine, leaderOf } from '../control/control.ts';
 import { Exit, UsageError, printable, writeLine, writeNow } from '../common/output.ts';
 

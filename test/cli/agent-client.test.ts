@@ -2,7 +2,8 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it, onTestFinished } from 'vitest';
-import { AgentClient, isObject } from '../../cli/client/agent-client.ts';
+import { AgentClient } from '../../cli/client/agent-client.ts';
+import { isObject } from '../../cli/client/ask-agent.ts';
 import { defaultSocket, listenAt } from '../../cli/control/sockets.ts';
 
 it('an agent that ends while it is asked is reported without advice on flags that nobody gave', async () => {

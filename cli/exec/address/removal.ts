@@ -1,5 +1,5 @@
-import { request } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { askAgentAt } from '../../client/ask-agent.ts';
 import { CommandProcesses } from '../guard/command-processes.ts';
 import { ip } from './ip.ts';
 
@@ -62,17 +62,9 @@ export async function cleanUpAddress(held: HeldAddress): Promise<boolean> {
   if (!(await removeAddress(held)) || mayRenew) return false;
   if (held.agent === null) return true;
   const { socket, path } = held.agent;
-  await tellAgent(socket, 'PUT', `${path}/saved`, JSON.stringify({ value: freeAfter(held.term) }));
-  await tellAgent(socket, 'DELETE', path, '');
+  // If the agent does not answer, the lease expires, and the next leader waits as after a crash.
+  const ask = askAgentAt(socket);
+  await ask('PUT', `${path}/saved`, AbortSignal.timeout(AGENT_MS), { value: freeAfter(held.term) });
+  await ask('DELETE', path, AbortSignal.timeout(AGENT_MS));
   return true;
-}
-
-/** If the agent does not answer, the lease expires, and the next leader waits as after a crash. */
-function tellAgent(socketPath: string, method: string, path: string, body: string): Promise<void> {
-  return new Promise((resolve) => {
-    const signal = AbortSignal.timeout(AGENT_MS);
-    request({ socketPath, method, path, agent: false, signal }, () => resolve())
-      .on('error', () => resolve())
-      .end(body);
-  });
 }

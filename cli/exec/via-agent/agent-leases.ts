@@ -2,13 +2,13 @@ import type { Tags } from '../../../src/common/member.ts';
 import type { DetailsOf, WarningCode } from '../../../src/common/warnings.ts';
 import { type Unavailable, formatUnavailable } from '../../../src/jobs/locks/wait-limit.ts';
 import { abortsWith, onAbort, pause } from '../../../src/waiting.ts';
-import { AgentClient, type ClientFlags, isObject } from '../../client/agent-client.ts';
+import { AgentClient, type ClientFlags } from '../../client/agent-client.ts';
 import { type Line, UsageError, lineOf, monoMs } from '../../common/output.ts';
 import { type AgentFacts, WAIT_MAX_MS } from '../../control/lease-api.ts';
 import type { Granted } from '../../control/lease-broker.ts';
 import type { AgentHealth } from './agent-health.ts';
 import { AgentLease } from './agent-lease.ts';
-import { type AgentAnswer, type AskAgent, askAgentAt } from './ask-agent.ts';
+import { type AgentAnswer, type AskAgent, askAgentAt, isObject } from '../../client/ask-agent.ts';
 import { isIdleLeader } from '../idle-leader.ts';
 
 /** The pause before an agent that has gone or is ending is asked again. */

@@ -1,0 +1,69 @@
+import { type IncomingMessage, request } from 'node:http';
+import { endpointOf } from '../control/named-pipes.ts';
+
+/** Far more than the members of the largest cluster need. */
+const ANSWER_MAX_BYTES = 32 * 1_024 * 1_024;
+
+type Fields = Readonly<Record<string, unknown>>;
+
+/** Why there was no answer. `foreign`: what came is not HTTP with JSON. */
+type Failure = 'foreign' | 'denied' | 'silent';
+
+export interface AgentAnswer {
+  /** 0 if there was no answer. */
+  readonly status: number;
+  readonly body: Fields;
+  readonly failure?: Failure;
+}
+
+/** Never rejects: to the client of a lease, an error and silence are the same. */
+export type AskAgent = (
+  method: string,
+  path: string,
+  giveUp: AbortSignal,
+  body?: object,
+) => Promise<AgentAnswer>;
+
+export const isObject = (body: unknown): body is Fields =>
+  typeof body === 'object' && body !== null;
+
+/**
+ * The one HTTP client for agents. It does not use `fetch`, which gives up after five minutes,
+ * refuses some ports, and knows no Unix sockets.
+ *
+ * @param at The path of a socket, or `http://HOST:PORT`.
+ */
+export function askAgentAt(at: string): AskAgent {
+  return async (method, path, signal, body) => {
+    try {
+      const [url, where] = at.startsWith('http://')
+        ? [`${at}${path}`, {}]
+        : [`http://agent${path}`, { socketPath: endpointOf(at) }];
+      const response = await new Promise<IncomingMessage>((answered, failed) => {
+        request(url, { ...where, method, agent: false, signal }, answered)
+          .on('error', failed)
+          .end(body === undefined ? undefined : JSON.stringify(body));
+      });
+      const status = response.statusCode!;
+      const fields = status === 204 ? {} : await jsonOf(response);
+      return isObject(fields) ? { status, body: fields } : noAnswer('foreign');
+    } catch (error) {
+      const code = String((error as NodeJS.ErrnoException).code);
+      if (error instanceof SyntaxError || code.startsWith('HPE_')) return noAnswer('foreign');
+      return noAnswer(code === 'EACCES' ? 'denied' : 'silent');
+    }
+  };
+}
+
+const noAnswer = (failure: Failure): AgentAnswer => ({ status: 0, body: {}, failure });
+
+async function jsonOf(response: IncomingMessage): Promise<unknown> {
+  const parts: Buffer[] = [];
+  let bytes = 0;
+  for await (const part of response as AsyncIterable<Buffer>) {
+    bytes += part.length;
+    if (bytes > ANSWER_MAX_BYTES) return null;
+    parts.push(part);
+  }
+  return JSON.parse(Buffer.concat(parts).toString('utf8'));
+}
