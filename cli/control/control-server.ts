@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { type IncomingMessage, type Server, type ServerOptions, createServer } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import { hostname } from 'node:os';
@@ -115,17 +116,10 @@ export class ControlServer {
     dropOldest(server);
     // The metrics count from now on, not from the first scrape.
     await this.#shared.registry();
-    await new Promise<void>((resolve, reject) => {
-      server.once('error', (error: NodeJS.ErrnoException) =>
-        reject(
-          new BellwetherError(
-            'ERR_BIND',
-            `cannot listen for HTTP at ${address}: ${error.message}`,
-            { address, code: error.code ?? '' },
-          ),
-        ),
-      );
-      server.listen(portOf(address), hostOf(address), resolve);
+    server.listen(portOf(address), hostOf(address));
+    await once(server, 'listening').catch(({ message, code = '' }: NodeJS.ErrnoException) => {
+      const problem = `cannot listen for HTTP at ${address}: ${message}`;
+      throw new BellwetherError('ERR_BIND', problem, { address, code });
     });
     const bound = server.address() as AddressInfo;
     return parseAddress(
@@ -179,6 +173,8 @@ export class ControlServer {
       options,
       (request, response) => void respond(request, response, answer),
     );
+    // A connection that cannot be accepted fails for its client, and must not end the agent.
+    server.on('error', () => {});
     server.unref(); // the endpoints alone must not keep the process running
     this.#servers.push(server);
     return server;

@@ -1,8 +1,10 @@
+import { once } from 'node:events';
 import { accessSync, constants, lstatSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
 import type { Server } from 'node:http';
 import { connect } from 'node:net';
 import { basename, dirname, join } from 'node:path';
 import { BellwetherError } from '../../src/common/errors.ts';
+import { messageOf } from '../../src/common/guard.ts';
 import { HAS_PIPES, createPipe, endpointOf, pipeDirectory } from './named-pipes.ts';
 
 /** For agents of root, and of services with `RuntimeDirectory=bellwether` in their systemd unit. */
@@ -87,18 +89,21 @@ export async function listenAt(
       path,
     });
   }
-  await new Promise<void>((resolve, reject) => {
-    server.once('error', reject);
-    if (HAS_PIPES) return void server.listen({ path: createPipe(path) }, resolve);
-    if (isSocket(path)) rmSync(path); // an agent that was killed left it behind
-    // A chmod after `listen` would leave the socket open to others for a moment.
-    const umask = process.umask(UMASK[flag]);
-    server.listen({ path, backlog: BACKLOG }, resolve);
-    process.umask(umask);
-  }).catch((error: unknown) => {
-    const cause = error instanceof Error ? error.message : String(error);
-    throw new BellwetherError('ERR_BIND', `cannot serve the socket ${path}: ${cause}`, { path });
-  });
+  try {
+    if (HAS_PIPES) server.listen({ path: createPipe(path) });
+    else {
+      if (isSocket(path)) rmSync(path); // an agent that was killed left it behind
+      // A chmod after `listen` would leave the socket open to others for a moment.
+      const umask = process.umask(UMASK[flag]);
+      server.listen({ path, backlog: BACKLOG });
+      process.umask(umask);
+    }
+    // A callback of `listen` would stay after a failure, and `keepSocket` tries again and again.
+    await once(server, 'listening');
+  } catch (error) {
+    const message = `cannot serve the socket ${path}: ${messageOf(error)}`;
+    throw new BellwetherError('ERR_BIND', message, { path });
+  }
 }
 
 /** Whether an agent answers at a socket. `denied`: this user may not ask it. */

@@ -3,7 +3,7 @@ import type { AddressInfo } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it, onTestFinished } from 'vitest';
 import { AgentClient } from '../../cli/client/agent-client.ts';
-import { isObject } from '../../cli/client/ask-agent.ts';
+import { askAgentAt, isObject } from '../../cli/client/ask-agent.ts';
 import { defaultSocket, listenAt } from '../../cli/control/sockets.ts';
 
 it('an agent that ends while it is asked is reported without advice on flags that nobody gave', async () => {
@@ -40,3 +40,24 @@ it.each(['name', 'socket', 'http'] as const)(
     expect(await answer).toEqual({ ok: true, result: 1 });
   },
 );
+
+it('a try to listen leaves no listener behind, whether it fails or not', async () => {
+  const server = createServer();
+  onTestFinished(() => void server.close());
+  const listeners = () => ['error', 'listening'].map((event) => server.listenerCount(event));
+  const before = listeners();
+  const path = defaultSocket(`again-${process.pid}`, 'default');
+  await expect(listenAt(server, `${path}.gone/a.sock`)).rejects.toThrow('cannot serve the socket');
+  expect(listeners()).toEqual(before);
+  await listenAt(server, path);
+  expect(listeners()).toEqual(before);
+});
+
+it.each(['', 'null', '<html>'])('the body %j is no answer of an agent', async (body) => {
+  const path = defaultSocket(`foreign-${process.pid}`, 'default');
+  const server = createServer((_, response) => response.end(body));
+  onTestFinished(() => void server.close());
+  await listenAt(server, path);
+  const answer = await askAgentAt(path)('PUT', '/v1/leases/1', AbortSignal.timeout(5_000));
+  expect(answer).toEqual({ status: 0, body: {}, failure: 'foreign' });
+});
