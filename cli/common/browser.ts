@@ -1,4 +1,6 @@
 import { spawn } from 'node:child_process';
+import { hostTimers } from '../../src/platform/host-timers.ts';
+import { waitFor } from '../../src/waiting.ts';
 
 /** The program that opens a URL. None goes through a shell, which would interpret `&` in it. */
 function openerOf(url: string): [command: string, args: string[]] {
@@ -21,14 +23,10 @@ const OPENING_MS = 1_500;
 export function openBrowser(url: string): Promise<boolean> {
   const [command, args] = openerOf(url);
   if (command === 'none') return Promise.resolve(false);
-  return new Promise<boolean>((resolve) => {
-    const opener = spawn(command, args, { stdio: 'ignore', detached: true });
-    const timer = setTimeout(() => resolve(true), OPENING_MS);
-    const end = (isOpen: boolean): void => {
-      clearTimeout(timer);
-      resolve(isOpen);
-    };
-    opener.on('error', () => end(false)).on('exit', (code) => end(code === 0));
-    opener.unref();
-  }).catch(() => false);
+  const open = (end: (isOpen: boolean) => void): void =>
+    spawn(command, args, { stdio: 'ignore', detached: true })
+      .on('error', () => end(false))
+      .on('exit', (code) => end(code === 0))
+      .unref();
+  return waitFor(hostTimers, { timeoutMs: OPENING_MS }, open, () => true).catch(() => false);
 }

@@ -22,7 +22,6 @@ export function keepSocket(
   if (HAS_PIPES) return;
   // Sooner than a client's lease runs out.
   const everyMs = Math.min(CHECK_MS, port.settings.election.renewUs / 1_000);
-  let problem = '';
   const check = async (): Promise<void> => {
     const isGone = await lstat(path).then(
       () => false,
@@ -31,12 +30,11 @@ export function keepSocket(
     if (!isGone || port.isClosed) return;
     // Closing removes the file at that path, so it must come first. Requests under way go on.
     if (server.listening) server.close();
-    const failure = await Promise.resolve()
+    const problem = await Promise.resolve()
       .then(listen)
       .then(() => '', messageOf);
-    if (failure === '' || failure !== problem)
-      port.events.warn('socket-removed', { path, problem: failure });
-    problem = failure;
+    port.events.warn('socket-removed', { path, problem });
+    if (problem === '') port.events.clearWarning('socket-removed', { path });
   };
   const checkLater = (): void => void port.setTimer(everyMs, () => void check().then(checkLater));
   checkLater();

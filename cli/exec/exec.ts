@@ -180,6 +180,7 @@ async function runExec(command: readonly string[], flags: ExecFlags): Promise<nu
   const service = new Service(servicePlan, program, {
     leaseMs: ms(leaseUs),
     warn: (code, details) => local.events.warn(code, details),
+    clearWarning: (code, about) => local.events.clearWarning(code, about),
     predecessor: watchPredecessors(local),
     agentOf: () => null,
   });

@@ -1,6 +1,7 @@
-import type { Warn } from '../../src/common/warnings.ts';
+import type { ClearWarning, Warn } from '../../src/common/warnings.ts';
 import { duration } from '../../src/common/words.ts';
-import { untilAborted } from '../../src/waiting.ts';
+import { hostTimers } from '../../src/platform/host-timers.ts';
+import { pause, untilAborted } from '../../src/waiting.ts';
 import { lineOf, monoMs } from '../common/output.ts';
 import {
   type AddressHost,
@@ -10,7 +11,6 @@ import {
 import { Check } from './check.ts';
 import type { Program, ProgramLease } from './program.ts';
 import type { ServicePlan } from './service-flags.ts';
-import { Reminder, rest } from './timing.ts';
 
 /** The third failure in a row hands over. If a fourth follows, nobody could take over. */
 const FAILURES_TO_RESTART = 4;
@@ -23,6 +23,7 @@ const timeoutOf = (leaseMs: number): number => 0.9 * Math.max(1_000, leaseMs);
 export interface ServiceHost<L> extends Pick<AddressHost<L>, 'predecessor' | 'agentOf'> {
   readonly leaseMs: number;
   readonly warn: Warn;
+  readonly clearWarning: ClearWarning;
 }
 
 /** A run of the program, as `--check-running` sees it. */
@@ -40,7 +41,7 @@ export class Service<L extends ProgramLease & AddressLease> {
   readonly #program: Program<L>;
   readonly #host: ServiceHost<L>;
   readonly #address: FloatingAddress<L> | null;
-  readonly #checks = new Map<CheckFlag, { check: Check; reminder: Reminder; isFailing: boolean }>();
+  readonly #checks = new Map<CheckFlag, { check: Check; isFailing: boolean }>();
   #run: CheckedRun | null = null;
 
   constructor(plan: ServicePlan, program: Program<L>, host: ServiceHost<L>) {
@@ -51,7 +52,7 @@ export class Service<L extends ProgramLease & AddressLease> {
     for (const [flag, command] of Object.entries(commands)) {
       if (command === null) continue;
       const check = new Check(command, timeoutOf(host.leaseMs));
-      this.#checks.set(flag as CheckFlag, { check, reminder: new Reminder(), isFailing: false });
+      this.#checks.set(flag as CheckFlag, { check, isFailing: false });
       program.over.signal.addEventListener('abort', () => check.close());
     }
     this.#address =
@@ -94,7 +95,7 @@ export class Service<L extends ProgramLease & AddressLease> {
       delayMs = hasWorked ? FIRST_DELAY_MS : Math.min(delayMs, LONGEST_DELAY_MS);
       const message = `no other machine can take over, so the program starts again in ${duration(delayMs)}`;
       this.#say('check', 'restart', message);
-      await rest(delayMs, signal);
+      await pause(hostTimers, delayMs, signal);
     }
     this.#run = null;
   }
@@ -123,10 +124,10 @@ export class Service<L extends ProgramLease & AddressLease> {
     if (state === undefined || over.signal.aborted) return true;
     const problem = await state.check.run();
     if (over.signal.aborted) return true;
-    if (problem !== null && state.reminder.isDue(flag))
+    if (problem !== null)
       this.#host.warn('check-failed', { election: settings.election, flag, problem });
     if (problem === null && state.isFailing) {
-      state.reminder.forget();
+      this.#host.clearWarning('check-failed', { flag });
       this.#say('check', 'passed', `${flag} passes again`);
     }
     state.isFailing = problem !== null;

@@ -3,9 +3,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../../../src/common/guard.ts';
 import type { Warn } from '../../../src/common/warnings.ts';
 import type { Lease } from '../../../src/leadership/lease.ts';
-import { abortsWith, onAbort } from '../../../src/waiting.ts';
+import { hostTimers } from '../../../src/platform/host-timers.ts';
+import { abortsWith, onAbort, pause, waitFor } from '../../../src/waiting.ts';
 import { monoMs } from '../../common/output.ts';
-import { Reminder, rest } from '../timing.ts';
 import { AddressHolder, EARLY_MS, PROBE_MS } from './address-holder.ts';
 import { IpBatch } from './ip.ts';
 import { type AddressPlan, LIFETIME_MAX } from './plan.ts';
@@ -51,7 +51,6 @@ export interface AddressHost<L> {
 export class FloatingAddress<L extends AddressLease> {
   readonly #plan: AddressPlan;
   readonly #host: AddressHost<L>;
-  readonly #reminder = new Reminder();
   #failedUntilMs = -Infinity;
   /** Started ahead, to keep a fork out of the failover. One that was used has cached interfaces. */
   #spare: IpBatch | null = new IpBatch();
@@ -128,15 +127,15 @@ export class FloatingAddress<L extends AddressLease> {
     // An agent's answer needs the voters' disks, and the address must not wait for those.
     let [answer, isFree] = await Promise.all([probe(), within(waitMs, this.#isFree(lease))]);
     if (isFree !== true) {
-      await rest(probeMs - monoMs(), signal);
+      await pause(hostTimers, Math.max(0, probeMs - monoMs()), signal);
       if (!signal.aborted) answer = await probe();
     }
     for (let failures = 0; answer !== null && !signal.aborted; answer = await probe()) {
       failures = answer instanceof Error ? failures + 1 : 0;
-      if (!(answer instanceof Error) && this.#reminder.isDue(answer))
+      if (!(answer instanceof Error))
         this.#host.warn('address-in-use', { address: this.#plan.address, mac: answer });
       if (failures * PROBE_AGAIN_MS >= GIVE_UP_MS) this.#giveUp(lease, messageOf(answer));
-      await rest(PROBE_AGAIN_MS, signal);
+      await pause(hostTimers, PROBE_AGAIN_MS, signal);
     }
     return !signal.aborted;
   }
@@ -176,7 +175,7 @@ export class FloatingAddress<L extends AddressLease> {
           this.#warn('the voters renew the lease too slowly; choose a longer one');
         else this.#giveUp(lease, problem);
       }
-      await rest(isRenewed ? RENEW_MS : RETRY_MS, over);
+      await pause(hostTimers, isRenewed ? RENEW_MS : RETRY_MS, over);
     }
   }
 
@@ -202,8 +201,7 @@ export class FloatingAddress<L extends AddressLease> {
   }
 
   #warn(problem: string): false {
-    if (this.#reminder.isDue(problem))
-      this.#host.warn('address-failed', { address: this.#plan.address, problem });
+    this.#host.warn('address-failed', { address: this.#plan.address, problem });
     return false;
   }
 }
@@ -211,9 +209,10 @@ export class FloatingAddress<L extends AddressLease> {
 /** The saved value of a leader that releases its lease only when the address is gone. */
 const heldIn = (term: number): string => `held ${term}`;
 
-/** The promise's value; null if it rejects or takes longer. */
-async function within<T>(mostMs: number, promise: Promise<T>): Promise<T | null> {
-  const over = new AbortController();
-  const tooLate = rest(mostMs, over.signal).then(() => null);
-  return Promise.race([promise.catch(() => null), tooLate]).finally(() => over.abort());
-}
+/** The promise's value; undefined if it rejects or takes longer. */
+const within = <T>(timeoutMs: number, promise: Promise<T>): Promise<T | undefined> =>
+  waitFor<T | undefined>(
+    hostTimers,
+    { timeoutMs },
+    (done) => void promise.then(done, () => done(undefined)),
+  );

@@ -1,6 +1,7 @@
 import type { Tags } from '../../../src/common/member.ts';
 import type { DetailsOf, WarningCode } from '../../../src/common/warnings.ts';
 import { type Unavailable, formatUnavailable } from '../../../src/jobs/locks/wait-limit.ts';
+import { hostTimers } from '../../../src/platform/host-timers.ts';
 import { abortsWith, onAbort, pause } from '../../../src/waiting.ts';
 import { AgentClient, type ClientFlags } from '../../client/agent-client.ts';
 import { type Line, UsageError, lineOf, monoMs } from '../../common/output.ts';
@@ -65,7 +66,7 @@ export class AgentLeases {
       if (why !== said && answer.status === 409) await this.#warnIfIdle(name, answer, signal);
       if (isOver) return null;
       said = why;
-      if (answer.status !== 409) await pause(this, RETRY_MS, signal);
+      if (answer.status !== 409) await pause(hostTimers, RETRY_MS, signal);
     }
     return null;
   }
@@ -102,8 +103,7 @@ export class AgentLeases {
   }
 
   setTimer(afterMs: number, callback: () => void): () => void {
-    const timer = setTimeout(callback, afterMs);
-    return () => clearTimeout(timer);
+    return hostTimers.setTimer(afterMs, callback);
   }
 
   warn<C extends WarningCode>(code: C, details: DetailsOf<C>): void {
@@ -118,7 +118,7 @@ export class AgentLeases {
     options = this.grantOptions,
   ): Promise<AgentAnswer> {
     const giveUp = abortsWith(signal);
-    const cancel = this.setTimer(waitMs + 2 * this.facts.leaseMs, giveUp.abort);
+    const cancel = hostTimers.setTimer(waitMs + 2 * this.facts.leaseMs, giveUp.abort);
     const ask = (more: object): Promise<AgentAnswer> =>
       this.ask('POST', '/v1/leases', giveUp.signal, { name, waitMs, ...more });
     let answer = await ask(options);

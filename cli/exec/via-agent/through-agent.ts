@@ -1,6 +1,13 @@
+import { WarningLimiter } from '../../../src/common/warnings/warning-limiter.ts';
 import { NAME_RULE, isName } from '../../../src/common/wire/read-fields.ts';
 import type { ClientFlags } from '../../client/agent-client.ts';
-import { type Line, UsageError, neverWaitForReaders, writeNow } from '../../common/output.ts';
+import {
+  type Line,
+  UsageError,
+  monoMs,
+  neverWaitForReaders,
+  writeNow,
+} from '../../common/output.ts';
 import { exitOnStopSignal } from '../../common/stop-signals.ts';
 import { DRAIN_DEFAULT_MS, DRAIN_MAX_MS } from '../../control/lease-broker.ts';
 import { RENEW_MS } from '../address/floating-address.ts';
@@ -111,9 +118,11 @@ function serviceOf(
     // The address's lifetime comes out of what the last refresh has promised.
     leases.refreshEveryMs = RENEW_MS;
   }
+  const limiter = new WarningLimiter(monoMs);
   const service = new Service(plan, program, {
     leaseMs,
-    warn: (code, details) => leases.warn(code, details),
+    warn: (code, details) => void (limiter.admit(code, details) && leases.warn(code, details)),
+    clearWarning: (code, about) => limiter.clear(code, about),
     predecessor: async (lease) => {
       const { value, mayBeLost } = await lease.inspectSaved();
       return { saved: mayBeLost ? null : value, releasedTerm: null };

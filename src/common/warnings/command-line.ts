@@ -1,4 +1,4 @@
-import { warning } from './kind.ts';
+import { EACH_MINUTE, warning } from './kind.ts';
 
 /** Command line */
 export const COMMAND_LINE = {
@@ -11,17 +11,23 @@ export const COMMAND_LINE = {
   'check-failed': warning<{ election: string; flag: string; problem: string }>({
     message: ({ election, flag, problem }) => `${flag} of '${election}' fails: ${problem}`,
     advice: 'repair what it checks; until then, the program goes to a machine where it passes',
+    repeat: EACH_MINUTE,
+    per: ['flag'],
   }),
   /** Another machine answers for the [floating address](exec.md#exec---address). `exec` waits. */
   'address-in-use': warning<{ address: string; mac: string }>({
     message: ({ address, mac }) =>
       `the machine with the MAC ${mac} answers for ${address}, so this one does not take the address`,
     advice: 'remove the address there and from the pool of the DHCP server, or choose another',
+    repeat: EACH_MINUTE,
+    per: ['mac'],
   }),
   /** The floating address cannot be set or removed here. Another machine takes over if it can. */
   'address-failed': warning<{ address: string; problem: string }>({
     message: ({ address, problem }) => `this machine cannot keep ${address}: ${problem}`,
     advice: 'check the interface with `ip address`',
+    repeat: EACH_MINUTE,
+    per: ['problem'],
   }),
   /**
    * An agent leads the election that `exec` waits for, so the program runs nowhere. Give `exec` its
@@ -43,6 +49,8 @@ export const COMMAND_LINE = {
     message: ({ path, problem }) =>
       `the socket ${path} was removed, ${problem === '' ? 'and has been created again' : `so commands and leases cannot reach this agent: ${problem}`}`,
     advice: 'keep cleaners of temporary files away from it, or choose another path with --socket',
+    repeat: 'until-cleared',
+    per: ['path', 'problem'],
   }),
   /** The reader of the output stalled, and `lines` lines were dropped. */
   'log-dropped': warning<{ lines: number }>({
