@@ -1,54 +1,24 @@
 import type { Command } from 'commander';
 import { withoutEffect } from '../src/common/warnings.ts';
 import type { VotersChange } from '../src/deprecated/voters-change.ts';
+import { number, numberOf, text, toggle } from './common/flag-table.ts';
 import { writeNow } from './common/output.ts';
 
 /* The flags and words of release 0.1. `src/deprecated/` decides what the options do. */
 
-const GROUP = 'Deprecated options:';
+export const DEPRECATED_HEADING = 'Deprecated options:';
 
-/** The flags as commander read them: text, not yet checked. */
-export interface DeprecatedAgentFlags {
-  readonly leaders?: string;
-  readonly reclaim?: boolean;
-  readonly weights?: string;
-  readonly weight?: string;
-  readonly bootstrapExpect?: string;
-}
-
-/** The flag of each library option. */
-export const DEPRECATED_FLAG: Readonly<Record<keyof DeprecatedAgentFlags, string>> = {
-  leaders: '--leaders',
-  reclaim: '--reclaim',
-  weights: '--weights',
-  weight: '--weight',
-  bootstrapExpect: '--bootstrap-expect',
+/** The flags that set deprecated options of `createNode`. */
+export const DEPRECATED_FLAGS = {
+  leaders: text('WHO', 'with `voters`, lead only as a voter; use --role observer on other nodes'),
+  reclaim: toggle('no effect'),
+  weights: {
+    ...text('N,N,N', 'no effect; they must be equal'),
+    read: (weights: string) => weights.split(',').map(numberOf),
+  },
+  weight: number('N', 'no effect'),
+  bootstrapExpect: number('N', 'no effect in a cluster that exists; use `bellwether init`'),
 };
-
-export function addDeprecatedAgentFlags(command: Command): void {
-  for (const [flags, description] of [
-    ['--leaders <WHO>', 'with `voters`, lead only as a voter; use --role observer on other nodes'],
-    ['--reclaim', 'no effect'],
-    ['--weights <N,N,N>', 'no effect; they must be equal'],
-    ['--weight <N>', 'no effect'],
-    ['--bootstrap-expect <N>', 'no effect in a cluster that exists; use `bellwether init`'],
-  ] as const)
-    command.addOption(command.createOption(flags, description).helpGroup(GROUP));
-}
-
-/** @param numberOf Reads a number, and leaves other text for the library's check to show. */
-export function deprecatedOptionsOf(
-  flags: DeprecatedAgentFlags,
-  numberOf: (text: string | undefined) => unknown,
-): Readonly<Record<keyof DeprecatedAgentFlags, unknown>> {
-  return {
-    leaders: flags.leaders,
-    reclaim: flags.reclaim,
-    weights: flags.weights?.split(',').map((weight) => numberOf(weight)),
-    weight: numberOf(flags.weight),
-    bootstrapExpect: numberOf(flags.bootstrapExpect),
-  };
-}
 
 /** Flags for mechanisms and models that no longer exist, each with its description. */
 const IGNORED = {
@@ -70,7 +40,7 @@ const IGNORED = {
 /** Makes `command` accept its flags of 0.1, with one warning for all that are given. */
 export function withIgnoredFlags(name: keyof typeof IGNORED, command: Command): Command {
   const options = Object.entries<string>(IGNORED[name]).map(([flags, description]) =>
-    command.createOption(flags, description).helpGroup(GROUP),
+    command.createOption(flags, description).helpGroup(DEPRECATED_HEADING),
   );
   for (const option of options) command.addOption(option);
   return command.hook('preAction', () => {

@@ -40,7 +40,6 @@ describe('the source code', () => {
       'fastest-levenshtein',
       'hyperid',
       'pure-rand',
-      'valibot',
     ]);
   });
 

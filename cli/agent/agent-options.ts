@@ -1,7 +1,6 @@
 import { resolve } from 'node:path';
 import { type Address, parseAddress } from '../../src/common/address.ts';
 import { BellwetherError } from '../../src/common/errors.ts';
-import { NAME_RULE, isName } from '../../src/common/wire/read-fields.ts';
 import { checkedSettings } from '../../src/startup/create-node.ts';
 import type { LeadOptions } from '../../src/leadership/lead.ts';
 import { isNeverEligible } from '../../src/options/election-options.ts';
@@ -9,20 +8,14 @@ import type { NodeOptions, NodeSettings } from '../../src/options/options.ts';
 import { UsageError } from '../common/output.ts';
 import type { ConfigurableCommand } from '../common/environment.ts';
 import { pathProblem } from '../control/sockets.ts';
-import {
-  DEPRECATED_FLAG,
-  type DeprecatedAgentFlags,
-  addDeprecatedAgentFlags,
-  deprecatedOptionsOf,
-} from '../deprecated.ts';
-import { type OptionFlags, addOptionFlags, flagOf, numberOf, optionsOf } from './option-flags.ts';
+import { type FlagsOf, addFlags, readFlags } from '../common/flag-table.ts';
+import { DEPRECATED_FLAGS, DEPRECATED_HEADING } from '../deprecated.ts';
+import { LEAD_FLAGS, NODE_FLAGS, flagOf } from './option-flags.ts';
 
 /** The flags as commander read them: text, not yet checked. */
-export interface AgentFlags extends OptionFlags, DeprecatedAgentFlags {
-  /** False: with `--no-election`. Undefined: the default election. */
-  readonly election?: readonly string[] | false;
-  readonly preempt?: string | boolean;
-  readonly group?: string;
+export interface AgentFlags extends FlagsOf<
+  typeof NODE_FLAGS & typeof LEAD_FLAGS & typeof DEPRECATED_FLAGS
+> {
   readonly json?: boolean;
   readonly control?: boolean;
   readonly http?: string;
@@ -48,18 +41,9 @@ export interface AgentPlan {
 }
 
 /** Passed to `checkedSettings`, so that its errors name flags. */
-export const flagFor = (option: string): string =>
-  flagOf(option) ?? DEPRECATED_FLAG[option as keyof DeprecatedAgentFlags] ?? option;
-
-/** How long a candidate with a higher priority must wait before the leader makes room for it. */
-const PREEMPT_DEFAULT_MS = 30_000;
+export const flagFor = (option: string): string => flagOf(option) ?? option;
 
 export const LOG_LEVELS = ['silent', 'error', 'warn', 'info', 'debug'] as const;
-
-const list = (value: string, earlier: readonly string[] | false | undefined): string[] => [
-  ...(Array.isArray(earlier) ? (earlier as string[]) : []),
-  value,
-];
 
 /** @param control Adds the options of an agent that takes commands. `exec` takes none. */
 export function addAgentOptions(
@@ -77,19 +61,8 @@ export function addAgentOptions(
       "a second Unix socket, open to the agent's group, with leases and views but no commands",
     );
   }
-  addOptionFlags(command, control ? [] : ['multiProcess']);
-  command
-    .option(
-      '--election <NAME>',
-      'be a candidate for this election; repeatable (default: leader)',
-      list,
-    )
-    .option('--no-election', 'be a candidate for no election')
-    .option(
-      '--preempt [MS]',
-      'as the leader, make room for a candidate of higher priority that has waited for MS milliseconds, but not in the first minute (default: 30000; without this flag: never)',
-    )
-    .option('--group <NAME>', 'elections of one group are led by one node; the same on every node')
+  const { multiProcess: _ofAgent, ...ofExec } = NODE_FLAGS;
+  addFlags(command, { ...(control ? NODE_FLAGS : ofExec), ...LEAD_FLAGS })
     .option(
       '--http <HOST:PORT>',
       'answer /status, /members, /leader, /leading/NAME, /voters, /explain, /health and /metrics to everybody who can reach this address',
@@ -101,21 +74,14 @@ export function addAgentOptions(
         .choices(LOG_LEVELS)
         .default('silent'),
     );
-  addDeprecatedAgentFlags(command);
-  return command;
+  return addFlags(command, DEPRECATED_FLAGS, DEPRECATED_HEADING);
 }
 
 /** Checks all flags together. @throws UsageError that lists every problem. */
 export async function planAgent(flags: AgentFlags, extra: NodeOptions = {}): Promise<AgentPlan> {
   const problems: string[] = [];
-  const elections: readonly string[] =
-    flags.election === false
-      ? []
-      : Array.isArray(flags.election)
-        ? [...new Set(flags.election as readonly string[])]
-        : ['leader'];
-  for (const election of elections)
-    if (!isName(election)) problems.push(`--election ${NAME_RULE}; it is "${String(election)}"`);
+  const elections = flags.election === false ? [] : [...new Set(flags.election ?? ['leader'])];
+  const lead = readFlags<LeadOptions>(LEAD_FLAGS, flags, problems);
   const http = flags.http === undefined ? null : parseAddress(flags.http);
   if (flags.http !== undefined && http === null)
     problems.push(
@@ -129,18 +95,8 @@ export async function planAgent(flags: AgentFlags, extra: NodeOptions = {}): Pro
   if (leaseProblem !== null) problems.push(`--lease-socket: ${leaseProblem}`);
   if (leaseSocket !== null && leaseSocket === socket)
     problems.push('--lease-socket must differ from --socket, which serves leases too');
-  const preemptAfterMs = flags.preempt === true ? PREEMPT_DEFAULT_MS : Number(flags.preempt);
-  if (flags.preempt !== undefined && !(preemptAfterMs >= 0 && preemptAfterMs <= 2_147_483_647))
-    problems.push(`--preempt must be a time in milliseconds; it is "${flags.preempt}"`);
-  const preempt = flags.preempt === undefined ? {} : { preemptAfterMs };
-  if (flags.group !== undefined && !isName(flags.group))
-    problems.push(`--group ${NAME_RULE}; it is "${String(flags.group)}"`);
-  const group = flags.group === undefined ? {} : { group: flags.group };
-  const given = { ...optionsOf(flags, problems), ...deprecatedOptionsOf(flags, numberOf) };
-  const options = {
-    ...Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined)),
-    ...extra,
-  } as NodeOptions;
+  const given = readFlags<NodeOptions>({ ...NODE_FLAGS, ...DEPRECATED_FLAGS }, flags, problems);
+  const options = { ...given, ...extra };
   let settings: NodeSettings | null = null;
   try {
     settings = await checkedSettings(options, flagFor);
@@ -160,7 +116,7 @@ export async function planAgent(flags: AgentFlags, extra: NodeOptions = {}): Pro
     http,
     socket,
     leaseSocket,
-    lead: { ...preempt, ...group },
+    lead,
   };
 }
 

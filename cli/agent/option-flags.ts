@@ -1,44 +1,24 @@
-import type { Command } from 'commander';
 import { PRIORITY_MAX } from '../../src/election/messages.ts';
+import { LEAD_OPTIONS } from '../../src/leadership/lead.ts';
+import * as is from '../../src/options/arguments.ts';
 import type { NodeOptions } from '../../src/options/options.ts';
 import { PRESETS } from '../../src/options/presets.ts';
+import {
+  longFlag,
+  number,
+  numberOf,
+  repeatable,
+  text,
+  toggle,
+  type FlagTable,
+} from '../common/flag-table.ts';
+import { DEPRECATED_FLAGS } from '../deprecated.ts';
 
-/** A flag that sets one option of the library. `Typed` is what commander makes of it. */
-interface OptionFlag<Typed> {
-  /** The placeholder for the value in `--help`; null for a switch. */
-  readonly value: string | null;
-  readonly help: string;
-  /** The library's option, if it is not named like the flag. */
-  readonly option?: keyof NodeOptions;
-  /** The help of the `--no-` form, if there is one. */
-  readonly helpOfNo?: string;
-  /** For a repeatable flag: adds one more value. */
-  collect?(text: string, earlier: Typed | undefined): Typed;
-  /** Returns the option's value, which the library checks. Reports what the library cannot see. */
-  read(typed: Typed, problems: string[]): unknown;
-}
+/** How long a candidate with a higher priority must wait before the leader makes room for it. */
+const PREEMPT_DEFAULT_MS = 30_000;
 
-const asTyped = (typed: unknown): unknown => typed;
-
-const text = (value: string, help: string): OptionFlag<string> => ({ value, help, read: asTyped });
-const number = (value: string, help: string): OptionFlag<string> => ({
-  value,
-  help,
-  read: numberOf,
-});
-const toggle = (help: string): OptionFlag<boolean> => ({ value: null, help, read: asTyped });
-const repeatable = (value: string, help: string): OptionFlag<readonly string[]> => ({
-  value,
-  help,
-  collect: (one, earlier = []) => [...earlier, one],
-  read: asTyped,
-});
-
-/**
- * Every flag that sets an option of `createNode`, in the order of the help. The key gives the flag
- * and its variable: `leaseMs` is `--lease-ms` and `BELLWETHER_LEASE_MS`.
- */
-const FLAGS = {
+/** Every flag that sets an option of `createNode`. */
+export const NODE_FLAGS = {
   name: text(
     'NAME',
     "this node's name: unique, and the same after a restart (default: the host's name)",
@@ -141,52 +121,41 @@ const FLAGS = {
   ),
   packetBudgetBytes: number('N', 'largest UDP payload sent: 1100 to 2048 (default: 1400)'),
   receiveBufferBytes: number('N', 'UDP receive buffer to ask the system for (default: 2 MiB)'),
-} as const;
-
-type FlagKey = keyof typeof FLAGS;
-
-/** The flags as commander read them: text, not yet checked. */
-export type OptionFlags = {
-  readonly [Key in FlagKey]?: Parameters<(typeof FLAGS)[Key]['read']>[0];
 };
 
-const ROWS = Object.entries(FLAGS) as readonly [FlagKey, OptionFlag<unknown>][];
+/** The flags that set the options of `lead`, for all elections of the command. */
+export const LEAD_FLAGS = {
+  election: {
+    ...repeatable('NAME', 'be a candidate for this election; repeatable (default: leader)'),
+    helpOfNo: 'be a candidate for no election',
+    read: (names: readonly string[] | false, problems: string[]): undefined =>
+      void problems.push(
+        ...(names || []).flatMap((name) => is.problemsOf('--election', name, is.name)),
+      ),
+  },
+  preempt: {
+    ...number(
+      'MS',
+      `as the leader, make room for a candidate of higher priority that has waited for MS milliseconds, but not in the first minute (default: ${PREEMPT_DEFAULT_MS}; without this flag: never)`,
+      LEAD_OPTIONS.preemptAfterMs,
+    ),
+    value: '[MS]',
+    option: 'preemptAfterMs',
+    read: (typed: string | true) =>
+      typed === true ? PREEMPT_DEFAULT_MS : numberOf(typed.trim() || '0'),
+  },
+  group: text(
+    'NAME',
+    'elections of one group are led by one node; the same on every node',
+    LEAD_OPTIONS.group,
+  ),
+};
 
-const kebabFlag = (key: string): string =>
-  `--${key.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;
-
-/** The flag that sets a library option; undefined if there is none. */
+/** The flag that sets an option of `createNode`; undefined if there is none. */
 export function flagOf(option: string): string | undefined {
-  const row = ROWS.find(([key, flag]) => (flag.option ?? key) === option);
-  return row && kebabFlag(row[0]);
-}
-
-export function addOptionFlags(command: Command, without: readonly FlagKey[] = []): void {
-  for (const [key, flag] of ROWS) {
-    if (without.includes(key)) continue;
-    const long = kebabFlag(key);
-    const spec = flag.value === null ? long : `${long} <${flag.value}>`;
-    if (flag.collect === undefined) command.option(spec, flag.help);
-    else command.option(spec, flag.help, (one, earlier) => flag.collect!(one, earlier));
-    if (flag.helpOfNo !== undefined) command.option(long.replace('--', '--no-'), flag.helpOfNo);
-  }
-}
-
-/** The options that the given flags set, not yet checked by the library. */
-export function optionsOf(flags: OptionFlags, problems: string[]): Record<string, unknown> {
-  return Object.fromEntries(
-    ROWS.filter(([key]) => flags[key] !== undefined).map(([key, flag]) => [
-      flag.option ?? key,
-      flag.read(flags[key], problems),
-    ]),
-  );
-}
-
-/** Returns the text unchanged if it is not a number, so that the later check can show it. */
-export function numberOf(typed: string | undefined): number | string | undefined {
-  return typed === undefined || typed.trim() === '' || Number.isNaN(Number(typed))
-    ? typed
-    : Number(typed);
+  const table: FlagTable = { ...NODE_FLAGS, ...DEPRECATED_FLAGS };
+  const key = Object.keys(table).find((one) => (table[one]!.option ?? one) === option);
+  return key && longFlag(key);
 }
 
 const REPLACE_AFTER_MAX_S = 30 * 86_400;

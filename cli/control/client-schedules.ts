@@ -71,10 +71,6 @@ export const REPORT: is.Schema<ScheduleReport> = {
   backoffMs: orNull(2 ** 31),
 };
 
-const check = new is.Arguments((_, problem) => {
-  throw optionsError(problem);
-});
-
 /** One client's schedule, as the node's watch and metrics see it. */
 class ClientSchedule implements WatchedSchedule {
   report: ScheduleReport;
@@ -148,10 +144,7 @@ export class ClientSchedules {
   }
 
   /** @throws BellwetherError `ERR_OPTIONS` */
-  take(fields: Readonly<Record<string, unknown>>): ScheduleAdvice {
-    for (const [field, rule] of Object.entries(REPORT))
-      check.one('a report', field, fields[field], rule);
-    const report = fields as unknown as ScheduleReport;
+  take(report: ScheduleReport): ScheduleAdvice {
     const { name, isLeader, backoffMs } = report;
     const { jobs, port } = this.#internals;
     const schedule = this.#note(report);

@@ -1,8 +1,9 @@
 import { ms } from '../../src/common/clocks.ts';
 import { BellwetherError } from '../../src/common/errors.ts';
 import { listed } from '../../src/common/words.ts';
+import * as is from '../../src/options/arguments.ts';
 import { show } from '../../src/options/describe.ts';
-import { optionsError } from '../../src/options/election-options.ts';
+import { optionsError, refuse } from '../../src/options/election-options.ts';
 import { REPORT } from './client-schedules.ts';
 import type { Viewed } from './control.ts';
 import { DRAIN_MAX_MS, type LeaseBroker } from './lease-broker.ts';
@@ -33,32 +34,55 @@ export interface LeaseRequest {
 /** An answer with the status 204 has no body. */
 export type LeaseReply = readonly [status: number, body?: object];
 
-interface Call {
+/** The fields of the body, or those of the query for a GET. */
+type Fields = Readonly<Record<string, unknown>>;
+
+interface Call<F> {
   readonly id: string;
-  /** The fields of the body, or those of the query for a GET. */
-  readonly fields: Readonly<Record<string, unknown>>;
+  readonly fields: F;
   readonly hangUp: AbortSignal;
 }
 
-interface Operation {
-  /** The fields that the request may have. */
-  readonly takes: readonly string[];
-  readonly run: (on: Lending, call: Call) => LeaseReply | Promise<LeaseReply>;
+interface Operation<F = Fields> {
+  /** The rule of each field that the request may have. */
+  readonly takes: is.Schema<F>;
+  /** The fields that it must have. */
+  readonly needs?: readonly string[];
+  run(on: Lending, call: Call<F>): LeaseReply | Promise<LeaseReply>;
 }
+
+/** Gives `run` the types of the fields, which `takes` has checked by then. */
+const typed = <F>(operation: Operation<F>): Operation => operation as unknown as Operation;
+
+interface GrantFields {
+  readonly name: string;
+  readonly waitMs?: number;
+  readonly lock?: boolean;
+  readonly drainMs?: number;
+  readonly schedule?: boolean;
+}
+
+const wait = is.whole(0, WAIT_MAX_MS);
 
 /** By method and path, as `deploy/openapi.yaml` has them. */
 export const OPERATIONS: Readonly<Record<string, Operation>> = {
-  'POST /v1/leases': {
-    takes: ['name', 'waitMs', 'lock', 'drainMs', 'schedule'],
+  'POST /v1/leases': typed<GrantFields>({
+    takes: {
+      name: is.text,
+      waitMs: wait,
+      lock: is.flag,
+      drainMs: is.whole(0, DRAIN_MAX_MS),
+      schedule: is.flag,
+    },
+    needs: ['name'],
     run: async ({ leases, elections }, { fields, hangUp }) => {
-      const name = textOf('name', fields['name']);
-      const waitMs = waitOf(fields['waitMs']);
-      const drainMs = millisecondsOf('drainMs', fields['drainMs'], DRAIN_MAX_MS);
-      const { lock: isLock = false, schedule: isSchedule = false } = fields;
-      if (typeof isLock !== 'boolean')
-        throw optionsError(`lock must be true or false; it is ${show(isLock)}`);
-      if (typeof isSchedule !== 'boolean')
-        throw optionsError(`schedule must be true or false; it is ${show(isSchedule)}`);
+      const {
+        name,
+        waitMs = 0,
+        drainMs = 0,
+        lock: isLock = false,
+        schedule: isSchedule = false,
+      } = fields;
       if (elections.includes(name))
         throw new BellwetherError(
           'ERR_BUSY',
@@ -66,56 +90,52 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
         );
       return [201, await leases.grant(name, waitMs, hangUp, { isLock, isSchedule, drainMs })];
     },
-  },
-  'PUT /v1/leases/{id}': { takes: [], run: ({ leases }, { id }) => [200, leases.refresh(id)] },
+  }),
+  'PUT /v1/leases/{id}': { takes: {}, run: ({ leases }, { id }) => [200, leases.refresh(id)] },
   'DELETE /v1/leases/{id}': {
-    takes: [],
+    takes: {},
     run: async ({ leases }, { id }) => {
       await leases.revoke(id);
       return [204];
     },
   },
-  'GET /v1/leases/{id}': {
-    takes: ['waitMs'],
-    run: async ({ leases }, { id, fields: { waitMs }, hangUp }) => {
-      const isDigits = typeof waitMs === 'string' && /^\d+$/.test(waitMs);
-      const { stop } = await leases.watch(id, waitOf(isDigits ? Number(waitMs) : waitMs), hangUp);
+  'GET /v1/leases/{id}': typed<{ waitMs?: number }>({
+    takes: { waitMs: wait },
+    run: async ({ leases }, { id, fields: { waitMs = 0 }, hangUp }) => {
+      const { stop } = await leases.watch(id, waitMs, hangUp);
       return stop === undefined ? [204] : [200, { stop }];
     },
-  },
-  'POST /v1/leases/{id}/step-down': {
-    takes: ['ifSuccessor'],
+  }),
+  'POST /v1/leases/{id}/step-down': typed<{ ifSuccessor?: boolean }>({
+    takes: { ifSuccessor: is.flag },
     run: async ({ leases }, { id, fields: { ifSuccessor = false } }) => {
-      if (typeof ifSuccessor !== 'boolean')
-        throw optionsError(`ifSuccessor must be true or false; it is ${show(ifSuccessor)}`);
       await leases.stepDown(id, ifSuccessor);
       return [204];
     },
-  },
+  }),
   'GET /v1/leases/{id}/saved': {
-    takes: [],
+    takes: {},
     run: async ({ leases }, { id, hangUp }) => {
       const { value, mayBeLost } = await leases.saved(id, hangUp);
       return [200, mayBeLost ? { value, mayBeLost } : { value }];
     },
   },
-  'PUT /v1/leases/{id}/saved': {
-    takes: ['value'],
-    run: async ({ leases }, { id, fields, hangUp }) => {
-      const value = textOf('value', fields['value']);
-      // JSON can spell half of a surrogate pair, which UTF-8 cannot store.
-      if (/\p{Surrogate}/u.test(value)) throw optionsError('value must be valid Unicode');
+  'PUT /v1/leases/{id}/saved': typed<{ value: string }>({
+    takes: { value: is.all(is.text, is.storedText) },
+    needs: ['value'],
+    run: async ({ leases }, { id, fields: { value }, hangUp }) => {
       await leases.save(id, value, hangUp);
       return [204];
     },
-  },
-  'POST /v1/schedules': {
-    takes: Object.keys(REPORT),
+  }),
+  'POST /v1/schedules': typed({
+    takes: REPORT,
+    needs: Object.keys(REPORT),
     run: ({ leases }, { fields }) => [200, leases.schedules.take(fields)],
-  },
-  'GET /v1/time': { takes: [], run: ({ jobs }) => [200, jobs.time()] },
+  }),
+  'GET /v1/time': { takes: {}, run: ({ jobs }) => [200, jobs.time()] },
   'GET /v1/agent': {
-    takes: [],
+    takes: {},
     run: ({ port }) => {
       const { name, cluster, election } = port.settings;
       const times = { leaseMs: ms(election.leaseUs), stopMs: ms(election.stopBeforeUs) };
@@ -134,7 +154,9 @@ export async function answerLease(on: Lending, request: LeaseRequest): Promise<L
   const operation = OPERATIONS[`${method} ${path}`];
   if (operation === undefined) return unknownOperation(path);
   try {
-    return await operation.run(on, { id, fields: fieldsOf(request, operation.takes), hangUp });
+    const fields = fieldsOf(request, Object.keys(operation.takes));
+    checkFields(fields, operation);
+    return await operation.run(on, { id, fields, hangUp });
   } catch (error) {
     if (!(error instanceof BellwetherError)) throw error;
     return refusal(error);
@@ -158,8 +180,10 @@ function refusal({ code, message, details }: BellwetherError): LeaseReply {
 }
 
 /** An unknown field is refused: a client that sends `ttlMs` would trust a time that it never got. */
-function fieldsOf({ method, url, body }: LeaseRequest, takes: readonly string[]): Call['fields'] {
-  const query = Object.fromEntries(url.searchParams);
+function fieldsOf({ method, url, body }: LeaseRequest, takes: readonly string[]): Fields {
+  const query = Object.fromEntries(
+    [...url.searchParams].map(([field, text]) => [field, /^\d+$/.test(text) ? Number(text) : text]),
+  );
   const [fields, misplaced] = method === 'GET' ? [query, parse(body)] : [parse(body), query];
   const [stray] = Object.keys(misplaced);
   if (stray !== undefined && takes.includes(stray))
@@ -172,7 +196,7 @@ function fieldsOf({ method, url, body }: LeaseRequest, takes: readonly string[])
   throw optionsError(`there is no field ${show(unknown)}; ${hint}`);
 }
 
-function parse(body: string): Call['fields'] {
+function parse(body: string): Fields {
   // This also drops a byte order mark, which some .NET writers send.
   const text = body.trim();
   if (text === '') return {};
@@ -184,21 +208,15 @@ function parse(body: string): Call['fields'] {
   }
   if (typeof parsed !== 'object' || parsed === null || Array.isArray(parsed))
     throw optionsError('the body must be a JSON object');
-  return parsed as Call['fields'];
+  return parsed as Fields;
 }
 
-function textOf(field: string, value: unknown): string {
-  if (typeof value === 'string') return value;
-  throw optionsError(
-    `${field} must be a string; it is ${value === undefined ? 'missing' : show(value)}`,
+function checkFields(fields: Fields, { takes, needs = [] }: Operation): void {
+  refuse(
+    Object.entries(takes)
+      .filter(([field]) => field in fields || needs.includes(field))
+      .flatMap(([field, rule]) => is.problemsOf(field, fields[field], rule))
+      // JSON has no `undefined`.
+      .map((problem) => problem.replace(/ undefined$/, ' missing')),
   );
-}
-
-const waitOf = (value: unknown): number => millisecondsOf('waitMs', value, WAIT_MAX_MS);
-
-function millisecondsOf(field: string, given: unknown, mostMs: number): number {
-  const value = given === undefined ? 0 : given;
-  if (typeof value === 'number' && Number.isInteger(value) && value >= 0 && value <= mostMs)
-    return value;
-  throw optionsError(`${field} must be a whole number from 0 to ${mostMs}; it is ${show(value)}`);
 }

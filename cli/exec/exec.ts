@@ -7,6 +7,7 @@ import type { Lease } from '../../src/leadership/lease.ts';
 import { type AgentFlags, addAgentOptions, planAgent } from '../agent/agent-options.ts';
 import { agentNodeOf } from '../common/agent-node.ts';
 import { ConfigurableCommand } from '../common/environment.ts';
+import { addFlags, longFlag } from '../common/flag-table.ts';
 import { loggerOf } from '../agent/logger.ts';
 import { ControlServer } from '../control/control-server.ts';
 import { nameTaken, writeEvents } from '../agent/event-lines.ts';
@@ -16,40 +17,27 @@ import { exitOnStopSignal } from '../common/stop-signals.ts';
 import { checkLease, checkNotAdvertised } from './address/plan.ts';
 import { warnOfIdleLeaders } from './idle-leader.ts';
 import { Program, codeOfSignal, programProblem, reporter } from './program.ts';
-import {
-  SCHEDULE_FLAGS,
-  type ScheduleFlags,
-  addScheduleOptions,
-  planSchedule,
-  runOnSchedule,
-  scheduleLine,
-} from './scheduled-command.ts';
+import { runOnSchedule, scheduleLine } from './scheduled-command.ts';
 import { watchPredecessors } from './predecessors.ts';
 import { Service } from './service.ts';
-import {
-  SERVICE_FLAGS,
-  type ServiceFlags,
-  addServiceOptions,
-  planService,
-} from './service-flags.ts';
+import { EXEC_FLAGS, type ExecFlags, planExec } from './exec-flags.ts';
 import { GuardedCommand } from './guard/guarded-command.ts';
 import { execThroughAgent } from './via-agent/through-agent.ts';
 
 /** The flags that have a meaning with `--agent`. All others set up a node. */
 const WITH_AGENT = [
-  ...SERVICE_FLAGS,
+  ...Object.keys(EXEC_FLAGS).map(longFlag),
   ...['--agent', '--socket', '--name', '--election', '--drain-timeout-ms', '--json', '--verbose'],
-  ...SCHEDULE_FLAGS,
 ];
 
-interface ExecFlags extends AgentFlags, ScheduleFlags, ServiceFlags {
+interface AllFlags extends AgentFlags, ExecFlags {
   readonly verbose?: boolean;
   readonly agent?: boolean;
 }
 
 export function execCommand(): ConfigurableCommand {
   const ofNode = addAgentOptions(new ConfigurableCommand('exec'), { control: false });
-  return addServiceOptions(addScheduleOptions(ofNode))
+  return addFlags(ofNode, EXEC_FLAGS)
     .option(
       '--agent',
       'take the lease from the agent on this machine; needs --election and no cluster settings',
@@ -95,14 +83,14 @@ Examples, the same on the machines n1, n2 and n3:
   bellwether exec --election worker --voters n1,n2,n3 --join n1 --join n2 --join n3 -- /usr/local/bin/worker
   bellwether exec --election nightly --schedule '0 3 * * *' --voters n1,n2,n3 --join n1 --join n2 --join n3 -- ./nightly.sh`,
     )
-    .action(async (command: readonly string[], flags: ExecFlags, parsed: Command) => {
+    .action(async (command: readonly string[], flags: AllFlags, parsed: Command) => {
       checkAgentFlags(flags, parsed);
       process.exitCode = await (flags.agent === true ? runWithAgent : runExec)(command, flags);
     });
 }
 
 /** Variables are not refused, because one file may hold those of the agent and of exec. */
-function checkAgentFlags({ agent }: ExecFlags, parsed: Command): void {
+function checkAgentFlags({ agent }: AllFlags, parsed: Command): void {
   const typed = parsed.options
     .filter((option) => parsed.getOptionValueSource(option.attributeName()) === 'cli')
     .map((option) => `--${option.name().replace(/^no-/, '')}`);
@@ -113,23 +101,21 @@ function checkAgentFlags({ agent }: ExecFlags, parsed: Command): void {
     throw new UsageError([`with --agent, exec runs no node: leave out ${ofNode.join(', ')}`]);
 }
 
-async function runWithAgent(command: readonly string[], flags: ExecFlags): Promise<number> {
+async function runWithAgent(command: readonly string[], flags: AllFlags): Promise<number> {
   const [election, ...more] = flags.election || [];
   // With a default, all programs of a machine would wait for each other.
   if (election === undefined || more.length > 0)
     throw new UsageError(['with --agent, give --election once: a name for this program']);
   const { http: _ofAgent, ...local } = flags;
-  const schedule = planSchedule(flags);
-  const service = await planService(flags, command);
+  const { schedule, service } = await planExec(flags, command);
   return execThroughAgent({ command, election, flags: local }, schedule, service);
 }
 
-async function runExec(command: readonly string[], flags: ExecFlags): Promise<number> {
+async function runExec(command: readonly string[], flags: AllFlags): Promise<number> {
   const opened = exitOnStopSignal(codeOfSignal);
   let dropped = (_lines: number): void => {};
   neverWaitForReaders((lines) => dropped(lines));
-  const schedule = planSchedule(flags);
-  const servicePlan = await planService(flags, command);
+  const { schedule, service: servicePlan } = await planExec(flags, command);
   const plan = await planAgent(flags, { logger: await loggerOf(flags.logLevel) });
   const { leaseUs, stopBeforeUs, drainTimeoutUs } = plan.settings.election;
   const [election, ...more] = plan.elections;

@@ -1,11 +1,13 @@
 import type { Command } from 'commander';
+import { millis } from '../../src/options/arguments.ts';
 import { clientCommand } from '../client/agent-client.ts';
+import { type FlagsOf, addFlags, checkedFlags, number } from '../common/flag-table.ts';
 import { type Line, monoMs } from '../common/output.ts';
 import { NOT_FOUND } from './program.ts';
 import {
   type ThroughAgentFlags,
   isMissing,
-  millisecondsOf,
+  DRAIN_FLAG,
   withAgent,
 } from './via-agent/through-agent.ts';
 
@@ -14,18 +16,24 @@ const NOT_ACQUIRED = 75;
 const LOST = 76;
 const WAIT_MAX_MS = 30 * 86_400_000;
 
-interface LockFlags extends ThroughAgentFlags {
-  readonly waitMs?: string;
+const LOCK_FLAGS = {
+  waitMs: number(
+    'MS',
+    'give up after this time; 0 takes only a free lock (default: never)',
+    millis(0, WAIT_MAX_MS),
+  ),
+  ...DRAIN_FLAG,
+};
+
+interface LockFlags extends ThroughAgentFlags, FlagsOf<typeof LOCK_FLAGS> {
   readonly verbose?: boolean;
 }
 
 export function lockCommand(): Command {
-  return clientCommand('lock')
+  return addFlags(clientCommand('lock'), LOCK_FLAGS)
     .usage('[options] NAME -- command...')
     .argument('<NAME>', 'the name of the lock')
     .argument('<command...>', 'what to run, with its arguments, after --')
-    .option('--wait-ms <MS>', 'give up after this time; 0 takes only a free lock (default: never)')
-    .option('--drain-timeout-ms <MS>', 'the time from SIGTERM to SIGKILL (default: 10000)')
     .option('--verbose', 'also report when the command starts and ends')
     .addHelpText(
       'after',
@@ -49,8 +57,7 @@ async function runLock(
   command: readonly string[],
   flags: LockFlags,
 ): Promise<number> {
-  const waitMs =
-    flags.waitMs === undefined ? Infinity : millisecondsOf('--wait-ms', flags.waitMs, WAIT_MAX_MS);
+  const { waitMs = Infinity } = checkedFlags<{ waitMs?: number }>(LOCK_FLAGS, flags);
   if (isMissing(command)) return NOT_FOUND;
   // Cron mails all output, so a run without trouble has none.
   const isShown = ({ event, action, by, error }: Line): boolean =>

@@ -10,7 +10,7 @@ import {
 } from './address/floating-address.ts';
 import { Check } from './check.ts';
 import type { Program, ProgramLease } from './program.ts';
-import type { ServicePlan } from './service-flags.ts';
+import type { ServicePlan } from './exec-flags.ts';
 
 /** The third failure in a row hands over. If a fourth follows, nobody could take over. */
 const FAILURES_TO_RESTART = 4;

@@ -43,8 +43,8 @@ import {
 import { type TryAcquireOptions, tryAcquire } from './locks/try-acquire.ts';
 import { type LockOptions, Locks } from './locks/locks.ts';
 
-export const TIMEOUT_MAX_MS = 24 * 86_400_000;
-export const RETRIES_MAX = 1_000_000;
+const TIMEOUT_MAX_MS = 24 * 86_400_000;
+const RETRIES_MAX = 1_000_000;
 const PAUSE_MAX_MS = 36_525 * 86_400_000;
 
 /** What `exec` adds to a schedule. */
@@ -53,7 +53,7 @@ export interface ScheduleExtras {
   readonly drainMs?: number;
 }
 
-const SCHEDULE: Schema<ScheduleOptions> = {
+export const SCHEDULE_OPTIONS: Schema<ScheduleOptions> = {
   timeZone: text,
   guarantee: oneOf('at-least-once', 'at-most-once'),
   maxLateMs: numeric((ms) => ms > 0, 'must be more than 0 ms, because every run is a little late'),
@@ -149,7 +149,7 @@ export class Jobs {
     checkElectionName(name);
     check.one('schedule', 'cron', cron, text);
     check.one('schedule', 'job', job, callable);
-    const options = check.options('schedule', given, SCHEDULE);
+    const options = check.options('schedule', given, SCHEDULE_OPTIONS);
     if (options.guarantee === 'at-most-once' && (options.retries ?? 0) > 0)
       throw optionsError('retries cannot be used with at-most-once: a retry begins a run again');
     const schedule = new Schedule(this.#scheduleHost(options, extras), name, cron, options);

@@ -3,16 +3,21 @@ import { NAME_RULE, isName } from '../common/wire/read-fields.ts';
 import { nearest, show } from './describe.ts';
 
 /*
- * Checks the arguments of public methods. `createNode` uses valibot, but these checks run on every
- * lock and every save, and they have a third verdict: an argument that an earlier release accepted
- * and that does no harm still works, with a warning.
+ * The one validator: for the options of `createNode`, the arguments of methods, the fields of the
+ * lease API, and flags. It runs on every lock and every save. Beside right and wrong it has a third
+ * verdict: an argument that an earlier release accepted and that does no harm still works, with a
+ * warning.
  */
 
 /** What a rule says about a value that is not right as it is. */
 export type Verdict =
-  | { readonly wrong: string }
+  /** With `parts`, the fault lies in these items or fields, and `problemsOf` names each. */
+  | { readonly wrong: string; readonly parts?: readonly Part[] }
   /** The call goes on with `use` instead of the value. */
   | { readonly doubtful: string; readonly use: unknown };
+
+/** An item of a list or a field of an object, with the rule for it. */
+export type Part = readonly [key: string | number, value: unknown, check: Rule];
 
 /** Returns null if the value is right. A verdict's text goes after the argument's name. */
 export type Rule = (value: unknown) => Verdict | null;
@@ -23,10 +28,11 @@ export type Schema<Options> = { readonly [Option in keyof Options]-?: Rule };
 /** Gets a doubt as a sentence. `kind` is the same for all values of one argument. */
 export type OnArgumentWarning = (kind: string, sentence: string) => void;
 
+/** `T` is the type that the earlier rules of an `all` have checked. */
 export const rule =
-  (isRight: (value: unknown) => boolean, wrong: string): Rule =>
+  <T = unknown>(isRight: (value: T) => boolean, wrong: string): Rule =>
   (value) =>
-    isRight(value) ? null : { wrong };
+    isRight(value as T) ? null : { wrong };
 
 /** Turns a refusal into a warning. The call goes on with what `fallback` returns. */
 export const lenient =
@@ -37,10 +43,25 @@ export const lenient =
     return { doubtful: verdict.wrong, use: fallback(value) };
   };
 
+/** The first verdict counts, so each rule may rely on those before it. */
+export const all =
+  (...rules: readonly Rule[]): Rule =>
+  (value) =>
+    rules.reduce<Verdict | null>((verdict, next) => verdict ?? next(value), null);
+
+/** Checks the parts of a value whose type an earlier rule has checked. */
+export const each =
+  (partsOf: (value: never) => readonly Part[]): Rule =>
+  (value) => {
+    const parts = partsOf(value as never).filter(([, part, check]) => check(part) !== null);
+    return parts.length === 0 ? null : { wrong: 'has wrong parts', parts };
+  };
+
 export const anything: Rule = () => null;
 export const callable = rule((value) => typeof value === 'function', 'must be a function');
 export const flag = rule((value) => typeof value === 'boolean', 'must be a boolean');
 export const text = rule((value) => typeof value === 'string', 'must be a string');
+export const number = rule((value) => typeof value === 'number', 'must be a number');
 export const name = rule(isName, NAME_RULE);
 
 export const oneOf = (...words: readonly string[]): Rule =>
@@ -100,6 +121,18 @@ function losslessText(value: unknown): string | null {
   if (/Array|Date|Error/.test(kind) || typeof value.toString !== 'function') return null;
   const own = (value as { toString(): unknown }).toString();
   return typeof own === 'string' && own !== kind ? own : null;
+}
+
+/** All that is wrong with a value, as sentences. For input that is not lenient: a doubt counts. */
+export function problemsOf(argument: string, value: unknown, check: Rule): string[] {
+  const verdict = check(value);
+  if (verdict === null) return [];
+  if ('doubtful' in verdict) return [sentence(argument, verdict.doubtful, value)];
+  return (
+    verdict.parts?.flatMap(([key, part, ofPart]) =>
+      problemsOf(`${argument}[${key}]`, part, ofPart),
+    ) ?? [sentence(argument, verdict.wrong, value)]
+  );
 }
 
 /** Checks the arguments of one node's methods. */

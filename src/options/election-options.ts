@@ -1,9 +1,10 @@
 import type { Ranking } from '../election/candidate/candidacies.ts';
 import { BellwetherError } from '../common/errors.ts';
 import { NAME_RULE, isName } from '../common/wire/read-fields.ts';
-import { PRIORITY_MAX } from '../election/messages.ts';
 import { VOTERS } from '../election/reconfiguration/configuration.ts';
+import { problemsOf } from './arguments.ts';
 import { show } from './describe.ts';
+import * as rules from './method-rules.ts';
 import type { NodeSettings } from './options.ts';
 
 /** How a candidate ranks among the others. */
@@ -31,10 +32,7 @@ export function checkElectionName(name: string): void {
 
 /** @throws BellwetherError `ERR_OPTIONS` */
 export function checkPriority(priority: number): void {
-  if (!Number.isInteger(priority) || Math.abs(priority) > PRIORITY_MAX)
-    throw optionsError(
-      `priority must be a whole number from ${-PRIORITY_MAX} to ${PRIORITY_MAX}; it is ${show(priority)}`,
-    );
+  refuse(problemsOf('priority', priority, rules.priority));
 }
 
 /**
@@ -78,6 +76,11 @@ export function isNeverEligible({ leaders, name, election }: NodeSettings): bool
   return leaders === 'voters' && !isVoter && !election.isDurable;
 }
 
-export function optionsError(problem: string): BellwetherError {
-  return new BellwetherError('ERR_OPTIONS', problem, { problems: [problem] });
+export function optionsError(...problems: readonly string[]): BellwetherError {
+  return new BellwetherError('ERR_OPTIONS', problems.join('; and '), { problems });
+}
+
+/** @throws BellwetherError `ERR_OPTIONS`, unless there are no problems. */
+export function refuse(problems: readonly string[]): void {
+  if (problems.length > 0) throw optionsError(...problems);
 }

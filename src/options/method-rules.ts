@@ -2,11 +2,13 @@ import { PRIORITY_MAX } from '../election/messages.ts';
 import {
   NOT_WELL_FORMED,
   type Rule,
+  all,
   isWellFormed,
   lenient,
   name,
   numeric,
   rule,
+  text,
   whole,
 } from './arguments.ts';
 import { show } from './describe.ts';
@@ -19,18 +21,20 @@ export const priority = whole(-PRIORITY_MAX, PRIORITY_MAX);
 /** For methods that only look a name up: a wrong one finds nothing. */
 export const askedName = lenient(name);
 
-/** What is wrong with one tag, as words that follow its key; null: nothing. */
-export function tagProblem(key: string, value: unknown): string | null {
-  if (typeof value !== 'string') return 'must be a string';
-  return isWellFormed(key) && isWellFormed(value) ? null : NOT_WELL_FORMED;
-}
+/** The rule for the value of the tag with this key. */
+export const tag = (key: string): Rule =>
+  all(
+    text,
+    rule((value: string) => isWellFormed(key) && isWellFormed(value), NOT_WELL_FORMED),
+  );
 
 /** Other nodes drop every datagram that has a tag which is not a text. */
 export const tags: Rule = (value) => {
   if (!isObject(value)) return { wrong: 'must be an object of strings' };
-  for (const [key, text] of Object.entries(value as object)) {
-    const problem = tagProblem(key, text);
-    if (problem !== null) return { wrong: `has the tag ${show(key)}, which ${problem}` };
+  for (const [key, one] of Object.entries(value as object)) {
+    const verdict = tag(key)(one);
+    if (verdict !== null && 'wrong' in verdict)
+      return { wrong: `has the tag ${show(key)}, which ${verdict.wrong}` };
   }
   return null;
 };

@@ -1,4 +1,3 @@
-import * as v from 'valibot';
 import {
   type Address,
   familyOf,
@@ -15,13 +14,28 @@ import { VOTER_NAMES_LENGTH_MAX } from '../common/limits.ts';
 import { KEYS_MAX, SECRET_BYTES } from '../common/sealing.ts';
 import type { Tags } from '../common/member.ts';
 import { LEADING_ZEROS, hasLeadingZeros } from '../common/typed-address.ts';
-import { NAME_RULE, isName } from '../common/wire/read-fields.ts';
-import { PRIORITY_MAX } from '../election/messages.ts';
 import { VOTERS_MAX } from '../election/reconfiguration/configuration.ts';
 import { EQUAL_WEIGHTS, areEqual } from '../deprecated/options.ts';
 import { TAGS_MAX_BYTES } from '../membership/limits.ts';
+import {
+  type Rule,
+  type Schema,
+  all,
+  anything,
+  callable,
+  each,
+  flag,
+  millis,
+  name as printable,
+  number,
+  oneOf,
+  problemsOf,
+  rule,
+  text,
+  whole,
+} from './arguments.ts';
 import { isRecord, nearest, show } from './describe.ts';
-import { tagProblem } from './method-rules.ts';
+import { priority, tag } from './method-rules.ts';
 import { type NodeOptions, electionTimes, leaseWorthMs, survivedPauseMs } from './options.ts';
 import { PRESETS } from './presets.ts';
 import { isReservedTag } from '../common/reserved-tags.ts';
@@ -45,165 +59,139 @@ const RENEWAL_MIN_MS = 20;
 
 const isPort = (port: string): boolean => Number(port) >= 1 && Number(port) <= 65_535;
 
-const text = v.string('must be a string');
-const flag = v.boolean('must be a boolean');
-const name = v.pipe(
+const addressOf = (at: string): Address | null => parseAddress(splitZone(at).text);
+
+const name = all(text, printable);
+const count = (least: number, most: number): Rule => all(number, whole(least, most));
+const time = (least: number, most: number): Rule => all(number, millis(least, most));
+const naming = (what: string): Rule =>
+  all(
+    text,
+    rule((given) => given !== '', `must name ${what}`),
+  );
+
+/** Checks the length first: in a list that is too long, every item could be one more problem. */
+const list = (item: Rule, most: number, what = 'entries'): Rule =>
+  all(
+    rule(Array.isArray, 'must be a list'),
+    rule(({ length }: unknown[]) => length <= most, `must have at most ${most} ${what}`),
+    each((items: unknown[]) => Array.from(items, (one, i) => [i, one, item])),
+  );
+
+const bind = all(
   text,
-  v.check((given: string) => isName(given), NAME_RULE),
+  rule(
+    (at: string) => addressOf(at) !== null,
+    'must be HOST:PORT with a numeric address, such as 0.0.0.0:7946 or [::]:7946',
+  ),
 );
-/** Parses an address. An invalid one is not checked any further. */
-const address = v.pipe(
+
+const seed = all(
   text,
-  v.rawTransform(({ dataset, addIssue, NEVER }): Address => {
-    const parsed = parseAddress(splitZone(dataset.value).text);
-    if (parsed === null)
-      addIssue({
-        message: 'must be HOST:PORT with a numeric address, such as 0.0.0.0:7946 or [::]:7946',
-      });
-    return parsed ?? NEVER;
-  }),
-);
-const seed = v.pipe(
-  text,
-  v.check((at) => !hasLeadingZeros(at), LEADING_ZEROS),
-  v.check((at) => {
+  rule((at: string) => !hasLeadingZeros(at), LEADING_ZEROS),
+  rule((at: string) => {
     const port = SEED.exec(splitZone(withDefaultPort(at)).text)?.[1];
     return port === undefined ? SERVICE.test(at) : isPort(port);
   }, 'must be HOST or HOST:PORT, or a DNS service such as _bellwether._udp.example.org'),
 );
-/** An address in its canonical spelling, or an interface as it is. */
-const advertise = v.pipe(
-  text,
-  v.rawTransform(({ dataset, addIssue, NEVER }): string => {
-    const parsed = parseAddress(splitZone(dataset.value).text);
-    const port = INTERFACE.exec(dataset.value);
-    let message: string | null = null;
-    if (parsed !== null && isUnspecified(parsed))
-      message = 'must be an address that others can send to, not a wildcard';
-    else if (parsed !== null && portOf(parsed) === 0) message = 'must have a port';
-    else if (parsed === null && (port === null || !isPort(port[1] ?? '1')))
-      message =
-        'must be HOST:PORT with a numeric address, or an interface such as eth0 or eth0:7946';
-    if (message !== null) addIssue({ message });
-    return message === null ? (parsed ?? dataset.value) : NEVER;
-  }),
-);
-/** Unlike `v.number`, this refuses Infinity. */
-const finite = v.custom<number>(Number.isFinite, 'must be a number');
-const between = (least: number, most: number, unit = '') =>
-  v.pipe(
-    finite,
-    v.minValue(least, `must be at least ${least}${unit}`),
-    v.maxValue(most, `must be at most ${most}${unit}`),
-  );
-const millis = (least: number, most: number) => between(least, most, ' ms');
-const whole = (least: number, most: number) =>
-  v.pipe(finite, v.integer('must be a whole number'), between(least, most));
-/** Checks the length first: in a list that is too long, every item could be one more problem. */
-const list = <const Item extends v.GenericSchema>(item: Item, most: number, what = 'entries') =>
-  v.pipe(
-    v.array(v.unknown(), 'must be a list'),
-    v.maxLength(most, `must have at most ${most} ${what}`),
-    v.array(item),
-  );
-const areKeys = (keys: unknown[]): boolean =>
-  keys.length >= 1 &&
-  keys.length <= KEYS_MAX &&
-  keys.every((key) => key instanceof Uint8Array && key.length === SECRET_BYTES);
-const oneOf = <const Words extends readonly string[]>(...words: Words) =>
-  v.picklist(words, `must be one of ${words.join(', ')}`);
-const callable = v.function('must be a function');
 
-/** Unlike `v.record`, this refuses lists, and checks keys such as `constructor`. */
-const tags = v.pipe(
-  v.custom<Record<string, unknown>>(isRecord, 'must be an object'),
-  v.rawTransform(({ dataset: { value: input }, addIssue }): Tags => {
-    for (const [key, value] of Object.entries(input)) {
-      const message = tagProblem(key, value);
-      if (message !== null)
-        addIssue({ message, path: [{ type: 'object', origin: 'value', input, key, value }] });
-    }
-    return input as Tags;
-  }),
-  v.check(
-    (all) => tagsBytesWithReserved(all) <= TAGS_MAX_BYTES,
+const advertise = all(text, (at) => {
+  const address = addressOf(at as string);
+  if (address !== null && isUnspecified(address))
+    return { wrong: 'must be an address that others can send to, not a wildcard' };
+  if (address !== null) return portOf(address) === 0 ? { wrong: 'must have a port' } : null;
+  const match = INTERFACE.exec(at as string);
+  if (match !== null && isPort(match[1] ?? '1')) return null;
+  return {
+    wrong: 'must be HOST:PORT with a numeric address, or an interface such as eth0 or eth0:7946',
+  };
+});
+
+const voters = all(
+  list(name, VOTERS_MAX, 'names'),
+  (names) => {
+    const twice = new Set((names as string[]).filter((one, i, same) => same.indexOf(one) !== i));
+    const wrong = `must name each voter once; twice: ${[...twice].join(', ')}`;
+    return twice.size === 0 ? null : { wrong };
+  },
+  rule(
+    (names: string[]) => names.join('').length <= VOTER_NAMES_LENGTH_MAX,
+    `must have at most ${VOTER_NAMES_LENGTH_MAX} characters in all names together`,
+  ),
+);
+
+const tags = all(
+  rule(isRecord, 'must be an object'),
+  each((given: Tags) => Object.entries(given).map(([key, value]) => [key, value, tag(key)])),
+  rule(
+    (given: Tags) => tagsBytesWithReserved(given) <= TAGS_MAX_BYTES,
     `must be at most ${TAGS_MAX_BYTES - tagsBytesWithReserved({})} bytes encoded`,
   ),
-  v.check(
-    (all) => !Object.keys(all).some(isReservedTag),
+  rule(
+    (given: Tags) => !Object.keys(given).some(isReservedTag),
     'must not have keys that begin with ~ or leader:, which Bellwether uses itself',
   ),
 );
 
-const entries = {
+const LEVELS = ['debug', 'info', 'warn', 'error'];
+const logger = all(
+  rule(
+    (given) => typeof given === 'object' && given !== null,
+    'must have debug, info, warn and error',
+  ),
+  each((given: Record<string, unknown>) => LEVELS.map((level) => [level, given[level], callable])),
+);
+
+const areKeys = (keys: unknown): boolean =>
+  Array.isArray(keys) &&
+  keys.length >= 1 &&
+  keys.length <= KEYS_MAX &&
+  Array.from(keys).every((key) => key instanceof Uint8Array && key.length === SECRET_BYTES);
+
+/** The rule of each option by itself. `keys` is checked apart, because no error may show it. */
+const NODE_OPTIONS: Schema<NodeOptions> = {
   cluster: name,
   name,
-  machine: v.pipe(text, v.nonEmpty('must name a machine')),
-  bind: address,
+  machine: naming('a machine'),
+  bind,
   multiProcess: flag,
   advertise,
   seeds: list(seed, 64),
   discover: flag,
-  stateDir: v.pipe(text, v.nonEmpty('must name a directory')),
-  voters: v.pipe(
-    list(name, VOTERS_MAX, 'names'),
-    v.check(
-      (names) => twice(names).length === 0,
-      ({ input }) => `must name each voter once; twice: ${twice(input).join(', ')}`,
-    ),
-    v.check(
-      (names) => names.join('').length <= VOTER_NAMES_LENGTH_MAX,
-      `must have at most ${VOTER_NAMES_LENGTH_MAX} characters in all names together`,
-    ),
-  ),
-  replaceVoterAfterMs: millis(0, 30 * DAY),
-  votersWanted: whole(1, VOTERS_MAX),
+  stateDir: naming('a directory'),
+  voters,
+  replaceVoterAfterMs: time(0, 30 * DAY),
+  votersWanted: count(1, VOTERS_MAX),
   role: oneOf('candidate', 'witness', 'observer'),
   preset: oneOf(...Object.keys(PRESETS)),
   tags,
-  priority: whole(-PRIORITY_MAX, PRIORITY_MAX),
-  leaseMs: whole(100, 300_000),
-  renewMs: whole(10, 100_000),
-  stopBeforeMs: whole(1, 100_000),
-  driftPpm: whole(0, 200_000),
-  drainTimeoutMs: millis(0, DAY),
+  priority: all(number, priority),
+  leaseMs: count(100, 300_000),
+  renewMs: count(10, 100_000),
+  stopBeforeMs: count(1, 100_000),
+  driftPpm: count(0, 200_000),
+  drainTimeoutMs: time(0, DAY),
   releaseOnExit: flag,
-  crashDrainMs: millis(0, 300_000),
+  crashDrainMs: time(0, 300_000),
   onOverrun: oneOf('report', 'exit'),
-  maxBlockMs: millis(100, DAY),
-  previousLeaseMs: whole(0, 300_000),
-  probePeriodMs: millis(50, 60_000),
-  pauseToleranceMs: millis(100, 600_000),
-  packetBudgetBytes: whole(1_100, 2_048),
-  keyFile: v.pipe(text, v.nonEmpty('must name a file')),
-  keys: v.pipe(
-    // The message never shows the value, which may hold a key.
-    v.array(v.unknown(), 'must be a list'),
-    v.check(areKeys, () => `must be 1 to ${KEYS_MAX} keys of ${SECRET_BYTES} bytes each`),
-  ),
+  maxBlockMs: time(100, DAY),
+  previousLeaseMs: count(0, 300_000),
+  probePeriodMs: time(50, 60_000),
+  pauseToleranceMs: time(100, 600_000),
+  packetBudgetBytes: count(1_100, 2_048),
+  keyFile: naming('a file'),
+  keys: anything,
   sealing: oneOf('accept', 'send', 'require'),
-  receiveBufferBytes: whole(4_096, 1_073_741_824),
-  // A missing method is reported as one that is not a function, with its path. Only the error for
-  // the logger as a whole has no path.
-  logger: v.looseObject(
-    { debug: callable, info: callable, warn: callable, error: callable },
-    ({ path }) =>
-      path === undefined ? 'must have debug, info, warn and error' : 'must be a function',
-  ),
-  signal: v.instance(AbortSignal, 'must be an AbortSignal'),
+  receiveBufferBytes: count(4_096, 1_073_741_824),
+  logger,
+  signal: rule((given) => given instanceof AbortSignal, 'must be an AbortSignal'),
   // Deprecated:
   leaders: oneOf('any', 'voters'),
   reclaim: flag,
-  weights: v.pipe(
-    list(whole(1, 10), VOTERS_MAX),
-    v.check((weights) => areEqual(weights), EQUAL_WEIGHTS),
-  ),
-  weight: whole(1, 10),
-  bootstrapExpect: whole(1, VOTERS_MAX),
-} satisfies Record<keyof NodeOptions, v.GenericSchema>;
-
-/** `v.strictObject` would report only the first unknown option; `unknownOptions` reports all. */
-const schema = v.partial(v.object(entries));
+  weights: all(list(count(1, 10), VOTERS_MAX), rule(areEqual, EQUAL_WEIGHTS)),
+  weight: count(1, 10),
+  bootstrapExpect: count(1, VOTERS_MAX),
+};
 
 /**
  * Checks options as a whole.
@@ -221,18 +209,7 @@ export function checkOptions(
   label: (option: string) => string = (option) => option,
   hostName?: string,
 ): { bind: Address; advertise: string | null; zone: string | null } {
-  const problems: string[] = [];
-  const given = withoutUndefined(options);
-  const result = v.safeParse(schema, given);
-  if (!isRecord(given))
-    problems.push(
-      `the options must be an object; they are ${Array.isArray(given) ? 'a list' : show(given)}`,
-    );
-  else
-    problems.push(
-      ...(result.issues ?? []).map((issue) => describe(issue, label)),
-      ...unknownOptions(given, label),
-    );
+  const problems = singleRules(options, label);
   // These rules assume that each option is valid by itself.
   if (problems.length === 0) problems.push(...crossRules(options, label, options.name ?? hostName));
   if (problems.length > 0) {
@@ -244,33 +221,35 @@ export function checkOptions(
       { problems },
     );
   }
-  const { bind, advertise }: v.InferOutput<typeof schema> = result.success ? result.output : {};
+  const { bind = '0.0.0.0:7946', advertise } = options;
   return {
-    bind: bind ?? '0.0.0.0:7946',
-    advertise: advertise ?? null,
+    bind: addressOf(bind)!,
+    advertise: advertise === undefined ? null : (addressOf(advertise) ?? advertise),
     zone: zonesOf(options)[0] ?? null,
   };
 }
 
-function describe(
-  { path, message }: v.BaseIssue<unknown>,
-  label: (option: string) => string,
-): string {
-  const [option, ...rest] = path!.map(({ key }) => String(key));
-  const where = `${label(option!)}${rest.length === 0 ? '' : `[${rest.join('.')}]`}`;
-  if (option === 'keys') return `${where} ${message}`; // a key must not get into a log
-  // Shows the value as it was given, not as it was parsed.
-  return `${where} ${message}; it is ${show(path!.at(-1)!.value)}`;
-}
-
-function unknownOptions(given: object, label: (option: string) => string): string[] {
-  const known = Object.keys(entries);
-  return Object.keys(given)
-    .filter((key) => !known.includes(key))
-    .map((key) => {
-      const near = nearest(key, known);
-      return `${label(key)}: no such option${near === null ? '' : `; did you mean ${label(near)}?`}`;
-    });
+/** What is wrong with each option by itself. One that is undefined counts as not given. */
+function singleRules(options: unknown, label: (option: string) => string): string[] {
+  if (typeof options !== 'object' || options === null || Array.isArray(options))
+    return [
+      `the options must be an object; they are ${Array.isArray(options) ? 'a list' : show(options)}`,
+    ];
+  const given = new Map(Object.entries(options).filter(([, value]) => value !== undefined));
+  const problems = Object.entries(NODE_OPTIONS).flatMap(([option, check]) =>
+    given.has(option) ? problemsOf(label(option), given.get(option), check) : [],
+  );
+  if (given.has('keys') && !areKeys(given.get('keys')))
+    problems.push(
+      `${label('keys')} must be a list of 1 to ${KEYS_MAX} keys of ${SECRET_BYTES} bytes each`,
+    );
+  const known = Object.keys(NODE_OPTIONS);
+  for (const option of [...given.keys()].filter((one) => !known.includes(one))) {
+    const near = nearest(option, known);
+    const hint = near === null ? '' : `; did you mean ${label(near)}?`;
+    problems.push(`${label(option)}: no such option${hint}`);
+  }
+  return problems;
 }
 
 /** The interfaces named in link-local addresses. */
@@ -355,13 +334,3 @@ function crossRules(
     );
   return problems;
 }
-
-/** Removes options that are undefined, because they count as not given. */
-function withoutUndefined(options: NodeOptions): NodeOptions {
-  if (typeof options !== 'object' || options === null || Array.isArray(options)) return options;
-  return Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined));
-}
-
-const twice = (names: readonly string[]): string[] => [
-  ...new Set(names.filter((name, i) => names.indexOf(name) !== i)),
-];

@@ -77,7 +77,7 @@ describe('the flags for the options in docs/guides/tuning.md', () => {
 
   it('are named in errors', async () => {
     await expect(plan('--drift-ppm', 'much', '--packet-budget-bytes', '9000')).rejects.toThrow(
-      /--drift-ppm must be a number.*\n.*--packet-budget-bytes must be at most 2048/,
+      /--drift-ppm must be a number.*\n.*--packet-budget-bytes must be a whole number from 1100 to 2048/,
     );
   });
 });

@@ -189,6 +189,10 @@ describe('leases over HTTP', () => {
     [{ name: 'x', waitMs: -1 }, 'waitMs must be'],
     [{ name: 'x', waitMs: 3_600_001 }, 'waitMs must be'],
     [{ name: 'x', waitMs: '5' }, 'waitMs must be'],
+    [
+      { lock: 1, waitMs: null },
+      'missing; and waitMs must be a whole number from 0 to 3600000; it is null; and lock',
+    ],
     [{ name: 'x', ttlMs: 10_000 }, 'does not choose how long'],
     [[], 'must be a JSON object'],
     ['name=x', 'must be a JSON object'],

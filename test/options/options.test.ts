@@ -49,12 +49,27 @@ describe('options', () => {
       'name must be 1 to 64 printable ASCII characters without spaces; it is "two words"',
     );
     expect(text).toContain('voters must name each voter once; twice: a');
-    expect(text).toContain('leaseMs must be at least 100; it is 20');
+    expect(text).toContain('leaseMs must be a whole number from 100 to 300000; it is 20');
     expect(text).toContain(
       'seeds[0] must be HOST or HOST:PORT, or a DNS service such as _bellwether._udp.example.org; it is "10.0.0.1:"',
     );
     expect(text).toContain('priority must be a number; it is "high"');
     expect(text).toContain('preset must be one of fast, loopback, lan, edge, wan; it is "slow"');
+  });
+
+  it('name each wrong item of a list, each wrong tag and each missing method of a logger', () => {
+    const logger = { debug() {}, info() {}, warn() {} };
+    expect(problemsOf({ voters: ['a', 1, 2], tags: { a: 'b', c: 3 }, logger })).toEqual([
+      'voters[1] must be a string; it is 1',
+      'voters[2] must be a string; it is 2',
+      'tags[c] must be a string; it is 3',
+      'logger[error] must be a function; it is undefined',
+    ]);
+  });
+
+  it('never show a key', () => {
+    for (const keys of ['secret', ['secret']])
+      expect(problemsOf({ keys })).toEqual(['keys must be a list of 1 to 4 keys of 32 bytes each']);
   });
 
   it('limit the length of all names of voters together', () => {

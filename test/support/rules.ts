@@ -180,7 +180,7 @@ const PACKAGES: Readonly<Record<string, readonly string[]>> = {
   croner: ['src/jobs/schedule/due-times.ts'],
   msgpackr: ['src/transport/message-transport.ts'],
   hyperid: ['cli/', 'src/platform/process/boot.ts'],
-  valibot: ['src/options/validate.ts', 'sim/runner/', 'sim/scenario/'],
+  valibot: ['sim/runner/', 'sim/scenario/'],
   commander: ['cli/'],
   pino: ['cli/'],
   'prom-client': ['src/platform/metrics.ts', 'cli/'],

@@ -1,6 +1,9 @@
 import { WarningLimiter } from '../../../src/common/warnings/warning-limiter.ts';
 import { NAME_RULE, isName } from '../../../src/common/wire/read-fields.ts';
+import { millis } from '../../../src/options/arguments.ts';
+import type { NodeOptions } from '../../../src/options/options.ts';
 import type { ClientFlags } from '../../client/agent-client.ts';
+import { type FlagsOf, checkedFlags, number } from '../../common/flag-table.ts';
 import {
   type Line,
   UsageError,
@@ -19,12 +22,19 @@ import { runOnAgentSchedule } from './agent-schedule.ts';
 import { NOT_FOUND, Program, codeOfSignal, programProblem, reporter } from '../program.ts';
 import type { SchedulePlan } from '../scheduled-command.ts';
 import { Service } from '../service.ts';
-import type { ServicePlan } from '../service-flags.ts';
+import type { ServicePlan } from '../exec-flags.ts';
 import { GuardedCommand, refuseOnWindows } from '../guard/guarded-command.ts';
 
-export interface ThroughAgentFlags extends Omit<ClientFlags, 'http'> {
-  readonly drainTimeoutMs?: string;
-}
+/** What `lock` and `exec --agent` both take. */
+export const DRAIN_FLAG = {
+  drainTimeoutMs: number(
+    'MS',
+    `the time from SIGTERM to SIGKILL (default: ${DRAIN_DEFAULT_MS})`,
+    millis(0, DRAIN_MAX_MS),
+  ),
+};
+
+export type ThroughAgentFlags = Omit<ClientFlags, 'http'> & FlagsOf<typeof DRAIN_FLAG>;
 
 export interface AgentProgram {
   readonly command: readonly string[];
@@ -32,13 +42,6 @@ export interface AgentProgram {
   readonly flags: ThroughAgentFlags;
   /** Default: all of them. */
   readonly isShown?: (line: Line) => boolean;
-}
-
-/** @throws UsageError */
-export function millisecondsOf(flag: string, text: string, mostMs: number): number {
-  const value = text.trim() === '' ? NaN : Number(text);
-  if (value >= 0 && value <= mostMs) return value;
-  throw new UsageError([`${flag} must be 0 to ${mostMs} milliseconds; it is "${text}"`]);
 }
 
 /**
@@ -51,8 +54,10 @@ export async function withAgent(
   use: (leases: AgentLeases, program: Program<AgentLease>) => Promise<number>,
 ): Promise<number> {
   if (!isName(election)) throw new UsageError([`a name ${NAME_RULE}; it is "${String(election)}"`]);
-  const drainText = flags.drainTimeoutMs ?? String(DRAIN_DEFAULT_MS);
-  const drainMs = millisecondsOf('--drain-timeout-ms', drainText, DRAIN_MAX_MS);
+  const { drainTimeoutMs: drainMs = DRAIN_DEFAULT_MS } = checkedFlags<NodeOptions>(
+    DRAIN_FLAG,
+    flags,
+  );
   refuseOnWindows(); // first, because it would not help to start an agent
   const opened = exitOnStopSignal(codeOfSignal);
   const report = reporter(flags.json);

@@ -1,0 +1,141 @@
+import { BellwetherError } from '../../src/common/errors.ts';
+import { SCHEDULE_OPTIONS } from '../../src/jobs/jobs.ts';
+import { dueTimesOf } from '../../src/jobs/schedule/due-times.ts';
+import type { ScheduleOptions } from '../../src/jobs/schedule/schedule.ts';
+import * as is from '../../src/options/arguments.ts';
+import { type Flag, type FlagsOf, number, readFlags, text, toggle } from '../common/flag-table.ts';
+import { UsageError } from '../common/output.ts';
+import { type AddressPlan, planAddress } from './address/plan.ts';
+import type { SchedulePlan } from './scheduled-command.ts';
+
+const GRACE_DEFAULT_MS = 10_000;
+const DAY_MS = 86_400_000;
+
+const ofSchedule = <Typed>(flag: Flag<Typed>): Flag<Typed> => ({ ...flag, needs: 'schedule' });
+const shellCommand = is.rule((line) => String(line).trim() !== '', 'must be a command');
+
+/** What `exec` takes both with and without `--agent`. */
+export const EXEC_FLAGS = {
+  schedule: text(
+    'EXPRESSION',
+    "run the program once at each time of this cron expression, such as '0 3 * * *', and stay running",
+  ),
+  timeZone: ofSchedule(
+    text('ZONE', 'the zone of --schedule, such as Europe/Berlin (default: UTC)'),
+  ),
+  atMostOnce: ofSchedule(toggle('do not repeat a scheduled run that was interrupted')),
+  maxLateMs: ofSchedule(
+    number(
+      'MS',
+      'begin no scheduled run later than this (default: no limit)',
+      SCHEDULE_OPTIONS.maxLateMs,
+    ),
+  ),
+  timeoutMs: ofSchedule(
+    number(
+      'MS',
+      'stop a scheduled run after this time; it has failed (default: no limit)',
+      SCHEDULE_OPTIONS.timeoutMs,
+    ),
+  ),
+  retries: ofSchedule(
+    number(
+      'N',
+      'try a scheduled run that has failed this many more times (default: 0)',
+      SCHEDULE_OPTIONS.retries,
+    ),
+  ),
+  onError: ofSchedule(
+    text(
+      'WHAT',
+      'after a scheduled run has failed: resign moves the schedule to another machine, retry keeps it here (default: resign)',
+      is.oneOf('resign', 'retry'),
+    ),
+  ),
+  address: text(
+    'IP',
+    "keep this IPv4 or IPv6 address on the leader's machine; the program is then optional (needs Linux, iproute2 and CAP_NET_ADMIN)",
+  ),
+  check: text(
+    'COMMAND',
+    'a shell command that must succeed for this machine to lead; three failures in a row hand over',
+    shellCommand,
+  ),
+  checkRunning: text(
+    'COMMAND',
+    'the same, but only while the program runs; without a successor, the program is restarted',
+    shellCommand,
+  ),
+  checkGraceMs: {
+    ...number(
+      'MS',
+      `how long the program may take to start, before --check-running (default: ${GRACE_DEFAULT_MS})`,
+      is.millis(0, DAY_MS),
+    ),
+    needs: 'checkRunning',
+  },
+};
+
+export type ExecFlags = FlagsOf<typeof EXEC_FLAGS>;
+
+/** The flags whose values `readFlags` turns from text into something else. */
+type Converted = Pick<ScheduleOptions, 'maxLateMs' | 'timeoutMs' | 'retries' | 'onError'> & {
+  readonly checkGraceMs?: number;
+};
+
+/** What `exec` does beside running its program. */
+export interface ServicePlan {
+  readonly hasProgram: boolean;
+  readonly address: AddressPlan | null;
+  readonly check: string | null;
+  readonly checkRunning: string | null;
+  readonly graceMs: number;
+}
+
+/**
+ * Checks the flags, and the machine for `--address`, before the node joins.
+ *
+ * @throws UsageError that lists every problem of the flags.
+ */
+export async function planExec(
+  flags: ExecFlags,
+  command: readonly string[],
+): Promise<{ schedule: SchedulePlan | null; service: ServicePlan }> {
+  const { schedule: cron, timeZone = 'UTC', atMostOnce = false } = flags;
+  const { address, check = null, checkRunning = null } = flags;
+  const problems: string[] = [];
+  const values = readFlags<Converted>(EXEC_FLAGS, flags, problems);
+  const { maxLateMs = Infinity, timeoutMs = Infinity, retries = 0, onError = 'resign' } = values;
+  const hasProgram = command.length > 0;
+  if (!hasProgram && address === undefined) problems.push('name the program to run, after --');
+  if (!hasProgram && checkRunning !== null)
+    problems.push('--check-running needs a program; use --check');
+  if (retries > 0 && atMostOnce)
+    problems.push('--retries cannot be used with --at-most-once: a retry begins a run again');
+  if (cron !== undefined) problems.push(...cronProblems(cron, timeZone));
+  if (cron !== undefined && (address !== undefined || checkRunning !== null))
+    problems.push(
+      '--address and --check-running are for a program that keeps running, not for --schedule',
+    );
+  if (problems.length > 0) throw new UsageError(problems);
+  const guarantee = atMostOnce ? 'at-most-once' : 'at-least-once';
+  const options: ScheduleOptions = { timeZone, guarantee, maxLateMs, timeoutMs, retries, onError };
+  const addressPlan = address === undefined ? null : await planAddress(address);
+  const graceMs = values.checkGraceMs ?? GRACE_DEFAULT_MS;
+  return {
+    schedule: cron === undefined ? null : { cron, options },
+    service: { hasProgram, address: addressPlan, check, checkRunning, graceMs },
+  };
+}
+
+function cronProblems(cron: string, timeZone: string): string[] {
+  try {
+    dueTimesOf(cron, timeZone, Date.now());
+    return [];
+  } catch (error) {
+    if (!(error instanceof BellwetherError)) throw error;
+    const { message } = error;
+    const isOfZone = message.startsWith('timeZone');
+    return [isOfZone ? message.replace('timeZone', '--time-zone') : `--schedule: ${message}`];
+  }
+}
