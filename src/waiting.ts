@@ -75,49 +75,6 @@ export function waitFor<T>(
   });
 }
 
-/** The callbacks that end a campaign. */
-export interface Outcome<T> {
-  won(tenure: T): void;
-  failed(reason: unknown): void;
-}
-
-/**
- * Waits until this node is elected, the campaign fails, or `signal` aborts.
- *
- * @param begin Called at once with the callbacks that end the wait. If it throws, the promise
- * rejects with that error.
- * @param giveUp Called if `signal` aborts first. The promise then rejects with the signal's reason.
- */
-export function untilElected<T>(
-  signal: AbortSignal | undefined,
-  begin: (outcome: Outcome<T>) => void,
-  giveUp: () => void,
-): Promise<T> {
-  return new Promise((resolve, reject) => {
-    if (signal?.aborted === true) return reject(signal.reason);
-    const abort = (): void => {
-      giveUp();
-      reject(signal!.reason);
-    };
-    const done = onAbort(signal, abort);
-    const outcome: Outcome<T> = {
-      won: (tenure) => {
-        done();
-        resolve(tenure);
-      },
-      failed: (reason) => {
-        done();
-        reject(reason);
-      },
-    };
-    try {
-      begin(outcome);
-    } catch (error) {
-      outcome.failed(error);
-    }
-  });
-}
-
 /** The callbacks of `onAbort`, and the one listener that calls them. */
 const watched = new WeakMap<
   AbortSignal,

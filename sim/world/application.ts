@@ -191,7 +191,6 @@ export class Application implements ApplicationPort {
       { priority: machine.plan.priority, group: '' },
       options,
       timingOf(this.#world.plan).election.renewUs / 1_000,
-      () => this.#world.marks.hit('warning-unhealthy-leader'),
     );
   }
 

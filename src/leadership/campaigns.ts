@@ -9,7 +9,7 @@ import type { Loss, NodePort } from '../node/port.ts';
 import { Placement } from './placement.ts';
 import { type Lease, type Tenure, createTenure } from './lease.ts';
 import { Pacer } from './pacer.ts';
-import { type Outcome, abortsWith, pause, untilElected } from '../waiting.ts';
+import { waitFor } from '../waiting.ts';
 
 export interface CampaignOptions extends DeprecatedCampaignOptions {
   /** Ends the candidacy. If this node was elected at that very moment, it keeps the lease. */
@@ -30,12 +30,14 @@ export const CAMPAIGN_OPTIONS: is.Schema<CampaignOptions> = {
   fair: is.anything,
 };
 
-interface Campaign extends Outcome<Tenure> {
+interface Campaign {
   readonly name: string;
   readonly candidate: CandidateOptions;
   /** Null until this node is elected. */
   tenure: Tenure | null;
   givenUp: boolean;
+  readonly won: (tenure: Tenure) => void;
+  readonly failed: (reason: unknown) => void;
 }
 
 /**
@@ -93,21 +95,22 @@ export class Campaigns {
     candidate: CandidateOptions,
     signal: AbortSignal | undefined,
   ): Promise<Tenure> {
-    const begin = (outcome: Outcome<Tenure>): void => {
+    if (this.#closed !== null) return Promise.reject(this.#closed);
+    if (signal?.aborted === true) return Promise.reject(signal.reason);
+    const begin = (won: Campaign['won'], failed: Campaign['failed']): void => {
       if (this.#campaigns.has(name) || (this.#reserved.get(name) ?? candidate) !== candidate)
         throw busy(name);
-      const campaign: Campaign = { name, candidate, tenure: null, givenUp: false, ...outcome };
+      const campaign: Campaign = { name, candidate, tenure: null, givenUp: false, won, failed };
       this.#campaigns.set(name, campaign);
       this.#becomeCandidate(name, candidate);
       if (campaign.givenUp) this.#endGivenUp(campaign);
     };
-    const giveUp = (): void => {
+    const giveUp = (): never => {
       const campaign = this.#campaigns.get(name);
       if (campaign !== undefined) this.#withdraw(campaign);
+      throw signal!.reason;
     };
-    return this.#closed !== null
-      ? Promise.reject(this.#closed)
-      : untilElected(signal, begin, giveUp);
+    return waitFor(this.#port, { signal }, begin, giveUp);
   }
 
   /**
@@ -277,9 +280,9 @@ export class Campaigns {
 
   /** Waits for these promises, but no longer than `mostUs`. */
   #allOf(promises: readonly Promise<void>[], mostUs: number): Promise<void> {
-    const all = abortsWith();
-    void Promise.all(promises).then(all.abort);
-    return pause(this.#port, ms(mostUs), all.signal);
+    return waitFor(this.#port, { timeoutMs: ms(mostUs) }, (done) => {
+      void Promise.all(promises).then(() => done());
+    });
   }
 
   /** Any node may control a schedule. */

@@ -5,10 +5,11 @@ import type { Schema } from '../options/arguments.ts';
 import { CAMPAIGN_OPTIONS, type CampaignOptions, type Campaigns } from './campaigns.ts';
 import { PlacedJob } from './placement.ts';
 import { type Health, HealthCheck } from './health-check.ts';
+import { HealthWatch } from './health-watch.ts';
 import { JOB_OPTIONS, type JobOptions, type Retries, runJob } from './job-runner.ts';
 import type { Lease, Tenure } from './lease.ts';
 import { STEP_DOWN_OPTIONS, type StepDownOptions, StepDownPolicy } from './step-down-policy.ts';
-import { abortsWith, pause } from '../waiting.ts';
+import { pause } from '../waiting.ts';
 
 /**
  * The work of a leader. It runs until it is done or `lease.signal` aborts. When it returns while
@@ -43,12 +44,7 @@ export interface LeadOverrides {
   readonly retries?: Retries;
 }
 
-/**
- * Implements `ClusterNode.lead`. The caller has checked the name and the options.
- *
- * `isHealthy` is called after an `await` and never from a timer's callback. So it runs in the
- * AsyncLocalStorage context of this call, and not in that of whichever call has set the one timer.
- */
+/** Implements `ClusterNode.lead`. The caller has checked the name and the options. */
 export async function lead(
   port: NodePort,
   campaigns: Campaigns,
@@ -87,69 +83,50 @@ function leadReserved(
   const leaseMs = ms(port.settings.election.leaseUs);
   const { onUnhealthyLeader = () => port.events.warn('unhealthy-leader', { election: name }) } =
     overrides;
-  const policy = new StepDownPolicy(candidate, options, renewMs, onUnhealthyLeader);
+  const policy = new StepDownPolicy(candidate, options, renewMs);
   const health: Health | null =
     overrides.health ??
     (options.isHealthy === undefined
       ? null
       : new HealthCheck(name, options.isHealthy, { renewMs, leaseMs }, port.logger));
+  const watch = health && new HealthWatch(port, health, renewMs, onUnhealthyLeader);
   const nowMs = (): number => ms(port.runtime.elapsedUs());
 
-  /** @returns False if `over` has aborted first. */
-  const nextRenewal = async (over: AbortSignal): Promise<boolean> => {
-    await (health?.untilNextPoll?.(over) ?? pause(port, renewMs, over));
-    return !over.aborted;
-  };
-
-  const untilHealthy = async (check: Health, over: AbortSignal): Promise<void> => {
-    check.forget();
-    const waiting = abortsWith(over);
-    const judge = (isHealthy: boolean | null): void => {
-      if (isHealthy !== null && policy.mayBeCandidate(isHealthy)) waiting.abort();
-    };
-    check.onAnswer = () => judge(check.take());
-    while (!waiting.signal.aborted) {
-      judge(check.poll());
-      await pause(port, renewMs, waiting.signal);
-    }
-    check.onAnswer = () => {};
-    waiting.end();
-  };
-
-  /** Settles when this node is no longer healthy, or `over` aborts. */
-  const untilUnhealthy = async (check: Health, over: AbortSignal): Promise<void> => {
-    while (await nextRenewal(over)) if (check.poll() === false) return;
-  };
-
   /** Steps down when the policy says so. */
-  const checkWhileLeading = async ({ lease, resign }: Tenure): Promise<void> => {
+  const followPolicy = async ({ lease, resign }: Tenure): Promise<void> => {
     const successorOf = (): Successor | null => port.successor(name);
-    while (await nextRenewal(lease.signal)) {
-      const verdict = policy.check(successorOf, nowMs(), health === null || health.poll());
-      if (verdict === null) continue;
+    for (;;) {
+      await pause(port, renewMs, lease.signal);
+      if (lease.signal.aborted) return;
+      const verdict = policy.check(successorOf, nowMs());
       // A cordoned node would hand the lease back at once.
-      if (verdict.reason === 'unhealthy' || !campaigns.placement.isMemberCordoned(verdict.to!))
+      if (verdict !== null && !campaigns.placement.isMemberCordoned(verdict.to))
         return resign(verdict.reason, verdict.to);
     }
   };
 
-  const campaign = async (over: AbortSignal): Promise<Tenure | null> => {
+  const handOverUnhealthy = ({ resign }: Tenure): boolean => {
+    const to = port.successor(name)?.name ?? null;
+    if (to === null && options.resignAnyway !== true) return false;
+    resign('unhealthy', to);
+    return true;
+  };
+
+  const bid = async (signal: AbortSignal): Promise<Tenure | null> => {
     // The caller can add listeners, or change the priority, before the first bid.
-    await (health === null ? null : untilHealthy(health, over));
-    const candidacy = abortsWith(over);
-    if (health !== null) void untilUnhealthy(health, candidacy.signal).then(candidacy.abort);
+    await Promise.resolve();
     try {
-      const tenure = await campaigns.campaign(name, candidate, candidacy.signal);
+      const tenure = await campaigns.campaign(name, candidate, signal);
       overrides.placed?.begin(tenure);
-      if (policy.begin(nowMs()) || health !== null) void checkWhileLeading(tenure);
+      if (policy.begin(nowMs())) void followPolicy(tenure);
+      void watch?.lead(tenure.lease.signal, () => handOverUnhealthy(tenure));
       return tenure;
     } catch (error) {
-      if (candidacy.signal.aborted) return null;
+      if (signal.aborted) return null;
       throw error;
-    } finally {
-      if (health !== null) candidacy.abort();
-      candidacy.end();
     }
   };
+
+  const campaign = watch === null ? bid : (over: AbortSignal) => watch.bid(bid, over);
   return runJob(port, job, options, campaign, overrides.retries);
 }

@@ -17,7 +17,7 @@ import {
   type PartitionTenure,
   createPartitionTenure,
 } from './partition-lease.ts';
-import { type Outcome, pause, untilElected } from '../waiting.ts';
+import { pause, waitFor } from '../waiting.ts';
 
 export interface PartitionOptions {
   /** Ends the candidacy. Under `lead`, it also ends the job. */
@@ -59,10 +59,12 @@ export interface PartitionLeader {
   readonly token: string | null;
 }
 
-interface Candidacy extends Outcome<PartitionTenure> {
+interface Candidacy {
   readonly options: PartitionOptions;
   readonly hasJob: boolean;
   tenure: PartitionTenure | null;
+  readonly won: (tenure: PartitionTenure) => void;
+  readonly failed: (reason: unknown) => void;
 }
 
 /**
@@ -227,10 +229,11 @@ export class PerPartition {
         { election: name },
       );
     if (this.#isClosing) throw closed();
-    const begin = (outcome: Outcome<PartitionTenure>): void => {
+    signal?.throwIfAborted();
+    const begin = (won: Candidacy['won'], failed: Candidacy['failed']): void => {
       if (this.#candidacies.has(name) || (!hasJob && this.#reserved.has(name))) throw busy(name);
       // First, because listeners that the node calls may campaign for the same name, or close the node.
-      this.#candidacies.set(name, { options, hasJob, tenure: null, ...outcome });
+      this.#candidacies.set(name, { options, hasJob, tenure: null, won, failed });
       try {
         this.#port.campaignInPartition(name, priority, stableAfterMs);
       } catch (error) {
@@ -240,11 +243,12 @@ export class PerPartition {
       // A listener that the node called may have aborted `signal` before there was a candidacy to end.
       if (!this.#candidacies.has(name)) this.#release(name, 'released');
     };
-    const giveUp = (): void => {
+    const giveUp = (): never => {
       this.#candidacies.delete(name);
       this.#release(name, 'released');
+      throw signal!.reason;
     };
-    return untilElected(signal, begin, giveUp);
+    return waitFor(this.#port, { signal }, begin, giveUp);
   }
 }
 

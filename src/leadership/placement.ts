@@ -3,6 +3,7 @@ import { hash32 } from '../common/hash.ts';
 import { versionNumber } from '../common/version.ts';
 import type { NodePort, Successor } from '../node/port.ts';
 import { type CandidateOptions, rankOf } from '../options/election-options.ts';
+import { Challenger } from './challenger.ts';
 import type { Tenure } from './lease.ts';
 
 /** The lowest priority that voters accept. A cordoned node bids with it. */
@@ -100,8 +101,8 @@ export class PlacedJob {
   #isBackingOff = false;
   #cancelBackoff = (): void => {};
   #hasFailedInTenure = false;
-  /** The successor that outranked this node when it last looked, and when it looks again. */
-  #better: string | null = null;
+  #challenger = new Challenger();
+  /** When this node next looks for a better candidate. */
   #lookMs = 0;
 
   /** @param spreads Whether it moves to a better candidate. */
@@ -134,7 +135,7 @@ export class PlacedJob {
   begin(tenure: Tenure): void {
     this.#tenure = tenure;
     this.#hasFailedInTenure = false;
-    this.#better = null;
+    this.#challenger = new Challenger();
     void tenure.ended.then(() => {
       if (this.#tenure === tenure) this.#tenure = null;
     });
@@ -173,8 +174,7 @@ export class PlacedJob {
     const successor = next === null || this.#placement.isMemberCordoned(next.name) ? null : next;
     if (mustMove) return successor?.name ?? null;
     const better = successor !== null && this.#isBetter(successor) ? successor.name : null;
-    if (better !== null && better === this.#better) return better;
-    this.#better = better;
+    if (this.#challenger.hasWaited(better, nowMs, STEADY_MS)) return better;
     this.#lookMs = nowMs + STEADY_MS;
     return null;
   }

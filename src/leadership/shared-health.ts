@@ -1,8 +1,8 @@
 import { ms } from '../common/clocks.ts';
 import type { NodePort } from '../node/port.ts';
 import { type Health, HealthCheck } from './health-check.ts';
-import { ANSWERS } from './step-down-policy.ts';
-import { onAbort, pause } from '../waiting.ts';
+import { ANSWERS } from './health-watch.ts';
+import { pause, waitFor } from '../waiting.ts';
 
 /**
  * One `isHealthy` for many elections, such as the items of a distribution. It is asked once per
@@ -73,15 +73,9 @@ export class SharedHealth {
   }
 
   #untilBad(over: AbortSignal): Promise<void> {
-    return new Promise((resolve) => {
-      if (over.aborted) return resolve();
-      const wake = (): void => {
-        stop();
-        this.#sleepers.delete(wake);
-        resolve();
-      };
-      const stop = onAbort(over, wake);
+    return waitFor(this.#port, { signal: over }, (wake) => {
       this.#sleepers.add(wake);
+      return () => this.#sleepers.delete(wake);
     });
   }
 }

@@ -2,6 +2,7 @@ import * as is from '../options/arguments.ts';
 import type { LostReason } from '../election/host.ts';
 import type { Successor } from '../node/port.ts';
 import type { CandidateOptions } from '../options/election-options.ts';
+import { Challenger } from './challenger.ts';
 
 /** When a leader steps down although it could go on. By default, it never does. */
 export interface StepDownOptions {
@@ -56,54 +57,23 @@ const MIN_TENURE_MS = 60_000;
 /** After this time without a preemption, `preemptAfterMs` applies again without doubling. */
 const DAMPED_FOR_MS = 600_000;
 const DAMPINGS_MAX = 10;
-/**
- * This many bad answers of `isHealthy` in a row end a tenure, and this many good ones allow the
- * next.
- */
-export const ANSWERS = 3;
 
-/**
- * Decides, once per renewal time, whether a leader steps down and whether a node may be a
- * candidate.
- */
+/** Decides, once per renewal time, whether a leader gives way to a better or the next candidate. */
 export class StepDownPolicy {
   readonly #candidate: CandidateOptions;
   readonly #options: StepDownOptions;
   readonly #renewMs: number;
-  readonly #onUnhealthyLeader: () => void;
   /** How many times this node was preempted lately, and when last. */
   #preempted = { times: 0, atMs: -Infinity };
-  /**
-   * How many good answers in a row this node needs before it may be a candidate, and how many it
-   * has.
-   */
-  #goodNeeded = 1;
-  #good = 0;
-  /** These four belong to the present tenure. */
+  /** These three belong to the present tenure. */
   #ledMs = 0;
-  #bad = 0;
   #preemptMs = Infinity;
-  #better: { readonly name: string; forMs: number } | null = null;
+  #challenger = new Challenger();
 
-  /** @param onUnhealthyLeader Called when an unhealthy leader has to go on leading. */
-  constructor(
-    candidate: CandidateOptions,
-    options: StepDownOptions,
-    renewMs: number,
-    onUnhealthyLeader: () => void,
-  ) {
+  constructor(candidate: CandidateOptions, options: StepDownOptions, renewMs: number) {
     this.#candidate = candidate;
     this.#options = options;
     this.#renewMs = renewMs;
-    this.#onUnhealthyLeader = onUnhealthyLeader;
-  }
-
-  /** Whether this node may be a candidate. Call this with each answer until it returns true. */
-  mayBeCandidate(isHealthy: boolean): boolean {
-    this.#good = isHealthy ? this.#good + 1 : 0;
-    if (this.#good < this.#goodNeeded) return false;
-    this.#good = 0;
-    return true;
   }
 
   /**
@@ -112,13 +82,11 @@ export class StepDownPolicy {
    * @returns Whether the caller must call `check` once per renewal time.
    */
   begin(nowMs: number): boolean {
-    const { preemptAfterMs, maxTenureMs, isHealthy } = this.#options;
-    this.#goodNeeded = 1;
+    const { preemptAfterMs, maxTenureMs } = this.#options;
     this.#ledMs = 0;
-    this.#bad = 0;
-    this.#better = null;
+    this.#challenger = new Challenger();
     this.#preemptMs = (preemptAfterMs ?? Infinity) * 2 ** this.#dampings(nowMs);
-    return preemptAfterMs !== undefined || maxTenureMs !== undefined || isHealthy !== undefined;
+    return preemptAfterMs !== undefined || maxTenureMs !== undefined;
   }
 
   /**
@@ -127,32 +95,24 @@ export class StepDownPolicy {
    * @param successorOf Returns the next leader if this one steps down; null: no other node is a
    * candidate at a majority of the voters. It may have to ask another thread, so it is called only
    * if the answer matters.
-   * @param isHealthy Null if no new answer has come.
    * @returns Why this node steps down, and for which node; null: it goes on leading.
    */
   check(
     successorOf: () => Successor | null,
     nowMs: number,
-    isHealthy: boolean | null = true,
-  ): { readonly reason: LostReason; readonly to: string | null } | null {
-    const { minTenureMs = MIN_TENURE_MS, maxTenureMs = Infinity, resignAnyway } = this.#options;
+  ): { readonly reason: LostReason; readonly to: string } | null {
+    const { minTenureMs = MIN_TENURE_MS, maxTenureMs = Infinity } = this.#options;
     this.#ledMs += this.#renewMs;
-    if (isHealthy !== null) this.#bad = isHealthy ? 0 : this.#bad + 1;
-    if (this.#bad < ANSWERS && this.#preemptMs === Infinity && this.#ledMs < maxTenureMs)
-      return null;
+    if (this.#preemptMs === Infinity && this.#ledMs < maxTenureMs) return null;
     const successor = successorOf();
-    if (this.#bad >= ANSWERS && (successor !== null || resignAnyway === true)) {
-      this.#goodNeeded = ANSWERS;
-      return { reason: 'unhealthy', to: successor?.name ?? null };
-    }
-    if (this.#bad === ANSWERS && isHealthy === false) this.#onUnhealthyLeader();
-    if (successor === null || successor.priority <= this.#candidate.priority) this.#better = null;
-    else if (this.#better?.name === successor.name) this.#better.forMs += this.#renewMs;
-    else this.#better = { name: successor.name, forMs: 0 };
-    const better = this.#better;
-    if (better !== null && better.forMs >= this.#preemptMs && this.#ledMs >= minTenureMs) {
+    const isBetter = successor !== null && successor.priority > this.#candidate.priority;
+    const better = isBetter ? successor.name : null;
+    if (
+      this.#challenger.hasWaited(better, this.#ledMs, this.#preemptMs) &&
+      this.#ledMs >= minTenureMs
+    ) {
       this.#preempted = { times: this.#dampings(nowMs) + 1, atMs: nowMs };
-      return { reason: 'preempted', to: better.name };
+      return { reason: 'preempted', to: better! };
     }
     return successor !== null && this.#ledMs >= maxTenureMs
       ? { reason: 'handover', to: successor.name }
