@@ -35,6 +35,7 @@ import { StatusReporter } from './status/reporter.ts';
 import type { SilenceEvent } from './deprecated/events.ts';
 import { DeprecatedBehaviour } from './deprecated/node.ts';
 import { type VotersChange, checkWeights, currentChange } from './deprecated/voters-change.ts';
+import { waitFor } from './waiting.ts';
 import type { VotersChanged, VotersView } from './node/voters/admin.ts';
 
 const CLOSE_OPTIONS = { timeoutMs: is.millis() };
@@ -173,13 +174,12 @@ export class ClusterNode implements AsyncDisposable {
     const port = this.#port;
     if (port.isClosed) return port.leave(0);
     const endMs = ms(port.runtime.elapsedUs()) + timeoutMs;
-    const tooLate = new Promise<void>((resolve) => {
-      port.setTimer(timeoutMs, resolve);
-      port.events.on('closed', () => resolve()); // its timers stop with it
+    await waitFor(port, { timeoutMs }, (done, fail) => {
+      const stopListening = port.events.on('closed', () => done()); // its timers stop with it
+      Promise.all([this.#campaigns.close(), this.perPartition.close()]).then(() => done(), fail);
+      port.beginClosing();
+      return stopListening;
     });
-    const stopped = Promise.all([this.#campaigns.close(), this.perPartition.close()]);
-    port.beginClosing();
-    await Promise.race([tooLate, stopped]);
     await port.leave(Math.max(0, endMs - ms(port.runtime.elapsedUs())));
   }
 

@@ -105,10 +105,11 @@ export class Campaigns {
       this.#becomeCandidate(name, candidate);
       if (campaign.givenUp) this.#endGivenUp(campaign);
     };
-    const giveUp = (): never => {
+    const giveUp = (): Tenure => {
       const campaign = this.#campaigns.get(name);
-      if (campaign !== undefined) this.#withdraw(campaign);
-      throw signal!.reason;
+      const tenure = campaign === undefined ? null : this.#withdraw(campaign);
+      if (tenure === null) throw signal!.reason;
+      return tenure;
     };
     return waitFor(this.#port, { signal }, begin, giveUp);
   }

@@ -1,4 +1,5 @@
 import type { LeaderInfo } from '../node/port.ts';
+import { onAbort } from '../waiting.ts';
 import { LatestValueIterator } from './latest-value-iterator.ts';
 
 /** The readers of `observe()`, by election. */
@@ -18,14 +19,13 @@ export class LeaderReaders {
     signal: AbortSignal | undefined,
   ): LatestValueIterator<LeaderInfo> {
     const readers = this.#readers.get(name) ?? new Set();
-    const stop = (): void => reader.end();
+    const stopListening = onAbort(signal, () => reader.end());
     const reader = new LatestValueIterator<LeaderInfo>(() => {
-      signal?.removeEventListener('abort', stop);
+      stopListening();
       if (!readers.delete(reader) || readers.size > 0) return;
       this.#readers.delete(name);
       this.#setObserved(name, false);
     });
-    signal?.addEventListener('abort', stop, { once: true });
     if (readers.size === 0) this.#setObserved(name, true);
     this.#readers.set(name, readers.add(reader));
     reader.push(first);

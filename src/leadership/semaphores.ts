@@ -65,14 +65,13 @@ export class Semaphores {
   ): Promise<Tenure> {
     signal?.throwIfAborted();
     const enough = abortsWith(signal);
-    // One signal for each slot: with more than ten listeners at one signal, Node 20 warns of a leak.
-    const perSlot = Array.from({ length: holders }, () => new AbortController());
-    enough.signal.addEventListener('abort', () => {
-      for (const slot of perSlot) slot.abort(enough.signal.reason);
-    });
     let kept: Tenure | null = null;
-    const slots = perSlot.map(async (slot, i) => {
-      const tenure = await this.#campaigns.campaign(`${name}#${i}`, { ...candidate }, slot.signal);
+    const slots = Array.from({ length: holders }, async (_, i) => {
+      const tenure = await this.#campaigns.campaign(
+        `${name}#${i}`,
+        { ...candidate },
+        enough.signal,
+      );
       if (kept !== null)
         return tenure.lease
           .release()

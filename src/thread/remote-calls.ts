@@ -2,6 +2,7 @@ import { BellwetherError } from '../common/errors.ts';
 import type { Member } from '../common/member.ts';
 import type { NodeCalls, NodeRequests, NodeViews } from '../node/port.ts';
 import { signal as signalRule } from '../options/arguments.ts';
+import { onAbort } from '../waiting.ts';
 import {
   type ApplicationChannel,
   COMMANDS,
@@ -96,11 +97,11 @@ export class RemoteCalls {
       const id = (this.#requests += 1);
       const plain = signal === undefined ? args : args.with(signalAt, null);
       this.#channel.send(['request', method, plain, id, signalAt]);
-      const abort = (): void => this.#channel.send(['abort', id]);
-      signal?.addEventListener('abort', abort, { once: true });
+      // The node decides how an aborted request ends, so this is no `waitFor`.
+      const stopListening = onAbort(signal, () => this.#channel.send(['abort', id]));
       const forget = (): void => {
         this.#pending.delete(id);
-        signal?.removeEventListener('abort', abort);
+        stopListening();
       };
       this.#pending.set(id, {
         settle: (result) => {

@@ -1,6 +1,7 @@
 import { messageOf } from '../../common/guard.ts';
 import type { LeaderEvent } from '../../node/events/types.ts';
 import type { NodePort } from '../../node/port.ts';
+import { waitFor } from '../../waiting.ts';
 import { electionOf } from '../items.ts';
 
 /**
@@ -118,20 +119,13 @@ export class ItemBids {
   }
 
   #untilNextBatch(): Promise<void> {
-    return new Promise((resolve) => {
-      const isFull = this.#unsettled.size > UNSETTLED_MAX / 2;
-      const onTimer = (): void => {
-        // Without a quorum, more bids would only be sent all at once when it is back.
-        if (isFull && this.#hasQuorum()) this.#unsettled.clear();
-        resolve();
-      };
-      const cancel =
-        this.#queue.length === 0 ? null : this.#port.setTimer(isFull ? STALLED_MS : 1, onTimer);
-      this.#wake = () => {
-        cancel?.();
-        resolve();
-      };
-    });
+    const isFull = this.#unsettled.size > UNSETTLED_MAX / 2;
+    const timeoutMs = this.#queue.length === 0 ? Infinity : isFull ? STALLED_MS : 1;
+    const onTimeout = (): void => {
+      // Without a quorum, more bids would only be sent all at once when it is back.
+      if (isFull && this.#hasQuorum()) this.#unsettled.clear();
+    };
+    return waitFor(this.#port, { timeoutMs }, (wake) => void (this.#wake = wake), onTimeout);
   }
 
   #hasQuorum(): boolean {

@@ -2,6 +2,7 @@ import { ms } from '../../common/clocks.ts';
 import type { Lease } from '../../leadership/lease.ts';
 import type { LeaderEvent } from '../../node/events/types.ts';
 import type { NodePort } from '../../node/port.ts';
+import { waitFor } from '../../waiting.ts';
 
 /** How many items a node hands over at a time. */
 export const MOVES_MAX = 16;
@@ -131,22 +132,18 @@ export class Share {
    * `maxBlockMs` events can be dropped, so the wait has an end of its own.
    */
   #untilSuccessor({ name, term }: Lease): Promise<void> {
-    return new Promise((resolve) => {
+    const port = this.#port;
+    const timeoutMs = ms(port.settings.election.drainTimeoutUs) + SUCCESSOR_MS;
+    return waitFor(port, { timeoutMs }, (done) => {
       let cancel: (() => void) | null = null;
-      const end = (): void => {
-        cancel?.();
-        cancelLast();
-        this.#moves.delete(name);
-        resolve();
-      };
-      const cancelLast = this.#port.setTimer(
-        ms(this.#port.settings.election.drainTimeoutUs) + SUCCESSOR_MS,
-        end,
-      );
       this.#moves.set(name, (event) => {
-        if (event === null || (event.leader !== null && event.term > term)) end();
-        else cancel ??= this.#port.setTimer(SUCCESSOR_MS, end);
+        if (event === null || (event.leader !== null && event.term > term)) done();
+        else cancel ??= port.setTimer(SUCCESSOR_MS, done);
       });
+      return () => {
+        cancel?.();
+        this.#moves.delete(name);
+      };
     });
   }
 }

@@ -4,7 +4,7 @@ import { isRunning } from '../../common/member.ts';
 import { versionNumber } from '../../common/version.ts';
 import { CONTROLS_SINCE } from '../../leadership/placement.ts';
 import type { Lease } from '../../leadership/lease.ts';
-import { abortsWith, onAbort, pause } from '../../waiting.ts';
+import { onAbort, pause, waitFor } from '../../waiting.ts';
 import type { NodePort } from '../../node/port.ts';
 import type { ControlsLock } from './schedule-host.ts';
 import {
@@ -101,18 +101,16 @@ export class ScheduleCalls {
   }
 
   #untilWanted({ name, signal }: Lease, over: AbortSignal): Promise<void> {
-    const wanted = abortsWith(signal, over);
-    if (this.#locks.isAwaited(name)) wanted.abort();
-    if (wanted.signal.aborted) return Promise.resolve(wanted.end());
-    this.#kept.set(name, wanted.abort);
-    this.#lookSoon();
-    return new Promise((resolve) =>
-      onAbort(wanted.signal, () => {
-        wanted.end();
+    if (signal.aborted || this.#locks.isAwaited(name)) return Promise.resolve();
+    return waitFor(this.#port, { signal: over }, (wanted) => {
+      const stopListening = onAbort(signal, wanted);
+      this.#kept.set(name, wanted);
+      this.#lookSoon();
+      return () => {
+        stopListening();
         this.#kept.delete(name);
-        resolve();
-      }),
-    );
+      };
+    });
   }
 
   /** Voters tell a holder who waits, so this sends nothing. */

@@ -1,5 +1,5 @@
 import { LONGEST_DELAY_MS, backoffMs } from '../../leadership/job-runner.ts';
-import { onAbort } from '../../waiting.ts';
+import { onAbort, waitFor } from '../../waiting.ts';
 import type { RunEvent, RunOutcome, SkipReason } from '../../node/events/types.ts';
 import { ControlsKeeper, type HeldControls } from './controls-keeper.ts';
 import type { DueTimes } from './due-times.ts';
@@ -90,10 +90,7 @@ export class ScheduleRunner<L extends ScheduleLease> {
    */
   async run(): Promise<void> {
     const { signal } = this.#lease;
-    onAbort(signal, () => {
-      this.#wake();
-      this.#reportIfIdle();
-    });
+    onAbort(signal, () => this.#reportIfIdle());
     await this.#load();
     void this.#controls.keep(signal);
     while (!signal.aborted) await (this.#placed.moveIfDue() ? this.#wait(CHECK_MS) : this.#step());
@@ -324,13 +321,7 @@ export class ScheduleRunner<L extends ScheduleLease> {
 
   /** Ends early when the lease's signal aborts, or the controls have been read. */
   #wait(forMs: number): Promise<void> {
-    if (this.#lease.signal.aborted) return Promise.resolve();
-    return new Promise((resolve) => {
-      const cancel = this.#host.setTimer(Math.min(forMs, CHECK_MS), resolve);
-      this.#wake = () => {
-        cancel();
-        resolve();
-      };
-    });
+    const limits = { signal: this.#lease.signal, timeoutMs: Math.min(forMs, CHECK_MS) };
+    return waitFor(this.#host, limits, (wake) => void (this.#wake = wake));
   }
 }
