@@ -2,8 +2,7 @@ import { parseArgs } from 'node:util';
 import { byReference } from '../../sim/run/transports.ts';
 import { Machines } from '../../sim/testing/machines.ts';
 import { MachineClock } from '../../sim/world/clock.ts';
-import { silentLogger } from '../../src/common/logger.ts';
-import { LocalNode } from '../../src/node/local-node.ts';
+import type { LocalNode } from '../../src/node/local-node.ts';
 import { settingsOf } from '../../src/options/options.ts';
 import { chosen } from '../support/arguments.ts';
 import { report } from '../support/results.ts';
@@ -28,21 +27,18 @@ const addressOf = (i: number): string => `10.0.${i >> 8}.${i & 255}:7946`;
 function startNode(machines: Machines, i: number): LocalNode {
   const [name, address] = [`n${i}`, addressOf(i)];
   const settings = settingsOf({ name, voters: VOTERS }, name, address, address);
-  const { local } = machines.add({
+  const machine = machines.add({
     label: name,
     address,
     cluster: '',
     clock: new MachineClock(0, 0, false),
     boot: i + 1,
     seed: i + 1,
-    build: (port, runtime) => {
-      const wire = byReference.wire(port);
-      return new LocalNode({ settings, wire, runtime, logger: silentLogger, store: null });
-    },
+    settings,
+    wireOf: (port) => byReference.wire(port),
   });
-  void local.driver.wire.open(local.driver.handlers);
-  local.driver.begin(address, [addressOf(0)]);
-  return local;
+  machine.begin([addressOf(0)]);
+  return machine.local;
 }
 
 async function cpuSecondsOf(work: () => Promise<unknown>): Promise<number> {

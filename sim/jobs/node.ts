@@ -30,7 +30,8 @@ export function nodeWithProgram(
   const plain = simulatedNode(local.driver, setup);
   const own: Partial<SimulatedNode> = {
     begin: () => {
-      plain.begin();
+      void wire.open(local.driver.handlers);
+      local.begin(setup.bound, setup.seeds);
       start(node, local);
     },
     campaign: () => true,

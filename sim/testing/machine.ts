@@ -1,8 +1,11 @@
 import { ClusterNode } from '../../src/cluster-node.ts';
 import type { Address } from '../../src/common/address.ts';
+import { type Logger, silentLogger } from '../../src/common/logger.ts';
 import { createRandom } from '../../src/common/random.ts';
 import type { Runtime } from '../../src/common/runtime.ts';
-import type { LocalNode } from '../../src/node/local-node.ts';
+import { LocalNode, type Store } from '../../src/node/local-node.ts';
+import type { NodeSettings } from '../../src/options/options.ts';
+import type { MessageTransport } from '../../src/transport/message-transport.ts';
 import { Inbox } from '../kernel/network.ts';
 import type { Sleeper } from '../kernel/scheduler.ts';
 import type { Payload, Port } from '../run/transports.ts';
@@ -19,7 +22,11 @@ export interface MachineSetup {
   readonly boot: number;
   /** The seed of the node's random numbers. */
   readonly seed: number;
-  build(port: Port, runtime: Runtime): LocalNode;
+  readonly settings: NodeSettings;
+  /** Default: none. */
+  readonly logger?: Logger;
+  readonly store?: Store | null;
+  wireOf(port: Port): MessageTransport;
 }
 
 /** The time and the network that all machines share. */
@@ -59,12 +66,21 @@ export class Machine implements Sleeper {
     this.address = setup.address;
     this.#clock = setup.clock;
     this.#surroundings = surroundings;
-    this.local = setup.build(this.#portOf(setup), this.#runtimeOf(setup));
-    const { maxBlockMs } = this.local.settings;
+    const { settings, logger = silentLogger, store = null } = setup;
+    const wire = setup.wireOf(this.#portOf(setup));
+    this.local = new LocalNode({ settings, wire, runtime: this.#runtimeOf(setup), logger, store });
+    const { maxBlockMs } = settings;
     const onTimerSet = (): void => surroundings.rescheduled(this);
     this.thread =
       maxBlockMs === undefined ? null : new VirtualThread(this.local, maxBlockMs, onTimerSet);
     this.node = this.thread?.node ?? new ClusterNode(this.local);
+  }
+
+  /** Opens the socket and begins to join, all before it returns. */
+  begin(seeds: readonly Address[]): void {
+    const { wire, handlers } = this.local.driver;
+    void wire.open(handlers);
+    this.local.begin(this.address, seeds);
   }
 
   /** When a timer of the process is due, or its block ends, in the time of all machines. */

@@ -1,8 +1,10 @@
 import type { Address } from '../../src/common/address.ts';
 import { us } from '../../src/common/clocks.ts';
+import type { ShutdownState } from '../../src/election/persistence.ts';
 import { Network } from '../kernel/network.ts';
 import { Scheduler } from '../kernel/scheduler.ts';
 import type { Payload } from '../run/transports.ts';
+import type { Disk } from '../world/disk.ts';
 import { Alarms } from './alarms.ts';
 import { Machine, type MachineSetup } from './machine.ts';
 
@@ -19,6 +21,8 @@ interface Datagram {
   readonly payload: Payload;
 }
 
+type StateDisk = Pick<Disk, 'read' | 'write' | 'isSound'>;
+
 /** A caller that waits for something in the cluster's time. */
 interface Waiter {
   readonly untilUs: number;
@@ -34,6 +38,8 @@ interface Waiter {
 export class Machines {
   /** Whether a datagram gets from one machine to another, by their labels. */
   link: (from: string, to: string) => boolean = () => true;
+  /** What nodes left when they closed in good order, by name. It holds for the next start only. */
+  readonly shutdowns = new Map<string, ShutdownState>();
   readonly #advanceTimers: (ms: number) => unknown;
   readonly #machines = new Map<string, Machine>();
   readonly #alarms = new Alarms<Machine>(() => this.nowUs);
@@ -62,9 +68,13 @@ export class Machines {
     return this.all.filter(({ node }) => !node.isClosed);
   }
 
-  /** Builds a machine, which takes the place of one with the same label. */
-  add(setup: MachineSetup): Machine {
-    const machine = new Machine(setup, {
+  /**
+   * Builds a machine, which takes the place of one with the same label.
+   *
+   * @param disk Has the node's state directory; null if it has none.
+   */
+  add(setup: MachineSetup, disk: StateDisk | null = null): Machine {
+    const machine = new Machine(this.#withState(setup, disk), {
       nowUs: () => this.nowUs,
       send: (payload, from, to) => this.#send(payload, from, to),
       rescheduled: (which) => this.#alarms.changed(which),
@@ -75,6 +85,22 @@ export class Machines {
     this.#alarms.add(machine, former);
     this.#network.attach(machine.address, machine);
     return machine;
+  }
+
+  #withState(setup: MachineSetup, disk: StateDisk | null): MachineSetup {
+    const { name, election } = setup.settings;
+    const shutdown = this.shutdowns.get(name) ?? null;
+    this.shutdowns.delete(name);
+    if (disk === null) return setup;
+    return {
+      ...setup,
+      settings: { ...setup.settings, election: { ...election, persistent: disk.read(), shutdown } },
+      store: {
+        write: disk.write,
+        writeShutdown: async (state) => void (disk.isSound && this.shutdowns.set(name, state)),
+        close: async () => {},
+      },
+    };
   }
 
   /** Takes a machine away without telling its node. */

@@ -1,4 +1,3 @@
-import { LocalNode, type Store } from '../../src/node/local-node.ts';
 import type { Address } from '../../src/common/address.ts';
 import { ms } from '../../src/common/clocks.ts';
 import {
@@ -9,17 +8,15 @@ import {
   silentLogger,
 } from '../../src/common/logger.ts';
 import type { CordonState } from '../../src/common/cordon.ts';
-import type { ShutdownState } from '../../src/election/persistence.ts';
 import type { ElectionConfig } from '../../src/election/settings.ts';
 import type { CordonStore } from '../../src/node/cordon.ts';
 import { logEvents } from '../../src/node/events/text.ts';
 import { type NodeOptions, settingsOf } from '../../src/options/options.ts';
-import type { MessageTransport } from '../../src/transport/message-transport.ts';
 import { Domain, keyed } from '../kernel/keyed-random.ts';
 import { byReference } from '../run/transports.ts';
 import { EPOCH_MS, MachineClock } from '../world/clock.ts';
 import { Disk } from '../world/disk.ts';
-import type { Machine } from './machine.ts';
+import type { Machine, MachineSetup } from './machine.ts';
 import { Machines } from './machines.ts';
 import { internalsOf } from '../../src/internals.ts';
 
@@ -33,8 +30,6 @@ export class VoterMachines extends Machines {
   readonly #clocks = new Map<string, MachineClock>();
   /** What each node has in its state directory. */
   readonly #disks = new Map<string, Disk>();
-  /** What a node left at its shutdown. It holds for the next start only. */
-  readonly #shutdowns = new Map<string, ShutdownState>();
   readonly #cordons = new Map<string, CordonState>();
   /** The wall clock when the cluster's time began, and how far it was moved since. */
   readonly #startMs: number;
@@ -95,35 +90,24 @@ export class VoterMachines extends Machines {
     const address = addressOf(name);
     const settings = settingsOf({ ...this.#options, name }, name, address, address);
     disk.abandon(false);
-    const shutdown = this.#shutdowns.get(name) ?? null;
-    this.#shutdowns.delete(name);
-    const election = { ...settings.election, persistent: disk.read(), shutdown };
-    const store = this.#options.stateDir === undefined ? null : this.#storeOf(name, disk);
-    let wire!: MessageTransport;
-    const machine = this.add({
+    const hasDisk = this.#options.stateDir !== undefined;
+    const setup: MachineSetup = {
       label: name,
       address,
       cluster: '',
       clock: this.#clockOf(name),
       boot: keyed(SEED, Domain.boot, this.#starts),
       seed: keyed(SEED, Domain.dice, this.#starts),
-      build: (port, runtime) => {
-        wire = byReference.wire(port);
-        return new LocalNode({
-          settings: { ...settings, election },
-          wire,
-          runtime,
-          logger: this.#logger,
-          store,
-        });
-      },
-    });
+      settings,
+      logger: this.#logger,
+      wireOf: (port) => byReference.wire(port),
+    };
+    const machine = this.add(setup, hasDisk ? disk : null);
     machine.moveWallClock(this.#movedMs);
     const { jobs } = internalsOf(machine.node);
     logEvents(machine.node, this.#logger, (name) => jobs.isItem(name));
-    void wire.open(machine.local.driver.handlers);
-    machine.local.driver.begin(address, voters.map(addressOf));
-    if (store !== null) machine.local.cordon.keepIn(this.#cordonStoreOf(name, disk));
+    machine.begin(voters.map(addressOf));
+    if (hasDisk) machine.local.cordon.keepIn(this.#cordonStoreOf(name, disk));
     return machine;
   }
 
@@ -154,16 +138,6 @@ export class VoterMachines extends Machines {
       });
     this.#disks.set(name, disk);
     return disk;
-  }
-
-  #storeOf(name: string, disk: Disk): Store {
-    return {
-      write: disk.write,
-      writeShutdown: async (state) => {
-        if (disk.isSound) this.#shutdowns.set(name, state);
-      },
-      close: async () => {},
-    };
   }
 
   #cordonStoreOf(name: string, disk: Disk): CordonStore {

@@ -185,3 +185,6 @@ function parseIPv6(text: string): number[] | null {
   if (halves.length === 2 ? missing < 2 : missing !== 0) return null;
   return [...head, ...Array.from({ length: missing }, () => 0), ...tail];
 }
+
+/** Shown in place of an address where the seeds are listed for people. */
+export const LOCAL_NETWORK = 'the local network (multicast DNS)';

@@ -51,6 +51,8 @@ export class NodeDriver {
   readonly closing = new AbortController();
   /** Tells the seeds that a user gave from those that may lead to another cluster. */
   originOf = (_address: Address): SeedOrigin => 'given';
+  /** How many messages have arrived. The wire also counts unreadable ones, if it counts at all. */
+  received = 0;
   /** Pass these to `wire.open`. */
   readonly handlers: MessageHandlers = {
     onMessage: (message, from) => this.#receive(message, from),
@@ -165,6 +167,7 @@ export class NodeDriver {
     this.#enter(() => {
       const nowUs = runtime.elapsedUs();
       this.dispatch.overruns.turnedUs = nowUs;
+      this.received += 1;
       if (message.kind !== ELECTION_KIND)
         return membership.receive(from, message as MembershipMessage, nowUs);
       const bytes = (): number => datagramOf(message, 0).length;

@@ -20,8 +20,12 @@ import type { ChangeObserver } from './change-observer.ts';
 import { Cordon } from './cordon.ts';
 import { NodeDriver } from './driver.ts';
 import type { Events } from './events/emitter.ts';
+import { warnOfCrowdedMachine } from './diagnostics/crowded-machine.ts';
 import { explainNode } from './diagnostics/explain.ts';
 import { warnOfFlapping } from './diagnostics/flapping.ts';
+import { warnOfMissingVoters } from './diagnostics/missing-voters.ts';
+import { type SeedNames, warnOfNoVoters, warnOfSilence } from './diagnostics/silence.ts';
+import { warnOfUnsetClock } from './diagnostics/unset-clock.ts';
 import { Drains } from './elections/drains.ts';
 import { FollowedNames } from './elections/followed-names.ts';
 import { watchJeopardy } from './elections/jeopardy.ts';
@@ -43,6 +47,8 @@ const LEAVE_MS = 1_000;
 
 /** Stores what a voter must remember after a restart. */
 export interface Store {
+  /** The files of other nodes in the same place. */
+  readonly othersFiles?: readonly string[];
   readonly write: Write;
   writeShutdown(state: ShutdownState): Promise<void>;
   /** Resolves when the last write has ended, or when it has taken too long. */
@@ -121,7 +127,6 @@ export class LocalNode implements NodePort {
       this.#onNews?.({ type: 'cordon', isOn });
       return this.#onNews !== null;
     });
-    warnOfFlapping(driver);
   }
 
   get name(): string {
@@ -153,7 +158,6 @@ export class LocalNode implements NodePort {
   /**
    * Opens the socket and joins the cluster.
    *
-   * @param unresolved Seeds whose names have no address yet.
    * @param advertise Gets the bound address and returns the address to which other nodes send.
    * @returns Resolves when the node is a member, or when it has begun a cluster because no seed
    * answered.
@@ -161,7 +165,7 @@ export class LocalNode implements NodePort {
    */
   async open(
     seeds: readonly Address[],
-    unresolved: readonly string[] = [],
+    names?: SeedNames,
     advertise?: (bound: Address) => Promise<Address>,
   ): Promise<void> {
     const { settings, logger, wire, handlers, dispatch } = this.driver;
@@ -193,14 +197,35 @@ export class LocalNode implements NodePort {
         refused: (error) => (isMember ? this.#dismissed(error) : refused(error)),
       };
     });
-    this.driver.begin(address, seeds, unresolved);
-    if (settings.election.isDurable) this.#replacement = new VoterReplacement(this.driver);
+    this.begin(address, seeds, names);
     try {
       await admitted;
     } catch (error) {
       await this.#shut('refused'); // no member has accepted this node, so there is nothing to leave
       throw error;
     }
+  }
+
+  /**
+   * Begins to join over a wire that is open, and attaches all that needs no operating system. Real
+   * and simulated nodes start here alike, so a watcher that belongs to all of them goes here.
+   *
+   * @param address The address to which other nodes send.
+   */
+  begin(
+    address: Address,
+    seeds: readonly Address[],
+    names: SeedNames = { given: seeds, unresolved: () => [] },
+  ): void {
+    const { driver } = this;
+    warnOfFlapping(driver);
+    driver.begin(address, seeds, names.unresolved());
+    if (this.settings.election.isDurable) this.#replacement = new VoterReplacement(driver);
+    warnOfSilence(driver, names);
+    warnOfNoVoters(driver, this.#store?.othersFiles ?? []);
+    warnOfMissingVoters(driver);
+    warnOfCrowdedMachine(driver);
+    warnOfUnsetClock(driver);
   }
 
   /** Looks for the cluster at these addresses. Call it again when seeds resolve to other ones. */

@@ -1,5 +1,5 @@
 import { optionsError } from '../options/election-options.ts';
-import { type Address, isLoopback, portOf } from '../common/address.ts';
+import { type Address, isLoopback, portOf, LOCAL_NETWORK } from '../common/address.ts';
 import type { Logger } from '../common/logger.ts';
 import type { Runtime } from '../common/runtime.ts';
 import { Discovery } from '../platform/discovery/discovery.ts';
@@ -7,7 +7,6 @@ import { PACKET_BUDGET_MIN } from '../membership/limits.ts';
 import { LocalNode } from '../node/local-node.ts';
 import { refuseIfReplaced, restoreState } from './restore-state.ts';
 import { startServices } from './start-services.ts';
-import { warnOfSilence } from './services/silence-warning.ts';
 import { Keys } from '../platform/storage/key-file.ts';
 import type { NodeOptions, NodeSettings } from '../options/options.ts';
 import { type SiblingHooks, startSibling } from './services/sibling.ts';
@@ -16,7 +15,7 @@ import { OwnAddress } from '../platform/network/own-address.ts';
 import { createUdpTransport } from '../platform/network/udp-socket.ts';
 import { openStateDirectory } from './open-state-directory.ts';
 import type { ReleaseDatagrams } from './services/companion.ts';
-import { LOCAL_NETWORK, Seeds } from '../platform/network/seeds.ts';
+import { Seeds } from '../platform/network/seeds.ts';
 import type { Transport } from '../transport/transport.ts';
 import { Zones } from '../transport/zones.ts';
 import { SEAL_BYTES } from '../transport/sealing/seal.ts';
@@ -125,13 +124,24 @@ async function startOne(
     (keys !== null && (options.seeds ?? []).length === 0 && !isLoopback(settings.bind));
   const ownAddress = new OwnAddress(settings, seeds, zones, logger);
   const discovery = isDiscovering ? new Discovery(settings, seeds, zones, node) : null;
-  const addresses = await joinCluster(node, seeds, async (bound) => {
+  node.driver.originOf = (address) => seeds.originOf(address);
+  const addresses = await seeds.find();
+  const names = {
+    given: [...(options.seeds ?? addresses), ...(isDiscovering ? [LOCAL_NETWORK] : [])],
+    unresolved: () => seeds.unresolved,
+  };
+  const onBound = async (bound: Address): Promise<Address> => {
     node.events.on('started', () => discovery?.start(portOf(bound)));
     const address = await ownAddress.find(bound);
     // Only now is the port free, so the last process of this node has usually ended.
     if (directory !== null)
       Object.assign(election, await restoreState(node, directory, options.stateDir!));
     return address;
+  };
+  node.events.on('closed', () => seeds.close());
+  await node.open(addresses, names, onBound).catch((error: unknown) => {
+    seeds.close();
+    throw error;
   });
   if (directory !== null) await refuseIfReplaced(node, directory, options.stateDir!);
 
@@ -139,29 +149,5 @@ async function startOne(
   if (node.isClosed) return node;
   seeds.follow(node);
   ownAddress.follow(node);
-  warnOfSilence(
-    node,
-    [...(options.seeds ?? addresses), ...(isDiscovering ? [LOCAL_NETWORK] : [])],
-    () => seeds.unresolved,
-  );
   return node;
-}
-
-/**
- * @param onBound Returns the address to advertise.
- * @returns The addresses that the seeds had.
- */
-async function joinCluster(
-  node: LocalNode,
-  seeds: Seeds,
-  onBound: (bound: Address) => Promise<Address>,
-): Promise<readonly Address[]> {
-  node.driver.originOf = (address) => seeds.originOf(address);
-  const addresses = await seeds.find();
-  node.events.on('closed', () => seeds.close());
-  await node.open(addresses, seeds.unresolved, onBound).catch((error: unknown) => {
-    seeds.close();
-    throw error;
-  });
-  return addresses;
 }

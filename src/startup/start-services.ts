@@ -2,9 +2,6 @@ import { resolve } from 'node:path';
 import { isLoopback } from '../common/address.ts';
 import { ms } from '../common/clocks.ts';
 import { assertFounded } from '../deprecated/founding.ts';
-import { warnOfCrowdedMachine } from '../node/diagnostics/crowded-machine.ts';
-import { warnOfMissingVoters } from '../node/diagnostics/missing-voters.ts';
-import { warnOfUnsetClock } from '../node/diagnostics/unset-clock.ts';
 import type { LocalNode } from '../node/local-node.ts';
 import type { NodeOptions } from '../options/options.ts';
 import { openCordonFile } from '../platform/storage/cordon-file.ts';
@@ -17,7 +14,6 @@ import type { Zones } from '../transport/zones.ts';
 import { type ReleaseDatagrams, startCompanion } from './services/companion.ts';
 import { updateReleaseDatagrams } from './services/release-datagrams.ts';
 import { releaseOnExit } from './services/release-on-exit.ts';
-import { warnOfNoVoters } from './services/silence-warning.ts';
 import { startWatchdogThread } from './services/watchdog-thread.ts';
 import { Watchdog } from './services/watchdog.ts';
 
@@ -64,8 +60,4 @@ export async function startServices(
   const keep =
     keepReleaseDatagrams ?? (options.releaseOnExit === true ? startCompanion(node) : null);
   if (keep !== null) updateReleaseDatagrams(node, { wire, zones, drainMs, keep });
-  warnOfNoVoters(node, directory?.othersFiles ?? []);
-  warnOfCrowdedMachine(node.driver);
-  warnOfMissingVoters(node.driver);
-  warnOfUnsetClock(node.driver);
 }

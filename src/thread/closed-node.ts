@@ -19,7 +19,7 @@ export function closedNode(settings: NodeSettings, runtime: Runtime): LocalNode 
     runtime: { ...runtime, wakeAt: nothing },
     logger: silentLogger,
   });
-  node.driver.begin(settings.bind, []);
+  node.begin(settings.bind, []);
   node.halt();
   return node;
 }

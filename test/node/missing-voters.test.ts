@@ -1,17 +1,14 @@
 import { describe, expect, it } from 'vitest';
 import { likelyCause } from '../../src/node/voters/misnamed.ts';
-import { warnOfMissingVoters } from '../../src/node/diagnostics/missing-voters.ts';
 import { formatWarning } from '../../src/common/warnings.ts';
 import type { ClusterNode } from '../../src/cluster-node.ts';
 import { TestMachines, threeVoters, voters } from '../support/machines.ts';
-import { localOf } from '../support/local-node.ts';
 
 function warningsOf(node: ClusterNode): string[] {
   const texts: string[] = [];
   node.on('warning', ({ code, details }) => {
     if (code === 'voter-missing') texts.push(formatWarning(code, details));
   });
-  warnOfMissingVoters(localOf(node).driver);
   return texts;
 }
 

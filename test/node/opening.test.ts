@@ -21,7 +21,7 @@ it('a node that cannot find its own address closes its socket, which would keep 
       runtime: createRuntime(1),
       logger: silentLogger,
     });
-  const opened = node().open([], [], () => Promise.reject(new Error('no interfaces')));
+  const opened = node().open([], undefined, () => Promise.reject(new Error('no interfaces')));
   await expect(opened).rejects.toThrow('no interfaces');
   const next = node();
   await next.open([]); // the address is free

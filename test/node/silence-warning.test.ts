@@ -1,7 +1,5 @@
 import { expect, it } from 'vitest';
-import { warnOfSilence } from '../../src/startup/services/silence-warning.ts';
 import { TestMachines } from '../support/machines.ts';
-import { localOf } from '../support/local-node.ts';
 
 const warnings = (world: TestMachines, name: string): string[] =>
   world.log(name).filter((line) => /silent-seeds|nothing-received/.test(line));
@@ -10,7 +8,9 @@ it('a node warns once if no seed answers, and not at all if one answers in time'
   const world = new TestMachines();
   void world.start('seed').opened;
   world.kill('seed');
-  const { node } = world.start('a');
+  // All nodes may have one list.
+  const given = ['a:7946', 'db:7946'];
+  const { node } = world.start('a', {}, undefined, undefined, { given, unresolved: () => [] });
   await world.run(2_000);
   expect(node.state).toBe('alone');
   expect(node.health()).toMatchObject({
@@ -22,8 +22,6 @@ it('a node warns once if no seed answers, and not at all if one answers in time'
   });
   const details: unknown[] = [];
   node.on('warning', (warning) => details.push(warning));
-  let unknown: string[] = [];
-  warnOfSilence(localOf(node), ['a:7946', 'db:7946'], () => unknown); // all nodes may have one list
   await world.run(60_000);
   expect(details).toEqual([
     {
@@ -31,16 +29,16 @@ it('a node warns once if no seed answers, and not at all if one answers in time'
       details: { seeds: 'db:7946', hint: expect.stringContaining('firewall') as string },
     },
   ]);
-  unknown = ['db:7946'];
-  warnOfSilence(localOf(node), unknown, () => unknown);
+  const unknown = { given: ['db:7946'], unresolved: () => ['db:7946'] };
+  const other = world.start('b', {}, undefined, undefined, unknown).node;
+  other.on('warning', (warning) => details.push(warning));
   await world.run(10_000);
   expect(details[1]).toMatchObject({
     details: { hint: 'these names cannot be looked up: db:7946' },
   });
 
   const both = new TestMachines();
-  for (const name of ['a', 'b'])
-    warnOfSilence(localOf(both.start(name).node), ['db:7946'], () => []);
+  for (const name of ['a', 'b']) both.start(name);
   await both.run(10_000);
   expect(['a', 'b'].flatMap((name) => warnings(both, name))).toEqual([]);
 });
@@ -49,7 +47,6 @@ it('a node that receives nothing warns once each time it is isolated', async () 
   const world = new TestMachines();
   const nodes = ['a', 'b', 'c'].map((name) => world.start(name).node);
   await world.run(2_000);
-  warnOfSilence(localOf(nodes[2]!), [], () => []);
   for (const times of [1, 2]) {
     world.link = (_, to) => to !== 'c';
     await world.run(30_000);

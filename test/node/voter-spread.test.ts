@@ -1,8 +1,6 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { foundedBy } from '../../src/startup/init-cluster.ts';
-import { warnOfCrowdedMachine } from '../../src/node/diagnostics/crowded-machine.ts';
 import { TestMachines } from '../support/machines.ts';
-import { localOf } from '../support/local-node.ts';
 
 let world: TestMachines;
 beforeEach(() => {
@@ -91,7 +89,6 @@ describe('the voters that a cluster chooses', () => {
 describe('the warning of a machine with a quorum', () => {
   function warningsOf(name: string) {
     const warnings: unknown[] = [];
-    warnOfCrowdedMachine(localOf(world.node(name)).driver);
     world.node(name).on('warning', ({ code, details }) => {
       if (code === 'votes-on-one-machine') warnings.push(details);
     });

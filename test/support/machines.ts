@@ -1,17 +1,17 @@
 import { type Port, socketOf } from '../../sim/run/transports.ts';
-import type { Machine } from '../../sim/testing/machine.ts';
+import type { Machine, MachineSetup } from '../../sim/testing/machine.ts';
 import { Machines } from '../../sim/testing/machines.ts';
 import { MachineClock } from '../../sim/world/clock.ts';
 import type { ClusterNode } from '../../src/cluster-node.ts';
-import { LocalNode, type Store } from '../../src/node/local-node.ts';
 import type { Address } from '../../src/common/address.ts';
 import { type Logger, silentLogger } from '../../src/common/logger.ts';
 import {
   type PersistentState,
-  type ShutdownState,
+  type StateChange,
   withChange,
 } from '../../src/election/persistence.ts';
 import { NAMES_MAX } from '../../src/election/settings.ts';
+import type { SeedNames } from '../../src/node/diagnostics/silence.ts';
 import { type NodeOptions, settingsOf } from '../../src/options/options.ts';
 import { DatagramMessageTransport } from '../../src/transport/message-transport.ts';
 import type { Transport, TransportHandlers } from '../../src/transport/transport.ts';
@@ -29,8 +29,6 @@ const MODE = IS_THREADED ? { maxBlockMs: 60_000 } : {};
 export class TestMachines extends Machines {
   /** The saved states of the nodes that have a `stateDir`, by name. */
   readonly disks = new Map<string, PersistentState>();
-  /** What processes that closed in good order left for the next ones, by name. */
-  readonly shutdowns = new Map<string, ShutdownState>();
   /** Nodes that cannot write to their state directories. */
   readonly fullDisks = new Set<string>();
   /** How long the writes of a node take. Default: no time. */
@@ -56,6 +54,7 @@ export class TestMachines extends Machines {
     options: NodeOptions = {},
     logger: Logger = this.#watchful,
     seeds: readonly Address[] = ['10.0.0.1:7946'],
+    names?: SeedNames,
   ): { node: ClusterNode; opened: Promise<void> } {
     this.#starts += 1;
     const address = `10.0.0.${this.#starts}:7946`;
@@ -65,41 +64,31 @@ export class TestMachines extends Machines {
       address,
       null,
     );
-    const persistent = this.disks.get(name) ?? null;
-    const shutdown = this.shutdowns.get(name) ?? null;
-    this.shutdowns.delete(name);
-    const store: Store = {
-      write: (change, done) => {
+    const disk = {
+      isSound: true,
+      read: () => this.disks.get(name) ?? null,
+      write: (change: StateChange, done: (failure: string | null) => void) => {
         const isFull = this.fullDisks.has(name);
-        if (!isFull) this.disks.set(name, withChange(this.disks.get(name) ?? null, change));
+        if (!isFull) this.disks.set(name, withChange(disk.read(), change));
         local.setTimer(this.writeMs.get(name) ?? 0, () => done(isFull ? 'ENOSPC' : null));
       },
-      writeShutdown: async (state) => void this.shutdowns.set(name, state),
-      close: async () => {},
     };
     const isTaken = this.all.some(({ label }) => label === name);
-    const { label, node, local } = this.add({
+    const setup: MachineSetup = {
       label: isTaken ? `${name}#${this.#starts}` : name,
       address,
       cluster: options.cluster ?? 'test',
       clock: new MachineClock(0, 0, false),
       boot: this.#starts,
       seed: this.#starts,
-      build: (port, runtime) =>
-        new LocalNode({
-          settings: {
-            ...settings,
-            election: { ...settings.election, persistent, shutdown, namesMax: this.namesMax },
-          },
-          wire: new DatagramMessageTransport(this.#socketOf(port), port.cluster, logger),
-          runtime,
-          logger,
-          store: options.stateDir === undefined ? null : store,
-        }),
-    });
+      settings: { ...settings, election: { ...settings.election, namesMax: this.namesMax } },
+      logger,
+      wireOf: (port) => new DatagramMessageTransport(this.#socketOf(port), port.cluster, logger),
+    };
+    const { label, node, local } = this.add(setup, options.stateDir === undefined ? null : disk);
     this.#logs.set(label, recordEvents(node));
     locals.set(node, local);
-    return { node, opened: local.open(seeds) };
+    return { node, opened: local.open(seeds, names) };
   }
 
   /** Also finds a machine whose node has closed. */

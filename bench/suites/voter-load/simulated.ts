@@ -3,7 +3,6 @@ import { type Payload, type Port, socketOf } from '../../../sim/run/transports.t
 import { Machine, type MachineSetup } from '../../../sim/testing/machine.ts';
 import { Machines } from '../../../sim/testing/machines.ts';
 import { MachineClock } from '../../../sim/world/clock.ts';
-import { LocalNode } from '../../../src/node/local-node.ts';
 import type { Address } from '../../../src/common/address.ts';
 import { silentLogger } from '../../../src/common/logger.ts';
 import { settingsOf } from '../../../src/options/options.ts';
@@ -50,10 +49,9 @@ function setupOf(index: number, wrap = (port: Port): Port => port): MachineSetup
     clock: new MachineClock(0, 0, false),
     boot: index + 1,
     seed: index + 1,
-    build: (port, runtime) => {
-      const wire = new DatagramMessageTransport(socketOf(wrap(port)), port.cluster, silentLogger);
-      return new LocalNode({ settings, wire, runtime, logger: silentLogger });
-    },
+    settings,
+    wireOf: (port) =>
+      new DatagramMessageTransport(socketOf(wrap(port)), port.cluster, silentLogger),
   };
 }
 

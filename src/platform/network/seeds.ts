@@ -1,4 +1,10 @@
-import { type Address, parseAddress, splitZone, withDefaultPort } from '../../common/address.ts';
+import {
+  type Address,
+  parseAddress,
+  splitZone,
+  withDefaultPort,
+  LOCAL_NETWORK,
+} from '../../common/address.ts';
 import type { Logger } from '../../common/logger.ts';
 import { isRunning } from '../../common/member.ts';
 import type { LocalNode } from '../../node/local-node.ts';
@@ -17,8 +23,6 @@ const LOOK_UP_MS = 2_000;
 
 /** The largest number of hosts used from one DNS service. */
 const SERVICE_HOSTS_MAX = 64;
-/** Shown in place of an address where the seeds are listed for people. */
-export const LOCAL_NETWORK = 'the local network (multicast DNS)';
 
 export type { NameService };
 

@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { LOCAL_NETWORK } from '../../../src/common/address.ts';
 import { Events } from '../../../src/node/events/emitter.ts';
 import {
   type Announcement,
@@ -12,7 +13,7 @@ import {
   multicastGroups,
 } from '../../../src/platform/discovery/multicast-socket.ts';
 import type { LocalNode } from '../../../src/node/local-node.ts';
-import { LOCAL_NETWORK, Seeds } from '../../../src/platform/network/seeds.ts';
+import { Seeds } from '../../../src/platform/network/seeds.ts';
 import { silentLogger } from '../../../src/common/logger.ts';
 import { clusterTag } from '../../../src/transport/envelope.ts';
 import { Zones } from '../../../src/transport/zones.ts';

@@ -1,6 +1,6 @@
+import { LOCAL_NETWORK } from '../../common/address.ts';
 import type { SelfState } from '../../membership/host.ts';
-import type { LocalNode } from '../../node/local-node.ts';
-import { LOCAL_NETWORK } from '../../platform/network/seeds.ts';
+import type { NodeDriver } from '../driver.ts';
 
 /** This is long enough for seeds that start at the same moment to answer. */
 const WARN_AFTER_MS = 5_000;
@@ -16,8 +16,7 @@ const NOBODY_HERE =
  * @param othersFiles Files of other nodes in the state directory. One of them may be meant for this
  * node, if `bellwether init` was run with another name.
  */
-export function warnOfNoVoters(node: LocalNode, othersFiles: readonly string[]): void {
-  const { driver } = node;
+export function warnOfNoVoters(driver: NodeDriver, othersFiles: readonly string[]): void {
   driver.setTimer(2 * WARN_AFTER_MS, () => {
     const { names, configuration } = driver.election;
     if (configuration.voters.length === 0 && [...names].length > 0)
@@ -25,31 +24,32 @@ export function warnOfNoVoters(node: LocalNode, othersFiles: readonly string[]):
   });
 }
 
+/** What people call the seeds. The protocols know only addresses. */
+export interface SeedNames {
+  /** As the user wrote them. All nodes may have the same list, so it may name this node, too. */
+  readonly given: readonly string[];
+  /** Returns the names that could not be looked up. */
+  unresolved(): readonly string[];
+}
+
 /**
  * Warns once each time this node receives nothing for a while: no seed has ever answered, or the
  * node is isolated and gets no answers.
- *
- * @param given The seeds as the user wrote them. All nodes may have the same list, so it may name
- * this node, too.
- * @param unresolved Returns the names that could not be looked up.
  */
-export function warnOfSilence(
-  node: LocalNode,
-  given: readonly string[],
-  unresolved: () => readonly string[],
-): void {
-  const seeds = given.filter((seed) => seed.replace(/:\d+$/, '') !== node.name);
+export function warnOfSilence(driver: NodeDriver, names: SeedNames): void {
+  const { events, settings, wire } = driver;
+  const seeds = names.given.filter((seed) => seed.replace(/:\d+$/, '') !== settings.name);
   let cancel = (): void => {};
   const onState = (state: SelfState): void => {
     cancel();
     if (state !== 'alone' && state !== 'isolated') return;
-    const before = node.metrics();
+    const [before, received] = [{ ...wire.counters }, driver.received];
     const grown = (counter: string): number =>
-      (node.metrics()[counter] ?? 0) - (before[counter] ?? 0);
-    cancel = node.driver.setTimer(WARN_AFTER_MS, () => {
-      const cannotSend = grown('wire.sendFailed.unreachable') > 0;
+      (wire.counters[counter] ?? 0) - (before[counter] ?? 0);
+    cancel = driver.setTimer(WARN_AFTER_MS, () => {
+      const cannotSend = grown('sendFailed.unreachable') > 0;
       if (state === 'alone') {
-        const unknown = unresolved().filter((name) => name !== LOCAL_NETWORK);
+        const unknown = names.unresolved().filter((name) => name !== LOCAL_NETWORK);
         const hint =
           unknown.length > 0
             ? `these names cannot be looked up: ${unknown.join(', ')}`
@@ -58,14 +58,14 @@ export function warnOfSilence(
               : seeds.join() === LOCAL_NETWORK
                 ? NOBODY_HERE
                 : UNREACHED;
-        node.events.warn('silent-seeds', { seeds: seeds.join(', '), hint });
-      } else if (grown('wire.received') === 0 && !cannotSend) {
-        node.events.warn('nothing-received', {
+        events.warn('silent-seeds', { seeds: seeds.join(', '), hint });
+      } else if (grown('received') === 0 && driver.received === received && !cannotSend) {
+        events.warn('nothing-received', {
           hint: 'this node sends datagrams but receives none: all others have stopped, or a firewall drops incoming UDP datagrams',
         });
       }
     });
   };
-  node.events.on('self', ({ state }) => onState(state));
-  onState(node.state());
+  events.on('self', ({ state }) => onState(state));
+  onState(driver.membership.selfState);
 }
