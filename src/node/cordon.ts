@@ -1,6 +1,7 @@
 import { type CordonState, cordonTags, readCordon } from '../common/cordon.ts';
 import type { Member } from '../common/member.ts';
 import { areSiblings } from '../common/siblings.ts';
+import { waitFor } from '../waiting.ts';
 import type { NodeDriver } from './driver.ts';
 
 /** A disk that stalls is a good reason for a cordon, and must not hold it up. */
@@ -99,17 +100,17 @@ export class Cordon {
   async #write(): Promise<void> {
     const driver = this.#driver;
     const state = this.#state;
-    if (this.#store === null) return;
-    let cause = 'the disk has stalled' as string | null;
-    const written = this.#store.write(state).then((failure) => (cause = failure));
-    let cancel = (): void => {};
-    const tooLate = new Promise<void>((resolve) => {
-      const cancelTimer = driver.setTimer(WRITE_MS, resolve);
-      const stopListening = driver.events.on('closed', () => resolve());
-      cancel = () => (cancelTimer(), stopListening());
-    });
-    await Promise.race([written, tooLate]);
-    cancel();
+    const store = this.#store;
+    if (store === null) return;
+    const cause = await waitFor<string | null>(
+      driver,
+      { timeoutMs: WRITE_MS },
+      (done, fail) => {
+        store.write(state).then(done, fail);
+        return driver.events.on('closed', () => done(null));
+      },
+      () => 'the disk has stalled',
+    );
     if (cause !== null && !driver.isClosed)
       driver.events.warn('cordon-not-stored', { isCordoned: state.isOn, cause });
   }

@@ -1,3 +1,4 @@
+import { waitFor } from '../waiting.ts';
 import type { NodeDriver } from './driver.ts';
 
 /**
@@ -10,18 +11,13 @@ export function untilStep(
   condition: () => boolean,
   mostMs = Infinity,
 ): Promise<boolean> {
-  return new Promise((resolve) => {
-    const end = (isTrue: boolean): void => {
-      stopChecking();
-      cancel?.();
-      resolve(isTrue);
-    };
+  const watch = (done: (isTrue: boolean) => void): (() => void) => {
     const check = (): void => {
-      if (driver.isClosed) end(false);
-      else if (condition()) end(true);
+      if (driver.isClosed) done(false);
+      else if (condition()) done(true);
     };
-    const stopChecking = driver.afterAdvance(check);
-    const cancel = mostMs === Infinity ? null : driver.setTimer(mostMs, () => end(false));
     check();
-  });
+    return driver.afterAdvance(check);
+  };
+  return waitFor(driver, { timeoutMs: mostMs }, watch, () => false);
 }

@@ -2,6 +2,7 @@ import { ms } from '../../common/clocks.ts';
 import { BellwetherError } from '../../common/errors.ts';
 import { type Tags, isRunning } from '../../common/member.ts';
 import type { NoLeaderReason } from '../../election/host.ts';
+import { waitFor } from '../../waiting.ts';
 import { NO_LEADER } from '../diagnostics/no-leader.ts';
 import type { NodeDriver } from '../driver.ts';
 import { payloadOf } from '../tags.ts';
@@ -80,29 +81,26 @@ export class Owners {
   ): Promise<Owner> {
     const driver = this.#driver;
     const limitMs = waitMs ?? 3 * ms(driver.settings.election.leaseUs);
-    return new Promise((resolve, reject) => {
-      if (driver.isClosed) return reject(closed(name));
-      const end = (): void => {
+    if (driver.isClosed) return Promise.reject(closed(name));
+    const enter = (resolve: Waiter['resolve'], reject: Waiter['reject']): (() => void) => {
+      const waiter = { afterTerm, resolve, reject };
+      // Not the limit of `waitFor`: the error needs the lookup, which the clean-up cancels.
+      const cancel = driver.setTimer(limitMs, () => reject(this.#timedOut(name, limitMs)));
+      const waiters = this.#waiters.get(name) ?? new Set();
+      this.#waiters.set(name, waiters.add(waiter));
+      this.#lookups.request(name);
+      this.#settle(name);
+      return () => {
         cancel();
-        signal?.removeEventListener('abort', abort);
         waiters.delete(waiter);
         if (waiters.size > 0) return;
         this.#waiters.delete(name);
         this.#led.delete(name);
         this.#lookups.cancel(name);
       };
-      const waiter: Waiter = {
-        afterTerm,
-        resolve: (owner) => (end(), resolve(owner)),
-        reject: (error) => (end(), reject(error)),
-      };
-      const abort = (): void => waiter.reject(signal!.reason);
-      const cancel = driver.setTimer(limitMs, () => waiter.reject(this.#timedOut(name, limitMs)));
-      signal?.addEventListener('abort', abort, { once: true });
-      const waiters = this.#waiters.get(name) ?? new Set();
-      this.#waiters.set(name, waiters.add(waiter));
-      this.#lookups.request(name);
-      this.#settle(name);
+    };
+    return waitFor(driver, { signal }, enter, () => {
+      throw signal!.reason;
     });
   }
 

@@ -2,6 +2,7 @@ import { ms } from '../../common/clocks.ts';
 import { BellwetherError } from '../../common/errors.ts';
 import type { Election } from '../../election/election.ts';
 import { type SavedRecord, VoterFault } from '../../election/messages.ts';
+import { waitFor } from '../../waiting.ts';
 import type { NodeDriver } from '../driver.ts';
 
 /** What a leader finds. */
@@ -78,29 +79,26 @@ export class Records {
   ): Promise<SavedRecord> {
     const driver = this.#driver;
     const { election } = driver;
-    return new Promise((resolve, reject) => {
-      signal?.throwIfAborted();
-      driver.run(({ elapsedUs }) => {
-        if (driver.isClosed || election.termOf(name) !== term) return reject(ended(name, term));
-        const record = access(election);
-        const { version } = record;
-        if (election.isSaved(name, version)) return resolve(record);
-        const onAbort = (): void => {
-          this.#remove(name, wait);
-          reject(signal!.reason);
-        };
-        const end = (isSaved: boolean): void => {
-          this.#remove(name, wait);
-          signal?.removeEventListener('abort', onAbort);
-          if (isSaved) resolve(record);
-          else reject(ended(name, term));
-        };
-        const wait: Wait = { term, version, sinceUs: elapsedUs, end };
-        signal?.addEventListener('abort', onAbort, { once: true });
-        this.#waits.set(name, (this.#waits.get(name) ?? new Set()).add(wait));
-        this.#watch();
-      });
-    });
+    return waitFor<SavedRecord>(
+      driver,
+      { signal },
+      (done, fail) =>
+        driver.run(({ elapsedUs }) => {
+          if (driver.isClosed || election.termOf(name) !== term) return fail(ended(name, term));
+          const record = access(election);
+          const { version } = record;
+          if (election.isSaved(name, version)) return done(record);
+          const end = (isSaved: boolean): void =>
+            isSaved ? done(record) : fail(ended(name, term));
+          const wait: Wait = { term, version, sinceUs: elapsedUs, end };
+          this.#waits.set(name, (this.#waits.get(name) ?? new Set()).add(wait));
+          this.#watch();
+          return () => this.#remove(name, wait);
+        }),
+      () => {
+        throw signal!.reason;
+      },
+    );
   }
 
   #remove(name: string, wait: Wait): void {

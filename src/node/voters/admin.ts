@@ -9,6 +9,7 @@ import {
 } from '../../election/reconfiguration/configuration.ts';
 import { VoterFault } from '../../election/messages.ts';
 import { optionsError } from '../../options/election-options.ts';
+import { waitFor } from '../../waiting.ts';
 import type { NodeDriver } from '../driver.ts';
 import { votersWithoutStateDir } from '../tags.ts';
 import { votersEvent } from '../events/emitter.ts';
@@ -62,38 +63,34 @@ export class VoterAdmin {
     this.#check(requested);
     const before = votersEvent(driver.election.configuration, true);
     driver.run((now) => driver.election.changeVoters(requested, now));
-    const stops: (() => void)[] = [];
-    try {
-      const after = await new Promise<VotersEvent>((resolve, reject) => {
+    const after = await waitFor<VotersEvent>(
+      driver,
+      { signal },
+      (done, fail) => {
         const check = (): void => {
           const { configuration, isSettled, change } = driver.election;
           if (change.requested !== null || !isSettled) return;
           // Compare with the present list: other nodes may have changed it, too.
           const { voters } = configuration;
           if (applyChange(voters, requested).join() === voters.join())
-            return resolve(votersEvent(configuration, true));
+            return done(votersEvent(configuration, true));
           const problem = `a new voter has gone, another change came between, or the state directory cannot be written; the voters are ${voters.join(', ')}`;
-          reject(new BellwetherError('ERR_VOTERS', problem, { problems: [problem] }));
+          fail(new BellwetherError('ERR_VOTERS', problem, { problems: [problem] }));
         };
         const onClosed = (): void =>
-          reject(
+          fail(
             new BellwetherError('ERR_CLOSED', 'the node was closed before its voters had changed'),
           );
-        const stopChecking = driver.afterRun(check);
-        const onAbort = (): void => {
-          stopChecking(); // it would see that the change is given up
-          reject(this.#tooLate(signal?.reason));
-        };
-        stops.push(stopChecking, driver.events.on('closed', onClosed));
-        signal?.addEventListener('abort', onAbort, { once: true });
-        stops.push(() => signal?.removeEventListener('abort', onAbort));
+        const stops = [driver.afterRun(check), driver.events.on('closed', onClosed)];
         check();
-      });
-      driver.run(() => driver.election.announceVoters());
-      return { before, after };
-    } finally {
-      for (const stop of stops) stop();
-    }
+        return () => stops.forEach((stop) => stop());
+      },
+      () => {
+        throw this.#tooLate(signal?.reason);
+      },
+    );
+    driver.run(() => driver.election.announceVoters());
+    return { before, after };
   }
 
   /** See `ClusterNode.forceVoters`. */

@@ -9,6 +9,8 @@ import type { Logger } from '../../common/logger.ts';
 import { isRunning } from '../../common/member.ts';
 import type { LocalNode } from '../../node/local-node.ts';
 import type { SeedOrigin } from '../../membership/context.ts';
+import { waitFor } from '../../waiting.ts';
+import { hostTimers } from '../host-timers.ts';
 import { type PeerCache, REMEMBERED_MAX } from '../storage/peer-cache.ts';
 import { type NameService, SystemNames } from './name-service.ts';
 
@@ -194,17 +196,12 @@ export class Seeds {
 const numeric = (seed: string): Address | null => parseAddress(splitZone(seed).text);
 
 /** Limits how long a name service may delay the start. The name is looked up again later. */
-async function within<T>(ms: number, promise: Promise<T>): Promise<T> {
-  let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<never>((_, reject) => {
-    timer = setTimeout(
-      () => reject(new Error(`no answer from the name service within ${ms} ms`)),
-      ms,
-    );
-  });
-  try {
-    return await Promise.race([promise, late]);
-  } finally {
-    clearTimeout(timer);
-  }
-}
+const within = (timeoutMs: number, lookUp: Promise<void>): Promise<void> =>
+  waitFor<void>(
+    hostTimers,
+    { timeoutMs },
+    (done, fail) => void lookUp.then(done, fail),
+    () => {
+      throw new Error(`no answer from the name service within ${timeoutMs} ms`);
+    },
+  );

@@ -1,6 +1,8 @@
 import { basename, resolve } from 'node:path';
 import type { Logger } from '../../common/logger.ts';
 import type { PersistentState, ShutdownState, StateChange } from '../../election/persistence.ts';
+import { waitFor } from '../../waiting.ts';
+import { hostTimers } from '../host-timers.ts';
 import { type Exposure, exposureOf, makeDirectory } from './directory-access.ts';
 import {
   type Disk,
@@ -176,13 +178,11 @@ export class StateDirectory {
   }
 
   close(): Promise<void> {
-    return (this.#closing ??= new Promise((closed) => {
-      const timer = setTimeout(closed, CLOSE_WAIT_MS);
+    return (this.#closing ??= waitFor(hostTimers, { timeoutMs: CLOSE_WAIT_MS }, (closed) => {
       this.peers.close();
       void this.#enqueue(async () => {
         await attempt(this.#journal.seal());
         await this.#journal.close();
-        clearTimeout(timer);
         closed();
       });
     }));
