@@ -6,7 +6,10 @@ import { JobCluster, aborted } from '../jobs/cluster.ts';
 async function clusterWithJob(names: string[], voters: string[], drainMs = 7_000) {
   const cluster = new JobCluster();
   cluster.options = { voters } satisfies NodeOptions;
-  for (const name of names) cluster.boot(name, voters.includes(name) ? { stateDir: 'state' } : {});
+  for (const name of names) {
+    const machine = name.replace(/~.*/, '');
+    cluster.boot(name, voters.includes(name) ? { machine, stateDir: 'state' } : { machine });
+  }
   await cluster.run(4_000);
   const log: string[] = [];
   void cluster.node(names[0]!).lead('job', async ({ signal, save }) => {
