@@ -95,7 +95,8 @@ it('a leader that is cut off logs which members it misses and that it no longer 
   expect(cut.filter((line) => line.startsWith(`${leader} is isolated`))).toHaveLength(1);
   expect(cut.filter((line) => line.includes(' failed: '))).toHaveLength(2);
   expect(cut.filter((line) => line.startsWith('no-quorum: '))).toHaveLength(1);
-  expect(cut).toHaveLength(6);
+  expect(cut.filter((line) => line.startsWith('nothing-received: '))).toHaveLength(1);
+  expect(cut).toHaveLength(7);
 
   world.link = () => true;
   await world.run(10_000);
@@ -129,7 +130,7 @@ it('a follower does not say that nobody leads while the only voter restarts', as
   await world.run(1_000);
   expect(lease.held).toBe(true);
   expect(world.log('c').filter((line) => line.startsWith('leader job'))).not.toHaveLength(1);
-  expect(lines.filter((line) => line.includes('nobody'))).toEqual([]);
+  expect(lines.filter((line) => line.includes('nobody leads'))).toEqual([]);
 });
 
 it('the first node to start gives no warning for its missing quorum at once', async () => {

@@ -46,8 +46,10 @@ it('hostile input: malformed datagrams do not affect a node', async () => {
     'UnverifiedSenders.#asked': UNVERIFIED_SENDERS_MAX,
     'UnverifiedSenders.#asked[].waiting': UNVERIFIED_MESSAGES_MAX,
     'Link.#flights': 64, // datagrams that are not answered yet
-    'Dispatch.#misconfigured': 6, // one for each kind of warning
+    'ForeignNodes.#latest': 6, // one for each kind of warning
     'RecentWarnings.#latest': 6, // the same
+    'WarningLimiter.#given': 6, // the same
+    'WarningLimiter.#given[]': 1, // these warnings have no subject
   }; // the traffic of members may need this much meanwhile
   expect(Object.keys(kept).length).toBeGreaterThan(60);
   const grown = (): unknown[] =>
