@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { Command } from 'commander';
 import { SECRET_BYTES } from '../../src/common/sealing.ts';
-import { keysOf } from '../../src/platform/storage/key-file.ts';
+import { keysOf } from '../../src/platform/storage/keys.ts';
 import { AgentClient, type ClientFlags, clientCommand } from './agent-client.ts';
 import { areMembers, print, printAnswer, rowsOf } from './client.ts';
 import type { MemberLine } from '../control/control.ts';

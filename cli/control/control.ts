@@ -1,7 +1,7 @@
 import { checkElectionName, checkPriority } from '../../src/options/election-options.ts';
 import { BellwetherError } from '../../src/common/errors.ts';
 import { type Member, instanceOf } from '../../src/common/member.ts';
-import { keysOf } from '../../src/platform/storage/key-file.ts';
+import { keysOf } from '../../src/platform/storage/keys.ts';
 import { type Lease, noSuccessor } from '../../src/leadership/lease.ts';
 import type { ClusterNode } from '../../src/cluster-node.ts';
 import type { LeaderInfo } from '../../src/node/elections/leader-info.ts';

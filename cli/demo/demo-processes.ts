@@ -4,7 +4,7 @@ import { createSocket } from 'node:dgram';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { SECRET_BYTES } from '../../src/common/sealing.ts';
-import { withoutKeys } from '../../src/platform/storage/key-file.ts';
+import { withoutKeys } from '../../src/platform/storage/keys.ts';
 import type { ClusterStatus } from '../../src/status/cluster-status.ts';
 import type { AgentFlags } from '../agent/agent-options.ts';
 import type { Line } from '../common/output.ts';

@@ -17,10 +17,10 @@ import {
   partitionEvent,
   takeoverRecord,
   votersEvent,
-} from './events/emitter.ts';
+} from './events/events.ts';
 import type { VotersEvent } from './events/types.ts';
 import { ForeignNodes } from './diagnostics/foreign-nodes.ts';
-import { LeaderObservers } from './elections/known-leaders.ts';
+import { LeaderObservers } from './elections/leader-observers.ts';
 import { MemberBatches } from './events/member-batches.ts';
 import { LateLosses } from './elections/late-losses.ts';
 import { joinError } from './diagnostics/join-errors.ts';

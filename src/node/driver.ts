@@ -24,9 +24,9 @@ import {
 import type { ChangeObserver } from './change-observer.ts';
 import { type Cores, createCores } from './cores.ts';
 import { Dispatch } from './dispatch.ts';
-import { Events } from './events/emitter.ts';
+import { Events } from './events/events.ts';
 import { PendingChanges } from './pending-changes.ts';
-import { SlowHostWatch } from './diagnostics/slow-host.ts';
+import { SlowHostWatch } from './diagnostics/slow-host-watch.ts';
 import { NodeTags } from './tags.ts';
 import { Timers } from './timers.ts';
 import { isVisitor } from '../common/visitors.ts';

@@ -19,7 +19,7 @@ import { BlockWatch } from './elections/block-watch.ts';
 import type { ChangeObserver } from './change-observer.ts';
 import { Cordon } from './cordon.ts';
 import { NodeDriver } from './driver.ts';
-import type { Events } from './events/emitter.ts';
+import type { Events } from './events/events.ts';
 import { warnOfCrowdedMachine } from './diagnostics/crowded-machine.ts';
 import { explainNode } from './diagnostics/explain.ts';
 import { warnOfFlapping } from './diagnostics/flapping.ts';

@@ -8,7 +8,7 @@ import type { SelfState } from '../membership/host.ts';
 import type { Arguments } from '../options/arguments.ts';
 import type { CandidateOptions } from '../options/election-options.ts';
 import type { NodeSettings } from '../options/options.ts';
-import type { Events } from './events/emitter.ts';
+import type { Events } from './events/events.ts';
 import type { Loss, News, NewsHandler } from './news.ts';
 import type { LeaderInfo } from './elections/leader-info.ts';
 import type { Owner } from './elections/owners.ts';

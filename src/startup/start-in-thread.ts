@@ -3,7 +3,7 @@ import { messageOf } from '../common/guard.ts';
 import type { Logger } from '../common/logger.ts';
 import type { NodePort } from '../node/port.ts';
 import type { NodeOptions, NodeSettings } from '../options/options.ts';
-import { releaseOnExit } from './services/release-on-exit.ts';
+import { releaseInExitHook } from './services/release-in-exit-hook.ts';
 import { createRuntime } from '../platform/runtime.ts';
 import { applicationChannel, createChannel } from '../platform/thread/channel.ts';
 import { applicationClocks } from '../platform/thread/shared-clocks.ts';
@@ -65,7 +65,7 @@ export async function startInThread(
     port.fail(reason);
   });
   port.catchUp();
-  if (!port.isClosed) releaseOnExit(port);
+  if (!port.isClosed) releaseInExitHook(port);
 }
 
 /** Resolves with the cause when the thread has ended. */

@@ -7,7 +7,7 @@ import { PACKET_BUDGET_MIN } from '../membership/limits.ts';
 import { LocalNode } from '../node/local-node.ts';
 import { refuseIfReplaced, restoreState } from './restore-state.ts';
 import { startServices } from './start-services.ts';
-import { Keys } from '../platform/storage/key-file.ts';
+import { Keys } from '../platform/storage/keys.ts';
 import type { NodeOptions, NodeSettings } from '../options/options.ts';
 import { type SiblingHooks, startSibling } from './services/sibling.ts';
 import { createRuntime } from '../platform/runtime.ts';

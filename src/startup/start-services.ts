@@ -7,13 +7,13 @@ import type { NodeOptions } from '../options/options.ts';
 import { openCordonFile } from '../platform/storage/cordon-file.ts';
 import { systemDisk } from '../platform/storage/disk.ts';
 import { stateFilesOf } from '../platform/storage/state-files.ts';
-import type { Keys } from '../platform/storage/key-file.ts';
+import type { Keys } from '../platform/storage/keys.ts';
 import type { StateDirectory } from '../platform/storage/state-directory.ts';
 import type { DatagramMessageTransport } from '../transport/message-transport.ts';
 import type { Zones } from '../transport/zones.ts';
 import { type ReleaseDatagrams, startCompanion } from './services/companion.ts';
 import { updateReleaseDatagrams } from './services/release-datagrams.ts';
-import { releaseOnExit } from './services/release-on-exit.ts';
+import { releaseInExitHook } from './services/release-in-exit-hook.ts';
 import { startWatchdogThread } from './services/watchdog-thread.ts';
 import { Watchdog } from './services/watchdog.ts';
 
@@ -56,7 +56,7 @@ export async function startServices(
   if (options.sealing === 'accept' || options.sealing === 'send')
     events.warn('unsealed', { sealing: options.sealing });
   const drainMs = Math.ceil(options.crashDrainMs ?? ms(settings.election.stopBeforeUs));
-  releaseOnExit(node);
+  releaseInExitHook(node);
   const keep =
     keepReleaseDatagrams ?? (options.releaseOnExit === true ? startCompanion(node) : null);
   if (keep !== null) updateReleaseDatagrams(node, { wire, zones, drainMs, keep });

@@ -17,7 +17,7 @@ import { allElections, leadsOf, summarise } from './elections.ts';
 import { conditionsOfMachines } from './machines.ts';
 import { formatQuorum, quorumStatus } from './quorum.ts';
 import { problemsOf } from './schedules.ts';
-import { RecentWarnings } from './warnings.ts';
+import { RecentWarnings } from './recent-warnings.ts';
 
 const LIMIT = 100;
 const OPTIONS: Schema<StatusOptions> = {

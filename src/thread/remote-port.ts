@@ -3,7 +3,7 @@ import { GuardedLogger, type Logger } from '../common/logger.ts';
 import type { Runtime } from '../common/runtime.ts';
 import type { LostReason } from '../election/host.ts';
 import { beatPeriodMs } from '../node/elections/block-watch.ts';
-import { Events, lostEvent } from '../node/events/emitter.ts';
+import { Events, lostEvent } from '../node/events/events.ts';
 import type { NodeEvents } from '../node/events/types.ts';
 import { LateLosses } from '../node/elections/late-losses.ts';
 import type { NewsHandler, NodeCalls, NodePort } from '../node/port.ts';

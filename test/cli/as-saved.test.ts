@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { readScenario } from '../../sim/runner/files.ts';
 import { readTextFile } from '../../src/platform/input/text-file.ts';
-import { Keys } from '../../src/platform/storage/key-file.ts';
+import { Keys } from '../../src/platform/storage/keys.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'saved-'));
 afterAll(() => rmSync(folder, { recursive: true }));

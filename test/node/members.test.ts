@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { silentLogger } from '../../src/common/logger.ts';
 import type { ChangedEvent } from '../../src/node/events/types.ts';
-import { Events } from '../../src/node/events/emitter.ts';
+import { Events } from '../../src/node/events/events.ts';
 import type { ClusterNode } from '../../src/cluster-node.ts';
 import { REMEMBERED_MAX } from '../../src/platform/storage/peer-cache.ts';
 import { SEEDS_MAX } from '../../src/membership/limits.ts';

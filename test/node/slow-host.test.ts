@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { silentLogger } from '../../src/common/logger.ts';
 import { namedVoters } from '../../src/election/reconfiguration/configuration.ts';
-import { SlowHostWatch } from '../../src/node/diagnostics/slow-host.ts';
-import { Events } from '../../src/node/events/emitter.ts';
+import { SlowHostWatch } from '../../src/node/diagnostics/slow-host-watch.ts';
+import { Events } from '../../src/node/events/events.ts';
 import { settingsOf } from '../../src/options/options.ts';
 import { TestMachines } from '../support/machines.ts';
 

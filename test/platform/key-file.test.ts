@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, afterEach, describe, expect, it, vi } from 'vitest';
 import { silentLogger } from '../../src/common/logger.ts';
-import { Events } from '../../src/node/events/emitter.ts';
+import { Events } from '../../src/node/events/events.ts';
 import { createNode } from '../../src/startup/create-node.ts';
 import { NodeTags } from '../../src/node/tags.ts';
-import { type KeyedNode, Keys, withoutKeys } from '../../src/platform/storage/key-file.ts';
+import { type KeyedNode, Keys, withoutKeys } from '../../src/platform/storage/keys.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'keys-'));
 afterAll(() => rmSync(folder, { recursive: true }));

@@ -1,6 +1,6 @@
 import { beforeEach, expect, it } from 'vitest';
 import type { ClusterNode } from '../../src/cluster-node.ts';
-import { releaseOnExit } from '../../src/startup/services/release-on-exit.ts';
+import { releaseInExitHook } from '../../src/startup/services/release-in-exit-hook.ts';
 import { type TestMachines, threeVoters } from '../support/machines.ts';
 import { localOf } from '../support/local-node.ts';
 
@@ -13,7 +13,7 @@ beforeEach(async () => {
 
 /** Ends the process of `a` without `close`. */
 function exit(): void {
-  releaseOnExit(localOf(a));
+  releaseInExitHook(localOf(a));
   process.listeners('exit').at(-1)!(1);
   world.kill('a');
   localOf(a).driver.events.emit('closed', { reason: 'killed' }); // removes the listener

@@ -1,4 +1,4 @@
-import { Keys } from '../../../src/platform/storage/key-file.ts';
+import { Keys } from '../../../src/platform/storage/keys.ts';
 import { createUdpTransport } from '../../../src/platform/network/udp-socket.ts';
 import type { Address } from '../../../src/common/address.ts';
 import type { ClusterNode } from '../../../src/cluster-node.ts';

@@ -1,7 +1,7 @@
 import type { Address } from '../../common/address.ts';
 import type { Runtime } from '../../common/runtime.ts';
 import { formatWarning } from '../../common/warnings.ts';
-import type { Events } from '../events/emitter.ts';
+import type { Events } from '../events/events.ts';
 
 /** Longer than the minute after which each of these warnings is repeated. */
 const REPEATED_US = 90_000_000;

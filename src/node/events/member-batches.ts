@@ -1,5 +1,5 @@
 import { type Member, type MemberState, isRunning } from '../../common/member.ts';
-import { isSameToUsers } from './emitter.ts';
+import { isSameToUsers } from './events.ts';
 import type { ChangedEvent, MemberEvent } from './types.ts';
 
 /** A batch ends when no member has changed for three gossip ticks, or after five times that. */

@@ -3,7 +3,7 @@ import { type Member, instanceOf } from '../../common/member.ts';
 import { blockedAdvice, duration, listed } from '../../common/words.ts';
 import type { LostReason } from '../../election/host.ts';
 import { NO_LEADER } from '../diagnostics/no-leader.ts';
-import type { Events } from './emitter.ts';
+import type { Events } from './events.ts';
 import type { MemberEvent, NodeEvents } from './types.ts';
 import { formatWarning } from '../../common/warnings.ts';
 

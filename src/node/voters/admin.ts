@@ -12,7 +12,7 @@ import { optionsError } from '../../options/election-options.ts';
 import { waitFor } from '../../waiting.ts';
 import type { NodeDriver } from '../driver.ts';
 import { votersWithoutStateDir } from '../tags.ts';
-import { votersEvent } from '../events/emitter.ts';
+import { votersEvent } from '../events/events.ts';
 import type { VotersEvent } from '../events/types.ts';
 import { type VoterStatus, missingVoters } from './states.ts';
 

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { LOCAL_NETWORK } from '../../../src/common/address.ts';
-import { Events } from '../../../src/node/events/emitter.ts';
+import { Events } from '../../../src/node/events/events.ts';
 import {
   type Announcement,
   announcementReader,

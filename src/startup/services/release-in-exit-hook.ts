@@ -11,7 +11,7 @@ const releaseAll = (): void => {
  * exception, by `process.exit`, or because it has nothing left to do. After a SIGKILL, only the
  * companion process can release them.
  */
-export function releaseOnExit(port: NodePort): void {
+export function releaseInExitHook(port: NodePort): void {
   const release = (): void => {
     try {
       port.releaseAtExit();
