@@ -14,6 +14,7 @@ import {
   rollBack,
   surviveErrors,
 } from './sql-client.ts';
+import { Turn } from './turn.ts';
 
 export type { PooledSqlClient, SqlClient, SqlPool };
 
@@ -99,12 +100,15 @@ export const FENCE_TABLE =
  * The SQL is PostgreSQL's (9.5 and later). SQLite understands it, too. In PostgreSQL, a former
  * leader's transaction that keeps this one waiting for 3 s is ended.
  *
- * @param database One connection, or a Pool of `pg`, from which one is taken.
+ * @param database One connection, or a Pool of `pg`, from which one is taken. Calls on one
+ * connection take turns.
  * @param work Gets the connection, and must send its statements there.
  * @returns What `work` returns.
  * @throws BellwetherError `ERR_STALE_TERM` if a later leader has written; nothing is written then.
- * `ERR_OPTIONS` for a pool if `work` has no parameter. Any error of `work` is passed on after a
- * rollback. If PostgreSQL does not confirm the rollback, the connection is closed.
+ * `ERR_OPTIONS` for a pool if `work` has no parameter. `ERR_BUSY` inside the `work` of another call
+ * on the same connection. After 3 s of waiting for the connection, `ERR_TIMEOUT` if the term of the
+ * call that keeps it is over, or the reason of the lease's signal. Any error of `work` is passed on
+ * after a rollback. If PostgreSQL does not confirm the rollback, the connection is closed.
  */
 export function fencedTransaction<T, Client extends PooledSqlClient = PooledSqlClient>(
   database: SqlPool<Client>,
@@ -123,13 +127,20 @@ export async function fencedTransaction<T>(
 ): Promise<T> {
   check.one('fencedTransaction', 'database', database, rules.having('query'));
   check.one('fencedTransaction', 'work', work, is.callable);
-  fence = checkedFence('fencedTransaction', fence);
+  const { name, term } = checkedFence('fencedTransaction', fence);
   if (isPool(database) && work.length === 0)
     throw optionsError(
       'fencedTransaction was given a pool, so its callback must take the connection and write there: (client) => client.query(…); queries of the pool are not fenced',
     );
   const pooled = isPool(database) ? await database.connect() : null;
   const client = pooled ?? (database as SqlClient);
+  const turn = new Turn(client, name, term, Reflect.get(fence, 'signal'));
+  // Outside the `try`, whose rollback would end the transaction of another call.
+  await turn.take().catch((error: unknown) => {
+    turn.end();
+    pooled?.release(true);
+    throw error;
+  });
   const stopListening = surviveErrors(client);
   let hasBegun = false;
   let isPostgres = false;
@@ -139,13 +150,13 @@ export async function fencedTransaction<T>(
     // Only `pg` and its like name the command.
     isPostgres = (await client.query('BEGIN'))?.command === 'BEGIN';
     hasBegun = true;
-    if (!(await raiseTerm(client, fence.name, fence.term, isPostgres))) {
+    if (!(await raiseTerm(client, name, term, isPostgres))) {
       const { rows } = await client.query('SELECT term FROM bellwether_fence WHERE name = $1', [
-        fence.name,
+        name,
       ]);
-      throw stale(fence, Number(rows[0]?.['term'] ?? 0));
+      throw stale({ name, term }, Number(rows[0]?.['term'] ?? 0));
     }
-    const result = await work(client as never);
+    const result = await turn.run(() => work(client as never), pooled !== null);
     // If a statement has failed and `work` went on, PostgreSQL reports no error at COMMIT, but
     // rolls back.
     if ((await client.query('COMMIT')).command === 'ROLLBACK')
@@ -161,6 +172,7 @@ export async function fencedTransaction<T>(
     if (isBroken && isPostgres && pooled === null) abandon(client);
     throw error;
   } finally {
+    turn.end();
     if (!isBroken) stopListening();
     pooled?.release(isBroken || !hasBegun);
   }

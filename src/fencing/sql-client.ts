@@ -78,27 +78,37 @@ export async function rollBack(client: PgClient): Promise<void> {
     }
 }
 
+/**
+ * State of which a process has one, because one connection may be passed to several copies of this
+ * module, such as the ES module and the CommonJS bundle. Its form must not change under its name.
+ */
+export function sharedByCopies<T>(name: string, create: () => T): T {
+  const key = Symbol.for(`bellwether.fencing.${name}`);
+  if (!(key in globalThis)) Object.defineProperty(globalThis, key, { value: create() });
+  return Reflect.get(globalThis, key) as T;
+}
+
 /** Connections that may still be inside a transaction that has failed. */
-const abandoned = new WeakSet<SqlClient>();
+const abandoned = (): WeakSet<SqlClient> => sharedByCopies('abandoned', () => new WeakSet());
 
 /**
  * Closes a connection whose rollback is unconfirmed. PostgreSQL only warns of a BEGIN inside a
  * transaction, so the next COMMIT on it would commit the failed attempt, too.
  */
 export function abandon(client: PgClient): void {
-  abandoned.add(client);
+  abandoned().add(client);
   // Not awaited: the server may be gone.
   void (async () => client.end?.())().catch(() => {});
 }
 
 /** @throws Error if an abandoned connection still confirms no rollback. */
 export async function checkUsable(client: SqlClient): Promise<void> {
-  if (!abandoned.has(client)) return;
+  if (!abandoned().has(client)) return;
   await rollBack(client).catch((cause: unknown) => {
     throw new Error(
       'this connection is unusable, because the rollback of an earlier fenced transaction failed; connect again, or pass a pool',
       { cause },
     );
   });
-  abandoned.delete(client);
+  abandoned().delete(client);
 }

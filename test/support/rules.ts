@@ -80,7 +80,9 @@ const MAY_IMPORT: Readonly<
     ],
     types: ['src/node/port.ts'],
   },
-  'src/fencing/': { any: ['src/common/', 'src/waiting.ts', 'src/options/'] },
+  'src/fencing/': {
+    any: ['src/common/', 'src/waiting.ts', 'src/options/', 'src/platform/host-timers.ts'],
+  },
   'src/thread/': {
     any: ['src/common/', 'src/waiting.ts', 'src/election/', 'src/options/', 'src/node/'],
   },
@@ -153,7 +155,6 @@ const MAY_IMPORT: Readonly<
       'src/options/',
       'src/node/',
       'src/leadership/',
-      'src/fencing/',
       'src/cluster-node.ts',
       'src/internals.ts',
     ],
@@ -166,6 +167,7 @@ const MAY_IMPORT: Readonly<
 /** Folders and files that may use the modules of Node.js. */
 const MACHINE = [
   'src/embedded/',
+  'src/fencing/turn.ts',
   'src/platform/',
   'src/transport/sealing/',
   'src/startup/',

@@ -70,6 +70,41 @@ describe.skipIf(!hasPostgres)(`a fenced transaction in PostgreSQL${postgresMissi
     };
   }
 
+  it('keeps its row locked while a second call waits for the same connection', async () => {
+    const shared = (await connect()).on('error', () => {});
+    let goOn;
+    const stalled = new Promise((resolve) => (goOn = resolve));
+    let former!: Promise<void>;
+    await new Promise((inside) => {
+      former = fencedTransaction(shared, { name: 'shared', term: 1 }, async (client) => {
+        inside();
+        await stalled;
+        await write('shared', 1)(client);
+      });
+    });
+    const second = fencedTransaction(shared, { name: 'beside', term: 1 }, write('beside', 1));
+    const results = Promise.allSettled([former, second]);
+    const successor = await connect('-c lock_timeout=200');
+    await fencedTransaction(successor, { name: 'shared', term: 2 }, write('shared', 2));
+    goOn();
+    expect((await results).map(({ status }) => status)).toEqual(['rejected', 'rejected']);
+    expect(await written('shared')).toEqual([2]);
+  });
+
+  it('refuses a nested call on a connection that the caller took from a pool, and queues others', async () => {
+    const client = await pool().connect();
+    const fence = { name: 'nested', term: 1 };
+    const outer = fencedTransaction(client, fence, async () => {
+      await write('nested', 1)(client);
+      await fencedTransaction(client, fence, write('nested', 2));
+    });
+    const others = [3, 4].map((value) => fencedTransaction(client, fence, write('nested', value)));
+    await expect(outer).rejects.toMatchObject({ code: 'ERR_BUSY' });
+    await Promise.all(others);
+    client.release();
+    expect(await written('nested')).toEqual([3, 4]);
+  });
+
   it('takes one connection of a pool, leaves its other writes alone, and gives it back', async () => {
     const shared = pool();
     const failing = fencedTransaction(shared, { name: 'pool', term: 1 }, async (client) => {
