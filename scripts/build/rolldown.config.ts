@@ -2,6 +2,7 @@ import { rmSync } from 'node:fs';
 import { type Plugin, defineConfig } from 'rolldown';
 import { chunks } from './rolldown.chunks.ts';
 import { publicDeclarations } from './rolldown.declarations.ts';
+import { mutantWorkers } from './rolldown.mutants.ts';
 import { page } from './rolldown.page.ts';
 import { ascii, builtIns, embeddedFiles, licences, pickedBuiltIns } from './rolldown.plugins.ts';
 import { ROOT } from './root.ts';
@@ -71,6 +72,7 @@ const comments = { legal: false, jsdoc: false, annotation: true };
 
 export default defineConfig([
   page,
+  mutantWorkers,
   {
     input: { ...LIBRARY, ...PROGRAMS },
     platform: 'node',

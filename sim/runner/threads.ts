@@ -8,9 +8,9 @@ import { SCENARIOS } from './files.ts';
 export const moduleOf = (file: string): string =>
   join(SCENARIOS, '../../dist', file.replace(/\.ts$/, '.js'));
 
-const MUTANT_WORKER = moduleOf('sim/runner/mutant-worker.ts');
+const mutantWorker = (program: string): string => moduleOf(`mutants/${program}.js`);
 
-export const canPlantBugs = (): boolean => existsSync(MUTANT_WORKER);
+export const canPlantBugs = (): boolean => existsSync(mutantWorker('worker'));
 
 /** Starts a program of this folder in a thread, with the bug `workerData.mutant` if there is one. */
 export function startThread(
@@ -18,9 +18,9 @@ export function startThread(
   workerData: { readonly mutant: Mutant | null },
   resourceLimits: ResourceLimits = {},
 ): Worker {
-  // Node.js 26 deprecates `module.register()`, but its successor does not exist in version 20.
-  const options = { execArgv: ['--disable-warning=DEP0205'], workerData, resourceLimits };
-  return workerData.mutant === null
-    ? new Worker(new URL(`./${program}.js`, import.meta.url), options)
-    : new Worker(MUTANT_WORKER, { ...options, argv: [program] });
+  const file =
+    workerData.mutant === null
+      ? new URL(`./${program}.js`, import.meta.url)
+      : mutantWorker(program);
+  return new Worker(file, { execArgv: [], workerData, resourceLimits });
 }

@@ -3,6 +3,10 @@ import { mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
+import { planOf, runPlan } from '../../../sim/index.ts';
+import { MUTANTS } from '../../../sim/mutants/index.ts';
+import { SHORT_RUN } from '../../../sim/mutants/mutant.ts';
+import { runTasks, seedTasks } from '../../../sim/runner/pool.ts';
 import { scenarioNames } from '../../../sim/runner/files.ts';
 import { MAIN, run } from '../../support/processes.ts';
 
@@ -82,6 +86,14 @@ describe('sim', { timeout: 120_000 }, () => {
     expect(JSON.parse(readFileSync(file, 'utf8'))).toHaveProperty('steps');
     expect((await run('sim', 'replay', file, ...BUG)).code).toBe(1);
     expect((await run('sim', 'replay', file)).code).toBe(0);
+  });
+
+  it('runs the same with a mutant that changes nothing as without one', async () => {
+    const { file, find } = MUTANTS[0]!;
+    const mutant = { id: 'none', bug: 'none', file, find, replace: find };
+    const [row] = await runTasks(seedTasks(3, 3, SHORT_RUN, 0), { jobs: 1, mutant });
+    const { traceHash } = runPlan(planOf(3, SHORT_RUN));
+    expect(row).toMatchObject({ verdict: 'pass', traceHash });
   });
 
   it('finds planted bugs by an invariant and by a directed schedule, and lists those that it does not find', async () => {
