@@ -2,15 +2,18 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { beforeEach, expect, it } from 'vitest';
 import { ROOT } from '../../support/source.ts';
 
 beforeEach(({ skip }) => skip(process.platform !== 'linux', 'CI needs Linux'));
 
 let cwd: string;
 beforeEach(() => {
-  cwd = mkdtempSync(join(tmpdir(), 'ci-'));
-  return () => rmSync(cwd, { recursive: true });
+  const folder = mkdtempSync(join(tmpdir(), 'ci-'));
+  // Above the project, so that its vitest keeps a cache of its own.
+  symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
+  mkdirSync((cwd = join(folder, 'project')));
+  return () => rmSync(folder, { recursive: true });
 });
 
 function write(file: string, text: string): void {
@@ -31,12 +34,11 @@ const steps = (script: string) => bash(['-c', `source "$0"; ${script}`, `${ROOT}
 
 /** Runs these test files with our own settings of vitest, and then the steps of `after`. */
 function tests(files: Record<string, string>, after = '') {
-  symlinkSync(join(ROOT, 'node_modules'), join(cwd, 'node_modules'));
   write('test/support/build.ts', 'export default () => {};');
   for (const [file, text] of Object.entries(files))
     write(`test/e2e/${file}`, `import { beforeAll, expect, it } from 'vitest';\n${text}`);
   return steps(
-    `step tests counted npx vitest run --root . --config "${ROOT}/vitest.config.ts"; ${after}`,
+    `step tests counted node ../node_modules/vitest/vitest.mjs run --root . --config "${ROOT}/vitest.config.ts"; ${after}`,
   );
 }
 
