@@ -1,6 +1,10 @@
-import { describe, expect, it } from 'vitest';
+import { spawnSync } from 'node:child_process';
+import { copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { brokenRules } from './support/rules.ts';
-import { type Source, filesBelow, parseSource, reach, readSource } from './support/source.ts';
+import { ROOT, type Source, filesBelow, parseSource, reach, readSource } from './support/source.ts';
 
 const sources = new Map<string, Source>(
   ['src', 'sim', 'cli', 'web'].flatMap(filesBelow).map((path) => [path, readSource(path)]),
@@ -52,17 +56,9 @@ describe('the source code', () => {
     expect(reached('web/main.tsx', true).filter((path) => path.startsWith('node:'))).toEqual([]);
   });
 
-  it('imports only files that exist', () => {
-    for (const { path, imports } of sources.values()) {
-      for (const { target } of imports)
-        if (/^(src|sim|cli|web)\//.test(target))
-          expect(sources.has(target), `${path} imports ${target}`).toBe(true);
-    }
-  });
-
-  it('has no import cycles, not even for types', () => {
+  it('has no import cycle through an `import()`, which the linter would not see', () => {
     for (const { path, imports } of sources.values())
-      for (const { target } of imports.filter(({ target }) => sources.has(target)))
+      for (const { target } of imports.filter(({ dynamic }) => dynamic))
         expect(
           reach(target, sources, () => true)
             .get(path)
@@ -83,8 +79,8 @@ describe('the source code', () => {
       'sim/testing/index.ts',
       'sim/runner/worker.ts',
       'sim/runner/explore-worker.ts',
-      'sim/runner/mutant-worker.ts',
-      'sim/runner/patch-loader.ts',
+      'sim/runner/patchable.ts',
+      'sim/mutants/tested.ts',
     ];
     const reached = new Set(
       entries.flatMap((entry) => [...reach(entry, sources, () => true).keys()]),
@@ -112,7 +108,6 @@ describe('the rules for the source code', () => {
       `export * from '../transport/message-transport.ts';`,
       'imports src/transport/message-transport.ts',
     ],
-    ['src/election/x.ts', `const now = Date.now();`, 'uses Date'],
     ['src/election/x.ts', `const dice = Math.random();`, 'uses Math.random'],
     ['src/common/x.ts', `export const f = async () => 1;`, 'uses async'],
     [
@@ -120,23 +115,9 @@ describe('the rules for the source code', () => {
       `export function f(): Promise<void> { return null as never; }`,
       'uses Promise',
     ],
-    ['sim/world/x.ts', `setTimeout(() => {}, 1);`, 'uses setTimeout'],
-    ['sim/invariants/x.ts', `import { readFileSync } from 'node:fs';`, 'imports node:fs'],
-    ['src/cluster-node.ts', `import { hostname } from 'node:os';`, 'imports node:os'],
     ['src/cluster-node.ts', `const v = await import('valibot');`, 'imports the package valibot'],
-    [
-      'src/startup/create-node.ts',
-      `import { runPlan } from '../../sim/run/run.ts';`,
-      'imports sim/run/run.ts',
-    ],
-    [
-      'sim/x.ts',
-      `import { createUdpTransport } from '../src/platform/network/udp-socket.ts';`,
-      'imports src/platform/network/udp-socket.ts',
-    ],
-    ['src/index.ts', `import '../web/main.tsx';`, 'imports web/main.tsx'],
+    ['src/index.ts', `await import('../web/main.tsx');`, 'loads web/main.tsx'],
     ['cli/x.ts', `import { h } from 'preact';`, 'imports the package preact'],
-    ['src/common/x.ts', `export default 1;`, 'default export'],
   ])('are broken by %s with %s', (path, text, complaint) => {
     expect(complaints(path, text).join('\n')).toContain(complaint);
   });
@@ -157,4 +138,34 @@ describe('the rules for the source code', () => {
   ])('are kept by %s with %s', (path, text) => {
     expect(complaints(path, text)).toEqual([]);
   });
+});
+
+it('the linter finds a planted violation of each of its rules for imports and globals', () => {
+  const planted = [
+    ['src/common/a.ts', `export type { B } from './b.ts';`, 'no-cycle'],
+    ['src/common/b.ts', `export type { A } from './a.ts';`, 'no-cycle'],
+    ['src/common/default.ts', 'export default 1;', 'no-default-export'],
+    ['src/election/now.ts', 'Date.now();', 'no-restricted-globals'],
+    ['sim/world/timer.ts', 'setTimeout(() => {});', 'no-restricted-globals'],
+    ['sim/invariants/file.ts', `import 'node:fs';`, 'no-nodejs-modules'],
+    ['src/node/host.ts', `await import('node:os');`, 'no-nodejs-modules'],
+    ['src/startup/up.ts', `import '../../sim/run/run.ts';`, 'no-restricted-imports'],
+    ['sim/udp.ts', `import '../src/platform/network/udp-socket.ts';`, 'no-restricted-imports'],
+    ['sim/up.ts', `import '../cli/main.ts';`, 'no-restricted-imports'],
+    ['cli/page.ts', `import '../web/main.tsx';`, 'no-restricted-imports'],
+    ['web/node.ts', `export * from '../src/node/driver.ts';`, 'no-restricted-imports'],
+  ] as const;
+  const cwd = mkdtempSync(join(tmpdir(), 'lint-'));
+  onTestFinished(() => rmSync(cwd, { recursive: true }));
+  copyFileSync(join(ROOT, '.oxlintrc.json'), join(cwd, '.oxlintrc.json'));
+  for (const [path, text] of planted) {
+    mkdirSync(dirname(join(cwd, path)), { recursive: true });
+    writeFileSync(join(cwd, path), text);
+  }
+  const args = [join(ROOT, 'node_modules/oxlint/bin/oxlint'), '--format=json'];
+  const { stdout } = spawnSync(process.execPath, args, { cwd, encoding: 'utf8' });
+  const found = JSON.parse(stdout).diagnostics.map(
+    ({ filename, code }) => `${filename} ${/\((.*)\)/.exec(code)![1]}`,
+  );
+  expect(found.sort()).toEqual(planted.map(([path, , rule]) => `${path} ${rule}`).sort());
 });

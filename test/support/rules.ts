@@ -1,10 +1,13 @@
 import type { Source } from './source.ts';
 
+// The rules that oxlint cannot keep. It does not resolve paths, and sees neither an `import()` nor
+// members of `Math`. The other rules are in .oxlintrc.json.
+
 /**
  * Folders whose code must not depend on the machine: no clocks, random numbers, sockets or
  * promises.
  */
-export const GUARDED = [
+const GUARDED = [
   'src/common/',
   'src/membership/',
   'src/election/',
@@ -16,10 +19,9 @@ export const GUARDED = [
 
 /**
  * The results of `Math.log` and similar functions depend on the processor and the version of
- * Node.js. The other words stand for time, chance or waiting.
+ * Node.js. The other words stand for chance or waiting.
  */
-export const BANNED = new Set([
-  'Date',
+const BANNED = new Set([
   'Math.random',
   'Math.log',
   'Math.log1p',
@@ -27,23 +29,14 @@ export const BANNED = new Set([
   'Math.log10',
   'Math.exp',
   'Math.pow',
-  'performance',
-  'setTimeout',
-  'setInterval',
-  'setImmediate',
-  'queueMicrotask',
-  'crypto',
   'async',
   'await',
   'Promise',
-  'globalThis',
-  'console',
-  'Buffer',
 ]);
 
 /**
- * What each folder or file may import from this repository, beside its own folder. `types` may only
- * be imported as types.
+ * What each folder or file of `src` may import, beside its own folder. `types` may only be
+ * imported as types.
  */
 const MAY_IMPORT: Readonly<
   Record<string, { readonly any: readonly string[]; readonly types?: readonly string[] }>
@@ -141,39 +134,7 @@ const MAY_IMPORT: Readonly<
   'src/embedded/': { any: ['src/'] },
   'src/startup/': { any: ['src/'] },
   'src/index.ts': { any: ['src/'] },
-  'sim/': {
-    any: [
-      'src/platform/input/text-file.ts',
-      'src/thread/',
-      'src/jobs/',
-      'src/common/',
-      'src/waiting.ts',
-      'src/deprecated/',
-      'src/membership/',
-      'src/election/',
-      'src/transport/',
-      'src/options/',
-      'src/node/',
-      'src/leadership/',
-      'src/cluster-node.ts',
-      'src/internals.ts',
-    ],
-  },
-  'cli/': { any: ['src/', 'sim/'] },
-  // The playground runs the simulator. Another test checks that it reaches no module of Node.js.
-  'web/': { any: ['src/common/', 'sim/'], types: ['src/', 'cli/'] },
 };
-
-/** Folders and files that may use the modules of Node.js. */
-const MACHINE = [
-  'src/embedded/',
-  'src/fencing/turn.ts',
-  'src/platform/',
-  'src/transport/sealing/',
-  'src/startup/',
-  'cli/',
-  'sim/runner/',
-];
 
 /** The folders and files that may import each package. */
 const PACKAGES: Readonly<Record<string, readonly string[]>> = {
@@ -205,18 +166,19 @@ export function brokenRules(source: Source): string[] {
   const [own, allowed] = Object.entries(MAY_IMPORT).find(([from]) =>
     within(source.path, [from]),
   ) ?? ['', { any: [] }];
-  for (const { target, line, typeOnly } of source.imports) {
-    if (target.startsWith('node:')) {
-      if (!within(source.path, MACHINE))
-        complain(line, `imports ${target}; only ${MACHINE.join(', ')} may touch the machine`);
-    } else if (/^(src|sim|cli|web)\//.test(target)) {
+  for (const { target, line, typeOnly, dynamic } of source.imports) {
+    if (source.path.startsWith('src/') && target.startsWith('src/')) {
       const { any, types = [] } = allowed;
       if (!within(target, [own, ...any, ...(typeOnly ? types : [])]))
         complain(
           line,
           `imports ${target}; it may import ${any.join(', ') || 'nothing of ours'}${types.length === 0 ? '' : `, and types of ${types.join(', ')}`} only`,
         );
-    } else {
+    } else if (/^(src|sim|cli|web)\//.test(target)) {
+      const [from, to] = [source.path, target].map((path) => path.split('/')[0]);
+      if (dynamic && from !== to && (from !== 'cli' || to === 'web'))
+        complain(line, `loads ${target} with import(), which hides it from the linter`);
+    } else if (!target.startsWith('node:')) {
       const name = target.startsWith('@')
         ? target.split('/').slice(0, 2).join('/')
         : target.split('/')[0]!;
@@ -235,6 +197,5 @@ export function brokenRules(source: Source): string[] {
           `uses ${word}, which a core may not: time, chance and waiting are arguments`,
         );
   }
-  if (source.hasDefaultExport) complain(1, 'has a default export; names are given once');
   return broken;
 }

@@ -26,7 +26,6 @@ export interface Source {
    * `Math.random`.
    */
   readonly words: readonly { readonly word: string; readonly line: number }[];
-  readonly hasDefaultExport: boolean;
 }
 
 interface Node {
@@ -60,7 +59,6 @@ export function parseSource(path: string, text: string): Source {
     lineStarts.findLastIndex((start) => start <= node.start) + 1;
   const imports: Import[] = [];
   const words: { word: string; line: number }[] = [];
-  let hasDefaultExport = false;
   const importOf = (node: Node, source: unknown, typeOnly: boolean, dynamic: boolean): void => {
     const written =
       (source as Node).type === 'TSAsExpression'
@@ -102,9 +100,6 @@ export function parseSource(path: string, text: string): Source {
       case 'ImportExpression':
         importOf(node, node['source'], false, true);
         break;
-      case 'ExportDefaultDeclaration':
-        hasDefaultExport = true;
-        break;
       case 'AwaitExpression':
         words.push({ word: 'await', line: lineOf(node) });
         break;
@@ -145,7 +140,7 @@ export function parseSource(path: string, text: string): Source {
   for (const statement of parseAst(text, { lang: path.endsWith('x') ? 'tsx' : 'ts' })
     .body as unknown as Node[])
     visit(statement, null);
-  return { path, imports, words, hasDefaultExport };
+  return { path, imports, words };
 }
 
 /**
