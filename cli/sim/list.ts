@@ -25,6 +25,7 @@ const CHOSEN: Readonly<Record<string, string>> = {
   bridge: 'one node joins two halves (Jepsen)',
   'one-way-link': 'the leader sends, but receives nothing',
   'uniform-loss-25': 'a quarter of all packets is lost',
+  'one-bad-link': 'the link to one node has 300 ms and 5% loss',
   'drift-extremes': 'clocks run 5% too slow and too fast',
   'read-only-disk': "a voter's disk turns read-only",
   'power-cut-with-records': 'all machines lose their power in a write',

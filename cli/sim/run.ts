@@ -1,11 +1,12 @@
 import { Command, Option } from 'commander';
 import { answerOf } from '../../sim/run/answer.ts';
-import { hitText, omissionsOf } from '../../sim/run/hits.ts';
+import { hitText } from '../../sim/run/hits.ts';
+import { measure } from '../../sim/run/measures.ts';
 import { readScenario } from '../../sim/runner/files.ts';
 import { openWorker } from '../../sim/runner/pool.ts';
 import { recordRun } from '../../sim/timeline/recorded-run.ts';
 import type { Subject } from '../../sim/timeline/report.ts';
-import { tellAnswer } from '../../sim/run/report.ts';
+import { tellAnswer, warningsOf } from '../../sim/run/report.ts';
 import { type Plan, type RunResult, planOf, runPlan, tellRun } from '../../sim/index.ts';
 import { quoted } from '../../src/common/voter-text.ts';
 import { PRESETS } from '../../src/options/presets.ts';
@@ -230,9 +231,11 @@ function printJson(
     features: plan.features,
     steps: plan.steps.length,
     hits: result.hits.map((hit) => hitText(hit, plan)),
-    warnings: verdict === 'safety' ? [] : omissionsOf(result.hits, plan),
-    failoverMs: result.failoverUs === null ? null : result.failoverUs / 1_000,
-    takeoverMs: result.gaps.longestUs / 1_000,
+    warnings: warningsOf(result),
+    firstLeaderMs: result.gaps.firstUs === null ? null : measure('firstLeaderMs', result),
+    failoverMs: result.failoverUs === null ? null : measure('failoverMs', result),
+    takeoverMs: measure('takeoverMs', result),
+    leaderlessMs: measure('leaderlessMs', result),
     simulatedUs,
     events,
     acquisitions,

@@ -322,7 +322,7 @@ async function sweep(
           ? INTERRUPTED
           : SimExit.pass;
   if (flags.json === true) printJson(report, code, again.replayOf);
-  else print(report, unhit, missing, again.replayOf);
+  else print(report, rows, unhit, missing, again.replayOf);
   if (flags.keep !== undefined)
     await keepBugs(
       flags.keep,
@@ -340,15 +340,22 @@ async function sweep(
 
 function print(
   report: SweepReport,
+  rows: readonly RunSummary[],
   unhit: readonly string[],
   missing: number,
   replayOf: (row: RunSummary) => string,
 ): void {
   const { closest } = report;
   const met = Object.entries(report.marks).map(([name, count]) => `${name} ${count}`);
+  const late = rows.filter(({ marks }) => 'first-leader-late' in marks).map(({ seed }) => seed);
   const lines = [
     `  runs        ${report.seeds}, together ${duration(report.simulatedUs)} of simulated time`,
     `  leaders     ${report.acquisitions} elected, ${report.takeovers} of them after another one`,
+    ...(late.length === 0
+      ? []
+      : [
+          `  no leader   for longer than a cold start at the beginning of ${counted(late.length, 'run')}, such as seed ${late.reduce((a, b) => Math.min(a, b))}`,
+        ]),
     ...(closest === null
       ? []
       : [

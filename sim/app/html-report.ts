@@ -1,8 +1,9 @@
 import { ms } from '../../src/common/clocks.ts';
 import { counted } from '../run/numbers.ts';
 import { endOf } from '../timeline/failovers.ts';
+import type { Outage } from '../timeline/outages.ts';
 import type { Report } from '../timeline/page-data.ts';
-import { figuresOf } from '../timeline/report.ts';
+import { figuresOf, gapFigure } from '../timeline/report.ts';
 import type { Fault, Note, Timeline } from '../timeline/timeline.ts';
 import type { World } from '../world/world.ts';
 import type { JobRun } from './jobs.ts';
@@ -14,10 +15,11 @@ const PROBLEMS_SHOWN = 8;
 
 /** The page's report of `simulate()`: the run's timeline, with what the job did. */
 export function htmlReportOf(
-  { runs, outcome, verdict, problems, warnings }: SimulateReport,
+  { runs, outcome, verdict, problems, warnings, longestGapMs }: SimulateReport,
   resources: Resources,
   world: World,
   recorded: Timeline,
+  outages: readonly Outage[],
 ): Report {
   const writes = lateWrites(resources);
   const notes = [...recorded.notes, ...writes, ...runs.flatMap(notesOf)];
@@ -42,7 +44,11 @@ export function htmlReportOf(
     verdict,
     problems: problems.slice(1, PROBLEMS_SHOWN), // the verdict has the first
     warnings: outcome === 'safe' ? [] : warnings, // a safe verdict has them
-    figures: [...figuresOf(world.plan, recorded), jobs],
+    figures: [
+      ...figuresOf(world.plan, recorded),
+      gapFigure('Without the job', longestGapMs, outages),
+      jobs,
+    ],
     traceHash: world.trace.hash,
     timeline: { ...recorded, faults, notes },
   };

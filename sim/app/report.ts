@@ -1,5 +1,6 @@
 import type { Violation } from '../invariants/invariants.ts';
 import { counted } from '../run/numbers.ts';
+import { type Outage, longestOutageMs } from '../timeline/outages.ts';
 import type { JobRun } from './jobs.ts';
 
 /** The result of running a job only on leaders. */
@@ -16,11 +17,14 @@ export interface SimulateReport {
    * process was stopped are included.
    */
   readonly ranAfterLost: readonly { readonly run: JobRun; readonly ms: number }[];
-  /** The longest time between two runs in which no job ran. */
+  /**
+   * The longest time in which the job ran nowhere: between two runs, or for want of a leader before
+   * the first or after the last. A normal cold start does not count.
+   */
   readonly longestGapMs: number;
   /** In words: what the resources report, mistakes of the job, and why it was not exercised. */
   readonly problems: readonly string[];
-  /** What the run has left out, such as a job that no fault met. They do not change the outcome. */
+  /** Such as a late first leader, or a job that no fault met. They do not change the outcome. */
   readonly warnings: readonly string[];
   /** Broken invariants of Bellwether itself. There should be none. */
   readonly violations: readonly Violation[];
@@ -35,6 +39,7 @@ export interface SimulateReport {
 export interface Findings {
   /** In the order of their starts. */
   readonly runs: readonly JobRun[];
+  readonly outages: readonly Outage[];
   /** What the resources report. */
   readonly harms: readonly string[];
   /** Why the job was not exercised. */
@@ -43,7 +48,8 @@ export interface Findings {
   readonly violations: readonly Violation[];
 }
 
-export function reportOf({ runs, harms, doubts, warnings, violations }: Findings): SimulateReport {
+export function reportOf(findings: Findings): SimulateReport {
+  const { runs, outages, harms, doubts, warnings, violations } = findings;
   const elections = [...new Set(runs.map(({ election }) => election))].map((name) =>
     runs.filter(({ election }) => election === name),
   );
@@ -69,7 +75,10 @@ export function reportOf({ runs, harms, doubts, warnings, violations }: Findings
     runs,
     overlaps,
     ranAfterLost,
-    longestGapMs: Math.max(0, ...elections.map(longestGapUs)) / 1_000,
+    longestGapMs: Math.max(
+      longestOutageMs(outages),
+      ...elections.map((own) => longestGapUs(own) / 1_000),
+    ),
     problems,
     warnings,
     violations,

@@ -1,4 +1,6 @@
 import type { ClusterNode } from '../../src/cluster-node.ts';
+import { ms } from '../../src/common/clocks.ts';
+import { electionOf } from '../../src/jobs/items.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import type { Jobs } from './jobs.ts';
@@ -21,6 +23,8 @@ export class Service {
   readonly #bareMethods = new Set<string>();
   /** The node of each machine's latest process. */
   readonly #nodes = new Map<Machine, ClusterNode>();
+  /** The elections that should always have a leader, and when the service first asked for each. */
+  readonly #asked = new Map<string, { readonly target: JobTarget; readonly atMs: number }>();
 
   constructor(options: SimulateServiceOptions<Resources>) {
     this.#options = options;
@@ -32,7 +36,7 @@ export class Service {
     await jobs.serve(machine, (current, waitFor) => {
       const tools: ServiceTools<Resources> = {
         node: machine.name,
-        sleep: (ms, options) => current().sleep(ms, options),
+        sleep: (forMs, options) => current().sleep(forMs, options),
         request: () => current().request(),
         now: () => current().now(),
         use: Object.fromEntries(
@@ -75,6 +79,14 @@ export class Service {
     ];
   }
 
+  /** The elections of the jobs under test that should have a leader, each from a time on. */
+  get wanted(): [election: string, sinceMs: number][] {
+    const { underTest } = this.targets;
+    return [...this.#asked]
+      .filter(([, { target }]) => underTest.includes(target))
+      .map(([election, { atMs }]) => [election, atMs]);
+  }
+
   /** The jobs that have run, and were spared. */
   get warnings(): string[] {
     const { underTest, idle } = this.targets;
@@ -94,6 +106,9 @@ export class Service {
       // The library has the words for a wrong argument.
       if (typeof name !== 'string' || typeof job !== 'function') return method(...args);
       const target = this.targets.add(name, key);
+      for (const election of electionsOf(key, name, args[1]))
+        if (!this.#asked.has(election))
+          this.#asked.set(election, { target, atMs: ms(jobs.world.nowUs) });
       if (key === 'schedule') target.dueInUs = () => this.#dueInUs(name, jobs.world);
       this.#pointRolesAt(jobs.world);
       const recorded = (...given: unknown[]): unknown => {
@@ -120,6 +135,13 @@ export class Service {
     });
     return Math.max(0, Math.min(...times));
   }
+}
+
+/** Leaves out locks, which are mostly free, and items that a function may name at any time. */
+function electionsOf(method: JobTarget['method'], name: string, items: unknown): string[] {
+  if (method !== 'distribute') return method === 'withLock' ? [] : [name];
+  const isList = Array.isArray(items) || items instanceof Set;
+  return isList ? [...items].map((item) => electionOf(name, String(item))) : [];
 }
 
 /**

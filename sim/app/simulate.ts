@@ -2,9 +2,11 @@ import { Observer } from '../invariants/observer.ts';
 import { observePrograms, worldWithPrograms } from '../jobs/program-world.ts';
 import { Trace } from '../kernel/trace.ts';
 import type { Plan } from '../plan/plan.ts';
+import { lateStartText } from '../run/gaps.ts';
 import { cutShortText } from '../run/hits.ts';
 import { duration } from '../run/numbers.ts';
 import type { RealWaits } from './real-wait.ts';
+import { type Outage, outagesOf } from '../timeline/outages.ts';
 import type { Report } from '../timeline/page-data.ts';
 import { Recorder } from '../timeline/recorder.ts';
 import type { Timeline } from '../timeline/timeline.ts';
@@ -100,7 +102,7 @@ class Simulation {
   async run(): Promise<{ report: SimulateReport; page: Report | null }> {
     const world = this.#world;
     const jobs = this.#jobs;
-    const recorder = this.#options.html === undefined ? null : new Recorder(world);
+    const recorder = new Recorder(world);
     const outside = new OutsideWaits();
     const untilUs = world.plan.calmUs + AFTER_CALM_US;
     let isBusy = false;
@@ -112,10 +114,17 @@ class Simulation {
       outside.check(jobs.services.values(), world.nowUs);
     }
     outside.checkLeftOver([...jobs.all, ...jobs.allServices]);
-    jobs.close(isBusy ? world.nowUs : untilUs);
+    const endUs = isBusy ? world.nowUs : untilUs;
+    jobs.close(endUs);
     const violations = [...world.observer.violations.list];
     const refusals = [...this.#refusals];
-    const timeline = recorder?.timeline();
+    const timeline = recorder.timeline();
+    const { service, elections } = this.#method;
+    const outages = outagesOf(
+      world.plan,
+      { tenures: timeline.tenures, toMs: endUs / 1_000 },
+      service?.wanted ?? elections.map((name) => [name, 0]),
+    );
     world.watcher = null;
     // This aborts every signal, so that a job that waits for real time does not run for ever.
     for (const node of this.#nodes) node.halt();
@@ -124,21 +133,27 @@ class Simulation {
     if (refusals.length > 0) throw refusals[0];
     const report = reportOf({
       runs: jobs.all.map(({ run }) => run),
+      outages,
       harms: Object.values(this.#resources).flatMap((resource) => resource.problems()),
-      doubts: isBusy ? [BUSY_LOOP] : this.#doubts(outside),
-      warnings: this.#warnings(),
+      doubts: isBusy ? [BUSY_LOOP] : this.#doubts(outside, outages),
+      warnings: this.#warnings(outages),
       violations,
     });
-    const page = timeline && htmlReportOf(report, this.#resources, world, this.#ofJobs(timeline));
-    return { report, page: page ?? null };
+    if (this.#options.html === undefined) return { report, page: null };
+    const page = htmlReportOf(report, this.#resources, world, this.#ofJobs(timeline), outages);
+    return { report, page };
   }
 
-  #warnings(): string[] {
+  #warnings(outages: readonly Outage[]): string[] {
     const { hits, plan } = this.#world;
     // The usual faults are held back for the job, and are not the user's to lengthen.
     const cutShort = this.#options.scenario === undefined ? null : cutShortText(hits, plan);
     const spared = this.#aim.hits > 0 ? (this.#method.service?.warnings ?? []) : [];
-    return [...(cutShort === null ? [] : [cutShort]), ...spared];
+    const late = lateStartText(
+      outages.filter(({ kind }) => kind === 'late'),
+      plan,
+    );
+    return [late, cutShort, ...spared].filter((text) => text !== null);
   }
 
   /** Leaves out the elections that the library holds for itself, and marks the locks. */
@@ -152,12 +167,17 @@ class Simulation {
   }
 
   /** The first reason is enough: it usually causes the later ones. */
-  #doubts(outside: OutsideWaits): string[] {
+  #doubts(outside: OutsideWaits, outages: readonly Outage[]): string[] {
     const { all } = this.#jobs;
     const { service } = this.#method;
     const time = duration(this.#world.nowUs);
     const advice = 'cron' in this.#options ? '; leave out cron, and it is due every second' : '';
+    const unled = lateStartText(
+      outages.filter(({ kind }) => kind === 'total'),
+      this.#world.plan,
+    );
     const reasons = [
+      unled === null ? [] : [unled],
       // A service that waits for a real timer at its start gets no further.
       service === undefined ? [] : [...outside.doubts, ...service.doubts(time)],
       all.length === 0 ? [`the job never ran in ${time} of simulated time${advice}`] : [],

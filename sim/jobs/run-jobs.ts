@@ -3,6 +3,7 @@ import { Observer } from '../invariants/observer.ts';
 import { Trace, type TraceLevel } from '../kernel/trace.ts';
 import type { Plan } from '../plan/plan.ts';
 import { convergenceUs, timingOf } from '../plan/timings.ts';
+import { gapsOf } from '../run/gaps.ts';
 import type { RunResult } from '../run/run-result.ts';
 import type { World } from '../world/world.ts';
 import { JobChecks } from './checks.ts';
@@ -87,7 +88,7 @@ export async function runJobs(
     failoverUs: null,
     acquisitions: observer.acquisitions,
     takeovers: observer.takeovers,
-    gaps: observer.gaps,
+    ...gapsOf(world, null),
     closest: observer.closest,
     marks: world.marks.all,
     network: world.network.counters,

@@ -25,6 +25,7 @@ export const Domain = {
   ending: 16,
   disk: 40,
   records: 41,
+  degraded: 60,
 } as const;
 export type Domain = (typeof Domain)[keyof typeof Domain];
 

@@ -3,6 +3,7 @@ import type { DeprecatedPlan } from '../../src/deprecated/scenario.ts';
 import type { VotersChange } from '../../src/election/reconfiguration/configuration.ts';
 import type { NodeOptions } from '../../src/options/options.ts';
 import type { PresetName } from '../../src/options/presets.ts';
+import type { Degradation } from '../kernel/degraded-links.ts';
 
 /** The preset whose settings the simulated nodes have. */
 export type TimingName = PresetName;
@@ -97,6 +98,8 @@ export type Step = { readonly atUs: number; readonly when?: Trigger } & (
       readonly cut: Cut;
       readonly forUs: number;
       readonly kind: CutKind;
+      /** With `slow`: what the links do in place of the usual delay. */
+      readonly degradation?: Degradation;
       /** It is meant to last until the chaos ends. */
       readonly isOpen?: boolean;
     }

@@ -13,7 +13,7 @@ export function hitText(hit: Hit, { nodes, steps }: Plan): string {
   const labels = [...nodes.map(({ name }) => name), ...spare].map(label);
   const what =
     step.do === 'cut' && links.length > 0
-      ? cutFault(links, step.kind, labels).text
+      ? cutFault(links, step.degradation ?? step.kind, labels).text
       : `${verbOf(step)}${node === null ? '' : ` ${label(node)}`}`;
   const isTold = step.do === 'heal' || what.includes('(the leader)');
   const who = isTold ? '' : `; ${leader ?? 'nobody'} leads`;
@@ -22,6 +22,7 @@ export function hitText(hit: Hit, { nodes, steps }: Plan): string {
 
 function verbOf(step: Step): string {
   if (step.do === 'pause' && step.why === 'blocked') return 'block';
+  if (step.do === 'cut' && step.degradation !== undefined) return 'degrade';
   return step.do === 'resign' && step.reason === 'handover' ? 'handover' : step.do;
 }
 

@@ -1,4 +1,5 @@
 import type { RunResult } from './run-result.ts';
+import { longestOutageMs } from '../timeline/outages.ts';
 import { isMark } from '../world/coverage.ts';
 
 const MEASURES = [
@@ -25,16 +26,18 @@ export function measure(
   {
     failoverUs,
     gaps,
+    outages,
     acquisitions,
     closest,
     marks,
-  }: Pick<RunResult, 'failoverUs' | 'gaps' | 'acquisitions' | 'closest' | 'marks'>,
+  }: Pick<RunResult, 'failoverUs' | 'gaps' | 'outages' | 'acquisitions' | 'closest' | 'marks'>,
 ): number {
   switch (name) {
     case 'firstLeaderMs':
       return (gaps.firstUs ?? Infinity) / 1_000;
     case 'failoverMs':
-      return (failoverUs ?? Infinity) / 1_000;
+      // A leader that does not come is no quick failover.
+      return Math.max((failoverUs ?? Infinity) / 1_000, longestOutageMs(outages));
     case 'takeoverMs':
       return gaps.longestUs / 1_000;
     case 'leaderlessMs':

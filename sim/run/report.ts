@@ -1,4 +1,6 @@
 import { type Plan, isScenario } from '../plan/plan.ts';
+import { noiseText } from '../timeline/network-text.ts';
+import { lateStartWarnings } from './gaps.ts';
 import { hitText, omissionsOf } from './hits.ts';
 import { counted, duration } from './numbers.ts';
 import type { RunResult } from './run-result.ts';
@@ -32,9 +34,9 @@ export function tellRun(result: RunResult, replay: string): string[] {
   const { plan, network, closest } = result;
   const lines = [
     `  cluster     ${counted(plan.nodes.length, 'node')}, ${plan.voters} with a vote; ${timingText(plan)}, seed ${plan.seed}`,
-    `  faults      ${faultsOf(result)}`,
+    ...faultLines(result),
     ...hitLines(result),
-    `  leaders     ${result.acquisitions === 1 ? 'the same one all the time' : `${result.acquisitions} ${plan.elections.length === 1 ? 'in turn' : `in ${plan.elections.length} elections`}`}`,
+    `  leaders     ${leadersOf(result)}`,
     ...failoverLines(result),
     ...(closest === null
       ? []
@@ -44,9 +46,7 @@ export function tellRun(result: RunResult, replay: string): string[] {
     // A violation ends the run before the recovery is checked.
     ...(result.verdict === 'safety' ? [] : [`  recovery    ${recoveryOf(result)}`]),
     `  network     ${counted(network.sent, 'packet')}, ${(network.lost + network.cut).toLocaleString('en')} of them lost`,
-    ...(result.verdict === 'safety' ? [] : omissionsOf(result.hits, plan)).map(
-      (text) => `WARNING: ${text}.`,
-    ),
+    ...warningsOf(result).map((text) => `WARNING: ${text}.`),
   ];
   const reasons = [...result.views.missing, ...result.leaders.missing, ...result.missed]
     .slice(0, 8)
@@ -96,30 +96,44 @@ function hitLines({ hits, plan }: RunResult): string[] {
   ].map((text) => `              ${text}`);
 }
 
-function failoverLines({ failoverUs, gaps: { longestUs } }: RunResult): string[] {
+function leadersOf({ acquisitions, gaps: { firstUs }, plan: { elections } }: RunResult): string {
+  if (acquisitions === 0) return 'none';
+  const first = firstUs === null ? null : duration(firstUs);
+  if (elections.length > 1)
+    return `${acquisitions} in ${elections.length} elections, ${first === null ? 'of which some had none' : `each of which had one after ${first}`}`;
+  return acquisitions === 1
+    ? `one, elected after ${first}`
+    : `${acquisitions} in turn, the first after ${first}`;
+}
+
+function failoverLines({ failoverUs, gaps: { longestUs, leaderlessUs } }: RunResult): string[] {
+  const [longest, total] = [duration(longestUs), duration(leaderlessUs)];
   return [
     ...(failoverUs
       ? [`  failover    at most ${duration(failoverUs)}, from the fault to the next leader`]
       : []),
-    ...(longestUs > 0 ? [`  no leader   for at most ${duration(longestUs)}`] : []),
+    ...(longestUs > 0
+      ? [`  no leader   for ${longest}${total === longest ? '' : ` at most, and ${total} in all`}`]
+      : []),
   ];
 }
 
-function faultsOf({ plan: { steps, features, calmUs, noise } }: RunResult): string {
+function faultLines({ plan }: RunResult): string[] {
+  const { steps, features, calmUs, noise } = plan;
   const what = features.length > 1 ? ` (${features.join(', ')})` : '';
-  if (steps.length > 0) return `${steps.length} in ${duration(calmUs)}${what}`;
-  const isNoisy =
-    noise.lossPpm +
-      noise.burstPpm +
-      noise.damagePpm +
-      noise.duplicatePpm +
-      noise.reorderPpm +
-      noise.latenessUs >
-    0;
-  return isNoisy || features.length > 1
-    ? `a bad network for ${duration(calmUs)}${what}`
-    : `none in ${duration(calmUs)}`;
+  const network = noiseText(noise);
+  const count = steps.length + (network === null ? 0 : 1);
+  return [
+    `  faults      ${count || 'none'} in ${duration(calmUs)}${what}`,
+    ...(network === null ? [] : [`              all the time, ${network}`]),
+  ];
 }
+
+/** What a reader should know of a run, beside its verdict. */
+export const warningsOf = (result: RunResult): string[] =>
+  result.verdict === 'safety'
+    ? []
+    : [...lateStartWarnings(result), ...omissionsOf(result.hits, result.plan)];
 
 function recoveryOf({ views, leaders }: RunResult): string {
   if (views.us === null)

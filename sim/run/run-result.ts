@@ -3,6 +3,7 @@ import type { CloseCall } from '../invariants/leases.ts';
 import type { Observer } from '../invariants/observer.ts';
 import type { StoryLine } from '../kernel/trace.ts';
 import type { Plan } from '../plan/plan.ts';
+import type { Outage } from '../timeline/outages.ts';
 import type { Hit } from '../world/hit.ts';
 import type { NetworkCounters } from '../world/links.ts';
 
@@ -45,10 +46,12 @@ export interface RunResult {
   readonly acquisitions: number;
   readonly takeovers: number;
   /**
-   * When the first leader was elected, the longest time without a leader that works, and the sum of
-   * all such times.
+   * When every election had had a leader, the longest time without a leader that works, and the sum
+   * of all such times, with `outages`.
    */
   readonly gaps: Observer['gaps'];
+  /** The times without a leader before the first one and after the last, but for a cold start. */
+  readonly outages: readonly Outage[];
   /** The shortest time between a lease that ran out and the next leader; null if none ran out. */
   readonly closest: CloseCall | null;
   readonly marks: Readonly<Record<string, number>>;

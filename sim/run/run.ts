@@ -2,6 +2,7 @@ import { excuseFor } from '../invariants/excuses.ts';
 import { missingLeaders, missingViews } from '../invariants/liveness.ts';
 import { Observer } from '../invariants/observer.ts';
 import { Trace, type TraceLevel } from '../kernel/trace.ts';
+import { gapsOf, missedStart } from './gaps.ts';
 import { measure } from './measures.ts';
 import { type Plan, isScenario } from '../plan/plan.ts';
 import { convergenceUs, partUs } from '../plan/timings.ts';
@@ -12,6 +13,7 @@ import { auditRecords, checkLocksEnd, checkSickDisks } from './record-phases.ts'
 import type { Convergence, RunResult } from './run-result.ts';
 import { type MessagePath, messagePathOf, throughCodec } from './transports.ts';
 import { failoversOf, longestMsOf } from '../timeline/failovers.ts';
+import { lateStarts } from '../timeline/outages.ts';
 import { Recorder } from '../timeline/recorder.ts';
 import { clusterNode } from '../world/cluster-node.ts';
 import type { NodeFactory } from '../world/node-interface.ts';
@@ -79,7 +81,9 @@ export function runPlan(plan: Plan, options: RunOptions = {}): RunResult {
   }
   observer.finish(world.machines, world.nowUs);
   const { marks, ...figures } = own ?? figuresOf(world);
-  const missed = broken() ? [] : missedBy(plan, { ...figures, marks });
+  const missed = broken()
+    ? []
+    : [...missedStart(figures.outages, world.hits, plan), ...missedBy(plan, { ...figures, marks })];
   const unhit = broken()
     ? []
     : (plan.marks ?? [])
@@ -117,18 +121,22 @@ export function runPlan(plan: Plan, options: RunOptions = {}): RunResult {
 
 type Figures = Pick<
   RunResult,
-  'failoverUs' | 'acquisitions' | 'takeovers' | 'gaps' | 'closest' | 'marks' | 'network'
+  'failoverUs' | 'acquisitions' | 'takeovers' | 'gaps' | 'outages' | 'closest' | 'marks' | 'network'
 >;
 
 /** The figures of the run so far. */
-function figuresOf({ observer, watcher, marks, network }: World): Figures {
-  const { acquisitions, takeovers, gaps, closest } = observer;
+function figuresOf(world: World): Figures {
+  const { observer, watcher, marks, network } = world;
+  const { acquisitions, takeovers, closest } = observer;
   const timeline = watcher instanceof Recorder ? watcher.timeline() : null;
+  const { gaps, outages } = gapsOf(world, timeline);
+  if (lateStarts(outages).length > 0) marks.hit('first-leader-late');
   return {
     failoverUs: timeline && Math.round(1_000 * longestMsOf(failoversOf(timeline))),
     acquisitions,
     takeovers,
     gaps,
+    outages,
     closest,
     marks: { ...marks.all },
     network: { ...network.counters },

@@ -35,7 +35,7 @@ export function scenarioOfPlan(plan: Plan, name: string, question: string): Scen
   note('reorder', noise.reorderPpm, 0, p(noise.reorderPpm));
   if (noise.reorderPpm > 0) changed['reorderBy'] = d(noise.reorderUs);
   note('lateTimers', noise.latenessUs, 0, d(noise.latenessUs));
-  const steps = plan.steps.map((one) => {
+  const steps = plan.steps.flatMap((one): object => {
     const time =
       one.when === undefined
         ? { at: d(one.atUs) }
@@ -78,6 +78,22 @@ export function scenarioOfPlan(plan: Plan, name: string, question: string): Scen
         return { ...time, do: 'heal' };
       case 'cut': {
         const lasts = one.isOpen === true ? {} : { for: d(one.forUs) };
+        if (one.degradation !== undefined && 'sides' in one.cut) {
+          const [from, to] = one.cut.sides.map(([end]) => end);
+          // Shrinking may have taken the node at one end away.
+          if (from === undefined || to === undefined) return [];
+          const [node, peer] = from === 'rest' ? [to, from] : [from, to];
+          return {
+            ...time,
+            do: 'degrade',
+            node: t(node),
+            ...(peer === 'rest' ? {} : { peer: t(peer) }),
+            delay: d(one.degradation.delayUs),
+            loss: p(one.degradation.lossPpm),
+            direction: !one.cut.oneWay ? 'both' : from === 'rest' ? 'in' : 'out',
+            ...lasts,
+          };
+        }
         if ('partition' in one.cut)
           return {
             ...time,

@@ -18,7 +18,7 @@ import {
 import { step } from './step-schema.ts';
 
 const network = someOf({
-  delay: described(duration, 'the least delay of a datagram; default: `300us`'),
+  delay: described(duration, 'the least delay of a datagram, one way; default: `300us`'),
   jitter: described(duration, 'the mean of a random delay on top of that; default: `100us`'),
   offset: described(
     duration,
@@ -26,7 +26,7 @@ const network = someOf({
   ),
   tail: described(ratio, 'the share of datagrams that are very late'),
   tailUpTo: described(duration, 'how late they are at most'),
-  loss: described(ratio, 'the share of datagrams that are lost'),
+  loss: described(ratio, 'the share of datagrams that are lost, in each direction'),
   bursts: described(ratio, 'the share of the time in which a link loses every datagram'),
   burst: described(duration, 'how long each such burst lasts; default: `200ms`'),
   damage: described(ratio, 'the share of datagrams that are truncated'),
@@ -134,7 +134,10 @@ export const scenarioSchema = v.pipe(
       [],
     ),
     network: v.optional(
-      described(network, 'how unreliable every link is until `duration` ends'),
+      described(
+        network,
+        'how unreliable every link is until `duration` ends; for one node or link, use the step `degrade`',
+      ),
       {},
     ),
     jobs: v.optional(

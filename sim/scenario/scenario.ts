@@ -1,6 +1,7 @@
 import * as v from 'valibot';
 import { parseDurationUs } from '../../src/common/duration.ts';
 import { PRESETS } from '../../src/options/presets.ts';
+import { type Degradation, LINK_DELAY_MAX_MS } from '../kernel/degraded-links.ts';
 import {
   CALM_APPLICATION,
   type Expectation,
@@ -257,19 +258,46 @@ function checkSteps(steps: readonly StepIn[], plan: Omit<Plan, 'endUs'>): string
         ? [`steps.${i}: would happen at ${given.at}, but \`duration\` has ended by then`]
         : []),
       ...(hasElection ? [] : [`steps.${i}: there is no election of that name in \`elections\``]),
-      ...(isEndless ? [`steps.${i}: a cut that repeats needs \`for\``] : []),
+      ...(isEndless
+        ? [
+            `steps.${i}: a ${given.do === 'degrade' ? 'degraded link' : 'cut'} that repeats needs \`for\``,
+          ]
+        : []),
       ...(given.do === 'cut-links' &&
       given.links.some(([a, b]) => a === b && typeof who(a) === 'string')
         ? [
             `steps.${i}.links: a role means the same node at both ends; to part two followers, use \`cut\``,
           ]
         : []),
+      ...(given.do === 'degrade' ? checkDegrade(given) : []).map(
+        (problem) => `steps.${i}${problem}`,
+      ),
       ...(given.do === 'partition' || (given.do === 'cut' && hasRoles(given.sides))
         ? checkSides(given.sides, plan.nodes.length)
         : []
       ).map((problem) => `steps.${i}.sides: ${problem}`),
     ];
   });
+}
+
+type Degrade = Extract<StepIn, { do: 'degrade' }>;
+
+const degradationOf = ({ delay = '0us', loss = '0%' }: Degrade): Degradation => ({
+  delayUs: us(delay),
+  lossPpm: ppm(loss),
+});
+
+function checkDegrade(step: Degrade): string[] {
+  const { delayUs, lossPpm } = degradationOf(step);
+  const isLoop = step.peer === step.node && step.node !== 'follower';
+  return [
+    ...(delayUs + lossPpm === 0 ? [': needs a `delay` or a `loss` above 0; `heal` ends them'] : []),
+    ...(delayUs > 1_000 * LINK_DELAY_MAX_MS
+      ? [`.delay: must be at most ${LINK_DELAY_MAX_MS / 1_000}s; it is ${step.delay}`]
+      : []),
+    ...(lossPpm > 1_000_000 ? [`.loss: must be at most 100%; it is ${step.loss}`] : []),
+    ...(isLoop ? [`.peer: must be another node than ${step.node}`] : []),
+  ];
 }
 
 function namedIn(step: Step): readonly unknown[] {
@@ -383,6 +411,19 @@ function actionOf(s: StepIn, calmUs: number): object {
         ...lasting(s.for),
         kind: s.kind,
       };
+    case 'degrade': {
+      const sides = [[who(s.node)], [s.peer === undefined ? 'rest' : who(s.peer)]];
+      return {
+        do: 'cut',
+        cut: {
+          sides: s.direction === 'in' ? sides.reverse() : sides,
+          oneWay: s.direction !== 'both',
+        },
+        ...lasting(s.for),
+        kind: 'slow',
+        degradation: degradationOf(s),
+      };
+    }
     case 'drift':
       return { do: 'drift', node: who(s.node), ratePpm: ppm(s.rate) };
     case 'wall':

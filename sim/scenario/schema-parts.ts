@@ -96,9 +96,13 @@ export const ambiguityOf = (text: string): string | null =>
 
 export const matching = (pattern: RegExp, message: string) =>
   v.pipe(v.string(), v.regex(pattern, message));
+/** A bare number lacks its unit, so it gets the message that shows one. */
+const withUnit = (message: string) =>
+  v.string((issue) => (typeof issue.input === 'number' ? message : messageOf(issue)));
+const SHARE = 'must be a share, such as 5% or 300ppm';
 const timeLike = (pattern: RegExp, message: string) =>
   v.pipe(
-    v.string(),
+    withUnit(message),
     v.regex(pattern, ({ input }) => ambiguityOf(input) ?? message),
   );
 export const duration = described(
@@ -106,7 +110,7 @@ export const duration = described(
   'a duration: a number with us, ms, s, min or h',
 );
 export const ratio = described(
-  matching(RATIO, 'must be a share, such as 5% or 300ppm'),
+  v.pipe(withUnit(SHARE), v.regex(RATIO, SHARE)),
   'a share: a number with % or ppm',
 );
 export const target = described(

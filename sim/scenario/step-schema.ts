@@ -8,6 +8,7 @@ import {
   no,
   noList,
   pair,
+  ratio,
   signedMs,
   signedPpm,
   someOf,
@@ -92,7 +93,7 @@ const networkSteps = [
     { sides: [['n1', 'n2'], ['n3', 'n4'], 'n5'], for: '10s' },
     { sides: ['rest', 'leader'], oneWay: true, for: '10s' },
   ),
-  stepOf('heal', 'Ends all partitions and cuts.', {}, { at: '40s' }),
+  stepOf('heal', 'Ends all partitions, cuts and degraded links.', {}, { at: '40s' }),
   stepOf(
     'isolate',
     'Cuts one node off from the others.',
@@ -154,6 +155,27 @@ const networkSteps = [
       ],
       for: '10s',
     },
+  ),
+  stepOf(
+    'degrade',
+    'Gives the links of one node, or a single link, delay and loss. Both apply to each direction: with a `delay` of 300 ms, a round trip takes 600 ms longer. They come on top of `network`, and of other such steps.',
+    {
+      node,
+      peer: v.optional(described(target, 'the other end of the link; default: every other node')),
+      delay: v.optional(described(duration, 'how much later each datagram arrives; at most `60s`')),
+      loss: v.optional(described(ratio, 'the share of datagrams that are lost')),
+      direction: v.optional(
+        described(
+          v.picklist(['both', 'out', 'in']),
+          '`out` degrades only what `node` sends, and `in` only what it receives',
+        ),
+        'both',
+      ),
+      for: lastsOrStays,
+    },
+    { at: '0s', node: 'n3', delay: '300ms', loss: '5%' },
+    { node: 'leader', peer: 'follower', delay: '150ms', for: '10s' },
+    { node: 'n1', direction: 'out', loss: '30%', for: '10s' },
   ),
   stepOf(
     'move',

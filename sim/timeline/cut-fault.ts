@@ -1,11 +1,13 @@
+import type { Degradation } from '../kernel/degraded-links.ts';
 import type { CutKind } from '../plan/plan.ts';
+import { degradationText } from './network-text.ts';
 import type { Fault, Links } from './timeline.ts';
 import { namesText } from './words.ts';
 
 /** Describes the directed links of a cut by the groups of nodes that they separate. */
 export function cutFault(
   pairs: readonly (readonly [from: number, to: number])[],
-  kind: CutKind,
+  kind: CutKind | Degradation,
   names: readonly string[],
 ): Pick<Fault, 'kind' | 'nodes' | 'text' | 'links'> {
   const targets = names.map(() => new Set<number>());
@@ -19,6 +21,7 @@ export function cutFault(
     byTargets.get(key)!.from.push(names[from]!);
   }
   const links: Links[] = [...byTargets.values()];
+  if (typeof kind === 'object') return degraded(links, kind);
   const { nodes, text } = describe(links, pairs.length, names);
   if (kind === 'slow')
     return {
@@ -27,6 +30,19 @@ export function cutFault(
       text: `${namesText(nodes)} ${nodes.length === 1 ? 'has' : 'have'} slow links`,
     };
   return { kind: 'cut', nodes, text: kind === 'jam' ? `${text} (jammed)` : text, links };
+}
+
+/** The links are those of one node: to one other node or to all, in one direction or in both. */
+function degraded(links: readonly Links[], degradation: Degradation): ReturnType<typeof cutFault> {
+  const { from, to } = links[0]!;
+  const isSingle = from.length === 1 && to.length === 1;
+  const nodes = isSingle ? [...from, ...to] : from.length === 1 ? from : to;
+  const what = degradationText(degradation);
+  const text =
+    links.length === 1
+      ? `${what} from ${namesText(from, 4)} to ${namesText(to, 4)}`
+      : `${isSingle ? `link ${nodes.join('–')}` : nodes[0]} has ${what} each way`;
+  return { kind: 'degraded', nodes, text, links };
 }
 
 function describe(

@@ -93,7 +93,7 @@ function causesOf(tenure: Tenure, stopMs: number, { faults, leaseMs }: Timeline)
   if (ownStop !== undefined) return [ownStop];
   const recent = during.filter(({ fromMs }) => fromMs >= sinceMs);
   const own = recent.filter(isOwn);
-  const hinders = ({ kind }: Fault): boolean => kind === 'cut' || kind === 'slow';
+  const hinders = ({ kind }: Fault): boolean => ['cut', 'degraded', 'slow'].includes(kind);
   const suspects = recent.filter((fault) => hinders(fault) || stops(fault));
   const likeliest =
     own.findLast(hinders) ??

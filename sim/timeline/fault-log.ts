@@ -1,7 +1,9 @@
 import { ms } from '../../src/common/clocks.ts';
+import type { Noise } from '../plan/plan.ts';
 import type { Machine } from '../world/machine.ts';
 import type { Detail } from '../world/watcher.ts';
 import { cutFault } from './cut-fault.ts';
+import { noiseText } from './network-text.ts';
 import type { Writable } from './tenure-log.ts';
 import type { Fault, FaultKind } from './timeline.ts';
 
@@ -16,8 +18,11 @@ export class FaultLog {
   /** The story does not tell when a slow CPU or a sick disk recovers, so these are polled. */
   readonly #polled = new Map<string, () => boolean>();
 
-  constructor(machines: readonly Machine[]) {
+  constructor(machines: readonly Machine[], noise: Noise) {
     this.#machines = [...machines];
+    const text = noiseText(noise);
+    // Its key is a list, as that of a cut, because the calm ends both.
+    if (text !== null) this.#begin([], { kind: 'degraded', nodes: [], text }, 0);
     for (const machine of machines) this.#drift(machine, machine.plan.ratePpm, 0);
   }
 

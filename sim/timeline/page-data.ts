@@ -29,7 +29,7 @@ export interface Report {
   readonly verdict: string;
   /** What else went wrong. */
   readonly problems: readonly string[];
-  /** What the run has left out of its scenario. */
+  /** What the run has left out of its scenario, and a first leader that came late. */
   readonly warnings?: readonly string[];
   readonly figures: readonly Figure[];
   /** Where the scenario's fault is described. */
@@ -44,4 +44,5 @@ export interface Figure {
   readonly label: string;
   readonly value: string;
   readonly detail?: string;
+  readonly tone?: 'warn';
 }

@@ -33,7 +33,7 @@ export class Recorder implements Watcher {
   constructor(world: World) {
     this.#world = world;
     this.#machines = [...world.machines];
-    this.#faults = new FaultLog(world.machines);
+    this.#faults = new FaultLog(world.machines, world.plan.noise);
     this.#elections = new Set(world.plan.elections);
     world.watcher = this;
   }

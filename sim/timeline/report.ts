@@ -1,10 +1,10 @@
 import { answerOf } from '../run/answer.ts';
-import { omissionsOf } from '../run/hits.ts';
 import { counted } from '../run/numbers.ts';
-import { timingText } from '../run/report.ts';
+import { timingText, warningsOf } from '../run/report.ts';
 import type { RunResult } from '../run/run-result.ts';
 import type { Plan } from '../plan/plan.ts';
 import { failoversOf, longestMsOf, timelineUntil } from './failovers.ts';
+import { type Outage, lateStarts } from './outages.ts';
 import type { Figure, Report } from './page-data.ts';
 import type { Recorder } from './recorder.ts';
 import type { Note, Timeline } from './timeline.ts';
@@ -63,13 +63,26 @@ export function reportOf(result: RunResult, recorder: Recorder, subject: Subject
     verdict: verdicts[verdict],
     problems:
       verdict === 'pass' ? [] : verdict === 'safety' ? others.slice(0, PROBLEMS_SHOWN) : missing,
-    warnings: verdict === 'safety' ? [] : omissionsOf(result.hits, plan),
-    figures: [...figuresOf(plan, own, timeline), ...(verdict === 'safety' ? [] : [recovery])],
+    warnings: warningsOf(result),
+    figures: [
+      ...figuresOf(plan, own, timeline),
+      gapFigure('Without a leader', result.gaps.longestUs / 1_000, result.outages),
+      ...(verdict === 'safety' ? [] : [recovery]),
+    ],
     ...(subject.command === undefined ? {} : { command: subject.command }),
     ...(subject.source === undefined ? {} : { source: subject.source }),
     traceHash: result.traceHash,
     timeline,
   };
+}
+
+/** The longest time in which the work was not done. */
+export function gapFigure(label: string, longestMs: number, outages: readonly Outage[]): Figure {
+  const [late] = lateStarts(outages);
+  const value = longestMs === 0 ? '–' : lengthText(longestMs);
+  if (late === undefined) return { label, value, detail: 'at most, after the cold start' };
+  const detail = `the first leader took ${lengthText(late.toMs - late.fromMs)}`;
+  return { label, value, detail, tone: 'warn' };
 }
 
 /** The figures that every report has. @param shown Its margins count, whoever caused the faults. */

@@ -54,10 +54,20 @@ export interface Tenure {
 
 /**
  * `waiting`: a voter has started, and does not vote yet. `late`: a job outlives its lease.
- * `job`: it also harms a resource.
+ * `job`: it also harms a resource. `degraded`: links delay or lose datagrams; without `nodes`, all do.
  */
 export type FaultKind =
-  'cut' | 'down' | 'paused' | 'slow' | 'disk' | 'clock' | 'waiting' | 'job' | 'late' | 'other';
+  | 'cut'
+  | 'degraded'
+  | 'down'
+  | 'paused'
+  | 'slow'
+  | 'disk'
+  | 'clock'
+  | 'waiting'
+  | 'job'
+  | 'late'
+  | 'other';
 
 export interface Fault {
   readonly kind: FaultKind;
@@ -70,7 +80,7 @@ export interface Fault {
   readonly toMs: number | null;
   /** For a job: it is shown with this election only. */
   readonly election?: string;
-  /** For a cut: no datagram gets from any node in `from` to any in `to`. */
+  /** For a cut: no datagram gets from any node in `from` to any in `to`. Degraded links are listed alike. */
   readonly links?: readonly Links[];
   /** For a clock: how much faster than true time it runs. */
   readonly ratePpm?: number;

@@ -18,6 +18,7 @@ const NAMES = [
   'disk-full',
   'disk-read-only',
   'disk-restored',
+  'first-leader-late',
   'disk-slow',
   'disk-stalled',
   'drift-change',

@@ -1,5 +1,7 @@
 import { majorityOf } from '../../src/common/majority.ts';
+import type { Degradation } from '../kernel/degraded-links.ts';
 import type { Cut, CutKind, Target } from '../plan/plan.ts';
+import { degradationText } from '../timeline/network-text.ts';
 import type { Machine } from './machine.ts';
 import type { Controls } from './controls.ts';
 import type { Roles } from './roles.ts';
@@ -26,17 +28,15 @@ export class Cuts {
   }
 
   /** @returns The links that were cut. */
-  cut(cut: Cut, forUs: number, kind: CutKind): readonly Link[] {
+  cut(cut: Cut, forUs: number, kind: CutKind | Degradation): readonly Link[] {
     const world = this.#world;
     const { links, description } = 'partition' in cut ? this.#split(cut) : this.#single(cut);
     if (links.length === 0) return links;
     for (const [from, to] of links) world.network.cut(from, to, kind, 1);
-    const isOneWay = 'oneWay' in cut && cut.oneWay !== false && cut.oneWay !== 'no';
-    world.marks.hit('links' in cut ? 'cut-shape' : isOneWay ? 'cut-one-way' : 'cut');
-    if (kind === 'slow') world.marks.hit('slow-partition');
-    this.#markIsolation();
+    if (typeof kind === 'string') this.#mark(cut, kind);
+    const verb = typeof kind === 'string' ? VERBS[kind] : degradationText(kind);
     const length = forUs >= world.plan.calmUs ? '' : ` for ${Math.round(forUs / 1000)} ms`;
-    world.tell('cut', null, `${VERBS[kind]}${length}: ${description}`, { links, cutKind: kind });
+    world.tell('cut', null, `${verb}${length}: ${description}`, { links, cutKind: kind });
     const heal = (): void => {
       if (!this.#open.delete(heal) || world.isCalm) return;
       for (const [from, to] of links) world.network.cut(from, to, kind, -1);
@@ -50,6 +50,14 @@ export class Cuts {
 
   healAll(): void {
     for (const heal of this.#open) heal();
+  }
+
+  #mark(cut: Cut, kind: CutKind): void {
+    const { marks } = this.#world;
+    const isOneWay = 'oneWay' in cut && cut.oneWay !== false && cut.oneWay !== 'no';
+    marks.hit('links' in cut ? 'cut-shape' : isOneWay ? 'cut-one-way' : 'cut');
+    if (kind === 'slow') marks.hit('slow-partition');
+    this.#markIsolation();
   }
 
   #split(cut: Partition): { links: Link[]; description: string } {

@@ -41,7 +41,8 @@ export class Faults {
       machine = step.do === 'start' ? roles.downMachineOf(step.node) : roles.machineOf(step.node);
       this.#strike(step, machine);
     }
-    const links = step.do === 'cut' ? this.#cuts.cut(step.cut, step.forUs, step.kind) : [];
+    const links =
+      step.do === 'cut' ? this.#cuts.cut(step.cut, step.forUs, step.degradation ?? step.kind) : [];
     // The story tells of every effect but that of a tag.
     const hadEffect =
       step.do === 'tag' ? machine?.state === 'running' : world.linesTold > linesTold;

@@ -1,3 +1,4 @@
+import { type Degradation, DegradedLinks } from '../kernel/degraded-links.ts';
 import { Domain, chance, keyed } from '../kernel/keyed-random.ts';
 import { exponential } from '../kernel/quantiles.ts';
 import { type CutKind, type Noise, NO_NOISE } from '../plan/plan.ts';
@@ -55,6 +56,7 @@ export class Links {
   readonly #cuts: Uint8Array;
   readonly #jams: Uint8Array;
   readonly #slows: Uint8Array;
+  readonly #degraded: DegradedLinks;
   /** When each link will have sent its queue. */
   readonly #busyUntilUs: Float64Array;
   #noise: Noise;
@@ -67,6 +69,7 @@ export class Links {
     this.#cuts = new Uint8Array(nodes * nodes);
     this.#jams = new Uint8Array(nodes * nodes);
     this.#slows = new Uint8Array(nodes * nodes);
+    this.#degraded = new DegradedLinks(seed);
     this.#busyUntilUs = new Float64Array(nodes * nodes);
   }
 
@@ -91,7 +94,10 @@ export class Links {
       return 'lost';
     }
     const noise = this.#noise;
-    if (noise.lossPpm > 0 && chance(this.#draw(Domain.loss, link, sequence), noise.lossPpm)) {
+    if (
+      (noise.lossPpm > 0 && chance(this.#draw(Domain.loss, link, sequence), noise.lossPpm)) ||
+      (!this.#degraded.isEmpty && this.#degraded.loses(link, sequence))
+    ) {
       this.counters.lost += 1;
       return 'lost';
     }
@@ -146,9 +152,12 @@ export class Links {
     return nowUs + this.#delayUs(link, this.#sequence[link]!++);
   }
 
-  cut(from: number, to: number, kind: CutKind, by: 1 | -1): void {
+  cut(from: number, to: number, kind: CutKind | Degradation, by: 1 | -1): void {
+    const link = from * this.#nodes + to;
+    if (typeof kind === 'object')
+      return by === 1 ? this.#degraded.add(link, kind) : this.#degraded.remove(link, kind);
     const links = kind === 'stop' ? this.#cuts : kind === 'jam' ? this.#jams : this.#slows;
-    links[from * this.#nodes + to]! += by;
+    links[link]! += by;
   }
 
   isCut(from: number, to: number): boolean {
@@ -162,6 +171,7 @@ export class Links {
     this.#cuts.fill(0);
     this.#jams.fill(0);
     this.#slows.fill(0);
+    this.#degraded.clear();
   }
 
   #delayUs(link: number, sequence: number): number {
@@ -169,6 +179,7 @@ export class Links {
     let delayUs =
       Math.max(1, noise.baseUs) +
       exponential(noise.jitterUs, this.#draw(Domain.delay, link, sequence));
+    if (!this.#degraded.isEmpty) delayUs += this.#degraded.delayUs(link);
     if (noise.offsetUs > 0) delayUs += this.#draw(Domain.offset, link, 0) % noise.offsetUs;
     if (noise.tailPpm > 0 && chance(this.#draw(Domain.tail, link, sequence), noise.tailPpm)) {
       this.counters.tail += 1;

@@ -1,6 +1,7 @@
 import type { ElectionChange } from '../../src/election/host.ts';
 import type { PartitionChange } from '../../src/election/per-partition/partition-claim.ts';
 import type { MembershipChange } from '../../src/membership/host.ts';
+import type { Degradation } from '../kernel/degraded-links.ts';
 import type { CutKind } from '../plan/plan.ts';
 import type { Machine } from './machine.ts';
 
@@ -10,7 +11,7 @@ export interface Detail {
   readonly partChange?: PartitionChange;
   /** The links of a cut, by machine index. Its healing names the same list. */
   readonly links?: readonly (readonly [from: number, to: number])[];
-  readonly cutKind?: CutKind;
+  readonly cutKind?: CutKind | Degradation;
   readonly ratePpm?: number;
 }
 

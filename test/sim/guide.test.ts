@@ -13,7 +13,7 @@ const SAMPLE = /(npx bellwether sim run (\S+)\n```\n\n```text\n)[^`]*/g;
 /** After a change of the protocol, run this file with `--update`. */
 it('the guide shows what `sim run` prints', async () => {
   const page = readFileSync(GUIDE, 'utf8');
-  expect(page.match(SAMPLE)).toHaveLength(2);
+  expect(page.match(SAMPLE)).toHaveLength(3);
   const file = JSON.parse(/```json\n([^`]*)/.exec(page)![1]!);
   const fresh = page.replace(SAMPLE, (_, command, name) => {
     const { plan, question, answer } = name.endsWith('.json')

@@ -29,6 +29,7 @@ describe('the playground', () => {
     { do: 'partition', sides: [['n1', 'n2'], 'rest'] },
     { do: 'cut', sides: [['n1'], ['n2']] },
     { do: 'drift', node: 'n2', rate: '5%' },
+    { do: 'degrade', node: 'n2', delay: '300ms', loss: '5%' },
   ])('keeps the fault $do until it is undone, and leaves the past as it was', (step) => {
     const { player, pass, inForce } = play();
     player.add(step);
@@ -39,6 +40,15 @@ describe('the playground', () => {
     pass(1_000);
     expect(inForce()).toEqual([]);
     expect(player.frame.bellwether.sightings.filter(([atMs]) => atMs <= toMs)).toEqual(sightings);
+  });
+
+  it('heals a degraded link, but not the bad network that began with it', () => {
+    const steps = [{ do: 'degrade', node: 'n1', peer: 'n2', loss: '9%' }];
+    const { player, pass, inForce } = play({ nodes: 3, network: { loss: '1%' }, steps });
+    expect(inForce().map((fault) => player.canUndo(fault))).toEqual([false, true]);
+    player.undo(inForce()[1]!);
+    pass(500);
+    expect(inForce().map(({ text }) => text)).toEqual(['a bad network: 1% loss']);
   });
 
   it('undoes one of two faults that began together', () => {

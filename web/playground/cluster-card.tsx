@@ -1,10 +1,11 @@
-import { Clock, Pause, Power, Scissors, Split, Undo2 } from 'lucide-preact';
+import { Clock, Pause, Power, Scissors, Snail, Split, Undo2 } from 'lucide-preact';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Fault, Timeline } from '../../sim/timeline/timeline.ts';
 import { namesText } from '../../sim/timeline/words.ts';
 import { Button, Card } from '../shell/widgets.tsx';
 import { ClusterMap } from './cluster-map.tsx';
+import { DegradeForm } from './degrade-form.tsx';
 import type { Player } from './player.ts';
 import { type Step, UNTIL_UNDONE } from './script.ts';
 
@@ -17,6 +18,7 @@ interface ClusterProps {
 
 const UNDO: Partial<Record<Fault['kind'], string>> = {
   cut: 'Heal',
+  degraded: 'Heal',
   down: 'Start',
   paused: 'Resume',
   clock: 'Correct',
@@ -26,7 +28,7 @@ const UNDO: Partial<Record<Fault['kind'], string>> = {
 export function ClusterCard({ player, timeline, act }: ClusterProps): JSX.Element {
   const { frame } = player;
   const [selected, select] = useState<readonly string[]>([]);
-  const [isSkewing, setSkewing] = useState(false);
+  const [panel, open] = useState<'skew' | 'degrade' | null>(null);
   const nodes = timeline.nodes.slice(0, frame.script.nodeCount);
   const faults = timeline.faults.filter(({ toMs, kind }) => toMs === null && kind !== 'waiting');
   const leaders = timeline.tenures
@@ -39,7 +41,7 @@ export function ClusterCard({ player, timeline, act }: ClusterProps): JSX.Elemen
 
   const add = (...steps: Step[]): void => {
     select([]);
-    setSkewing(false);
+    open(null);
     act(() => player.add(...steps));
   };
   const cutLink = (a: string, b: string): void => add({ do: 'cut', sides: [[a], [b]] });
@@ -105,11 +107,20 @@ export function ClusterCard({ player, timeline, act }: ClusterProps): JSX.Elemen
           <Button
             icon={Clock}
             label="Skew the clock"
-            isPressed={isSkewing}
+            isPressed={panel === 'skew'}
             isDisabled={targets.length === 0}
-            onClick={() => setSkewing(!isSkewing)}
+            onClick={() => open(panel === 'skew' ? null : 'skew')}
           >
             Skew
+          </Button>
+          <Button
+            icon={Snail}
+            label="Degrade the links: add delay and loss"
+            isPressed={panel === 'degrade'}
+            isDisabled={targets.length === 0 || nodes.length === 1}
+            onClick={() => open(panel === 'degrade' ? null : 'degrade')}
+          >
+            Degrade
           </Button>
         </div>
         {selected.length === 2 && (
@@ -117,7 +128,8 @@ export function ClusterCard({ player, timeline, act }: ClusterProps): JSX.Elemen
             Cut only the link between them
           </Button>
         )}
-        {isSkewing && targets.length > 0 && (
+        {panel === 'degrade' && targets.length > 0 && <DegradeForm targets={targets} add={add} />}
+        {panel === 'skew' && targets.length > 0 && (
           <div class="row" role="group" aria-label="Clock faults">
             {skews.map(([name, stepOf]) => (
               <Button onClick={() => add(...targets.map(stepOf))}>{name}</Button>

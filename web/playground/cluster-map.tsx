@@ -68,10 +68,20 @@ export function ClusterMap(props: MapProps): JSX.Element {
   const link = (i: number, j: number): JSX.Element => {
     const [a, b] = [nodes[i]!.name, nodes[j]!.name];
     const [[x1, y1], [x2, y2]] = [points[i]!, points[j]!];
-    const cuts = faults.filter((fault) => isCutBy(fault, a, b) || isCutBy(fault, b, a));
+    const harms = faults.filter((fault) => isCutBy(fault, a, b) || isCutBy(fault, b, a));
+    const cuts = harms.filter(({ kind }) => kind === 'cut');
     const isDead = has(a, 'down') || has(b, 'down');
     const isLed = leaders.length === 1 && (leaders[0] === a || leaders[0] === b);
-    const look = cuts.length > 0 ? 'cut' : isDead ? 'dead' : isLed ? 'led' : '';
+    const look =
+      cuts.length > 0
+        ? 'cut'
+        : isDead
+          ? 'dead'
+          : harms.length > 0
+            ? 'kind-degraded'
+            : isLed
+              ? 'led'
+              : '';
     const length = Math.hypot(x2 - x1, y2 - y1);
     const degrees = (Math.atan2(y2 - y1, x2 - x1) * 180) / Math.PI;
     const middle = `translate(${(x1 + x2) / 2} ${(y1 + y2) / 2})`;

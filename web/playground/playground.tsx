@@ -126,7 +126,7 @@ export function Playground({ scenario }: { readonly scenario: unknown }): JSX.El
 }
 
 const naiveNote = ({ leaseMs }: Timeline): string =>
-  `The loop that people write by hand: take a key that expires after ${lengthText(leaseMs)} in a store such as Redis, renew it, and lead until the store says no or a request times out after ${lengthText(REQUEST_TIMEOUT_MS)}. The store never fails, and stays on the largest side of a partition.`;
+  `The loop that people write by hand: take a key that expires after ${lengthText(leaseMs)} in a store such as Redis, renew it, and lead until the store says no or a request times out after ${lengthText(REQUEST_TIMEOUT_MS)}. The store never fails, and stays on the largest side of a partition. Delay and loss do not affect the loop.`;
 
 /** For how long a system has had two leaders. */
 function Score({ name, timeline }: { readonly name: string; readonly timeline: Timeline }) {

@@ -21,6 +21,7 @@ const durationOf = (ms: number): string => `${Number((ms / 1_000).toFixed(6))}s`
 /** The steps that cause each kind of fault, and end it after their `for`. */
 const LASTING: Partial<Record<Fault['kind'], readonly Step['do'][]>> = {
   cut: ['partition', 'isolate', 'cut', 'cut-links'],
+  degraded: ['degrade'],
   paused: ['pause', 'suspend', 'block'],
 };
 
@@ -90,11 +91,13 @@ export class Script {
    */
   without(fault: Fault, all: readonly Fault[], atMs: number): Script | null {
     const [node = ''] = fault.nodes;
+    if (node === '') return null; // the whole network is a setting, and no step
     const isSpare = Number(node.slice(1)) > this.nodeCount;
     if (fault.kind === 'down') return isSpare ? null : this.with(atMs, [{ do: 'start', node }]);
     if (fault.ratePpm !== undefined) return this.with(atMs, [{ do: 'drift', node, rate: '0%' }]);
     const together = all.filter(
-      ({ kind, fromMs }) => kind === fault.kind && fromMs === fault.fromMs,
+      ({ kind, fromMs, nodes }) =>
+        kind === fault.kind && fromMs === fault.fromMs && nodes.length > 0,
     );
     const causes = this.steps.filter(
       (step) =>

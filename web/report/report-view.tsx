@@ -13,6 +13,7 @@ const TONES = { pass: 'good', fail: 'bad', inconclusive: 'warn' } as const;
 
 export function ReportView({ report, actions }: ReportProps): JSX.Element {
   const { name, title, outcome, verdict, problems, figures, command, traceHash } = report;
+  const isWarned = (report.warnings ?? []).length > 0;
   const hash = (
     <span class="muted">
       Trace hash <code data-testid="trace-hash">{traceHash}</code>
@@ -25,7 +26,7 @@ export function ReportView({ report, actions }: ReportProps): JSX.Element {
         <h1>{title}</h1>
         {report.source !== undefined && <p class="small-print source">Source: {report.source}</p>}
       </div>
-      <Banner tone={TONES[outcome]}>
+      <Banner tone={outcome === 'pass' && isWarned ? 'warn' : TONES[outcome]}>
         <b class="toned">{outcome.toUpperCase()}</b>
         <p>
           <WithCode text={verdict} />

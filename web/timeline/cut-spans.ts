@@ -1,7 +1,7 @@
 import { endOf } from '../../sim/timeline/failovers.ts';
 import type { Fault } from '../../sim/timeline/timeline.ts';
 
-/** A time in which the same cuts are in force. */
+/** A time in which the same cuts and degraded links are in force. */
 export interface CutSpan {
   readonly fromMs: number;
   readonly toMs: number | null;
@@ -10,7 +10,7 @@ export interface CutSpan {
 
 /** One row has room for one label, so cuts that overlap share their bar. */
 export function cutSpans(faults: readonly Fault[]): CutSpan[] {
-  const cuts = faults.filter(({ kind }) => kind === 'cut');
+  const cuts = faults.filter(({ kind }) => kind === 'cut' || kind === 'degraded');
   const edges = [...new Set(cuts.flatMap((cut) => [cut.fromMs, endOf(cut)]))].sort((a, b) => a - b);
   const spans: CutSpan[] = [];
   let inForce: Fault[] = [];

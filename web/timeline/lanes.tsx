@@ -93,7 +93,7 @@ export function HeadLanes({ timeline, history, x, ticks }: LaneProps): JSX.Eleme
           at={at}
           top={topOf(2) + 3}
           height={ROW_PX - 6}
-          class="fault kind-cut"
+          class={`fault kind-${at.item.cuts.some(isCut) ? 'cut' : 'degraded'}`}
           title={causesText(at.item.cuts)}
           labels={cutLabels(at.item)}
         />
@@ -107,7 +107,10 @@ const isCut = ({ kind }: Fault): boolean => kind === 'cut';
 
 function cutLabels({ cuts }: CutSpan): string[] {
   const text = causesText(cuts);
-  return [text, cuts.length === 1 ? text.replace(/ from .*/, '') : `${cuts.length} cuts`];
+  if (cuts.length === 1) return [text, text.replace(/( from| has|:) .*/, '')];
+  const hard = cuts.filter(isCut);
+  const count = `${cuts.length} ${hard.length === cuts.length ? 'cuts' : 'faults'}`;
+  return hard.length === 1 ? [text, hard[0]!.text, count] : [text, count];
 }
 
 type FailoverSpan = Failover & { readonly fromMs: number; readonly toMs: number };
@@ -190,7 +193,7 @@ export function NodeLanes({ timeline, history, x, ticks }: LaneProps): JSX.Eleme
       {ticks.map((ms) => (
         <line class="grid" x1={x(ms)} x2={x(ms)} y1={0} y2={heightPx} key={ms} />
       ))}
-      {placed(cutSpans(timeline.faults), x, toMs, 2).map((at) => (
+      {placed(cutSpans(timeline.faults.filter(isCut)), x, toMs, 2).map((at) => (
         <rect class="band" x={at.left} width={at.width} y={0} height={heightPx} />
       ))}
       {nodes.map(({ name, isVoter }, row) => {
@@ -198,7 +201,7 @@ export function NodeLanes({ timeline, history, x, ticks }: LaneProps): JSX.Eleme
         const led = placed(tenures.get(name) ?? [], x, toMs);
         const faultBar = (at: Placed<Fault>): JSX.Element => {
           const { kind, text } = at.item;
-          const isStrip = (kind === 'clock' || kind === 'disk') && at.width > 2;
+          const isStrip = ['clock', 'disk', 'degraded'].includes(kind) && at.width > 2;
           const above = led.find(({ left, width }) => left <= at.left && at.left < left + width);
           const coveredPx = above === undefined ? 0 : above.left + above.width - at.left;
           const isCrowded = [...led, ...own].some(
@@ -207,7 +210,7 @@ export function NodeLanes({ timeline, history, x, ticks }: LaneProps): JSX.Eleme
           return (
             <Bar
               at={at}
-              top={isStrip ? (kind === 'disk' ? 1 : lanePx - 3) : 1}
+              top={isStrip ? (kind === 'clock' ? lanePx - 3 : 1) : 1}
               height={isStrip ? 2 : lanePx - 2}
               class={`fault kind-${kind}${isStrip ? ' strip' : at.width <= 2 ? ' solid' : ''}`}
               title={text}
@@ -253,6 +256,7 @@ export function NodeLanes({ timeline, history, x, ticks }: LaneProps): JSX.Eleme
 
 const SHORT: Readonly<Record<Fault['kind'], string>> = {
   cut: 'cut',
+  degraded: 'bad link',
   down: 'down',
   paused: 'paused',
   slow: 'slow',

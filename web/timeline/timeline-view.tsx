@@ -180,6 +180,7 @@ function ZoomButtons({ viewport }: { readonly viewport: Viewport }): JSX.Element
 
 const KIND_NAMES: Readonly<Record<Fault['kind'], string>> = {
   cut: 'cut off',
+  degraded: 'delay or loss',
   down: 'down',
   paused: 'paused',
   slow: 'slow',
