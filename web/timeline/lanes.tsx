@@ -107,8 +107,9 @@ const isCut = ({ kind }: Fault): boolean => kind === 'cut';
 
 function cutLabels({ cuts }: CutSpan): string[] {
   const text = causesText(cuts);
-  if (cuts.length === 1) return [text, text.replace(/( from| has|:) .*/, '')];
   const hard = cuts.filter(isCut);
+  if (cuts.length === 1)
+    return [text, hard.length === 1 ? text.replace(/ from .*/, '') : 'delay or loss'];
   const count = `${cuts.length} ${hard.length === cuts.length ? 'cuts' : 'faults'}`;
   return hard.length === 1 ? [text, hard[0]!.text, count] : [text, count];
 }

@@ -27,6 +27,8 @@ interface TimelineProps {
   readonly note?: string | undefined;
 }
 
+/** No cold start takes so long. */
+const LONG_WAIT_LEASES = 5;
 const NO_ELECTION: History = { election: '', tenures: [], failovers: [], overlaps: [] };
 
 /** A timeline with a cursor, what held at the cursor, and the lists of failovers and events. */
@@ -154,8 +156,8 @@ function following({ fromMs, toMs }: Timeline, windowMs: number): Framing {
   return { bounds: [fromMs, endMs], range: [endMs - windowMs, endMs], cursorMs: toMs };
 }
 
-/** A problem is shown from close by. Otherwise the cursor is in the first failover. */
-function overviewOf(timeline: Timeline, { failovers }: History): Framing {
+/** A problem is shown from close by. Otherwise the cursor is where nobody leads. */
+function overviewOf(timeline: Timeline, { failovers, tenures }: History): Framing {
   const { fromMs, toMs, leaseMs } = timeline;
   const problemMs = problemOf(timeline)?.atMs;
   if (problemMs !== undefined) {
@@ -164,7 +166,9 @@ function overviewOf(timeline: Timeline, { failovers }: History): Framing {
   }
   const bounds: Range = [fromMs, Math.max(toMs, fromMs + 1)];
   const [failover] = failovers;
-  const cursorMs = failover ? failover.to.fromMs - (failover.marginMs ?? 0) / 2 : toMs;
+  const waitMs = (tenures[0]?.fromMs ?? toMs) - fromMs;
+  const calmMs = waitMs > LONG_WAIT_LEASES * leaseMs ? fromMs + waitMs / 2 : toMs;
+  const cursorMs = failover ? failover.to.fromMs - (failover.marginMs ?? 0) / 2 : calmMs;
   return { bounds, range: bounds, cursorMs };
 }
 
