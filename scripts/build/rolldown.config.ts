@@ -4,7 +4,8 @@ import { chunks } from './rolldown.chunks.ts';
 import { publicDeclarations } from './rolldown.declarations.ts';
 import { mutantWorkers } from './rolldown.mutants.ts';
 import { page } from './rolldown.page.ts';
-import { ascii, builtIns, embeddedFiles, licences, pickedBuiltIns } from './rolldown.plugins.ts';
+import { ascii, builtIns, embeddedFiles, embeddedModules, licences, pickedBuiltIns } from './rolldown.plugins.ts';
+import { sbom } from './rolldown.sbom.ts';
 import { ROOT } from './root.ts';
 
 // The package ships these bundles, the page and the declarations. The modules that `tsc` writes
@@ -84,6 +85,7 @@ export default defineConfig([
       promClient,
       embeddedFiles({ writes: true }),
       licences,
+      sbom('command line', embeddedModules),
       pickedBuiltIns,
       ascii,
       publicDeclarations(Object.values(LIBRARY)),
@@ -100,14 +102,14 @@ export default defineConfig([
   {
     input: 'cli/exec/guard/guard.ts',
     platform: 'node',
-    plugins: [ascii],
+    plugins: [sbom('command line'), ascii],
     output: { file: 'dist/lib/guard.js', comments },
   },
   // For loaders that cannot require an ES module, such as Jest's. Node's own require() can.
   {
     input: LIBRARY,
     platform: 'node',
-    plugins: [noBufferPackage, promClient, embeddedFiles({ writes: false }), ascii],
+    plugins: [noBufferPackage, promClient, embeddedFiles({ writes: false }), sbom('library', embeddedModules), ascii],
     output: {
       dir: 'dist/cjs',
       cleanDir: true,

@@ -5,6 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { gzipSync } from 'node:zlib';
 import type { Plugin, RolldownOptions } from 'rolldown';
 import { licenceTexts } from './rolldown.plugins.ts';
+import { sbom } from './rolldown.sbom.ts';
 import { ROOT } from './root.ts';
 
 const WEB = join(ROOT, 'web');
@@ -70,6 +71,6 @@ export const page: RolldownOptions = {
   input: 'web/main.tsx',
   platform: 'browser',
   tsconfig: 'web/tsconfig.json',
-  plugins: [scenarios, oneFile],
+  plugins: [scenarios, sbom('page', async () => [FONT]), oneFile],
   output: { dir: 'dist/web', cleanDir: true, minify: true, comments: false, codeSplitting: false },
 };

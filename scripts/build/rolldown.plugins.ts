@@ -73,7 +73,7 @@ export const builtIns: Plugin = {
 
 interface Program {
   readonly source: string;
-  /** For `licences`. */
+  /** For the licences and the SBOM. */
   readonly moduleIds: readonly string[];
 }
 
@@ -152,12 +152,21 @@ export function embeddedFiles({ writes }: { readonly writes: boolean }): Plugin 
   };
 }
 
-/** The name, version and licence of each package that these modules belong to. */
-export function licenceTexts(moduleIds: readonly string[]): string[] {
+/** The modules in all embedded programs. */
+export const embeddedModules = async (): Promise<string[]> =>
+  (await Promise.all(NAMES.map(programOf))).flatMap(({ moduleIds }) => moduleIds);
+
+/** The folders of the packages that these modules belong to. */
+export function packageFolders(moduleIds: readonly string[]): string[] {
   const folders = moduleIds.flatMap(
     (id) => /^.*[\\/]node_modules[\\/](@[^\\/]+[\\/])?[^\\/]+/.exec(id)?.[0] ?? [],
   );
-  return [...new Set(folders)].sort().map((folder) => {
+  return [...new Set(folders)].sort();
+}
+
+/** The name, version and licence of each package that these modules belong to. */
+export function licenceTexts(moduleIds: readonly string[]): string[] {
+  return packageFolders(moduleIds).map((folder) => {
     const { name, version } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as {
       name: string;
       version: string;
@@ -173,10 +182,8 @@ export function licenceTexts(moduleIds: readonly string[]): string[] {
 export const licences: Plugin = {
   name: 'licences',
   async generateBundle(_, files) {
-    const parts = [...Object.values(files), ...(await Promise.all(NAMES.map(programOf)))];
-    const texts = licenceTexts(
-      parts.flatMap((part) => ('moduleIds' in part ? part.moduleIds : [])),
-    );
+    const ids = Object.values(files).flatMap((file) => ('moduleIds' in file ? file.moduleIds : []));
+    const texts = licenceTexts([...ids, ...(await embeddedModules())]);
     this.emitFile({
       type: 'asset',
       fileName: 'THIRD-PARTY-LICENSES.txt',
