@@ -15,6 +15,7 @@ import { Aim, isAimed } from './aim.ts';
 import { BUSY_LOOP, OutsideWaits, alwaysThrows } from './doubts.ts';
 import { htmlReportOf } from './html-report.ts';
 import { Jobs } from './jobs.ts';
+import { LeaderLog } from './leader-log.ts';
 import { type Method, checkJob, methodOf } from './methods.ts';
 import type { AnyOptions, DefaultResources, Resources } from './options.ts';
 import { planFor, startingAt, withJob } from './plan-for-job.ts';
@@ -102,7 +103,8 @@ class Simulation {
   async run(): Promise<{ report: SimulateReport; page: Report | null }> {
     const world = this.#world;
     const jobs = this.#jobs;
-    const recorder = new Recorder(world);
+    const recorder = this.#options.html === undefined ? null : new Recorder(world);
+    const { tenures } = new LeaderLog(world);
     const outside = new OutsideWaits();
     const untilUs = world.plan.calmUs + AFTER_CALM_US;
     let isBusy = false;
@@ -118,11 +120,11 @@ class Simulation {
     jobs.close(endUs);
     const violations = [...world.observer.violations.list];
     const refusals = [...this.#refusals];
-    const timeline = recorder.timeline();
+    const timeline = recorder?.timeline();
     const { service, elections } = this.#method;
     const outages = outagesOf(
       world.plan,
-      { tenures: timeline.tenures, toMs: endUs / 1_000 },
+      { tenures, toMs: endUs / 1_000 },
       service?.wanted ?? elections.map((name) => [name, 0]),
     );
     world.watcher = null;
@@ -139,7 +141,7 @@ class Simulation {
       warnings: this.#warnings(outages),
       violations,
     });
-    if (this.#options.html === undefined) return { report, page: null };
+    if (timeline === undefined) return { report, page: null };
     const page = htmlReportOf(report, this.#resources, world, this.#ofJobs(timeline), outages);
     return { report, page };
   }
