@@ -3,4 +3,6 @@
  * waiting, because its time is virtual. Start with `createTestCluster`.
  */
 export { createTestCluster } from './test-cluster.ts';
-export type { DiskCondition, Duration, TestCluster, TestClusterOptions } from './test-cluster.ts';
+export type { DegradeOptions } from './degrade.ts';
+export type { Duration } from './duration.ts';
+export type { DiskCondition, TestCluster, TestClusterOptions } from './test-cluster.ts';

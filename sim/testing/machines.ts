@@ -1,11 +1,13 @@
 import type { Address } from '../../src/common/address.ts';
 import { us } from '../../src/common/clocks.ts';
 import type { ShutdownState } from '../../src/election/persistence.ts';
+import { DegradedLinks } from '../kernel/degraded-links.ts';
 import { Network } from '../kernel/network.ts';
 import { Scheduler } from '../kernel/scheduler.ts';
 import type { Payload } from '../run/transports.ts';
 import type { Disk } from '../world/disk.ts';
 import { Alarms } from './alarms.ts';
+import type { Degraded } from './degrade.ts';
 import { Machine, type MachineSetup } from './machine.ts';
 
 /** How long a datagram takes. */
@@ -48,6 +50,10 @@ export class Machines {
     if (host?.node.isClosed === false) host.deliver(payload, from);
   });
   readonly #waiters = new Set<Waiter>();
+  readonly #degraded = new DegradedLinks(1);
+  /** Numbers the links by the labels of their ends, which stay when a node restarts. */
+  readonly #numbers = new Map<string, number>();
+  #sent = 0;
   #isTicking = false;
   /** The time up to which the test's fake timers have run. */
   #timersMs = 0;
@@ -109,6 +115,15 @@ export class Machines {
     this.#machines.delete(machine.label);
     this.#alarms.remove(machine);
     this.#network.detach(machine);
+  }
+
+  degrade({ links, ...degradation }: Degraded): void {
+    for (const [from, to] of links) this.#degraded.add(this.#linkOf(from, to), degradation);
+  }
+
+  heal(): void {
+    this.#degraded.clear();
+    for (const machine of this.running) machine.isConnected = true;
   }
 
   /** Lets time pass in which no code runs, as while the event loop is blocked. */
@@ -200,7 +215,18 @@ export class Machines {
 
   #send(payload: Payload, from: Machine, to: Address): void {
     const host = this.#network.hostAt(to);
-    if (this.link(from.label, host?.node.isClosed === false ? host.label : to))
-      this.#network.send({ from: from.address, to, payload }, DELAY_US);
+    if (!this.link(from.label, host?.node.isClosed === false ? host.label : to)) return;
+    const datagram = { from: from.address, to, payload };
+    if (this.#degraded.isEmpty || host === undefined) return this.#network.send(datagram, DELAY_US);
+    const link = this.#linkOf(from.label, host.label);
+    this.#sent += 1;
+    if (!this.#degraded.loses(link, this.#sent))
+      this.#network.send(datagram, DELAY_US + this.#degraded.delayUs(link));
+  }
+
+  #linkOf(from: string, to: string): number {
+    const key = JSON.stringify([from, to]);
+    if (!this.#numbers.has(key)) this.#numbers.set(key, this.#numbers.size);
+    return this.#numbers.get(key)!;
   }
 }

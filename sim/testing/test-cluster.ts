@@ -8,11 +8,10 @@ import { having, object } from '../../src/options/method-rules.ts';
 import { optionsError } from '../../src/options/election-options.ts';
 import { checkOptions } from '../../src/options/validate.ts';
 import type { DiskFault } from '../world/disk.ts';
+import { type DegradeOptions, degradedOf } from './degrade.ts';
+import type { Duration } from './duration.ts';
 import { VoterMachines } from './voter-machines.ts';
 import { WallTime } from './wall-time.ts';
-
-/** Milliseconds, or a number with a unit: `'500ms'`, `'5s'`, `'10min'`, `'1h'`, `'7d'`. */
-export type Duration = number | `${number}${'ms' | 's' | 'min' | 'h' | 'd'}`;
 
 /** With `writeTime`, each write to the disk takes that long. */
 export type DiskCondition =
@@ -93,6 +92,14 @@ export interface TestCluster extends AsyncDisposable {
   disconnect(name: string): void;
   reconnect(name: string): void;
   /**
+   * Gives the node's links delay and loss until `heal`, on top of what they have.
+   *
+   * @throws BellwetherError `ERR_OPTIONS`
+   */
+  degrade(name: string, options: DegradeOptions): void;
+  /** Ends all delay and loss, and reconnects all nodes. */
+  heal(): void;
+  /**
    * Gives the disk with the node's state directory a fault, or repairs it.
    *
    * @throws Error if the cluster has no `stateDir`.
@@ -160,6 +167,8 @@ export function createTestCluster(options: TestClusterOptions): TestCluster {
     block: (name, time) => machines.machine(name).block(us(millisecondsOf(time))),
     disconnect: (name) => void (machines.machine(name).isConnected = false),
     reconnect: (name) => void (machines.machine(name).isConnected = true),
+    degrade: (name, given) => machines.degrade(degradedOf(name, given, options.voters)),
+    heal: () => machines.heal(),
     setDisk: (name, condition) => {
       if (options.stateDir === undefined)
         throw new Error('the nodes have no disks; pass stateDir to createTestCluster');
