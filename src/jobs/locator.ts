@@ -1,5 +1,4 @@
 import { isName } from '../common/wire/read-fields.ts';
-import { onAbort } from '../waiting.ts';
 import type { NodePort, Owner } from '../node/port.ts';
 import * as is from '../options/arguments.ts';
 import { checkElectionName } from '../options/election-options.ts';
@@ -56,11 +55,7 @@ export class Locator {
     if (signal?.aborted === true) throw signal.reason;
     const known = port.knownOwner(election);
     if (known !== null && known.term > afterTerm) return known;
-    if (signal === undefined) return port.untilOwner(election, afterTerm, waitMs, undefined);
-    // Many requests may share one signal, and Node.js warns of a leak above ten listeners.
-    const own = new AbortController();
-    const stop = onAbort(signal, () => own.abort(signal.reason));
-    return port.untilOwner(election, afterTerm, waitMs, own.signal).finally(stop);
+    return port.untilOwner(election, afterTerm, waitMs, signal);
   }
 
   /** The election that the arguments of `leaseOf` name. */
