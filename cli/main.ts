@@ -12,6 +12,10 @@ import { readWords } from './common/words.ts';
 const SIM_USAGE = 64;
 const SIM_INTERNAL = 70;
 
+// Without a listener, Node.js opens its debugger at this signal, on a port that every local user can
+// reach, and this process may hold the key. logrotate sends it to make a service reopen its log.
+process.on('SIGUSR1', () => {});
+
 const typed = process.argv.slice(2);
 const words = typed.filter((word) => !word.startsWith('-')).map((word) => word.trimEnd());
 

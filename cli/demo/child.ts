@@ -41,6 +41,7 @@ function main(): void {
   process.on('disconnect', () => process.exit(0)); // if the demo has died, no child may stay behind
   // The terminal sends Ctrl-C to all processes, but the demo ends its children itself.
   process.on('SIGINT', () => {});
+  process.on('SIGUSR1', () => {}); // Node.js would open its debugger to every local user
   let end = (): void => process.exit(0);
   process.on('SIGTERM', () => end());
   const cable = faultTransport({

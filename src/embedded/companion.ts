@@ -10,6 +10,8 @@ process.title = `bellwether: releases the leases of process ${pid} if it is kill
 
 // A supervisor may send these signals to all processes of a service.
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => {});
+// Node.js would open its debugger to every local user.
+process.on('SIGUSR1', () => {});
 
 let last = '';
 let begun = '';

@@ -66,6 +66,8 @@ let timer: NodeJS.Timeout | undefined;
 // Ignores these signals, because a supervisor may send them to all processes of a service. `exec`
 // handles them and ends the command in good order.
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => {});
+// Node.js would open its debugger to every local user.
+process.on('SIGUSR1', () => {});
 
 onMessage(exec, (message: ToGuard) => {
   switch (message.type) {
