@@ -1,5 +1,7 @@
 import type { Command } from 'commander';
-import { Exit } from '../common/output.ts';
+import { listed } from '../../src/common/words.ts';
+import { Exit, UsageError } from '../common/output.ts';
+import type { Answer } from '../control/control.ts';
 import type { CordonAnswer } from '../control/cordon-control.ts';
 import { AgentClient, type ClientFlags, clientCommand } from './agent-client.ts';
 import { print, printAnswer } from './client.ts';
@@ -27,6 +29,9 @@ Moves the work of the agent on this machine and of its clients to other nodes, a
 voting, and locks still work. The last line says whether the machine may be switched off without losing the quorum.
 With a state directory, the cordon lasts through restarts until \`bellwether uncordon\`. Ctrl-C ends only the wait.
 
+A cordoned voter counts as gone. With --strict, an earlier cordon keeps its reason, and a voter that is refused lifts
+the cordon that it has just set, so that it does not hold up the others.
+
 Example:
   bellwether cordon --reason 'new disk' --strict && systemctl poweroff`,
     )
@@ -36,9 +41,7 @@ Example:
         () => print('waiting for jobs and scheduled runs to end; Ctrl-C leaves the cordon on', 2),
         SAY_WAITING_MS,
       );
-      const answer = await agent
-        .command(`cordon ${flags.reason ?? ''}`, WAIT_MS)
-        .finally(() => clearTimeout(waiting));
+      const answer = await askToCordon(agent, flags).finally(() => clearTimeout(waiting));
       printAnswer(answer, flags, (result) => linesOf(result as CordonAnswer));
       if (!answer.ok || flags.strict !== true) return;
       const { kept, maySwitchOff } = answer['result'] as CordonAnswer;
@@ -46,18 +49,42 @@ Example:
     });
 }
 
-function linesOf({ kept, verdict }: CordonAnswer): readonly string[] {
-  if (kept.length === 0) return ['cordoned; all work has moved', verdict];
+async function askToCordon(
+  agent: AgentClient,
+  { reason = '', strict }: CordonFlags,
+): Promise<Answer> {
+  if (strict !== true) return agent.command(`cordon ${reason}`, WAIT_MS);
+  const answer = await agent.command(`cordon-strict ${reason}`, WAIT_MS);
+  if (answer.ok || !String(answer['message']).startsWith('no such command')) return answer;
+  // An agent of 0.4 runs until the restart after an upgrade. It counts on cordoned voters, and says so.
+  const old = await agent.command(`cordon ${reason}`, WAIT_MS);
+  const result = old['result'] as CordonAnswer | undefined;
+  if (result?.verdict.includes('as long as the cordoned') !== true) return old;
+  const verdict = 'do not switch this machine off: another voter is cordoned';
+  return { ...old, result: { ...result, maySwitchOff: false, verdict } };
+}
+
+function linesOf({ kept, verdict, leadingBeside = [], isCordoned = true }: CordonAnswer): string[] {
   const more = kept.length > KEPT_SHOWN ? ` and ${kept.length - KEPT_SHOWN} more` : '';
   const names = `${kept.slice(0, KEPT_SHOWN).join(', ')}${more}`;
-  return [`cordoned; kept, because no other node can take over: ${names}`, verdict];
+  const facts = [
+    ...(kept.length > 0 ? [`kept, because no other node can take over: ${names}`] : []),
+    ...(leadingBeside.length > 0
+      ? [`work stays on this machine, in ${listed(leadingBeside)}`]
+      : []),
+  ];
+  if (!isCordoned) return [['not cordoned', ...facts].join('; '), verdict];
+  return [`cordoned; ${facts.join('; ') || 'all work has moved'}`, verdict];
 }
 
 export function uncordonCommand(): Command {
   return clientCommand('uncordon')
+    .option('--reason <TEXT>', 'lift the cordon only if it has this reason')
     .addHelpText('after', '\nLets the agent on this machine and its clients take work again.')
-    .action(async (flags: ClientFlags) => {
+    .action(async (flags: CordonFlags) => {
+      if (flags.reason?.trim() === '') throw new UsageError(['--reason must not be empty']);
       const agent = await AgentClient.find(flags);
-      printAnswer(await agent.command('uncordon'), flags, (result) => [String(result)]);
+      const answer = await agent.command(`uncordon ${flags.reason ?? ''}`);
+      printAnswer(answer, flags, (result) => [String(result)]);
     });
 }

@@ -8,7 +8,7 @@ import type { LeaderInfo } from '../../src/node/elections/leader-info.ts';
 import type { LocalNode } from '../../src/node/local-node.ts';
 import { areSiblings } from '../../src/common/siblings.ts';
 import { isReservedTag } from '../../src/common/reserved-tags.ts';
-import { runCordon } from './cordon-control.ts';
+import { runCordon, runUncordon } from './cordon-control.ts';
 import { SCHEDULE_USAGE, runScheduleControl } from './schedule-control.ts';
 import { VOTERS_USAGE, VOTERS_WORDS_MAX, runVoters } from './voters-control.ts';
 import type { AgentNode } from '../common/agent-node.ts';
@@ -85,14 +85,15 @@ export const COMMANDS: Readonly<
     usage: 'cordon [REASON]',
     least: 0,
     most: Infinity,
-    run: ({ node }, words) => runCordon(node, words),
+    run: (on, words) => runCordon(on, words, false),
   },
-  uncordon: {
-    usage: 'uncordon',
+  'cordon-strict': {
+    usage: 'cordon-strict [REASON]',
     least: 0,
-    most: 0,
-    run: ({ node }) => node.uncordon().then(() => 'uncordoned'),
+    most: Infinity,
+    run: (on, words) => runCordon(on, words, true),
   },
+  uncordon: { usage: 'uncordon [REASON]', least: 0, most: Infinity, run: runUncordon },
   leave: {
     usage: 'leave',
     least: 0,

@@ -158,6 +158,33 @@ export class Membership {
     this.#parts.finish();
   }
 
+  /**
+   * Probes a member to learn its present incarnation, which tells whether its tags in `members`
+   * are up to date. The result makes nobody a suspect.
+   *
+   * @param done Gets null without an ack from the member itself. It must not call the membership,
+   * and is not called if this node leaves first.
+   */
+  askIncarnation(
+    name: string,
+    nowUs: number,
+    done: (answer: Pick<Member, 'boot' | 'incarnation'> | null) => void,
+  ): void {
+    const ctx = this.#begin(nowUs);
+    const peer = ctx.table.get(name);
+    if (peer === undefined || ctx.lifecycle !== 'joined') return done(null);
+    const { boot } = peer.update;
+    const isStarted = this.#parts.prober.start({
+      target: { name, boot, address: peer.address },
+      purpose: 'confirm',
+      first: [],
+      indirect: true, // for its second ping and its longer wait
+      judge: (_, { incarnation }) => done(incarnation === null ? null : { boot, incarnation }),
+    });
+    if (!isStarted) done(null);
+    this.#parts.finish();
+  }
+
   /** Number of other members that run. */
   get others(): number {
     return this.#ctx.table.activeCount - 1;

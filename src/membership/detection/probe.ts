@@ -66,6 +66,8 @@ export interface Probe {
   elsewhere: { readonly address: Address; readonly seq: number } | null;
   /** The address that answered. */
   answeredAt: Address | null;
+  /** The target's incarnation in its own ack. A relay does not tell it. */
+  incarnation: number | null;
   /** Another member answered at the target's address. */
   isTaken: boolean;
   /** How often the target's host refused, and when it last did. */
@@ -143,6 +145,7 @@ export class Prober {
       relayed: false,
       elsewhere: null,
       answeredAt: null,
+      incarnation: null,
       isTaken: false,
       refusals: 0,
       refusedUs: -Infinity,
@@ -179,6 +182,7 @@ export class Prober {
     else {
       probe.relayed = !direct;
       if (direct) probe.answeredAt = second?.address ?? target.address;
+      if (direct) probe.incarnation = ack.incarnation;
       if (direct && probe.stage === 'direct') this.#measure(probe);
       this.#close(probe, 'acked');
     }

@@ -71,6 +71,8 @@ it('cordon moves a client, says whether the quorum needs the machine, and lasts'
   await start('n1', ...state);
   const status = async () => (await run('status', '--socket', socket('n1'))).stdout;
   expect(await status()).toMatch(/n1 has been cordoned for \d+ s: new disk/);
+  const other = await run('uncordon', '--socket', socket('n1'), '--reason', 'reboot');
+  expect([other.code, other.stdout]).toEqual([0, 'still cordoned, for another reason: new disk\n']);
   expect((await run('uncordon', '--socket', socket('n1'))).stdout).toBe('uncordoned\n');
   expect(await status()).not.toContain('cordon');
 });

@@ -1,0 +1,139 @@
+import { describe, expect, it } from 'vitest';
+import { agentNodeOf } from '../../cli/common/agent-node.ts';
+import { runControl } from '../../cli/control/control.ts';
+import { readCordon } from '../../src/common/cordon.ts';
+import { Kind } from '../../src/membership/wire/messages.ts';
+import { untilAborted } from '../../src/waiting.ts';
+import { TestMachines } from '../support/machines.ts';
+
+async function cluster(voters = ['a', 'b', 'c']) {
+  const world = new TestMachines();
+  const start = (name, options = {}) =>
+    world.start(name, { voters, preset: 'lan', ...options }).node;
+  const nodes = Object.fromEntries(voters.map((name) => [name, start(name, { machine: name })]));
+  await world.run(5_000);
+  const send = async (name, line) => (await runControl(agentNodeOf(world.node(name)), line)).result;
+  const ask = (name, line = 'cordon-strict reboot') => world.until(send(name, line), 60_000);
+  const together = (...names) =>
+    world.until(Promise.all(names.map((name) => send(name, 'cordon-strict reboot'))), 60_000);
+  const reasonOf = (name) => readCordon(world.node(name).self.tags)?.reason ?? null;
+  return { world, nodes, start, send, ask, together, reasonOf };
+}
+
+const allowed = (answers) => answers.map(({ maySwitchOff }) => maySwitchOff);
+const job = ({ signal }) => untilAborted(signal);
+
+describe('cordon --strict', () => {
+  it('counts a cordoned voter as gone, and moves no work for a certain refusal', async () => {
+    const { world, nodes, ask, reasonOf } = await cluster();
+    void nodes.b.lead('job', job);
+    await world.run(1_000);
+    void nodes.c.lead('job', job);
+    expect(await ask('a')).toMatchObject({ maySwitchOff: true, isCordoned: true });
+    expect(await ask('b')).toMatchObject({
+      maySwitchOff: false,
+      isCordoned: false,
+      verdict: expect.stringContaining('the quorum needs it (3 of 3 voters answer; cordoned: a)'),
+    });
+    expect([reasonOf('b'), world.leader('job')]).toEqual([null, 'b']);
+    await ask('a', 'uncordon reboot');
+    await world.run(500);
+    expect((await ask('b')).maySwitchOff).toBe(true);
+  });
+
+  it.each([
+    [['a', 'b', 'c'], 1],
+    [['a', 'b', 'c', 'd', 'e'], 2],
+  ])('of %j that ask together, lets at least one and at most %i go', async (voters, most) => {
+    const { together, reasonOf } = await cluster(voters);
+    const may = allowed(await together(...voters));
+    expect(may[0]).toBe(true);
+    expect(may.filter(Boolean).length).toBeLessThanOrEqual(most);
+    expect(voters.map((name) => reasonOf(name) !== null)).toEqual(may);
+  });
+
+  it('does not rely on gossip: a voter whose tags are out of date does not count', async () => {
+    const { world, nodes, ask, reasonOf } = await cluster();
+    // b hears all pings and acks, but no news of any member.
+    const { membership } = world.machine('b').local.driver;
+    const receive = membership.receive.bind(membership);
+    membership.receive = (from, message, nowUs) =>
+      message.kind <= Kind.nack && receive(from, { ...message, updates: [] }, nowUs);
+    expect((await ask('a')).maySwitchOff).toBe(true);
+    expect(await ask('b')).toMatchObject({
+      maySwitchOff: false,
+      verdict: expect.stringContaining('not confirmed in time: a'),
+    });
+    expect(readCordon(nodes.b.members[0].tags)).toBeNull();
+    expect(reasonOf('b')).toBeNull();
+  });
+
+  it('lets one of two go when each message of the members takes 300 ms', async () => {
+    const { world, together } = await cluster();
+    for (const { local } of world.all) {
+      const { membership, runtime } = local.driver;
+      const receive = membership.receive.bind(membership);
+      membership.receive = (from, message) =>
+        local.setTimer(300, () => receive(from, message, runtime.elapsedUs()));
+    }
+    await world.run(5_000);
+    expect(allowed(await together('a', 'b'))).toEqual([true, false]);
+  });
+
+  it('lets neither of two go that a partition has just separated', async () => {
+    const { world, together, reasonOf } = await cluster();
+    world.link = (from, to) => from === 'c' || to === 'c' || from === to;
+    expect(allowed(await together('a', 'b'))).toEqual([false, false]);
+    expect([reasonOf('a'), reasonOf('b')]).toEqual([null, null]);
+  });
+
+  it.each([1, 2, 3, 4, 5, 6])('lets at most one go under heavy loss (seed %i)', async (seed) => {
+    const { world, together, reasonOf } = await cluster();
+    let state = seed;
+    world.link = () => (state = (state * 48_271) % 2_147_483_647) % 100 >= 10 * seed;
+    const may = allowed(await together('a', 'b', 'c'));
+    expect(may.filter(Boolean).length).toBeLessThanOrEqual(1);
+    expect(['a', 'b', 'c'].map((name) => reasonOf(name) !== null)).toEqual(may);
+  });
+
+  it('lifts its own cordon if work stays, unless another call has set one meanwhile', async () => {
+    const { world, nodes, send, ask, reasonOf } = await cluster();
+    void nodes.a.lead('printer', job);
+    await world.run(1_000);
+    expect(await ask('a')).toMatchObject({ kept: ['printer'], isCordoned: false });
+    expect(reasonOf('a')).toBeNull();
+    const strict = send('a', 'cordon-strict reboot');
+    await world.run(200);
+    await ask('a', 'cordon new disk');
+    await world.until(strict, 60_000);
+    expect(reasonOf('a')).toBe('new disk');
+  });
+
+  it('neither rewords nor lifts an earlier cordon, whatever its answer', async () => {
+    const { world, ask, reasonOf } = await cluster();
+    await ask('a', 'cordon new disk');
+    expect((await ask('a')).maySwitchOff).toBe(true);
+    expect(await ask('a', 'uncordon reboot')).toBe('still cordoned, for another reason: new disk');
+    world.kill('c');
+    await world.run(10_000);
+    expect(await ask('a')).toMatchObject({ maySwitchOff: false, isCordoned: true });
+    expect(reasonOf('a')).toBe('new disk');
+    expect(await ask('a', 'uncordon new disk')).toBe('uncordoned');
+    expect(reasonOf('a')).toBeNull();
+  });
+
+  it('through an observer refuses until the service on its machine is cordoned too', async () => {
+    const { world, nodes, start, ask } = await cluster();
+    start('console', { role: 'observer', machine: 'b' });
+    await world.run(2_000);
+    const verdict = expect.stringContaining('does not cover b on the same machine');
+    expect(await ask('console')).toMatchObject({ maySwitchOff: false, leadingBeside: [], verdict });
+    void nodes.b.lead('job', job);
+    await world.run(1_000);
+    await world.until(nodes.b.cordon(), 10_000);
+    expect(await ask('console')).toMatchObject({ maySwitchOff: false, leadingBeside: ['b'] });
+    void nodes.c.lead('job', job);
+    await world.run(5_000);
+    expect(await ask('console')).toMatchObject({ maySwitchOff: true, leadingBeside: [] });
+  });
+});
