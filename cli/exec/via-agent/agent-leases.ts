@@ -102,10 +102,6 @@ export class AgentLeases {
     }
   }
 
-  setTimer(afterMs: number, callback: () => void): () => void {
-    return hostTimers.setTimer(afterMs, callback);
-  }
-
   warn<C extends WarningCode>(code: C, details: DetailsOf<C>): void {
     this.write(lineOf(this.facts.name, 'warning', { code, details }));
   }

@@ -1,6 +1,7 @@
 import { BellwetherError } from '../../../src/common/errors.ts';
 import type { ControlsLock, PlacedSchedule } from '../../../src/jobs/schedule/schedule-host.ts';
 import type { Schedule } from '../../../src/jobs/schedule/schedule.ts';
+import { hostTimers } from '../../../src/platform/host-timers.ts';
 import { abortsWith, pause, untilAborted } from '../../../src/waiting.ts';
 import { lineOf } from '../../common/output.ts';
 import type { ScheduleAdvice, ScheduleReport } from '../../control/client-schedules.ts';
@@ -40,7 +41,7 @@ export class AgentPlacedJob implements PlacedSchedule {
     this.#report = () => (last = last.then(() => this.#send(schedule)));
     while (!over.aborted) {
       await this.#report();
-      await pause(this.#leases, schedule.isLeader ? LEADER_MS : FOLLOWER_MS, over);
+      await pause(hostTimers, schedule.isLeader ? LEADER_MS : FOLLOWER_MS, over);
     }
   }
 

@@ -37,7 +37,7 @@ export async function runOnAgentSchedule(
         time = body as unknown as ClusterTime;
         readMs = monoMs();
       }
-      await pause(leases, TIME_EVERY_MS, over);
+      await pause(hostTimers, TIME_EVERY_MS, over);
     }
   };
 
