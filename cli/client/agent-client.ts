@@ -3,6 +3,7 @@ import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { BellwetherError, type ErrorCode } from '../../src/common/errors.ts';
+import { flagWith } from '../../src/common/shell.ts';
 import { bare } from '../../src/platform/input/typed-text.ts';
 import type { Answer } from '../control/control.ts';
 import { HTTP_PORT, pathOf, warn } from '../common/flag-values.ts';
@@ -147,7 +148,9 @@ export class AgentClient {
     const usual = AgentClient.#atPort(`${host}:${HTTP_PORT}`);
     const proxied = AgentClient.#atPort(host);
     if ((await answers(usual)) || !(await answers(proxied))) return usual;
-    warn(`no agent answers at ${host}:${HTTP_PORT}, so port 80 is used; write --http ${host}:80`);
+    warn(
+      `no agent answers at ${host}:${HTTP_PORT}, so port 80 is used; write ${flagWith('--http', `${host}:80`)}`,
+    );
     return proxied;
   }
 
@@ -225,7 +228,10 @@ function choose(agents: readonly LocalAgent[], name: string | undefined): LocalA
   const [only, ...others] = open;
   if (others.length > 0) {
     const list = open
-      .map((agent) => `\n  --name ${agent.name}   or   --socket ${agent.path}`)
+      .map(
+        (agent) =>
+          `\n  ${flagWith('--name', agent.name)}   or   ${flagWith('--socket', agent.path)}`,
+      )
       .join('');
     throw new UsageError([`${open.length} agents run here; choose one:${list}`]);
   }

@@ -1,4 +1,5 @@
 import type { ClusterNode } from '../../src/cluster-node.ts';
+import { commandLine } from '../../src/common/shell.ts';
 import { formatWarning } from '../../src/common/warnings.ts';
 import { optionsError } from '../../src/options/election-options.ts';
 
@@ -43,7 +44,7 @@ async function pauseSchedule(
     .finally(stopListening);
   const until =
     forMs === Infinity
-      ? `\`bellwether schedule resume ${name}\``
+      ? `\`${commandLine('bellwether schedule resume', [name])}\``
       : new Date(Date.now() + forMs).toISOString().replace(/\.\d+/, '');
   return { message: `'${name}' is paused until ${until}; a run in progress goes on`, warnings };
 }

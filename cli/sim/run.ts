@@ -8,7 +8,7 @@ import { recordRun } from '../../sim/timeline/recorded-run.ts';
 import type { Subject } from '../../sim/timeline/report.ts';
 import { tellAnswer, warningsOf } from '../../sim/run/report.ts';
 import { type Plan, type RunResult, planOf, runPlan, tellRun } from '../../sim/index.ts';
-import { quoted } from '../../src/common/voter-text.ts';
+import { quoted } from '../../src/common/shell.ts';
 import { PRESETS } from '../../src/options/presets.ts';
 import { writeLine, writeNow } from '../common/output.ts';
 import { checkHtmlFile, writeReport } from './html.ts';

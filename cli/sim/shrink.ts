@@ -7,6 +7,7 @@ import { scenarioOfPlan } from '../../sim/scenario/scenario-of-plan.ts';
 import { planOfScenario } from '../../sim/scenario/scenario.ts';
 import { shrinkPlan, signatureOf } from '../../sim/runner/shrink.ts';
 import { type Plan, planOf } from '../../sim/index.ts';
+import { quoted } from '../../src/common/shell.ts';
 import { PRESETS } from '../../src/options/presets.ts';
 import { writeLine, writeNow } from '../common/output.ts';
 import {
@@ -78,7 +79,7 @@ export function shrinkCommand(): Command {
         const file = isFolder ? join(out, `${name}.json`) : out;
         writeText(file, `${JSON.stringify(scenario, null, 2)}\n`);
         const seconds = (Date.now() - startedMs) / 1000;
-        const replay = `bellwether sim replay ${file}${workload === undefined ? '' : ' --workload jobs'}${flags.mutant === undefined ? '' : ` --mutant ${flags.mutant}`}`;
+        const replay = `bellwether sim replay ${quoted(file)}${workload === undefined ? '' : ' --workload jobs'}${flags.mutant === undefined ? '' : ` --mutant ${flags.mutant}`}`;
         if (flags.json === true)
           writeLine({
             event: 'verdict',

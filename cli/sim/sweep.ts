@@ -9,7 +9,7 @@ import {
 } from '../../sim/runner/summary.ts';
 import { type Plan, Trace, firstDifference, planOf, runPlan } from '../../sim/index.ts';
 import { counted, duration } from '../../sim/run/numbers.ts';
-import { quoted } from '../../src/common/voter-text.ts';
+import { quoted } from '../../src/common/shell.ts';
 import { PRESETS } from '../../src/options/presets.ts';
 import { writeLine, writeNow } from '../common/output.ts';
 import { keepBugs } from './keep.ts';

@@ -1,3 +1,5 @@
+import { commandLine } from './shell.ts';
+
 /** How a voter stands, in words. Each key is a `state` of `VoterStatus`. */
 const STATES = {
   answers: 'answers',
@@ -28,12 +30,5 @@ export const isReplaceable = (
 /** What to do about a voter that has failed, has left or was never seen. */
 export const adviceOnVoter = ({ name, cause }: VoterFacts, canReplace: boolean): string =>
   cause === null
-    ? `start a node with that name${canReplace ? `, or run \`bellwether voters replace ${quoted(name)} NEW\`` : ''}`
+    ? `start a node with that name${canReplace ? `, or run \`${commandLine('bellwether voters replace', [name, 'NEW'])}\`` : ''}`
     : 'correct the name of that node, or stop all nodes and correct their list of voters';
-
-/** As one word for a shell. */
-export const quoted = (word: string): string =>
-  /^[\w./:@%+=,-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
-
-/** The command that removes these files. Other nodes may have theirs in the same directory. */
-export const removal = (files: readonly string[]): string => `rm -f ${files.map(quoted).join(' ')}`;

@@ -1,5 +1,6 @@
 import { resolve } from 'node:path';
 import { BellwetherError } from '../common/errors.ts';
+import { commandLine } from '../common/shell.ts';
 import type { PersistentState } from '../election/persistence.ts';
 import type { ElectionConfig } from '../election/settings.ts';
 import { withGivenVoters } from '../node/diagnostics/join-errors.ts';
@@ -44,7 +45,7 @@ function checkedState(
 ): PersistentState | null {
   if (role === 'observer' && state?.configuration.voters.includes(name) === true)
     throw optionsError(
-      `role is observer, which does not vote, but ${name} is a voter; first take its vote away: bellwether voters remove ${name}`,
+      `role is observer, which does not vote, but ${name} is a voter; first take its vote away: ${commandLine('bellwether voters remove', [name])}`,
     );
   return state;
 }

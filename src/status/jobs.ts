@@ -1,3 +1,4 @@
+import { commandLine } from '../common/shell.ts';
 import type { Survey } from '../node/elections/survey.ts';
 import type {
   ClusterSchedule,
@@ -100,6 +101,6 @@ const ofDiffering = ({ name, cron, timeZone, leader, differsOn }: ClusterSchedul
 const ofFailed = ({ name, last }: ClusterSchedule): CurrentWarning => ({
   code: 'run-not-done',
   message: `the last run of '${name}', due at ${timeOf(last!.due)}, ${last!.outcome === 'failed' ? '' : 'was '}${last!.outcome}`,
-  advice: `read the log of the node that ran it; \`bellwether schedule run ${name}\` runs it again`,
+  advice: `read the log of the node that ran it; \`${commandLine('bellwether schedule run', [name])}\` runs it again`,
   at: null,
 });

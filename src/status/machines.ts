@@ -1,5 +1,6 @@
 import { type Member, isRunning } from '../common/member.ts';
-import { adviceOnVoter, formatVoter, isReplaceable, quoted } from '../common/voter-text.ts';
+import { commandLine } from '../common/shell.ts';
+import { adviceOnVoter, formatVoter, isReplaceable } from '../common/voter-text.ts';
 import { age } from '../common/words.ts';
 import { quorumOnOneMachine } from '../node/diagnostics/crowded-machine.ts';
 import { unsetClocks } from '../node/diagnostics/unset-clock.ts';
@@ -60,7 +61,7 @@ function wayOut({ voters, quorum, diskless }: MachineFacts): string {
   const left = running.filter((name) => !diskless.includes(name));
   // A silent voter runs, so forcing a list without it could make two leaders.
   if (left.length === 0 || voters.some(({ state }) => state === 'silent')) return start;
-  return `${start}. Only if they are gone for good and run nowhere, run \`bellwether voters force ${left.map(quoted).join(' ')} --yes\` on ${left[0]}, and then add voters with \`bellwether voters add\``;
+  return `${start}. Only if they are gone for good and run nowhere, run \`${commandLine('bellwether voters force', left, '--yes')}\` on ${left[0]}, and then add voters with \`bellwether voters add\``;
 }
 
 function ofVoter(voter: VoterStatus, { quorum, diskless }: MachineFacts): CurrentWarning[] {

@@ -1,4 +1,5 @@
-import { type VoterFacts, adviceOnVoter, formatVoter, quoted } from '../voter-text.ts';
+import { commandLine, flagWith } from '../shell.ts';
+import { type VoterFacts, adviceOnVoter, formatVoter } from '../voter-text.ts';
 import { duration } from '../words.ts';
 import { EACH_MINUTE, warning } from './kind.ts';
 
@@ -119,7 +120,7 @@ export const VOTERS = {
       `${voter} does not vote, because its state directory was restored from a backup and too few voters answer it to catch up; ${
         missing === ''
           ? 'look at the network between it and the other voters'
-          : `start these voters: ${missing}. Only if they are gone for good, and are not running anywhere, go on without their saved values: \`bellwether voters force ${running.split(' ').map(quoted).join(' ')} --yes\``
+          : `start these voters: ${missing}. Only if they are gone for good, and are not running anywhere, go on without their saved values: \`${commandLine('bellwether voters force', running.split(' '), '--yes')}\``
       }`,
   }),
   /**
@@ -139,7 +140,7 @@ export const VOTERS = {
    */
   'state-of-other-name': warning<{ name: string; files: string }>({
     message: ({ name, files }) =>
-      `the state directory has no state for this node's name, but that of ${name}, which does not run: ${files}; this node does not use the saved values in it. If this machine was ${name}, carry them over: start it with --name ${quoted(name)} and the voters that it was given then, whatever its host is called now`,
+      `the state directory has no state for this node's name, but that of ${name}, which does not run: ${files}; this node does not use the saved values in it. If this machine was ${name}, carry them over: start it with ${flagWith('--name', name)} and the voters that it was given then, whatever its host is called now`,
     lasts: 'until-restart',
   }),
   /** A write to the state directory has taken longer than a lease. The effects are those of `not-kept`. */

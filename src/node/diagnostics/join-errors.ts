@@ -1,11 +1,11 @@
 import { BellwetherError } from '../../common/errors.ts';
+import { commandLine, removal } from '../../common/shell.ts';
 import type { PersistentState } from '../../election/persistence.ts';
 import {
   type Configuration,
   describeFounding,
 } from '../../election/reconfiguration/configuration.ts';
 import type { MembershipChange } from '../../membership/host.ts';
-import { quoted } from '../../common/voter-text.ts';
 
 type Refusal = Extract<MembershipChange, { readonly type: 'refused' | 'other-voters' }>;
 
@@ -54,7 +54,7 @@ export function withGivenVoters(
     `this node was given the voters ${ours}, but its state directory ${directory} belongs to a cluster that was created with the voters ${theirs}. ` +
       `That cluster may have had leaders. To stay in it, start this node with ${theirs}, even if other nodes vote now${adviceForChange(persistent.configuration.voters, founded.voters)}. ` +
       `To join another cluster, remove this node's state. To begin a new one, stop all nodes and remove the state of each, which loses their saved values. ` +
-      `Here: rm -f ${files.map(quoted).join(' ')}`;
+      `Here: ${removal(files)}`;
   throw new BellwetherError('ERR_VOTERS_DIFFER', why, { ours, theirs, directory });
 }
 
@@ -87,16 +87,15 @@ const asNew = (
 
 /** The commands that turn the present voters into the wanted ones; '' if they are the same. */
 function adviceForChange(present: readonly string[], wanted: readonly string[]): string {
-  const extra = present.filter((name) => !wanted.includes(name)).map(quoted);
-  const missing = wanted.filter((name) => !present.includes(name)).map(quoted);
+  const extra = present.filter((name) => !wanted.includes(name));
+  const missing = wanted.filter((name) => !present.includes(name));
   const changes =
     extra.length === 1 && missing.length === 1
-      ? [`replace ${extra[0]} ${missing[0]}`]
-      : [
-          ...(missing.length > 0 ? [`add ${missing.join(' ')}`] : []),
-          ...(extra.length > 0 ? [`remove ${extra.join(' ')}`] : []),
-        ];
-  const commands = changes.map((change) => `\`bellwether voters ${change}\``);
+      ? { replace: [...extra, ...missing] }
+      : { add: missing, remove: extra };
+  const commands = Object.entries<readonly string[]>(changes)
+    .filter(([, names]) => names.length > 0)
+    .map(([change, names]) => `\`${commandLine(`bellwether voters ${change}`, names)}\``);
   return commands.length === 0 ? '' : `, and then run ${commands.join(' and ')}`;
 }
 

@@ -1,5 +1,6 @@
 import { mkdir, readdir, stat } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
+import { commandLine } from '../../common/shell.ts';
 import { causeOf, unlessMissing } from './disk.ts';
 
 export interface Exposure {
@@ -40,6 +41,6 @@ export async function exposureOf(stateDir: string): Promise<Exposure | null> {
   const isShared = (await readdir(directory)).some((file) => !OUR_FILE.test(file));
   const advice = isShared
     ? 'give this node a directory of its own, as other programs use this one'
-    : `chmod 700 '${directory}'`;
+    : commandLine('chmod 700', [directory]);
   return { directory, mode: (mode & 0o7777).toString(8), advice };
 }

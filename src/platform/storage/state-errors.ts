@@ -1,6 +1,6 @@
 import { stat } from 'node:fs/promises';
 import { BellwetherError } from '../../common/errors.ts';
-import { quoted, removal } from '../../common/voter-text.ts';
+import { commandLine, quoted, removal } from '../../common/shell.ts';
 import { UnequalWeights } from './earlier-formats.ts';
 import { NewerFormat } from './journal-lines.ts';
 import type { StateFiles } from './state-files.ts';
@@ -64,11 +64,11 @@ async function explain(
     return (
       `${file} was written by Bellwether 0.1, and its voters have unequal weights (${message}). ` +
       `Now each voter has one vote, so a majority of these voters must run. ` +
-      `To agree, create an empty file and start this node again: touch '${files.equalVotes.replaceAll("'", "'\\''")}'`
+      `To agree, create an empty file and start this node again: ${commandLine('touch', [files.equalVotes])}`
     );
   return (
     `${file} does not hold the state of a voter: ${message}. Without it, this node does not know what it has promised, nor who votes. ` +
-    `If 'bellwether voters' on another machine lists ${name}, take its vote away there with 'bellwether voters remove ${quoted(name)}'. ` +
+    `If 'bellwether voters' on another machine lists ${name}, take its vote away there with \`${commandLine('bellwether voters remove', [name])}\`. ` +
     `If that finds no quorum, or there is no other voter, stop here and see "Lose a quorum" in ${GUIDE}. ` +
     `Otherwise remove this node's files, and start it without the list of voters; with the list, or with an older copy of the files, two nodes could lead at once. ` +
     `Here: ${removal([files.marker, files.journal, files.shutdown])}`

@@ -73,7 +73,7 @@ it('an agent protects its state from other users, and warns if they can read its
   expect(await run()).toEqual([
     {
       code: 'state-dir-exposed',
-      details: { directory: stateDir, mode: '750', advice: `chmod 700 '${stateDir}'` },
+      details: { directory: stateDir, mode: '750', advice: `chmod 700 ${stateDir}` },
     },
   ]);
   expect(permissions(stateDir)).toBe('750');

@@ -122,7 +122,7 @@ describe('a directory of release 0.1', () => {
     const files = released('0.1-weighted');
     const disk = new MemoryDisk(files);
     await expect(stateOn(disk, LISTED)).rejects.toThrow(
-      /n1=3, n2=1, n3=1.*touch '.*shop\.n1\.equal-votes'/,
+      /n1=3, n2=1, n3=1.*touch \S*shop\.n1\.equal-votes$/,
     );
     expect(disk.files).toEqual(files);
     disk.put('shop.n1.equal-votes', '');
