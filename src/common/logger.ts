@@ -27,8 +27,8 @@ export function loggerOfConsole(
   return {
     debug: () => {},
     info: (_, text) => output.info(text),
-    warn: (facts, text) => output.warn(text, ...thrown(facts)),
-    error: (facts, text) => output.error(text, ...thrown(facts)),
+    warn: (facts, text) => output.warn(...consoleArguments(text, thrown(facts))),
+    error: (facts, text) => output.error(...consoleArguments(text, thrown(facts))),
   };
 }
 
@@ -69,12 +69,12 @@ export function adaptLogger(given: Logger): Logger {
   const isConsole = has('log', 'dir', 'table');
   if (isConsole) return loggerOfConsole(given as unknown as Parameters<typeof loggerOfConsole>[0]);
   const isWinston = has('transports', 'log');
-  if (isWinston) return eachLevel(given, (facts, text) => [text, winstonFields(facts)]);
+  if (isWinston) return eachLevel(given, winstonArguments);
   const isLog4js = has('category', 'addContext');
   const isConsola = has('withTag', 'addReporter');
   const isLoglevel = has('methodFactory', 'setLevel');
   if (isLog4js || isConsola || isLoglevel)
-    return eachLevel(given, (facts, text) => [text, ...thrown(facts)]);
+    return eachLevel(given, (facts, text) => consoleArguments(text, thrown(facts)));
   return eachLevel(given, (facts, text) => [readAs(facts, text), text]);
 }
 
@@ -101,7 +101,13 @@ function winstonFields(facts: object): object {
   return err instanceof Error ? { ...fields, stack: err.stack } : { ...fields, err };
 }
 
-function thrown(facts: { readonly err?: unknown; readonly error?: unknown }): unknown[] {
-  const reason = facts.err ?? facts.error;
-  return reason === undefined ? [] : [reason];
-}
+/** Winston drops the fields of a text that looks like a format string, unless it is a field too. */
+const winstonArguments = (facts: object, text: string): readonly unknown[] =>
+  text.includes('%') ? [{ ...winstonFields(facts), message: text }] : [text, winstonFields(facts)];
+
+const thrown = (facts: { readonly err?: unknown; readonly error?: unknown }): unknown =>
+  facts.err ?? facts.error;
+
+/** Arguments for `console` and its like, which take a text with more after it for a format string. */
+export const consoleArguments = (text: string, more: unknown): readonly unknown[] =>
+  more === undefined ? [text] : [text.replaceAll('%', '%%'), more];

@@ -1,4 +1,10 @@
-import { GuardedLogger, type Logger, adaptLogger, silentLogger } from '../common/logger.ts';
+import {
+  GuardedLogger,
+  type Logger,
+  adaptLogger,
+  silentLogger,
+  consoleArguments,
+} from '../common/logger.ts';
 
 /** These warnings are printed without a logger, because nothing else would show the mistake. */
 const PRINTED: readonly unknown[] = [
@@ -16,7 +22,7 @@ const toStderr: Logger = {
   warn: (facts: { readonly code?: unknown }, text) => {
     if (PRINTED.includes(facts.code)) console.error(`bellwether: ${text}`);
   },
-  error: (facts, text) => console.error(`bellwether: ${text}`, facts),
+  error: (facts, text) => console.error(...consoleArguments(`bellwether: ${text}`, facts)),
 };
 
 /** The logger of a node, from the option `logger`. */
