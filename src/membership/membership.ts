@@ -7,6 +7,7 @@ import { Context, type SeedOrigin, type SelfIdentity } from './context.ts';
 import { explain } from './explain.ts';
 import type { MembershipHost, SelfState } from './host.ts';
 import { INCARNATION_END, PACKET_BUDGET_MIN, TAGS_MAX_BYTES } from './limits.ts';
+import { isActive } from './state/member-update.ts';
 import type { MembershipMessage } from './wire/messages.ts';
 import type { Sender } from './addressing/unverified-senders.ts';
 import { tagsBytes } from './wire/member-update-type.ts';
@@ -191,11 +192,13 @@ export class Membership {
   }
 
   /**
-   * Median of the last round trips to a running member, in microseconds; null if there are none.
+   * The usual round trip to a running member, in microseconds; null if there are none.
    */
   roundTripUs(name: string): number | null {
     const peer = this.#ctx.table.get(name);
-    return peer === undefined || peer.update.state !== 'alive' ? null : peer.trips.quantileUs(0.5);
+    if (peer === undefined || !isActive(peer.update.state)) return null;
+    const medianUs = peer.update.state === 'alive' ? peer.trips.quantileUs(0.5) : null;
+    return peer.lateAnswers?.roundTripUs ?? medianUs;
   }
 
   /**

@@ -5,6 +5,7 @@ import { OPEN_PROBES_MAX } from '../limits.ts';
 import { Kind } from '../wire/messages.ts';
 import type { Ack, Nack } from '../wire/messages.ts';
 import type { MemberRecord } from '../state/member-record.ts';
+import { LateAnswers } from './late-answers.ts';
 import { directTimeoutUs } from './round-trip-times.ts';
 
 /** The result of a probe. */
@@ -163,6 +164,8 @@ export class Prober {
 
   /** @returns Whether the ack answers a probe. */
   onAck(ack: Ack): boolean {
+    const sender = ack.answered === null ? this.#ctx.table.get(ack.from) : undefined;
+    if (sender?.update.boot === ack.boot) sender.lateAnswers?.onAck(ack.seq, this.#ctx.nowUs);
     const probe = this.#bySeq(ack.seq) ?? this.#elsewhere.get(ack.seq);
     if (probe === undefined) return false;
     const { target } = probe.plan;
@@ -376,11 +379,12 @@ export class Prober {
    * A round trip that takes longer than the timeout cannot be measured. So if two probes in a row
    * get no answer in time, the next one waits for longer (member.D8).
    */
-  #learnSlowPath({ plan, timeoutUs }: Probe): void {
+  #learnSlowPath({ plan, timeoutUs, seq, sentUs }: Probe): void {
     const peer = this.#ctx.table.get(plan.target.name);
     if (peer === undefined || peer.update.boot !== plan.target.boot) return;
     if (peer.wasLate) peer.trips.add(timeoutUs);
     peer.wasLate = true;
+    (peer.lateAnswers ??= new LateAnswers()).onTimeout(seq, sentUs);
   }
 
   #measure(probe: Probe): void {
@@ -390,6 +394,7 @@ export class Prober {
     if (peer === undefined || peer.update.boot !== probe.plan.target.boot) return;
     peer.trips.add(tripUs);
     peer.wasLate = false;
+    peer.lateAnswers = null;
   }
 
   #close(probe: Probe, outcome: Outcome): void {

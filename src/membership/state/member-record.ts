@@ -3,6 +3,7 @@ import type { Member } from '../../common/member.ts';
 import { type MemberProfile, profileOf } from './member-profile.ts';
 import type { MemberUpdate } from './member-update.ts';
 import { NOTES_MAX } from '../limits.ts';
+import type { LateAnswers } from '../detection/late-answers.ts';
 import { RoundTripTimes } from '../detection/round-trip-times.ts';
 import type { Suspicion } from '../detection/suspicion.ts';
 
@@ -65,6 +66,8 @@ export class MemberRecord {
   lastAckUs = -Infinity;
   /** It has not answered the last probe within the direct timeout. */
   wasLate = false;
+  /** Its answers since it last answered within the direct timeout; null if it has not missed that. */
+  lateAnswers: LateAnswers | null = null;
   /** The last probe had no result, so the member was probed again out of turn. */
   askedAgain = false;
   acked = 0;
@@ -153,6 +156,7 @@ export class MemberRecord {
     this.source = null;
     this.reachesUsAt = undefined;
     this.#trips = null;
+    this.lateAnswers = null;
     this.wasLate = false;
     this.relayedOnly = 0;
     this.mismatch = null;

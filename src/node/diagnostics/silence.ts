@@ -6,7 +6,7 @@ import type { NodeDriver } from '../driver.ts';
 const WARN_AFTER_MS = 5_000;
 
 const UNREACHED =
-  'check that these addresses are right, that the nodes there run and have the same key, and that no firewall drops UDP datagrams there or here';
+  'check that these addresses are right, that the nodes there run and have the same key, that no firewall drops UDP datagrams there or here, and that the link is not too slow for the preset';
 const NOBODY_HERE =
   'either no other node of this cluster runs there, or multicast does not reach it; in the second case, name it as a seed';
 
@@ -19,8 +19,10 @@ const NOBODY_HERE =
 export function warnOfNoVoters(driver: NodeDriver, othersFiles: readonly string[]): void {
   driver.setTimer(2 * WARN_AFTER_MS, () => {
     const { names, configuration } = driver.election;
-    if (configuration.voters.length === 0 && [...names].length > 0)
-      driver.events.warn('no-voters', { othersFiles: othersFiles.join(', ') });
+    if (configuration.voters.length > 0) return;
+    // The application may ask for its first election at any time.
+    if ([...names].length === 0) return warnOfNoVoters(driver, othersFiles);
+    driver.events.warn('no-voters', { othersFiles: othersFiles.join(', ') });
   });
 }
 

@@ -1,0 +1,37 @@
+import { expect, it } from 'vitest';
+import { simulate } from '../../sim/index.ts';
+
+/** The round trips that the warnings of three voters report within a minute. */
+async function reportedMs(preset: string, network: object): Promise<number[]> {
+  const reported = [];
+  const expectations = [{ measure: 'tenures', atLeast: 0 }];
+  await simulate({
+    scenario: { nodes: 3, preset, network, duration: '55s', steps: [], expect: expectations },
+    resources: {},
+    service: async (node) => {
+      node.on('warning', ({ code, details }) => {
+        if (code === 'slow-network') reported.push(details.rttMs);
+      });
+    },
+  });
+  return reported;
+}
+
+it.each([
+  ['lan', 300],
+  ['lan', 600],
+  ['lan', 760],
+  ['wan', 1_500],
+])('%s warns of a round trip of %i ms, though its probes wait for less', async (preset, rttMs) => {
+  const reported = await reportedMs(preset, { delay: `${rttMs / 2}ms`, jitter: '0ms' });
+  expect(reported).toHaveLength(3);
+  // A node may warn sooner, of a timeout that is too long already.
+  expect(Math.max(...reported)).toBe(rttMs);
+});
+
+it.each([
+  { delay: '50ms', jitter: '2ms' },
+  { delay: '100ms', jitter: '2ms', loss: '10%' },
+])('a network that is quick enough raises no alarm: %o', async (network) => {
+  expect(await reportedMs('lan', network)).toEqual([]);
+});
