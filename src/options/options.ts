@@ -198,7 +198,7 @@ export interface NodeOptions extends DeprecatedOptions {
    * log4js, consola and loglevel get the text first; any other logger is called like pino. A logger
    * that throws loses its line and does no other harm.
    *
-   * Default: errors, and warnings about security or arguments, go to standard error.
+   * Default: errors, mistakes, and why the node cannot do its work go to standard error.
    */
   readonly logger?: Logger;
   /** Closes the node when it aborts. */

@@ -6,25 +6,29 @@ import {
   consoleArguments,
 } from '../common/logger.ts';
 
-/** These warnings are printed without a logger, because nothing else would show the mistake. */
-const PRINTED: readonly unknown[] = [
-  'no-key',
-  'unsealed',
-  'key-file-exposed',
-  'state-dir-exposed',
-  'doubtful-argument',
-  'no-thread',
-];
+/** A check that fails is repeated several times a second. */
+const REPEAT_MS = 60_000;
 
-/** The default logger. Without it, errors of a job would go unnoticed. */
-const toStderr: Logger = {
-  ...silentLogger,
-  warn: (facts: { readonly code?: unknown }, text) => {
-    if (PRINTED.includes(facts.code)) console.error(`bellwether: ${text}`);
-  },
-  error: (facts, text) => console.error(...consoleArguments(`bellwether: ${text}`, facts)),
-};
+export const printLine = (text: string, more?: unknown): void =>
+  console.error(...consoleArguments(`bellwether: ${text}`, more));
+
+/**
+ * The default logger. Without it, errors of a job would go unnoticed, and so would a health check
+ * that keeps the job from running. `startup/print-warnings.ts` chooses the warnings to print.
+ */
+function toStderr(): Logger {
+  let printedMs = -Infinity;
+  return {
+    ...silentLogger,
+    warn: ({ err }: { readonly err?: unknown }, text) => {
+      if (!text.startsWith('isHealthy ') || performance.now() < printedMs + REPEAT_MS) return;
+      printedMs = performance.now();
+      printLine(text, err);
+    },
+    error: (facts, text) => printLine(text, facts),
+  };
+}
 
 /** The logger of a node, from the option `logger`. */
 export const loggerOf = (given: Logger | undefined): GuardedLogger =>
-  GuardedLogger.of(given === undefined ? toStderr : adaptLogger(given));
+  GuardedLogger.of(given === undefined ? toStderr() : adaptLogger(given));

@@ -15,11 +15,12 @@ import {
   survivedPauseMs,
 } from '../options/options.ts';
 import { checkOptions } from '../options/validate.ts';
-import { loggerOf } from '../platform/logger.ts';
+import { loggerOf, printLine } from '../platform/logger.ts';
 import { startOnFreePort } from '../platform/multi-process/choose-port.ts';
 import { drawBoot } from '../platform/process/boot.ts';
 import { detectMachine } from '../platform/process/machine-id.ts';
 import { createRuntime } from '../platform/runtime.ts';
+import { printWarnings } from './print-warnings.ts';
 import type { NodeParts } from './start-node.ts';
 
 /**
@@ -124,7 +125,10 @@ async function forApplication(
     const { jobs } = internalsOf(node);
     logEvents(node, logger, (election) => jobs.isItem(election));
     endStart = port.events.keepStartWarnings();
-    if (options.logger === undefined) printDeprecations(node);
+    if (options.logger === undefined) {
+      printDeprecations(node);
+      printWarnings(node, printLine);
+    }
     // Each job adds a listener, and Node 20 warns of a leak above ten.
     setMaxListeners(0, port.closing.signal);
     return node;

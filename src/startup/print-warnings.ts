@@ -1,0 +1,117 @@
+import type { ClusterNode } from '../cluster-node.ts';
+import { ms } from '../common/clocks.ts';
+import { type Details, type WarningCode, formatWarning } from '../common/warnings.ts';
+import { internalsOf } from '../internals.ts';
+import type { NodePort } from '../node/port.ts';
+
+type Print = (text: string) => void;
+
+/** Nodes that are started together may take this long to meet, and a voter to restart. */
+const GRACE_MS = 20_000;
+const MINUTE_MS = 60_000;
+
+/** Nothing else would show these mistakes. Each is given once. */
+const MISTAKES: readonly string[] = [
+  'no-key',
+  'unsealed',
+  'key-file-exposed',
+  'state-dir-exposed',
+  'doubtful-argument',
+  'no-thread',
+] satisfies WarningCode[];
+
+/** Some work stays undone although the voters answer. No healthy cluster gives these. */
+const OBSTACLES: readonly string[] = [
+  'foreign-voters',
+  'no-machine-node',
+  'not-kept',
+  'disk-stalled',
+  'voter-restored',
+  'save-waits',
+  'records-full',
+  'names-limit',
+  'run-stuck',
+  'lock-nested',
+  'items-unserved',
+  'items-failed',
+  'item-refused',
+] satisfies WarningCode[];
+
+const lineOf = (code: string, details: Details): string =>
+  `${code}: ${formatWarning(code, details)}`;
+
+const isAlone = (port: NodePort): boolean => ['alone', 'isolated'].includes(port.state());
+
+/** A cluster that is starting gives these too. Each says whether it is still true. */
+const OUTAGES = new Map<string, (port: NodePort, details: Details) => boolean>([
+  ['no-voters', (port) => port.voters().total === 0],
+  ['no-quorum', (port, { election }) => port.knownLeader(String(election)).reason !== 'recovering'],
+  ['silent-seeds', isAlone],
+  ['nothing-received', isAlone],
+]);
+
+/** For a node without a logger: prints the user's mistakes, and why the node cannot do its work. */
+export function printWarnings(node: ClusterNode, print: Print): void {
+  const { port, jobs } = internalsOf(node);
+  const printedMs = new Map<string, number>();
+  const printRarely = (code: string, details: Details): void => {
+    const nowMs = ms(port.runtime.elapsedUs());
+    if (nowMs < (printedMs.get(code) ?? -Infinity) + MINUTE_MS) return;
+    printedMs.set(code, nowMs);
+    print(lineOf(code, details));
+  };
+  const isOverdue = ({ election, due }: Details): boolean =>
+    port.hasQuorum() &&
+    jobs.schedules.some(({ name, next }) => name === election && next?.toISOString() === due);
+  port.events.on('warning', ({ code, details }) => {
+    // A node that its cluster dismisses warns with the code of an error.
+    if (MISTAKES.includes(code) || code.startsWith('ERR_')) print(lineOf(code, details));
+    else if (OBSTACLES.includes(code)) printRarely(code, details);
+    // A slow start or a slow run makes a schedule overdue too, but not for long.
+    else if (code === 'schedule-overdue' && isOverdue(details))
+      port.setTimer(GRACE_MS, () => isOverdue(details) && printRarely(code, details));
+  });
+  port.events.on('name-conflict', ({ rival, gaveUp }) => {
+    if (gaveUp) print(lineOf('name-conflict', { rival, gaveUp }));
+  });
+  printOutages(port, print);
+}
+
+/** Prints each cause once, when it has outlasted a slow start, and then the end of the outage. */
+function printOutages(port: NodePort, print: Print): void {
+  const waiting = new Map<string, Details>();
+  const printed = new Set<string>();
+  let cancel: (() => void) | null = null;
+  const check = (): void => {
+    cancel = null;
+    const lasting = [...waiting].filter(([code, details]) => OUTAGES.get(code)!(port, details));
+    waiting.clear();
+    if (lasting.length === 0 || port.hasQuorum() || port.closing.signal.aborted) return;
+    for (const [code, details] of lasting) {
+      printed.add(code);
+      print(lineOf(code, details));
+    }
+    print(diagnosis(port));
+  };
+  port.events.on('warning', ({ code, details }) => {
+    if (!OUTAGES.has(code) || printed.has(code)) return;
+    waiting.set(code, details);
+    cancel ??= port.setTimer(GRACE_MS, check);
+  });
+  port.events.on('quorum', ({ held }) => {
+    if (!held) return;
+    if (printed.size > 0) print(`${port.settings.name} now reaches a majority of the voters`);
+    cancel?.();
+    cancel = null;
+    waiting.clear();
+    printed.clear();
+  });
+}
+
+/** `health` knows of misnamed voters, and of nodes with other keys or times. */
+function diagnosis(port: NodePort): string {
+  const { name } = port.settings;
+  const { voters } = port.voters();
+  const role = voters.length === 0 || voters.includes(name) ? '' : ', which is not a voter';
+  return `this node is called ${name}${role}; ${port.health().reasons.join('; ')}`;
+}
