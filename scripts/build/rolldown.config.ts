@@ -4,7 +4,14 @@ import { chunks } from './rolldown.chunks.ts';
 import { publicDeclarations } from './rolldown.declarations.ts';
 import { mutantWorkers } from './rolldown.mutants.ts';
 import { page } from './rolldown.page.ts';
-import { ascii, builtIns, embeddedFiles, embeddedModules, licences, pickedBuiltIns } from './rolldown.plugins.ts';
+import {
+  ascii,
+  builtIns,
+  embeddedFiles,
+  embeddedModules,
+  licences,
+  pickedBuiltIns,
+} from './rolldown.plugins.ts';
 import { sbom } from './rolldown.sbom.ts';
 import { ROOT } from './root.ts';
 
@@ -109,7 +116,13 @@ export default defineConfig([
   {
     input: LIBRARY,
     platform: 'node',
-    plugins: [noBufferPackage, promClient, embeddedFiles({ writes: false }), sbom('library', embeddedModules), ascii],
+    plugins: [
+      noBufferPackage,
+      promClient,
+      embeddedFiles({ writes: false }),
+      sbom('library', embeddedModules),
+      ascii,
+    ],
     output: {
       dir: 'dist/cjs',
       cleanDir: true,

@@ -261,7 +261,13 @@ describe.skipIf(lacksBrowser)('in a browser', { timeout: 120_000 }, () => {
       const failovers = await card(page, 'Failovers').innerText();
       expect(failovers.match(/→/g)).toHaveLength(3);
 
+      await button(page, /^n3/).press('Enter');
+      await click(page, /^Degrade/);
+      await page.getByLabel('Loss in %').fill('2.5');
       expect(await accessibilityFaults(page)).toEqual([]);
+      await click(page, 'All links of n3');
+      await shows(undoable(page).last()).toContain('n3 has 300 ms of delay and 2.5% loss each way');
+
       await click(page, 'Export');
       const traceHash = await page.getByTestId('trace-hash').innerText();
       expect(await accessibilityFaults(page)).toEqual([]);
@@ -275,7 +281,7 @@ describe.skipIf(lacksBrowser)('in a browser', { timeout: 120_000 }, () => {
       const { out } = await sim(['run', file, '--json', '--html', html]);
       expect(JSON.parse(out.split('\n')[0]!)).toMatchObject({
         verdict: 'pass',
-        steps: 6,
+        steps: 7,
         traceHash,
       });
       expect(await card(await browser.open(html), 'Failovers').innerText()).toBe(failovers);
