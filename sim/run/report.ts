@@ -96,14 +96,17 @@ function hitLines({ hits, plan }: RunResult): string[] {
   ].map((text) => `              ${text}`);
 }
 
-function leadersOf({ acquisitions, gaps: { firstUs }, plan: { elections } }: RunResult): string {
+function leadersOf({ acquisitions, failoverUs, gaps: { firstUs }, plan }: RunResult): string {
   if (acquisitions === 0) return 'none';
-  const first = firstUs === null ? null : duration(firstUs);
-  if (elections.length > 1)
-    return `${acquisitions} in ${elections.length} elections, ${first === null ? 'of which some had none' : `each of which had one after ${first}`}`;
-  return acquisitions === 1
-    ? `one, elected after ${first}`
-    : `${acquisitions} in turn, the first after ${first}`;
+  const after = `after ${duration(firstUs ?? 0)}`;
+  if (plan.elections.length === 1)
+    return acquisitions === 1
+      ? `one, elected ${after}`
+      : `${acquisitions} in turn, the first ${after}`;
+  // A run without a timeline knows only when its first election began.
+  const which = failoverUs === null ? `'${plan.elections[0]}'` : 'each';
+  const start = firstUs === null ? 'not all of them had one' : `${which} had one ${after}`;
+  return `${acquisitions} in ${plan.elections.length} elections; ${start}`;
 }
 
 function failoverLines({ failoverUs, gaps: { longestUs, leaderlessUs } }: RunResult): string[] {

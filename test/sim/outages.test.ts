@@ -89,6 +89,13 @@ describe('a healthy start', () => {
   });
 });
 
+it('sums the wait over all elections', () => {
+  const { result, text } = run({ ...TOO_SLOW, elections: ['leader', 'reports'] });
+  expect(result.gaps.leaderlessUs).toBeGreaterThan(10_000_000);
+  expect(text).toContain('2 in 2 elections; each had one after 5');
+  expect(text).toContain(' and one other election in the 5 seconds');
+});
+
 it('judges each election by itself', () => {
   const tenures = [
     { election: 'good', fromMs: 700, toMs: null },
