@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { Command } from 'commander';
+import { isRunning } from '../../src/common/member.ts';
 import { SECRET_BYTES } from '../../src/common/sealing.ts';
 import { keysOf } from '../../src/platform/storage/keys.ts';
 import { AgentClient, type ClientFlags, clientCommand } from './agent-client.ts';
@@ -73,7 +74,7 @@ To change the key without downtime, make a new one. Then take each step on every
       for (let reported = ''; ; await delay(CHECK_MS)) {
         const members = (
           (await agent.view('/members', areMembers)) as readonly MemberLine[]
-        ).filter(({ state }) => state === 'alive' || state === 'suspect');
+        ).filter(isRunning);
         const missing =
           awaited === undefined
             ? []

@@ -1,7 +1,9 @@
 import { group, rollup, sum } from 'd3-array';
 import { counted } from '../../sim/run/numbers.ts';
 import { namesText } from '../../sim/timeline/words.ts';
+import { isRunning } from '../../src/common/member.ts';
 import { age } from '../../src/common/words.ts';
+import { NO_LEADER } from '../../src/node/diagnostics/no-leader.ts';
 import type {
   ClusterSchedule,
   ClusterStatus,
@@ -164,14 +166,7 @@ export function concernsOfSchedule(schedule: ClusterSchedule, nowMs: number): Co
   return found;
 }
 
-export const whyNoLeader = ({ reason }: ElectionStatus): string =>
-  ({
-    unknown: 'the reason is not known',
-    'no-quorum': 'there is no quorum',
-    recovering: 'the voters are recovering',
-    electing: 'the voters are electing',
-    'no-candidate': 'there is no candidate',
-  })[reason ?? 'unknown'];
+export const whyNoLeader = ({ reason }: ElectionStatus): string => NO_LEADER[reason ?? 'unknown'];
 
 /** Whether one machine may be switched off now. */
 export interface Reboot {
@@ -187,9 +182,7 @@ const URGENCY = { no: 0, 'not yet': 1, down: 2, yes: 3 } as const;
 
 /** Cordoned machines first, because somebody is at work on them, or has forgotten them. */
 export function rebootsOf(status: ClusterStatus): Reboot[] {
-  const present = status.members.filter(
-    ({ state, isVoter }) => isVoter || state === 'alive' || state === 'suspect',
-  );
+  const present = status.members.filter((member) => member.isVoter || isRunning(member));
   const { single } = foldElections(status);
   return [...group(present, ({ machine }) => machine)]
     .map(([machine, members]) => rebootOf(machine, members, single, status))
