@@ -6,19 +6,24 @@ import { EPOCH_MS, JobCluster } from '../jobs/cluster.ts';
 import { released, stateOn } from '../platform/storage/helpers.ts';
 import { MemoryDisk } from '../support/memory-disk.ts';
 
-const FILES = released('0.3-schedules');
-const RECORDS: Record<string, string> = JSON.parse(String(FILES['schedules.json']));
 const voters = ['n1', 'n2', 'n3'];
-/** The last due times that 0.3 had dealt with. */
-const LAST_MS = 1_798_268_234_000;
-const INTERRUPTED_MS = 1_798_268_231_000;
+/** The last due times that each release had dealt with, and when its last good run ended. */
+const RELEASES = [
+  { release: '0.3', LAST_MS: 1_798_268_234_000, INTERRUPTED_MS: 1_798_268_231_000, tookMs: 14 },
+  { release: '0.4', LAST_MS: 1_798_313_677_000, INTERRUPTED_MS: 1_798_313_674_000, tookMs: 9 },
+];
 
-/** Starts the voters on the journals of 0.3, and then the schedule, when their clocks show `atMs`. */
-async function continued(name: string, cron: string, atMs: number) {
+/** Starts the voters on the journals, and then the schedule, when their clocks show `atMs`. */
+async function continuedOn(
+  files: Record<string, Buffer>,
+  name: string,
+  cron: string,
+  atMs: number,
+) {
   const cluster = new JobCluster();
   const start = { founded: namedVoters(voters), wallMs: 0 };
   for (const voter of voters) {
-    cluster.disks.set(voter, (await stateOn(new MemoryDisk(FILES), start, voter))!);
+    cluster.disks.set(voter, (await stateOn(new MemoryDisk(files), start, voter))!);
     cluster.boot(voter, { voters, stateDir: 'state' });
     cluster.machine(voter).moveWallClock(atMs - EPOCH_MS - 6_000);
   }
@@ -39,8 +44,13 @@ async function continued(name: string, cron: string, atMs: number) {
   return runs;
 }
 
-describe('the schedule records of release 0.3', () => {
-  it.each(Object.keys(RECORDS))('are saved again as 0.3 wrote them: %s', (name) => {
+describe.each(RELEASES)('the schedule records of release $release', (recorded) => {
+  const { release, LAST_MS, INTERRUPTED_MS, tookMs } = recorded;
+  const files = released(`${release}-schedules`);
+  const RECORDS: Record<string, string> = JSON.parse(String(files['schedules.json']));
+  const continued = continuedOn.bind(null, files);
+
+  it.each(Object.keys(RECORDS))('are saved again as it wrote them: %s', (name) => {
     const record = decodeRecord(RECORDS[name]!)!;
     const { hash } = new DueTimes(record.source!.cron, record.source!.timeZone);
     expect(encodeRecord({ ...record, hash })).toBe(RECORDS[name]);
@@ -51,7 +61,7 @@ describe('the schedule records of release 0.3', () => {
   });
 
   it.each([
-    ['done', new Date(LAST_MS + 14)],
+    ['done', new Date(LAST_MS + tookMs)],
     ['failed', null],
   ])('make up for the time of the upgrade after a run that was %s', async (name, lastSuccess) => {
     expect(await continued(name, '* * * * * *', LAST_MS + 1_100)).toEqual([

@@ -6,6 +6,7 @@ import { askAgentAt } from '../../../cli/client/ask-agent.ts';
 import { MAIN, Started, endAll, socketOf } from '../../support/processes.ts';
 import { frozen, releaseFolder, unpackCommands } from '../../support/releases.ts';
 
+const RELEASES = ['0.3', '0.4'];
 const SOON = { timeout: 20_000, interval: 25 };
 
 // Not in the repository, whose path may be too long for a socket.
@@ -32,32 +33,37 @@ function startAgent(main: string): Started {
   return new Started(['agent', '--json', ...flags, ...paths], [], main);
 }
 
-it('a client of the lease API of 0.3 gets every status and field that it got then', async () => {
-  const ask = askAgentAt(await socketOf(startAgent(MAIN)));
-  const varying = ['id', 'term', 'validMs', 'nowMs', 'message'];
-  const exchanges = JSON.parse(String(frozen('0.3', 'lease-api.json')));
-  expect(exchanges.length).toBeGreaterThan(10);
-  let id = '';
-  for (const { method, path, body, status, answer } of exchanges) {
-    const got = await ask(method, path.replace('ID', id), AbortSignal.timeout(20_000), body);
-    const fields = Object.entries<object>(answer ?? {}).map(([field, value]) => [
-      field,
-      varying.includes(field) ? expect.any(value.constructor) : value,
-    ]);
-    expect(got, `${method} ${path}`).toMatchObject({ status, body: Object.fromEntries(fields) });
-    if (status === 201) id = String(got.body['id']);
-  }
-});
+it.each(RELEASES)(
+  'a client of the lease API of %s gets every status and field that it got then',
+  async (release) => {
+    const ask = askAgentAt(await socketOf(startAgent(MAIN)));
+    const varying = ['id', 'term', 'validMs', 'nowMs', 'message'];
+    const exchanges = JSON.parse(String(frozen(release, 'lease-api.json')));
+    expect(exchanges.length).toBeGreaterThan(10);
+    let id = '';
+    for (const { method, path, body, status, answer } of exchanges) {
+      const got = await ask(method, path.replace('ID', id), AbortSignal.timeout(20_000), body);
+      const fields = Object.entries<object>(answer ?? {}).map(([field, value]) => [
+        field,
+        varying.includes(field) ? expect.any(value.constructor) : value,
+      ]);
+      expect(got, `${method} ${path}`).toMatchObject({ status, body: Object.fromEntries(fields) });
+      if (status === 201) id = String(got.body['id']);
+    }
+  },
+);
 
-it.each([
-  ['0.3', 'this release'],
-  ['this release', '0.3'],
-])(
+it.each(
+  RELEASES.flatMap((release) => [
+    [release, 'this release', release],
+    ['this release', release, release],
+  ]),
+)(
   'exec --agent of %s works with an agent of %s, and goes on when that is replaced by its own',
   { timeout: 90_000 },
-  async (ofExec) => {
-    const former = unpackCommands('0.3', releaseFolder());
-    const [own, other] = ofExec === '0.3' ? [former, MAIN] : [MAIN, former];
+  async (ofExec, _, release) => {
+    const former = unpackCommands(release, releaseFolder());
+    const [own, other] = ofExec === release ? [former, MAIN] : [MAIN, former];
     const agent = startAgent(other);
     const socket = await socketOf(agent);
     const exec = (election: string, flags: string[], script: string) => {

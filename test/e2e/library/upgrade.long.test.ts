@@ -19,7 +19,10 @@ function ask(node: Started, command: string, event: string) {
 const next = (node: Started, event: string) => node.line(event, {}, node.lines.length);
 
 /** Three nodes that begin with a frozen release. */
-async function clusterOf(release: string, more: { tags?: object; items?: string[] }) {
+async function clusterOf(
+  release: string,
+  more: { tags?: object; items?: string[]; hasSecondSchedule?: boolean },
+) {
   const dir = releaseFolder();
   const former = {
     library: unpackLibrary(release, dir),
@@ -31,6 +34,7 @@ async function clusterOf(release: string, more: { tags?: object; items?: string[
   const all: Started[] = [];
   const nodes: Started[] = [];
   const versions: (string | null)[] = [];
+  let cordoned: number | null = null;
 
   function start({ library, version }: typeof former, i: number): void {
     const name = NAMES[i];
@@ -65,6 +69,12 @@ async function clusterOf(release: string, more: { tags?: object; items?: string[
     former,
     present,
     nodes,
+    linesOf,
+    /** Pauses the second schedule and cordons that node, or with null undoes both. */
+    async hold(index: number | null): Promise<void> {
+      await ask(nodes[index ?? cordoned!], index === null ? 'let go' : 'hold', 'controlled');
+      cordoned = index;
+    },
     /** Replaces one node after the other. */
     async roll(to: typeof former, indices = [...NAMES.keys()]): Promise<void> {
       for (const i of indices) {
@@ -80,12 +90,18 @@ async function clusterOf(release: string, more: { tags?: object; items?: string[
             )
             .toEqual(versions);
         // So the count passes from each release to the other.
-        if (to === present)
+        if (to === present && i !== cordoned)
           await Promise.all([next(nodes[i], 'counted'), next(nodes[2], 'counted')]);
         if (more.items !== undefined)
           await expect
             .poll(async () => (await reports()).map(({ held }) => held.length), SOON)
-            .toEqual(NAMES.map(() => more.items!.length / NAMES.length));
+            .toEqual(
+              NAMES.map((_, k) =>
+                k === cordoned
+                  ? 0
+                  : more.items!.length / (NAMES.length - Number(cordoned !== null)),
+              ),
+            );
         for (const { members, unread } of await reports()) {
           // A challenge for the process before a restart may reach the one after it.
           expect(unread.filter((why) => why !== 'wire.dropped.stray-challenge')).toEqual([]);
@@ -145,6 +161,30 @@ it(
     await cluster.roll(cluster.former);
     // Only now does 0.3 have nothing but the journals to go by.
     await cluster.killAllAndStart(cluster.former);
+    cluster.expectNothingLost();
+  },
+);
+
+it(
+  'a cluster of 0.4 with a paused schedule, a distribution and a cordoned node is upgraded and rolled back',
+  { timeout: 180_000 },
+  async () => {
+    const items = ['a', 'b', 'c', 'd', 'e', 'f'];
+    const cluster = await clusterOf('0.4', { items, hasSecondSchedule: true });
+    const runs = () => cluster.linesOf('ran second').length;
+    await expect.poll(runs, SOON).toBeGreaterThan(0);
+    await cluster.hold(1);
+    await next(cluster.nodes[2], 'counted'); // by then, all lines from before the pause are read
+    const before = runs();
+    await cluster.roll(cluster.present);
+    await cluster.roll(cluster.former, [1]);
+    await cluster.killAllAndStart(cluster.present);
+    await expect
+      .poll(async () => (await ask(cluster.nodes[0], 'cordons', 'cordons')).reasons, SOON)
+      .toEqual([null, 'upgrade', null]);
+    expect(runs()).toBe(before);
+    await cluster.hold(null);
+    await expect.poll(runs, SOON).toBeGreaterThan(before);
     cluster.expectNothingLost();
   },
 );
