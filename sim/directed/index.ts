@@ -1,5 +1,7 @@
 import type { Directed } from './directed.ts';
 import { DISK_SCHEDULES } from './election/disks.ts';
+import { DOUBT_SCHEDULES } from './election/doubts.ts';
+import { OTHER_SETTINGS_SCHEDULES } from './election/other-settings.ts';
 import { MEMORY_SCHEDULES } from './election/memory.ts';
 import { RECOVERY_SCHEDULES } from './election/recovery.ts';
 import { LEADER_SCHEDULES } from './election/leaders.ts';
@@ -24,6 +26,8 @@ export const DIRECTED: readonly Directed[] = [
   ...RECOVERY_SCHEDULES,
   ...RECORD_SCHEDULES,
   ...DISK_SCHEDULES,
+  ...DOUBT_SCHEDULES,
+  ...OTHER_SETTINGS_SCHEDULES,
   ...MACHINE_SCHEDULES,
   ...VOTER_SCHEDULES,
   ...NUMBER_SCHEDULES,

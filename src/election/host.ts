@@ -41,6 +41,8 @@ export type ElectionWarning =
   | 'records-full' // the voter keeps too many tombstones, because another voter is away
   | 'state-lost' // another voter proves that this one's state directory was emptied
   | 'state-restored' // the same for an older copy of the directory
+  | 'state-outdated' // the same for a directory that a later process has voted without
+  | 'state-dir-missing' // this voter has no directory, and another proves that it had one
   | 'state-of-other-name' // the directory has only the state of a node that does not run
   | 'voter-restored' // a voter with a restored directory cannot catch up, and does not vote
   | 'values-in-doubt' // voters have served after a loss of state

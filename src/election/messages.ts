@@ -146,6 +146,11 @@ export const nodeState = new MessageTable('What a node tells a voter about one n
 });
 export type NodeState = ValuesOf<typeof nodeState.fields>;
 
+const mayBeLostAbove = field(
+  optional(term, 0),
+  'the voter may also have lost records with a higher term than this; 0: it has not',
+);
+
 export const voterState = new MessageTable('What a voter tells a node about one name.', {
   name: field(name, 'name of the election'),
   highest: field(term, 'the highest term that this voter ever recorded, over all names'),
@@ -176,6 +181,7 @@ export const voterState = new MessageTable('What a voter tells a node about one 
     'with a promise: the voter may have lost a record of this name, up to this term; with a hold: `lostUpTo`',
   ),
   isRefused: field(optional(flag, false), 'the voter has no room for this name'),
+  mayBeLostAbove,
 });
 export type VoterState = ValuesOf<typeof voterState.fields>;
 
@@ -192,7 +198,7 @@ const session = {
     "the sender's monotonic clock; the receiver notices if it runs too fast or too slow",
   ),
 };
-const generation = field(u48, 'rises with every start of the voter that was not planned');
+const generation = field(u48, 'rises with every start of the voter');
 
 const capabilities = field(
   optional(u32, 0),
@@ -327,6 +333,7 @@ const tables = {
     since: field(optional(u48, 0), 'the sender has stored the records up to this many `changes`'),
     of: field(optional(u32, 0), 'boot of the process whose `changes` these are'),
     seen,
+    stamp: field(stamp, 'only from a voter without a state directory: its stamp'),
   }),
   recalled: new MessageTable('answers recall', {
     nonce: field(u48, 'the nonce of the question'),
@@ -356,6 +363,11 @@ const tables = {
     capabilities,
     stamp: field(stamp, 'the stamp that the sender has stored for the receiver'),
     lostUpTo,
+    mayBeLostAbove,
+    longerLeaseMs: field(
+      optional(below('ms', LEASE_MAX_MS + 1), 0),
+      'the longer lease of a node that the sender has heard within that time; 0: none',
+    ),
   }),
   survey: new MessageTable('asks a voter for its names and their leaders, for a status report', {
     nonce: field(u48, 'new for each question'),

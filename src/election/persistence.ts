@@ -30,6 +30,8 @@ export interface StateFields {
   readonly isRestored?: boolean;
   /** Like `mayBeLostUpTo`, but it holds for all voters and never ends (record.D12). Missing: 0. */
   readonly lostUpTo?: number;
+  /** `mayBeLostUpTo` may be too low, because a voter has not answered (record.D14). Missing: false. */
+  readonly isDoubtOpen?: boolean;
 }
 
 /** What shows that a state directory has gone back (restart.R8). */

@@ -24,9 +24,10 @@ it('a write raises a stamp that was never told, so a backup from before it can b
   const { stamps, countFor } = started();
   stamps.onWrite(0); // such as the removal of a tombstone, which no voter asks about
   const inBackup = countFor('b');
+  const unchecked = countFor('c');
   stamps.onWrite(RENEW_US - 1);
   expect(countFor('b')).toBe(inBackup);
   stamps.onWrite(RENEW_US);
   expect(stamps.tell('b').count).toBeGreaterThan(inBackup);
-  expect(countFor('c')).toBe(0);
+  expect(countFor('c')).toBe(unchecked);
 });

@@ -79,6 +79,7 @@ const voterState = fc.record({
   record: fc.option(savedRecord),
   mayBeLostUpTo: term,
   isRefused: fc.boolean(),
+  mayBeLostAbove: term,
 });
 const voterList = { epoch: u48, term, version: u32, voters: names };
 /** The fields of each type of message. */
@@ -116,7 +117,7 @@ const said: {
   }),
   register: fc.record({ generation: u48, lostUpTo: term }),
   registered: fc.record({ generation: u48 }),
-  recall: fc.record({ nonce: u48, after: nameOrNone, since: u48, of: u32, seen }),
+  recall: fc.record({ nonce: u48, after: nameOrNone, since: u48, of: u32, seen, stamp }),
   recalled: fc.record({
     nonce: u48,
     after: nameOrNone,
@@ -136,6 +137,8 @@ const said: {
     capabilities: u32,
     stamp,
     lostUpTo: term,
+    mayBeLostAbove: term,
+    longerLeaseMs: fc.nat(300_000),
   }),
   survey: fc.record({ nonce: u48, after: nameOrNone, prefix: fc.uint8Array({ maxLength: 256 }) }),
   surveyed: fc.record({

@@ -14,12 +14,19 @@ function backUp(world: ElectionWorld, name: string): () => void {
   };
 }
 
-const warned = (world: ElectionWorld, node: string, code: string): string | null =>
+/** Leaves the state directory of `name` as release 0.3 does. */
+function dropStamps(world: ElectionWorld, name: string): ElectionWorld {
+  const { stamps: _, ...disk } = world.disks.get(name)!;
+  world.disks.set(name, disk);
+  return world;
+}
+
+export const warned = (world: ElectionWorld, node: string, code: string): string | null =>
   world.log.some((line) => line.includes(` ${node} warning ${code}`))
     ? null
     : `${node} does not warn ${code}`;
 
-const alarm = (world: ElectionWorld): string | null =>
+export const alarm = (world: ElectionWorld): string | null =>
   world.log.find((line) => line.includes(' warning ')) ?? null;
 
 /** The world checks the order of terms only for `job`, and undetected losses can break it. */
@@ -191,7 +198,7 @@ export const DISK_SCHEDULES: readonly Directed[] = [
         .run(2_000)
         .kill(...abc);
       restore();
-      for (const [name, { stamps: _, ...disk }] of world.disks) world.disks.set(name, disk);
+      for (const name of abc) dropStamps(world, name);
       world.start(...abc).run(500);
       const other = world.log.find((line) => / [ac] warning /.test(line));
       return other ?? warned(world, 'b', 'state-restored');
@@ -204,8 +211,7 @@ export const DISK_SCHEDULES: readonly Directed[] = [
       const world = worldWithoutLeader('x', DURABLE);
       under(world, 'x', 'job', 'Monday');
       const { boot } = world.run(1_000).processes.get('b')!;
-      const { stamps: _, ...disk } = world.stop('b').disks.get('b')!;
-      world.disks.set('b', disk);
+      dropStamps(world.stop('b'), 'b');
       // What the others hear from release 0.3.
       const digest = world.election('a').snapshot().sender.digest;
       const hello = { type: 'hello', nonce: 7, former: 0, capabilities: 7, seen: null } as const;
@@ -214,6 +220,39 @@ export const DISK_SCHEDULES: readonly Directed[] = [
         world.send({ from: 'b', to, message, sentUs: world.nowUs });
       }
       return alarm(world.run(100).start('b').run(3_000));
+    },
+  },
+  {
+    id: 'rolled-back-alone',
+    says: 'a voter that has run release 0.3 while the others were down does not count as restored (restart.R8)',
+    run: () => {
+      const world = worldWithoutLeader('x', DURABLE);
+      under(world, 'x', 'job', 'Monday');
+      dropStamps(world.run(1_000).stop('a').stop('b').stop('c'), 'b');
+      return alarm(world.start('a', 'b').run(3_000)) ?? expectFound(world, 'x', 'Monday');
+    },
+  },
+  {
+    id: 'start-by-hearsay',
+    says: 'a start that a voter of release 0.3 knows only from a third one proves no restore (restart.R8)',
+    run: () => {
+      const world = worldWithoutLeader('x', DURABLE).run(1_000).drop(between('ab'));
+      // The start of c makes b store all that it knows, also the start of a.
+      world.stop('a').start('a').run(1_000).kill('c').start('c').run(3_000);
+      dropStamps(world.stop('a').stop('b'), 'b');
+      return alarm(world.drop().start('a', 'b').run(3_000));
+    },
+  },
+  {
+    id: 'restored-over-upgrade',
+    says: 'a backup that release 0.3 has written is noticed, although every restart since was planned (restart.R8)',
+    run: () => {
+      const world = worldWithoutLeader('x', DURABLE);
+      const restore = backUp(dropStamps(world.run(1_000).stop('b'), 'b'), 'b');
+      under(world.start('b').run(1_000), 'x', 'job', 'Monday');
+      world.run(1_000).stop('b');
+      restore();
+      return warned(world.start('b').run(1_000), 'b', 'state-restored');
     },
   },
   {

@@ -114,6 +114,26 @@ export const VOTERS = {
       `the state directory of this voter was restored from a backup or an image: ${peer} knows a later start or write of it; the voter does not vote until it has caught up with the others`,
     advice: 'leave the state directory out of backups',
   }),
+  /**
+   * This voter runs without `stateDir`, but `peer` knows that it had one. It forgets what it
+   * confirms at its next restart.
+   */
+  'state-dir-missing': warning<{ peer: string }>({
+    message: ({ peer }) =>
+      `this voter runs without a state directory, but ${peer} knows that it had one; it forgets terms and saved values at its next restart`,
+    advice:
+      'start it with its `stateDir` again; if that was removed on purpose, restart it once more',
+    lasts: 'until-restart',
+  }),
+  /**
+   * This voter has [voted without its state directory](../guides/maintenance.md#after-a-start-without-the-state-directory)
+   * in between. It catches up by itself.
+   */
+  'state-outdated': warning<{ peer: string }>({
+    message: ({ peer }) =>
+      `the state directory of this voter is out of date: ${peer} knows that the voter has run without it since; the voter copies the saved values from the others, and flags those that it cannot be sure of`,
+    advice: 'always start this voter with the same `stateDir`',
+  }),
   /** A restored voter cannot catch up, because too few of the others answer it. */
   'voter-restored': warning<{ voter: string; missing: string; running: string }>({
     message: ({ voter, missing, running }) =>

@@ -1,7 +1,7 @@
 import type { Takeover } from '../host.ts';
 import { isLater, NO_RECORD, type SavedRecord, type VoterState } from '../messages.ts';
 
-/** The record that a new leader finds in the promises that elected it (record.D2, D7). */
+/** The record that a new leader finds in the promises that elected it (record.D2, D7, D14). */
 export function latestRecordOf(promises: readonly VoterState[]): SavedRecord {
   let latest = NO_RECORD;
   for (const { record } of promises) {
@@ -11,7 +11,9 @@ export function latestRecordOf(promises: readonly VoterState[]): SavedRecord {
     if (isUnevicted || isLater(record, latest)) latest = record;
   }
   const mayBeLost = promises.some(
-    ({ mayBeLostUpTo }) => mayBeLostUpTo > 0 && mayBeLostUpTo >= latest.term,
+    ({ mayBeLostUpTo, mayBeLostAbove }) =>
+      (mayBeLostUpTo > 0 && mayBeLostUpTo >= latest.term) ||
+      (mayBeLostAbove > 0 && latest.term > mayBeLostAbove),
   );
   return mayBeLost ? { ...latest, mayBeLost } : latest;
 }

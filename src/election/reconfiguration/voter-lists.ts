@@ -90,14 +90,18 @@ export class VoterLists {
     this.#install({ cluster, epoch: next, term: 0, version: 0, voters, before: null }, now);
   }
 
-  /** The older side takes the newer configuration. If the times differ, both sides only warn. */
+  /** The older side takes the newer configuration. If the times differ, both sides warn. */
   onVoters(from: Address, message: Received<'voters'>, now: Now): void {
-    const { config, sender } = this.#options;
+    const { config, sender, voter } = this.#options;
     const { cluster, epoch, term, version, voters, before, leaseMs, driftPpm } = message;
     const theirs: Configuration = { cluster, epoch, term, version, voters, before };
     const own = this.#configuration;
     const isOther = own.cluster !== 0 && cluster !== 0 && cluster !== own.cluster;
-    if (isOther || leaseMs * 1_000 !== config.leaseUs || driftPpm !== config.driftPpm)
+    const leaseUs = leaseMs * 1_000;
+    // Only the side with the longer lease answers, so the exchange ends (restart.R10).
+    if (!isOther && leaseUs > config.leaseUs) voter.waitOut(leaseUs, now);
+    if (!isOther && leaseUs < config.leaseUs) sender.sendVoters(from);
+    if (isOther || leaseUs !== config.leaseUs || driftPpm !== config.driftPpm)
       return this.#warnOfMismatch(message, now);
     if (cluster !== 0 && (own.cluster === 0 || isNewer(theirs, own))) this.#install(theirs, now);
     else if (own.cluster !== 0 && (cluster === 0 || isNewer(own, theirs))) sender.sendVoters(from);

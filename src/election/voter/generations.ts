@@ -83,8 +83,10 @@ export class Generations {
   begin(former: number, isSuccessor: boolean, now: Now): void {
     this.#isSuccessor = isSuccessor;
     if (!isSuccessor || former === 0) return this.#draw(former, now);
-    this.#own = former;
-    this.learn(this.#options.self, former);
+    // Even a planned start is a later one, so a backup from before it can be noticed (restart.R8).
+    this.#own = former + 1;
+    this.#options.remember(this.#own);
+    this.learn(this.#options.self, this.#own);
     this.#onChange();
   }
 

@@ -2,12 +2,19 @@ import type { Address } from '../../common/address.ts';
 import type { Now } from '../../common/clocks.ts';
 import type { Random } from '../../common/random.ts';
 import type { ElectionChange, Warn } from '../host.ts';
-import { CAPABILITIES, type Body, type Instance, type Received, VoterFault } from '../messages.ts';
+import {
+  CAPABILITIES,
+  type Body,
+  type Instance,
+  type Received,
+  type Stamp,
+  VoterFault,
+} from '../messages.ts';
 import type { ShutdownState } from '../persistence.ts';
 import type { MessageSender } from '../message-sender.ts';
 import { type Configuration, isForced, VOTERS_MAX } from '../reconfiguration/configuration.ts';
 import type { ElectionConfig } from '../settings.ts';
-import { RecordSync } from './record-sync.ts';
+import { hasAllOf, RecordSync } from './record-sync.ts';
 import type { DurableState } from './durable-state.ts';
 import { Generations } from './generations.ts';
 import type { NameState } from './name-state.ts';
@@ -15,7 +22,7 @@ import { recalledParts } from './recall.ts';
 import { Records } from './records.ts';
 import { Recovery } from './recovery.ts';
 import { Repair } from './repair.ts';
-import { Stamps } from './stamps.ts';
+import { disklessStamp, Stamps } from './stamps.ts';
 import { surveyedParts } from './survey.ts';
 import { Voter } from './voter.ts';
 import type { Snapshot } from '../snapshot.ts';
@@ -55,6 +62,8 @@ export class LocalVoter {
   #generationTicket = 0;
   /** When to look at the states of other names in the directory (record.D13). */
   #othersUs = Infinity;
+  /** The longest lease of another node, and until when one that it held when last heard may run. */
+  #longer = { leaseUs: 0, untilUs: -Infinity };
   #isActive = false;
   #wasServing = false;
 
@@ -86,6 +95,7 @@ export class LocalVoter {
     });
     const records = new Records({
       config,
+      self,
       durable,
       isInUse: (name) => this.#voter.isInUse(name),
       onStored: (name) => this.#voter.confirmRecord(name),
@@ -98,7 +108,8 @@ export class LocalVoter {
       random,
       durable,
       records,
-      ask: (other, message) => sender.sendTo(other, { ...message, seen: stamps.seenOf(other) }),
+      ask: (other, message) =>
+        sender.sendTo(other, { ...message, seen: stamps.seenOf(other), stamp: this.#diskless }),
     });
     this.stamps = stamps;
     this.#records = records;
@@ -137,7 +148,10 @@ export class LocalVoter {
     const isPlanned = shutdown?.generation === generation && waitUs === leaseUs;
     this.generations.begin(generation, isPlanned, now);
     this.#recovery.begin(isPlanned ? 0 : waitUs, now);
-    if (isPlanned) this.#voter.resume(shutdown, waitUs, now);
+    if (isPlanned) {
+      this.#voter.resume(shutdown, waitUs, now);
+      this.#generationTicket = 0; // the shutdown state is deleted, so no write needs to void it
+    }
     if (!durable.stored.isAdopted) this.#recovery.ask(now);
   }
 
@@ -192,6 +206,18 @@ export class LocalVoter {
   waitsUs(now: Now): number {
     if (!this.mayVote || this.isServing(now)) return 0;
     return Math.max(this.#recovery.waitsUs(now), this.generations.serveUs - now.elapsedUs, 0);
+  }
+
+  /** Call this when another node of the cluster has a longer lease than this one (restart.R10). */
+  waitOut(leaseUs: number, now: Now): void {
+    if (leaseUs >= this.#longerLeaseUs(now))
+      this.#longer = { leaseUs, untilUs: now.elapsedUs + leaseUs };
+    this.#recovery.waitOut(leaseUs, now);
+  }
+
+  /** The node that has it may be cut off or dead by now, so voters that start must hear of it here. */
+  #longerLeaseUs(now: Now): number {
+    return now.elapsedUs < this.#longer.untilUs ? this.#longer.leaseUs : 0;
   }
 
   #isPrepared(now: Now): boolean {
@@ -280,6 +306,7 @@ export class LocalVoter {
     const { config, durable, sender, self } = this.#options;
     const isSameList = question.digest === sender.digest;
     if (isSameList) this.#checkStamp(question, now);
+    this.stamps.hear(question);
     const { remembers } = this.#recovery;
     if (isSameList && remembers) this.stamps.bypassUnchecked();
     const isUpToDate = question.of === self.boot && question.since >= this.#records.droppedUpTo;
@@ -309,8 +336,10 @@ export class LocalVoter {
       hasEvicted,
       isUnused,
       capabilities: CAPABILITIES,
-      stamp: this.stamps.tell(question.from),
+      stamp: (remembers ? this.#diskless : null) ?? this.stamps.tell(question.from),
       lostUpTo: this.#records.lostUpTo,
+      mayBeLostAbove: this.#records.openDoubt.above,
+      longerLeaseMs: this.#longerLeaseUs(now) / 1_000,
     };
     const parts = remembers ? recalledParts(first, this.#records, config.packetBudget) : [first];
     for (const part of parts) sender.send(from, part);
@@ -323,23 +352,33 @@ export class LocalVoter {
     const { sender } = this.#options;
     if (answer.digest !== sender.digest) sender.sendVoters(from);
     this.#recovery.hear(answer);
+    this.#recovery.waitOut(answer.longerLeaseMs * 1_000, now);
     const { epoch, term, version } = this.#configuration;
     if (answer.epoch !== epoch || answer.listTerm !== term || answer.version !== version) return;
     this.stamps.hear(answer);
     this.#hearOfLoss(answer);
-    if (this.#recovery.isAsking || this.#voter.followHighest(answer.highest))
-      this.#recordSync.take(answer, now);
+    if (!this.#recovery.isAsking && !this.#voter.followHighest(answer.highest)) return;
+    this.#recordSync.take(answer, now);
+    this.#records.openDoubt.hear(answer, hasAllOf(this.#recordSync.passOf(answer.from)!));
   }
 
   // ── lost state ──
+
+  /** What tells the others that this process votes without a state directory (restart.R11). */
+  get #diskless(): Stamp | null {
+    const { isDurable } = this.#options.config;
+    return !isDurable && this.mayVote ? disklessStamp(this.generations.own) : null;
+  }
 
   /** Starts over if another voter proves that the state directory has gone back (restart.R8). */
   #checkStamp(message: Received<'hello' | 'recall'>, now: Now): void {
     const { durable, self, warn } = this.#options;
     const evidence = this.#isActive ? this.stamps.check(message) : null;
     if (evidence === null) return;
-    const { isRestored, isLate } = evidence;
-    warn(isRestored ? 'state-restored' : 'state-lost', { peer: message.from });
+    const { code, isLate } = evidence;
+    warn(code, { peer: message.from });
+    if (code === 'state-dir-missing') return;
+    const isRestored = code === 'state-restored';
     // Like an outsider, it may have records that were deleted since (record.D9).
     durable.set({ isAdopted: false, isOutsider: true, isUnused: false, isRestored });
     this.#recordSync.keepOnly([]);
@@ -465,6 +504,7 @@ export class LocalVoter {
       generations: this.generations,
       stamps: this.stamps,
       records: this.#records,
+      openDoubt: this.#records.openDoubt,
       voter: this.#voter,
       recordSync: this.#recordSync,
       recovery: this.#recovery,

@@ -42,7 +42,7 @@ interface Options {
   readonly random: Random;
   readonly durable: DurableState;
   readonly records: Records;
-  readonly ask: (voter: string, message: Omit<Body<'recall'>, 'seen'>) => void;
+  readonly ask: (voter: string, message: Omit<Body<'recall'>, 'seen' | 'stamp'>) => void;
 }
 
 /**
@@ -185,3 +185,7 @@ export class RecordSync {
 /** Whether all records of the pass were read. */
 export const isRead = (pass: Readonly<Pass> | null): pass is Readonly<Pass> =>
   pass !== null && pass.ticket !== null;
+
+/** Whether the other voter has nothing more to send: it was read, or it has forgotten. */
+export const hasAllOf = (pass: Readonly<Pass>): boolean =>
+  pass.answer?.remembers === false || isRead(pass);

@@ -3,6 +3,7 @@ import type { Warn } from '../host.ts';
 import { isLater, type SavedRecord } from '../messages.ts';
 import { type ElectionConfig, NAMES_MAX } from '../settings.ts';
 import type { DurableState } from './durable-state.ts';
+import { OpenDoubt } from './open-doubt.ts';
 import type { Snapshot } from '../snapshot.ts';
 
 /** Each of the two warnings comes at most once in this time. */
@@ -24,6 +25,7 @@ export interface Entry {
 
 interface Options {
   readonly config: ElectionConfig;
+  readonly self: string;
   readonly durable: DurableState;
   /** Whether a node leads `name` or wants to. */
   readonly isInUse: (name: string) => boolean;
@@ -36,6 +38,7 @@ interface Options {
  * voters, takes no place from values, and goes when all voters have seen it (record.D5 to D8).
  */
 export class Records {
+  readonly openDoubt: OpenDoubt;
   readonly #options: Options;
   readonly #valuesMax: number;
   readonly #entries = new Map<string, Entry>();
@@ -49,11 +52,13 @@ export class Records {
   #oldest: Eviction[] = [];
   #changes = 0;
   #droppedUpTo = 0;
+  #highestTerm = 0;
   #evictedWarnUs = -Infinity;
   #fullWarnUs = -Infinity;
 
   constructor(options: Options) {
     this.#options = options;
+    this.openDoubt = new OpenDoubt(options.self, options.durable);
     this.#valuesMax = options.config.namesMax ?? NAMES_MAX;
     for (const [name, record] of options.config.persistent?.records ?? [])
       this.#show(this.#put(name, record), record);
@@ -67,6 +72,11 @@ export class Records {
   /** A voter that has not read this many changes may have missed a tombstone that is gone. */
   get droppedUpTo(): number {
     return this.#droppedUpTo;
+  }
+
+  /** The highest term of any record that this process has had. */
+  get highestTerm(): number {
+    return this.#highestTerm;
   }
 
   get hasTombstones(): boolean {
@@ -217,6 +227,7 @@ export class Records {
       this.#isSorted = false;
     }
     entry.latest = record;
+    this.#highestTerm = Math.max(this.#highestTerm, record.term);
     if (record.value === null) this.#tombstones.add(entry);
     else this.#tombstones.delete(entry);
     return entry;
@@ -261,6 +272,7 @@ export class Records {
       oldest: this.#oldest,
       changes: this.#changes,
       droppedUpTo: this.#droppedUpTo,
+      highestTerm: this.#highestTerm,
       entries: this.#entries,
       tombstones: this.#tombstones,
       marks: this.#marks,
@@ -273,6 +285,7 @@ export class Records {
     this.#isSorted = snapshot.isSorted;
     this.#oldest = snapshot.oldest;
     this.#changes = snapshot.changes;
+    this.#highestTerm = snapshot.highestTerm;
     this.#droppedUpTo = snapshot.droppedUpTo;
   }
 }

@@ -4,9 +4,10 @@ import { CLOCK_TERMS_END, TERM_STEP } from '../../common/step-limit.ts';
 import type { Received } from '../messages.ts';
 import { isForced } from '../reconfiguration/configuration.ts';
 import type { ElectionConfig } from '../settings.ts';
-import { type Pass, type RecordSync, isRead } from './record-sync.ts';
+import { type Pass, type RecordSync, hasAllOf, isRead } from './record-sync.ts';
 import type { DurableState } from './durable-state.ts';
 import type { Generations } from './generations.ts';
+import { doubtOf } from './open-doubt.ts';
 import type { Records } from './records.ts';
 import type { Stamps } from './stamps.ts';
 import type { Voter } from './voter.ts';
@@ -59,6 +60,7 @@ interface Options {
  */
 export class Recovery {
   readonly #options: Options;
+  #begunUs = -Infinity;
   #waitsUntilUs = -Infinity;
   #question: Question | null = null;
   /** The write that has what was learned. */
@@ -92,7 +94,22 @@ export class Recovery {
 
   /** Begins the wait after a start. A longer wait that is under way goes on. */
   begin(waitUs: number, now: Now): void {
+    this.#begunUs = now.elapsedUs;
     this.#waitsUntilUs = Math.max(this.#waitsUntilUs, now.elapsedUs + waitUs);
+  }
+
+  /**
+   * Call this when another node has a longer lease. A voter that has forgotten may have granted
+   * such a lease just before its start, so it waits that long (restart.R10).
+   */
+  waitOut(leaseUs: number, now: Now): void {
+    const untilUs = this.#begunUs + leaseUs;
+    if (this.remembers || untilUs <= Math.max(this.#waitsUntilUs, now.elapsedUs)) return;
+    this.#waitsUntilUs = untilUs;
+    if (this.#question !== null) this.#question.sinceUs = null; // answers so far will be stale
+    // The next process must wait as long, even if it does not hear of that lease.
+    const { durable } = this.#options;
+    if (leaseUs > durable.wanted.leaseUs) durable.set({ leaseUs });
   }
 
   /** Call this if another process of this voter may have confirmed something. */
@@ -190,6 +207,9 @@ export class Recovery {
       complete.filter((other) => voters.includes(other)).length >= count;
     if (question.needs.every(isMet)) {
       if (hasVote) this.#dropDeleted(complete);
+      const isOpen = (other: string): boolean =>
+        recordSync.passOf(other)!.answer!.mayBeLostAbove > 0;
+      if (hasVote && complete.some(isOpen)) this.#openDoubt(question);
       return this.#end(complete, hasVote, now);
     }
     if (!question.isRestart) return;
@@ -200,7 +220,10 @@ export class Recovery {
     if (!this.#mayGoOn(question, passes, isNewCluster, now)) return;
     // If too few voters remember, the order of terms rests on wall clocks (restart.R3).
     voter.raiseHighest(this.#clockTerm(now));
-    if (!isNewCluster) this.#markMayBeLost();
+    if (!isNewCluster) {
+      this.#markMayBeLost();
+      this.#openDoubt(question);
+    }
     this.#end(complete, hasVote, now);
     onForgotten(isFirstStart);
   }
@@ -214,9 +237,7 @@ export class Recovery {
       question.sinceUs = now.elapsedUs;
       return false;
     }
-    const haveAllAnswered = passes.every(
-      (pass) => pass.answer?.remembers === false || isRead(pass),
-    );
+    const haveAllAnswered = passes.every(hasAllOf);
     const heard = passes.filter(({ answer }) => answer?.remembers === true);
     const heardUs = Math.max(question.sinceUs!, ...heard.map((pass) => pass.heardUs));
     // A voter that did not remember a moment ago may have ended its own first start since.
@@ -245,6 +266,13 @@ export class Recovery {
     durable.set({ mayBeLostUpTo: voter.highest });
   }
 
+  /** The voters that have not answered may have records with higher terms (record.D14). */
+  #openDoubt({ others }: Question): void {
+    const { recordSync, records, voter } = this.#options;
+    const answered = others.filter((other) => hasAllOf(recordSync.passOf(other)!));
+    records.openDoubt.open(voter.highest, answered);
+  }
+
   /** A record that none of these voters has was deleted, or never confirmed (record.D9). */
   #dropDeleted(sources: readonly string[]): void {
     const { recordSync, durable, records } = this.#options;
@@ -253,17 +281,19 @@ export class Recovery {
   }
 
   #end(sources: readonly string[], hasVote: boolean, now: Now): void {
-    const { recordSync, durable, voter, stamps } = this.#options;
+    const { recordSync, durable, records, voter, stamps } = this.#options;
     const hadForgotten = !this.remembers;
     this.#question = null;
     this.#answeredUs = now.elapsedUs;
     if (hasVote) {
-      const all = [durable.wanted, ...sources.map((source) => recordSync.passOf(source)!.answer!)];
+      const answers = sources.map((source) => recordSync.passOf(source)!.answer!);
+      const all = [durable.wanted, ...answers];
+      const doubts = answers.map((answer) => doubtOf(answer, records.highestTerm));
       durable.set({
         isAdopted: true,
         isOutsider: false,
         isRestored: false,
-        mayBeLostUpTo: Math.max(...all.map(({ mayBeLostUpTo = 0 }) => mayBeLostUpTo)),
+        mayBeLostUpTo: Math.max(durable.wanted.mayBeLostUpTo ?? 0, ...doubts),
         hasEvicted: all.some(({ hasEvicted }) => hasEvicted === true),
         isUnused: all.every(({ isUnused }) => isUnused === true),
       });
@@ -287,6 +317,7 @@ export class Recovery {
   /** @internal See `Snapshot`. */
   snapshot() {
     return {
+      begunUs: this.#begunUs,
       waitsUntilUs: this.#waitsUntilUs,
       question: this.#question,
       ticket: this.#ticket,
@@ -298,6 +329,7 @@ export class Recovery {
 
   /** @internal */
   restore(snapshot: Snapshot<Recovery>): void {
+    this.#begunUs = snapshot.begunUs;
     this.#waitsUntilUs = snapshot.waitsUntilUs;
     this.#question = snapshot.question;
     this.#ticket = snapshot.ticket;

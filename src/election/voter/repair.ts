@@ -4,6 +4,7 @@ import { isFinal } from '../reconfiguration/configuration.ts';
 import type { ElectionConfig } from '../settings.ts';
 import { type RecordSync, isRead, type Pass } from './record-sync.ts';
 import type { DurableState } from './durable-state.ts';
+import { doubtOf } from './open-doubt.ts';
 import type { Records } from './records.ts';
 import { oneOfEveryMajority } from './recovery.ts';
 import type { Snapshot } from '../snapshot.ts';
@@ -157,15 +158,17 @@ export class Repair {
 
   /** A voter that had to go on with too few answers may get the rest later (record.D7). */
   #clearMayBeLost(): void {
-    const { recordSync, durable } = this.#options;
+    const { recordSync, durable, records } = this.#options;
     const { configuration, mayBeLostUpTo = 0, lostUpTo = 0 } = durable.wanted;
     if (mayBeLostUpTo <= lostUpTo || !isFinal(configuration)) return;
     const answers = this.#others
       .map((voter) => recordSync.passOf(voter))
       .filter(isRead)
-      .map(({ answer }) => answer!)
-      .sort((a, b) => a.mayBeLostUpTo - b.mayBeLostUpTo);
-    const theirs = answers[oneOfEveryMajority(configuration.voters).count - 1]?.mayBeLostUpTo;
+      .map(({ answer }) => answer!);
+    const doubts = answers
+      .map((answer) => doubtOf(answer, records.highestTerm))
+      .sort((a, b) => a - b);
+    const theirs = doubts[oneOfEveryMajority(configuration.voters).count - 1];
     if (theirs === undefined || theirs >= mayBeLostUpTo) return;
     const hasEvicted = [durable.wanted, ...answers].some((one) => one.hasEvicted === true);
     durable.set({ mayBeLostUpTo: Math.max(theirs, lostUpTo), hasEvicted });

@@ -5,8 +5,13 @@ import type { DurableState } from './durable-state.ts';
 
 /** What another voter has proved about this one's state directory. */
 export interface Evidence {
-  /** The directory is an older copy. False: it has no past at all. */
-  readonly isRestored: boolean;
+  /**
+   * - `state-lost`: the directory has no past at all.
+   * - `state-restored`: it is an older copy.
+   * - `state-outdated`: a later process has voted without it.
+   * - `state-dir-missing`: this process has none, but an earlier one had.
+   */
+  readonly code: 'state-lost' | 'state-restored' | 'state-outdated' | 'state-dir-missing';
   /** This voter has stored or handed out records since, as if it had lost nothing. */
   readonly isLate: boolean;
 }
@@ -19,6 +24,13 @@ interface Options {
   /** The generation of this process. */
   readonly generation: () => number;
 }
+
+/** No directory reaches these two counts, which stand for all stamps of their generation. */
+const ANY_COUNT = 2 ** 47;
+const DISKLESS = 2 ** 48 - 1;
+
+/** The stamp of a process that votes without a state directory (restart.R11). */
+export const disklessStamp = (generation: number): Stamp => ({ generation, count: DISKLESS });
 
 const isAfter = (a: Stamp, b: Stamp): boolean =>
   a.generation > b.generation || (a.generation === b.generation && a.count > b.count);
@@ -39,9 +51,13 @@ export class Stamps {
   readonly #upToDate = new Set<string>();
   /** From this time on, a write also raises the stamps that no voter has asked for. */
   #staleUs = -Infinity;
+  /** The generation that this process has found in the directory. */
+  readonly #foundGeneration: number;
+  #hasMissedDirectory = false;
 
   constructor(options: Options) {
     this.#options = options;
+    this.#foundGeneration = options.durable.stored.generation;
   }
 
   /** Call this before the process takes its generation. */
@@ -51,16 +67,23 @@ export class Stamps {
     if (stamps !== undefined) return;
     // In a directory of an earlier release, the starts take the place of stamps.
     const last = { generation, count: 0 };
-    const peers = starts.map(({ voter, generation: seen }) => ({
-      ...newPeer(voter, last),
-      seen: { generation: seen, count: 0 },
+    // After a rollback, that release has dropped stamps which the others have seen.
+    const told = generation === 0 ? last : { generation, count: ANY_COUNT };
+    const peers = this.#others.map((voter) => ({
+      ...newPeer(voter, told),
+      seen: {
+        generation: starts.find((start) => start.voter === voter)?.generation ?? 0,
+        count: 0,
+      },
     }));
-    this.#keep({ last, peers });
+    durable.setStamps({ last, peers });
   }
 
   /** Call this when the list of voters has changed. */
   reconfigure(): void {
-    this.#keep(this.#state);
+    const state = this.#state;
+    const peers = this.#others.map((voter) => peerIn(state, voter) ?? newPeer(voter, state.last));
+    this.#options.durable.setStamps({ last: state.last, peers });
   }
 
   /** The latest stamp that `voter` has told this one. */
@@ -78,9 +101,12 @@ export class Stamps {
   }
 
   /** Takes the stamp that another voter tells. */
-  hear({ from, stamp }: Received<'recalled'>): void {
+  hear({ from, stamp }: Received<'recall' | 'recalled'>): void {
     const seen = peerIn(this.#state, from)?.seen;
-    if (stamp !== null && seen !== undefined && isAfter(stamp, seen)) this.#see(from, stamp);
+    if (stamp === null || seen === undefined || !isAfter(stamp, seen)) return;
+    this.#see(from, stamp);
+    // That voter is about to confirm what its directory will lack, so this write does not wait.
+    if (stamp.count === DISKLESS) this.#options.durable.probe();
   }
 
   /** Compares what another voter has seen with the directory, once for each process. */
@@ -91,12 +117,39 @@ export class Stamps {
     // An earlier release drops all stamps, which must not look like a restore after the next upgrade.
     const isOld = 'capabilities' in message && (message.capabilities & Capability.stamps) === 0;
     if (isOld && peer.seen.generation > 0) this.#see(from, NO_STAMP);
-    if (!this.#options.isDurable || this.#checked.has(from)) return null;
+    if (!this.#options.isDurable) return this.#missDirectory(seen);
+    if (this.#checked.has(from)) return null;
     this.#checked.add(from);
-    if (seen !== null && isAfter(seen, peer.told))
-      return { isRestored: peer.told.generation > 0, isLate: peer.isBypassed };
+    const isLater = seen !== null && isAfter(seen, peer.told);
+    const code = isLater ? this.#verdictOn(seen, peer) : null;
+    // The next stamp must replace that one, even if this process has an earlier generation so far.
+    const { last, peers } = this.#state;
+    if (seen?.count === DISKLESS && isAfter(seen, last))
+      this.#options.durable.setStamps({
+        last: { ...last, generation: seen.generation + 1 },
+        peers,
+      });
+    if (code !== null) return { code, isLate: peer.isBypassed };
     this.#raise((voter) => voter === from);
     return null;
+  }
+
+  /** What a stamp above the one that the directory has for `peer` proves; null: nothing. */
+  #verdictOn(seen: Stamp, { told, isBypassed }: PeerStamps): Evidence['code'] | null {
+    const isEmpty = told.generation === 0;
+    // A voter that gets its first directory copies the records, as it did at each start before.
+    if (seen.count === DISKLESS) return isEmpty && !isBypassed ? null : 'state-outdated';
+    if (isEmpty) return 'state-lost';
+    // A start that stands in for a stamp may be one that `peer` knows only from other voters.
+    return seen.count === 0 && seen.generation <= this.#foundGeneration ? null : 'state-restored';
+  }
+
+  /** Only a directory gives stamps that count. One warning is enough. */
+  #missDirectory(seen: Stamp | null): Evidence | null {
+    const hadDirectory = seen !== null && seen.count > 0 && seen.count !== DISKLESS;
+    if (!hadDirectory || this.#hasMissedDirectory) return null;
+    this.#hasMissedDirectory = true;
+    return { code: 'state-dir-missing', isLate: false };
   }
 
   /** Call this before records are written, so that the same write has new stamps. */
@@ -148,14 +201,12 @@ export class Stamps {
     this.#options.durable.setStamps({ last, peers: changed });
   }
 
-  /** Keeps an entry for each other voter of the present list and the one before. */
-  #keep(state: StampState): void {
+  /** The other voters of the present list and the one before. An outsider keeps no stamps. */
+  get #others(): readonly string[] {
     const { durable, self } = this.#options;
     const { voters, before } = durable.wanted.configuration;
     const names = new Set([...voters, ...(before?.voters ?? [])]);
-    const others = names.delete(self) ? [...names] : [];
-    const peers = others.map((voter) => peerIn(state, voter) ?? newPeer(voter, state.last));
-    durable.setStamps({ last: state.last, peers });
+    return names.delete(self) ? [...names] : [];
   }
 
   /** @internal See `Snapshot`. */

@@ -113,7 +113,7 @@ const VOTER_LIST: Table<VoterList> = {
 const readStamp = tableOf<Stamp>({ generation: readU48, count: readU48 });
 
 /** The fields that release 0.3 does not know, and may drop. */
-const EXTRAS: Table<Pick<StateFields, 'stamps' | 'isRestored' | 'lostUpTo'>> = {
+const EXTRAS: Table<Pick<StateFields, 'stamps' | 'isRestored' | 'lostUpTo' | 'isDoubtOpen'>> = {
   stamps: optional(
     tableOf<StampState>({
       last: readStamp,
@@ -130,6 +130,7 @@ const EXTRAS: Table<Pick<StateFields, 'stamps' | 'isRestored' | 'lostUpTo'>> = {
   ),
   isRestored: optional(readBoolean),
   lostUpTo: optional(readTerm),
+  isDoubtOpen: optional(readBoolean),
 };
 
 const FIELDS: Table<StateFields> = {

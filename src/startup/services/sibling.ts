@@ -43,8 +43,10 @@ const OF_VOTERS: readonly WarningCode[] = [
   'record-evicted',
   'records-full',
   'state-dir-exposed',
+  'state-dir-missing',
   'state-lost',
   'state-of-other-name',
+  'state-outdated',
   'state-restored',
   'values-in-doubt',
 ];
