@@ -12,6 +12,7 @@ import { counted, duration } from '../../sim/run/numbers.ts';
 import { quoted } from '../../src/common/shell.ts';
 import { PRESETS } from '../../src/options/presets.ts';
 import { writeLine, writeNow } from '../common/output.ts';
+import { focusedSeeds } from './focus.ts';
 import { keepBugs } from './keep.ts';
 import {
   INTERRUPTED,
@@ -68,6 +69,8 @@ const REQUIRED = [
   'planned-restart',
   'not-written',
   'lease-shortened',
+  'shorter-lease-rolled',
+  'state-dir-left-out',
   'disaster',
   'elected',
   'crash',
@@ -128,18 +131,19 @@ export function swarmCommand(): Command {
     )
     .option('--time <D>', 'how long things go wrong in each, such as 10min (default: 40 leases)')
     .addOption(workloadOption())
+    .option('--focus <FEATURES>', 'only plans with all of these, such as saves,restart-chains')
     .option('--replays', 'seal all datagrams, while an attacker delivers recorded ones again')
     .addHelpText(
       'after',
       '\nThe report is the same for any number of --jobs.\n\nExample:\n  bellwether sim swarm --seeds 1..1000 --nodes 3..9',
     )
-    .action(async (flags: SweepFlags & { readonly replays?: boolean }) => {
+    .action(async (flags: SweepFlags & { readonly replays?: boolean; readonly focus?: string }) => {
       const [from, to] = range('--seeds', flags.seeds, 0, 0xffff_ffff);
       const wanted = wantedOf(flags);
       const plain =
-        flags.nodes === undefined
+        flags.nodes === undefined && flags.focus === undefined
           ? seedTasks(from, to, wanted(from), CODEC_EVERY)
-          : sizedTasks(from, to, wanted);
+          : singleTasks(focusedSeeds(from, to, flags.focus, wanted), wanted);
       const workload = workloadOf(flags, { '--replays': flags.replays, '--keep': flags.keep });
       const tasks = plain.map((task) =>
         flags.replays === true ? { ...task, replays: true, codecEvery: 0 } : { ...task, workload },
@@ -155,7 +159,7 @@ export function swarmCommand(): Command {
               : `bellwether sim run --seed ${row.seed}${flags.nodes === undefined ? '' : ` --nodes ${wanted(row.seed).nodes}`}${extra(flags)}`,
           planOf: (row) => planOf(row.seed, wanted(row.seed)),
         },
-        true,
+        flags.focus === undefined, // a focus leaves out marks that a whole swarm must hit
       );
     });
 }
@@ -257,9 +261,9 @@ function common(command: Command): Command {
     .option('--json', 'one JSON object per line');
 }
 
-function sizedTasks(from: number, to: number, wanted: ReturnType<typeof wantedOf>): Task[] {
+function singleTasks(seeds: readonly number[], wanted: ReturnType<typeof wantedOf>): Task[] {
   const tasks: Task[] = [];
-  for (let seed = from; seed <= to; seed += 1)
+  for (const seed of seeds)
     tasks.push({
       id: tasks.length,
       seeds: [seed],

@@ -24,6 +24,8 @@ const [M7, R1, R3, R5] = [
   placeOf('resource.R5'),
 ];
 
+const STATE_ALARMS = ['state-lost', 'state-restored', 'state-outdated'];
+
 /** The packet budget of simulated nodes, in bytes. */
 const PACKET_BUDGET = 1_400;
 
@@ -135,7 +137,7 @@ export class Observer {
     return this.#names.get(election)!.record;
   }
 
-  /** The state directory of `node` was emptied or restored. */
+  /** The state directory of `node` was emptied, restored or left out. */
   damaged(node: string): void {
     this.#damaged.add(node);
   }
@@ -229,7 +231,7 @@ export class Observer {
   ): void {
     const { name } = machine;
     if (change.type === 'terms-from-clock' && this.#wallsDisagree) this.#excuseTerms();
-    if (change.type === 'warning' && ['state-lost', 'state-restored'].includes(change.code))
+    if (change.type === 'warning' && STATE_ALARMS.includes(change.code))
       this.violations.check(
         'safety.S15',
         this.#damaged.has(name),

@@ -51,7 +51,8 @@ export class RecordCheck {
 
   /**
    * Terms fall only as docs/reference/guarantees.md describes; safety.S3 sees to that. A record of
-   * an earlier leader with a higher term may then turn up, and counts as the later one.
+   * an earlier leader with a higher term may then turn up and count as the later one. The reader
+   * must be told even so (record.D14).
    */
   elected(term: number): void {
     this.#isInOrder = term > this.#highestTerm;
@@ -84,7 +85,7 @@ export class RecordCheck {
     const last = `the last one was ${wordsFor(this.#last.value)}`;
     if (isLater) this.#isLost = false;
     if (this.#losses.isUndetectable === true) this.#isLost ||= !isRight;
-    else if (!this.#isOutranked) {
+    else {
       this.#violations.check('safety.S12', mayBeLost || (isRight && !this.#isLost), nowUs, () =>
         isRight
           ? `${finds}, and is not told that a value was lost before`
@@ -92,7 +93,7 @@ export class RecordCheck {
       );
       const { count, mayEvict } = this.#losses;
       const hasReason = count > this.#last.losses || (mayEvict && read.value === null);
-      if (mayBeLost)
+      if (mayBeLost && !this.#isOutranked)
         this.#violations.check(
           'safety.S14',
           isRight || hasReason,

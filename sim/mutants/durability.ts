@@ -117,8 +117,8 @@ export const DURABILITY_BUGS: readonly Mutant[] = [
     bug: 'voters that go on with too few answers have no doubt (record.D7)',
     schedule: 'doubt-restart',
     file: RECOVERY,
-    find: 'if (!isNewCluster) this.#markMayBeLost();',
-    replace: '',
+    find: 'if (!isNewCluster) {',
+    replace: 'if (false) {',
   },
   {
     id: 'doubt-read-away',
@@ -141,7 +141,7 @@ export const DURABILITY_BUGS: readonly Mutant[] = [
     bug: 'a new voter does not take over the doubt of those that it copies (record.D7)',
     schedule: 'doubt-forced',
     file: RECOVERY,
-    find: 'Math.max(...all.map(({ mayBeLostUpTo = 0 }) => mayBeLostUpTo))',
+    find: 'Math.max(durable.wanted.mayBeLostUpTo ?? 0, ...doubts)',
     replace: 'durable.wanted.mayBeLostUpTo',
   },
   {

@@ -1,5 +1,6 @@
 import type { Mutant } from './mutant.ts';
 import { DISK_BUGS } from './disks.ts';
+import { DOUBT_BUGS } from './doubts.ts';
 import { DURABILITY_BUGS } from './durability.ts';
 import { ELECTION_BUGS } from './election.ts';
 import { JOB_BUGS } from './jobs.ts';
@@ -18,6 +19,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...VOTER_BUGS,
   ...DURABILITY_BUGS,
   ...DISK_BUGS,
+  ...DOUBT_BUGS,
   ...MEMBERSHIP_BUGS,
   ...PARTITION_BUGS,
   ...THREAD_BUGS,

@@ -41,6 +41,8 @@ export const Part = {
   queues: 202,
   blocks: 203,
   fast: 208,
+  slowNetwork: 230,
+  focus: 231,
   /** The first number of a range: `sickMachinesOf` adds the index of each fault. */
   sickSteps: 210,
 } as const;
@@ -106,4 +108,5 @@ export type Extra =
   | 'wrong-addresses'
   | 'own-seeds'
   | 'saves'
+  | 'slow-network'
   | 'voter-replacement';

@@ -89,6 +89,8 @@ export function planOf(seed: number, wanted: Wanted = {}): Plan {
   if (mayReplace && new Dice(seed, Part.replacesVoters).chance(HALF))
     extras.add('voter-replacement');
   if (new Dice(seed, Part.moves).chance(HALF / 4)) extras.add('moves');
+  const slow = new Dice(seed, Part.slowNetwork);
+  if (slow.chance(HALF / 8)) extras.add('slow-network');
   const queues = new Dice(seed, Part.queues).chance(HALF);
   const hasWallSteps = present.has('wall-steps');
   const sick = sickMachinesOf(seed, {
@@ -119,7 +121,11 @@ export function planOf(seed: number, wanted: Wanted = {}): Plan {
     ...(extras.has('own-seeds') ? { ownSeeds: true } : {}),
     ...(extras.has('saves') ? { saves: true } : {}),
     ...(extras.has('voter-replacement') ? { replacesVoters: true } : {}),
-    noise: noiseOf(seed, present, leaseUs),
+    noise: {
+      ...noiseOf(seed, present, leaseUs),
+      // From round trips that a lease bears easily to those with which nobody is ever elected.
+      ...(extras.has('slow-network') && { baseUs: slow.between(leaseUs / 20, leaseUs / 2) }),
+    },
     application: applicationOf(seed, present, leaseUs),
     steps: [...steps, ...sick.steps, ...blocks.steps].sort((a, b) => a.atUs - b.atUs),
     ...sick.options,

@@ -11,6 +11,7 @@ export type SickFeature =
   | 'power-cuts'
   | 'late-networks'
   | 'clock-jumps'
+  | 'restart-chains'
   | 'many-records'
   | 'evictions';
 
@@ -137,6 +138,31 @@ function faultsOf(shape: Shape): readonly (readonly [SickFeature, number, number
       (dice, atUs) => {
         const stepMs = dice.between(Math.floor(leaseUs / (4 * MS)), Math.floor((2 * leaseUs) / MS));
         return [{ atUs, do: 'wall', node: 'leader', stepMs }];
+      },
+    ],
+    // A minority misses some saves, and the voters that have them restart one after the other. Each
+    // may go on without an answer from that minority, and with a clock that is behind (record.D14).
+    [
+      'restart-chains',
+      voters < 3 ? 0 : stateDirs ? HALF / 8 : 750_000,
+      3,
+      (dice, atUs) => {
+        const away = dice.some(all.slice(0, voters), (voters - 1) >> 1);
+        const cut = (others: readonly number[], forUs: number): Step => {
+          const sides = [away, others];
+          return { atUs, do: 'cut', cut: { sides, oneWay: false }, forUs, kind: 'stop' };
+        };
+        const others = all.filter((node) => !away.includes(node));
+        let restartUs = atUs + dice.between(leaseUs, 2 * leaseUs);
+        const steps = [cut(others, restartUs - atUs + dice.between(0, 2 * leaseUs))];
+        for (const node of others.filter((one) => one < voters)) {
+          const stepMs = hasWallSteps && dice.chance(HALF) ? -dice.between(1_000, 600_000) : 0;
+          if (stepMs !== 0) steps.push({ atUs: restartUs, do: 'wall', node, stepMs });
+          steps.push({ atUs: restartUs, do: 'restart', node, downUs: MS, newAddress: false });
+          if (dice.chance(HALF)) steps.push(cut([node], restartUs - atUs + 2 * aWhile(dice)));
+          restartUs += dice.between(0, 2 * leaseUs);
+        }
+        return steps;
       },
     ],
   ];

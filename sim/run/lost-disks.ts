@@ -94,9 +94,9 @@ export function checkLostDisks(world: World): void {
 }
 
 /** Lets every leader save a value, and gives the voters a lease to hear of each other's writes. */
-function saveAll(world: World): void {
+export function saveAll(world: World): void {
   const { plan } = world;
-  const running = world.machines.filter(({ process }) => process !== null);
+  const running = world.machines.filter(({ state }) => state === 'running');
   until(world, convergenceUs(plan).leaderUs, () => missingLeaders(world, running));
   for (const name of plan.elections) {
     const leader = world.leaderOf(name);
@@ -108,7 +108,7 @@ function saveAll(world: World): void {
 }
 
 /** Makes each leader resign, because the next one begins with a read. */
-function readAgain(world: World): void {
+export function readAgain(world: World): void {
   const { plan } = world;
   for (const name of plan.elections) {
     const leader = world.leaderOf(name);
@@ -119,7 +119,7 @@ function readAgain(world: World): void {
   until(world, convergenceUs(plan).leaderUs, () => missingLeaders(world));
 }
 
-const idleVoters = (world: World): string[] =>
+export const idleVoters = (world: World): string[] =>
   world.machines
     .filter(({ process }) => process?.node.election.isStarting(process.clock.peek(world.nowUs)))
     .map(({ name }) => `${name} does not vote`);

@@ -7,6 +7,7 @@ import { measure } from './measures.ts';
 import { type Plan, isScenario } from '../plan/plan.ts';
 import { convergenceUs, partUs } from '../plan/timings.ts';
 import { checkLostDisks } from './lost-disks.ts';
+import { checkFastClock, checkLeftOutDirectory, checkShorterLease } from './operator-mistakes.ts';
 import { checkOtherVoters } from './other-voters.ts';
 import { checkCore, checkDisaster, checkShortPause, checkSteady } from './phases.ts';
 import { auditRecords, checkLocksEnd, checkSickDisks } from './record-phases.ts';
@@ -73,6 +74,9 @@ export function runPlan(plan: Plan, options: RunOptions = {}): RunResult {
       if (!broken()) checkSickDisks(world);
       if (!broken()) checkShortPause(world, observer);
       if (!broken()) checkOtherVoters(world, observer);
+      if (!broken()) checkShorterLease(world);
+      if (!broken()) checkFastClock(world);
+      if (!broken()) checkLeftOutDirectory(world);
       if (!broken()) checkLostDisks(world);
       if (!broken()) checkCore(world, observer);
       if (!broken() && world.marks.of('core-alone') === 0) checkDisaster(world, observer);

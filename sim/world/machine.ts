@@ -67,6 +67,10 @@ export class Machine {
   successorOf: string | null = null;
   /** The voters that an operator wrongly gave the next processes here, with no state directory. */
   ownVoters: readonly string[] | null = null;
+  /** Whether an operator starts the next processes here without their state directory. */
+  isStateDirLeftOut = false;
+  /** The lease of the next processes here, if it is not the plan's. */
+  leaseUs: number | null = null;
   /** Whether the machine and its disk are lost for good. */
   isGone = false;
   /**
@@ -106,10 +110,11 @@ export class Machine {
   electionConfig(plan: Plan): ElectionConfig {
     const config = {
       ...electionConfigOf(plan, this.boots),
+      ...(this.leaseUs !== null && { leaseUs: this.leaseUs }),
       persistent: this.disk.read(),
       shutdown: this.handedOn,
     };
-    if (this.ownVoters === null && this.plan.hasNoStateDir !== true) return config;
+    if (!this.#lacksStateDir) return config;
     const founded = this.ownVoters === null ? config.founded : namedVoters(this.ownVoters);
     return {
       ...config,
@@ -122,7 +127,11 @@ export class Machine {
   }
 
   hasStateDir({ stateDirs }: Plan): boolean {
-    return stateDirs === true && this.ownVoters === null && this.plan.hasNoStateDir !== true;
+    return stateDirs === true && !this.#lacksStateDir;
+  }
+
+  get #lacksStateDir(): boolean {
+    return this.ownVoters !== null || this.plan.hasNoStateDir === true || this.isStateDirLeftOut;
   }
 
   /** Whether leases may depend on the votes of the last process here. */

@@ -36,6 +36,8 @@ const SELDOM: Readonly<Record<string, number>> = {
   'power-cuts': 0.35,
   'late-networks': 0.3,
   'clock-jumps': 0.3,
+  'restart-chains': 0.3,
+  'slow-network': 0.1,
   'many-records': 0.3,
   evictions: 0.1,
   threads: 0.3,

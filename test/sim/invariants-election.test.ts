@@ -173,18 +173,20 @@ describe('the check of saved values', () => {
     expect(evicted([null, true], [null, false])).toEqual(['safety.S12']);
   });
 
-  it('accepts that the records of a leader are lost whose term was not the highest', () => {
-    const found = (...terms: readonly number[]) =>
+  it('accepts that the records of a leader are lost whose term had fallen, if the reader is told', () => {
+    const found = (isTold: boolean, ...terms: readonly number[]) =>
       after(({ save, find, check }) => {
         for (const term of terms) {
           check.elected(term);
           save();
         }
         check.elected(9);
-        find(1);
+        find(1, isTold);
       });
-    expect(found(7, 5)).toEqual([]);
-    expect(found(5, 7)).toEqual(['safety.S12']);
+    expect(found(true, 7, 5)).toEqual([]);
+    expect(found(false, 7, 5)).toEqual(['safety.S12']);
+    expect(found(false, 5, 7)).toEqual(['safety.S12']);
+    expect(found(true, 5, 7)).toEqual(['safety.S14']);
   });
 });
 
