@@ -92,7 +92,7 @@ export const ELECTION_BUGS: readonly Mutant[] = [
   {
     id: 'release-unnumbered',
     bug: 'a voter ignores the number up to which a node has given up its grants (link.K2)',
-    schedule: 'release-and-bid',
+    seed: 11,
     file: NAME_STATE,
     find: 'grant.number <= state.done ||',
     replace: '',
@@ -141,7 +141,7 @@ export const ELECTION_BUGS: readonly Mutant[] = [
   {
     id: 'silence-is-loss',
     bug: 'after a silence, all names are sent again, not only the oldest ones (link.K6)',
-    schedule: 'voter-busy',
+    schedule: 'burst',
     file: LINK,
     find: 'this.#lost(this.#oldestWithNames);',
     replace: 'for (const flight of this.#flights.values()) this.#lost(flight);',
@@ -349,6 +349,7 @@ export const ELECTION_BUGS: readonly Mutant[] = [
   {
     id: 'never-wakes',
     bug: 'a resting node goes on polling when it wants to lead (session.S9)',
+    schedule: 'calm',
     file: 'src/election/session/idle-polling.ts',
     find: 'this.poll(Infinity, now); this.#isOn = false;',
     replace: 'this.poll(Infinity, now);',
@@ -356,6 +357,7 @@ export const ELECTION_BUGS: readonly Mutant[] = [
   {
     id: 'sessions-never-end',
     bug: 'a voter never looks for sessions that have run out (session.S8)',
+    seed: 1,
     file: 'src/election/voter/voter.ts',
     find: 'this.#expiresUs = Math.min(this.#expiresUs, untilUs);',
     replace: '',

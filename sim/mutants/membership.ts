@@ -37,6 +37,7 @@ export const MEMBERSHIP_BUGS: readonly Mutant[] = [
   {
     id: 'equal-alive-wins',
     bug: 'a failed member comes back by an update that is not newer',
+    seed: 1,
     file: CLAIM,
     find: 'RANK[a.state] > RANK[b.state]',
     replace: '(RANK[a.state] > RANK[b.state] || (a.state === "alive" && b.state !== "alive"))',
@@ -44,6 +45,7 @@ export const MEMBERSHIP_BUGS: readonly Mutant[] = [
   {
     id: 'older-suspect-wins',
     bug: 'a suspicion of an older incarnation counts',
+    seed: 1,
     file: CLAIM,
     find: 'return newer !== 0 ? newer > 0 :',
     replace:
@@ -52,6 +54,7 @@ export const MEMBERSHIP_BUGS: readonly Mutant[] = [
   {
     id: 'raise-anothers',
     bug: 'a node raises the incarnation of each member that it gets news about',
+    seed: 1,
     file: MERGE,
     find: 'this.#become(peer, merged, source, wordsFor(merged, source));',
     replace:
@@ -60,6 +63,7 @@ export const MEMBERSHIP_BUGS: readonly Mutant[] = [
   {
     id: 'timer-survives',
     bug: 'a refutation does not end the suspicion',
+    seed: 1,
     file: MERGE,
     find: 'for (const peer of [...table.suspects]) { const suspicion = peer.suspicion;',
     replace:
@@ -68,6 +72,7 @@ export const MEMBERSHIP_BUGS: readonly Mutant[] = [
   {
     id: 'never-fails',
     bug: 'a suspect is never declared failed',
+    seed: 1,
     file: 'src/membership/detection/suspicion.ts',
     find: 'this.#startUs + suspicionTimeoutUs(',
     replace: 'Infinity * suspicionTimeoutUs(',
@@ -84,6 +89,7 @@ export const MEMBERSHIP_BUGS: readonly Mutant[] = [
   {
     id: 'relay-lies',
     bug: 'a relay answers for the target without asking it',
+    seed: 1,
     file: HANDLERS,
     find: 'return this.#ctx.isMember ? this.#parts.relays.onPingReq(message, from) : undefined;',
     replace:
@@ -92,6 +98,7 @@ export const MEMBERSHIP_BUGS: readonly Mutant[] = [
   {
     id: 'any-message-clears',
     bug: 'any message from a suspect ends the suspicion',
+    seed: 1,
     file: HANDLERS,
     find: 'this.#parts.senders.readHeader(from, message);',
     replace:
@@ -100,6 +107,7 @@ export const MEMBERSHIP_BUGS: readonly Mutant[] = [
   {
     id: 'no-refutation',
     bug: 'a suspect does not refute',
+    seed: 1,
     file: REFUTE,
     find: 'this.#merge.becomeSelf({ ...own,',
     replace: 'if (update.boot === own.boot) return; this.#merge.becomeSelf({ ...own,',
@@ -131,6 +139,7 @@ export const MEMBERSHIP_BUGS: readonly Mutant[] = [
   {
     id: 'gossip-never-ends',
     bug: 'news is sent again for ever',
+    seed: 11,
     file: GOSSIP_QUEUE,
     find: 'if (pending.sent >= limit) {',
     replace: 'beginCycle(pending); if (false) {',
@@ -138,6 +147,7 @@ export const MEMBERSHIP_BUGS: readonly Mutant[] = [
   {
     id: 'event-forgotten',
     bug: 'a node does not report that a member has become a suspect',
+    seed: 3,
     file: MERGE,
     find: "this.#ctx.host.notify({ type: 'member', before, after: peer.member, reason: why });",
     replace:

@@ -15,7 +15,7 @@ export interface Mutant {
   readonly scenario?: string;
   /** `jobs`: only runs whose nodes use `schedule`, `distribute` and `withLock` can find it. */
   readonly workload?: 'jobs';
-  /** A seed of `SHORT_RUN` that finds it. It is tried first, because jobs are slow to simulate. */
+  /** A seed of `SHORT_RUN` that finds it. It is tried first, because a whole run takes longer. */
   readonly seed?: number;
   readonly file: string;
   /**

@@ -409,7 +409,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'list-not-asked',
     bug: 'the voters of a new list do not ask those of the list before for their terms (config.P7)',
-    schedule: 'voters-terms',
+    schedule: 'list-learned',
     file: LOCAL,
     find: 'this.#repair.reset(); this.#recovery.ask(now);',
     replace: 'this.#repair.reset();',
@@ -481,7 +481,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'forced-remembers',
     bug: 'a voter that has forgotten everything counts as one that remembers, once it has learned a forced list (restart.R2)',
-    schedule: 'disk-lost-twice-started',
+    schedule: 'deleted-former-voter',
     file: LOCAL,
     find: 'isAdopted: false, isOutsider }',
     replace: 'isAdopted: false, isOutsider: false, highest: durable.wanted.highest + 1 }',

@@ -3,9 +3,18 @@ import { runJobs } from '../../sim/jobs/run-jobs.ts';
 import { MUTANTS } from '../../sim/mutants/index.ts';
 import { SHORT_RUN } from '../../sim/mutants/mutant.ts';
 import { planOf } from '../../sim/plan/generate.ts';
+import { runPlan } from '../../sim/run/run.ts';
+
+const seedsOf = (workload?: 'jobs') => [
+  ...new Set(MUTANTS.filter((it) => it.workload === workload).flatMap(({ seed }) => seed ?? [])),
+];
 
 // A run that fails by itself would seem to find every mutant that names it.
-it.each([...new Set(MUTANTS.flatMap(({ seed }) => seed ?? []))])(
-  'the short run of seed %i passes without a planted bug',
+it.each(seedsOf('jobs'))(
+  'the short run of seed %i with jobs passes without a planted bug',
   async (seed) => expect((await runJobs(planOf(seed, SHORT_RUN))).verdict).toBe('pass'),
+);
+
+it.each(seedsOf())('the short run of seed %i passes without a planted bug', (seed) =>
+  expect(runPlan(planOf(seed, SHORT_RUN)).verdict).toBe('pass'),
 );
