@@ -60,9 +60,10 @@ async function resultsOf(mutants: readonly TestedMutant[]) {
 it('the tests that must find a planted bug pass without one', TIMEOUT, async () => {
   const results = await resultsOf(TESTED_MUTANTS);
   for (const { test } of TESTED_MUTANTS)
-    expect(results.filter(({ title }) => title === test[1]), test[1]).toEqual([
-      { title: test[1], state: 'passed' },
-    ]);
+    expect(
+      results.filter(({ title }) => title === test[1]),
+      test[1],
+    ).toEqual([{ title: test[1], state: 'passed' }]);
 });
 
 it.for(TESTED_MUTANTS)('an assertion finds $id', TIMEOUT, async (mutant) => {
