@@ -16,6 +16,12 @@ import {
 import { drawId } from './offers.ts';
 import { IdlePolling } from './idle-polling.ts';
 
+/** A reading of a voter's clock may fall this far behind. Clocks count as wrong from a minute. */
+const SLEPT_MAX_US = 10_000_000;
+
+/** Grows while the host is suspended, and when its wall clock steps forward. */
+const sleptUs = ({ leaderUs, elapsedUs }: Now): number => leaderUs - elapsedUs;
+
 interface Options {
   readonly voter: string;
   readonly config: ElectionConfig;
@@ -57,6 +63,8 @@ export class Session {
   #capabilities: number | null = null;
   #faults = 0;
   #wallAheadMs: number | null = null;
+  /** What `sleptUs` was when the voter last reported its clock. */
+  #sleptUs = 0;
 
   constructor(options: Options) {
     this.#options = options;
@@ -134,9 +142,13 @@ export class Session {
     return this.#capabilities !== null && (this.#capabilities & capability) === 0;
   }
 
-  /** The voter's wall clock, carried forward from its last answer; null: it has sent none. */
+  /**
+   * The voter's wall clock, carried forward from its last answer. Null if it has sent none since
+   * this host has slept: the monotonic clock has missed that time, and the leader's may overstate it.
+   */
   wallMs(now: Now): number | null {
-    return this.#wallAheadMs === null ? null : this.#wallAheadMs + ms(now.elapsedUs);
+    if (this.#wallAheadMs === null || sleptUs(now) - this.#sleptUs > SLEPT_MAX_US) return null;
+    return this.#wallAheadMs + ms(now.elapsedUs);
   }
 
   /** Makes the next `flush` send the voter the present state of `name`. */
@@ -234,6 +246,7 @@ export class Session {
     this.#faults = faults;
     // Counted from now, so the result is never ahead of the voter's clock.
     this.#wallAheadMs = wallMs === 0 ? null : wallMs - ms(now.elapsedUs);
+    this.#sleptUs = sleptUs(now);
   }
 
   /**
