@@ -50,7 +50,7 @@ export const LEADER_SCHEDULES: readonly Directed[] = [
     run: () => {
       const world = worldWithoutLeader('xy');
       const isApart = between('xc', 'ya');
-      world.drop(isApart, holds('xb')).campaign('x').run(3);
+      world.drop(isApart, holds('xb')).campaign('x').run(10);
       // b takes its promise back, and x does not hear of it.
       const isOpen = [isApart, holds('xb'), states('bx')];
       world
@@ -58,7 +58,8 @@ export const LEADER_SCHEDULES: readonly Directed[] = [
         .campaignWithPriority('y', 5)
         .run(10);
       if (expectLeader(world, 'y') !== null) return 'y does not lead with the votes of b and c';
-      world.drop(...isOpen, between('yb')).run(600);
+      // The commit of x now reaches b, while x still believes in the promise.
+      world.drop(isApart, states('bx'), between('yb')).run(600);
       return expectLeader(world.drop(isApart, between('yb')).run(200), 'y');
     },
   },
