@@ -107,7 +107,7 @@ export const DOUBT_BUGS: readonly Mutant[] = [
   {
     id: 'doubt-misses-copies',
     bug: 'a doubt does not grow with the terms of a voter that answers late (record.D14)',
-    schedule: 'slow-clock-copies',
+    schedule: 'slow-clock-not-cleared',
     file: DOUBT,
     find: 'record.term > above',
     replace: 'false',

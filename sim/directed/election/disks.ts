@@ -211,7 +211,11 @@ export const DISK_SCHEDULES: readonly Directed[] = [
       const world = worldWithoutLeader('x', DURABLE);
       under(world, 'x', 'job', 'Monday');
       const { boot } = world.run(1_000).processes.get('b')!;
-      dropStamps(world.stop('b'), 'b');
+      // Release 0.3 drops the stamps, and 0.4 then begins with a count of 0.
+      const disk = world.stop('b').disks.get('b')!;
+      const last = { generation: disk.generation, count: 0 };
+      const peers = disk.stamps!.peers.map((peer) => ({ ...peer, told: last }));
+      world.disks.set('b', { ...disk, stamps: { last, peers } });
       // What the others hear from release 0.3.
       const digest = world.election('a').snapshot().sender.digest;
       const hello = { type: 'hello', nonce: 7, former: 0, capabilities: 7, seen: null } as const;

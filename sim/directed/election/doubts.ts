@@ -79,8 +79,8 @@ export const DOUBT_SCHEDULES: readonly Directed[] = [
     run: () => {
       for (const isCutOff of [false, true]) {
         const world = new ElectionWorld(abc).start('a', 'b', 'x').run(4_000);
-        for (let i = 0; i < 300; i += 1) under(world, 'x', OTHER, 'Monday');
         under(world, 'x', NAME, 'Monday');
+        for (let i = 0; i < 300; i += 1) under(world, 'x', OTHER, 'Monday');
         if (isCutOff) world.drop(isolated('c'));
         world.start('c').run(4_000).drop().run(3_000).kill('a');
         const value = found(world, 'x', NAME);

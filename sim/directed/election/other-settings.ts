@@ -44,7 +44,7 @@ export const OTHER_SETTINGS_SCHEDULES: readonly Directed[] = [
   {
     id: 'lease-rolled-cut-off',
     says: 'a voter learns the longer lease of a leader that is cut off from a voter that has heard it (restart.R10)',
-    run: () => expectLeader(halfRolled('c').drop(isolated('c')).run(9_000), 'a'),
+    run: () => expectLeader(halfRolled('c').drop(isolated('c'), isolated('x')).run(9_000), 'a'),
   },
   {
     id: 'lease-rolled-crash',
