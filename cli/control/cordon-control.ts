@@ -5,10 +5,10 @@ import { listed } from '../../src/common/words.ts';
 import type { Cordoned } from '../../src/leadership/cordoning.ts';
 import type { LocalNode } from '../../src/node/local-node.ts';
 import type { ClusterStatus, MemberStatus } from '../../src/status/cluster-status.ts';
-import type { Controlled } from './control.ts';
+import type { AgentNode } from '../common/agent-node.ts';
 import { stayingVoters } from './staying-voters.ts';
 
-type Cordonable = Pick<Controlled, 'node' | 'port'>;
+type Cordonable = Pick<AgentNode, 'node'> & { readonly port: LocalNode };
 
 /** The answer to the commands `cordon` and `cordon-strict`. */
 export interface CordonAnswer extends Cordoned {
