@@ -47,7 +47,7 @@ export interface Datagram {
 }
 
 /** The result of a step. States and datagrams are indices of the lists in `Cores`. */
-export interface Outcome {
+export interface StepResult {
   readonly node: number;
   readonly sent: readonly number[];
   readonly elected: readonly Elected[];
@@ -109,7 +109,7 @@ export class Cores {
   readonly #snapshots: StateSnapshot[] = [];
   readonly #nodes = new Map<string, number>();
   readonly #texts = new Map<string, number>();
-  readonly #outcomes: Map<number, Outcome>[] = [];
+  readonly #outcomes: Map<number, StepResult>[] = [];
   readonly #renumbered = new Map<string, number>();
   readonly #members: ReadonlyMap<string, Member>;
   // Results of the present step:
@@ -131,12 +131,12 @@ export class Cores {
   }
 
   /** Starts the first process of a node. */
-  start(place: number, boot: number): Outcome {
+  start(place: number, boot: number): StepResult {
     return this.#start(place, boot, null);
   }
 
   /** Ends the process in this state. The next one has only the state directory. */
-  restart(node: number, boot: number): Outcome {
+  restart(node: number, boot: number): StepResult {
     const known = this.#outcomes[node]!.get(-100 - boot);
     if (known !== undefined) return known;
     const snapshot = this.#snapshots[node]!;
@@ -148,14 +148,14 @@ export class Cores {
   }
 
   /** Starts a process with the state directory that a node had in an earlier state, or with none. */
-  startFrom(backup: number | null, place: number, boot: number): Outcome {
+  startFrom(backup: number | null, place: number, boot: number): StepResult {
     if (backup === null) return this.#start(place, boot, null);
     const snapshot = this.#snapshots[backup]!;
     restore(snapshot, 0);
     return this.#start(place, boot, (snapshot.objects[0] as Process).disk);
   }
 
-  #start(place: number, boot: number, disk: PersistentState | null): Outcome {
+  #start(place: number, boot: number, disk: PersistentState | null): StepResult {
     const name = NODES[place]!;
     const random = new Counter(place + NODES.length * boot);
     const election = new Election(
@@ -200,7 +200,7 @@ export class Cores {
    * @param input The number of a datagram, or one of `Input`.
    * @param isAnyLate Whether a datagram that was overtaken may still arrive, at any node.
    */
-  step(node: number, input: number, isAnyLate: boolean): Outcome {
+  step(node: number, input: number, isAnyLate: boolean): StepResult {
     const key = isAnyLate ? input : input + 0.5; // inputs are whole numbers
     const known = this.#outcomes[node]!.get(key);
     if (known !== undefined) return known;
@@ -267,7 +267,7 @@ export class Cores {
   }
 
   /** Lets the application act, and gives the new state its number. */
-  #finish(process: Process, isPaused = false): Outcome {
+  #finish(process: Process, isPaused = false): StepResult {
     const { election, boot, place } = process;
     const candidacy = election.candidacyOf(JOB);
     const isCandidate = CANDIDATES.includes(NODES[place]!);

@@ -1,4 +1,4 @@
-import { Cores, Input, NODES, type Outcome } from './cores.ts';
+import { Cores, Input, NODES, type StepResult } from './cores.ts';
 
 /** A state of the cluster. Nodes and datagrams are indices of the lists in `Cores`. */
 export interface World {
@@ -110,8 +110,8 @@ export function take(
   let [nodes, sent, late] = [[...before.nodes], [...before.sent], [...before.late]];
   const isAnyLate = late.length > 0;
   let finding: Finding | null = null;
-  const become = (at: number, run: () => Outcome): void => {
-    let outcome: Outcome;
+  const become = (at: number, run: () => StepResult): void => {
+    let outcome: StepResult;
     try {
       outcome = run();
     } catch (error) {

@@ -204,7 +204,7 @@ class Hostile {
 }
 
 describe('conformance', () => {
-  it('25, hostile input: well-formed messages from strangers and in the names of members exceed no limit', () => {
+  it('hostile input: well-formed messages from strangers and in the names of members exceed no limit', () => {
     const node = new SingleNode(['b', 'c', 'd', 'e'], { membersMax: MEMBERS_MAX });
     const hostile = new Hostile(node, 1);
     for (let i = 1; i <= 30_000; i += 1) {

@@ -19,7 +19,7 @@ import { update } from '../support/single-node.ts';
  * The scenarios of the list in conformance.test.ts about joining, leaving, tags, loss and churn.
  */
 describe('conformance', () => {
-  it('16, leave: all members see `left` within three gossip ticks and never `failed`, even if the leaving member is suspected', () => {
+  it('leave: all members see `left` within three gossip ticks and never `failed`, even if the leaving member is suspected', () => {
     const { cluster, all } = grown(8);
     const leaver = all[1]!;
     leaver.core.leave(cluster.nowUs);
@@ -53,7 +53,7 @@ describe('conformance', () => {
     ).toBe(true);
   });
 
-  it('17, restart of all: nodes that restart within a second, some with a clock set back, all become members again with their new tags', () => {
+  it('restart of all: nodes that restart within a second, some with a clock set back, all become members again with their new tags', () => {
     for (let seed = 1; seed <= 200; seed += 1) {
       const { cluster, all } = grown(5, seed);
       const addresses = all.map(({ address }) => address);
@@ -75,7 +75,7 @@ describe('conformance', () => {
     }
   });
 
-  it('17, restart of one: the node is a member again within 2 T', () => {
+  it('restart of one: the node is a member again within 2 T', () => {
     for (let seed = 1; seed <= 50; seed += 1) {
       const { cluster, all } = grown(5, seed);
       cluster.kill(all[3]!);
@@ -90,7 +90,7 @@ describe('conformance', () => {
     }
   });
 
-  it('18, restart at another address: the node is accepted if the old address does not answer for it, and refused otherwise', () => {
+  it('restart at another address: the node is accepted if the old address does not answer for it, and refused otherwise', () => {
     const { cluster, all } = grown(4);
     cluster.kill(all[3]!);
     const again = cluster.start(all[3]!.name, [all[0]!.address]);
@@ -111,7 +111,7 @@ describe('conformance', () => {
     expect(second.reported('refused')).toHaveLength(1);
   });
 
-  it('19, one name for two nodes: the newcomer is refused with the address of the first one, and no member notices it', () => {
+  it('one name for two nodes: the newcomer is refused with the address of the first one, and no member notices it', () => {
     const { cluster, all } = grown(5);
     const second = cluster.start(all[1]!.name, [all[0]!.address], {
       incarnation: 2 ** 44,
@@ -125,7 +125,7 @@ describe('conformance', () => {
     expect(all.flatMap(texts)).toEqual([]);
   });
 
-  it('20, fifty changes of tags in a second: all members end with the last value, and none goes back to an older one', () => {
+  it('fifty changes of tags in a second: all members end with the last value, and none goes back to an older one', () => {
     const { cluster, all } = grown(6);
     for (let i = 1; i <= 50; i += 1) {
       all[2]!.core.setTags({ version: String(i) }, cluster.nowUs);
@@ -143,7 +143,7 @@ describe('conformance', () => {
     }
   });
 
-  it('21, packet budget: with 300 large and small pieces of news waiting, no packet is too large, and each piece is sent equally often', () => {
+  it('packet budget: with 300 large and small pieces of news waiting, no packet is too large, and each piece is sent equally often', () => {
     const queue = new GossipQueue();
     for (let i = 0; i < 300; i += 1)
       queue.add(update(`m${i}`, { tags: i % 10 === 0 ? {} : { text: 'x'.repeat(480) } }), null, 0);
@@ -160,7 +160,7 @@ describe('conformance', () => {
     expect(new Set(told.values())).toEqual(new Set([retransmitLimit(201)]));
   });
 
-  it('22, loss of 30 %: no member is wrongly declared failed in ten minutes, and a crash is detected within twice the bound of scenario 2', () => {
+  it('loss of 30 %: no member is wrongly declared failed in ten minutes, and a crash is detected within twice the bound of scenario 2', () => {
     for (const seed of [1, 2, 3]) {
       const { cluster, all } = grown(10, seed, { config: lan });
       cluster.net.lossPerMille = 300;
@@ -179,7 +179,7 @@ describe('conformance', () => {
     }
   });
 
-  it('22, loss of 50 %: at most one of ten members is wrongly declared failed in ten minutes, and it is soon back', () => {
+  it('loss of 50 %: at most one of ten members is wrongly declared failed in ten minutes, and it is soon back', () => {
     for (const seed of [1, 2, 3]) {
       const { cluster, all } = grown(10, seed, { config: lan });
       cluster.net.lossPerMille = 500;
@@ -191,7 +191,7 @@ describe('conformance', () => {
     }
   });
 
-  it('26, churn: 2,000 members that join and leave are remembered for the retention time, and then forgotten', () => {
+  it('churn: 2,000 members that join and leave are remembered for the retention time, and then forgotten', () => {
     const cluster = new Cluster({ config: { retentionUs: 5_000_000 } });
     const stable = cluster.grow(5);
     let most = 0;
@@ -216,7 +216,7 @@ describe('conformance', () => {
     }
   });
 
-  it('27, network interface down: within 2 T the node reports that it is isolated, and it recovers when the interface is up', () => {
+  it('network interface down: within 2 T the node reports that it is isolated, and it recovers when the interface is up', () => {
     const { cluster, all } = grown(8);
     const down = all[0]!;
     cluster.isDown = (process) => process === down;
@@ -233,7 +233,7 @@ describe('conformance', () => {
     expect(down.core.selfState).not.toBe('isolated');
   });
 
-  it('29, determinism: the same seed gives the same events and packets', () => {
+  it('determinism: the same seed gives the same events and packets', () => {
     const log = (): string => {
       const { cluster, all } = grown(6, 9, { net: { lossPerMille: 100, duplicatePerMille: 100 } });
       cluster.record = true;

@@ -32,13 +32,12 @@ function longest(
 }
 
 /**
- * What users may expect of any implementation of SWIM: a list of numbered scenarios, made from
- * the literature. This file has those about failures and healing. 16 to 29 are in
- * conformance-life.long.test.ts, except for 24 in ../node/members.test.ts and 25 in
- * ../transport/hostile.test.ts.
+ * What users may expect of any implementation of SWIM: scenarios that were made from the
+ * literature. This file has those about failures and healing. The others are in the two
+ * conformance-*.long.test.ts files.
  */
 describe('conformance', () => {
-  it('1, fair probing: every second probe goes to the next member on the ring, and the others to every member once per round', () => {
+  it('fair probing: every second probe goes to the next member on the ring, and the others to every member once per round', () => {
     const { cluster, all } = grown(7);
     cluster.record = true;
     cluster.packets.length = 0;
@@ -75,7 +74,7 @@ describe('conformance', () => {
     expect(watched.sort()).toEqual(all.map(({ name }) => name).sort());
   });
 
-  it('2, crash: every other member reports this failure once within the bound, and no other failure', () => {
+  it('crash: every other member reports this failure once within the bound, and no other failure', () => {
     for (const seed of [1, 2, 3, 4, 5]) {
       const { cluster, all } = grown(5, seed);
       cluster.kill(all[4]!);
@@ -99,7 +98,7 @@ describe('conformance', () => {
     }
   });
 
-  it('3, refutation: a member that is suspected refutes it within 2 T, and no member fails', () => {
+  it('refutation: a member that is suspected refutes it within 2 T, and no member fails', () => {
     const { cluster, all } = grown(5);
     const [first, liar, victim] = all as [Process, Process, Process];
     const { incarnation } = victim.core.members.get(victim.name)!;
@@ -113,7 +112,7 @@ describe('conformance', () => {
     expect(failures(all)).toEqual([]);
   });
 
-  it('4, stale suspicion: an update about an older incarnation changes nothing, at the member itself or elsewhere', () => {
+  it('stale suspicion: an update about an older incarnation changes nothing, at the member itself or elsewhere', () => {
     const { cluster, all } = grown(5);
     const [first, liar, victim] = all as [Process, Process, Process];
     const { incarnation } = victim.core.members.get(victim.name)!;
@@ -129,7 +128,7 @@ describe('conformance', () => {
     expect(all.flatMap(texts).filter((text) => text.endsWith(victim.name))).toEqual([]);
   });
 
-  it('5, suspicion of a future incarnation: the member takes the next higher one, and all others accept it', () => {
+  it('suspicion of a future incarnation: the member takes the next higher one, and all others accept it', () => {
     const { cluster, all } = grown(5);
     const [first, liar, victim] = all as [Process, Process, Process];
     const { incarnation } = victim.core.members.get(victim.name)!;
@@ -150,7 +149,7 @@ describe('conformance', () => {
       numRuns: 10_000,
     },
   )(
-    '6, order: updates about one member lead to the strongest one, in any order and however often they arrive',
+    'order: updates about one member lead to the strongest one, in any order and however often they arrive',
     (updates, dice) => {
       const shuffled = [...updates, ...updates]
         .map((update) => ({ update, at: dice.next().value }))
@@ -162,7 +161,7 @@ describe('conformance', () => {
     },
   );
 
-  it('7, dogpile: with k = 3, S = 2 s and M = 30 s, three members that confirm a suspicion at 2, 3 and 4 s end it at 4 s; repetitions do not count', () => {
+  it('dogpile: with k = 3, S = 2 s and M = 30 s, three members that confirm a suspicion at 2, 3 and 4 s end it at 4 s; repetitions do not count', () => {
     const seconds = (s: number): number => s * 1_000_000;
     const fires = (suspectedBy: readonly string[]): number => {
       const suspicion = new Suspicion(0, 3, seconds(2), seconds(30), ['n1']);
@@ -178,7 +177,7 @@ describe('conformance', () => {
     expect(fires(['n1', 'n1', 'n1'])).toBe(seconds(30));
   });
 
-  it('8, slow member: a node that is blocked for 300 ms of every 400 ms declares no other failed, and its health recovers within half a minute', () => {
+  it('slow member: a node that is blocked for 300 ms of every 400 ms declares no other failed, and its health recovers within half a minute', () => {
     const { cluster, all } = grown(8, 4);
     const slow = all[0]!;
     for (let i = 0; i < 150; i += 1) {
@@ -194,7 +193,7 @@ describe('conformance', () => {
     expect(cluster.agree()).toBe(true);
   });
 
-  it('9, stall: a pause shorter than S is no failure; after one of 3 M the member is back within a second, and declares no other failed', () => {
+  it('stall: a pause shorter than S is no failure; after one of 3 M the member is back within a second, and declares no other failed', () => {
     const { cluster, all } = grown(6);
     const stopped = all[3]!;
     cluster.pause(stopped);
@@ -223,7 +222,7 @@ describe('conformance', () => {
   });
 
   it.each(['both ways', 'one way', 'the other way'])(
-    '10, broken link between two members, %s: no member fails in ten minutes, no suspicion lasts for S, and both ends warn',
+    'broken link between two members, %s: no member fails in ten minutes, no suspicion lasts for S, and both ends warn',
     (way) => {
       const { cluster, all } = grown(6, 2);
       const [x, y] = [all[1]!, all[4]!];
@@ -249,7 +248,7 @@ describe('conformance', () => {
     },
   );
 
-  it('10, unstable link: a link that breaks again and again causes one warning a minute', () => {
+  it('unstable link: a link that breaks again and again causes one warning a minute', () => {
     const { cluster, all } = grown(6, 2);
     const [x, y] = [all[1]!, all[4]!];
     for (let times = 0; times < 8; times += 1) {
@@ -266,7 +265,7 @@ describe('conformance', () => {
     }
   });
 
-  it('11, deaf member: a node that receives nothing is declared failed, reports that it is isolated, and makes no other member fail', () => {
+  it('deaf member: a node that receives nothing is declared failed, reports that it is isolated, and makes no other member fail', () => {
     const { cluster, all } = grown(6);
     const deaf = all[5]!;
     cluster.drop = ({ to }) => to === deaf.address;
@@ -280,7 +279,7 @@ describe('conformance', () => {
     expect(failures(others)).toEqual([]);
   });
 
-  it('13, split: two halves that were separated for 10 M agree within five seconds with the preset `lan`, and no member fails after that', () => {
+  it('split: two halves that were separated for 10 M agree within five seconds with the preset `lan`, and no member fails after that', () => {
     for (const seed of [1, 2, 3]) {
       const { cluster, all } = grown(6, seed, { config: lan });
       // Without seeds, only the probes of failed members can reunite the members.
@@ -297,7 +296,7 @@ describe('conformance', () => {
     }
   });
 
-  it('14, long split: if it lasts longer than the retention time, the halves meet again through a seed, and not without one', () => {
+  it('long split: if it lasts longer than the retention time, the halves meet again through a seed, and not without one', () => {
     for (const seeded of [true, false]) {
       const cluster = new Cluster({ config: { retentionUs: 20_000_000 } });
       const [first, ...others] = cluster.grow(6);
@@ -314,7 +313,7 @@ describe('conformance', () => {
     }
   });
 
-  it('15, isolated node: it goes on probing the members that it holds failed, and is back as soon as the network is', () => {
+  it('isolated node: it goes on probing the members that it holds failed, and is back as soon as the network is', () => {
     const { cluster, all } = grown(4);
     // Without seeds, only the probes of failed members can reunite the members.
     for (const { core } of all) core.join([], cluster.nowUs);
@@ -326,7 +325,7 @@ describe('conformance', () => {
     expect(cluster.runUntil(() => cluster.agree(), 2 * T + 1_000)).toBe(true);
   });
 
-  it('15, isolated node that has forgotten all members: it is back through its seeds, within the longest pause between two tries', () => {
+  it('isolated node that has forgotten all members: it is back through its seeds, within the longest pause between two tries', () => {
     for (const seed of [1, 2, 3, 4, 5]) {
       const cluster = new Cluster({ seed, config: { retentionUs: 5_000_000 } });
       const all = cluster.grow(4);

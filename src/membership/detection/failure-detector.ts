@@ -6,7 +6,7 @@ import { type MemberUpdate, unionSuspectedBy } from '../state/member-update.ts';
 import type { Merge, Source } from '../state/merge.ts';
 import { checkLink } from '../health/one-way-links.ts';
 import { ProbeOrder } from './probe-order.ts';
-import type { Outcome, Probe, Prober } from './probe.ts';
+import type { ProbeResult, Probe, Prober } from './probe.ts';
 import { MemberAddress } from '../addressing/member-address.ts';
 
 /**
@@ -143,7 +143,7 @@ export class FailureDetector {
     });
   }
 
-  #judge(peer: MemberRecord, outcome: Outcome, probe: Probe): void {
+  #judge(peer: MemberRecord, outcome: ProbeResult, probe: Probe): void {
     const { target } = probe.plan;
     if (outcome !== 'acked' && peer.update.boot === target.boot && peer.address !== target.address)
       return this.#repeat(peer); // the member's address has changed
@@ -198,7 +198,7 @@ export class FailureDetector {
     health.worse(missing);
   }
 
-  #record(peer: MemberRecord, probe: Probe, outcome: Outcome): void {
+  #record(peer: MemberRecord, probe: Probe, outcome: ProbeResult): void {
     const { nowUs } = this.#ctx;
     if (probe.nackedBy.size > 0) peer.incidents.nacks += probe.nackedBy.size;
     if (outcome === 'acked') {

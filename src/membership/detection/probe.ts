@@ -9,7 +9,7 @@ import { LateAnswers } from './late-answers.ts';
 import { directTimeoutUs } from './round-trip-times.ts';
 
 /** The result of a probe. */
-export type Outcome =
+export type ProbeResult =
   | 'acked' // the target answered this node or a relay
   | 'refused' // two members heard twice from the target's host that nothing listens there
   | 'gone' // another instance or another member answered at that address
@@ -37,7 +37,7 @@ export interface ProbePlan {
   readonly first: readonly MemberUpdate[];
   /** Whether to ask relays if the target does not answer. */
   readonly indirect: boolean;
-  readonly judge: (outcome: Outcome, probe: Probe) => void;
+  readonly judge: (outcome: ProbeResult, probe: Probe) => void;
 }
 
 const COUNTERS = {
@@ -397,7 +397,7 @@ export class Prober {
     peer.lateAnswers = null;
   }
 
-  #close(probe: Probe, outcome: Outcome): void {
+  #close(probe: Probe, outcome: ProbeResult): void {
     const isOnly = this.#open.length === 1 && this.#open[0] === probe;
     this.#open = isOnly ? NONE : this.#open.filter((other) => other !== probe);
     if (probe.elsewhere !== null) this.#elsewhere.delete(probe.elsewhere.seq);

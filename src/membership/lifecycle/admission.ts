@@ -4,7 +4,7 @@ import type { MemberUpdate } from '../state/member-update.ts';
 import type { Context } from '../context.ts';
 import { ADMISSIONS_MAX } from '../limits.ts';
 import type { Merge } from '../state/merge.ts';
-import type { Outcome, Prober } from '../detection/probe.ts';
+import type { ProbeResult, Prober } from '../detection/probe.ts';
 
 export type Verdict =
   | { readonly status: 'member' | 'pending' | 'full' }
@@ -82,7 +82,7 @@ export class Admission {
     this.#ctx.count('admission.check');
     const check: Check = { held, state: 'asking', untilUs: Infinity };
     const { name, boot, address } = held;
-    const judge = (outcome: Outcome): void => this.#judge(check, from, outcome, resume);
+    const judge = (outcome: ProbeResult): void => this.#judge(check, from, outcome, resume);
     if (
       this.#prober.start({
         target: { name, boot, address },
@@ -96,7 +96,12 @@ export class Admission {
     return { status: 'pending' };
   }
 
-  #judge(check: Check, from: Address, outcome: Outcome, resume: (again: boolean) => void): void {
+  #judge(
+    check: Check,
+    from: Address,
+    outcome: ProbeResult,
+    resume: (again: boolean) => void,
+  ): void {
     const { nowUs, config, table } = this.#ctx;
     const { name } = check.held;
     if (outcome === 'void') {

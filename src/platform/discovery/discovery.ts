@@ -64,7 +64,6 @@ export class Discovery {
   #pauseChecks = 0;
   #announcementsSinceCheck = 0;
   #isClosed = false;
-  /** The steps whose failure was told. Sending is told again after it has worked. */
 
   constructor(
     settings: Settings,
