@@ -36,11 +36,16 @@ describe('the live page', () => {
       );
     };
     void cluster.node('n2').lead('writer', () => {});
+    expect(await answers()).toEqual([
+      'n2 not yet: no other node wants writer',
+      'n1 yes: it leads nothing',
+      'n10 yes: it leads nothing',
+    ]);
     await cluster.until(cluster.node('n10').cordon({ reason: 'new disk' }));
     expect(await answers()).toEqual([
       expect.stringMatching(/^n10 yes: it leads nothing, for \d s: new disk$/),
-      'n2 not yet: no other node wants writer',
-      'n1 yes: it leads nothing',
+      'n1 no: the quorum needs its vote while other voters are cordoned',
+      'n2 no: the quorum needs its vote while other voters are cordoned',
     ]);
     cluster.kill('n10');
     expect((await answers()).sort()).toEqual([

@@ -198,7 +198,7 @@ function rebootOf(
   machine: string,
   members: readonly MemberStatus[],
   single: readonly ElectionStatus[],
-  { quorum, schedules, at }: ClusterStatus,
+  { quorum, schedules, at, voters, members: all }: ClusterStatus,
 ): Reboot {
   const cordons = members.flatMap(({ cordon }) =>
     cordon === null
@@ -217,6 +217,13 @@ function rebootOf(
   if (quorum === null || quorum.reachable < quorum.needed)
     return told('bad', 'no', 'no quorum answers, so nothing could take over');
   if (quorum.critical.includes(machine)) return told('bad', 'no', 'the quorum needs its vote');
+  // A cordoned voter may be switched off at any moment, as `cordon --strict` assumes.
+  const elsewhere = all.filter((one) => one.machine !== machine && one.cordon === null);
+  const staying = voters.filter(
+    ({ name, state }) => state === 'answers' && elsewhere.some((one) => one.name === name),
+  );
+  if (members.some(({ isVoter }) => isVoter) && staying.length < quorum.needed)
+    return told('bad', 'no', 'the quorum needs its vote while other voters are cordoned');
   const isHere = ({ leader }: { readonly leader: string | null }): boolean =>
     members.some(({ name }) => name === leader);
   const names = (list: readonly { readonly name: string }[]): string =>
