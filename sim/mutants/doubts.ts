@@ -41,6 +41,14 @@ export const DOUBT_BUGS: readonly Mutant[] = [
     replace: 'false',
   },
   {
+    id: 'visitor-waited-out',
+    bug: 'a status report with other times keeps a starting voter waiting (restart.R10)',
+    schedule: 'lease-of-visitor',
+    file: LISTS,
+    find: '!isVisitor(message.from)',
+    replace: 'true',
+  },
+  {
     id: 'diskless-unmarked',
     bug: 'a voter does not tell the others that it votes without a state directory (restart.R11)',
     seed: 59,

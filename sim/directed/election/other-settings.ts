@@ -1,3 +1,4 @@
+import { VISITOR_PREFIX } from '../../../src/common/visitors.ts';
 import type { ElectionConfig } from '../../../src/election/settings.ts';
 import type { Directed } from '../directed.ts';
 import { alarm, warned } from './disks.ts';
@@ -61,6 +62,14 @@ export const OTHER_SETTINGS_SCHEDULES: readonly Directed[] = [
       };
       world.startWith('b', { ...SHORT, ...DURABLE });
       return expectLeader(world.run(10_000), 'a');
+    },
+  },
+  {
+    id: 'lease-of-visitor',
+    says: 'a voter does not wait out the lease of a visitor, which never leads (restart.R10)',
+    run: () => {
+      const world = new ElectionWorld(abc).startWith(`${VISITOR_PREFIX}v`, LONG).start(...abc);
+      return expectLeader(world.campaign('a').run(3_000), 'a');
     },
   },
   {

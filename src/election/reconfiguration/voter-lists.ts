@@ -1,6 +1,7 @@
 import type { Address } from '../../common/address.ts';
 import type { Now } from '../../common/clocks.ts';
 import type { Random } from '../../common/random.ts';
+import { isVisitor } from '../../common/visitors.ts';
 import type { Candidacies } from '../candidate/candidacies.ts';
 import type { ElectionChange, LeadershipChange, Warn } from '../host.ts';
 import { CAPABILITIES, type Received, VoterFault } from '../messages.ts';
@@ -98,8 +99,10 @@ export class VoterLists {
     const own = this.#configuration;
     const isOther = own.cluster !== 0 && cluster !== 0 && cluster !== own.cluster;
     const leaseUs = leaseMs * 1_000;
+    // A visitor only tries its own times, and never leads.
+    if (!isOther && leaseUs > config.leaseUs && !isVisitor(message.from))
+      voter.waitOut(leaseUs, now);
     // Only the side with the longer lease answers, so the exchange ends (restart.R10).
-    if (!isOther && leaseUs > config.leaseUs) voter.waitOut(leaseUs, now);
     if (!isOther && leaseUs < config.leaseUs) sender.sendVoters(from);
     if (isOther || leaseUs !== config.leaseUs || driftPpm !== config.driftPpm)
       return this.#warnOfMismatch(message, now);
