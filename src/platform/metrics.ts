@@ -27,10 +27,26 @@ export function registerMetrics(node: ClusterNode, registry: Registry | MetricsR
     throw new BellwetherError('ERR_OPTIONS', problem, { problems: [problem] });
   }
   const names: string[] = [];
-  const named: Naming = (name, aggregator, help) => {
-    names.push(name);
-    return { name, help, aggregator, registers: [registry as Registry] };
+  const configOf = ({ read: _, ...config }: Metric) => {
+    names.push(config.name);
+    return { ...config, registers: [registry as Registry] };
   };
+  const gauge = (metric: Metric): void =>
+    void new Gauge({
+      ...configOf(metric),
+      collect() {
+        this.reset();
+        metric.read((labels, value) => this.set(labels, value));
+      },
+    });
+  const counter = (metric: Metric): void =>
+    void new Counter({
+      ...configOf(metric),
+      collect() {
+        this.reset();
+        metric.read((labels, value) => this.inc(labels, value));
+      },
+    });
   // There may be thousands of items and lock names, and a lock's leader is meant to keep changing.
   const { jobs } = internalsOf(node);
   const hasSeries = (name: string): boolean =>
@@ -38,68 +54,52 @@ export function registerMetrics(node: ClusterNode, registry: Registry | MetricsR
   const elections = (): ClusterNode['elections'] =>
     node.elections.filter(({ name }) => hasSeries(name));
 
-  new Gauge({
-    ...named(
-      'bellwether_ready',
-      'min',
-      'Whether this node takes part in the cluster (1) or not (0).',
-    ),
-    collect() {
-      this.set(node.health().ready ? 1 : 0);
-    },
+  gauge({
+    name: 'bellwether_ready',
+    aggregator: 'min',
+    help: 'Whether this node takes part in the cluster (1) or not (0).',
+    read: (set) => set({}, node.health().ready ? 1 : 0),
   });
-  new Gauge({
-    ...named(
-      'bellwether_members',
-      'max',
-      'Members that this node knows, itself included, by state.',
-    ),
+  gauge({
+    name: 'bellwether_members',
+    aggregator: 'max',
+    help: 'Members that this node knows, itself included, by state.',
     labelNames: ['state'],
-    collect() {
+    read: (set) => {
       for (const state of ['alive', 'suspect', 'failed', 'left'])
-        this.set({ state }, node.members.filter((member) => member.state === state).length);
+        set({ state }, node.members.filter((member) => member.state === state).length);
     },
   });
-  new Gauge({
-    ...named('bellwether_voters', 'max', 'Voters of the cluster.'),
-    collect() {
-      this.set(node.health().votes?.total ?? 0);
-    },
+  gauge({
+    name: 'bellwether_voters',
+    aggregator: 'max',
+    help: 'Voters of the cluster.',
+    read: (set) => set({}, node.health().votes?.total ?? 0),
   });
-  new Gauge({
-    ...named(
-      'bellwether_voters_reachable',
-      'min',
-      'Voters that this node reaches. Without a majority of them it cannot lead.',
-    ),
-    collect() {
-      this.set(node.health().votes?.reachable ?? 0);
-    },
+  gauge({
+    name: 'bellwether_voters_reachable',
+    aggregator: 'min',
+    help: 'Voters that this node reaches. Without a majority of them it cannot lead.',
+    read: (set) => set({}, node.health().votes?.reachable ?? 0),
   });
-  new Gauge({
-    ...named(
-      'bellwether_is_leader',
-      'sum',
-      'Whether this node leads the election (1) or is a candidate for it (0).',
-    ),
+  gauge({
+    name: 'bellwether_is_leader',
+    aggregator: 'sum',
+    help: 'Whether this node leads the election (1) or is a candidate for it (0).',
     labelNames: ['election', 'node'],
-    collect() {
-      this.reset();
+    read: (set) => {
       for (const { name, remainingMs } of elections())
-        this.set({ election: name, node: node.name }, remainingMs === null ? 0 : 1);
+        set({ election: name, node: node.name }, remainingMs === null ? 0 : 1);
     },
   });
-  new Gauge({
-    ...named(
-      'bellwether_lease_remaining_seconds',
-      'max',
-      'What is left of the lease with which this node leads the election.',
-    ),
+  gauge({
+    name: 'bellwether_lease_remaining_seconds',
+    aggregator: 'max',
+    help: 'What is left of the lease with which this node leads the election.',
     labelNames: ['election'],
-    collect() {
-      this.reset();
+    read: (set) => {
       for (const { name, remainingMs } of elections())
-        if (remainingMs !== null) this.set({ election: name }, remainingMs / 1_000);
+        if (remainingMs !== null) set({ election: name }, remainingMs / 1_000);
     },
   });
   const takeovers = new Map<string, number>();
@@ -107,54 +107,45 @@ export function registerMetrics(node: ClusterNode, registry: Registry | MetricsR
     if (leaderlessMs !== null) takeovers.set(election, leaderlessMs / 1_000);
   });
   node.on('lost', ({ election }) => takeovers.delete(election));
-  new Gauge({
-    ...named(
-      'bellwether_takeover_seconds',
-      'max',
-      'For how long nobody led the election before this node, which leads it now, took over.',
-    ),
+  gauge({
+    name: 'bellwether_takeover_seconds',
+    aggregator: 'max',
+    help: 'For how long nobody led the election before this node, which leads it now, took over.',
     labelNames: ['election'],
-    collect() {
-      this.reset();
+    read: (set) => {
       for (const { name, remainingMs } of elections())
         if (remainingMs !== null && takeovers.has(name))
-          this.set({ election: name }, takeovers.get(name)!);
+          set({ election: name }, takeovers.get(name)!);
     },
   });
-  new Counter({
-    ...named(
-      'bellwether_datagrams_dropped_total',
-      'sum',
-      'Datagrams that this node received and did not accept, by reason.',
-    ),
+  counter({
+    name: 'bellwether_datagrams_dropped_total',
+    aggregator: 'sum',
+    help: 'Datagrams that this node received and did not accept, by reason.',
     labelNames: ['reason'],
-    collect() {
-      this.reset();
+    read: (set) => {
       for (const [name, count] of Object.entries(node.metrics()))
         if (name.startsWith(DROPPED))
-          this.inc({ reason: name.slice(DROPPED.length).split('.')[0]! }, count);
+          set({ reason: name.slice(DROPPED.length).split('.')[0]! }, count);
     },
   });
-  new Counter({
-    ...named('bellwether_warnings_total', 'sum', 'Warnings of this node, by code.'),
+  counter({
+    name: 'bellwether_warnings_total',
+    aggregator: 'sum',
+    help: 'Warnings of this node, by code.',
     labelNames: ['code'],
-    collect() {
-      this.reset();
+    read: (set) => {
       for (const [name, count] of Object.entries(node.metrics()))
-        if (name.startsWith(WARNINGS)) this.inc({ code: name.slice(WARNINGS.length) }, count);
+        if (name.startsWith(WARNINGS)) set({ code: name.slice(WARNINGS.length) }, count);
     },
   });
-  registerJobMetrics(node, named);
+  registerJobMetrics(node, gauge, counter);
   const lateness = new EventLoopLateness();
-  new Gauge({
-    ...named(
-      'bellwether_event_loop_lateness_seconds',
-      'max',
-      'The longest delay of the event loop of this process in the last one to two minutes.',
-    ),
-    collect() {
-      this.set(lateness.worstMs() / 1_000);
-    },
+  gauge({
+    name: 'bellwether_event_loop_lateness_seconds',
+    aggregator: 'max',
+    help: 'The longest delay of the event loop of this process in the last one to two minutes.',
+    read: (set) => set({}, lateness.worstMs() / 1_000),
   });
 
   node.on('closed', () => {
@@ -169,15 +160,19 @@ export function registerMetrics(node: ClusterNode, registry: Registry | MetricsR
  */
 type Aggregator = 'sum' | 'min' | 'max';
 
-/** Gives a metric its name, its aggregator, its help text and its registry. */
-type Naming = (
-  name: string,
-  aggregator: Aggregator,
-  help: string,
-) => { name: string; help: string; aggregator: Aggregator; registers: Registry[] };
+interface Metric {
+  readonly name: string;
+  readonly aggregator: Aggregator;
+  readonly help: string;
+  readonly labelNames?: readonly string[];
+  /** Reports all series anew, at each scrape. */
+  readonly read: (set: (labels: Record<string, string>, value: number) => void) => void;
+}
+
+type Define = (metric: Metric) => void;
 
 /** Adds the metrics of a node's schedules and distributions. */
-function registerJobMetrics(node: ClusterNode, named: Naming): void {
+function registerJobMetrics(node: ClusterNode, gauge: Define, counter: Define): void {
   const { watch } = internalsOf(node).jobs;
   /** Also those of an agent's clients. Of several with one name, the leader's comes last, and counts. */
   const schedules = () =>
@@ -188,15 +183,16 @@ function registerJobMetrics(node: ClusterNode, named: Naming): void {
     name: string,
     help: string,
     holds: (one: ReturnType<typeof schedules>[number]) => boolean,
-  ): Gauge =>
-    new Gauge({
-      ...named(name, 'max', help),
+  ): void =>
+    gauge({
+      name,
+      aggregator: 'max',
+      help,
       labelNames: ['election'],
-      collect() {
-        this.reset();
+      read: (set) => {
         const all = schedules();
-        for (const { name: election } of all) this.set({ election }, 0);
-        for (const { name: election } of all.filter(holds)) this.set({ election }, 1);
+        for (const { name: election } of all) set({ election }, 0);
+        for (const { name: election } of all.filter(holds)) set({ election }, 1);
       },
     });
   flag(
@@ -219,14 +215,15 @@ function registerJobMetrics(node: ClusterNode, named: Naming): void {
     aggregator: Aggregator,
     help: string,
     field: 'next' | 'lastSuccess',
-  ): Gauge =>
-    new Gauge({
-      ...named(name, aggregator, help),
+  ): void =>
+    gauge({
+      name,
+      aggregator,
+      help,
       labelNames: ['election'],
-      collect() {
-        this.reset();
+      read: (set) => {
         for (const { name: election, [field]: time } of schedules())
-          if (time !== null) this.set({ election }, time.getTime() / 1_000);
+          if (time !== null) set({ election }, time.getTime() / 1_000);
       },
     });
   // Only the leader's process knows of a run that hangs, and its due time is the earliest.
@@ -242,44 +239,34 @@ function registerJobMetrics(node: ClusterNode, named: Naming): void {
     'When the job of the schedule last returned, as far as this node knows.',
     'lastSuccess',
   );
-  new Counter({
-    ...named(
-      'bellwether_schedule_runs_total',
-      'sum',
-      'Outcomes of runs that this node has reported.',
-    ),
+  counter({
+    name: 'bellwether_schedule_runs_total',
+    aggregator: 'sum',
+    help: 'Outcomes of runs that this node has reported.',
     labelNames: ['election', 'outcome'],
-    collect() {
-      this.reset();
+    read: (set) => {
       for (const { name: election, outcomes } of schedules())
-        for (const [outcome, count] of Object.entries(outcomes))
-          this.inc({ election, outcome }, count);
+        for (const [outcome, count] of Object.entries(outcomes)) set({ election, outcome }, count);
     },
   });
-  new Gauge({
-    ...named(
-      'bellwether_distribution_items',
-      'sum',
-      'Items of the distribution that this node holds.',
-    ),
+  gauge({
+    name: 'bellwether_distribution_items',
+    aggregator: 'sum',
+    help: 'Items of the distribution that this node holds.',
     labelNames: ['distribution'],
-    collect() {
-      this.reset();
-      for (const { name, held } of node.distributions) this.set({ distribution: name }, held);
+    read: (set) => {
+      for (const { name, held } of node.distributions) set({ distribution: name }, held);
     },
   });
-  new Gauge({
-    ...named(
-      'bellwether_distribution_failing_items',
-      'max',
-      'Items of the distribution that keep failing on this node, or that no healthy node takes.',
-    ),
+  gauge({
+    name: 'bellwether_distribution_failing_items',
+    aggregator: 'max',
+    help: 'Items of the distribution that keep failing on this node, or that no healthy node takes.',
     labelNames: ['distribution'],
-    collect() {
-      this.reset();
-      for (const { name } of node.distributions) this.set({ distribution: name }, 0);
+    read: (set) => {
+      for (const { name } of node.distributions) set({ distribution: name }, 0);
       for (const { kind, name, count } of watch.problems)
-        if (kind === 'failing' || kind === 'unserved') this.set({ distribution: name }, count);
+        if (kind === 'failing' || kind === 'unserved') set({ distribution: name }, count);
     },
   });
 }
