@@ -1,11 +1,11 @@
 #!/usr/bin/env node
 import { Command, CommanderError } from 'commander';
 import { BellwetherError } from '../src/common/errors.ts';
+import { VERSION } from '../src/common/version.ts';
 import { COMMANDS } from './commands.ts';
 import { ConfigurableCommand } from './common/environment.ts';
 import { readFlagValues } from './common/flag-values.ts';
 import { Exit, OutputError, UsageError, writeNow } from './common/output.ts';
-import { version } from './common/version.ts';
 import { readWords } from './common/words.ts';
 
 /** Exit codes of `sim` for bad arguments and internal errors. It uses 1 and 2 for verdicts. */
@@ -24,7 +24,7 @@ async function main(): Promise<number> {
     .description(
       'Leader election and SWIM membership for Node.js, with quorum leases, fencing tokens and no external store.',
     )
-    .version(version())
+    .version(VERSION)
     .addHelpText('after', '\nTry: bellwether demo');
   const asked = words[0] === 'help' ? words[1] : words[0];
   for (const [name, [about, load]] of Object.entries(COMMANDS)) {

@@ -1,4 +1,5 @@
 import type { Address } from '../../src/common/address.ts';
+import { VERSION } from '../../src/common/version.ts';
 import {
   type EventFacts,
   type LogEntry,
@@ -8,7 +9,6 @@ import {
 import { duration } from '../../src/common/words.ts';
 import type { ClusterNode } from '../../src/cluster-node.ts';
 import { type Line, lineOf, printable } from '../common/output.ts';
-import { version } from '../common/version.ts';
 
 /** Writes every event of a node as a line, at the moment when it happens. */
 export function writeEvents(node: ClusterNode, write: (line: Line) => void): void {
@@ -19,7 +19,7 @@ export function writeEvents(node: ClusterNode, write: (line: Line) => void): voi
       lineOf(
         node.name,
         event,
-        event === 'started' ? { ...facts, pid: process.pid, version: version() } : facts,
+        event === 'started' ? { ...facts, pid: process.pid, version: VERSION } : facts,
       ),
     );
   });

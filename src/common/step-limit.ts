@@ -44,11 +44,6 @@ export class StepLimit {
     this.#highest = Math.max(this.#highest, value);
   }
 
-  /** Whether other nodes that know as much as this one would accept the number. */
-  isInReach(value: number): boolean {
-    return value < this.#highest + this.#step;
-  }
-
   /** Whether a message may bring this number. A refusal raises the limit by one step. */
   admit(value: number): boolean {
     const limit = this.#highest + this.#step;
