@@ -1,3 +1,4 @@
+import { messageOf } from '../../src/common/guard.ts';
 import { checkElectionName, checkPriority } from '../../src/options/election-options.ts';
 import { BellwetherError } from '../../src/common/errors.ts';
 import { type Member, instanceOf } from '../../src/common/member.ts';
@@ -234,7 +235,7 @@ export async function runControl(on: Controlled, line: string): Promise<Answer> 
       command,
       ok: false,
       code: error instanceof BellwetherError ? error.code : 'ERR_INTERNAL',
-      message: error instanceof Error ? error.message : String(error),
+      message: messageOf(error),
       ...(error instanceof BellwetherError && typeof error.details['waitsFor'] === 'string'
         ? { waitsFor: error.details['waitsFor'] }
         : {}),

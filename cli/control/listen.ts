@@ -1,3 +1,4 @@
+import { messageOf } from '../../src/common/guard.ts';
 import type { AgentPlan } from '../agent/agent-options.ts';
 import type { Controlled } from './control.ts';
 import { ControlServer } from './control-server.ts';
@@ -41,7 +42,7 @@ export async function openEndpoints(
     write(
       lineOf(node.name, 'warning', {
         code: 'no-socket',
-        details: { message: error instanceof Error ? error.message : String(error) },
+        details: { message: messageOf(error) },
       }),
     );
   }

@@ -1,5 +1,6 @@
 import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:http';
 import { BellwetherError } from '../../src/common/errors.ts';
+import { messageOf } from '../../src/common/guard.ts';
 
 /** The longest body. A command is one line, and needs no more. */
 export const BODY_MAX = 4_096;
@@ -34,11 +35,7 @@ export async function respond(
   } catch (error) {
     if (error instanceof BellwetherError)
       reply = [400, { code: error.code, message: error.message }];
-    else
-      reply = [
-        500,
-        { code: 'ERR_INTERNAL', message: error instanceof Error ? error.message : String(error) },
-      ];
+    else reply = [500, { code: 'ERR_INTERNAL', message: messageOf(error) }];
   }
   const [status, body, type = 'application/json', headers] = reply;
   if (status === 204) return void response.writeHead(status).end();

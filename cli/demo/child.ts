@@ -1,4 +1,5 @@
 import { readSync } from 'node:fs';
+import { messageOf } from '../../src/common/guard.ts';
 import type { MemberState } from '../../src/common/member.ts';
 import { createUdpTransport } from '../../src/platform/network/udp-socket.ts';
 import type { ClusterStatus } from '../../src/status/cluster-status.ts';
@@ -103,7 +104,7 @@ function main(): void {
     obeyed = obeyed
       .then(() => obey(order))
       .catch((error: unknown) => {
-        writeNow(`${error instanceof Error ? error.message : String(error)}\n`, 2);
+        writeNow(`${messageOf(error)}\n`, 2);
         process.exit(1);
       });
   });

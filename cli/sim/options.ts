@@ -2,6 +2,7 @@ import { Option } from 'commander';
 import { writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { parseDurationUs } from '../../src/common/duration.ts';
+import { messageOf } from '../../src/common/guard.ts';
 import type { PresetName } from '../../src/options/presets.ts';
 import { MUTANTS } from '../../sim/mutants/index.ts';
 import type { Mutant } from '../../sim/mutants/mutant.ts';
@@ -124,7 +125,7 @@ export function withFile<T>(act: () => T): T {
   try {
     return act();
   } catch (error) {
-    throw new SimUsage(error instanceof Error ? error.message : String(error));
+    throw new SimUsage(messageOf(error));
   }
 }
 

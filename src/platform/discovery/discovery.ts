@@ -1,4 +1,5 @@
 import type { Address } from '../../common/address.ts';
+import { messageOf } from '../../common/guard.ts';
 import { isRunning } from '../../common/member.ts';
 import type { LocalNode } from '../../node/local-node.ts';
 import type { NodeSettings } from '../../options/options.ts';
@@ -141,7 +142,7 @@ export class Discovery {
       else this.#sockets.set(group.address, socket);
       if (typeof socket.joinError === 'string') this.#failed('join', socket.joinError);
     } catch (error) {
-      this.#failed('open', error instanceof Error ? error.message : String(error));
+      this.#failed('open', messageOf(error));
     }
   }
 

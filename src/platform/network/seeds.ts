@@ -5,6 +5,7 @@ import {
   withDefaultPort,
   LOCAL_NETWORK,
 } from '../../common/address.ts';
+import { messageOf } from '../../common/guard.ts';
 import type { Logger } from '../../common/logger.ts';
 import { isRunning } from '../../common/member.ts';
 import type { LocalNode } from '../../node/local-node.ts';
@@ -141,7 +142,7 @@ export class Seeds {
     } catch (error) {
       if (!this.#failing.has(seed))
         this.#logger.warn(
-          { seed, error: error instanceof Error ? error.message : String(error) },
+          { seed, error: messageOf(error) },
           `the seed ${seed} cannot be looked up; trying again`,
         );
       this.#failing.add(seed);

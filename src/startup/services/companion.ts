@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process';
 import type { Socket } from 'node:net';
 import { source } from '#embedded/companion';
+import { messageOf } from '../../common/guard.ts';
 import type { LocalNode } from '../../node/local-node.ts';
 import { jsRuntime } from '../../platform/process/js-runtime.ts';
 import type { ReleaseDatagrams } from './release-when-gone.ts';
@@ -53,7 +54,7 @@ export function startCompanion(
       if (input.writableLength === 0) input.write(`${JSON.stringify(releaseDatagrams)}\n`);
     };
   } catch (error) {
-    warn(error instanceof Error ? error.message : String(error));
+    warn(messageOf(error));
     return null;
   }
 }
