@@ -5,6 +5,7 @@ import { hostname } from 'node:os';
 import type { Registry } from 'prom-client';
 import { type Address, hostOf, parseAddress, portOf } from '../../src/common/address.ts';
 import { BellwetherError } from '../../src/common/errors.ts';
+import { parseJson } from '../../src/common/parse.ts';
 import { AgentHistory } from '../live/agent-history.ts';
 import { JSON_TEXT, TO_PAGE, pageReply } from '../live/page.ts';
 import { type Controlled, type Viewed, leaderOf, membersOf, runControl } from './control.ts';
@@ -220,8 +221,8 @@ async function command(on: Controlled, request: IncomingMessage): Promise<Reply>
   if (request.method !== 'POST') return [405, { message: 'commands are sent with POST' }];
   const body = await readBody(request);
   if (body === null) return [413, { message: `a command is at most ${BODY_MAX} bytes` }];
-  const line = commandIn(body);
-  if (line === null) return [400, { message: 'the body must be {"command": "LINE"}' }];
+  const { command: line } = Object(parseJson(body)) as { command?: unknown };
+  if (typeof line !== 'string') return [400, { message: 'the body must be {"command": "LINE"}' }];
   const done = await runControl(on, line);
   return [done.ok ? 200 : 409, done];
 }
@@ -281,13 +282,4 @@ function refusal(request: IncomingMessage, { pathname }: URL): Reply | null {
       message: `on this machine, ask by address, by "localhost" or by the host's own name, not by "${host}"`,
     },
   ];
-}
-
-function commandIn(body: string): string | null {
-  try {
-    const { command } = JSON.parse(body) as { command?: unknown };
-    return typeof command === 'string' ? command : null;
-  } catch {
-    return null;
-  }
 }

@@ -1,3 +1,4 @@
+import { percentDecoded } from '../../src/common/parse.ts';
 import { isName } from '../../src/common/wire/read-fields.ts';
 import { VOTERS } from '../../src/election/reconfiguration/configuration.ts';
 import type { Viewed } from './control.ts';
@@ -8,17 +9,9 @@ export const LEADING = '/leading/';
 
 /** The answer to a load balancer. It asks no voter, so any name may be asked about. */
 export function leadingView(on: Viewed | Lending, pathname: string): Reply {
-  const election = decoded(pathname.slice(LEADING.length));
+  const election = percentDecoded(pathname.slice(LEADING.length));
   const lease = isName(election) && election !== VOTERS ? on.node.leaseOf(election) : null;
   const isLeading = lease !== null && !('leases' in on && on.leases.isSteppingDown(lease.name));
   if (isLeading) return [200, { election, leading: true, term: lease.term }];
   return [503, { election, leading: false }];
-}
-
-function decoded(text: string): string {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return text; // a name with a `%` that was not encoded
-  }
 }

@@ -1,5 +1,6 @@
 import { ms } from '../../src/common/clocks.ts';
 import { BellwetherError } from '../../src/common/errors.ts';
+import { parseJson } from '../../src/common/parse.ts';
 import { listed } from '../../src/common/words.ts';
 import * as is from '../../src/options/arguments.ts';
 import { show } from '../../src/options/describe.ts';
@@ -200,12 +201,7 @@ function parse(body: string): Fields {
   // This also drops a byte order mark, which some .NET writers send.
   const text = body.trim();
   if (text === '') return {};
-  let parsed: unknown;
-  try {
-    parsed = JSON.parse(text);
-  } catch {
-    parsed = null;
-  }
+  const parsed = parseJson(text);
   if (typeof parsed !== 'object' || parsed === null || Array.isArray(parsed))
     throw optionsError('the body must be a JSON object');
   return parsed as Fields;

@@ -5,6 +5,7 @@ import { connect } from 'node:net';
 import { basename, dirname, join } from 'node:path';
 import { BellwetherError } from '../../src/common/errors.ts';
 import { messageOf } from '../../src/common/guard.ts';
+import { percentDecoded } from '../../src/common/parse.ts';
 import { HAS_PIPES, createPipe, endpointOf, pipeDirectory } from './named-pipes.ts';
 
 /** For agents of root, and of services with `RuntimeDirectory=bellwether` in their systemd unit. */
@@ -154,14 +155,7 @@ function agentDirectories(): readonly string[] {
   return [SYSTEM_DIRECTORY, ...directories];
 }
 
-function nameOf(path: string): string {
-  const file = basename(path, SUFFIX);
-  try {
-    return decodeURIComponent(file);
-  } catch {
-    return file;
-  }
-}
+const nameOf = (path: string): string => percentDecoded(basename(path, SUFFIX));
 
 function filesIn(directory: string): readonly string[] {
   try {

@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { type IncomingMessage, createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { DemoAction } from '../../sim/timeline/live-data.ts';
+import { parseJson } from '../../src/common/parse.ts';
 import { type Reply, readBody, respond } from '../control/reply.ts';
 import { TO_PAGE, pageReply } from '../live/page.ts';
 import type { DemoHistory } from './demo-history.ts';
@@ -57,7 +58,8 @@ async function act({ processes, actions }: Demo, request: IncomingMessage): Prom
   if (request.method !== 'POST') return [405, { message: 'actions are sent with POST' }];
   if (origin !== `http://${host}`) return [403, { message: "only the demo's own page may act" }];
   if (type !== 'application/json') return [415, { message: 'the body must be application/json' }];
-  const { action, target = null } = actionIn(await readBody(request));
+  const body = parseJson((await readBody(request)) ?? '');
+  const { action, target = null } = Object(body) as Partial<DemoAction>;
   const node = typeof target === 'string' ? processes.byName(target) : undefined;
   const hasTarget = node !== undefined || (action === 'heal' && target === null);
   if (action === undefined || !VERBS.includes(action) || !hasTarget)
@@ -67,12 +69,4 @@ async function act({ processes, actions }: Demo, request: IncomingMessage): Prom
     ];
   actions.act(action, node ?? null);
   return [204];
-}
-
-function actionIn(body: string | null): Partial<DemoAction> {
-  try {
-    return { ...(JSON.parse(body ?? '') as object) };
-  } catch {
-    return {};
-  }
 }

@@ -1,6 +1,7 @@
 import { CONTROLS } from '../../common/controls-name.ts';
+import { parseJson } from '../../common/parse.ts';
 import { electionOf } from '../items.ts';
-import { isNumber, listOf, parse } from './schedule-record.ts';
+import { isNumber, listOf } from './schedule-record.ts';
 
 /** All times are on the voters' clock, in Unix milliseconds. */
 export interface Pause {
@@ -43,7 +44,7 @@ export function encodeControls({ requestMs, pause }: Controls): string {
 }
 
 export function decodeControls(text: string | null): Controls {
-  const [format, requestMs, paused] = listOf(parse(text ?? ''));
+  const [format, requestMs, paused] = listOf(parseJson(text ?? ''));
   if (format !== FORMAT) return NO_CONTROLS;
   const [sinceMs, untilMs, isResumed, reason] = listOf(paused);
   return {

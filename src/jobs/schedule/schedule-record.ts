@@ -1,3 +1,4 @@
+import { parseJson } from '../../common/parse.ts';
 import type { NodePort } from '../../node/port.ts';
 import { RECORD_MAX } from '../../election/messages.ts';
 import type { RunOutcome } from '../../node/events/types.ts';
@@ -88,7 +89,7 @@ const trimmed = (fields: readonly unknown[]): unknown[] =>
 /** @returns Null if the text is no schedule's record: a job of `lead` may have saved it. */
 export function decodeRecord(text: string): ScheduleRecord | null {
   const [format, hash, upToMs, formerMs, open, last, successMs, cron, timeZone, nextMs] = listOf(
-    parse(text),
+    parseJson(text),
   );
   if (format !== FORMAT || typeof hash !== 'string' || !isNumber(upToMs)) return null;
   return {
@@ -120,14 +121,6 @@ function lastOf([dueMs, attempt, outcome]: readonly unknown[]): LastRun | null {
   return isNumber(dueMs) && isNumber(attempt) && OUTCOMES.includes(outcome)
     ? { dueMs, attempt, outcome: outcome as RunOutcome }
     : null;
-}
-
-export function parse(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return null;
-  }
 }
 
 export const listOf = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : []);
