@@ -94,7 +94,6 @@ export class LocalNode implements NodePort {
   readonly #jobRunning = new Set<string>();
   readonly #wantedEvents = new Set<string>();
   #onNews: NewsHandler | null = null;
-  #replacement: VoterReplacement | null = null;
   #blockWatch: BlockWatch | null = null;
   #hasReleasedToClose = false;
   #leaveByMs = 0;
@@ -220,7 +219,7 @@ export class LocalNode implements NodePort {
     const { driver } = this;
     warnOfFlapping(driver);
     driver.begin(address, seeds, names.unresolved());
-    if (this.settings.election.isDurable) this.#replacement = new VoterReplacement(driver);
+    if (this.settings.election.isDurable) new VoterReplacement(driver);
     warnOfSilence(driver, names);
     warnOfNoVoters(driver, this.#store?.othersFiles ?? []);
     warnOfMissingVoters(driver);
@@ -287,7 +286,6 @@ export class LocalNode implements NodePort {
    */
   halt(): boolean {
     if (!this.driver.stop()) return false;
-    this.#replacement?.end();
     this.#records.end();
     this.#owners.end();
     this.#onNews?.({ type: 'halted' });

@@ -48,7 +48,6 @@ export class VoterReplacement {
    * clock.
    */
   readonly #goneSinceMs = new Map<string, number>();
-  readonly #cancel: () => void;
   /** The last change that this node has begun by itself, and the number of voters after it. */
   #plan: (Plan & { readonly size: number }) | null = null;
   /** The change that is under way on this node, whoever has begun it, and since when. */
@@ -63,27 +62,17 @@ export class VoterReplacement {
 
   constructor(driver: NodeDriver) {
     this.#driver = driver;
-    let cancel = (): void => {};
     const check = (): void => {
+      if (driver.isClosed) return;
       this.#check();
-      cancel = driver.setTimer(CHECK_MS, check);
+      driver.setTimer(CHECK_MS, check);
     };
-    cancel = driver.setTimer(CHECK_MS, check);
-    const stops = [
-      driver.events.on('member', () => this.#giveUpIfNeedless()),
-      driver.events.on('voters', () => {
-        this.#changedMs = ms(driver.runtime.elapsedUs());
-        this.#giveUpIfNeedless();
-      }),
-    ];
-    this.#cancel = () => {
-      cancel();
-      for (const stop of stops) stop();
-    };
-  }
-
-  end(): void {
-    this.#cancel();
+    driver.setTimer(CHECK_MS, check);
+    driver.events.on('member', () => this.#giveUpIfNeedless());
+    driver.events.on('voters', () => {
+      this.#changedMs = ms(driver.runtime.elapsedUs());
+      this.#giveUpIfNeedless();
+    });
   }
 
   #check(): void {
