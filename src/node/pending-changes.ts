@@ -5,7 +5,7 @@
  */
 const NESTED_MAX = 32;
 
-/** Changes in the protocol cores that have not been dispatched yet, in their order. */
+/** Changes of the cores, or notices of the node's thread, that wait to be dispatched in order. */
 export class PendingChanges {
   readonly #changes: (() => void)[] = [];
   /** The next change. Taking each from the front would move thousands of others. */

@@ -6,6 +6,7 @@ import { beatPeriodMs } from '../node/elections/block-watch.ts';
 import { Events, lostEvent } from '../node/events/events.ts';
 import type { NodeEvents } from '../node/events/types.ts';
 import { LateLosses } from '../node/elections/late-losses.ts';
+import { PendingChanges } from '../node/pending-changes.ts';
 import type { NewsHandler, NodeCalls, NodePort } from '../node/port.ts';
 import { Timers } from '../node/timers.ts';
 import { Arguments } from '../options/arguments.ts';
@@ -15,9 +16,6 @@ import { readLease } from './lease-reader.ts';
 import { type ApplicationChannel, type KeptViews, type Notice, unpackError } from './messages.ts';
 import { RemoteCalls, freezeMember } from './remote-calls.ts';
 import type { SharedMemory, Slot } from './shared-memory.ts';
-
-/** As in `PendingChanges`: a listener may read a lease, which delivers the next notice. */
-const NESTED_MAX = 32;
 
 interface Parts {
   readonly settings: NodeSettings;
@@ -59,10 +57,9 @@ class RemoteNode {
   /** Tenures whose loss this side has reported before the node's notice came, by token. */
   readonly #reported = new Set<string>();
   #onNews: NewsHandler | null = null;
-  #notices: Notice[] = [];
-  #next = 0;
+  /** A listener may read a lease, which delivers the next notice. */
+  readonly #notices = new PendingChanges();
   #delivered = 0;
-  #nested = 0;
   #hasEnded = false;
   /** True while the application is told of a tenure, before the event `elected`. */
   #isElecting = false;
@@ -216,29 +213,25 @@ class RemoteNode {
   /** Call this from the event loop, with the notices that it has brought. */
   receive(notices: readonly Notice[]): void {
     this.beat();
-    for (const notice of notices) this.#notices.push(notice);
+    this.#enqueue(notices);
     this.catchUp();
   }
 
   catchUp(): void {
-    if (this.#nested >= NESTED_MAX) return; // the outer call delivers the rest
-    for (const notice of this.#channel.take()) this.#notices.push(notice);
-    if (this.#notices.length === 0) return;
-    this.#nested += 1;
+    this.#enqueue(this.#channel.take());
     try {
-      while (this.#next < this.#notices.length) {
-        this.#delivered += 1;
-        this.#deliver(this.#notices[this.#next++]!);
-      }
-      this.#notices = [];
-      this.#next = 0;
+      this.#notices.dispatchAll();
     } finally {
-      this.#nested -= 1;
       this.#memory.delivered = this.#delivered;
     }
   }
 
+  #enqueue(notices: readonly Notice[]): void {
+    for (const notice of notices) this.#notices.push(() => this.#deliver(notice));
+  }
+
   #deliver(notice: Notice): void {
+    this.#delivered += 1;
     if (this.#hasEnded) return;
     switch (notice[0]) {
       case 'elected':
