@@ -55,6 +55,15 @@ export interface Store {
   close(): Promise<void>;
 }
 
+/** For a node that talks to nobody. */
+export const noWire = (bound: Address): MessageTransport => ({
+  open: async () => ({ bound, receiveBufferBytes: null }),
+  send: () => {},
+  probe: () => {},
+  close: async () => {},
+  counters: {},
+});
+
 /** What a running node is made of. */
 export interface LocalParts {
   readonly settings: NodeSettings;

@@ -3,9 +3,8 @@ import { ClusterNode } from '../cluster-node.ts';
 import { silentLogger } from '../common/logger.ts';
 import { createRandom } from '../common/random.ts';
 import type { Runtime } from '../common/runtime.ts';
-import { LocalNode } from '../node/local-node.ts';
+import { LocalNode, noWire } from '../node/local-node.ts';
 import { settingsOf } from '../options/options.ts';
-import type { MessageTransport } from '../transport/message-transport.ts';
 
 const NAME = 'rehearsal';
 const ADDRESS = '127.0.0.1:1';
@@ -34,7 +33,7 @@ export function rehearseOnce(node: ClusterNode): void {
 /** @returns The private node's term. */
 export async function rehearse(runtime = skippingRuntime()): Promise<number> {
   const settings = settingsOf({ voters: [NAME] }, NAME, ADDRESS, null);
-  const local = new LocalNode({ settings, wire: NO_WIRE, runtime, logger: silentLogger });
+  const local = new LocalNode({ settings, wire: noWire(ADDRESS), runtime, logger: silentLogger });
   const node = new ClusterNode(local);
   await local.open([]);
   let term = 0;
@@ -46,14 +45,6 @@ export async function rehearse(runtime = skippingRuntime()): Promise<number> {
   await node.close();
   return term;
 }
-
-const NO_WIRE: MessageTransport = {
-  open: async () => ({ bound: ADDRESS, receiveBufferBytes: null }),
-  send: () => {},
-  probe: () => {},
-  close: async () => {},
-  counters: {},
-};
 
 /**
  * Its clocks skip to each deadline. Each step has a turn of the event loop to itself, and none keeps
