@@ -1,4 +1,5 @@
 import { createInterface } from 'node:readline';
+import { busy } from '../../src/leadership/campaigns.ts';
 import { checkCandidacy } from '../../src/options/election-options.ts';
 import { us } from '../../src/common/clocks.ts';
 import { BellwetherError } from '../../src/common/errors.ts';
@@ -153,12 +154,7 @@ export async function startAgent(
     closeMs: (plan.options.drainTimeoutMs ?? DRAIN_DEFAULT_MS) + 1_000,
     write,
     campaign: (election) => {
-      if (elections.includes(election) || agentNode.jobs.isLock(election))
-        throw new BellwetherError(
-          'ERR_BUSY',
-          `this node is already a candidate for '${election}', or leads it`,
-          { election },
-        );
+      if (elections.includes(election) || agentNode.jobs.isLock(election)) throw busy(election);
       // Reject it here, before the election is in the list and the answer is ok.
       checkCandidacy(plan.settings, election, plan.lead);
       elections.push(election);

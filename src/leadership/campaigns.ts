@@ -338,7 +338,7 @@ export class Campaigns {
   }
 }
 
-function busy(name: string): BellwetherError {
+export function busy(name: string): BellwetherError {
   return new BellwetherError(
     'ERR_BUSY',
     `this node is already a candidate for '${name}', or leads it`,

@@ -1,5 +1,5 @@
 import * as is from '../options/arguments.ts';
-import { checkElectionName } from '../options/election-options.ts';
+import { checkElectionName, checkRole } from '../options/election-options.ts';
 import { priority } from '../options/method-rules.ts';
 import { BellwetherError } from '../common/errors.ts';
 import { ms } from '../common/clocks.ts';
@@ -222,12 +222,7 @@ export class PerPartition {
       stableAfterMs = stableAfterMsOf(this.#port.settings.membership),
     } = options;
     checkElectionName(name);
-    if (this.#port.settings.role !== 'candidate')
-      throw new BellwetherError(
-        'ERR_NOT_CANDIDATE',
-        `this node cannot lead '${name}': its role is ${this.#port.settings.role}`,
-        { election: name },
-      );
+    checkRole(this.#port.settings, name);
     if (this.#isClosing) throw closed();
     signal?.throwIfAborted();
     const begin = (won: Candidacy['won'], failed: Candidacy['failed']): void => {

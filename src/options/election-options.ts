@@ -50,25 +50,22 @@ export function checkCandidacy(
   // A sibling belongs to the cluster that its machine's node remembers.
   const { founded, isDurable } = (settings.machineNode ?? settings).election;
   if (founded === null && !isDurable)
-    throw new BellwetherError(
-      'ERR_NOT_CANDIDATE',
-      `this node cannot lead '${name}': it has neither voters nor a state directory`,
-      { election: name },
-    );
-  if (settings.role !== 'candidate')
-    throw new BellwetherError(
-      'ERR_NOT_CANDIDATE',
-      `this node cannot lead '${name}': its role is ${settings.role}`,
-      { election: name },
-    );
+    throw cannotLead(name, 'it has neither voters nor a state directory');
+  checkRole(settings, name);
   if (isNeverEligible(settings))
-    throw new BellwetherError(
-      'ERR_NOT_CANDIDATE',
-      `this node cannot lead '${name}': with leaders: 'voters' only voters lead, and ${settings.name} is none`,
-      { election: name },
-    );
+    throw cannotLead(name, `with leaders: 'voters' only voters lead, and ${settings.name} is none`);
   return { priority: priority ?? settings.priority, group: group ?? '' };
 }
+
+/** @throws BellwetherError `ERR_NOT_CANDIDATE` if this node's role never leads. */
+export function checkRole({ role }: NodeSettings, name: string): void {
+  if (role !== 'candidate') throw cannotLead(name, `its role is ${role}`);
+}
+
+const cannotLead = (election: string, why: string): BellwetherError =>
+  new BellwetherError('ERR_NOT_CANDIDATE', `this node cannot lead '${election}': ${why}`, {
+    election,
+  });
 
 /** Whether only voters may lead, and this node can never become one. */
 export function isNeverEligible({ leaders, name, election }: NodeSettings): boolean {
