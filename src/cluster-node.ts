@@ -20,7 +20,7 @@ import { Jobs } from './jobs/jobs.ts';
 import { type ItemOption, type LocateOptions, Locator } from './jobs/locator.ts';
 import type { PauseOptions } from './jobs/schedule/schedule-calls.ts';
 import type { Run, ScheduleOptions, ScheduleStatus } from './jobs/schedule/schedule.ts';
-import type { TryAcquireOptions } from './jobs/locks/try-acquire.ts';
+import { type TryAcquireOptions, tryAcquire } from './jobs/locks/try-acquire.ts';
 import type { LockOptions } from './jobs/locks/locks.ts';
 import type { SelfState } from './membership/host.ts';
 import { LeaderReaders } from './leadership/leader-readers.ts';
@@ -404,11 +404,9 @@ export class ClusterNode implements AsyncDisposable {
     options = this.#port.check.options('tryAcquire', options, TRY_OPTIONS);
     const candidate = checkCandidacy(this.#port.settings, name, options);
     this.#deprecated.onCampaign(options);
-    return this.#jobs.tryAcquire(
-      name,
-      options,
-      async (signal) => (await this.#campaigns.campaign(name, candidate, signal)).lease,
-    );
+    const campaign = async (signal: AbortSignal): Promise<Lease> =>
+      (await this.#campaigns.campaign(name, candidate, signal)).lease;
+    return tryAcquire(this.#port, this.#jobs.quorum, name, options, campaign);
   }
 
   /**

@@ -40,7 +40,6 @@ import {
   type ScheduleOptions,
   type ScheduleStatus,
 } from './schedule/schedule.ts';
-import { type TryAcquireOptions, tryAcquire } from './locks/try-acquire.ts';
 import { type LockOptions, Locks } from './locks/locks.ts';
 
 const TIMEOUT_MAX_MS = 24 * 86_400_000;
@@ -92,10 +91,10 @@ const check = new Arguments((_, problem) => {
  */
 export class Jobs {
   readonly watch: JobWatch;
+  readonly quorum: QuorumWatch;
   readonly #calls: ScheduleCalls;
   readonly #port: NodePort;
   readonly #campaigns: Campaigns;
-  readonly #quorum: QuorumWatch;
   readonly #locks: Locks;
   readonly #schedules = new Map<string, Schedule<Lease>>();
   readonly #distributions = new Map<string, Distribution>();
@@ -103,8 +102,8 @@ export class Jobs {
   constructor(port: NodePort, campaigns: Campaigns) {
     this.#port = port;
     this.#campaigns = campaigns;
-    this.#quorum = new QuorumWatch(port, campaigns);
-    this.#locks = new Locks(port, campaigns, this.#quorum);
+    this.quorum = new QuorumWatch(port, campaigns);
+    this.#locks = new Locks(port, campaigns, this.quorum);
     this.#calls = new ScheduleCalls(port, this.#locks);
     this.watch = new JobWatch(port);
     port.events.on('leader', ({ election, leader }) =>
@@ -281,15 +280,6 @@ export class Jobs {
     checkElectionName(name);
     check.one('withLock', 'fn', fn, callable);
     return this.#locks.withLock(name, fn, check.options('withLock', given, LOCK), placed);
-  }
-
-  /** @param campaign Makes this node a candidate until it is elected or the signal aborts. */
-  tryAcquire(
-    name: string,
-    options: TryAcquireOptions,
-    campaign: (signal: AbortSignal) => Promise<Lease>,
-  ): Promise<Lease | null> {
-    return tryAcquire(this.#port, this.#quorum, name, options, campaign);
   }
 
   /** @param about A schedule or a distribution. Default: all of them. */
