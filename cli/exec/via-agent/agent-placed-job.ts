@@ -1,5 +1,5 @@
 import { BellwetherError } from '../../../src/common/errors.ts';
-import type { ControlsLock, PlacedSchedule } from '../../../src/jobs/schedule/schedule-host.ts';
+import type { PlacedSchedule, UseControls } from '../../../src/jobs/schedule/schedule-host.ts';
 import type { Schedule } from '../../../src/jobs/schedule/schedule.ts';
 import { hostTimers } from '../../../src/platform/host-timers.ts';
 import { abortsWith, pause, untilAborted } from '../../../src/waiting.ts';
@@ -69,11 +69,7 @@ export class AgentPlacedJob implements PlacedSchedule {
   }
 
   /** See `ScheduleHost.withControls`. */
-  async withControls(
-    name: string,
-    use: (lock: ControlsLock) => Promise<void>,
-    signal: AbortSignal,
-  ): Promise<void> {
+  async withControls(name: string, use: UseControls, signal: AbortSignal): Promise<void> {
     const leases = this.#leases;
     if (this.#isAgentOld) throw new BellwetherError('ERR_OPTIONS', 'the agent knows no controls');
     const { status, body } = await leases.askForGrant(name, WAIT_MAX_MS, signal, { lock: true });
@@ -88,14 +84,7 @@ export class AgentPlacedJob implements PlacedSchedule {
     };
     try {
       await lease.begin();
-      await use({
-        get held() {
-          return lease.held;
-        },
-        save: lease.save,
-        inspectSaved: lease.inspectSaved,
-        untilWanted,
-      });
+      await use(lease, untilWanted);
     } finally {
       await lease.revoke();
     }

@@ -1,6 +1,6 @@
 import { BellwetherError } from '../../common/errors.ts';
 import { abortsWith, pause } from '../../waiting.ts';
-import type { ControlsLock, ScheduleHost } from './schedule-host.ts';
+import type { ControlsLock, ScheduleHost, UseControls } from './schedule-host.ts';
 import {
   type Controls,
   NO_CONTROLS,
@@ -54,9 +54,10 @@ export class ControlsKeeper {
 
   /** Resolves when `over` has aborted, and the lock is released. */
   async keep(over: AbortSignal): Promise<void> {
+    const hold: UseControls = (lock, untilWanted) => this.#hold(lock, untilWanted, over);
     while (!over.aborted) {
       try {
-        await this.#host.withControls(this.#name, (lock) => this.#hold(lock, over), over);
+        await this.#host.withControls(this.#name, hold, over);
       } catch (error) {
         // The voters have no room for the name, or the agent is older than controls. Then nobody
         // can change them through this lock, and the work matters more.
@@ -79,7 +80,11 @@ export class ControlsKeeper {
     }
   }
 
-  async #hold(lock: ControlsLock, over: AbortSignal): Promise<void> {
+  async #hold(
+    lock: ControlsLock,
+    untilWanted: Parameters<UseControls>[1],
+    over: AbortSignal,
+  ): Promise<void> {
     this.#isRefused = false;
     const { value, mayBeLost } = await lock.inspectSaved();
     this.#latest = { ...decodeControls(value), mayBeLost };
@@ -91,7 +96,7 @@ export class ControlsKeeper {
       hold.end();
     };
     this.#onChange();
-    await lock.untilWanted(hold.signal);
+    await untilWanted(hold.signal);
     this.#endHold();
   }
 }

@@ -6,7 +6,7 @@ import { CONTROLS_SINCE } from '../../leadership/placement.ts';
 import type { Lease } from '../../leadership/lease.ts';
 import { onAbort, pause, waitFor } from '../../waiting.ts';
 import type { NodePort } from '../../node/port.ts';
-import type { ControlsLock } from './schedule-host.ts';
+import type { UseControls } from './schedule-host.ts';
 import {
   type Controls,
   controlsOf,
@@ -79,20 +79,9 @@ export class ScheduleCalls {
   }
 
   /** See `ScheduleHost.withControls`. */
-  withControls(
-    name: string,
-    use: (lock: ControlsLock) => Promise<void>,
-    signal: AbortSignal,
-  ): Promise<void> {
-    const lockOf = (lease: Lease): ControlsLock => ({
-      get held() {
-        return lease.held;
-      },
-      save: lease.save,
-      inspectSaved: lease.inspectSaved,
-      untilWanted: (over) => this.#untilWanted(lease, over),
-    });
-    return this.#locks.withLock(name, (lease) => use(lockOf(lease)), { signal });
+  withControls(name: string, use: UseControls, signal: AbortSignal): Promise<void> {
+    const hold = (lock: Lease): Promise<void> => use(lock, (over) => this.#untilWanted(lock, over));
+    return this.#locks.withLock(name, hold, { signal });
   }
 
   /** Whether a caller on this node or another one waits for a lock that this node holds. */

@@ -37,10 +37,13 @@ export interface PlacedSchedule extends Pick<PlacedJob, 'failures' | 'succeeded'
 }
 
 /** One hold of a schedule's controls lock. */
-export interface ControlsLock extends Pick<Lease, 'held' | 'save' | 'inspectSaved'> {
-  /** Resolves when somebody else waits for the lock, when it is lost, or when `over` aborts. */
-  untilWanted(over: AbortSignal): Promise<void>;
-}
+export type ControlsLock = Pick<Lease, 'held' | 'save' | 'inspectSaved'>;
+
+/** @param untilWanted Resolves when another waits for the lock, it is lost, or `over` aborts. */
+export type UseControls = (
+  lock: ControlsLock,
+  untilWanted: (over: AbortSignal) => Promise<void>,
+) => Promise<void>;
 
 /** What a schedule needs. A node provides it, and so does a program with leases from an agent. */
 export interface ScheduleHost<L extends ScheduleLease = ScheduleLease> extends TimerSource {
@@ -57,11 +60,7 @@ export interface ScheduleHost<L extends ScheduleLease = ScheduleLease> extends T
    *
    * @throws As `withLock` does. `ERR_OPTIONS` means that the lock cannot be had at all.
    */
-  withControls(
-    name: string,
-    use: (lock: ControlsLock) => Promise<void>,
-    signal: AbortSignal,
-  ): Promise<void>;
+  withControls(name: string, use: UseControls, signal: AbortSignal): Promise<void>;
   /** The lease is lost and no job works under it, although a save may still wait for the voters. */
   onWorkEnded?(lease: L): void;
   /** A job has ignored its timeout for `drainMs`. */
