@@ -204,21 +204,7 @@ function printJson(
 ): void {
   for (const { atUs, node, text } of result.story) writeLine({ event: 'story', atUs, node, text });
   for (const violation of result.violations) writeLine({ event: 'violation', ...violation });
-  const {
-    plan,
-    verdict,
-    views,
-    leaders,
-    acquisitions,
-    takeovers,
-    closest,
-    marks,
-    checks,
-    network,
-    events,
-    simulatedUs,
-    traceHash,
-  } = result;
+  const { plan, verdict } = result;
   writeLine({
     event: 'verdict',
     schema: 1,
@@ -236,17 +222,17 @@ function printJson(
     failoverMs: result.failoverUs === null ? null : measure('failoverMs', result),
     takeoverMs: measure('takeoverMs', result),
     leaderlessMs: measure('leaderlessMs', result),
-    simulatedUs,
-    events,
-    acquisitions,
-    takeovers,
-    closest,
-    views,
-    leaders,
-    checks,
-    marks,
-    network,
-    traceHash,
+    simulatedUs: result.simulatedUs,
+    events: result.events,
+    acquisitions: result.acquisitions,
+    takeovers: result.takeovers,
+    closest: result.closest,
+    views: result.views,
+    leaders: result.leaders,
+    checks: result.checks,
+    marks: result.marks,
+    network: result.network,
+    traceHash: result.traceHash,
     replay,
     ...asked,
   });

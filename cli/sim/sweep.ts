@@ -400,34 +400,21 @@ function asPage(replay: string, { seed }: RunSummary): string[] {
 
 function printJson(report: SweepReport, code: number, replayOf: (row: RunSummary) => string): void {
   for (const row of report.failures) writeLine({ event: 'failure', ...row, replay: replayOf(row) });
-  const {
-    seeds,
-    failed,
-    checks,
-    marks,
-    reportHash,
-    acquisitions,
-    takeovers,
-    closest,
-    events,
-    datagrams,
-    simulatedUs,
-  } = report;
   writeLine({
     event: 'verdict',
     schema: 1,
     verdict: code === SimExit.pass ? 'pass' : code === INTERRUPTED ? 'stopped' : 'fail',
-    seeds,
-    violations: failed,
+    seeds: report.seeds,
+    violations: report.failed,
     excused: report.excused,
-    checks,
-    marks,
-    reportHash,
-    acquisitions,
-    takeovers,
-    closest,
-    events,
-    datagrams,
-    simulatedUs,
+    checks: report.checks,
+    marks: report.marks,
+    reportHash: report.reportHash,
+    acquisitions: report.acquisitions,
+    takeovers: report.takeovers,
+    closest: report.closest,
+    events: report.events,
+    datagrams: report.datagrams,
+    simulatedUs: report.simulatedUs,
   });
 }
