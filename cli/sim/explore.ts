@@ -2,10 +2,9 @@ import { Command, Option } from 'commander';
 import type { Exploration } from '../../sim/model-checking/explore.ts';
 import { type StartName, STARTS } from '../../sim/model-checking/starts.ts';
 import { exploreAll } from '../../sim/runner/explorer.ts';
-import { writeLine, writeNow } from '../common/output.ts';
+import { Exit, writeLine, writeNow } from '../common/output.ts';
 import {
   changingLine,
-  INTERRUPTED,
   interruptible,
   jobsOf,
   mutantOf,
@@ -84,7 +83,7 @@ async function run(flags: Flags): Promise<void> {
         'FAIL: something bad happens on the way to a start. `bellwether sim swarm` tells what.\n',
       );
   }
-  process.exitCode = !isGood ? SimExit.safety : stop.isStopped() ? INTERRUPTED : SimExit.pass;
+  process.exitCode = !isGood ? SimExit.safety : stop.isStopped() ? Exit.interrupted : SimExit.pass;
 }
 
 function formatExploration({ isReached, isAll, ...one }: Exploration): string {

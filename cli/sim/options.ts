@@ -10,7 +10,7 @@ import { canPlantBugs } from '../../sim/runner/threads.ts';
 import type { SweepReport } from '../../sim/runner/summary.ts';
 import { NODES_DRAWN, type Wanted } from '../../sim/plan/generate.ts';
 import { ambiguityOf } from '../../sim/scenario/schema-parts.ts';
-import { rewriteLine, writeNow } from '../common/output.ts';
+import { Exit, rewriteLine, writeNow } from '../common/output.ts';
 import { SAME_REQUEST_MS } from '../common/stop-signals.ts';
 
 /** The simulator's own exit codes. */
@@ -21,7 +21,6 @@ export const SimExit = {
   nondeterminism: 3,
   vacuous: 4,
   survivor: 5,
-  usage: 64,
   internal: 70,
 } as const;
 
@@ -102,6 +101,12 @@ export function wantedOf(flags: SeedFlags): (seed: number) => Wanted {
     chaosUs,
   });
 }
+
+/** The flags that repeat a run, as words of a command. */
+export const flagsToRepeat = (flags: SeedFlags & { readonly mutant?: string }): string[] =>
+  (['nodes', 'voters', 'preset', 'time', 'workload', 'mutant'] as const).flatMap((flag) =>
+    flags[flag] === undefined ? [] : [`--${flag} ${flags[flag]}`],
+  );
 
 /** @throws SimUsage if a flag that is only for seeds comes with a scenario. */
 export function refuseSeedFlags(flags: SeedFlags): void {
@@ -223,16 +228,13 @@ export function interruptible(): { readonly isStopped: () => boolean; done(): vo
   let stoppedMs: number | null = null;
   const onSignal = (): void => {
     if (stoppedMs !== null && performance.now() - stoppedMs < SAME_REQUEST_MS) return;
-    if (stoppedMs !== null) process.exit(INTERRUPTED);
+    if (stoppedMs !== null) process.exit(Exit.interrupted);
     stoppedMs = performance.now();
     writeNow('\nstopping after the runs under way; Ctrl-C again stops at once\n', 2);
   };
   process.on('SIGINT', onSignal);
   return { isStopped: () => stoppedMs !== null, done: () => void process.off('SIGINT', onSignal) };
 }
-
-/** The exit code that shells use for a program that was ended by Ctrl-C. */
-export const INTERRUPTED = 130;
 
 /** What a sweep without failures proves, by the rule of three. */
 export function ruleOfThree(report: SweepReport): string {

@@ -16,6 +16,7 @@ import {
   type SeedFlags,
   SimExit,
   SimUsage,
+  flagsToRepeat,
   mutantOf,
   refuseSeedFlags,
   wantedOf,
@@ -105,9 +106,7 @@ async function simRun(name: string | undefined, flags: RunFlags): Promise<number
     ...(name === undefined
       ? [`--seed ${plan.seed}`]
       : [quoted(name), ...(seed === undefined ? [] : [`--seed ${seed}`])]),
-    ...(['nodes', 'voters', 'preset', 'time', 'workload', 'mutant'] as const).flatMap((flag) =>
-      flags[flag] === undefined ? [] : [`--${flag} ${flags[flag]}`],
-    ),
+    ...flagsToRepeat(flags),
   ].join(' ');
   const replay = `${command} --story`;
   const { plan: _, ...asked } = scenario ?? { plan };

@@ -11,14 +11,14 @@ import { type Plan, Trace, firstDifference, planOf, runPlan } from '../../sim/in
 import { counted, duration } from '../../sim/run/numbers.ts';
 import { quoted } from '../../src/common/shell.ts';
 import { PRESETS } from '../../src/options/presets.ts';
-import { writeLine, writeNow } from '../common/output.ts';
+import { Exit, writeLine, writeNow } from '../common/output.ts';
 import { focusedSeeds } from './focus.ts';
 import { keepBugs } from './keep.ts';
 import {
-  INTERRUPTED,
   type SeedFlags,
   SimExit,
   exitOf,
+  flagsToRepeat,
   interruptible,
   jobsOf,
   mutantOf,
@@ -148,19 +148,15 @@ export function swarmCommand(): Command {
       const tasks = plain.map((task) =>
         flags.replays === true ? { ...task, replays: true, codecEvery: 0 } : { ...task, workload },
       );
-      process.exitCode = await sweep(
-        tasks,
-        to - from + 1,
-        flags,
-        {
-          replayOf: (row) =>
-            flags.replays === true
-              ? `bellwether sim swarm --replays --seeds ${row.seed}${flags.nodes === undefined ? '' : ` --nodes ${wanted(row.seed).nodes}`}${extra(flags).replace(/ --story$/, '')}`
-              : `bellwether sim run --seed ${row.seed}${flags.nodes === undefined ? '' : ` --nodes ${wanted(row.seed).nodes}`}${extra(flags)}`,
-          planOf: (row) => planOf(row.seed, wanted(row.seed)),
-        },
-        flags.focus === undefined, // a focus leaves out marks that a whole swarm must hit
-      );
+      const replayOf = ({ seed }: RunSummary): string => {
+        const nodes = flags.nodes === undefined ? {} : { nodes: String(wanted(seed).nodes) };
+        const words = [seed, ...flagsToRepeat({ ...flags, ...nodes })].join(' ');
+        if (flags.replays === true) return `bellwether sim swarm --replays --seeds ${words}`;
+        return `bellwether sim run --seed ${words}${flags.mutant === undefined ? ' --story' : ''}`;
+      };
+      const again: Again = { replayOf, planOf: ({ seed }) => planOf(seed, wanted(seed)) };
+      // A focus leaves out marks that a whole swarm must hit.
+      process.exitCode = await sweep(tasks, to - from + 1, flags, again, flags.focus === undefined);
     });
 }
 
@@ -183,17 +179,12 @@ export function sweepCommand(): Command {
           codecEvery: CODEC_EVERY,
           untilFailure: false,
         });
-      process.exitCode = await sweep(
-        tasks,
-        to - from + 1,
-        flags,
-        {
-          replayOf: (row) =>
-            `bellwether sim run ${quoted(name)} --seed ${row.seed} ${toldBy(flags)}`,
-          planOf: (row) => readScenario(name, row.seed).plan,
-        },
-        false,
-      );
+      const again: Again = {
+        replayOf: ({ seed }) =>
+          `bellwether sim run ${quoted(name)} --seed ${seed} ${toldBy(flags)}`,
+        planOf: ({ seed }) => readScenario(name, seed).plan,
+      };
+      process.exitCode = await sweep(tasks, to - from + 1, flags, again, false);
     });
 }
 
@@ -203,43 +194,37 @@ export function checkDeterminismCommand(): Command {
     .option('--seeds <N>', 'how many seeds', '50')
     .option('--jobs <N>', 'worker threads (default: all processors)')
     .option('--json', 'one JSON object per line')
-    .action(
-      async (flags: {
-        readonly seeds: string;
-        readonly jobs?: string;
-        readonly json?: boolean;
-      }) => {
-        const count = wholeNumber('--seeds', flags.seeds, 1, 1_000_000);
-        const bar = progress(count, 'seeds');
-        const tasks = seedTasks(1, count, {}, 1).map((task) => ({ ...task, twice: true }));
-        const rows = await runTasks(tasks, {
-          jobs: jobsOf(flags.jobs),
-          onRows: (some) => bar.step(some.length),
+    .action(async (flags: Pick<SweepFlags, 'seeds' | 'jobs' | 'json'>) => {
+      const count = wholeNumber('--seeds', flags.seeds, 1, 1_000_000);
+      const bar = progress(count, 'seeds');
+      const tasks = seedTasks(1, count, {}, 1).map((task) => ({ ...task, twice: true }));
+      const rows = await runTasks(tasks, {
+        jobs: jobsOf(flags.jobs),
+        onRows: (some) => bar.step(some.length),
+      });
+      bar.done();
+      const differ = rows
+        .filter(({ verdict }) => verdict === 'internal')
+        .map(({ seed }) => seed)
+        .sort((a, b) => a - b);
+      const parted = differ.length === 0 ? null : whereTheyPart(planOf(differ[0]!));
+      if (flags.json === true)
+        writeLine({
+          event: 'verdict',
+          schema: 1,
+          verdict: differ.length === 0 ? 'pass' : 'fail',
+          seeds: count,
+          differ,
+          parted,
         });
-        bar.done();
-        const differ = rows
-          .filter(({ verdict }) => verdict === 'internal')
-          .map(({ seed }) => seed)
-          .sort((a, b) => a - b);
-        const parted = differ.length === 0 ? null : whereTheyPart(planOf(differ[0]!));
-        if (flags.json === true)
-          writeLine({
-            event: 'verdict',
-            schema: 1,
-            verdict: differ.length === 0 ? 'pass' : 'fail',
-            seeds: count,
-            differ,
-            parted,
-          });
-        else
-          writeNow(
-            differ.length === 0
-              ? `PASS: ${count} seeds gave the same trace three times.\n`
-              : `FAIL (resource.R2, nondeterminism): seeds ${differ.join(', ')}\n${parted === null ? '' : `seed ${differ[0]} first differs at event ${parted.event}: ${parted.first} and ${parted.second}\n`}`,
-          );
-        process.exitCode = differ.length === 0 ? SimExit.pass : SimExit.nondeterminism;
-      },
-    );
+      else
+        writeNow(
+          differ.length === 0
+            ? `PASS: ${count} seeds gave the same trace three times.\n`
+            : `FAIL (resource.R2, nondeterminism): seeds ${differ.join(', ')}\n${parted === null ? '' : `seed ${differ[0]} first differs at event ${parted.event}: ${parted.first} and ${parted.second}\n`}`,
+        );
+      process.exitCode = differ.length === 0 ? SimExit.pass : SimExit.nondeterminism;
+    });
 }
 
 /** Finds the first event at which two runs of a plan differ, by reference or through the codec. */
@@ -262,20 +247,13 @@ function common(command: Command): Command {
 }
 
 function singleTasks(seeds: readonly number[], wanted: ReturnType<typeof wantedOf>): Task[] {
-  const tasks: Task[] = [];
-  for (const seed of seeds)
-    tasks.push({
-      id: tasks.length,
-      seeds: [seed],
-      wanted: wanted(seed),
-      codecEvery: CODEC_EVERY,
-      untilFailure: false,
-    });
-  return tasks;
-}
-
-function extra(flags: SweepFlags): string {
-  return ` ${flags.voters === undefined ? '' : `--voters ${flags.voters} `}${flags.preset === undefined ? '' : `--preset ${flags.preset} `}${flags.time === undefined ? '' : `--time ${flags.time} `}${flags.workload === undefined ? '' : `--workload ${flags.workload} `}${toldBy(flags)}`;
+  return seeds.map((seed, id) => ({
+    id,
+    seeds: [seed],
+    wanted: wanted(seed),
+    codecEvery: CODEC_EVERY,
+    untilFailure: false,
+  }));
 }
 
 /** A run with a planted bug has no story. */
@@ -323,7 +301,7 @@ async function sweep(
       : unhit.length > 0 || isExcusedTooOften(report)
         ? SimExit.vacuous
         : missing > 0
-          ? INTERRUPTED
+          ? Exit.interrupted
           : SimExit.pass;
   if (flags.json === true) printJson(report, code, again.replayOf);
   else print(report, rows, unhit, missing, again.replayOf);
@@ -403,7 +381,7 @@ function printJson(report: SweepReport, code: number, replayOf: (row: RunSummary
   writeLine({
     event: 'verdict',
     schema: 1,
-    verdict: code === SimExit.pass ? 'pass' : code === INTERRUPTED ? 'stopped' : 'fail',
+    verdict: code === SimExit.pass ? 'pass' : code === Exit.interrupted ? 'stopped' : 'fail',
     seeds: report.seeds,
     violations: report.failed,
     excused: report.excused,
