@@ -34,24 +34,19 @@ export async function keepBugs(
     for (const plan of plans.slice(0, KEPT_MAX)) {
       const [row] = await worker.run([plan]);
       const signature = signatureOf(row!);
-      const name = `${signature.replace(/[^a-z0-9]+/gi, '-').toLowerCase()}-${plan.seed}`;
+      const name = nameOfBug(signature, plan);
       const small = await shrinkPlan(plan, (some) => worker.run(some));
-      const write = (file: string, kept: Plan, question: string): string => {
-        const path = join(directory, file);
-        writeText(
-          path,
-          `${JSON.stringify(scenarioOfPlan(kept, file.replace(/\.json$/, ''), question), null, 2)}\n`,
-        );
+      const write = (title: string, kept: Plan, question: string): string => {
+        const path = join(directory, `${title}.json`);
+        writeScenario(path, scenarioOfPlan(kept, title, question));
         return path;
       };
+      const question = `Does this still break ${signature}?`;
+      const steps = plan.steps.length;
       onKept({
-        file: write(`${name}.json`, plan, `Does this still break ${signature}?`),
-        steps: plan.steps.length,
-        small: write(
-          `${name}-small.json`,
-          small.plan,
-          `Does this still break ${signature}? (shrunk from ${plan.steps.length} steps)`,
-        ),
+        file: write(name, plan, question),
+        steps,
+        small: write(`${name}-small`, small.plan, `${question} (shrunk from ${steps} steps)`),
         smallSteps: small.plan.steps.length,
       });
     }
@@ -59,3 +54,9 @@ export async function keepBugs(
     await worker.close();
   }
 }
+
+export const nameOfBug = (signature: string, { seed }: Plan): string =>
+  `${signature.replace(/[^a-z0-9]+/gi, '-').toLowerCase()}-${seed}`;
+
+export const writeScenario = (path: string, scenario: object): void =>
+  writeText(path, `${JSON.stringify(scenario, null, 2)}\n`);

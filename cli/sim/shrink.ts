@@ -10,6 +10,7 @@ import { type Plan, planOf } from '../../sim/index.ts';
 import { quoted } from '../../src/common/shell.ts';
 import { PRESETS } from '../../src/options/presets.ts';
 import { writeLine, writeNow } from '../common/output.ts';
+import { nameOfBug, writeScenario } from './keep.ts';
 import {
   type SeedFlags,
   SimExit,
@@ -17,11 +18,10 @@ import {
   mutantOf,
   refuseSeedFlags,
   wantedOf,
-  withFile,
   wholeNumber,
+  withFile,
   workloadOf,
   workloadOption,
-  writeText,
 } from './options.ts';
 
 interface ShrinkFlags extends SeedFlags {
@@ -65,9 +65,7 @@ export function shrinkCommand(): Command {
             `${plan.steps.length} steps, ${plan.nodes.length} nodes: ${signatureOf(first!)}: ${first!.words ?? ''}\n`,
           );
         const shrunk = await shrinkPlan(plan, (plans) => worker.run(plans, workload));
-        const name = `${signatureOf(first!)
-          .replace(/[^a-z0-9]+/gi, '-')
-          .toLowerCase()}-${plan.seed}`;
+        const name = nameOfBug(signatureOf(first!), plan);
         const scenario = scenarioOfPlan(
           shrunk.plan,
           name,
@@ -77,7 +75,7 @@ export function shrinkCommand(): Command {
         const again = planOfScenario(JSON.parse(JSON.stringify(scenario))).plan;
         const [check] = await worker.run([again], workload);
         const file = isFolder ? join(out, `${name}.json`) : out;
-        writeText(file, `${JSON.stringify(scenario, null, 2)}\n`);
+        writeScenario(file, scenario);
         const seconds = (Date.now() - startedMs) / 1000;
         const replay = `bellwether sim replay ${quoted(file)}${workload === undefined ? '' : ' --workload jobs'}${flags.mutant === undefined ? '' : ` --mutant ${flags.mutant}`}`;
         if (flags.json === true)
