@@ -158,22 +158,13 @@ export class AgentClient {
    * @throws UsageError if no agent answers, or if the agent reports a mistake of the user.
    *   BellwetherError for any other error that the agent reports.
    */
-  async view(
-    path: string,
-    isIt: (body: unknown) => boolean,
-    timeoutMs = TIMEOUT_MS,
-  ): Promise<unknown> {
+  view<T>(path: string, isIt: (body: unknown) => boolean, timeoutMs = TIMEOUT_MS): Promise<T> {
     return this.#ask(path, isIt, undefined, timeoutMs);
   }
 
   /** Runs a line as the agent's standard input would. @throws As `view`. */
-  async command(line: string, timeoutMs = 0): Promise<Answer> {
-    return (await this.#ask(
-      '/command',
-      isAnswer,
-      { command: line },
-      TIMEOUT_MS + timeoutMs,
-    )) as Answer;
+  command(line: string, timeoutMs = 0): Promise<Answer> {
+    return this.#ask('/command', isAnswer, { command: line }, TIMEOUT_MS + timeoutMs);
   }
 
   /** @returns Settles when the agent's process has ended, or `signal` aborts. */
@@ -185,12 +176,13 @@ export class AgentClient {
     });
   }
 
-  async #ask(
+  /** @param isIt Whether the body is a `T`, and so comes from an agent. */
+  async #ask<T>(
     path: string,
     isIt: (body: unknown) => boolean,
     command: object | undefined,
     timeoutMs: number,
-  ): Promise<unknown> {
+  ): Promise<T> {
     const giveUp = AbortSignal.timeout(Math.ceil(timeoutMs));
     const method = command === undefined ? 'GET' : 'POST';
     const { status, body, failure } = await askAgentAt(this.#at)(method, path, giveUp, command);
@@ -205,7 +197,7 @@ export class AgentClient {
           : this.#noAnswer,
       ]);
     // 409: the command cannot be carried out. 503: the node is not ready.
-    if ([200, 409, 503].includes(status) && isIt(body)) return body;
+    if ([200, 409, 503].includes(status) && isIt(body)) return body as T;
     if (status === 200 || typeof body['message'] !== 'string')
       throw new UsageError([
         `the program that answers at ${this.#at} is not an agent of Bellwether`,

@@ -23,7 +23,7 @@ export function membersCommand(): Command {
     .addHelpText('after', '\nAsks the agent that runs on this machine who is there.')
     .action(async (flags: ClientFlags) => {
       const agent = await AgentClient.find(flags);
-      const members = (await agent.view('/members', areMembers)) as readonly MemberLine[];
+      const members = await membersAt(agent);
       if (flags.json === true) for (const member of members) writeLine(member);
       else for (const row of table(members)) print(row);
     });
@@ -47,10 +47,8 @@ To run a job at fixed times on one machine, see --schedule in \`bellwether exec 
     )
     .action(async (election: string | undefined, flags: ClientFlags & { readonly here?: true }) => {
       const agent = await AgentClient.find(flags);
-      const query =
-        election === undefined ? '' : `?${new URLSearchParams({ election }).toString()}`;
-      const ask = async (): Promise<LeaderAnswer> =>
-        (await agent.view(`/leader${query}`, isLeader)) as LeaderAnswer;
+      const ask = (): Promise<LeaderAnswer> =>
+        agent.view(`/leader${queryOf('election', election)}`, isLeader);
       const timeout = AbortSignal.timeout(FIRST_ANSWER_MS);
       let leader = await ask();
       while (leader.reason === 'unknown' && leader.followed !== false && !timeout.aborted) {
@@ -64,12 +62,7 @@ To run a job at fixed times on one machine, see --schedule in \`bellwether exec 
         );
       else {
         print(`nobody is known to lead '${leader.election}': ${leader.reason}`);
-        const about = new URLSearchParams({ about: leader.election }).toString();
-        for (const sentence of (await agent.view(
-          `/explain?${about}`,
-          Array.isArray,
-        )) as readonly string[])
-          print(`  ${sentence}`);
+        for (const sentence of await explainAt(agent, leader.election)) print(`  ${sentence}`);
       }
       if (!leader.known || (flags.here === true && !leader.here)) process.exitCode = Exit.failed;
     });
@@ -86,7 +79,7 @@ agent answers. A node that knows no voters yet is ready, and says so: others can
     )
     .action(async (flags: ClientFlags) => {
       const agent = await AgentClient.find(flags);
-      const health = (await agent.view('/health', isHealth)) as Health;
+      const health = await agent.view<Health>('/health', isHealth);
       if (flags.json === true) writeLine(health);
       else
         for (const line of [health.ready ? 'ready' : 'not ready', ...health.reasons]) print(line);
@@ -188,9 +181,7 @@ export function resignCommand(): Command {
     )
     .action(async (election: string | undefined, flags: ClientFlags) => {
       const agent = await AgentClient.find(flags);
-      printAnswer(await agent.command(`resign ${election ?? ''}`), flags, (result) => [
-        String(result),
-      ]);
+      printAnswer(await agent.command(`resign ${election ?? ''}`), flags);
     });
 }
 
@@ -204,9 +195,7 @@ export function handoverCommand(): Command {
     )
     .action(async (election: string, node: string, flags: ClientFlags) => {
       const agent = await AgentClient.find(flags);
-      printAnswer(await agent.command(`handover ${election} ${node}`), flags, (result) => [
-        String(result),
-      ]);
+      printAnswer(await agent.command(`handover ${election} ${node}`), flags);
     });
 }
 
@@ -216,18 +205,23 @@ export function explainCommand(): Command {
     .addHelpText('after', '\nAsks the agent that runs on this machine.')
     .action(async (about: string | undefined, flags: ClientFlags) => {
       const agent = await AgentClient.find(flags);
-      const query = about === undefined ? '' : `?${new URLSearchParams({ about }).toString()}`;
-      const sentences = (await agent.view(`/explain${query}`, Array.isArray)) as readonly string[];
+      const sentences = await explainAt(agent, about);
       if (flags.json === true) writeLine(sentences);
       else for (const sentence of sentences) print(sentence);
     });
 }
 
+const explainAt = (agent: AgentClient, about: string | undefined): Promise<readonly string[]> =>
+  agent.view(`/explain${queryOf('about', about)}`, Array.isArray);
+
+const queryOf = (key: string, value: string | undefined): string =>
+  value === undefined ? '' : `?${new URLSearchParams({ [key]: value }).toString()}`;
+
 /** Prints the answer to a command, and sets the exit code. */
 export function printAnswer(
   answer: Answer,
   { json }: ClientFlags,
-  linesOf: (result: unknown) => readonly string[],
+  linesOf = (result: unknown): readonly string[] => [String(result)],
 ): void {
   if (json === true) writeLine(answer);
   else if (answer.ok) for (const line of linesOf(answer['result'])) print(line);
@@ -242,7 +236,9 @@ export function print(line: string, fd = 1): void {
   writeNow(`${printable(line)}\n`, fd);
 }
 
-export const areMembers = (body: unknown): boolean =>
+export const membersAt = (agent: AgentClient): Promise<readonly MemberLine[]> =>
+  agent.view('/members', areMembers);
+const areMembers = (body: unknown): boolean =>
   Array.isArray(body) &&
   body.every(
     (one) =>

@@ -85,6 +85,6 @@ export function uncordonCommand(): Command {
       if (flags.reason?.trim() === '') throw new UsageError(['--reason must not be empty']);
       const agent = await AgentClient.find(flags);
       const answer = await agent.command(`uncordon ${flags.reason ?? ''}`);
-      printAnswer(answer, flags, (result) => [String(result)]);
+      printAnswer(answer, flags);
     });
 }

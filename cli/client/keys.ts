@@ -5,7 +5,7 @@ import { isRunning } from '../../src/common/member.ts';
 import { SECRET_BYTES } from '../../src/common/sealing.ts';
 import { keysOf } from '../../src/platform/storage/keys.ts';
 import { AgentClient, type ClientFlags, clientCommand } from './agent-client.ts';
-import { areMembers, print, printAnswer, rowsOf } from './client.ts';
+import { membersAt, print, printAnswer, rowsOf } from './client.ts';
 import type { MemberLine } from '../control/control.ts';
 import { UsageError, writeLine } from '../common/output.ts';
 
@@ -64,17 +64,14 @@ To change the key without downtime, make a new one. Then take each step on every
       const agent = await AgentClient.find(flags);
       if (flags.reload === true) {
         const answer = await agent.command(`keys reload${flags.now === true ? ' now' : ''}`);
-        if (awaited === undefined || !answer.ok)
-          return printAnswer(answer, flags, (ids) => [String(ids)]);
+        if (awaited === undefined || !answer.ok) return printAnswer(answer, flags);
       }
       const isReady = (member: MemberLine): boolean => {
         const keys = keysOf(member);
         return flags.waitOnly === undefined ? keys.includes(awaited!) : keys[0] === awaited;
       };
       for (let reported = ''; ; await delay(CHECK_MS)) {
-        const members = (
-          (await agent.view('/members', areMembers)) as readonly MemberLine[]
-        ).filter(isRunning);
+        const members = (await membersAt(agent)).filter(isRunning);
         const missing =
           awaited === undefined
             ? []

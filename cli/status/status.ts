@@ -65,7 +65,7 @@ async function askAgent(flags: ClientFlags, limit: number | undefined): Promise<
   const query = limit === undefined ? '' : `?limit=${limit === Infinity ? 'all' : limit}`;
   const untilMs = performance.now() + STARTING_MS;
   for (;;) {
-    const status = (await agent.view(`/status${query}`, isStatus, TIMEOUT_MS)) as ClusterStatus;
+    const status = await agent.view<ClusterStatus>(`/status${query}`, isStatus, TIMEOUT_MS);
     if (!isQuorumStarting(status) || performance.now() > untilMs) return status;
     await sleep(ASK_AGAIN_MS);
   }

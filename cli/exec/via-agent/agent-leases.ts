@@ -38,8 +38,8 @@ export class AgentLeases {
   /** @throws UsageError if no agent answers. */
   static async find(flags: ClientFlags, write: (line: Line) => void): Promise<AgentLeases> {
     const agent = await AgentClient.find(flags);
-    const facts = await agent.view('/v1/agent', (body) => isObject(body) && 'stopMs' in body);
-    return new AgentLeases(agent.at, facts as AgentFacts, write);
+    const areFacts = (body: unknown): boolean => isObject(body) && 'stopMs' in body;
+    return new AgentLeases(agent.at, await agent.view('/v1/agent', areFacts), write);
   }
 
   /**
