@@ -15,7 +15,7 @@ import { DRAIN_DEFAULT_MS, DRAIN_MAX_MS, LeaseBroker } from '../control/lease-br
 import { openEndpoints } from '../control/listen.ts';
 import { ConfigurableCommand } from '../common/environment.ts';
 import { loggerOf } from './logger.ts';
-import { humanLine, isRoutine, nameTaken, writeEvents } from './event-lines.ts';
+import { humanLine, isRoutine, onRefusal, writeEvents } from './event-lines.ts';
 import { createUdpTransport } from '../../src/platform/network/udp-socket.ts';
 import {
   Exit,
@@ -74,15 +74,9 @@ Examples (three voters on one machine):
       const stop = stopper(agent);
       opened();
       onStopSignal(stop);
-      agent.node.on('name-conflict', ({ rival, gaveUp }) => {
-        if (!gaveUp) return;
-        writeNow(`bellwether: ${nameTaken(agent.node.name, rival)}\n`, 2);
-        stop('name-conflict', Exit.usage);
-      });
-      agent.node.on('warning', ({ code, details }) => {
-        if (code !== 'ERR_VOTERS_DIFFER') return;
-        writeNow(`bellwether: ${String(details['message'])}\n`, 2);
-        stop('refused', Exit.usage);
+      onRefusal(agent.node, ({ code, message }) => {
+        writeNow(`bellwether: ${message}\n`, 2);
+        stop(code === 'ERR_NAME_CONFLICT' ? 'name-conflict' : 'refused', Exit.usage);
       });
       unread = () => stop('unread', Exit.failed);
       if (isUnread) unread(); // the reader went while the node opened

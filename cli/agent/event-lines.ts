@@ -1,4 +1,4 @@
-import type { Address } from '../../src/common/address.ts';
+import { BellwetherError } from '../../src/common/errors.ts';
 import { VERSION } from '../../src/common/version.ts';
 import {
   type EventFacts,
@@ -26,9 +26,18 @@ export function writeEvents(node: ClusterNode, write: (line: Line) => void): voi
   node.on('elect', (facts) => write(lineOf(node.name, 'elect', { ...facts })));
 }
 
-/** Used when a node loses its name while it runs, and when it is refused at its start. */
-export const nameTaken = (name: string, rival: Address): string =>
-  `another running process at ${rival} has the name '${name}'; stop it, or give this node another name`;
+/** Calls `listener` if the cluster refuses the running node: for its name, or for its voters. */
+export function onRefusal(node: ClusterNode, listener: (error: BellwetherError) => void): void {
+  const { name } = node;
+  node.on('name-conflict', ({ rival, gaveUp }) => {
+    const message = `another running process at ${rival} has the name '${name}'; stop it, or give this node another name`;
+    if (gaveUp) listener(new BellwetherError('ERR_NAME_CONFLICT', message, { name, rival }));
+  });
+  node.on('warning', ({ code, details }) => {
+    if (code === 'ERR_VOTERS_DIFFER')
+      listener(new BellwetherError('ERR_VOTERS_DIFFER', String(details['message'])));
+  });
+}
 
 /** For the demo, which nobody reads the next day. */
 export const timeOf = (line: Line): string => new Date(line.at).toISOString().slice(11, 23);

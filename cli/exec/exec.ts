@@ -1,7 +1,6 @@
 import type { Command } from 'commander';
 import { ms } from '../../src/common/clocks.ts';
-import type { Address } from '../../src/common/address.ts';
-import { BellwetherError } from '../../src/common/errors.ts';
+import type { BellwetherError } from '../../src/common/errors.ts';
 import { openNode } from '../../src/startup/create-node.ts';
 import type { Lease } from '../../src/leadership/lease.ts';
 import { type AgentFlags, addAgentOptions, planAgent } from '../agent/agent-options.ts';
@@ -10,7 +9,7 @@ import { ConfigurableCommand } from '../common/environment.ts';
 import { addFlags, longFlag } from '../common/flag-table.ts';
 import { loggerOf } from '../agent/logger.ts';
 import { ControlServer } from '../control/control-server.ts';
-import { nameTaken, writeEvents } from '../agent/event-lines.ts';
+import { onRefusal, writeEvents } from '../agent/event-lines.ts';
 import { createUdpTransport } from '../../src/platform/network/udp-socket.ts';
 import { type Line, UsageError, lineOf, neverWaitForReaders } from '../common/output.ts';
 import { exitOnStopSignal } from '../common/stop-signals.ts';
@@ -174,16 +173,9 @@ async function runExec(command: readonly string[], flags: AllFlags): Promise<num
   // Otherwise a misspelt path would show only at a failover. It may be installed by then.
   const problem = servicePlan.hasProgram ? programProblem(command[0]!) : null;
   if (problem !== null) local.events.warn('no-program', { message: problem });
-  let rival: Address | null = null;
-  node.on('name-conflict', (event) => {
-    if (!event.gaveUp) return;
-    rival = event.rival;
-    over.abort();
-  });
-  let otherVoters: string | null = null;
-  node.on('warning', ({ code, details }) => {
-    if (code !== 'ERR_VOTERS_DIFFER') return;
-    otherVoters = String(details['message']);
+  let refusal = null as BellwetherError | null;
+  onRefusal(node, (error) => {
+    refusal ??= error;
     over.abort();
   });
 
@@ -203,15 +195,6 @@ async function runExec(command: readonly string[], flags: AllFlags): Promise<num
     await node.close();
     guarded.close();
   }
-  const taken = rival as Address | null;
-  const done = program.ended;
-  if (taken !== null && done?.by !== null)
-    throw new BellwetherError('ERR_NAME_CONFLICT', nameTaken(node.name, taken), {
-      name: node.name,
-      rival: taken,
-    });
-  const differs = otherVoters as string | null;
-  if (differs !== null && done?.by !== null)
-    throw new BellwetherError('ERR_VOTERS_DIFFER', differs);
+  if (refusal !== null && program.ended?.by !== null) throw refusal;
   return schedule === null ? program.exitCode : program.exitCodeOfSchedule;
 }
