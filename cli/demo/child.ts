@@ -45,18 +45,13 @@ function main(): void {
   process.on('SIGUSR1', () => {}); // Node.js would open its debugger to every local user
   let end = (): void => process.exit(0);
   process.on('SIGTERM', () => end());
-  const cable = faultTransport({
-    open: (handlers) => udp.open(handlers),
-    send: (bytes, to) => udp.send(bytes, to),
-    probe: (bytes, to) => udp.probe(bytes, to),
-    close: () => udp.close(),
-  });
-  let udp = createUdpTransport({ bind: '127.0.0.1:0' });
+  let blocked: readonly string[] = [];
   let obey = async (order: Order): Promise<void> => {
     if (order.do !== 'start') return;
     const plan = await planAgent(order.flags);
-    udp = createUdpTransport({ bind: plan.settings.bind });
-    const agent = await startAgent(plan, writeLine, () => cable.transport);
+    const udp = createUdpTransport({ bind: plan.settings.bind });
+    const cable = faultTransport(udp, (address) => blocked.includes(address));
+    const agent = await startAgent(plan, writeLine, () => cable);
     const stop = stopper(agent);
     end = () => stop('SIGTERM');
     const [election = 'leader'] = agent.elections;
@@ -72,7 +67,7 @@ function main(): void {
           );
       } else if (next.do === 'stop') stop('demo');
       else if (next.do === 'freeze') readSync(0, Buffer.alloc(1));
-      else if (next.do === 'block') cable.block(next.addresses);
+      else if (next.do === 'block') blocked = next.addresses;
       else if (next.do === 'survey')
         // Later orders must not wait for voters that do not answer.
         agent.node.status().then(

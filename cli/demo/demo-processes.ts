@@ -1,6 +1,7 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { createSocket } from 'node:dgram';
+import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { SECRET_BYTES } from '../../src/common/sealing.ts';
@@ -27,20 +28,10 @@ export interface DemoProcess {
 
 /** Ports on loopback that were free a moment ago. */
 export async function freePorts(count: number): Promise<number[]> {
-  const sockets = await Promise.all(
-    Array.from(
-      { length: count },
-      () =>
-        new Promise<ReturnType<typeof createSocket>>((resolve, reject) => {
-          const socket = createSocket('udp4').once('error', reject);
-          socket.bind(0, '127.0.0.1', () => resolve(socket));
-        }),
-    ),
-  );
+  const sockets = Array.from({ length: count }, () => createSocket('udp4').bind(0, '127.0.0.1'));
+  await Promise.all(sockets.map((socket) => once(socket, 'listening')));
   const ports = sockets.map((socket) => socket.address().port);
-  await Promise.all(
-    sockets.map((socket) => new Promise<void>((resolve) => socket.close(() => resolve()))),
-  );
+  await Promise.all(sockets.map((socket) => once(socket.close(), 'close')));
   return ports;
 }
 

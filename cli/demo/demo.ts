@@ -164,10 +164,7 @@ async function runDemo(plan: DemoPlan): Promise<number> {
   };
 
   const ports = await freePorts(plan.nodes);
-  const voters = Array.from({ length: plan.nodes }, (_, i) => `n${i + 1}`).slice(
-    0,
-    plan.nodes > 5 ? 5 : plan.nodes,
-  );
+  const voters = Array.from({ length: Math.min(plan.nodes, 5) }, (_, i) => `n${i + 1}`);
   const processes = new DemoProcesses(
     ports,
     {

@@ -33,11 +33,7 @@ export interface Summary {
   readonly broken: readonly string[];
 }
 
-interface Open {
-  readonly election: string;
-  readonly node: string;
-  readonly term: number;
-  readonly from: number;
+interface Open extends Omit<Tenure, 'to' | 'why'> {
   /** When the process was stopped; null while it is not. */
   pausedAt: number | null;
 }
@@ -59,16 +55,9 @@ export function summarize(lines: readonly Line[], endMono: number): Summary {
   const broken: string[] = [];
   const open = new Map<string, Open>();
   const key = (node: string, election: string): string => `${node} ${election}`;
-  const end = (tenure: Open, to: number, why: string): void => {
-    open.delete(key(tenure.node, tenure.election));
-    tenures.push({
-      election: tenure.election,
-      node: tenure.node,
-      term: tenure.term,
-      from: tenure.from,
-      to: Math.max(tenure.from, to),
-      why,
-    });
+  const end = ({ election, node, term, from }: Open, to: number, why: string): void => {
+    open.delete(key(node, election));
+    tenures.push({ election, node, term, from, to: Math.max(from, to), why });
   };
   for (const line of ordered) {
     const { node, mono } = line;
