@@ -295,7 +295,7 @@ export class ClusterNode implements AsyncDisposable {
    * quorum; `ERR_VERSION` if its leader runs an earlier release; `ERR_CLOSED`
    */
   runSchedule(name: string): Promise<void> {
-    return this.#jobs.runSchedule(name);
+    return this.#jobs.controls.run(name);
   }
 
   /**
@@ -305,7 +305,7 @@ export class ClusterNode implements AsyncDisposable {
    * @throws The same errors as `runSchedule`.
    */
   pauseSchedule(name: string, options?: PauseOptions): Promise<void> {
-    return this.#jobs.pauseSchedule(name, options);
+    return this.#jobs.controls.pause(name, options);
   }
 
   /**
@@ -314,7 +314,7 @@ export class ClusterNode implements AsyncDisposable {
    * @throws The same errors as `runSchedule`.
    */
   resumeSchedule(name: string): Promise<void> {
-    return this.#jobs.resumeSchedule(name);
+    return this.#jobs.controls.resume(name);
   }
 
   /**

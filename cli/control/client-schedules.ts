@@ -154,7 +154,7 @@ export class ClientSchedules {
     return {
       hasLeader: port.knownLeader(name).name !== null,
       shouldMove: isLeader && placed.moveTarget() !== null,
-      isWanted: isLeader && jobs.isWanted(controlsOf(name)),
+      isWanted: isLeader && jobs.controls.isWanted(controlsOf(name)),
       warnings: schedule.warnings.splice(0),
     };
   }

@@ -8,18 +8,21 @@ import type { Lease } from '../leadership/lease.ts';
 import type { NodePort } from '../node/port.ts';
 import { abortsWith } from '../waiting.ts';
 import {
-  Arguments,
   type Schema,
   callable,
   millis,
   numeric,
   oneOf,
-  rule,
   signal,
   text,
   whole,
 } from '../options/arguments.ts';
-import { checkCandidacy, checkElectionName, optionsError } from '../options/election-options.ts';
+import {
+  checkCandidacy,
+  checkElectionName,
+  optionsError,
+  strictly,
+} from '../options/election-options.ts';
 import {
   type DistributeOptions,
   Distribution,
@@ -31,8 +34,7 @@ import { QuorumWatch } from './quorum-watch.ts';
 import { checkedTime } from './schedule/voters-time.ts';
 import { DISTRIBUTION_NAME_MAX } from './items.ts';
 import { JobWatch } from './job-watch.ts';
-import { type PauseOptions, ScheduleCalls } from './schedule/schedule-calls.ts';
-import { REASON_BYTES } from './schedule/schedule-controls.ts';
+import { ScheduleCalls } from './schedule/schedule-calls.ts';
 import { explainSchedule } from './schedule/schedule-text.ts';
 import {
   type Run,
@@ -44,7 +46,6 @@ import { type LockOptions, Locks } from './locks/locks.ts';
 
 const TIMEOUT_MAX_MS = 24 * 86_400_000;
 const RETRIES_MAX = 1_000_000;
-const PAUSE_MAX_MS = 36_525 * 86_400_000;
 
 /** What `exec` adds to a schedule. */
 export interface ScheduleExtras {
@@ -65,25 +66,7 @@ export const SCHEDULE_OPTIONS: Schema<ScheduleOptions> = {
   ...COMMON_JOB_OPTIONS,
 };
 const DISTRIBUTE: Schema<DistributeOptions> = { signal, ...COMMON_JOB_OPTIONS };
-const PAUSE: Schema<PauseOptions> = {
-  reason: rule(
-    // As it is saved: JSON spells a quote or a line break with more than one byte.
-    (value) =>
-      typeof value === 'string' &&
-      new TextEncoder().encode(JSON.stringify(value)).length - 2 <= REASON_BYTES,
-    `must be a string of at most ${REASON_BYTES} bytes`,
-  ),
-  forMs: numeric(
-    (ms) => ms > 0 && (ms <= PAUSE_MAX_MS || ms === Infinity),
-    'must be more than 0 ms, and at most 100 years',
-  ),
-};
 const LOCK: Schema<LockOptions> = { waitMs: millis(), signal };
-
-/** No earlier release accepted anything here, so even a misspelt option is refused. */
-const check = new Arguments((_, problem) => {
-  throw optionsError(problem);
-});
 
 /**
  * The schedules, distributions and locks of one node. Arguments are checked first, so a mistake
@@ -92,7 +75,7 @@ const check = new Arguments((_, problem) => {
 export class Jobs {
   readonly watch: JobWatch;
   readonly quorum: QuorumWatch;
-  readonly #calls: ScheduleCalls;
+  readonly controls: ScheduleCalls;
   readonly #port: NodePort;
   readonly #campaigns: Campaigns;
   readonly #locks: Locks;
@@ -104,7 +87,7 @@ export class Jobs {
     this.#campaigns = campaigns;
     this.quorum = new QuorumWatch(port, campaigns);
     this.#locks = new Locks(port, campaigns, this.quorum);
-    this.#calls = new ScheduleCalls(port, this.#locks);
+    this.controls = new ScheduleCalls(port, this.#locks);
     this.watch = new JobWatch(port);
     port.events.on('leader', ({ election, leader }) =>
       this.#schedules.get(election)?.onLeader(leader !== null),
@@ -146,9 +129,9 @@ export class Jobs {
   ): Promise<void> {
     const port = this.#port;
     checkElectionName(name);
-    check.one('schedule', 'cron', cron, text);
-    check.one('schedule', 'job', job, callable);
-    const options = check.options('schedule', given, SCHEDULE_OPTIONS);
+    strictly.one('schedule', 'cron', cron, text);
+    strictly.one('schedule', 'job', job, callable);
+    const options = strictly.options('schedule', given, SCHEDULE_OPTIONS);
     if (options.guarantee === 'at-most-once' && (options.retries ?? 0) > 0)
       throw optionsError('retries cannot be used with at-most-once: a retry begins a run again');
     const schedule = new Schedule(this.#scheduleHost(options, extras), name, cron, options);
@@ -165,21 +148,6 @@ export class Jobs {
       stopWatching();
       this.#schedules.delete(name);
     }
-  }
-
-  async runSchedule(name: string): Promise<void> {
-    checkElectionName(name);
-    await this.#calls.run(name);
-  }
-
-  async pauseSchedule(name: string, given: PauseOptions | undefined): Promise<void> {
-    checkElectionName(name);
-    await this.#calls.pause(name, check.options('pauseSchedule', given, PAUSE));
-  }
-
-  async resumeSchedule(name: string): Promise<void> {
-    checkElectionName(name);
-    await this.#calls.resume(name);
   }
 
   #scheduleHost(
@@ -210,7 +178,7 @@ export class Jobs {
           over.end(),
         );
       },
-      withControls: (...args) => this.#calls.withControls(...args),
+      withControls: (...args) => this.controls.withControls(...args),
       warn: (code, details) => events.warn(code, details),
       jobFailed: (details, error) => events.jobFailed(details, error),
       reportRun: (event) => {
@@ -237,8 +205,8 @@ export class Jobs {
       throw optionsError(
         `the name of a distribution must have at most ${DISTRIBUTION_NAME_MAX} characters; it has ${name.length}`,
       );
-    check.one('distribute', 'job', job, callable);
-    const options = check.options('distribute', given, DISTRIBUTE);
+    strictly.one('distribute', 'job', job, callable);
+    const options = strictly.options('distribute', given, DISTRIBUTE);
     const distribution = new Distribution(
       this.#port,
       this.#campaigns,
@@ -260,11 +228,6 @@ export class Jobs {
     }
   }
 
-  /** Whether anybody waits for a lock that this node holds. */
-  isWanted(name: string): boolean {
-    return this.#calls.isWanted(name);
-  }
-
   /** Places a job whose lease is lent to another program. */
   place(kind: PlacedKind): PlacedJob {
     return new PlacedJob(this.#campaigns.placement, kind);
@@ -278,8 +241,8 @@ export class Jobs {
     placed: PlacedJob | null = null,
   ): Promise<Awaited<T>> {
     checkElectionName(name);
-    check.one('withLock', 'fn', fn, callable);
-    return this.#locks.withLock(name, fn, check.options('withLock', given, LOCK), placed);
+    strictly.one('withLock', 'fn', fn, callable);
+    return this.#locks.withLock(name, fn, strictly.options('withLock', given, LOCK), placed);
   }
 
   /** @param about A schedule or a distribution. Default: all of them. */

@@ -2,7 +2,7 @@ import type { Ranking } from '../election/candidate/candidacies.ts';
 import { BellwetherError } from '../common/errors.ts';
 import { NAME_RULE, isName } from '../common/wire/read-fields.ts';
 import { VOTERS } from '../election/reconfiguration/configuration.ts';
-import { problemsOf } from './arguments.ts';
+import { Arguments, problemsOf } from './arguments.ts';
 import { show } from './describe.ts';
 import * as rules from './method-rules.ts';
 import type { NodeSettings } from './options.ts';
@@ -81,3 +81,8 @@ export function optionsError(...problems: readonly string[]): BellwetherError {
 export function refuse(problems: readonly string[]): void {
   if (problems.length > 0) throw optionsError(...problems);
 }
+
+/** For the methods of jobs. No earlier release accepted a doubtful argument or a misspelt option. */
+export const strictly = new Arguments((_, problem) => {
+  throw optionsError(problem);
+});

@@ -4,11 +4,14 @@ import { isRunning } from '../../common/member.ts';
 import { versionNumber } from '../../common/version.ts';
 import { CONTROLS_SINCE } from '../../leadership/placement.ts';
 import type { Lease } from '../../leadership/lease.ts';
+import { type Schema, numeric, rule } from '../../options/arguments.ts';
+import { checkElectionName, strictly } from '../../options/election-options.ts';
 import { onAbort, pause, waitFor } from '../../waiting.ts';
 import type { NodePort } from '../../node/port.ts';
 import type { UseControls } from './schedule-host.ts';
 import {
   type Controls,
+  REASON_BYTES,
   controlsOf,
   decodeControls,
   encodeControls,
@@ -25,6 +28,21 @@ export interface PauseOptions {
   /** The schedule resumes by itself after this time. Milliseconds; default: never. */
   readonly forMs?: number;
 }
+
+const PAUSE_MAX_MS = 36_525 * 86_400_000;
+const PAUSE: Schema<PauseOptions> = {
+  reason: rule(
+    // As it is saved: JSON spells a quote or a line break with more than one byte.
+    (value) =>
+      typeof value === 'string' &&
+      new TextEncoder().encode(JSON.stringify(value)).length - 2 <= REASON_BYTES,
+    `must be a string of at most ${REASON_BYTES} bytes`,
+  ),
+  forMs: numeric(
+    (ms) => ms > 0 && (ms <= PAUSE_MAX_MS || ms === Infinity),
+    'must be more than 0 ms, and at most 100 years',
+  ),
+};
 
 /** How long a call waits for the schedule's leader to yield the controls. */
 const WAIT_MS = 10_000;
@@ -48,12 +66,15 @@ export class ScheduleCalls {
 
   /** A request that already waits stands for this one too. */
   async run(name: string): Promise<void> {
+    checkElectionName(name);
     await this.#change(name, ({ requestMs }, nowMs) => ({
       requestMs: requestMs ?? manualDue(nowMs),
     }));
   }
 
-  async pause(name: string, { reason, forMs = Infinity }: PauseOptions): Promise<void> {
+  async pause(name: string, given: PauseOptions | undefined): Promise<void> {
+    checkElectionName(name);
+    const { reason, forMs = Infinity } = strictly.options('pauseSchedule', given, PAUSE);
     await this.#change(name, ({ pause: before }, nowMs) => ({
       pause: {
         sinceMs: isActive(before, nowMs) ? before.sinceMs : nowMs,
@@ -73,6 +94,7 @@ export class ScheduleCalls {
   }
 
   async resume(name: string): Promise<void> {
+    checkElectionName(name);
     await this.#change(name, ({ pause: before }, nowMs) =>
       isActive(before, nowMs) ? { pause: { ...before, untilMs: nowMs, isResumed: true } } : {},
     );
