@@ -11,7 +11,7 @@ import { areSiblings } from '../../src/common/siblings.ts';
 import { isReservedTag } from '../../src/common/reserved-tags.ts';
 import { runCordon, runUncordon } from './cordon-control.ts';
 import { SCHEDULE_USAGE, runScheduleControl } from './schedule-control.ts';
-import { VOTERS_USAGE, VOTERS_WORDS_MAX, runVoters } from './voters-control.ts';
+import { VOTERS_USAGE, VOTERS_WORDS_MAX, runVoters, usage } from './voters-control.ts';
 import type { AgentNode } from '../common/agent-node.ts';
 
 /** What views read: a node, and the elections for which it is a candidate. */
@@ -241,10 +241,6 @@ export async function runControl(on: Controlled, line: string): Promise<Answer> 
         : {}),
     };
   }
-}
-
-function usage(text: string): BellwetherError {
-  return new BellwetherError('ERR_OPTIONS', `usage: ${text}`);
 }
 
 function onlyOf(elections: readonly string[]): string {

@@ -2,6 +2,7 @@ import hyperid from 'hyperid';
 import { ms } from '../../src/common/clocks.ts';
 import { BellwetherError } from '../../src/common/errors.ts';
 import type { Jobs } from '../../src/jobs/jobs.ts';
+import { VOLUNTARY } from '../../src/jobs/locks/locks.ts';
 import type { SavedText } from '../../src/leadership/lease-record.ts';
 import { type Lease, noSuccessor } from '../../src/leadership/lease.ts';
 import { abortsWith, onAbort, pause } from '../../src/waiting.ts';
@@ -13,8 +14,6 @@ import { ClientSchedules } from './client-schedules.ts';
 export const DRAIN_MAX_MS = 86_400_000;
 /** The default drain timeout of `exec --agent` and `lock`, whatever the agent's preset. */
 export const DRAIN_DEFAULT_MS = 10_000;
-/** After these, the node still renews the lease. */
-const VOLUNTARY: readonly unknown[] = ['shutdown', 'released', 'handover'];
 
 /** The options that a client sends with its request for a lease. */
 export interface GrantOptions {

@@ -60,5 +60,5 @@ function flagsOf(words: readonly string[]): {
   return { rest, waitS, isSure: words.includes('--yes') };
 }
 
-const usage = (text: string): BellwetherError =>
+export const usage = (text: string): BellwetherError =>
   new BellwetherError('ERR_OPTIONS', `usage: ${text}`, { problems: [text] });

@@ -1,5 +1,6 @@
 import type { ClearWarning, Warn } from '../../src/common/warnings.ts';
 import { duration } from '../../src/common/words.ts';
+import { LONGEST_DELAY_MS, backoffMs } from '../../src/leadership/job-runner.ts';
 import { hostTimers } from '../../src/platform/host-timers.ts';
 import { pause, untilAborted } from '../../src/waiting.ts';
 import { lineOf, monoMs } from '../common/output.ts';
@@ -14,8 +15,6 @@ import type { ServicePlan } from './exec-flags.ts';
 
 /** The third failure in a row hands over. If a fourth follows, nobody could take over. */
 const FAILURES_TO_RESTART = 4;
-const FIRST_DELAY_MS = 1_000;
-const LONGEST_DELAY_MS = 60_000;
 /** `isHealthy` has a lease to answer, and at least a second. A check is killed just before. */
 const timeoutOf = (leaseMs: number): number => 0.9 * Math.max(1_000, leaseMs);
 
@@ -82,7 +81,7 @@ export class Service<L extends ProgramLease & AddressLease> {
   async #runProgram(lease: L): Promise<void> {
     const program = this.#program;
     const { signal } = lease;
-    for (let delayMs = FIRST_DELAY_MS; !signal.aborted; delayMs *= 2) {
+    for (let restarts = 1; !signal.aborted; restarts += 1) {
       const run = { signal, startedMs: monoMs(), failures: 0 };
       this.#run = run;
       const outcome = await program.run(lease);
@@ -92,7 +91,8 @@ export class Service<L extends ProgramLease & AddressLease> {
         break;
       }
       const hasWorked = monoMs() - run.startedMs > this.#plan.graceMs + LONGEST_DELAY_MS;
-      delayMs = hasWorked ? FIRST_DELAY_MS : Math.min(delayMs, LONGEST_DELAY_MS);
+      if (hasWorked) restarts = 1;
+      const delayMs = backoffMs(restarts);
       const message = `no other machine can take over, so the program starts again in ${duration(delayMs)}`;
       this.#say('check', 'restart', message);
       await pause(hostTimers, delayMs, signal);

@@ -38,6 +38,7 @@ export interface Successor {
 /** What the voters' wall clocks show now, by voter, in Unix milliseconds. */
 export interface VoterClocks {
   readonly voters: readonly string[];
+  /** Has each voter that has ever reported its clock. */
   readonly readings: ReadonlyMap<string, number>;
   readonly hasQuorum: boolean;
 }

@@ -21,7 +21,7 @@ export interface LockOptions {
 }
 
 /** After these, the lease goes on while the function ends. */
-const VOLUNTARY: readonly unknown[] = ['shutdown', 'released', 'handover'];
+export const VOLUNTARY: readonly unknown[] = ['shutdown', 'released', 'handover'];
 
 /** A caller that has waited this long for one other caller in its node may be inside that one. */
 const NESTED_MS = 60_000;

@@ -1,18 +1,13 @@
 import { majorityOf, reachedBy } from '../../common/majority.ts';
 import { type Member, isRunning } from '../../common/member.ts';
-import type { NodePort } from '../../node/port.ts';
+import type { NodePort, VoterClocks } from '../../node/port.ts';
 import type { ClusterTime } from './schedule-host.ts';
 
 /** Clocks that differ by less than this agree. */
 export const AGREEMENT_MS = 60_000;
 
 /** The wall clocks that a node knows, in Unix milliseconds. */
-export interface Clocks {
-  readonly voters: readonly string[];
-  /** The present reading of each voter that has ever reported its clock. */
-  readonly readings: ReadonlyMap<string, number>;
-  /** Whether a majority of the voters answers. */
-  readonly hasQuorum: boolean;
+export interface Clocks extends VoterClocks {
   /** How many of the running voters have release 0.2, which reports no clock. */
   readonly clockless: number;
   readonly ownMs: number;
