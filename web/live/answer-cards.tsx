@@ -1,7 +1,7 @@
 import type { JSX } from 'preact';
 import type { ClusterStatus } from '../../src/status/cluster-status.ts';
 import { Badge, Card } from '../shell/widgets.tsx';
-import { concernsOf, rebootsOf } from './answers.ts';
+import { concernsOf, rebootsOf, spareVotes } from './answers.ts';
 import { useFirst } from './table.tsx';
 
 interface Props {
@@ -53,11 +53,12 @@ export function RebootCard({ status }: Props): JSX.Element {
   const { quorum } = status;
   const [shown, toggle] = useFirst(rebootsOf(status), LINES_SHOWN, 'machines');
   const hasQuorum = quorum !== null && quorum.reachable >= quorum.needed;
+  const atOnce = Math.min(quorum?.mayFail ?? 0, spareVotes(status));
   const [tone, headline] = !hasQuorum
     ? ['bad', 'No: there is no quorum']
-    : quorum.mayFail === 0
+    : atOnce <= 0
       ? ['warn', 'Not one that the quorum needs']
-      : ['good', quorum.mayFail === 1 ? 'One at a time' : `Up to ${quorum.mayFail} at a time`];
+      : ['good', atOnce === 1 ? 'One at a time' : `Up to ${atOnce} at a time`];
   return (
     <Card title="May I reboot a machine?">
       <p class={`headline toned tone-${tone}`}>{headline}</p>

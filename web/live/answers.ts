@@ -194,12 +194,25 @@ export function rebootsOf(status: ClusterStatus): Reboot[] {
     );
 }
 
+/**
+ * How many votes the quorum can spare, also without those of the machine `without`. A cordoned voter
+ * counts as gone, as it does for `cordon --strict`.
+ */
+export function spareVotes({ quorum, voters, members }: ClusterStatus, without?: string): number {
+  const staying = members.filter(({ machine, cordon }) => machine !== without && cordon === null);
+  const votes = voters.filter(
+    ({ name, state }) => state === 'answers' && staying.some((one) => one.name === name),
+  );
+  return votes.length - (quorum?.needed ?? 0);
+}
+
 function rebootOf(
   machine: string,
   members: readonly MemberStatus[],
   single: readonly ElectionStatus[],
-  { quorum, schedules, at, voters, members: all }: ClusterStatus,
+  status: ClusterStatus,
 ): Reboot {
+  const { quorum, schedules, at } = status;
   const cordons = members.flatMap(({ cordon }) =>
     cordon === null
       ? []
@@ -217,12 +230,7 @@ function rebootOf(
   if (quorum === null || quorum.reachable < quorum.needed)
     return told('bad', 'no', 'no quorum answers, so nothing could take over');
   if (quorum.critical.includes(machine)) return told('bad', 'no', 'the quorum needs its vote');
-  // A cordoned voter may be switched off at any moment, as `cordon --strict` assumes.
-  const elsewhere = all.filter((one) => one.machine !== machine && one.cordon === null);
-  const staying = voters.filter(
-    ({ name, state }) => state === 'answers' && elsewhere.some((one) => one.name === name),
-  );
-  if (members.some(({ isVoter }) => isVoter) && staying.length < quorum.needed)
+  if (members.some(({ isVoter }) => isVoter) && spareVotes(status, machine) < 0)
     return told('bad', 'no', 'the quorum needs its vote while other voters are cordoned');
   const isHere = ({ leader }: { readonly leader: string | null }): boolean =>
     members.some(({ name }) => name === leader);
