@@ -52,8 +52,8 @@ export const DISK_BUGS: readonly Mutant[] = [
     bug: 'a voter tells a stamp that is not on its disk (restart.R8)',
     schedule: 'stamp-unstored',
     file: STAMPS,
-    find: 'durable.stored.stamps',
-    replace: 'durable.wanted.stamps',
+    find: 'durable.stored.stamps, voter',
+    replace: 'durable.wanted.stamps, voter',
   },
   {
     id: 'stamp-of-another',

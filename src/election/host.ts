@@ -35,6 +35,7 @@ export interface Takeover {
 
 export type ElectionWarning =
   | 'config-mismatch' // a node of another cluster, or with another lease time or drift bound
+  | 'longer-lease' // this voter waits out the longer lease of another node
   | 'clock-rate' // another node's clock differs from this one by more than half the allowed rate
   | 'disk-stalled' // a write to the state directory has taken longer than a lease
   | 'record-evicted' // the voter keeps too many values, and has dropped the oldest unused one

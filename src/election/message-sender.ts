@@ -16,6 +16,8 @@ export const OWN: Address = '';
 
 /** Gives messages their head, and finds the addresses of voters. */
 export class MessageSender {
+  /** This node has had no quorum lately, so no voter has to wait out its lease (restart.R10). */
+  isLeaseUnused = true;
   readonly #config: ElectionConfig;
   readonly #self: Instance;
   readonly #host: ElectionHost;
@@ -77,7 +79,8 @@ export class MessageSender {
 
   sendVoters(to: Address): void {
     const { leaseUs, driftPpm } = this.#config;
-    this.send(to, { type: 'voters', ...this.#configuration(), leaseMs: leaseUs / 1_000, driftPpm });
+    const times = { leaseMs: leaseUs / 1_000, driftPpm, isLeaseUnused: this.isLeaseUnused };
+    this.send(to, { type: 'voters', ...this.#configuration(), ...times });
   }
 
   signed(body: ElectionBody): ElectionMessage {

@@ -146,11 +146,6 @@ export const nodeState = new MessageTable('What a node tells a voter about one n
 });
 export type NodeState = ValuesOf<typeof nodeState.fields>;
 
-const mayBeLostAbove = field(
-  optional(term, 0),
-  'the voter may also have lost records with a higher term than this; 0: it has not',
-);
-
 export const voterState = new MessageTable('What a voter tells a node about one name.', {
   name: field(name, 'name of the election'),
   highest: field(term, 'the highest term that this voter ever recorded, over all names'),
@@ -181,7 +176,10 @@ export const voterState = new MessageTable('What a voter tells a node about one 
     'with a promise: the voter may have lost a record of this name, up to this term; with a hold: `lostUpTo`',
   ),
   isRefused: field(optional(flag, false), 'the voter has no room for this name'),
-  mayBeLostAbove,
+  isDoubtOpen: field(
+    optional(flag, false),
+    'with a promise: the voter also doubts any record that is later than its own',
+  ),
 });
 export type VoterState = ValuesOf<typeof voterState.fields>;
 
@@ -318,6 +316,10 @@ const tables = {
       before: field(orNull(nested(voterList, 'voter list')), 'the list before this one'),
       leaseMs: field(below('ms', LEASE_MAX_MS + 1), 'the lease time of the sender'),
       driftPpm: field(u32, 'the drift bound of the sender'),
+      isLeaseUnused: field(
+        optional(flag, false),
+        'the sender has had no quorum for two leases, so it knows of no lease that may still run',
+      ),
     },
   ),
   register: new MessageTable('tells another voter that this one has started', {
@@ -363,7 +365,10 @@ const tables = {
     capabilities,
     stamp: field(stamp, 'the stamp that the sender has stored for the receiver'),
     lostUpTo,
-    mayBeLostAbove,
+    unread: field(
+      optional(u32, 0),
+      'one bit for each voter in the list whose records `mayBeLostUpTo` may not cover yet',
+    ),
     longerLeaseMs: field(
       optional(below('ms', LEASE_MAX_MS + 1), 0),
       'the longer lease of a node that the sender has heard within that time; 0: none',

@@ -16,6 +16,7 @@ const MISTAKES: readonly string[] = [
   'unsealed',
   'key-file-exposed',
   'state-dir-exposed',
+  'state-dir-missing',
   'doubtful-argument',
   'no-thread',
 ] satisfies WarningCode[];
@@ -27,6 +28,7 @@ const OBSTACLES: readonly string[] = [
   'not-kept',
   'disk-stalled',
   'voter-restored',
+  'longer-lease',
   'save-waits',
   'records-full',
   'names-limit',

@@ -44,6 +44,16 @@ describe('a node without a logger says', () => {
     expect(codes()).toEqual(['no-voters']);
   });
 
+  it('that it has had a state directory', async () => {
+    const { world, start, codes } = machines();
+    for (const name of voters) start(name, { voters, stateDir: 'state' });
+    await world.run(8_000);
+    world.kill('b');
+    start('b', { voters });
+    await world.run(8_000);
+    expect(codes()).toEqual(['state-dir-missing']);
+  });
+
   it('that its seeds are silent', async () => {
     const { world, start, codes } = machines();
     start('a', {}, undefined, ['10.0.0.9:7946']);

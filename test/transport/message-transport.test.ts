@@ -79,7 +79,7 @@ const voterState = fc.record({
   record: fc.option(savedRecord),
   mayBeLostUpTo: term,
   isRefused: fc.boolean(),
-  mayBeLostAbove: term,
+  isDoubtOpen: fc.boolean(),
 });
 const voterList = { epoch: u48, term, version: u32, voters: names };
 /** The fields of each type of message. */
@@ -114,6 +114,7 @@ const said: {
     before: fc.option(fc.record(voterList)),
     leaseMs: duration,
     driftPpm: u32,
+    isLeaseUnused: fc.boolean(),
   }),
   register: fc.record({ generation: u48, lostUpTo: term }),
   registered: fc.record({ generation: u48 }),
@@ -137,7 +138,7 @@ const said: {
     capabilities: u32,
     stamp,
     lostUpTo: term,
-    mayBeLostAbove: term,
+    unread: u32,
     longerLeaseMs: fc.nat(300_000),
   }),
   survey: fc.record({ nonce: u48, after: nameOrNone, prefix: fc.uint8Array({ maxLength: 256 }) }),

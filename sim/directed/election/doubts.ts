@@ -1,6 +1,6 @@
 import type { Directed } from '../directed.ts';
 import { found, isolated, under } from './records.ts';
-import { between, copies, ElectionWorld } from './world.ts';
+import { at, between, copies, ElectionWorld, sent } from './world.ts';
 
 const abc = ['a', 'b', 'c'];
 /** The world checks the order of terms only for `job`, and a clock that is behind can break it. */
@@ -80,7 +80,10 @@ export const DOUBT_SCHEDULES: readonly Directed[] = [
       for (const isCutOff of [false, true]) {
         const world = new ElectionWorld(abc).start('a', 'b', 'x').run(4_000);
         under(world, 'x', NAME, 'Monday');
-        for (let i = 0; i < 300; i += 1) under(world, 'x', OTHER, 'Monday');
+        // b copies these from a before it gets them itself.
+        world.network = (flight) => at(sent('xb')(flight) ? 150 : 1);
+        for (let i = 0; i < 10; i += 1) under(world, 'x', OTHER, 'Monday');
+        world.drop();
         if (isCutOff) world.drop(isolated('c'));
         world.start('c').run(4_000).drop().run(3_000).kill('a');
         const value = found(world, 'x', NAME);

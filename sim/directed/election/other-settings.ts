@@ -1,4 +1,3 @@
-import { VISITOR_PREFIX } from '../../../src/common/visitors.ts';
 import type { ElectionConfig } from '../../../src/election/settings.ts';
 import type { Directed } from '../directed.ts';
 import { alarm, warned } from './disks.ts';
@@ -23,7 +22,21 @@ export const OTHER_SETTINGS_SCHEDULES: readonly Directed[] = [
   {
     id: 'lease-rolled',
     says: 'a voter without a state directory waits out the longer lease of another voter (restart.R10)',
-    run: () => expectLeader(halfRolled('c').run(9_000), 'a'),
+    run: () => {
+      const world = halfRolled('c').run(9_000);
+      return warned(world, 'b', 'longer-lease') ?? expectLeader(world, 'a');
+    },
+  },
+  {
+    id: 'lease-heard-late',
+    says: 'voters that serve already stop when they hear of a longer lease that may still run (restart.R10)',
+    run: () => {
+      const world = new ElectionWorld(abc, LONG).start(...abc, 'x').run(15_000);
+      world.campaign('x').run(100).drop(isolated('x'));
+      for (const name of abc) world.kill(name).startWith(name, SHORT);
+      world.run(2_200).drop().run(500).campaign('a');
+      return expectLeader(world.run(6_000), 'a');
+    },
   },
   {
     id: 'lease-rolled-worker',
@@ -65,10 +78,10 @@ export const OTHER_SETTINGS_SCHEDULES: readonly Directed[] = [
     },
   },
   {
-    id: 'lease-of-visitor',
-    says: 'a voter does not wait out the lease of a visitor, which never leads (restart.R10)',
+    id: 'lease-of-stray',
+    says: 'a voter does not wait out the lease of a node that has never had a quorum (restart.R10)',
     run: () => {
-      const world = new ElectionWorld(abc).startWith(`${VISITOR_PREFIX}v`, LONG).start(...abc);
+      const world = new ElectionWorld(abc).startWith('x', LONG).start(...abc);
       return expectLeader(world.campaign('a').run(3_000), 'a');
     },
   },
@@ -82,7 +95,7 @@ export const OTHER_SETTINGS_SCHEDULES: readonly Directed[] = [
         world.run(1_000)[end]('b');
         const shutdown = world.shutdowns.get('b');
         // c goes down the moment that b votes, and so before any pass of anti-entropy.
-        world.startWith('b', DISKLESS);
+        world.startWith('b', DISKLESS).run(500).writeUs.set('c', at(100));
         while (!world.election('b').isServing(world.now('b'))) world.run(1);
         under(world.run(2).kill('c'), 'x', 'job', 'Tuesday');
         world.kill('a', 'b');

@@ -81,6 +81,15 @@ export const VOTERS = {
     },
     advice: 'give all nodes the same preset and times, and each cluster its own name',
   }),
+  /**
+   * This voter has started without stored state, and `peer` has or knows of a
+   * [longer lease](../guides/tuning.md#change-the-lease). The voter abstains for `forMs`.
+   */
+  'longer-lease': warning<{ peer: string; leaseMs: number; forMs: number }>({
+    message: ({ peer, leaseMs, forMs }) =>
+      `this voter abstains for ${duration(forMs)} more: ${peer} reports a leaseMs of ${leaseMs}, and the voter may have granted such a lease before its start`,
+    advice: 'wait, and give all nodes the same preset and times',
+  }),
   /** [Two clusters](../guides/troubleshooting.md#two-nodes-lead) with the same name have met. */
   'foreign-voters': warning<{ member: string; address: string; ours: string; theirs: string }>({
     message: ({ member, address }) =>

@@ -11,9 +11,9 @@ export function latestRecordOf(promises: readonly VoterState[]): SavedRecord {
     if (isUnevicted || isLater(record, latest)) latest = record;
   }
   const mayBeLost = promises.some(
-    ({ mayBeLostUpTo, mayBeLostAbove }) =>
+    ({ mayBeLostUpTo, isDoubtOpen, record }) =>
       (mayBeLostUpTo > 0 && mayBeLostUpTo >= latest.term) ||
-      (mayBeLostAbove > 0 && latest.term > mayBeLostAbove),
+      (isDoubtOpen && isLater(latest, record ?? NO_RECORD)),
   );
   return mayBeLost ? { ...latest, mayBeLost } : latest;
 }

@@ -1,7 +1,6 @@
 import type { Address } from '../../common/address.ts';
 import type { Now } from '../../common/clocks.ts';
 import type { Random } from '../../common/random.ts';
-import { isVisitor } from '../../common/visitors.ts';
 import type { Candidacies } from '../candidate/candidacies.ts';
 import type { ElectionChange, LeadershipChange, Warn } from '../host.ts';
 import { CAPABILITIES, type Received, VoterFault } from '../messages.ts';
@@ -42,6 +41,8 @@ export class VoterLists {
   #isSettled = true;
   /** When the last warning about a node with other settings came. */
   #mismatchUs = -Infinity;
+  /** When this node last had a quorum. */
+  #quorumUs = -Infinity;
 
   constructor(options: Options) {
     this.#options = options;
@@ -99,9 +100,8 @@ export class VoterLists {
     const own = this.#configuration;
     const isOther = own.cluster !== 0 && cluster !== 0 && cluster !== own.cluster;
     const leaseUs = leaseMs * 1_000;
-    // A visitor only tries its own times, and never leads.
-    if (!isOther && leaseUs > config.leaseUs && !isVisitor(message.from))
-      voter.waitOut(leaseUs, now);
+    if (!isOther && leaseUs > config.leaseUs && !message.isLeaseUnused)
+      voter.waitOut(message.from, leaseUs, now);
     // Only the side with the longer lease answers, so the exchange ends (restart.R10).
     if (!isOther && leaseUs < config.leaseUs) sender.sendVoters(from);
     if (isOther || leaseUs !== config.leaseUs || driftPpm !== config.driftPpm)
@@ -119,7 +119,9 @@ export class VoterLists {
 
   /** @returns When to call again. */
   advance(now: Now): number {
-    const { sender, sessions } = this.#options;
+    const { config, sender, sessions } = this.#options;
+    if (sessions.quorum.isHeld) this.#quorumUs = now.elapsedUs;
+    sender.isLeaseUnused = now.elapsedUs > this.#quorumUs + 2 * config.leaseUs;
     const nextUs = this.change.advance(now);
     return Math.min(nextUs, this.search.advance(sender.members, !sessions.quorum.isHeld, now));
   }

@@ -14,7 +14,7 @@ import type { ShutdownState } from '../persistence.ts';
 import type { MessageSender } from '../message-sender.ts';
 import { type Configuration, isForced, VOTERS_MAX } from '../reconfiguration/configuration.ts';
 import type { ElectionConfig } from '../settings.ts';
-import { hasAllOf, RecordSync } from './record-sync.ts';
+import { RecordSync } from './record-sync.ts';
 import type { DurableState } from './durable-state.ts';
 import { Generations } from './generations.ts';
 import type { NameState } from './name-state.ts';
@@ -209,10 +209,16 @@ export class LocalVoter {
   }
 
   /** Call this when another node of the cluster has a longer lease than this one (restart.R10). */
-  waitOut(leaseUs: number, now: Now): void {
+  waitOut(peer: string, leaseUs: number, now: Now): void {
     if (leaseUs >= this.#longerLeaseUs(now))
       this.#longer = { leaseUs, untilUs: now.elapsedUs + leaseUs };
-    this.#recovery.waitOut(leaseUs, now);
+    this.#extendWait(peer, leaseUs, now);
+  }
+
+  #extendWait(peer: string, leaseUs: number, now: Now): void {
+    if (!this.#recovery.waitOut(leaseUs, now) || !this.mayVote) return;
+    const forMs = Math.ceil(this.#recovery.waitsUs(now) / 1_000);
+    this.#options.warn('longer-lease', { peer, leaseMs: leaseUs / 1_000, forMs });
   }
 
   /** The node that has it may be cut off or dead by now, so voters that start must hear of it here. */
@@ -307,6 +313,8 @@ export class LocalVoter {
     const isSameList = question.digest === sender.digest;
     if (isSameList) this.#checkStamp(question, now);
     this.stamps.hear(question);
+    // The asker would vote on this answer, and a power cut here could then hide that. It asks again.
+    if (!this.stamps.hasStored(question) && durable.fault === null) return;
     const { remembers } = this.#recovery;
     if (isSameList && remembers) this.stamps.bypassUnchecked();
     const isUpToDate = question.of === self.boot && question.since >= this.#records.droppedUpTo;
@@ -338,7 +346,7 @@ export class LocalVoter {
       capabilities: CAPABILITIES,
       stamp: (remembers ? this.#diskless : null) ?? this.stamps.tell(question.from),
       lostUpTo: this.#records.lostUpTo,
-      mayBeLostAbove: this.#records.openDoubt.above,
+      unread: this.#records.openDoubt.unread,
       longerLeaseMs: this.#longerLeaseUs(now) / 1_000,
     };
     const parts = remembers ? recalledParts(first, this.#records, config.packetBudget) : [first];
@@ -352,14 +360,13 @@ export class LocalVoter {
     const { sender } = this.#options;
     if (answer.digest !== sender.digest) sender.sendVoters(from);
     this.#recovery.hear(answer);
-    this.#recovery.waitOut(answer.longerLeaseMs * 1_000, now);
+    this.#extendWait(answer.from, answer.longerLeaseMs * 1_000, now);
     const { epoch, term, version } = this.#configuration;
     if (answer.epoch !== epoch || answer.listTerm !== term || answer.version !== version) return;
     this.stamps.hear(answer);
     this.#hearOfLoss(answer);
-    if (!this.#recovery.isAsking && !this.#voter.followHighest(answer.highest)) return;
-    this.#recordSync.take(answer, now);
-    this.#records.openDoubt.hear(answer, hasAllOf(this.#recordSync.passOf(answer.from)!));
+    if (this.#recovery.isAsking || this.#voter.followHighest(answer.highest))
+      this.#recordSync.take(answer, now);
   }
 
   // ── lost state ──

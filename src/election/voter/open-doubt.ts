@@ -1,82 +1,74 @@
 import type { Received } from '../messages.ts';
-import type { Snapshot } from '../snapshot.ts';
 import type { DurableState } from './durable-state.ts';
-
-/**
- * A term that is this far above the last known one comes from another clock, and not from a few
- * elections that the voter has missed. It is what a clock adds in a millisecond (restart.R3).
- */
-const LEAP = 256;
 
 /**
  * A voter that went on with too few answers doubts all records up to a term from its wall clock. If
  * that clock is behind, the records that it has lost have higher terms. So until it has read every
- * other voter's records, the doubt also covers all terms that are far above those it knows (record.D14).
+ * other voter, it also doubts each record that another voter has and it lacks (record.D14).
  */
 export class OpenDoubt {
   readonly #self: string;
   readonly #durable: DurableState;
   /** The voters whose records this process has read. */
-  readonly #heard = new Set<string>();
-  /** The last term that the doubt has been compared with. */
-  #known: number;
+  readonly #read = new Set<string>();
 
   constructor(self: string, durable: DurableState) {
     this.#self = self;
     this.#durable = durable;
-    this.#known = durable.stored.highest;
   }
 
-  /** Records with a higher term may be outdated too; 0: the doubt is not open. */
-  get above(): number {
-    return this.#durable.wanted.isDoubtOpen === true ? this.#known + LEAP : 0;
+  get isOpen(): boolean {
+    return this.#durable.wanted.isDoubtOpen === true;
+  }
+
+  /** The voters that keep the doubt open, as one bit for each place in the list. */
+  get unread(): number {
+    return this.isOpen ? this.#bitsOf((voter) => this.#isUnread(voter)) : 0;
   }
 
   /** Call this when the voter begins to doubt, with the voters whose records it has read. */
-  open(highest: number, answered: readonly string[]): void {
-    this.#known = highest;
-    this.#heard.clear();
-    for (const voter of answered) this.#heard.add(voter);
-    if (!this.#hasHeardAll) this.#durable.set({ isDoubtOpen: true });
+  open(read: readonly string[]): void {
+    this.#read.clear();
+    for (const voter of read) this.#read.add(voter);
+    if (!this.#hasReadAll) this.#durable.set({ isDoubtOpen: true });
   }
 
-  /** Call this when the voter learns that terms up to `term` may have been used. */
-  cover(term: number): void {
-    const { above } = this;
-    if (above === 0) return;
-    const { mayBeLostUpTo = 0 } = this.#durable.wanted;
-    if (term > Math.max(above, mayBeLostUpTo)) this.#durable.set({ mayBeLostUpTo: term });
-    this.#known = Math.max(this.#known, term);
+  /** Call this before a record from that answer replaces this voter's own. */
+  copy({ from, highest, mayBeLostUpTo }: Received<'recalled'>, term: number): void {
+    if (!this.isOpen) return;
+    // A voter that was read may have got the record since, and then knows what to make of it.
+    const upTo = this.#isUnread(from) ? highest : mayBeLostUpTo;
+    if (term <= upTo && upTo > (this.#durable.wanted.mayBeLostUpTo ?? 0))
+      this.#durable.set({ mayBeLostUpTo: upTo });
   }
 
-  /** @param isComplete This answer ends a pass, or its sender has nothing to send. */
-  hear({ from, highest, records }: Received<'recalled'>, isComplete: boolean): void {
-    const { above } = this;
-    if (above === 0) return;
-    // Only records count, because `highest` may be no more than the sender's own clock.
-    if (records.some(({ record }) => record.term > above)) this.cover(highest);
-    if (isComplete) this.#heard.add(from);
-    if (this.#hasHeardAll) this.#durable.set({ isDoubtOpen: false });
+  /** Call this when `voter` has no more records to send. */
+  markRead(voter: string): void {
+    if (!this.isOpen) return;
+    this.#read.add(voter);
+    if (this.#hasReadAll) this.#durable.set({ isDoubtOpen: false });
   }
 
-  get #hasHeardAll(): boolean {
+  /** Whether the doubt in that answer may be too low for the records of one of these voters. */
+  isTooLow({ unread }: Received<'recalled'>, voters: readonly string[]): boolean {
+    return (unread & this.#bitsOf((voter) => voters.includes(voter))) !== 0;
+  }
+
+  #isUnread(voter: string): boolean {
+    return voter !== this.#self && !this.#read.has(voter);
+  }
+
+  get #hasReadAll(): boolean {
+    return this.#bitsOf((voter) => this.#isUnread(voter)) === 0;
+  }
+
+  #bitsOf(isSet: (voter: string) => boolean): number {
     const { voters } = this.#durable.wanted.configuration;
-    return voters.every((voter) => voter === this.#self || this.#heard.has(voter));
+    return voters.reduce((bits, voter, place) => (isSet(voter) ? bits | (1 << place) : bits), 0);
   }
 
   /** @internal See `Snapshot`. */
   snapshot() {
-    return { heard: this.#heard, known: this.#known };
-  }
-
-  /** @internal */
-  restore(snapshot: Snapshot<OpenDoubt>): void {
-    this.#known = snapshot.known;
+    return { read: this.#read };
   }
 }
-
-/** Up to which term another voter doubts, if there are records with terms up to `highest`. */
-export const doubtOf = (
-  { mayBeLostUpTo, mayBeLostAbove }: Pick<Received<'recalled'>, 'mayBeLostUpTo' | 'mayBeLostAbove'>,
-  highest: number,
-): number => (mayBeLostAbove > 0 && highest > mayBeLostAbove ? highest : mayBeLostUpTo);

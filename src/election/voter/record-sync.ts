@@ -126,10 +126,10 @@ export class RecordSync {
     if (!records.hasRoomToCopy) return;
     const { pass } = source;
     pass.answer = { ...answer, records: [] };
-    if (!answer.remembers) return;
+    if (!answer.remembers) return records.openDoubt.markRead(answer.from);
     const isOutsider = durable.wanted.isOutsider === true;
     for (const { name, record } of answer.records) {
-      records.copy(name, record);
+      records.copy(name, record, answer);
       if (isOutsider) source.names.add(name);
     }
     pass.heardUs = now.elapsedUs;
@@ -137,8 +137,10 @@ export class RecordSync {
     const { parts } = pass;
     parts.set(answer.after, answer.isLast ? ALL_NAMES : (answer.records.at(-1)?.name ?? ''));
     while ((parts.get(pass.after) ?? '') > pass.after) pass.after = parts.get(pass.after)!;
-    if (pass.after === ALL_NAMES) pass.ticket = durable.ticket;
-    else if (parts.size === RECALL_PARTS) this.#ask(answer.from, source, now);
+    if (pass.after === ALL_NAMES) {
+      records.openDoubt.markRead(answer.from);
+      pass.ticket = durable.ticket;
+    } else if (parts.size === RECALL_PARTS) this.#ask(answer.from, source, now);
   }
 
   /** Another process answers, or this node has missed tombstones that are gone. */

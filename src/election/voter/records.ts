@@ -1,6 +1,6 @@
 import type { Now } from '../../common/clocks.ts';
 import type { Warn } from '../host.ts';
-import { isLater, type SavedRecord } from '../messages.ts';
+import { isLater, type Received, type SavedRecord } from '../messages.ts';
 import { type ElectionConfig, NAMES_MAX } from '../settings.ts';
 import type { DurableState } from './durable-state.ts';
 import { OpenDoubt } from './open-doubt.ts';
@@ -52,6 +52,7 @@ export class Records {
   #oldest: Eviction[] = [];
   #changes = 0;
   #droppedUpTo = 0;
+  /** The highest term of any record that this process has had. */
   #highestTerm = 0;
   #evictedWarnUs = -Infinity;
   #fullWarnUs = -Infinity;
@@ -74,11 +75,6 @@ export class Records {
     return this.#droppedUpTo;
   }
 
-  /** The highest term of any record that this process has had. */
-  get highestTerm(): number {
-    return this.#highestTerm;
-  }
-
   get hasTombstones(): boolean {
     return this.#tombstones.size > 0;
   }
@@ -99,6 +95,12 @@ export class Records {
     return Math.max(mayBeLostUpTo, this.lostUpTo, hasEvicted && this.of(name) === null ? 1 : 0);
   }
 
+  /** Up to which term another voter's doubt counts, beside the records of `sources` (record.D14). */
+  doubtOf(answer: Received<'recalled'>, sources: readonly string[]): number {
+    const isTooLow = this.openDoubt.isTooLow(answer, sources);
+    return Math.max(answer.mayBeLostUpTo, isTooLow ? this.#highestTerm : 0);
+  }
+
   /** Takes a record from the holder of `name`. @returns False if there is no room for it. */
   save(name: string, record: SavedRecord, now: Now): boolean {
     const known = this.#entries.get(name)?.latest;
@@ -110,9 +112,11 @@ export class Records {
   }
 
   /** Takes a record from another voter. */
-  copy(name: string, record: SavedRecord): void {
+  copy(name: string, record: SavedRecord, answer: Received<'recalled'>): void {
     const known = this.#entries.get(name)?.latest;
-    if (known === undefined || isLater(record, known)) this.#write(name, record);
+    if (known !== undefined && !isLater(record, known)) return;
+    this.openDoubt.copy(answer, record.term);
+    this.#write(name, record);
   }
 
   /** Whether records of other voters can be taken. Only forged ones can be this many. */

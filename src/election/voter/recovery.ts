@@ -7,7 +7,6 @@ import type { ElectionConfig } from '../settings.ts';
 import { type Pass, type RecordSync, hasAllOf, isRead } from './record-sync.ts';
 import type { DurableState } from './durable-state.ts';
 import type { Generations } from './generations.ts';
-import { doubtOf } from './open-doubt.ts';
 import type { Records } from './records.ts';
 import type { Stamps } from './stamps.ts';
 import type { Voter } from './voter.ts';
@@ -67,6 +66,8 @@ export class Recovery {
   #ticket = 0;
   #answeredUs = -Infinity;
   #remembers: boolean;
+  /** What this process remembers is a copy, which does not say what leases it has granted. */
+  #hadForgotten = false;
   /** This node is to become a voter. Others ask nothing: there may be hundreds of them. */
   #isNeeded = false;
 
@@ -100,16 +101,21 @@ export class Recovery {
 
   /**
    * Call this when another node has a longer lease. A voter that has forgotten may have granted
-   * such a lease just before its start, so it waits that long (restart.R10).
+   * such a lease just before its start, so it waits that long (restart.R10). If it serves already,
+   * it stops, which at least ends an overlap that has begun.
+   *
+   * @returns Whether the wait is longer now.
    */
-  waitOut(leaseUs: number, now: Now): void {
+  waitOut(leaseUs: number, now: Now): boolean {
     const untilUs = this.#begunUs + leaseUs;
-    if (this.remembers || untilUs <= Math.max(this.#waitsUntilUs, now.elapsedUs)) return;
+    if (this.remembers && !this.#hadForgotten) return false;
+    if (untilUs <= Math.max(this.#waitsUntilUs, now.elapsedUs)) return false;
     this.#waitsUntilUs = untilUs;
     if (this.#question !== null) this.#question.sinceUs = null; // answers so far will be stale
     // The next process must wait as long, even if it does not hear of that lease.
     const { durable } = this.#options;
     if (leaseUs > durable.wanted.leaseUs) durable.set({ leaseUs });
+    return true;
   }
 
   /** Call this if another process of this voter may have confirmed something. */
@@ -207,8 +213,7 @@ export class Recovery {
       complete.filter((other) => voters.includes(other)).length >= count;
     if (question.needs.every(isMet)) {
       if (hasVote) this.#dropDeleted(complete);
-      const isOpen = (other: string): boolean =>
-        recordSync.passOf(other)!.answer!.mayBeLostAbove > 0;
+      const isOpen = (other: string): boolean => recordSync.passOf(other)!.answer!.unread !== 0;
       if (hasVote && complete.some(isOpen)) this.#openDoubt(question);
       return this.#end(complete, hasVote, now);
     }
@@ -268,9 +273,8 @@ export class Recovery {
 
   /** The voters that have not answered may have records with higher terms (record.D14). */
   #openDoubt({ others }: Question): void {
-    const { recordSync, records, voter } = this.#options;
-    const answered = others.filter((other) => hasAllOf(recordSync.passOf(other)!));
-    records.openDoubt.open(voter.highest, answered);
+    const { recordSync, records } = this.#options;
+    records.openDoubt.open(others.filter((other) => hasAllOf(recordSync.passOf(other)!)));
   }
 
   /** A record that none of these voters has was deleted, or never confirmed (record.D9). */
@@ -288,7 +292,7 @@ export class Recovery {
     if (hasVote) {
       const answers = sources.map((source) => recordSync.passOf(source)!.answer!);
       const all = [durable.wanted, ...answers];
-      const doubts = answers.map((answer) => doubtOf(answer, records.highestTerm));
+      const doubts = answers.map((answer) => records.doubtOf(answer, sources));
       durable.set({
         isAdopted: true,
         isOutsider: false,
@@ -299,6 +303,7 @@ export class Recovery {
       });
       durable.reserveAbove(voter.highest);
       this.#remembers = true;
+      this.#hadForgotten ||= hadForgotten;
       if (hadForgotten && durable.wanted.isUnused !== true) stamps.settle();
     }
     // Even with nothing to store, a newcomer must show that its disk works (config.P3).
@@ -323,6 +328,7 @@ export class Recovery {
       ticket: this.#ticket,
       answeredUs: this.#answeredUs,
       remembers: this.#remembers,
+      hadForgotten: this.#hadForgotten,
       isNeeded: this.#isNeeded,
     };
   }
@@ -335,6 +341,7 @@ export class Recovery {
     this.#ticket = snapshot.ticket;
     this.#answeredUs = snapshot.answeredUs;
     this.#remembers = snapshot.remembers;
+    this.#hadForgotten = snapshot.hadForgotten;
     this.#isNeeded = snapshot.isNeeded;
   }
 }

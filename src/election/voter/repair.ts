@@ -4,7 +4,6 @@ import { isFinal } from '../reconfiguration/configuration.ts';
 import type { ElectionConfig } from '../settings.ts';
 import { type RecordSync, isRead, type Pass } from './record-sync.ts';
 import type { DurableState } from './durable-state.ts';
-import { doubtOf } from './open-doubt.ts';
 import type { Records } from './records.ts';
 import { oneOfEveryMajority } from './recovery.ts';
 import type { Snapshot } from '../snapshot.ts';
@@ -119,12 +118,20 @@ export class Repair {
     return durable.wanted.configuration.voters.filter((voter) => voter !== self);
   }
 
+  /** The other voters whose last pass has ended. */
+  get #read(): readonly string[] {
+    return this.#others.filter((voter) => isRead(this.#options.recordSync.passOf(voter)));
+  }
+
   #needsPass(voter: string): boolean {
-    const { recordSync, durable } = this.#options;
+    const { recordSync, durable, records } = this.#options;
     const peer = this.#peers.get(voter)!;
     const pass = recordSync.passOf(voter);
     if (pass === null) return true;
     if (!isRead(pass) || !durable.has(pass.ticket!)) return false;
+    // Its doubt is about to settle, and this voter's own may end then (record.D14).
+    if (pass.answer!.unread !== 0 && records.openDoubt.isTooLow(pass.answer!, this.#read))
+      return true;
     // One more pass after the last with news tells the other voter that they are stored.
     if (pass.answer!.boot !== peer.boot || Math.max(peer.changes, pass.changes) > pass.since)
       return true;
@@ -161,13 +168,9 @@ export class Repair {
     const { recordSync, durable, records } = this.#options;
     const { configuration, mayBeLostUpTo = 0, lostUpTo = 0 } = durable.wanted;
     if (mayBeLostUpTo <= lostUpTo || !isFinal(configuration)) return;
-    const answers = this.#others
-      .map((voter) => recordSync.passOf(voter))
-      .filter(isRead)
-      .map(({ answer }) => answer!);
-    const doubts = answers
-      .map((answer) => doubtOf(answer, records.highestTerm))
-      .sort((a, b) => a - b);
+    const read = this.#read;
+    const answers = read.map((voter) => recordSync.passOf(voter)!.answer!);
+    const doubts = answers.map((answer) => records.doubtOf(answer, read)).sort((a, b) => a - b);
     const theirs = doubts[oneOfEveryMajority(configuration.voters).count - 1];
     if (theirs === undefined || theirs >= mayBeLostUpTo) return;
     const hasEvicted = [durable.wanted, ...answers].some((one) => one.hasEvicted === true);

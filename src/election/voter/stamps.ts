@@ -109,6 +109,12 @@ export class Stamps {
     if (stamp.count === DISKLESS) this.#options.durable.probe();
   }
 
+  /** Whether the stamp in that question, if it has one, would survive a crash. */
+  hasStored({ from, stamp }: Received<'recall'>): boolean {
+    const seen = peerIn(this.#options.durable.stored.stamps, from)?.seen;
+    return stamp === null || seen === undefined || !isAfter(stamp, seen);
+  }
+
   /** Compares what another voter has seen with the directory, once for each process. */
   check(message: Received<'hello' | 'recall'>): Evidence | null {
     const { from, seen } = message;

@@ -28,7 +28,7 @@ export function voterStateOf(
     record: grant === null ? null : records.of(name),
     mayBeLostUpTo: 0,
     isRefused: false,
-    mayBeLostAbove: 0,
+    isDoubtOpen: false,
   };
   if (grant === null) {
     const { lead } = nameState;
@@ -39,7 +39,7 @@ export function voterStateOf(
   } else if (grant.term === 0) {
     const { vacancy } = nameState;
     state.mayBeLostUpTo = records.mayBeLostUpToOf(name);
-    state.mayBeLostAbove = records.openDoubt.above;
+    state.isDoubtOpen = records.openDoubt.isOpen;
     if (vacancy === null) return state;
     const agoMs = Math.max(1, Math.round(ms(now.elapsedUs - vacancy.sinceUs)));
     state.leader = vacancy.leader;

@@ -370,8 +370,6 @@ export class Voter {
     if (term === 0) return;
     const { records } = this.#options;
     this.#highest = Math.max(this.#highest, term);
-    // A new term is above all that a majority knows. A leader's may be long out of date.
-    if (role === 'bid') records.openDoubt.cover(term - 1);
     // Only the holder saves, and only under its own term (record.D1).
     if (state.record?.term === term && !records.save(name, state.record, now))
       this.#refuse(session, state);

@@ -44,6 +44,7 @@ const OF_VOTERS: readonly WarningCode[] = [
   'records-full',
   'state-dir-exposed',
   'state-dir-missing',
+  'longer-lease',
   'state-lost',
   'state-of-other-name',
   'state-outdated',
