@@ -113,6 +113,22 @@ export const DOUBT_BUGS: readonly Mutant[] = [
     replace: 'this.#own = former;',
   },
   {
+    id: 'registered-unchecked',
+    bug: 'a voter ignores the stamp in the answer to its start (restart.R8)',
+    schedule: 'restored-one-way',
+    file: LOCAL,
+    find: 'isSameList && message.seen !== null',
+    replace: 'false',
+  },
+  {
+    id: 'generations-kept',
+    bug: 'a node with one session ignores voters for good whose clocks were set back (restart.R6)',
+    schedule: 'slow-clocks-one-right',
+    file: 'src/election/session/sessions.ts',
+    find: 'generations.forget();',
+    replace: 'if (!this.#all.some(({ isOpen }) => isOpen)) generations.forget();',
+  },
+  {
     id: 'doubt-by-clock',
     bug: 'a voter that has forgotten doubts only the terms below its own clock (record.D14)',
     seed: 121,

@@ -296,7 +296,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
     bug: 'nodes ignore voters for ever if their clocks were set back before all of them restarted (restart.R6)',
     schedule: 'clocks-set-back',
     file: ELECTION,
-    find: 'voter.generations.forget();',
+    find: 'sessions.relearn();',
     replace: ';',
   },
   {

@@ -523,7 +523,7 @@ export class Election {
       case 'register':
         return voter.register(from, message);
       case 'registered':
-        return voter.generations.registered(message, now);
+        return voter.registered(message, now);
       case 'recall':
         return voter.recall(from, message, now);
       case 'recalled':
@@ -550,8 +550,8 @@ export class Election {
         if (message.forMs === 0) this.change.ready(message.from, now);
         return sessions.wait(message, now);
       case 'offer':
-        // All voters may have forgotten what this node knows of them, and taken lower generations.
-        if (!voter.mayVote && !sessions.isAnyOpen) voter.generations.forget();
+        if (!voter.mayVote && message.generation < voter.generations.of(message.from))
+          sessions.relearn();
         return sessions.offer(message, now);
       case 'answer':
         if (sessions.answer(message, now) && from !== OWN) voter.heard(message, now);

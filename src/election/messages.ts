@@ -328,6 +328,7 @@ const tables = {
   }),
   registered: new MessageTable('answers register with the latest known start of that voter', {
     generation,
+    seen,
   }),
   recall: new MessageTable('asks another voter for terms and records that this one may lack', {
     nonce: field(u48, 'random, and new for each question'),

@@ -117,7 +117,7 @@ const said: {
     isLeaseUnused: fc.boolean(),
   }),
   register: fc.record({ generation: u48, lostUpTo: term }),
-  registered: fc.record({ generation: u48 }),
+  registered: fc.record({ generation: u48, seen }),
   recall: fc.record({ nonce: u48, after: nameOrNone, since: u48, of: u32, seen, stamp }),
   recalled: fc.record({
     nonce: u48,

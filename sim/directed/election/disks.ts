@@ -145,6 +145,16 @@ export const DISK_SCHEDULES: readonly Directed[] = [
     },
   },
   {
+    id: 'restored-one-way',
+    says: 'a restored voter is checked by a voter that can only answer it (restart.R8)',
+    run: () => {
+      const world = restoredB().drop(
+        ({ from, to, message }) => from + to === 'cb' && ['hello', 'recall'].includes(message.type),
+      );
+      return warned(world.start('b', 'c').run(900), 'b', 'state-restored');
+    },
+  },
+  {
     id: 'restored-forced',
     says: 'forced voters work although one was restored, and flag what they have (restart.R9)',
     run: () => {

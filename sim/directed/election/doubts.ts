@@ -74,6 +74,21 @@ export const DOUBT_SCHEDULES: readonly Directed[] = [
     },
   },
   {
+    id: 'slow-clocks-one-right',
+    says: 'a node gets a quorum again if all voters have restarted, and only one with a right clock (restart.R6)',
+    run: () => {
+      const world = new ElectionWorld(abc).start(...abc, 'x').run(3_000);
+      for (const name of 'bc') world.wallMs.set(name, -600_000);
+      world
+        .kill(...abc)
+        .start('a')
+        .run(4_000)
+        .start('b', 'c')
+        .run(4_000);
+      return world.election('x').quorum.isHeld ? null : 'x has no quorum';
+    },
+  },
+  {
     id: 'third-voter-late',
     says: 'voters without state directories that began without the third one flag no value when it comes (record.D14)',
     run: () => {

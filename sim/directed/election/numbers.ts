@@ -50,7 +50,8 @@ export const NUMBER_SCHEDULES: readonly Directed[] = [
     run: () => {
       const world = worldWithoutLeader('x');
       const forge = forger(world, 'x');
-      for (const to of ['a', 'b', 'c']) forge(to, { type: 'registered', generation: 2 ** 48 - 1 });
+      for (const to of ['a', 'b', 'c'])
+        forge(to, { type: 'registered', seen: null, generation: 2 ** 48 - 1 });
       return expectLeader(world.run(5_000).campaign('x').run(5_000), 'x');
     },
   },

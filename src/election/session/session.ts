@@ -38,6 +38,8 @@ interface Options {
  */
 export class Session {
   readonly idlePolling: IdlePolling;
+  /** The latest generation of each voter, as told in this session. */
+  readonly starts = new Map<string, number>();
   readonly #options: Options;
   #link: Link<NodeState> | null = null;
   #id = 0;
@@ -242,6 +244,10 @@ export class Session {
     return news;
   }
 
+  hearOfStart(voter: string, generation: number): void {
+    if (generation > (this.starts.get(voter) ?? 0)) this.starts.set(voter, generation);
+  }
+
   #takeReport({ faults, wallMs }: Body<'offer' | 'answer'>, now: Now): void {
     this.#faults = faults;
     // Counted from now, so the result is never ahead of the voter's clock.
@@ -283,6 +289,7 @@ export class Session {
   end(drainMs = 0): void {
     const bye = this.releaseMessage(drainMs);
     this.#link = null;
+    this.starts.clear();
     this.reconfigure();
     this.#untilUs = -Infinity;
     this.#lastGrant = 0; // the next session counts from 1 again
@@ -346,6 +353,7 @@ export class Session {
   snapshot() {
     return {
       link: this.#link,
+      starts: this.starts,
       id: this.#id,
       nonce: this.#nonce,
       heardBoot: this.#heardBoot,

@@ -133,10 +133,6 @@ export class Sessions implements VoterSessions {
     return this.#ended;
   }
 
-  get isAnyOpen(): boolean {
-    return [...this.#sessions.values()].some(({ isOpen }) => isOpen);
-  }
-
   /** Whether all sessions are open and have nothing to send, and a keepalive awaits its answer. */
   get areRenewing(): boolean {
     let isAwaited = false;
@@ -307,8 +303,11 @@ export class Sessions implements VoterSessions {
     const session = this.#sessions.get(name);
     if (session?.has(answer.id) !== true) return false;
     this.#rates.record({ name, boot }, clockMs, now.elapsedUs);
-    for (let i = 0; i < generations.length; i += 1)
-      this.#learn(this.#voters[i] ?? '', generations[i]!);
+    for (let i = 0; i < generations.length; i += 1) {
+      const voter = this.#voters[i] ?? '';
+      session.hearOfStart(voter, generations[i]!);
+      this.#learn(voter, generations[i]!);
+    }
     const states = session.answered(answer, now);
     this.#options.candidacies().onAnswer(name, states ?? [], now);
     return states !== null && !session.lacks(Capability.records);
@@ -332,6 +331,17 @@ export class Sessions implements VoterSessions {
   /** Gives up sessions with earlier processes of a voter (restart.R6). */
   learn(starts: Body<'recalled'>['generations']): void {
     for (const { voter, generation } of starts) this.#learn(voter, generation);
+  }
+
+  /**
+   * For a node without a vote. The voters may have forgotten what it knows of them, and taken lower
+   * generations. So it keeps only those that it was told in the sessions that it has (restart.R6).
+   */
+  relearn(): void {
+    const { generations } = this.#options;
+    generations.forget();
+    for (const { starts } of this.#all)
+      for (const [voter, generation] of starts) generations.learn(voter, generation);
   }
 
   #learn(voter: string, generation: number): void {

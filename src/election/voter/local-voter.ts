@@ -305,7 +305,16 @@ export class LocalVoter {
   }
 
   #confirmStart(voter: string, to: Address): void {
-    this.#options.sender.send(to, { type: 'registered', generation: this.generations.of(voter) });
+    const [generation, seen] = [this.generations.of(voter), this.stamps.seenOf(voter)];
+    this.#options.sender.send(to, { type: 'registered', generation, seen });
+  }
+
+  /** This answer may be all that reaches this voter from that one, so it has a stamp (restart.R8). */
+  registered(message: Received<'registered'>, now: Now): void {
+    this.generations.registered(message, now);
+    const isSameList = message.digest === this.#options.sender.digest;
+    // An earlier release sends none here, which does not mean that it has seen none.
+    if (isSameList && message.seen !== null) this.#checkStamp(message, now);
   }
 
   recall(from: Address, question: Received<'recall'>, now: Now): void {
@@ -378,7 +387,7 @@ export class LocalVoter {
   }
 
   /** Starts over if another voter proves that the state directory has gone back (restart.R8). */
-  #checkStamp(message: Received<'hello' | 'recall'>, now: Now): void {
+  #checkStamp(message: Received<'hello' | 'recall' | 'registered'>, now: Now): void {
     const { durable, self, warn } = this.#options;
     const evidence = this.#isActive ? this.stamps.check(message) : null;
     if (evidence === null) return;

@@ -116,7 +116,7 @@ export class Stamps {
   }
 
   /** Compares what another voter has seen with the directory, once for each process. */
-  check(message: Received<'hello' | 'recall'>): Evidence | null {
+  check(message: Received<'hello' | 'recall' | 'registered'>): Evidence | null {
     const { from, seen } = message;
     const peer = peerIn(this.#state, from);
     if (peer === undefined || (seen !== null && seen.voter !== this.#options.self)) return null;
