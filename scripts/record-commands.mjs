@@ -25,6 +25,13 @@ const guard = ['../lib/guard.js', 'guard.js']
   .find(existsSync);
 const target = join(import.meta.dirname, '../test/compat/releases', version);
 
+/** Only their own imports stay out: a chunk of the same name may hold code that the agent needs. */
+function leaveOutCommands(bundler) {
+  bundler.onResolve({ filter: /\/(sim|demo)\d*\.js$/ }, ({ kind }) =>
+    kind === 'dynamic-import' ? { external: true } : null,
+  );
+}
+
 async function commandFiles() {
   const { outputFiles } = await build({
     entryPoints: [main, guard],
@@ -35,7 +42,8 @@ async function commandFiles() {
     write: false,
     format: 'esm',
     platform: 'node',
-    external: [...Object.keys(manifest.dependencies ?? {}), '*/sim.js', '*/demo.js'],
+    external: Object.keys(manifest.dependencies ?? {}),
+    plugins: [{ name: 'without-sim-and-demo', setup: leaveOutCommands }],
   });
   // The command line reads its version from the package that it lies in.
   const own = { name: manifest.name, version: manifest.version, type: 'module' };

@@ -37,7 +37,7 @@ it.each(RELEASES)(
   'a client of the lease API of %s gets every status and field that it got then',
   async (release) => {
     const ask = askAgentAt(await socketOf(startAgent(MAIN)));
-    const varying = ['id', 'term', 'validMs', 'nowMs', 'message'];
+    const varying = ['id', 'term', 'validMs', 'nowMs', 'latestMs', 'message'];
     const exchanges = JSON.parse(String(frozen(release, 'lease-api.json')));
     expect(exchanges.length).toBeGreaterThan(10);
     let id = '';
