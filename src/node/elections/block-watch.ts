@@ -67,7 +67,11 @@ export class BlockWatch {
     const graceUs = LATE * this.#periodUs;
     const isHung = blockedUs > us(this.#maxBlockMs);
     const state = isHung ? 'hung' : blockedUs >= graceUs ? 'blocked' : 'free';
-    const waitUs = Math.ceil(state === 'free' ? graceUs - blockedUs : graceUs);
+    // A hang must be noticed when it begins, and not up to a quarter of a period later.
+    const untilHungUs = isHung ? Infinity : us(this.#maxBlockMs) - blockedUs + 1;
+    const waitUs = Math.ceil(
+      state === 'free' ? graceUs - blockedUs : Math.min(graceUs, untilHungUs),
+    );
     this.#dueUs = nowUs + waitUs;
     this.#driver.setTimer(ms(waitUs), () => this.#check());
     if (isHung) this.#hang = { atUs: nowUs, forUs: blockedUs };
