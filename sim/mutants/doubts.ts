@@ -81,6 +81,14 @@ export const DOUBT_BUGS: readonly Mutant[] = [
     replace: 'false',
   },
   {
+    id: 'diskless-by-order',
+    bug: 'a start without the directory counts only above the stamps there (restart.R11)',
+    schedule: 'directory-left-out-earlier',
+    file: STAMPS,
+    find: 'isLater || isNewDiskless',
+    replace: 'isLater',
+  },
+  {
     id: 'first-directory-outdated',
     bug: 'the first state directory of a voter counts as out of date (restart.R11)',
     schedule: 'directories-added',

@@ -32,6 +32,8 @@ export interface StateFields {
   readonly lostUpTo?: number;
   /** `mayBeLostUpTo` may be too low, because a voter has not answered (record.D14). Missing: false. */
   readonly isDoubtOpen?: boolean;
+  /** The last known start of this voter without this directory (restart.R11). Missing: 0. */
+  readonly disklessGeneration?: number;
 }
 
 /** What shows that a state directory has gone back (restart.R8). */

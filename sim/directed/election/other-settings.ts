@@ -110,6 +110,25 @@ export const OTHER_SETTINGS_SCHEDULES: readonly Directed[] = [
     },
   },
   {
+    id: 'directory-left-out-earlier',
+    says: 'a start without the state directory counts even if its generation is below the stamps there (restart.R11)',
+    run: () => {
+      const world = worldWithoutLeader('x', DURABLE).run(1_000);
+      // No other voter hears of this start, whose clock is ahead, but it stores stamps for them.
+      world.wallMs.set('b', 600_000);
+      world
+        .kill('b')
+        .drop(sent('ba', 'bc', 'bx'))
+        .start('b')
+        .run(900)
+        .kill('b')
+        .drop()
+        .wallMs.clear();
+      world.startWith('b', DISKLESS).run(3_000).kill('b');
+      return warned(world.start('b').run(1_000), 'b', 'state-outdated');
+    },
+  },
+  {
     id: 'directory-left-out-briefly',
     says: 'a start without the state directory that never voted costs nothing (restart.R11)',
     run: () => {

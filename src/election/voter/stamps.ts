@@ -127,17 +127,27 @@ export class Stamps {
     if (this.#checked.has(from)) return null;
     this.#checked.add(from);
     const isLater = seen !== null && isAfter(seen, peer.told);
-    const code = isLater ? this.#verdictOn(seen, peer) : null;
-    // The next stamp must replace that one, even if this process has an earlier generation so far.
-    const { last, peers } = this.#state;
-    if (seen?.count === DISKLESS && isAfter(seen, last))
-      this.#options.durable.setStamps({
-        last: { ...last, generation: seen.generation + 1 },
-        peers,
-      });
+    const isNewDiskless = seen?.count === DISKLESS && this.#noteDiskless(seen);
+    const code = isLater || isNewDiskless ? this.#verdictOn(seen!, peer) : null;
     if (code !== null) return { code, isLate: peer.isBypassed };
     this.#raise((voter) => voter === from);
     return null;
+  }
+
+  /**
+   * A start without the directory cannot know its stamps, and may have taken a lower generation.
+   *
+   * @returns Whether the directory has not heard of that start before.
+   */
+  #noteDiskless({ generation }: Stamp): boolean {
+    const { durable } = this.#options;
+    if (generation <= (durable.wanted.disklessGeneration ?? 0)) return false;
+    durable.set({ disklessGeneration: generation });
+    // The next stamp must replace that one, even if this process has an earlier generation so far.
+    const { last, peers } = this.#state;
+    if (generation >= last.generation)
+      durable.setStamps({ last: { ...last, generation: generation + 1 }, peers });
+    return true;
   }
 
   /** What a stamp above the one that the directory has for `peer` proves; null: nothing. */

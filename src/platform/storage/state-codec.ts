@@ -113,7 +113,9 @@ const VOTER_LIST: Table<VoterList> = {
 const readStamp = tableOf<Stamp>({ generation: readU48, count: readU48 });
 
 /** The fields that release 0.3 does not know, and may drop. */
-const EXTRAS: Table<Pick<StateFields, 'stamps' | 'isRestored' | 'lostUpTo' | 'isDoubtOpen'>> = {
+const EXTRAS: Table<
+  Pick<StateFields, 'stamps' | 'isRestored' | 'lostUpTo' | 'isDoubtOpen' | 'disklessGeneration'>
+> = {
   stamps: optional(
     tableOf<StampState>({
       last: readStamp,
@@ -131,6 +133,7 @@ const EXTRAS: Table<Pick<StateFields, 'stamps' | 'isRestored' | 'lostUpTo' | 'is
   isRestored: optional(readBoolean),
   lostUpTo: optional(readTerm),
   isDoubtOpen: optional(readBoolean),
+  disklessGeneration: optional(readU48),
 };
 
 const FIELDS: Table<StateFields> = {
