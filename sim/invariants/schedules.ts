@@ -44,6 +44,8 @@ export class ScheduleCheck {
   /** The expression of the last leader, and the last time that began under it. */
   #times: DueTimes | null = null;
   #lastMs: number | null = null;
+  /** When a leader with another expression was last elected. */
+  #editedMs = -Infinity;
 
   constructor(name: string, guarantee: Guarantee, toleranceMs: number, violations: Violations) {
     this.controls = new ControlsCheck(name, violations);
@@ -54,8 +56,10 @@ export class ScheduleCheck {
   }
 
   /** With another expression, nothing runs for the past. */
-  elected(times: DueTimes): void {
+  elected(times: DueTimes, nowUs: number): void {
     if (times.hash !== this.#times?.hash) this.#lastMs = null;
+    if (this.#times !== null && times.hash !== this.#times.hash)
+      this.#editedMs = EPOCH_MS + nowUs / 1_000;
     this.#times = times;
   }
 
@@ -119,8 +123,9 @@ export class ScheduleCheck {
     }
     this.unfinishedMs = dueMs;
     if (isManual(dueMs)) return;
-    // A repeated run may belong to an earlier expression.
-    if (attempt === 1 && this.#times!.next(dueMs - 1) === dueMs) this.#lastMs = dueMs;
+    // A run that is repeated, or was due before an edit, may belong to an earlier expression.
+    const isOwn = attempt === 1 && dueMs > this.#editedMs && this.#times!.next(dueMs - 1) === dueMs;
+    if (isOwn) this.#lastMs = dueMs;
     else if (dueMs !== this.#lastMs) this.#lastMs = null;
   }
 

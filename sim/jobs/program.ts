@@ -66,7 +66,7 @@ export class Program {
     const world = this.#world;
     const { schedules } = this.#checks;
     node.on('elected', ({ election }) =>
-      schedules.get(election)?.elected(this.#times.get(election)!),
+      schedules.get(election)?.elected(this.#times.get(election)!, world.nowUs),
     );
     node.on('warning', ({ code }) => {
       world.marks.hit(`warning-${code}`);
