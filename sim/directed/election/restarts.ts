@@ -209,7 +209,10 @@ export const RESTART_SCHEDULES: readonly Directed[] = [
         .campaignWithPriority('b', 2)
         .campaignWithPriority('c', 1)
         .run(3_000);
-      world.resign('a').endJob('a').run(3).stop('a').run(800).start('a').run(10);
+      world.resign('a').endJob('a').run(3).stop('a').run(800);
+      // A `register` would show the new generation, which is a reason of its own to say hello.
+      world.drop(({ message }) => message.type === 'register');
+      world.start('a').run(10);
       world.resign('b').endJob('b').run(3).stop('b').run(3_000);
       return expectLeader(world, 'c');
     },
