@@ -17,8 +17,10 @@ export type { ReleaseDatagrams };
  * - An upgrade may replace or remove Node.js. Linux can still run the file that was kept open.
  * - The datagrams go through the environment. Other users could read an argument, and a
  *   here-document may need room in /tmp.
+ * - Node.js stops ignoring signals while it starts, which is just when systemd sends SIGTERM to
+ *   the rest of a service. So a child of the shell tries first, and the shell remains to try again.
  */
-const WAIT = `trap '' HUP INT TERM USR1
+const WAIT = `trap '' HUP INT QUIT ABRT TERM USR1 USR2
 [ "$PPID" = "$2" ] || exit 1
 "$1" --version || exit
 command exec 3<"$1"
@@ -26,7 +28,7 @@ while read -r line; do last=$line; done
 node=$1 kept=/proc/self/fd/3
 if ! [ "$node" -ef $kept ] && $kept --version; then node=$kept; fi
 export RELEASE="$last"
-exec "$node" -e "$SOURCE" "$2"`;
+"$node" -e "$SOURCE" "$2" first || exec "$node" -e "$SOURCE" "$2"`;
 
 function spawnCompanion(shell: string): ChildProcess {
   const pid = String(process.pid);
@@ -35,7 +37,8 @@ function spawnCompanion(shell: string): ChildProcess {
       stdio: ['pipe', 'ignore', 'ignore'],
       detached: true, // signals to our process group, such as Ctrl-C, do not reach the companion
       windowsHide: true,
-      env: { ELECTRON_RUN_AS_NODE: '1', ...env }, // it gets no keys and preloads no modules
+      // It gets no keys and preloads no modules, but Node.js must find its shared libraries.
+      env: { ELECTRON_RUN_AS_NODE: '1', LD_LIBRARY_PATH: process.env['LD_LIBRARY_PATH'], ...env },
     });
   if (process.platform !== 'win32') {
     const title = `bellwether: releases the leases of process ${pid} if it is killed`;
@@ -74,6 +77,7 @@ export function startCompanion(
   try {
     const child = spawnCompanion(shell);
     child.on('error', ({ message }) => warn(message));
+    if (child.pid === undefined) return null; // it may have no pipe, and that event says why
     const input = child.stdin as Socket;
     input.on('error', () => {}); // an error here is followed by the event `exit`
     child.on('exit', (code, signal) => warn(`it ended with ${signal ?? `code ${code}`}`));

@@ -40,13 +40,26 @@ export function releaseWhenGone(release: ReleaseDatagrams): void {
 }
 
 /**
+ * Sends the datagrams if the id of their process is free, and ends the process in which it runs.
+ * That may be any process of the same PID namespace. Exit code 1 says that the id is still taken.
+ */
+export function releaseIfReaped(release: ReleaseDatagrams): void {
+  if (isReaped(release.pid)) sendAndExit(release);
+  else process.exit(1);
+}
+
+/**
  * On Linux and macOS, a child process gets another parent only when no thread of its parent can run
  * any more. A closed pipe does not prove that. On Windows, the parent's id stays the same, but
  * signals to it fail.
  */
 function isGone(parent: number): boolean {
+  return process.ppid !== parent || isReaped(parent);
+}
+
+function isReaped(pid: number): boolean {
   try {
-    return process.ppid !== parent || !process.kill(parent, 0);
+    return !process.kill(pid, 0);
   } catch (error) {
     return (error as NodeJS.ErrnoException).code === 'ESRCH';
   }

@@ -10,6 +10,7 @@ import { Started, endAll } from '../../support/processes.ts';
 
 const FIXTURE = fileURLToPath(new URL('../fixtures/companion.mjs', import.meta.url));
 const PATIENT = { timeout: 20_000 };
+const SIGNALS = ['SIGHUP', 'SIGINT', 'SIGQUIT', 'SIGABRT', 'SIGTERM', 'SIGUSR1', 'SIGUSR2'];
 
 let dir, socket, received;
 beforeEach(async ({ skip }) => {
@@ -43,6 +44,13 @@ const reading = (pid) =>
     .poll(() => fs.existsSync(`/proc/${pid}/fd/3`) && proc(pid, 'status'), PATIENT)
     .toMatch(/^State:\tS/m);
 
+/** A Node.js that runs a line of shell first. */
+function nodeAfter(line) {
+  const file = join(dir, 'node');
+  fs.writeFileSync(file, `#!/bin/sh\n${line}\nexec '${process.execPath}' "$@"`, { mode: 0o755 });
+  return file;
+}
+
 async function expectRelease(service, text) {
   expect(received).toEqual([]);
   service.kill('SIGKILL');
@@ -62,7 +70,7 @@ it.for(['dash', 'bash', 'busybox'])(
     await reading(pid);
     const firstKb = privateKb(pid);
     expect(firstKb).toBeLessThan(1_000);
-    for (const signal of ['SIGHUP', 'SIGINT', 'SIGTERM', 'SIGUSR1']) process.kill(pid, signal);
+    for (const signal of SIGNALS) process.kill(pid, signal);
     await update(service, 400);
     await reading(pid);
     await update(service, 1);
@@ -72,11 +80,12 @@ it.for(['dash', 'bash', 'busybox'])(
   },
 );
 
-it('without a shell, Node.js waits', async () => {
+it('without a shell, Node.js waits and survives signals', async () => {
   const service = start(join(dir, 'sh'));
   await update(service, 2);
   const pid = companionOf(service);
   await expect.poll(() => proc(pid, 'cmdline'), PATIENT).toMatch(/^bellwether:/);
+  for (const signal of SIGNALS) process.kill(pid, signal);
   await expectRelease(service, 'update 2');
 });
 
@@ -102,6 +111,48 @@ it.for(['removed', 'replaced'])('still releases after Node.js was %s', async (wh
   fs.rmSync(node);
   if (what === 'replaced') fs.symlinkSync('/bin/false', node);
   await expectRelease(service, 'update 1');
+});
+
+it('still releases if a signal ends Node.js before it has set its handlers', async () => {
+  const node = nodeAfter('[ "$1" = -e ] && mkdir "$0.killed" && kill -KILL $$');
+  const service = start('/bin/sh', node);
+  await update(service, 1);
+  await reading(companionOf(service));
+  await expectRelease(service, 'update 1');
+  expect(fs.existsSync(`${node}.killed`)).toBe(true);
+});
+
+it('releases a process that nobody reaps', async () => {
+  const careless = ['sh', '-c', 'exec 4<&0; "$@" <&4 & exec sleep 60', 'sh'];
+  const parent = start('/bin/sh', process.execPath, careless);
+  await update(parent, 1);
+  const pid = companionOf(parent);
+  await reading(companionOf({ child: { pid } }));
+  process.kill(pid, 'SIGKILL');
+  await expect.poll(() => received, PATIENT).toContain('update 1');
+  expect(proc(pid, 'status')).toMatch(/^State:\tZ/m);
+});
+
+it('sends nothing while the process runs, even if the pipe is closed', async () => {
+  const service = start('/bin/sh');
+  await update(service, 1);
+  const pid = companionOf(service);
+  service.say('close');
+  await expect.poll(() => proc(pid, 'comm'), PATIENT).toMatch(/^bellwether:/);
+  await expectRelease(service, 'update 1');
+});
+
+it('starts a Node.js that finds its libraries through LD_LIBRARY_PATH', async () => {
+  const node = nodeAfter('[ "$LD_LIBRARY_PATH" = /opt/lib ] && [ -z "$SECRET" ] || exit 127');
+  const service = start('/bin/sh', node, ['env', 'LD_LIBRARY_PATH=/opt/lib', 'SECRET=1']);
+  await update(service, 1);
+  await expectRelease(service, 'update 1');
+});
+
+it('names the cause if the process has no file descriptors left', async () => {
+  const limited = ['sh', '-c', 'ulimit -n 64; NO_FILES=1 exec "$@"', 'sh'];
+  const { problem } = await start('/bin/sh', process.execPath, limited).line('no-companion');
+  expect(problem).toContain('EMFILE');
 });
 
 it('warns at once if Node.js cannot be started', async () => {
