@@ -9,7 +9,6 @@ import * as rules from '../options/method-rules.ts';
 import { isInJeopardy } from '../options/jeopardy.ts';
 import type { JobTenure } from './job-runner.ts';
 import { createLeaseRecord, type LeaseRecord } from './lease-record.ts';
-import { untilAborted } from '../waiting.ts';
 
 /**
  * Leadership of one election, for as long as it lasts. You may take its functions off the object:
@@ -130,6 +129,30 @@ export interface Tenure extends JobTenure<Lease> {
 
 const anyTime = is.numeric((value) => !Number.isNaN(value), 'must be a number of milliseconds');
 
+/** Where a lease keeps the functions that its getters call. */
+const READ = Symbol('read');
+
+type Live = Pick<Lease, 'held' | 'inJeopardy'>;
+type Readers = { readonly [Key in keyof Live]: () => boolean };
+
+const getterOf = (key: keyof Live): PropertyDescriptor => ({
+  get(this: { readonly [READ]: Readers }): boolean {
+    return this[READ][key]();
+  },
+  enumerable: true,
+  configurable: true,
+});
+
+const HELD = getterOf('held');
+const IN_JEOPARDY = getterOf('inJeopardy');
+
+/** All leases share their getters. With getters of its own, V8 makes each one a slow hash table. */
+function withGetters(lease: Omit<Lease, keyof Live>, readers: Readers): Lease {
+  Object.defineProperty(lease, READ, { value: readers });
+  Object.defineProperty(lease, 'held', HELD);
+  return Object.defineProperty(lease, 'inJeopardy', IN_JEOPARDY) as Lease;
+}
+
 /** @param onFinished Called when the application has released the lease. */
 export function createTenure(
   port: NodePort,
@@ -141,15 +164,16 @@ export function createTenure(
   const abort = new AbortController();
   let lostReason: LostReason | null = null;
   let isFinished = false;
-  let hasReturned = false;
+  /** Ends the wait of `jobReturned`. */
+  let onLost: (() => void) | null = null;
   let end = (): void => {};
   const ended = new Promise<void>((resolve) => (end = resolve));
   let endWork = (): void => {};
   const workEnded = new Promise<void>((resolve) => (endWork = resolve));
   port.setJobRunning(name, term, true);
 
-  // Ask the port first, because it may report the loss.
-  const isHeld = (): boolean => port.isHeld(name) && lostReason === null;
+  // The port may report the loss while it is asked.
+  const isHeld = (): boolean => lostReason === null && port.isHeld(name) && lostReason === null;
   const remainingMs = (): number => (isHeld() ? Math.max(0, port.remainingMs(name)) : 0);
   const assertHeld = (least?: number): void => {
     const minMs = port.check.one('assertHeld', 'minMs', least ?? 0, anyTime);
@@ -171,6 +195,7 @@ export function createTenure(
   const lose = ({ reason, overrunMs, blockedMs }: Loss): void => {
     if (lostReason !== null) return;
     lostReason = reason;
+    tenure.isLost = true;
     const late =
       overrunMs > 0
         ? `; the job learned this only ${Math.ceil(overrunMs)} ms after the lease had ended`
@@ -179,14 +204,19 @@ export function createTenure(
     const blocked = blockedMs === undefined ? {} : { blockedMs };
     const details = { election: name, term, reason, overrunMs, ...blocked };
     abort.abort(withoutStack(() => new BellwetherError('ERR_LEASE_LOST', what, details)));
+    onLost?.();
   };
   const resign = (reason: LostReason, to: string | null): void => {
-    if (lostReason === null) port.resign(name, term, reason, to);
+    if (lostReason !== null) return;
+    // A node that closes with thousands of leases may not have come to this one yet.
+    if (port.closing.signal.aborted) port.resign(name, term, 'shutdown', null);
+    else port.resign(name, term, reason, to);
   };
   const finish = (): Promise<void> => {
     resign('released', null);
     if (isFinished) return ended;
     isFinished = true;
+    tenure.isJobRunning = false;
     endWork();
     onFinished();
     port.jobEnded(name, term);
@@ -225,7 +255,8 @@ export function createTenure(
     assertHeld();
     port.setPayload(name, term, payload);
   };
-  const lease: Lease = {
+  const { save, saved, inspectSaved, deleteSaved } = createLeaseRecord(port, name, term);
+  const fields = {
     exclusive: true,
     name,
     term,
@@ -236,40 +267,35 @@ export function createTenure(
     verify,
     reportStale,
     setPayload,
-    ...createLeaseRecord(port, name, term),
+    save,
+    saved,
+    inspectSaved,
+    deleteSaved,
     resign: () => resign('released', null),
     release,
     handover,
-    get held() {
-      return isHeld();
-    },
-    get inJeopardy() {
-      return isInJeopardy(port.settings.election, remainingMs());
-    },
     [Symbol.asyncDispose]: release,
-  };
-  return {
-    lease,
+  } as const;
+  const inJeopardy = (): boolean => isInJeopardy(port.settings.election, remainingMs());
+  const tenure = {
+    lease: withGetters(fields, { held: isHeld, inJeopardy }),
     term,
     hasJob,
     workEnded,
     ended,
     resign,
     finish,
-    jobReturned: () => {
-      hasReturned = true;
+    jobReturned: (): Promise<void> => {
+      tenure.isJobRunning = false;
       port.setJobRunning(name, term, false);
-      return untilAborted(abort.signal);
+      return tenure.isLost ? Promise.resolve() : new Promise((resolve) => (onLost = resolve));
     },
-    get isJobRunning() {
-      return !isFinished && !hasReturned;
-    },
-    get isLost() {
-      return lostReason !== null;
-    },
+    isJobRunning: true,
+    isLost: false,
     lose,
     end,
   };
+  return tenure;
 }
 
 /** Every lock ends with such an error, and its stack would show only the node's own code. */

@@ -249,7 +249,7 @@ export class Dispatch {
     if (this.announced.get(name) !== term) return election.jobEnded(name, term);
     this.announced.delete(name);
     if (this.#tags.deletePayload(name)) membership.setTags(this.#tags.all, now.elapsedUs);
-    const overrunMs = this.overruns.record(change.leaseEndUs, this.#runtime.now().leaderUs);
+    const overrunMs = this.overruns.record(change.leaseEndUs, now.leaderUs);
     const { maxBlockMs, election: config } = this.#settings;
     const mayBeBlocked = maxBlockMs === undefined && ['suspended', 'no-quorum'].includes(reason);
     const blockedMs = mayBeBlocked ? this.overruns.blockedMs(now.elapsedUs, config.renewUs) : 0;

@@ -22,6 +22,14 @@ describe('a lease', () => {
     lease = await campaign;
   });
 
+  it('reads `held` and `inJeopardy` through a proxy, an heir and a copy', () => {
+    const views = [new Proxy(lease, {}), Object.create(lease) as Lease];
+    expect({ ...lease }).toMatchObject({ held: true, inJeopardy: false });
+    expect(views.map(({ held }) => held)).toEqual([true, true]);
+    lease.resign();
+    expect(views.map(({ held }) => held)).toEqual([false, false]);
+  });
+
   it('goes to the next candidate at once when it is released', async () => {
     const next = b.campaign('job');
     await world.run(1_000);

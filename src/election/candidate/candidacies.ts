@@ -35,6 +35,8 @@ export class Candidacies {
   readonly #candidacies = new Map<string, Candidacy>();
   /** Names that take no place, the oldest first. */
   readonly #idle = new Set<string>();
+  /** Kept between uses, because a new iterator would skip all deleted entries again. */
+  #idleByAge = this.#idle.values();
   /** Names about which something has changed. */
   readonly #touched = new Set<string>();
   /** Names that are won, but with too little of the lease left. The next answer may bring more. */
@@ -382,7 +384,7 @@ export class Candidacies {
     if (!isIdle) return;
     this.#idle.add(name);
     if (this.#idle.size <= IDLE_MAX) return;
-    const oldest = this.#idle.values().next().value!;
+    const oldest = this.#idleByAge.next().value!;
     this.#idle.delete(oldest);
     this.#candidacies.delete(oldest);
     this.#beliefs.forget(oldest);
@@ -415,5 +417,6 @@ export class Candidacies {
   /** @internal */
   restore(snapshot: Snapshot<Candidacies>): void {
     this.#mayBid = snapshot.mayBid;
+    this.#idleByAge = this.#idle.values();
   }
 }
