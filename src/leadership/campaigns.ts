@@ -9,7 +9,7 @@ import type { Loss, NodePort } from '../node/port.ts';
 import { Placement } from './placement.ts';
 import { type Lease, type Tenure, createTenure } from './lease.ts';
 import { NameTurns } from './name-turns.ts';
-import { Pacer } from './pacer.ts';
+import { Pacer, inSlices } from './pacer.ts';
 import { rankOf } from './rank.ts';
 import { type StopSignal, waitFor } from '../waiting.ts';
 
@@ -250,9 +250,21 @@ export class Campaigns {
    *
    * @returns Settles when the node may leave the cluster.
    */
-  async close(): Promise<void> {
-    const tenures = this.#closeAll();
-    for (const { resign } of tenures) resign('shutdown', null);
+  close(): Promise<void> {
+    const closed = this.#markClosed();
+    const tenures: Tenure[] = [];
+    const stop = (campaign: Campaign): void => {
+      const tenure = this.#closeOne(campaign, closed);
+      if (tenure === null) return;
+      tenures.push(tenure);
+      tenure.resign('shutdown', null);
+    };
+    return new Promise((resolve) =>
+      inSlices(this.#port, this.#campaigns.values(), stop, () => resolve(this.#drain(tenures))),
+    );
+  }
+
+  async #drain(tenures: readonly Tenure[]): Promise<void> {
     const inHand = tenures.filter(({ hasJob }) => !hasJob);
     const withJobs = tenures.filter(({ hasJob }) => hasJob);
     const overdue = [...this.#overdue.values()].filter(({ hasJob }) => hasJob);
@@ -278,9 +290,11 @@ export class Campaigns {
    * would otherwise never settle.
    */
   end(): void {
-    for (const tenure of this.#closeAll()) {
-      tenure.lose({ reason: 'shutdown', overrunMs: 0 });
-      tenure.end();
+    const closed = this.#markClosed();
+    for (const campaign of this.#campaigns.values()) {
+      const tenure = this.#closeOne(campaign, closed);
+      tenure?.lose({ reason: 'shutdown', overrunMs: 0 });
+      tenure?.end();
     }
   }
 
@@ -293,7 +307,7 @@ export class Campaigns {
 
   /** Any node may control a schedule. */
   #mayLead(name: string): boolean {
-    return this.#isEligible || isControls(name);
+    return this.#closed === null && (this.#isEligible || isControls(name));
   }
 
   #becomeCandidate(name: string, candidate: CandidateOptions): void {
@@ -314,16 +328,15 @@ export class Campaigns {
     void this.#withdraw(campaign)?.finish();
   }
 
-  /** @returns The tenures under which work may still run. */
-  #closeAll(): Tenure[] {
-    this.#closed = new BellwetherError('ERR_CLOSED', 'the node is closing');
-    const tenures: Tenure[] = [];
-    for (const campaign of this.#campaigns.values()) {
-      const tenure = campaign.tenure ?? this.#withdraw(campaign);
-      if (tenure !== null) tenures.push(tenure);
-      else campaign.failed(this.#closed);
-    }
-    return tenures;
+  #markClosed(): BellwetherError {
+    return (this.#closed ??= new BellwetherError('ERR_CLOSED', 'the node is closing'));
+  }
+
+  /** @returns The tenure under which work may still run. */
+  #closeOne(campaign: Campaign, closed: BellwetherError): Tenure | null {
+    const tenure = campaign.tenure ?? this.#withdraw(campaign);
+    if (tenure === null) campaign.failed(closed);
+    return tenure;
   }
 
   /**

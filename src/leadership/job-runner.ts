@@ -178,7 +178,7 @@ export function runJob<L extends JobLease>(
   };
 
   const loop = async (): Promise<void> => {
-    while (!over.aborted) {
+    while (!over.aborted && !port.closing.signal.aborted) {
       const tenure = await campaign(over);
       if (tenure === null) continue;
       const { resign } = tenure.lease;
@@ -198,7 +198,12 @@ export function runJob<L extends JobLease>(
     }
   };
 
-  const stopListening = [onAbort(signal, stop), onAbort(port.closing.signal, stop)];
+  const stopInTurn = (): void => {
+    const turn = pacer?.turn() ?? null;
+    if (turn === null) stop();
+    else void turn.then(stop);
+  };
+  const stopListening = [onAbort(signal, stop), onAbort(port.closing.signal, stopInTurn)];
   return waitFor(port, {}, (done, fail) => {
     loop().then(done, fail);
     // If a job ignores its signal, `lead` must still end when the node has closed.

@@ -134,7 +134,7 @@ function leadReserved(
       if (placed?.isLastResort === true) await placed.giveWay(tenure, signal);
       return tenure;
     } catch (error) {
-      if (signal.aborted) return null;
+      if (signal.aborted || port.closing.signal.aborted) return null;
       throw error;
     }
   };

@@ -1,29 +1,31 @@
 import { Sweep } from '../common/sweep.ts';
 import type { NodePort } from '../node/port.ts';
-import { type TimerSource, onAbort } from '../waiting.ts';
+import type { TimerSource } from '../waiting.ts';
 
 /** So many calls begin in one turn of the event loop. They take about ten milliseconds. */
 const AT_ONCE = 128;
 
+type Port = Pick<NodePort, 'setTimer' | 'events' | 'isClosed'>;
+
 /** Lets a burst of calls begin over many turns of the event loop, so that renewals come between. */
 export class Pacer {
-  readonly #port: Pick<NodePort, 'setTimer' | 'closing'>;
+  readonly #port: Port;
   readonly #atOnce: number;
   /** The calls that wait, in groups of `#atOnce`. */
   readonly #groups: (() => void)[][] = [];
   #begun = 0;
 
-  constructor(port: Pick<NodePort, 'setTimer' | 'closing'>, atOnce = AT_ONCE) {
+  constructor(port: Port, atOnce = AT_ONCE) {
     this.#port = port;
     this.#atOnce = atOnce;
-    onAbort(port.closing.signal, () => {
+    port.events.on('closed', () => {
       for (const begin of this.#groups.splice(0).flat()) begin();
     });
   }
 
-  /** @returns Null if the caller may begin now. Otherwise resolves in its turn, or at `close`. */
+  /** @returns Null if the caller may begin now. Otherwise resolves in its turn, or at `closed`. */
   turn(): Promise<void> | null {
-    if (this.#port.closing.signal.aborted) return null;
+    if (this.#port.isClosed) return null;
     if (this.#begun === 0) this.#port.setTimer(1, () => this.#next());
     if (this.#begun < this.#atOnce) {
       this.#begun += 1;
@@ -43,17 +45,23 @@ export class Pacer {
 }
 
 /** So many names are visited in one turn of the event loop by `inSlices`. */
-const SLICE = 512;
+const SLICE = 256;
 
-/** Visits the first items now, and the rest in later turns of the event loop. */
+/**
+ * Visits the first items now, and the rest in later turns of the event loop.
+ *
+ * @param onDone Called after the last item, unless the node is closed before that.
+ */
 export function inSlices<T>(
   timers: TimerSource,
   items: Iterable<T>,
   visit: (item: T) => void,
+  onDone?: () => void,
 ): void {
   const sweep = new Sweep(items);
   const step = (): void => {
-    if (!sweep.step(SLICE, visit)) timers.setTimer(1, step);
+    if (sweep.step(SLICE, visit)) onDone?.();
+    else timers.setTimer(1, step);
   };
   step();
 }

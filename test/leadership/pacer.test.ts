@@ -27,3 +27,27 @@ it('calls that still wait for their turn resolve when the node closes', async ()
   await Promise.all([a.close(), world.run(2_000)]);
   expect([await stateOf(all), begun.size <= 128]).toEqual(['resolved', true]);
 });
+
+it('`close` stops hundreds of jobs over many turns, and begins none meanwhile', async () => {
+  const { world, a, b } = await threeVoters();
+  const names = Array.from({ length: 900 }, (_, i) => `job-${i}`);
+  const last = await world.until(b.campaign('last'), 2_000);
+  const reasons = [];
+  const job = ({ signal }) =>
+    signal.addEventListener('abort', () => reasons.push(signal.reason.details.reason));
+  const calls = names.map((name) => a.lead(name, job));
+  await world.run(2_000);
+  let hasLedLast = false;
+  calls.push(a.lead('last', () => (hasLedLast = true)));
+  await world.run(500);
+
+  void last.release();
+  const closed = a.close();
+  await settleMicrotasks();
+  expect(reasons.length).toBeGreaterThan(0);
+  expect(reasons.length).toBeLessThan(400);
+  await Promise.all([closed, world.run(2_000)]);
+  expect(reasons).toEqual(names.map(() => 'shutdown'));
+  expect([await stateOf(Promise.all(calls)), hasLedLast]).toEqual(['resolved', false]);
+  expect(await world.until(b.tryAcquire('job-899'), 100)).not.toBeNull();
+});
