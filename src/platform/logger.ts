@@ -1,3 +1,4 @@
+import { guard } from '../common/guard.ts';
 import {
   GuardedLogger,
   type Logger,
@@ -27,6 +28,16 @@ function toStderr(): Logger {
     },
     error: (facts, text) => printLine(text, facts),
   };
+}
+
+/** False if the logger says that it drops such lines, as pino, winston and log4js can. */
+export function logsDebug(given: Logger & { isLevelEnabled?(level: string): unknown }): boolean {
+  let answer: unknown;
+  guard(
+    () => (answer = given.isLevelEnabled?.('debug')),
+    () => {}, // the line is logged then, and a logger that fails there is counted
+  );
+  return answer !== false;
 }
 
 /** The logger of a node, from the option `logger`. */

@@ -16,7 +16,7 @@ import {
   survivedPauseMs,
 } from '../options/options.ts';
 import { checkOptions } from '../options/validate.ts';
-import { loggerOf, printLine } from '../platform/logger.ts';
+import { loggerOf, logsDebug, printLine } from '../platform/logger.ts';
 import { startOnFreePort } from '../platform/multi-process/choose-port.ts';
 import { drawBoot } from '../platform/process/boot.ts';
 import { detectMachine } from '../platform/process/machine-id.ts';
@@ -120,17 +120,18 @@ async function forApplication(
   options: NodeOptions,
   start: (logger: Logger, connect: (port: NodePort) => ClusterNode) => Promise<void>,
 ): Promise<ClusterNode> {
-  const { signal } = options;
+  const { signal, logger: given } = options;
   signal?.throwIfAborted();
-  const logger = loggerOf(options.logger);
+  const logger = loggerOf(given);
   let endStart = (): void => {};
   let node!: ClusterNode;
   await start(logger, (port) => {
     node = new ClusterNode(port);
     const { jobs } = internalsOf(node);
-    logEvents(node, logger, (election) => jobs.isItem(election));
+    const isItem = (election: string): boolean => jobs.isItem(election);
+    if (given !== undefined) logEvents(node, logger, isItem, () => logsDebug(given));
     endStart = port.events.keepStartWarnings();
-    if (options.logger === undefined) {
+    if (given === undefined) {
       printDeprecations(node);
       printWarnings(node, printLine);
     }

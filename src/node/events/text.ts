@@ -90,15 +90,17 @@ export function logEvents(
   node: EventSource,
   logger: Logger,
   isItem: (election: string) => boolean = () => false,
+  logsDebug: () => boolean = () => true,
 ): void {
   let hasMetOthers = false;
   node.on('joined', ({ member }) => (hasMetOthers ||= member.name !== node.name));
   onEachEvent(node, (event, facts) => {
+    // A distribution logs one line for its share instead of one for each item.
+    const isQuiet = 'election' in facts && isItem(facts.election);
+    if (isQuiet && !logsDebug()) return;
     const { level: usual, text } = describeEvent(node.name, event, facts);
     // The first node to start has no quorum. If that lasts, there are warnings.
     const level = event === 'quorum' && !hasMetOthers ? 'info' : usual;
-    // A distribution logs one line for its share instead of one for each item.
-    const isQuiet = 'election' in facts && isItem(facts.election);
     const fields = { node: node.name, instance: node.instance, event, ...facts };
     logger[isQuiet ? 'debug' : level](fields, text);
   });
