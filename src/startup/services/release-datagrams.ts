@@ -33,16 +33,23 @@ export function updateReleaseDatagrams(
 ): void {
   const { driver } = node;
   const { bind, election } = driver.settings;
-  const update = (): void => {
-    const datagrams = driver.election.releaseMessages(drainMs).map(({ to, message }) => ({
+  let covered = '';
+  const update = (messages = driver.election.releaseMessages(drainMs)): void => {
+    covered = JSON.stringify(messages);
+    const datagrams = messages.map(({ to, message }) => ({
       ...endpointOf(familyOf(bind), to, zones),
       bytes: Buffer.from(wire.prepare(message, to)).toString('base64'),
     }));
     const from = hostOf(bind) + zones.suffix(bind);
     keep({ pid: process.pid, timeoutMs: ms(election.leaseUs), from, datagrams });
   };
-  const timer = setInterval(update, ms(election.renewUs));
+  const timer = setInterval(() => update(), ms(election.renewUs));
   timer.unref();
+  // A node that was idle or has just started wins in new sessions, and its job may crash at once.
+  node.events.on('elected', () => {
+    const messages = driver.election.releaseMessages(drainMs);
+    if (JSON.stringify(messages) !== covered) update(messages);
+  });
   node.events.on('closed', () => {
     clearInterval(timer);
     update(); // there are no sessions any more, so this passes on an empty list
