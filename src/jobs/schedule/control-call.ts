@@ -2,7 +2,7 @@ import { ms } from '../../common/clocks.ts';
 import { BellwetherError, type ErrorCode, type ErrorDetails } from '../../common/errors.ts';
 import { majorityOf } from '../../common/majority.ts';
 import { type Member, isRunning } from '../../common/member.ts';
-import { VERSION, versionNumber } from '../../common/version.ts';
+import { versionNumber } from '../../common/version.ts';
 import { isVisitor } from '../../common/visitors.ts';
 import { NAMES_MAX } from '../../election/settings.ts';
 import { CONTROLS_SINCE } from '../../leadership/placement.ts';
@@ -22,7 +22,7 @@ const LOOK_MS = 200;
 /** A name is unknown if no schedule has begun under it for this many renewal times. */
 const UNKNOWN_RENEWALS = 3;
 /** Leaders of earlier releases ignore a cancellation, and take a rerun for a regular run. */
-const RERUNS_SINCE = Math.min(versionNumber('0.5.0'), versionNumber(VERSION));
+const RERUNS_SINCE = versionNumber('0.5.0');
 
 /** What the voters have about a schedule. */
 export interface Found {
