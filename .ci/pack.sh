@@ -40,7 +40,7 @@ alone() {
 }
 (umask 077; npx bellwether keygen > cluster.key)
 alone node "$root/.ci/terminals.mjs" "$root/README.md" job.mjs report
-alone node "$root/.ci/terminals.mjs" "$root/docs/guides/production.md" worker.mjs working
+alone node "$root/.ci/terminals.mjs" "$root/docs/guides/several-processes.md" worker.mjs working
 npm install --no-audit --no-fund --silent --ignore-scripts --prefer-offline prom-client
 cat > use.mjs <<'JS'
 import { createNode } from 'bellwether';

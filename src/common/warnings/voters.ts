@@ -67,7 +67,7 @@ export const VOTERS = {
     per: ['voters'],
   }),
   /**
-   * This process cannot [take over its machine's vote](../guides/production.md#several-processes-on-a-machine). It keeps
+   * This process cannot [take over its machine's vote](../guides/several-processes.md). It keeps
    * trying.
    */
   'no-machine-node': warning<{ name: string; problem: string }>({
