@@ -191,7 +191,10 @@ export function runJob<L extends JobLease>(
         resignNoMore();
         // When thousands of leases are lost together, renewals must come between the new bids.
         const turn = pacer?.turn() ?? null;
-        if (turn !== null) await turn;
+        if (turn !== null) {
+          void tenure.jobReturned(); // a job that has thrown must not count as running meanwhile
+          await turn;
+        }
         await tenure.finish();
       }
       if (restMs > 0) await rest(restMs, over);
