@@ -148,7 +148,8 @@ const IN_JEOPARDY = getterOf('inJeopardy');
 
 /** All leases share their getters. With getters of its own, V8 makes each one a slow hash table. */
 function withGetters(lease: Omit<Lease, keyof Live>, readers: Readers): Lease {
-  Object.defineProperty(lease, READ, { value: readers });
+  // A proxy that wraps what it reads, as reactive stores do, would throw at a fixed property.
+  Object.defineProperty(lease, READ, { value: readers, configurable: true });
   Object.defineProperty(lease, 'held', HELD);
   return Object.defineProperty(lease, 'inJeopardy', IN_JEOPARDY) as Lease;
 }

@@ -258,3 +258,16 @@ describe('a lease', () => {
     expect(lease.held).toBe(false);
   });
 });
+
+it('a lease works behind a proxy that wraps the objects that it reads', async () => {
+  const { world, a } = await threeVoters();
+  const deep = (object) =>
+    new Proxy(object, {
+      get(...args) {
+        const value = Reflect.get(...args);
+        return typeof value === 'object' ? deep(value) : value;
+      },
+    });
+  const lease = deep(await world.until(a.campaign('job'), 2_000));
+  expect([lease.held, lease.inJeopardy]).toEqual([true, false]);
+});
