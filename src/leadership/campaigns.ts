@@ -48,6 +48,8 @@ interface Campaign {
  */
 export class Campaigns {
   readonly pacer: Pacer;
+  /** Apart from `pacer`, so that a job's stop does not wait behind thousands of starts. */
+  readonly stops: Pacer;
   readonly placement: Placement;
   /** The calls of `lead` and `schedule`. */
   readonly turns: NameTurns;
@@ -68,6 +70,7 @@ export class Campaigns {
   constructor(port: NodePort) {
     this.#port = port;
     this.pacer = new Pacer(port);
+    this.stops = new Pacer(port);
     this.turns = new NameTurns(port);
     this.placement = new Placement(port);
   }

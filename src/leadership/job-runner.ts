@@ -46,6 +46,8 @@ export interface Retries {
 
 interface RunOverrides {
   readonly pacer?: Pacer;
+  /** Paces the stop that `signal` asks for, because thousands of calls may share one signal. */
+  readonly stops?: Pacer | undefined;
   readonly retries?: Retries | undefined;
   /** Waits before a node that has resigned after a failure becomes a candidate again. */
   readonly rest?: ((forMs: number, over: StopSignal) => Promise<void>) | undefined;
@@ -105,11 +107,12 @@ export function runJob<L extends JobLease>(
   job: (lease: L) => unknown,
   { signal, onError = 'retry' }: Stoppable<JobOptions>,
   campaign: (over: StopSignal) => Promise<JobTenure<L> | null>,
-  { pacer, retries, rest = (forMs, over) => pause(port, forMs, over) }: RunOverrides = {},
+  { pacer, stops, retries, rest = (forMs, over) => pause(port, forMs, over) }: RunOverrides = {},
 ): Promise<void> {
   const over = new Stop();
   const stop = (): void => over.abort();
-  if (signal?.aborted === true || port.closing.signal.aborted) stop();
+  /** True also while the stop waits for its turn. No job or bid may begin then. */
+  const isEnding = (): boolean => signal?.aborted === true || port.closing.signal.aborted;
   let failures = 0;
 
   const nowMs = (): number => ms(port.runtime.elapsedUs());
@@ -128,7 +131,7 @@ export function runJob<L extends JobLease>(
   /** Whether the job of an item has given up its lease by itself. */
   const hasResigned = ({ signal: lost }: L): boolean =>
     retries !== undefined &&
-    !over.aborted &&
+    !isEnding() &&
     (lost.reason as BellwetherError | undefined)?.details['reason'] === 'released';
 
   /**
@@ -140,7 +143,7 @@ export function runJob<L extends JobLease>(
     const { name: election, token } = lease;
     let startedMs = nowMs();
     // Since the election, other jobs may have blocked the event loop past the lease.
-    while (lease.held) {
+    while (lease.held && !isEnding()) {
       port.beat();
       startedMs = nowMs();
       try {
@@ -178,7 +181,7 @@ export function runJob<L extends JobLease>(
   };
 
   const loop = async (): Promise<void> => {
-    while (!over.aborted && !port.closing.signal.aborted) {
+    while (!isEnding()) {
       const tenure = await campaign(over);
       if (tenure === null) continue;
       const { resign } = tenure.lease;
@@ -201,12 +204,15 @@ export function runJob<L extends JobLease>(
     }
   };
 
-  const stopInTurn = (): void => {
-    const turn = pacer?.turn() ?? null;
+  const stopInTurn = (turns: Pacer | undefined): void => {
+    const turn = turns?.turn() ?? null;
     if (turn === null) stop();
     else void turn.then(stop);
   };
-  const stopListening = [onAbort(signal, stop), onAbort(port.closing.signal, stopInTurn)];
+  const stopListening = [
+    onAbort(signal, () => stopInTurn(stops)),
+    onAbort(port.closing.signal, () => stopInTurn(pacer)),
+  ];
   return waitFor(port, {}, (done, fail) => {
     loop().then(done, fail);
     // If a job ignores its signal, `lead` must still end when the node has closed.

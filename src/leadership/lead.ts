@@ -142,6 +142,8 @@ function leadReserved(
   const campaign = watch === null ? bid : (over: StopSignal) => watch.bid(bid, over);
   return runJob(port, job, options, campaign, {
     pacer: campaigns.pacer,
+    // A schedule could begin a run while its stop waits, and a lock has a signal of its own.
+    stops: placed?.kind === 'lead' ? campaigns.stops : undefined,
     retries,
     rest: placed ? (forMs, over) => placed.rest(forMs, over) : undefined,
   });

@@ -72,3 +72,35 @@ it('a job that has ended by throwing is not reported while it waits for its turn
   expect(warnings).toHaveLength(0);
   expect(a.elections.filter(({ remainingMs }) => remainingMs !== null)).toHaveLength(600);
 });
+
+it('a shared signal stops hundreds of jobs over many turns, and none begins meanwhile', async () => {
+  const { world, a, b } = await threeVoters();
+  const stop = new AbortController();
+  const last = await world.until(b.campaign('last'), 2_000);
+  let [stopped, hasLedLast] = [0, false];
+  const job = ({ signal }) => signal.addEventListener('abort', () => (stopped += 1));
+  const options = { signal: stop.signal };
+  const calls = Array.from({ length: 900 }, (_, i) => a.lead(`job-${i}`, job, options));
+  calls.push(a.lead('last', () => (hasLedLast = true), options));
+  await world.run(2_000);
+
+  void last.release();
+  stop.abort();
+  await settleMicrotasks();
+  expect(stopped).toBeLessThanOrEqual(128);
+  await world.until(Promise.all(calls), 1_000);
+  expect([stopped, hasLedLast]).toEqual([900, false]);
+  expect(await world.until(b.tryAcquire('last'), 1_000)).not.toBeNull();
+});
+
+it('the stop of one job does not wait behind a burst of calls', async () => {
+  const { world, a } = await threeVoters();
+  const stop = new AbortController();
+  let lease;
+  void a.lead('one', (given) => (lease = given), { signal: stop.signal });
+  await world.run(1_500);
+  leadMany(a, 600);
+  stop.abort();
+  await settleMicrotasks();
+  expect(lease.signal.aborted).toBe(true);
+});
