@@ -310,11 +310,11 @@ export class Campaigns {
 
   /** Any node may control a schedule. */
   #mayLead(name: string): boolean {
-    return this.#closed === null && (this.#isEligible || isControls(name));
+    return this.#isEligible || isControls(name);
   }
 
   #becomeCandidate(name: string, candidate: CandidateOptions): void {
-    if (!this.#mayLead(name)) return;
+    if (this.#closed !== null || !this.#mayLead(name)) return;
     // Standby nodes share the names of a leader that fails. By age, one of them would get all.
     const isStandby = this.#reserved.has(name) && !this.#haveLed.has(candidate);
     const ranking = candidate.ranking ?? (isStandby ? 'hash' : 'age');
