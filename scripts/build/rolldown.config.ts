@@ -5,6 +5,7 @@ import { publicDeclarations } from './rolldown.declarations.ts';
 import { mutantWorkers } from './rolldown.mutants.ts';
 import { page } from './rolldown.page.ts';
 import {
+  MINIFY,
   ascii,
   builtIns,
   embeddedFiles,
@@ -66,7 +67,7 @@ const promClient: Plugin = {
 for (const folder of ['cli', 'embedded', 'lib'])
   rmSync(`dist/${folder}`, { recursive: true, force: true });
 
-/** Nothing is minified, so that stack traces stay readable. */
+/** The ES modules are not minified, so that stack traces stay readable. */
 const comments = { legal: false, jsdoc: false, annotation: true };
 
 export default defineConfig([
@@ -121,6 +122,9 @@ export default defineConfig([
       format: 'cjs',
       strict: true,
       comments: false,
+      // Every install has this second copy, and few load it. It keeps its line breaks, because
+      // Node.js prints the whole line of an uncaught error.
+      minify: { ...MINIFY, codegen: { removeWhitespace: false } },
       dynamicImportInCjs: false, // these loaders have no import() either
       entryFileNames: '[name].cjs',
       chunkFileNames: '[name].cjs',

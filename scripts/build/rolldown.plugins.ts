@@ -12,11 +12,8 @@ export const PAGE_MODULE = join(ROOT, 'dist/embedded/page.cjs');
 /** The embedded modules that are too large to be copied into each bundle. */
 const IN_FILES = ['node', 'page'];
 
-/**
- * A thread's program lies in memory several times: as a module, as a string, and in the thread.
- * Functions and classes keep their names for stack traces.
- */
-const MINIFY = {
+/** Functions and classes keep their names for stack traces. */
+export const MINIFY = {
   compress: false,
   mangle: { keepNames: true },
   codegen: { removeWhitespace: true },
@@ -99,6 +96,7 @@ async function bundleProgram(name: string, within: readonly string[]): Promise<P
     platform: 'node',
     plugins: [noBufferPackage, embedded([...within, name])],
     write: false,
+    // A thread's program lies in memory several times: as a module, as a string, and in the thread.
     output: { format: 'cjs', strict: true, codeSplitting: false, comments: false, minify: MINIFY },
   });
   const [{ code, moduleIds }] = output;
