@@ -12,7 +12,7 @@ import { type Crowd, titleOf } from './voter-load/workload.ts';
  * CPU, memory and traffic of a voter with up to 1,000 candidates, and the leases that they lose.
  *
  * `[--candidates 30,300] [--seconds 600]` runs real nodes, which needs root. On two slow cores,
- * 300 nodes saturate the CPU and the cluster never forms. Use `--candidates 100` there.
+ * 300 nodes saturate the CPU and the cluster never forms. Use `--candidates 30,150` there.
  * `--simulated [--candidates 30,300,1000] [--seconds 60]` runs them in virtual time.
  */
 const { values } = parseArgs({
