@@ -48,7 +48,7 @@ interface Campaign {
  */
 export class Campaigns {
   readonly pacer: Pacer;
-  /** Apart from `pacer`, so that a job's stop does not wait behind thousands of starts. */
+  /** Stops have their own pacer, so that they do not wait behind thousands of starts. */
   readonly stops: Pacer;
   readonly placement: Placement;
   /** The calls of `lead` and `schedule`. */

@@ -142,7 +142,8 @@ function leadReserved(
   const campaign = watch === null ? bid : (over: StopSignal) => watch.bid(bid, over);
   return runJob(port, job, options, campaign, {
     pacer: campaigns.pacer,
-    // A schedule could begin a run while its stop waits, and a lock has a signal of its own.
+    // Schedules and locks stop at once. A schedule could begin a run while its stop waits, and no
+    // two locks share the signal that arrives here.
     stops: placed?.kind === 'lead' ? campaigns.stops : undefined,
     retries,
     rest: placed ? (forMs, over) => placed.rest(forMs, over) : undefined,

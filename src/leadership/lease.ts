@@ -148,7 +148,7 @@ const IN_JEOPARDY = getterOf('inJeopardy');
 
 /** All leases share their getters. With getters of its own, V8 makes each one a slow hash table. */
 function withGetters(lease: Omit<Lease, keyof Live>, readers: Readers): Lease {
-  // A proxy that wraps what it reads, as reactive stores do, would throw at a fixed property.
+  // Without `configurable`, reading it throws in a proxy that wraps values, like a reactive store.
   Object.defineProperty(lease, READ, { value: readers, configurable: true });
   Object.defineProperty(lease, 'held', HELD);
   return Object.defineProperty(lease, 'inJeopardy', IN_JEOPARDY) as Lease;
