@@ -34,6 +34,8 @@ it('reruns and cancellations beside a node of release 0.4', { timeout: 60_000 },
   };
   const stop = new AbortController();
   void newer.schedule('job', LEAP_DAY, jobOf('new'), { priority: 1, signal: stop.signal });
+  // Until there is a leader, the old node may become it, so a rerun would be refused.
+  await expect.poll(() => newer.schedules[0]?.isLeader, SOON).toBe(true);
   await newer.runSchedule('job', { due: EARLIER });
   await expect.poll(() => runs, SOON).toEqual(['new 2020']);
   void older.schedule('job', LEAP_DAY, jobOf('old'));
