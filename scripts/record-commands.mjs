@@ -1,14 +1,14 @@
 // Freezes a release's command line and lease API: node scripts/record-commands.mjs VERSION DIR
 //
 // DIR is a checkout of the release, after `npm ci`. The files go to test/compat/releases/VERSION:
-// - commands.json.gz: the files of its command line by name, without the simulator and the demo.
+// - commands.json.gz: the files of its command line by path, without the simulator and the demo.
 // - lease-api.json: the requests of one client from grant to revoke, with its agent's answers.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { request } from 'node:http';
 import { tmpdir } from 'node:os';
-import { basename, join, resolve } from 'node:path';
+import { join, relative, resolve } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { gzipSync } from 'node:zlib';
@@ -19,10 +19,7 @@ const [version, checkout] = process.argv.slice(2);
 if (checkout === undefined) throw new Error('usage: record-commands.mjs VERSION DIR');
 const manifest = JSON.parse(readFileSync(join(checkout, 'package.json'), 'utf8'));
 const main = resolve(checkout, manifest.bin.bellwether);
-/** It has moved since 0.3. */
-const guard = ['../lib/guard.js', 'guard.js']
-  .map((file) => join(main, '..', file))
-  .find(existsSync);
+const guard = resolve(checkout, 'dist/lib/guard.js');
 const target = join(import.meta.dirname, '../test/compat/releases', version);
 
 /** Only their own imports stay out: a chunk of the same name may hold code that the agent needs. */
@@ -35,7 +32,10 @@ function leaveOutCommands(bundler) {
 async function commandFiles() {
   const { outputFiles } = await build({
     entryPoints: [main, guard],
-    outdir: 'unused',
+    // The command line finds its guard by the path in the package.
+    outbase: checkout,
+    outdir: checkout,
+    allowOverwrite: true,
     bundle: true,
     logLevel: 'error',
     minify: true,
@@ -49,7 +49,7 @@ async function commandFiles() {
   const own = { name: manifest.name, version: manifest.version, type: 'module' };
   return {
     'package.json': JSON.stringify({ ...own, exports: { './package.json': './package.json' } }),
-    ...Object.fromEntries(outputFiles.map((file) => [basename(file.path), file.text])),
+    ...Object.fromEntries(outputFiles.map((file) => [relative(checkout, file.path), file.text])),
   };
 }
 

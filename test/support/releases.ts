@@ -1,5 +1,5 @@
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { gunzipSync } from 'node:zlib';
 import { onTestFinished } from 'vitest';
@@ -31,8 +31,9 @@ export function unpackLibrary(version: string, dir: string): string {
 /** @returns The script of that release's `bellwether`. */
 export function unpackCommands(version: string, dir: string): string {
   const files = JSON.parse(String(gunzipSync(frozen(version, 'commands.json.gz'))));
-  mkdirSync(join(dir, version));
-  for (const [name, text] of Object.entries<string>(files))
+  for (const [name, text] of Object.entries<string>(files)) {
+    mkdirSync(dirname(join(dir, version, name)), { recursive: true });
     writeFileSync(join(dir, version, name), text);
-  return join(dir, version, 'main.js');
+  }
+  return join(dir, version, 'main.js' in files ? 'main.js' : 'dist/cli/main.js');
 }

@@ -19,6 +19,7 @@ describe.concurrent('nodes that start on the directories of an earlier release',
     ['0.2-changed', first, ['n1', 'n2', 'n4'], 'größe "0.2"\n'],
     ['0.3-changed', first, ['n1', 'n2', 'n4'], 'größe "0.2"\n'],
     ['0.4-changed', first, ['n1', 'n2', 'n4'], 'größe "0.2"\n'],
+    ['0.5-changed', first, ['n1', 'n2', 'n4'], 'größe "0.2"\n'],
   ] as const)(
     'keep their voters, terms and records: %s',
     async ([story, options, voters, note], { expect }) => {
