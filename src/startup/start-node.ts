@@ -145,6 +145,7 @@ async function startOne(
   const addresses = await seeds.find();
   const names = {
     given: [...(options.seeds ?? addresses), ...(isDiscovering ? [LOCAL_NETWORK] : [])],
+    areRemembered: (options.seeds ?? []).length === 0 && !isDiscovering,
     unresolved: () => seeds.unresolved,
   };
   const onBound = async (bound: Address): Promise<Address> => {

@@ -43,6 +43,24 @@ it('a node warns once if no seed answers, and not at all if one answers in time'
   expect(['a', 'b'].flatMap((name) => warnings(both, name))).toEqual([]);
 });
 
+it.for([
+  [['a'], true, 0],
+  [['a'], false, 1],
+  [['a', 'b', 'c'], true, 1],
+] as const)(
+  'with the voters %j and seeds that are only remembered (%s), a lone node warns %i times',
+  async ([voters, areRemembered, times]) => {
+    const world = new TestMachines();
+    void world.start('seed').opened;
+    world.kill('seed');
+    const names = { given: ['127.0.0.1:7956'], areRemembered, unresolved: () => [] };
+    const { node } = world.start('a', { voters }, undefined, undefined, names);
+    await world.run(20_000);
+    expect(node.state).toBe('alone');
+    expect(warnings(world, 'a')).toHaveLength(times);
+  },
+);
+
 it('a node that receives nothing warns once each time it is isolated', async () => {
   const world = new TestMachines();
   const nodes = ['a', 'b', 'c'].map((name) => world.start(name).node);
