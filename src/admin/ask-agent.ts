@@ -1,8 +1,14 @@
-import { type IncomingMessage, request } from 'node:http';
+import { Agent, type IncomingMessage, request } from 'node:http';
 import { endpointOf } from './named-pipes.ts';
 
 /** Far more than the members of the largest cluster need. */
 const ANSWER_MAX_BYTES = 32 * 1_024 * 1_024;
+
+/**
+ * Refreshes keep their connection, because a new one waits behind every client that has connected
+ * before it. Other requests do not, because they cannot be repeated if the connection is stale.
+ */
+const refreshes = new Agent({ keepAlive: true });
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -39,11 +45,14 @@ export function askAgentAt(at: string): AskAgent {
       const [url, where] = at.startsWith('http://')
         ? [`${at}${path}`, {}]
         : [`http://agent${path}`, { socketPath: endpointOf(at) }];
-      const response = await new Promise<IncomingMessage>((answered, failed) => {
-        request(url, { ...where, method, agent: false, signal }, answered)
-          .on('error', failed)
-          .end(body === undefined ? undefined : JSON.stringify(body));
-      });
+      const send = (agent: Agent | false): Promise<IncomingMessage> =>
+        new Promise((answered, failed) => {
+          request(url, { ...where, method, agent, signal }, answered)
+            .on('error', failed)
+            .end(body === undefined ? undefined : JSON.stringify(body));
+        });
+      const isRefresh = method === 'PUT' && body === undefined;
+      const response = await (isRefresh ? send(refreshes).catch(() => send(false)) : send(false));
       const status = response.statusCode!;
       const fields = status === 204 ? {} : await jsonOf(response);
       return isObject(fields) ? { status, body: fields } : noAnswer('foreign');

@@ -7,6 +7,7 @@ import { BellwetherError } from '../common/errors.ts';
 import { parseJson } from '../common/parse.ts';
 import { Pacer } from '../leadership/pacer.ts';
 import { onAbort, pause } from '../waiting.ts';
+import { watchAcceptQueue } from './accept-queue.ts';
 import { type Controlled, type Viewed, leaderOf, membersOf, runControl } from './control.ts';
 import { keepSocket } from './keep-socket.ts';
 import { LEADING, leadingView } from './leading-view.ts';
@@ -250,7 +251,6 @@ export class ControlServer {
   }
 
   #serve(options: ServerOptions, answer: Answerer): Server {
-    const grants = new Pacer(this.#on.port, GRANTS_AT_ONCE);
     const server = createServer(options, (request, response) => {
       const turn = request.method === 'POST' && request.url === LEASES ? grants.turn() : null;
       if (turn === null) void respond(request, response, answer);
@@ -259,6 +259,7 @@ export class ControlServer {
           request.socket.destroyed ? undefined : respond(request, response, answer),
         );
     });
+    const grants = new Pacer(this.#on.port, GRANTS_AT_ONCE, watchAcceptQueue(server));
     // A connection that cannot be accepted fails for its client, and must not end the agent.
     server.on('error', () => {});
     server.unref(); // the endpoints alone must not keep the process running

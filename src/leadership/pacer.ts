@@ -4,6 +4,8 @@ import type { TimerSource } from '../waiting.ts';
 
 /** So many calls begin in one turn of the event loop. They take about ten milliseconds. */
 const AT_ONCE = 128;
+/** A group gives way for at most so many turns, so that other work cannot starve it. */
+const YIELDS_MAX = 100;
 
 type Port = Pick<NodePort, 'setTimer' | 'events' | 'isClosed'>;
 
@@ -11,13 +13,17 @@ type Port = Pick<NodePort, 'setTimer' | 'events' | 'isClosed'>;
 export class Pacer {
   readonly #port: Port;
   readonly #atOnce: number;
+  readonly #shouldYield: () => boolean;
   /** The calls that wait, in groups of `#atOnce`. */
   readonly #groups: (() => void)[][] = [];
   #begun = 0;
+  #yields = 0;
 
-  constructor(port: Port, atOnce = AT_ONCE) {
+  /** @param shouldYield Whether more urgent work waits. */
+  constructor(port: Port, atOnce = AT_ONCE, shouldYield = (): boolean => false) {
     this.#port = port;
     this.#atOnce = atOnce;
+    this.#shouldYield = shouldYield;
     port.events.on('closed', () => {
       for (const begin of this.#groups.splice(0).flat()) begin();
     });
@@ -27,6 +33,7 @@ export class Pacer {
   turn(): Promise<void> | null {
     if (this.#port.isClosed) return null;
     if (this.#begun === 0) this.#port.setTimer(1, () => this.#next());
+    if (this.#shouldYield()) this.#begun = this.#atOnce;
     if (this.#begun < this.#atOnce) {
       this.#begun += 1;
       return null;
@@ -36,6 +43,12 @@ export class Pacer {
   }
 
   #next(): void {
+    if (this.#groups.length > 0 && this.#yields < YIELDS_MAX && this.#shouldYield()) {
+      this.#yields += 1;
+      this.#port.setTimer(1, () => this.#next());
+      return;
+    }
+    this.#yields = 0;
     const group = this.#groups.shift();
     this.#begun = group === undefined ? 0 : this.#atOnce;
     if (group === undefined) return;

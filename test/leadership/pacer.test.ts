@@ -1,4 +1,6 @@
 import { expect, it } from 'vitest';
+import { internalsOf } from '../../src/internals.ts';
+import { Pacer } from '../../src/leadership/pacer.ts';
 import { untilAborted } from '../../src/waiting.ts';
 import { threeVoters } from '../support/machines.ts';
 import { settleMicrotasks, stateOf } from '../support/promises.ts';
@@ -103,4 +105,17 @@ it('the stop of one job does not wait behind a burst of calls', async () => {
   stop.abort();
   await settleMicrotasks();
   expect(lease.signal.aborted).toBe(true);
+});
+
+it('a call gives way to more urgent work, but not for ever', async () => {
+  const { world, a } = await threeVoters();
+  const pacer = new Pacer(internalsOf(a).port, 1, () => true);
+  const turns = [pacer.turn(), pacer.turn()];
+  const states = () => Promise.all(turns.map(stateOf));
+  await world.run(50);
+  expect(await states()).toEqual(['pending', 'pending']);
+  await world.run(100);
+  expect(await states()).toEqual(['resolved', 'pending']);
+  await world.run(100);
+  expect(await states()).toEqual(['resolved', 'resolved']);
 });

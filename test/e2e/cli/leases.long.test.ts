@@ -1,4 +1,5 @@
 import { existsSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -63,6 +64,37 @@ describe('the sockets of an agent', () => {
     expect(new Set(served.map(({ statuses }) => statuses))).toEqual(new Set(['201 204']));
     expect(new Set(served.map(({ term }) => term)).size).toBe(1_000);
   }, 60_000);
+
+  it('answers a refresh before most of the grants that connected before it', async () => {
+    const { started, socket } = await alone();
+    const ask = askAt(socket);
+    const grant = (name: string) => ask('POST', '/v1/leases', { name, waitMs: 20_000 });
+    const held = await grant('held');
+    let granted = 0;
+    started.kill('SIGSTOP'); // so that all connections are queued, in this order
+    const burst = Array.from({ length: 200 }, async (_, index) => {
+      const { status } = await grant(`job-${index}`);
+      granted += 1;
+      return status;
+    });
+    const refresh = ask('PUT', `/v1/leases/${String(held.body['id'])}`);
+    await new Promise(setImmediate);
+    started.kill('SIGCONT');
+    expect((await refresh).status).toBe(200);
+    expect(granted).toBeLessThan(50);
+    expect(new Set(await Promise.all(burst))).toEqual(new Set([201]));
+  }, 60_000);
+
+  it('gets the refreshes of the command line over one connection', async () => {
+    const socket = join(dir, 'mock.sock');
+    let connections = 0;
+    const server = createServer((_, response) => response.end('{}')).listen(socket);
+    server.on('connection', () => (connections += 1));
+    for (let count = 0; count < 3; count += 1)
+      expect((await askAt(socket)('PUT', '/v1/leases/ID')).status).toBe(200);
+    server.close();
+    expect(connections).toBe(1);
+  });
 });
 
 describe('lock', () => {
