@@ -32,7 +32,7 @@ function leaveOutCommands(bundler) {
 async function commandFiles() {
   const { outputFiles } = await build({
     entryPoints: [main, guard],
-    // The command line finds its guard by the path in the package.
+    // The files keep their paths, because the command line looks for its guard in dist/lib.
     outbase: checkout,
     outdir: checkout,
     allowOverwrite: true,

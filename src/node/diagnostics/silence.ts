@@ -30,7 +30,7 @@ export function warnOfNoVoters(driver: NodeDriver, othersFiles: readonly string[
 export interface SeedNames {
   /** As the user wrote them. All nodes may have the same list, so it may name this node, too. */
   readonly given: readonly string[];
-  /** Whether the user gave none, so that these are only the members of earlier runs. */
+  /** Whether the user gave no seeds, so that the node tries only the members of earlier runs. */
   readonly areRemembered?: boolean;
   /** Returns the names that could not be looked up. */
   unresolved(): readonly string[];
@@ -50,7 +50,7 @@ export function warnOfSilence(driver: NodeDriver, names: SeedNames): void {
     // Replicas that have crashed never return, and a sole voter needs none of them.
     const isSole = driver.election.configuration.voters.join() === settings.name;
     if (state === 'isolated' && settings.replicas !== undefined && isSole) return;
-    // Nor does it need former members, which may have left for good.
+    // A sole voter does not need the members of earlier runs, which may have left for good.
     if (state === 'alone' && names.areRemembered === true && isSole) return;
     const [before, received] = [{ ...wire.counters }, driver.received];
     const grown = (counter: string): number =>
