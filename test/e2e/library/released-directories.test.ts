@@ -20,6 +20,8 @@ describe.concurrent('nodes that start on the directories of an earlier release',
     ['0.3-changed', first, ['n1', 'n2', 'n4'], 'größe "0.2"\n'],
     ['0.4-changed', first, ['n1', 'n2', 'n4'], 'größe "0.2"\n'],
     ['0.5-changed', first, ['n1', 'n2', 'n4'], 'größe "0.2"\n'],
+    ['0.5-process', first, ['n1', 'n2', 'n3'], 'größe'],
+    ['0.5-mixed-leases', { ...first, maxLeaseMs: 3_000 }, ['n1', 'n2', 'n3'], 'größe'],
   ] as const)(
     'keep their voters, terms and records: %s',
     async ([story, options, voters, note], { expect }) => {

@@ -1,7 +1,8 @@
 // Lets a built release write the state directories in `released/`. Run it once for each release:
 //   node test/platform/storage/record-release.mjs 0.2 path/to/its/dist/index.js
 // The nodes of one cluster share a directory there. `term.txt` is the last term that a leader had.
-import { writeFileSync } from 'node:fs';
+// A directory that exists is left as it is.
+import { existsSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
@@ -10,13 +11,15 @@ const [release, library] = process.argv.slice(2);
 const { createNode } = await import(pathToFileURL(resolve(library)).href);
 const voters = ['n1', 'n2', 'n3'];
 
-async function record(story, count, options, act) {
+/** @param options For all nodes, and in `each` for single ones. */
+async function record(story, count, { each = {}, ...options }, act) {
   const stateDir = join(import.meta.dirname, 'released', `${release}-${story}`);
+  if (existsSync(stateDir)) return;
   const nodes = [];
   for (let i = 1; i <= count; i += 1) {
     const seeds = nodes.map((node) => node.self.address);
     const common = { cluster: 'shop', bind: '127.0.0.1:0', stateDir, seeds };
-    nodes.push(await createNode({ name: `n${i}`, ...common, ...options }));
+    nodes.push(await createNode({ name: `n${i}`, ...common, ...options, ...each[`n${i}`] }));
   }
   await (await nodes[0].campaign('job')).release();
   await act(nodes);
@@ -82,6 +85,15 @@ async function controlSchedules([n1, , n3]) {
   writeFileSync(file, `${JSON.stringify(controls, null, 2)}\n`);
 }
 
+/** Only n1 and n2 grant the lease of n2, and the ceiling of n1 is not its own lease. */
+const MIXED_LEASES = { n1: { leaseMs: 1_000, maxLeaseMs: 3_000 }, n2: { leaseMs: 3_000 } };
+
+async function saveNote([, n2]) {
+  const lease = await n2.campaign('note');
+  await lease.save('größe');
+  await lease.release();
+}
+
 const nothing = () => {};
 const replace = ([n1]) => n1.changeVoters({ replace: { n3: 'n4' } });
 
@@ -114,4 +126,8 @@ if (release === '0.1') {
   });
   if (release !== '0.2') await record('schedules', 3, { voters }, runSchedules);
   if (!['0.2', '0.3'].includes(release)) await record('controls', 3, { voters }, controlSchedules);
+  if (!['0.2', '0.3', '0.4'].includes(release)) {
+    await record('process', 3, { voters, releaseOnExit: true, crashDrainMs: 150 }, saveNote);
+    await record('mixed-leases', 3, { voters, each: MIXED_LEASES }, saveNote);
+  }
 }
