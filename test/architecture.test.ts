@@ -80,8 +80,6 @@ describe('the source code', () => {
       'sim/testing/index.ts',
       'sim/runner/worker.ts',
       'sim/runner/explore-worker.ts',
-      'sim/runner/patchable.ts',
-      'sim/mutants/tested.ts',
     ];
     const reached = new Set(
       entries.flatMap((entry) => [...reach(entry, sources, () => true).keys()]),

@@ -1,4 +1,4 @@
-import { Cluster, type Net } from '../../sim/directed/membership/world.ts';
+import { Cluster, type Net } from '../../test/directed/membership/world.ts';
 import { settingsOf } from '../../src/options/options.ts';
 import { PRESETS, type Preset, type PresetName } from '../../src/options/presets.ts';
 import { report } from '../support/results.ts';

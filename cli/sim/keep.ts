@@ -1,6 +1,6 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Mutant } from '../../sim/mutants/mutant.ts';
+import type { Mutant } from '../../sim/runner/mutant.ts';
 import { openWorker } from '../../sim/runner/pool.ts';
 import { scenarioOfPlan } from '../../sim/scenario/scenario-of-plan.ts';
 import { shrinkPlan, signatureOf } from '../../sim/runner/shrink.ts';

@@ -1,9 +1,9 @@
 import { Command } from 'commander';
-import { MUTANTS } from '../../sim/mutants/index.ts';
+import { MUTANTS } from '../../test/mutants/index.ts';
 import { SCHEMA, readScenario, scenarioNames } from '../../sim/runner/files.ts';
 import { JUDGED_AFTER } from '../../sim/invariants/invariants.ts';
 import { INVARIANTS } from '../../sim/index.ts';
-import { DIRECTED } from '../../sim/directed/index.ts';
+import { DIRECTED } from '../../test/directed/index.ts';
 import { readOwnFile } from '../../src/platform/installation.ts';
 import { writeLine, writeNow } from '../common/output.ts';
 import { SimExit, SimUsage } from './options.ts';

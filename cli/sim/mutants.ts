@@ -1,5 +1,5 @@
 import { Command } from 'commander';
-import { MUTANTS } from '../../sim/mutants/index.ts';
+import { MUTANTS } from '../../test/mutants/index.ts';
 import { readScenario, scenarioNames } from '../../sim/runner/files.ts';
 import { type Score, checkMutants, medianOf, scoreMutants } from '../../sim/runner/score.ts';
 import { writeLine, writeNow } from '../common/output.ts';

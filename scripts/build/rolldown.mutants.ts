@@ -1,11 +1,11 @@
 import { join } from 'node:path';
 import type { Plugin, RolldownOptions } from 'rolldown';
 import { parseAst } from 'rolldown/parseAst';
-import { MUTANTS } from '../../sim/mutants/index.ts';
+import { MUTANTS } from '../../test/mutants/index.ts';
 import { ROOT } from './root.ts';
 
 const built = (file: string): string => join(ROOT, 'dist', file.replace(/\.ts$/, '.js'));
-const EVALUATE = built('sim/runner/patchable.ts');
+const EVALUATE = built('test/mutants/patchable.ts');
 const PATCHED = new Map(MUTANTS.map(({ file }) => [built(file), file]));
 
 /** Rewrites a module to pass its own text and its imports to `evaluate`, and export the result. */

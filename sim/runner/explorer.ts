@@ -1,6 +1,6 @@
 import type { Bounds, Exploration } from '../model-checking/explore.ts';
 import type { StartName } from '../model-checking/starts.ts';
-import type { Mutant } from '../mutants/mutant.ts';
+import type { Mutant } from './mutant.ts';
 import { startThread } from './threads.ts';
 
 export interface ExploreTask {

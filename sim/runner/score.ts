@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import type { Plan } from '../plan/plan.ts';
-import { type Mutant, SHORT_RUN, applyMutant } from '../mutants/mutant.ts';
+import { type Mutant, SHORT_RUN, applyMutant } from './mutant.ts';
 import { readScenario } from './files.ts';
 import { type Task, runTasks, seedTasks } from './pool.ts';
 import type { RunSummary } from './summary.ts';

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { type ResourceLimits, Worker } from 'node:worker_threads';
 import { ownPath, startOwnThread } from '../../src/platform/installation.ts';
-import type { Mutant } from '../mutants/mutant.ts';
+import type { Mutant } from './mutant.ts';
 
 /** The module that `tsc` made of a source file. A clone has these, the package only the bundles. */
 export const moduleOf = (file: string): string => ownPath(`dist/${file.replace(/\.ts$/, '.js')}`);

@@ -1,5 +1,5 @@
 import { parentPort } from 'node:worker_threads';
-import { brokenSchedule } from '../directed/index.ts';
+import { brokenSchedule } from '../../test/directed/index.ts';
 import { runJobs } from '../jobs/run-jobs.ts';
 import { planOf } from '../plan/generate.ts';
 import type { Plan } from '../plan/plan.ts';

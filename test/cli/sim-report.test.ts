@@ -1,7 +1,7 @@
 import { runInThisContext } from 'node:vm';
 import { expect, it, vi } from 'vitest';
-import { MUTANTS } from '../../sim/mutants/index.ts';
-import { DIRECTED, brokenSchedule } from '../../sim/directed/index.ts';
+import { MUTANTS } from '../mutants/index.ts';
+import { DIRECTED, brokenSchedule } from '../directed/index.ts';
 import { type Score, checkMutants, isMisfit } from '../../sim/runner/score.ts';
 import { interruptible } from '../../cli/sim/options.ts';
 import { tableOf } from '../../cli/sim/mutants.ts';

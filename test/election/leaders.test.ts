@@ -7,7 +7,7 @@ import {
   worldWithoutLeader,
   worldWithLeader,
   states,
-} from '../../sim/directed/election/world.ts';
+} from '../directed/election/world.ts';
 
 const abc = ['a', 'b', 'c'];
 

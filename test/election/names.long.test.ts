@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { ElectionWorld } from '../../sim/directed/election/world.ts';
+import { ElectionWorld } from '../directed/election/world.ts';
 import { NAMES_MAX } from '../../src/election/settings.ts';
 
 it('65,536 names are led and saved; one more is refused, and one more value evicts the oldest', () => {

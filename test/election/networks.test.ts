@@ -5,7 +5,7 @@ import {
   type ElectionWorld,
   type Flight,
   worldWithLeader,
-} from '../../sim/directed/election/world.ts';
+} from '../directed/election/world.ts';
 
 const abc = ['a', 'b', 'c'];
 const abcde = ['a', 'b', 'c', 'd', 'e'];

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { PartitionNode } from '../../sim/directed/election/partitions.ts';
+import { PartitionNode } from '../directed/election/partitions.ts';
 import type { Now } from '../../src/common/clocks.ts';
 import type { Claim } from '../../src/election/per-partition/partition-claim.ts';
 

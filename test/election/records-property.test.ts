@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { at, bytes, ElectionWorld, text } from '../../sim/directed/election/world.ts';
+import { at, bytes, ElectionWorld, text } from '../directed/election/world.ts';
 
 const MACHINES = ['a', 'b', 'c', 'd', 'e'];
 const NAMES = ['job', 'n1', 'n2', 'n3'];

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { at, worldWithLeader } from '../../sim/directed/election/world.ts';
+import { at, worldWithLeader } from '../directed/election/world.ts';
 
 const abc = ['a', 'b', 'c'];
 const text = (value: Uint8Array | null): string | null =>

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { at, ElectionWorld, worldWithLeader } from '../../sim/directed/election/world.ts';
+import { at, ElectionWorld, worldWithLeader } from '../directed/election/world.ts';
 
 const abc = ['a', 'b', 'c'];
 

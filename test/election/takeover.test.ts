@@ -1,6 +1,6 @@
 import { fc, test } from '@fast-check/vitest';
 import { expect } from 'vitest';
-import { between, ElectionWorld } from '../../sim/directed/election/world.ts';
+import { between, ElectionWorld } from '../directed/election/world.ts';
 
 const abc = ['a', 'b', 'c'];
 const fault = fc.record({

@@ -3,7 +3,7 @@ import { DATAGRAM_MAX, VOTER_NAMES_LENGTH_MAX } from '../../src/common/limits.ts
 import { VOTERS_MAX } from '../../src/election/reconfiguration/configuration.ts';
 import { ELECTION_KIND } from '../../src/election/messages.ts';
 import { datagramOf } from '../../src/transport/message-transport.ts';
-import { at, type ElectionWorld, worldWithLeader } from '../../sim/directed/election/world.ts';
+import { at, type ElectionWorld, worldWithLeader } from '../directed/election/world.ts';
 
 const abc = ['a', 'b', 'c'];
 

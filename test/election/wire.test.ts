@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { at, worldWithLeader } from '../../sim/directed/election/world.ts';
+import { at, worldWithLeader } from '../directed/election/world.ts';
 import { decodeElection, encodeElection } from '../../src/election/messages.ts';
 
 it('a state with a role of a later release costs no other state, and no lease', () => {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { Cluster, OWN_HOST, type Process } from '../../sim/directed/membership/world.ts';
+import { Cluster, OWN_HOST, type Process } from '../directed/membership/world.ts';
 import { packetBytes } from '../../src/membership/wire/codec.ts';
 import { UNVERIFIED_SENDERS_MAX } from '../../src/membership/limits.ts';
 import { Kind } from '../../src/membership/wire/messages.ts';

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { us } from '../../src/common/clocks.ts';
 import { Kind } from '../../src/membership/wire/messages.ts';
-import { Cluster, lan, loopback } from '../../sim/directed/membership/world.ts';
-import type { Process } from '../../sim/directed/membership/world.ts';
+import { Cluster, lan, loopback } from '../directed/membership/world.ts';
+import type { Process } from '../directed/membership/world.ts';
 import { ms } from '../support/membership-grown.ts';
 
 const since = (process: Process, atUs: number): readonly string[] =>

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { createRandom } from '../../src/common/random.ts';
 import { GossipQueue, retransmitLimit } from '../../src/membership/dissemination/gossip-queue.ts';
 import { updateBytes } from '../../src/membership/wire/member-update-type.ts';
-import { Cluster, lan, loopback } from '../../sim/directed/membership/world.ts';
+import { Cluster, lan, loopback } from '../directed/membership/world.ts';
 import { beyondBounds } from '../support/membership-bounds.ts';
 import {
   T,

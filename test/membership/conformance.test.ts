@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { Kind } from '../../src/membership/wire/messages.ts';
 import { mergeUpdates, overrides } from '../../src/membership/state/member-update.ts';
 import { Suspicion } from '../../src/membership/detection/suspicion.ts';
-import { Cluster, type Process, lan, loopback } from '../../sim/directed/membership/world.ts';
+import { Cluster, type Process, lan, loopback } from '../directed/membership/world.ts';
 import {
   M,
   S,

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { createRandom } from '../../src/common/random.ts';
 import { Kind, type SyncRequest } from '../../src/membership/wire/messages.ts';
-import { Cluster, type Process } from '../../sim/directed/membership/world.ts';
+import { Cluster, type Process } from '../directed/membership/world.ts';
 import { SingleNode, addressOf, update } from '../support/single-node.ts';
 
 /**

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Member } from '../../src/common/member.ts';
 import { compareIdentity } from '../../src/membership/state/member-update.ts';
-import type { Process } from '../../sim/directed/membership/world.ts';
+import type { Process } from '../directed/membership/world.ts';
 import { live } from '../support/membership-life.ts';
 
 /** Checks the invariants that the events of each node must keep, whatever happens to it. */

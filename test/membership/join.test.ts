@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { us } from '../../src/common/clocks.ts';
 import { Kind } from '../../src/membership/wire/messages.ts';
-import { Cluster, describeMessage } from '../../sim/directed/membership/world.ts';
+import { Cluster, describeMessage } from '../directed/membership/world.ts';
 import { SingleNode, addressOf, bootOf, update } from '../support/single-node.ts';
 import * as messages from '../support/messages.ts';
 import { M, grown, incarnationOf, texts } from '../support/membership-grown.ts';

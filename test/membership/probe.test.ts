@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { us } from '../../src/common/clocks.ts';
 import { OPEN_RELAYS_MAX } from '../../src/membership/limits.ts';
 import { Kind } from '../../src/membership/wire/messages.ts';
-import { Cluster } from '../../sim/directed/membership/world.ts';
+import { Cluster } from '../directed/membership/world.ts';
 import { SingleNode, addressOf, bootOf } from '../support/single-node.ts';
 
 describe('a probe', () => {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { Kind } from '../../src/membership/wire/messages.ts';
-import { Cluster, type Process, lan } from '../../sim/directed/membership/world.ts';
+import { Cluster, type Process, lan } from '../directed/membership/world.ts';
 import { SingleNode, addressOf, update } from '../support/single-node.ts';
 import { S, failures, grown as grownWith } from '../support/membership-grown.ts';
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { Cluster, type Process, lan } from '../../sim/directed/membership/world.ts';
+import { Cluster, type Process, lan } from '../directed/membership/world.ts';
 import { SingleNode, addressOf, update } from '../support/single-node.ts';
 
 describe('the state that a node reports about itself', () => {

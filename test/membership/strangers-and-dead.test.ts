@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { Kind } from '../../src/membership/wire/messages.ts';
-import { Cluster } from '../../sim/directed/membership/world.ts';
+import { Cluster } from '../directed/membership/world.ts';
 import { SingleNode, addressOf, bootOf, update } from '../support/single-node.ts';
 
 describe('strangers', () => {

@@ -4,7 +4,7 @@ import { PAGES_PER_SECOND } from '../../src/membership/limits.ts';
 import { Kind } from '../../src/membership/wire/messages.ts';
 import type { SyncReply, SyncRequest } from '../../src/membership/wire/messages.ts';
 import { packetBytes } from '../../src/membership/wire/codec.ts';
-import { Cluster } from '../../sim/directed/membership/world.ts';
+import { Cluster } from '../directed/membership/world.ts';
 import { SingleNode, addressOf, update } from '../support/single-node.ts';
 import * as messages from '../support/messages.ts';
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { FencingGate, type Lease } from '../../src/index.ts';
-import { ElectionWorld } from '../../sim/directed/election/world.ts';
+import { ElectionWorld } from '../directed/election/world.ts';
 import { TestMachines, threeVoters } from '../support/machines.ts';
 import { tolerate } from '../support/promises.ts';
 import { localOf } from '../support/local-node.ts';

@@ -1,7 +1,7 @@
 import { afterEach, describe, it, vi } from 'vitest';
-import { DIRECTED } from '../../sim/directed/index.ts';
-import { ElectionWorld } from '../../sim/directed/election/world.ts';
-import { MEMBERSHIP_SCHEDULES } from '../../sim/directed/membership/membership.ts';
+import { DIRECTED } from '../directed/index.ts';
+import { ElectionWorld } from '../directed/election/world.ts';
+import { MEMBERSHIP_SCHEDULES } from '../directed/membership/membership.ts';
 import { lie } from '../../sim/world/false-views.ts';
 
 // This checks safety only. With a false view, a schedule may end differently, and a leader may come

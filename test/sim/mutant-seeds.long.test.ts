@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { runJobs } from '../../sim/jobs/run-jobs.ts';
-import { MUTANTS } from '../../sim/mutants/index.ts';
-import { SHORT_RUN } from '../../sim/mutants/mutant.ts';
+import { MUTANTS } from '../mutants/index.ts';
+import { SHORT_RUN } from '../../sim/runner/mutant.ts';
 import { planOf } from '../../sim/plan/generate.ts';
 import { runPlan } from '../../sim/run/run.ts';
 

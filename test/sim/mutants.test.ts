@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { TESTED_MUTANTS } from '../../sim/mutants/tested.ts';
+import { TESTED_MUTANTS } from '../mutants/tested.ts';
 import { checkMutants } from '../../sim/runner/score.ts';
 import { ROOT } from '../support/source.ts';
 

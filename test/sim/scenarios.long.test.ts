@@ -5,7 +5,7 @@ import { scenarioOfPlan } from '../../sim/scenario/scenario-of-plan.ts';
 import { ScenarioError, planOfScenario } from '../../sim/scenario/scenario.ts';
 import { answerOf } from '../../sim/run/answer.ts';
 import { planOf, runPlan, tellRun } from '../../sim/index.ts';
-import { DIRECTED } from '../../sim/directed/index.ts';
+import { DIRECTED } from '../directed/index.ts';
 
 const names = scenarioNames();
 

@@ -15,7 +15,8 @@ const below = (folder: string) => [
 
 function isBuilt(): boolean {
   const settings = readdirSync(ROOT).filter((name) => /^(package|tsconfig)/.test(name));
-  const sources = [...settings, ...['src', 'sim', 'cli', 'web', 'scripts/build'].flatMap(below)];
+  const folders = ['src', 'sim', 'cli', 'web', 'scripts/build', 'test/directed', 'test/mutants'];
+  const sources = [...settings, ...folders.flatMap(below)];
   const builtMs = Math.min(...['dist/index.js', 'dist/cli/main.js'].map(changedMs));
   return sources.every((path) => changedMs(path) < builtMs);
 }

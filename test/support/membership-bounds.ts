@@ -11,7 +11,7 @@ import {
   UNVERIFIED_MESSAGES_MAX,
 } from '../../src/membership/limits.ts';
 import type { Membership } from '../../src/membership/membership.ts';
-import { loopback } from '../../sim/directed/membership/world.ts';
+import { loopback } from '../directed/membership/world.ts';
 import { containersOf } from './containers.ts';
 
 const INDIRECT = loopback.indirectProbes;

@@ -1,4 +1,4 @@
-import { Cluster, type Process, loopback } from '../../sim/directed/membership/world.ts';
+import { Cluster, type Process, loopback } from '../directed/membership/world.ts';
 import * as messages from './messages.ts';
 
 /**

@@ -1,6 +1,6 @@
 import { createRandom } from '../../src/common/random.ts';
-import { Cluster } from '../../sim/directed/membership/world.ts';
-import type { Process } from '../../sim/directed/membership/world.ts';
+import { Cluster } from '../directed/membership/world.ts';
+import type { Process } from '../directed/membership/world.ts';
 
 /**
  * Runs a cluster with random restarts, pauses, cuts, losses, leaves and changes of tags. The faults

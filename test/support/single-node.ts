@@ -14,7 +14,7 @@ import type {
 } from '../../src/membership/wire/messages.ts';
 import * as messages from './messages.ts';
 import { INCARNATION, addressOf, bootOf, update } from './messages.ts';
-import { loopback, describeMessage } from '../../sim/directed/membership/world.ts';
+import { loopback, describeMessage } from '../directed/membership/world.ts';
 
 export { INCARNATION, addressOf, bootOf, header, update } from './messages.ts';
 

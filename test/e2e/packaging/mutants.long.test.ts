@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { build } from 'rolldown';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
-import { type TestedMutant, applyMutant } from '../../../sim/mutants/mutant.ts';
-import { TESTED_MUTANTS } from '../../../sim/mutants/tested.ts';
+import { type TestedMutant, applyMutant } from '../../../sim/runner/mutant.ts';
+import { TESTED_MUTANTS } from '../../mutants/tested.ts';
 import { ROOT } from '../../support/source.ts';
 
 const TIMEOUT = { timeout: 240_000 };

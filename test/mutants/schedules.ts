@@ -1,4 +1,4 @@
-import type { Mutant } from './mutant.ts';
+import type { Mutant } from '../../sim/runner/mutant.ts';
 
 const RUNNER = 'src/jobs/schedule/schedule-runner.ts';
 const STEPS = 'src/jobs/schedule/schedule-steps.ts';

@@ -1,4 +1,4 @@
-import type { TestedMutant } from './mutant.ts';
+import type { TestedMutant } from '../../sim/runner/mutant.ts';
 import { TESTED_REPLICA_BUGS } from './replicas.ts';
 
 const GUARD = 'cli/exec/guard/guard.ts';

@@ -8,8 +8,8 @@ import { Membership } from '../../../src/membership/membership.ts';
 import { Kind } from '../../../src/membership/wire/messages.ts';
 import type { MembershipMessage } from '../../../src/membership/wire/messages.ts';
 import { packetBytes } from '../../../src/membership/wire/codec.ts';
-import { Inbox, Network, resolve } from '../../kernel/network.ts';
-import { Scheduler, type Sleeper } from '../../kernel/scheduler.ts';
+import { Inbox, Network, resolve } from '../../../sim/kernel/network.ts';
+import { Scheduler, type Sleeper } from '../../../sim/kernel/scheduler.ts';
 
 export const loopback: MembershipConfig = {
   probePeriodUs: us(200),
@@ -44,7 +44,7 @@ export interface Packet {
   readonly message: MembershipMessage;
 }
 
-export { OWN_HOST } from '../../kernel/network.ts';
+export { OWN_HOST } from '../../../sim/kernel/network.ts';
 
 /** One process: an instance of a name at an address. */
 export class Process implements Sleeper {

@@ -1,4 +1,4 @@
-import type { Mutant, TestedMutant } from './mutant.ts';
+import type { Mutant, TestedMutant } from '../../sim/runner/mutant.ts';
 
 const FOUNDING = 'src/node/replicas/founding.ts';
 const ENDED = 'src/node/replicas/ended-voters.ts';

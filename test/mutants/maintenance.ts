@@ -1,4 +1,4 @@
-import type { Mutant } from './mutant.ts';
+import type { Mutant } from '../../sim/runner/mutant.ts';
 
 const PLACEMENT = 'src/leadership/placement.ts';
 const LAST_VOTES = 'src/node/voters/last-votes.ts';

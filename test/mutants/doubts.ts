@@ -1,4 +1,4 @@
-import type { Mutant } from './mutant.ts';
+import type { Mutant } from '../../sim/runner/mutant.ts';
 
 const DOUBT = 'src/election/voter/open-doubt.ts';
 const LISTS = 'src/election/reconfiguration/voter-lists.ts';

@@ -21,11 +21,11 @@ import {
   encodeElection,
 } from '../../../src/election/messages.ts';
 import { datagramOf } from '../../../src/transport/message-transport.ts';
-import { ConfigurationCheck } from '../../invariants/configuration.ts';
-import { Violations } from '../../invariants/invariants.ts';
-import { LeaseCheck } from '../../invariants/leases.ts';
-import { Inbox, Network } from '../../kernel/network.ts';
-import { Scheduler, type Sleeper } from '../../kernel/scheduler.ts';
+import { ConfigurationCheck } from '../../../sim/invariants/configuration.ts';
+import { Violations } from '../../../sim/invariants/invariants.ts';
+import { LeaseCheck } from '../../../sim/invariants/leases.ts';
+import { Inbox, Network } from '../../../sim/kernel/network.ts';
+import { Scheduler, type Sleeper } from '../../../sim/kernel/scheduler.ts';
 
 /** Saved records as text, and back. */
 export const text = (value: Uint8Array | null): string =>
