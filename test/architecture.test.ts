@@ -15,6 +15,13 @@ describe('the source code', () => {
     expect([...sources.values()].flatMap(brokenRules)).toEqual([]);
   });
 
+  it('imports none of our tests, which the build would then ship', () => {
+    const importers = [...sources.values()].filter(({ imports }) =>
+      imports.some(({ target }) => target.startsWith('test/')),
+    );
+    expect(importers.map(({ path }) => path)).toEqual([]);
+  });
+
   it('gives the simulator no access to sockets or to the machine, even through other files', () => {
     for (const entry of filesBelow('sim').filter((path) => !path.startsWith('sim/runner/'))) {
       // Only an `import()` may load files from sim/runner, the one place for files and threads.

@@ -1,9 +1,8 @@
 import { Command } from 'commander';
-import { MUTANTS } from '../../test/mutants/index.ts';
 import { SCHEMA, readScenario, scenarioNames } from '../../sim/runner/files.ts';
 import { JUDGED_AFTER } from '../../sim/invariants/invariants.ts';
 import { INVARIANTS } from '../../sim/index.ts';
-import { DIRECTED } from '../../test/directed/index.ts';
+import { readCatalogue } from '../../sim/runner/threads.ts';
 import { readOwnFile } from '../../src/platform/installation.ts';
 import { writeLine, writeNow } from '../common/output.ts';
 import { SimExit, SimUsage } from './options.ts';
@@ -36,6 +35,7 @@ function writeSection(
   rows: readonly (readonly [string, string])[],
   width = 34,
 ): void {
+  if (rows.length === 0) return;
   writeNow(
     `${title}\n${rows.map(([name, text]) => `  ${name.padEnd(width)} ${text}\n`).join('')}\n`,
   );
@@ -50,7 +50,7 @@ interface ListFlags {
 export function listCommand(): Command {
   return new Command('list')
     .description('the scenarios to begin with')
-    .option('--all', 'all scenarios, directed schedules, invariants and mutants')
+    .option('--all', 'all scenarios and invariants; in a clone, also scripts and mutants')
     .option('--json', 'all of these, one JSON object per line')
     .option('--schema', 'print the JSON Schema of scenario files')
     .action((flags: ListFlags) => {
@@ -64,12 +64,13 @@ export function listCommand(): Command {
         name,
         question: readScenario(name).question,
       }));
+      const { directed = [], mutants = [] } = readCatalogue() ?? {};
       if (flags.json === true) {
         for (const scenario of scenarios) writeLine({ event: 'scenario', ...scenario });
-        for (const { id, says } of DIRECTED) writeLine({ event: 'schedule', id, says });
+        for (const { id, says } of directed) writeLine({ event: 'schedule', id, says });
         for (const [id, broken] of Object.entries({ ...INVARIANTS, ...JUDGED_AFTER }))
           writeLine({ event: 'invariant', id, broken });
-        for (const { id, bug, file } of MUTANTS) writeLine({ event: 'mutant', id, bug, file });
+        for (const { id, bug, file } of mutants) writeLine({ event: 'mutant', id, bug, file });
         return;
       }
       writeSection(
@@ -78,7 +79,7 @@ export function listCommand(): Command {
       );
       writeSection(
         'Directed schedules:',
-        DIRECTED.map(({ id, says }) => [id, says]),
+        directed.map(({ id, says }) => [id, says]),
       );
       writeSection(
         'Invariants (sim explain ID); each says how it is broken:',
@@ -86,7 +87,7 @@ export function listCommand(): Command {
       );
       writeSection(
         'Mutants (sim mutants):',
-        MUTANTS.map(({ id, bug }) => [id, bug]),
+        mutants.map(({ id, bug }) => [id, bug]),
       );
     });
 }

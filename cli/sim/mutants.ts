@@ -1,9 +1,8 @@
 import { Command } from 'commander';
-import { MUTANTS } from '../../test/mutants/index.ts';
 import { readScenario, scenarioNames } from '../../sim/runner/files.ts';
 import { type Score, checkMutants, medianOf, scoreMutants } from '../../sim/runner/score.ts';
 import { writeLine, writeNow } from '../common/output.ts';
-import { SimExit, jobsOf, mutantOf, progress, wholeNumber } from './options.ts';
+import { SimExit, allMutants, jobsOf, mutantOf, progress, wholeNumber } from './options.ts';
 
 export function mutantsCommand(): Command {
   return new Command('mutants')
@@ -33,10 +32,10 @@ export function mutantsCommand(): Command {
       ) => {
         if (flags.write === true)
           process.stderr.write('--write is deprecated and writes no file; use --table\n');
-        const wanted = ids.length === 0 ? MUTANTS.map(({ id }) => id) : ids;
-        const mutants = wanted.map((id) => mutantOf(id)!);
+        const all = allMutants();
+        const mutants = ids.length === 0 ? all : ids.map((id) => mutantOf(id)!);
         // All, even if only some are named: if a patch no longer fits, nobody looks for its bug.
-        await checkMutants(MUTANTS);
+        await checkMutants(all);
         const bar = progress(mutants.length, 'planted bugs');
         const scores = await scoreMutants(mutants, {
           budget: wholeNumber('--budget', flags.budget, 1, 100_000),

@@ -4,9 +4,8 @@ import { availableParallelism } from 'node:os';
 import { parseDurationUs } from '../../src/common/duration.ts';
 import { messageOf } from '../../src/common/guard.ts';
 import type { PresetName } from '../../src/options/presets.ts';
-import { MUTANTS } from '../../test/mutants/index.ts';
 import type { Mutant } from '../../sim/runner/mutant.ts';
-import { canPlantBugs } from '../../sim/runner/threads.ts';
+import { readCatalogue } from '../../sim/runner/threads.ts';
 import type { SweepReport } from '../../sim/runner/summary.ts';
 import { NODES_DRAWN, type Wanted } from '../../sim/plan/generate.ts';
 import { ambiguityOf } from '../../sim/scenario/schema-parts.ts';
@@ -160,16 +159,22 @@ export function jobsOf(text: string | undefined): number {
   return text === undefined ? availableParallelism() : wholeNumber('--jobs', text, 1, 256);
 }
 
+/** @throws SimUsage outside a clone. */
+export function allMutants(): readonly Mutant[] {
+  const catalogue = readCatalogue();
+  if (catalogue === null)
+    throw new SimUsage(
+      'the package has no planted bugs; run `npm ci` in a clone of Bellwether, and there `node dist/cli/main.js sim …`',
+    );
+  return catalogue.mutants;
+}
+
 /** Finds a planted bug by its id. @throws SimUsage */
 export function mutantOf(id: string | undefined): Mutant | undefined {
   if (id === undefined) return undefined;
-  const mutant = MUTANTS.find((m) => m.id === id);
+  const mutant = allMutants().find((m) => m.id === id);
   if (mutant === undefined)
     throw new SimUsage(`there is no mutant '${id}'; \`bellwether sim list --all\` names them`);
-  if (!canPlantBugs())
-    throw new SimUsage(
-      'planted bugs need the unbundled modules, which the package does not have; run `npm ci` in a clone of Bellwether, and there `node dist/cli/main.js sim …`',
-    );
   return mutant;
 }
 

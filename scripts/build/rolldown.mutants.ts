@@ -1,6 +1,8 @@
 import { join } from 'node:path';
 import type { Plugin, RolldownOptions } from 'rolldown';
 import { parseAst } from 'rolldown/parseAst';
+import type { Catalogue } from '../../sim/runner/threads.ts';
+import { DIRECTED } from '../../test/directed/index.ts';
 import { MUTANTS } from '../../test/mutants/index.ts';
 import { ROOT } from './root.ts';
 
@@ -42,13 +44,22 @@ const patchable: Plugin = {
   transform: (code, id) => (PATCHED.has(id) ? asText(PATCHED.get(id)!, code) : null),
 };
 
+/** The command line reads this file, because what it imports would be shipped. */
+const catalogue: Plugin = {
+  name: 'catalogue',
+  generateBundle() {
+    const source = JSON.stringify({ mutants: MUTANTS, directed: DIRECTED } satisfies Catalogue);
+    this.emitFile({ type: 'asset', fileName: 'catalogue.json', source });
+  },
+};
+
 /**
  * The simulator's workers once more, for runs with a planted bug. Each mutant needs a new worker,
  * which loads a bundle far sooner than hundreds of modules.
  */
 export const mutantWorkers: RolldownOptions = {
-  input: [built('sim/runner/worker.ts'), built('sim/runner/explore-worker.ts')],
+  input: [built('test/mutants/worker.ts'), built('sim/runner/explore-worker.ts')],
   platform: 'node',
-  plugins: [patchable],
+  plugins: [patchable, catalogue],
   output: { dir: 'dist/mutants', cleanDir: true, comments: false },
 };

@@ -1,4 +1,4 @@
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { type ResourceLimits, Worker } from 'node:worker_threads';
 import { ownPath, startOwnThread } from '../../src/platform/installation.ts';
 import type { Mutant } from './mutant.ts';
@@ -8,7 +8,17 @@ export const moduleOf = (file: string): string => ownPath(`dist/${file.replace(/
 
 const mutantWorker = (program: string): string => moduleOf(`mutants/${program}.js`);
 
-export const canPlantBugs = (): boolean => existsSync(mutantWorker('worker'));
+/** What the workers in `dist/mutants` can plant and run. The build writes it beside them. */
+export interface Catalogue {
+  readonly mutants: readonly Mutant[];
+  readonly directed: readonly { readonly id: string; readonly says: string }[];
+}
+
+/** Returns null outside a clone: our own tests are not shipped. */
+export function readCatalogue(): Catalogue | null {
+  const file = ownPath('dist/mutants/catalogue.json');
+  return existsSync(file) ? (JSON.parse(readFileSync(file, 'utf8')) as Catalogue) : null;
+}
 
 /** Starts a program of this folder in a thread, with the bug `workerData.mutant` if there is one. */
 export function startThread(
