@@ -59,7 +59,9 @@ describe('the source code', () => {
       ...reach(entry, sources, ({ typeOnly }) => !(isPage && typeOnly)).keys(),
     ];
     for (const entry of ['src/index.ts', 'src/platform/metrics.ts'])
-      expect(reached(entry).filter((path) => /^(web|sim|cli|src\/admin)\//.test(path))).toEqual([]);
+      expect(
+        reached(entry).filter((path) => /^(web|sim|cli|src\/(admin|page))\//.test(path)),
+      ).toEqual([]);
     expect(reached('web/main.tsx', true).filter((path) => path.startsWith('node:'))).toEqual([]);
   });
 
@@ -123,6 +125,8 @@ describe('the rules for the source code', () => {
     ],
     ['src/cluster-node.ts', `const v = await import('valibot');`, 'imports the package valibot'],
     ['src/index.ts', `await import('../web/main.tsx');`, 'loads web/main.tsx'],
+    ['src/admin/live/x.ts', `import type { Plan } from '../../../sim/index.ts';`, 'outside src/'],
+    ['src/page/x.ts', `type Plan = import('../../sim/index.ts').Plan;`, 'sim/index.ts'],
     ['cli/x.ts', `import { h } from 'preact';`, 'imports the package preact'],
   ])('are broken by %s with %s', (path, text, complaint) => {
     expect(complaints(path, text).join('\n')).toContain(complaint);

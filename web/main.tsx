@@ -1,5 +1,5 @@
 import { type JSX, render } from 'preact';
-import type { Packed, PageData } from '../sim/timeline/page-data.ts';
+import type { Packed, PageData } from '../src/page/page-data.ts';
 import { LiveView } from './live/live-view.tsx';
 import { Playground } from './playground/playground.tsx';
 import { ReportView } from './report/report-view.tsx';

@@ -1,5 +1,5 @@
-import type { LiveData } from '../../sim/timeline/live-data.ts';
-import type { Fault, Tenure } from '../../sim/timeline/timeline.ts';
+import type { LiveData } from '../../src/page/live-data.ts';
+import type { Fault, Tenure } from '../../src/page/timeline.ts';
 import { namesText } from '../../sim/timeline/words.ts';
 import { type Line, monoMs } from '../common/output.ts';
 import { History } from '../../src/admin/live/history.ts';

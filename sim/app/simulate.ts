@@ -8,9 +8,9 @@ import { cutShortText } from '../run/hits.ts';
 import { duration } from '../run/numbers.ts';
 import type { RealWaits } from './real-wait.ts';
 import { type Outage, outagesOf } from '../timeline/outages.ts';
-import type { Report } from '../timeline/page-data.ts';
+import type { Report } from '../../src/page/page-data.ts';
 import { Recorder } from '../timeline/recorder.ts';
-import type { Timeline } from '../timeline/timeline.ts';
+import type { Timeline } from '../../src/page/timeline.ts';
 import type { World } from '../world/world.ts';
 import { Aim, isAimed } from './aim.ts';
 import { BUSY_LOOP, OutsideWaits, alwaysThrows } from './doubts.ts';
@@ -55,7 +55,7 @@ export async function simulate<R extends Resources = DefaultResources>(
   });
   lastTurn = Promise.allSettled([turn]).then(() => {});
   const { report, page } = await turn;
-  if (page !== null) (await import('../runner/page.ts')).writeReportPage(given.html!, page);
+  if (page !== null) (await import('../runner/report-file.ts')).writeReportPage(given.html!, page);
   return report;
 }
 

@@ -1,7 +1,7 @@
 import type { Degradation } from '../kernel/degraded-links.ts';
 import type { CutKind } from '../plan/plan.ts';
 import { degradationText } from './network-text.ts';
-import type { Fault, Links } from './timeline.ts';
+import type { Fault, Links } from '../../src/page/timeline.ts';
 import { namesText } from './words.ts';
 
 /** Describes the directed links of a cut by the groups of nodes that they separate. */

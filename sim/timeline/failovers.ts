@@ -1,4 +1,4 @@
-import type { Fault, Tenure, Timeline } from './timeline.ts';
+import type { Fault, Tenure, Timeline } from '../../src/page/timeline.ts';
 
 /** How one leader followed another. */
 export interface Failover {

@@ -5,7 +5,7 @@ import type { Detail } from '../world/watcher.ts';
 import { cutFault } from './cut-fault.ts';
 import { noiseText } from './network-text.ts';
 import type { Writable } from './tenure-log.ts';
-import type { Fault, FaultKind } from './timeline.ts';
+import type { Fault, FaultKind } from '../../src/page/timeline.ts';
 
 type Begun = Omit<Fault, 'fromMs' | 'toMs'>;
 

@@ -7,7 +7,7 @@ import type { Detail, Watcher } from '../world/watcher.ts';
 import type { World } from '../world/world.ts';
 import { FaultLog } from './fault-log.ts';
 import { TenureLog } from './tenure-log.ts';
-import type { Belief, Note, Sighting, Timeline } from './timeline.ts';
+import type { Belief, Note, Sighting, Timeline } from '../../src/page/timeline.ts';
 
 /** Lines that would crowd out the others. Sightings and beliefs have most of them as data. */
 const UNLISTED = new Set(['member', 'forgotten', 'leader', 'part-leader', 'accepted', 'saved']);

@@ -5,9 +5,9 @@ import type { RunResult } from '../run/run-result.ts';
 import type { Plan } from '../plan/plan.ts';
 import { failoversOf, longestMsOf, timelineUntil } from './failovers.ts';
 import { type Outage, lateStarts } from './outages.ts';
-import type { Figure, Report } from './page-data.ts';
+import type { Figure, Report } from '../../src/page/page-data.ts';
 import type { Recorder } from './recorder.ts';
-import type { Note, Timeline } from './timeline.ts';
+import type { Note, Timeline } from '../../src/page/timeline.ts';
 import { lengthText } from './words.ts';
 
 /** What a run was asked. A run from a seed has only a command. */

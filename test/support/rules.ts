@@ -131,6 +131,7 @@ const MAY_IMPORT: Readonly<
     ],
     types: ['src/'],
   },
+  'src/page/': { any: [], types: ['src/common/', 'src/election/'] },
   'src/embedded/': { any: ['src/'] },
   'src/startup/': { any: ['src/'] },
   'src/admin/': { any: ['src/'] },
@@ -179,6 +180,7 @@ export function brokenRules(source: Source): string[] {
       const [from, to] = [source.path, target].map((path) => path.split('/')[0]);
       if (dynamic && from !== to && (from !== 'cli' || to === 'web'))
         complain(line, `loads ${target} with import(), which hides it from the linter`);
+      else if (from === 'src') complain(line, `imports ${target}, which is outside src/`);
     } else if (!target.startsWith('node:')) {
       const name = target.startsWith('@')
         ? target.split('/').slice(0, 2).join('/')

@@ -100,6 +100,9 @@ export function parseSource(path: string, text: string): Source {
       case 'ImportExpression':
         importOf(node, node['source'], false, true);
         break;
+      case 'TSImportType':
+        importOf(node, node['source'], true, false);
+        break;
       case 'AwaitExpression':
         words.push({ word: 'await', line: lineOf(node) });
         break;

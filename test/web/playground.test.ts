@@ -3,7 +3,7 @@ import { loadScenario } from '../../sim/runner/files.ts';
 import { planOfScenario } from '../../sim/scenario/scenario.ts';
 import { historiesOf } from '../../sim/timeline/failovers.ts';
 import { recordPlan } from '../../sim/timeline/record-plan.ts';
-import type { Timeline } from '../../sim/timeline/timeline.ts';
+import type { Timeline } from '../../src/page/timeline.ts';
 import { Player } from '../../web/playground/player.ts';
 import { Script, type Step, UNTIL_UNDONE, blankScenario } from '../../web/playground/script.ts';
 

@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
-import type { PageData } from '../../sim/timeline/page-data.ts';
-import type { Timeline } from '../../sim/timeline/timeline.ts';
+import type { PageData } from '../../src/page/page-data.ts';
+import type { Timeline } from '../../src/page/timeline.ts';
 import { Shell } from '../shell/shell.tsx';
 import { Badge, Banner } from '../shell/widgets.tsx';
 import { zonedText } from '../timeline/format.ts';

@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'preact/hooks';
-import type { DemoAction, LiveData } from '../../sim/timeline/live-data.ts';
-import type { Timeline } from '../../sim/timeline/timeline.ts';
+import type { DemoAction, LiveData } from '../../src/page/live-data.ts';
+import type { Timeline } from '../../src/page/timeline.ts';
 import type { ClusterStatus } from '../../src/status/cluster-status.ts';
 
 /** A stopped process accepts connections, and never answers. */

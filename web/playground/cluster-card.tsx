@@ -1,7 +1,7 @@
 import { Clock, Pause, Power, Scissors, Snail, Split, Undo2 } from 'lucide-preact';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import type { Fault, Timeline } from '../../sim/timeline/timeline.ts';
+import type { Fault, Timeline } from '../../src/page/timeline.ts';
 import { namesText } from '../../sim/timeline/words.ts';
 import { Button, Card } from '../shell/widgets.tsx';
 import { ClusterMap } from './cluster-map.tsx';

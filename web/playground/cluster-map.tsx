@@ -1,6 +1,6 @@
 import { Clock, Crown, Pause, Power, Scissors } from 'lucide-preact';
 import type { JSX } from 'preact';
-import type { Fault, Timeline } from '../../sim/timeline/timeline.ts';
+import type { Fault, Timeline } from '../../src/page/timeline.ts';
 import { isCutBy } from './naive-run.ts';
 
 interface MapProps {

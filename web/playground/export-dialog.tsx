@@ -2,7 +2,7 @@ import { ChartGantt, Download, X } from 'lucide-preact';
 import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { planOfScenario } from '../../sim/scenario/scenario.ts';
-import type { Report } from '../../sim/timeline/page-data.ts';
+import type { Report } from '../../src/page/page-data.ts';
 import { recordPlan } from '../../sim/timeline/record-plan.ts';
 import { Banner, Button, Command } from '../shell/widgets.tsx';
 import type { Scenario } from './script.ts';

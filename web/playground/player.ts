@@ -1,4 +1,4 @@
-import type { Fault } from '../../sim/timeline/timeline.ts';
+import type { Fault } from '../../src/page/timeline.ts';
 import { type Frame, Run } from './run.ts';
 import type { Script, Step } from './script.ts';
 

@@ -1,5 +1,5 @@
 import type { ComponentChildren, JSX } from 'preact';
-import type { Report } from '../../sim/timeline/page-data.ts';
+import type { Report } from '../../src/page/page-data.ts';
 import { Shell } from '../shell/shell.tsx';
 import { Banner, Card, Command, Stats, WithCode } from '../shell/widgets.tsx';
 import { TimelineView } from '../timeline/timeline-view.tsx';

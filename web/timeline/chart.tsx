@@ -3,7 +3,7 @@ import { scaleLinear, scaleTime } from 'd3-scale';
 import type { JSX } from 'preact';
 import { useMemo, useRef } from 'preact/hooks';
 import type { History } from '../../sim/timeline/failovers.ts';
-import type { Timeline } from '../../sim/timeline/timeline.ts';
+import type { Timeline } from '../../src/page/timeline.ts';
 import { useWidth } from '../shell/use-width.ts';
 import { CHARACTER_PX, timeText } from './format.ts';
 import { type Scale, handleKey, useGestures, xOf } from './gestures.ts';

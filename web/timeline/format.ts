@@ -1,5 +1,5 @@
 import type { Failover } from '../../sim/timeline/failovers.ts';
-import type { Fault, Timeline } from '../../sim/timeline/timeline.ts';
+import type { Fault, Timeline } from '../../src/page/timeline.ts';
 import { zoneAt } from '../shell/text.ts';
 
 const two = (value: number): string => String(value).padStart(2, '0');

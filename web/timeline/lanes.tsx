@@ -1,7 +1,7 @@
 import { group } from 'd3-array';
 import type { JSX } from 'preact';
 import type { Failover, History } from '../../sim/timeline/failovers.ts';
-import type { Fault, Tenure, Timeline } from '../../sim/timeline/timeline.ts';
+import type { Fault, Tenure, Timeline } from '../../src/page/timeline.ts';
 import { lengthText } from '../../sim/timeline/words.ts';
 import { type CutSpan, cutSpans } from './cut-spans.ts';
 import { CHARACTER_PX, causesText, endingText, fitted, isUnseen, timeText } from './format.ts';

@@ -3,7 +3,7 @@ import { ChevronLeft, ChevronRight } from 'lucide-preact';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Failover, History } from '../../sim/timeline/failovers.ts';
-import type { Note, Timeline } from '../../sim/timeline/timeline.ts';
+import type { Note, Timeline } from '../../src/page/timeline.ts';
 import { lengthText } from '../../sim/timeline/words.ts';
 import { zoneAt } from '../shell/text.ts';
 import { Button, Card, Scrolls } from '../shell/widgets.tsx';

@@ -2,7 +2,7 @@ import { ArrowRightToLine, Maximize2, ZoomIn, ZoomOut } from 'lucide-preact';
 import type { ComponentChildren, JSX } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import { type History, historiesOf } from '../../sim/timeline/failovers.ts';
-import type { Fault, Timeline } from '../../sim/timeline/timeline.ts';
+import type { Fault, Timeline } from '../../src/page/timeline.ts';
 import { Button, Card } from '../shell/widgets.tsx';
 import { Chart } from './chart.tsx';
 import { ElectionPicker } from './election-picker.tsx';

@@ -1,11 +1,4 @@
-import type {
-  Belief,
-  Fault,
-  Note,
-  Sighting,
-  Tenure,
-  Timeline,
-} from '../../../sim/timeline/timeline.ts';
+import type { Belief, Fault, Note, Sighting, Tenure, Timeline } from '../../page/timeline.ts';
 import { byName } from '../../common/words.ts';
 import type { EventFacts } from '../../node/events/text.ts';
 import { type Line, entryOf } from '../line.ts';

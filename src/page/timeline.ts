@@ -1,5 +1,5 @@
-import type { MemberState } from '../../src/common/member.ts';
-import type { NoLeaderReason } from '../../src/election/host.ts';
+import type { MemberState } from '../common/member.ts';
+import type { NoLeaderReason } from '../election/host.ts';
 
 /**
  * What happened in a cluster, as plain JSON for the page. A simulated run, the playground and a

@@ -1,7 +1,6 @@
-import { writeFileSync } from 'node:fs';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { source } from '#embedded/page';
-import type { PageData, Packed, Report } from '../timeline/page-data.ts';
+import type { PageData, Packed } from './page-data.ts';
 
 const DATA = /(<script type="application\/json" id="data">)[^<]*/;
 /** The data of a larger page is compressed, to about a tenth. */
@@ -17,8 +16,4 @@ export function pageWith(data: PageData): string {
     ? json
     : JSON.stringify({ gzip: gzipSync(json).toString('base64') } satisfies Packed);
   return page.replace(DATA, (_, start: string) => start + text);
-}
-
-export function writeReportPage(file: string, report: Report): void {
-  writeFileSync(file, pageWith({ view: 'report', report }));
 }

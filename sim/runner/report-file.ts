@@ -1,0 +1,7 @@
+import { writeFileSync } from 'node:fs';
+import { pageWith } from '../../src/page/html.ts';
+import type { Report } from '../../src/page/page-data.ts';
+
+export function writeReportPage(file: string, report: Report): void {
+  writeFileSync(file, pageWith({ view: 'report', report }));
+}
