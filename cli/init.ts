@@ -9,14 +9,6 @@ export function initCommand(): ConfigurableCommand {
     .requiredOption('--state-dir <DIR>', "the first node's state directory")
     .option('--name <NAME>', "the first node's name (default: the host's name)")
     .option('--cluster <NAME>', 'the name of the cluster', 'default')
-    .addHelpText(
-      'after',
-      `
-Creates a cluster on the first machine, once. Then start an agent on each machine; the others only join:
-
-  bellwether init --state-dir /var/lib/bellwether
-  bellwether agent --state-dir /var/lib/bellwether …`,
-    )
     .action(async (flags: InitOptions) => {
       const { name, cluster } = await checkedSettings(flags, flagFor);
       const { stateDir } = flags;

@@ -1,9 +1,8 @@
 #!/usr/bin/env node
-import { Command, CommanderError } from 'commander';
+import { type Command, CommanderError } from 'commander';
 import { BellwetherError } from '../src/common/errors.ts';
-import { VERSION } from '../src/common/version.ts';
 import { readOwnFile } from '../src/platform/installation.ts';
-import { COMMANDS } from './commands.ts';
+import { programFor } from './commands.ts';
 import { ConfigurableCommand } from './common/environment.ts';
 import { runAsChild, wouldIgnoreSignals } from './common/first-process.ts';
 import { readFlagValues } from './common/flag-values.ts';
@@ -27,24 +26,13 @@ async function main(): Promise<number> {
     writeNow(`${readOwnFile('LICENSE')}\n${readOwnFile('dist/THIRD-PARTY-LICENSES.txt')}`);
     return Exit.ok;
   }
-  const program = new Command('bellwether')
-    .description(
-      'Leader election and SWIM membership for Node.js, with quorum leases, fencing tokens and no external store.',
-    )
-    .version(VERSION)
-    .option('--licenses', 'output the licences of Bellwether and of what it contains')
-    .addHelpText('after', '\nTry: bellwether demo');
-  const asked = words[0] === 'help' ? words[1] : words[0];
-  for (const [name, [about, load]] of Object.entries(COMMANDS)) {
-    const command =
-      name === asked ? await load() : new Command(name).allowUnknownOption().helpOption(false);
-    program.addCommand(command.description(about));
-  }
+  const program = await programFor(words);
   configureOutputAndExit(program);
   program.hook('preAction', (_, chosen) => {
     // A configurable command first has to read its variables.
     if (!(chosen instanceof ConfigurableCommand)) readFlagValues(chosen);
   });
+  const [asked] = words;
   const command = program.commands.find((one) => one.name() === asked);
   const isFirst = command !== undefined && typed[0]!.trimEnd() === asked;
   const args = isFirst ? [asked, ...(await readWords(command, typed.slice(1)))] : typed;

@@ -179,7 +179,7 @@ describe('commands in the manual', () => {
       const [name, ...words] = line.split(' -- ')[0].split(/\s+/);
       let command = await COMMANDS[name]?.[1]();
       if (name === 'sim') command = command.commands.find((each) => each.name() === words[0]);
-      const flags = ['--help', ...(command?.options.map(({ long }) => long) ?? [])];
+      const flags = ['--help', '--help-all', ...(command?.options.map(({ long }) => long) ?? [])];
       if (
         command === undefined ||
         words.some((word) => word.startsWith('--') && !flags.includes(word))

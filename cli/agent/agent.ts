@@ -32,63 +32,42 @@ import { agentNodeOf } from '../../src/admin/agent-node.ts';
 import { untilAborted } from '../../src/waiting.ts';
 
 export function agentCommand(): ConfigurableCommand {
-  return addAgentOptions(new ConfigurableCommand('agent'))
-    .addHelpText(
-      'after',
-      `
-SIGTERM, SIGINT or SIGHUP: resign, leave, exit 0; a second one exits at once.
-With --control, the agent reads commands from standard input, one per line: resign [ELECTION], handover ELECTION NODE,
-campaign ELECTION, cordon [REASON], cordon-strict [REASON], uncordon [REASON], leave, members, leader [ELECTION],
-explain [ELECTION|NODE], voters [...], keys reload, metrics, tag K=V, priority N, schedule run|cancel|pause|resume NAME.
-Commands such as \`bellwether members\` or \`bellwether leave\` find the agent by themselves. They work for the user that
-runs the agent and for root. With --http, everybody who can reach the port can GET /members,
-/leader?election=, /explain?about= and /health as JSON, /metrics for Prometheus, and a live page at /ui.
-GET /leading/NAME answers 200 while the agent or one of its clients leads NAME, and 503 otherwise.
-Programs in any language take leases through the agent's Unix socket: POST /v1/leases. So do \`bellwether lock\` and
-\`bellwether exec --agent\`. An agent that is asked to end first waits for them to stop, for as long as each may drain.
-
-Examples (three voters on one machine):
-  bellwether agent --name n1 --bind 127.0.0.1:7001 --voters n1,n2,n3
-  bellwether agent --name n2 --bind 127.0.0.1:7002 --voters n1,n2,n3 --join 127.0.0.1:7001
-  bellwether agent --name n3 --bind 127.0.0.1:7003 --voters n1,n2,n3 --join 127.0.0.1:7001`,
-    )
-    .action(async (flags: AgentFlags) => {
-      let isUnread = false;
-      let unread = (): void => {};
-      // If the reader of our output has gone, the agent leaves the cluster and exits with an error.
-      // Other write errors, such as a full disk, do not end it.
-      const write = (line: Line): void => {
-        if (flags.json !== true && isRoutine(line)) return;
-        const error = tryWrite(
-          flags.json === true ? `${JSON.stringify(line)}\n` : `${humanLine(line)}\n`,
-        );
-        if (error?.code !== 'EPIPE') return;
-        isUnread = true;
-        unread();
-      };
-      const opened = exitOnStopSignal(() => Exit.ok);
-      let dropped = (_lines: number): void => {};
-      neverWaitForReaders((lines) => dropped(lines));
-      const logger = await loggerOf(flags.logLevel);
-      const plan = await planAgent(flags, { logger });
-      const agent = await startAgent(plan, write);
-      dropped = (lines) => agent.port.events.warn('log-dropped', { lines });
-      const stop = stopper(agent);
-      opened();
-      onStopSignal(stop);
-      onRefusal(agent.node, ({ code, message }) => {
-        writeNow(`bellwether: ${message}\n`, 2);
-        stop(code === 'ERR_NAME_CONFLICT' ? 'name-conflict' : 'refused', Exit.usage);
-      });
-      unread = () => stop('unread', Exit.failed);
-      if (isUnread) unread(); // the reader went while the node opened
-      const on = { ...agent, leave: () => stop('leave') };
-      await openEndpoints(on, plan, write);
-      if (flags.control !== true) return;
-      for await (const line of createInterface({ input: process.stdin }))
-        if (line.trim() !== '')
-          write(lineOf(agent.node.name, 'answer', await runControl(on, line)));
+  return addAgentOptions(new ConfigurableCommand('agent')).action(async (flags: AgentFlags) => {
+    let isUnread = false;
+    let unread = (): void => {};
+    // If the reader of our output has gone, the agent leaves the cluster and exits with an error.
+    // Other write errors, such as a full disk, do not end it.
+    const write = (line: Line): void => {
+      if (flags.json !== true && isRoutine(line)) return;
+      const error = tryWrite(
+        flags.json === true ? `${JSON.stringify(line)}\n` : `${humanLine(line)}\n`,
+      );
+      if (error?.code !== 'EPIPE') return;
+      isUnread = true;
+      unread();
+    };
+    const opened = exitOnStopSignal(() => Exit.ok);
+    let dropped = (_lines: number): void => {};
+    neverWaitForReaders((lines) => dropped(lines));
+    const logger = await loggerOf(flags.logLevel);
+    const plan = await planAgent(flags, { logger });
+    const agent = await startAgent(plan, write);
+    dropped = (lines) => agent.port.events.warn('log-dropped', { lines });
+    const stop = stopper(agent);
+    opened();
+    onStopSignal(stop);
+    onRefusal(agent.node, ({ code, message }) => {
+      writeNow(`bellwether: ${message}\n`, 2);
+      stop(code === 'ERR_NAME_CONFLICT' ? 'name-conflict' : 'refused', Exit.usage);
     });
+    unread = () => stop('unread', Exit.failed);
+    if (isUnread) unread(); // the reader went while the node opened
+    const on = { ...agent, leave: () => stop('leave') };
+    await openEndpoints(on, plan, write);
+    if (flags.control !== true) return;
+    for await (const line of createInterface({ input: process.stdin }))
+      if (line.trim() !== '') write(lineOf(agent.node.name, 'answer', await runControl(on, line)));
+  });
 }
 
 export interface Agent extends Omit<Controlled, 'leave'> {

@@ -25,14 +25,12 @@ const FIRST_ANSWER_MS = 3_000;
 const ASK_AGAIN_MS = 100;
 
 export function membersCommand(): Command {
-  return clientCommand('members', { reads: true })
-    .addHelpText('after', '\nAsks the agent that runs on this machine who is there.')
-    .action(async (flags: ClientFlags) => {
-      const agent = await AgentClient.find(flags);
-      const members = await membersAt(agent);
-      if (flags.json === true) for (const member of members) writeLine(member);
-      else for (const row of table(members)) print(row);
-    });
+  return clientCommand('members', { reads: true }).action(async (flags: ClientFlags) => {
+    const agent = await AgentClient.find(flags);
+    const members = await membersAt(agent);
+    if (flags.json === true) for (const member of members) writeLine(member);
+    else for (const row of table(members)) print(row);
+  });
 }
 
 type LeaderAnswer = ReturnType<typeof leaderOf>;
@@ -43,13 +41,6 @@ export function leaderCommand(): Command {
     .argument(
       '[ELECTION]',
       'default: the one for which the agent is a candidate; needed if there are several',
-    )
-    .addHelpText(
-      'after',
-      `
-Asks the agent that runs on this machine who leads. Exit code 0 if a leader is known, 1 if not, 2 if no agent answers.
-
-To run a job at fixed times on one machine, see --schedule in \`bellwether exec --help\`.`,
     )
     .action(async (election: string | undefined, flags: ClientFlags & { readonly here?: true }) => {
       const agent = await AgentClient.find(flags);
@@ -75,22 +66,13 @@ To run a job at fixed times on one machine, see --schedule in \`bellwether exec 
 }
 
 export function healthCommand(): Command {
-  return clientCommand('health', { reads: true })
-    .addHelpText(
-      'after',
-      `
-Asks the agent that runs on this machine whether it can take part: it is a member, reaches a majority of the
-voters that it knows and, if it is one of them, votes. Exit code 0 if it can, 1 if not, with the reasons, and 2 if no
-agent answers. A node that knows no voters yet is ready, and says so: others can be started after it.`,
-    )
-    .action(async (flags: ClientFlags) => {
-      const agent = await AgentClient.find(flags);
-      const health = await agent.view<Health>('/health', isHealth);
-      if (flags.json === true) writeLine(health);
-      else
-        for (const line of [health.ready ? 'ready' : 'not ready', ...health.reasons]) print(line);
-      if (!health.ready) process.exitCode = Exit.failed;
-    });
+  return clientCommand('health', { reads: true }).action(async (flags: ClientFlags) => {
+    const agent = await AgentClient.find(flags);
+    const health = await agent.view<Health>('/health', isHealth);
+    if (flags.json === true) writeLine(health);
+    else for (const line of [health.ready ? 'ready' : 'not ready', ...health.reasons]) print(line);
+    if (!health.ready) process.exitCode = Exit.failed;
+  });
 }
 
 export function votersCommand(): Command {
@@ -102,17 +84,6 @@ export function votersCommand(): Command {
       '30',
     )
     .option('--yes', 'with force: a majority of the voters is gone for good')
-    .addHelpText(
-      'after',
-      `
-Asks the agent that runs on this machine, which needs --state-dir to change the voters. Leaders keep their leases.
-With --http it can only list them.
-Exit code 0 when a majority has adopted the new voters; 1 if the change takes too long, with what it waits for; 2 for wrong arguments.
-
-  bellwether voters
-  bellwether voters replace n3 n4
-  bellwether voters force n1 n4 --yes # only if a majority is gone for good; run it on one machine`,
-    )
     .action(
       async (
         words: readonly string[],
@@ -157,24 +128,19 @@ Exit code 0 when a majority has adopted the new voters; 1 if the change takes to
 }
 
 export function leaveCommand(): Command {
-  return clientCommand('leave')
-    .addHelpText(
-      'after',
-      '\nMakes the agent that runs on this machine resign, leave the cluster and end, as SIGTERM does. Waits until it has ended.\nIn a service, it closes the node and does not stop the process.',
-    )
-    .action(async (flags: ClientFlags) => {
-      const agent = await AgentClient.find(flags, STARTING_MS, true);
-      const refused = new AbortController();
-      const ended = agent.ended(refused.signal);
-      const answer = await agent.command('leave').catch((error: unknown) => {
-        refused.abort(); // the open connection would keep this process running
-        throw error;
-      });
-      await ended;
-      printAnswer(answer, flags, (result) => [
-        result === 'leaving' ? 'left' : 'left; the node is closed, but its service was not stopped',
-      ]);
+  return clientCommand('leave').action(async (flags: ClientFlags) => {
+    const agent = await AgentClient.find(flags, STARTING_MS, true);
+    const refused = new AbortController();
+    const ended = agent.ended(refused.signal);
+    const answer = await agent.command('leave').catch((error: unknown) => {
+      refused.abort(); // the open connection would keep this process running
+      throw error;
     });
+    await ended;
+    printAnswer(answer, flags, (result) => [
+      result === 'leaving' ? 'left' : 'left; the node is closed, but its service was not stopped',
+    ]);
+  });
 }
 
 export function resignCommand(): Command {
@@ -182,10 +148,6 @@ export function resignCommand(): Command {
     .argument(
       '[ELECTION]',
       'default: the one for which the agent is a candidate; needed if there are several',
-    )
-    .addHelpText(
-      'after',
-      '\nMakes the agent that runs on this machine give up its leadership to the next candidate. It remains a candidate.',
     )
     .action(async (election: string | undefined, flags: ClientFlags) => {
       const agent = await AgentClient.find(flags);
@@ -197,10 +159,6 @@ export function handoverCommand(): Command {
   return clientCommand('handover')
     .argument('<ELECTION>')
     .argument('<NODE>')
-    .addHelpText(
-      'after',
-      '\nMakes the agent that runs on this machine hand its leadership over to that node.',
-    )
     .action(async (election: string, node: string, flags: ClientFlags) => {
       const agent = await AgentClient.find(flags);
       printAnswer(await agent.commandAtLeader(`handover ${election} ${node}`), flags);
@@ -210,7 +168,6 @@ export function handoverCommand(): Command {
 export function explainCommand(): Command {
   return clientCommand('explain', { reads: true })
     .argument('[ABOUT]', 'an election or a node; default: the agent itself')
-    .addHelpText('after', '\nAsks the agent that runs on this machine.')
     .action(async (about: string | undefined, flags: ClientFlags) => {
       const agent = await AgentClient.find(flags);
       const sentences = await explainAt(agent, about);

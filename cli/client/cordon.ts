@@ -22,19 +22,6 @@ export function cordonCommand(): Command {
   return clientCommand('cordon')
     .option('--reason <TEXT>', 'shown by `bellwether status` until the machine is uncordoned')
     .option('--strict', `exit code ${NEEDED} if work stays here, or the quorum needs this machine`)
-    .addHelpText(
-      'after',
-      `
-Moves the work of the agent on this machine and of its clients to other nodes, and waits for that. The agent goes on
-voting, and locks still work. The last line says whether the machine may be switched off without losing the quorum.
-With a state directory, the cordon lasts through restarts until \`bellwether uncordon\`. Ctrl-C ends only the wait.
-
-A cordoned voter counts as gone. With --strict, an earlier cordon keeps its reason, and a voter that is refused lifts
-the cordon that it has just set, so that it does not hold up the others.
-
-Example:
-  bellwether cordon --reason 'new disk' --strict && systemctl poweroff`,
-    )
     .action(async (flags: CordonFlags) => {
       const agent = await AgentClient.find(flags);
       const waiting = setTimeout(
@@ -80,7 +67,6 @@ function linesOf({ kept, verdict, leadingBeside = [], isCordoned = true }: Cordo
 export function uncordonCommand(): Command {
   return clientCommand('uncordon')
     .option('--reason <TEXT>', 'lift the cordon only if it has this reason')
-    .addHelpText('after', '\nLets the agent on this machine and its clients take work again.')
     .action(async (flags: CordonFlags) => {
       if (flags.reason?.trim() === '') throw new UsageError(['--reason must not be empty']);
       const agent = await AgentClient.find(flags);

@@ -13,16 +13,7 @@ const CHECK_MS = 1_000;
 const KEY_ID = /^[0-9a-f]{4}$/;
 
 export function keygenCommand(): Command {
-  return new Command('keygen')
-    .addHelpText(
-      'after',
-      `
-Prints a new key. Make one key, and copy its file to every machine. Only the service's user may read it:
-
-  (umask 077; bellwether keygen > /etc/bellwether.key)
-  bellwether agent --key-file /etc/bellwether.key …`,
-    )
-    .action(() => print(randomBytes(SECRET_BYTES).toString('base64url')));
+  return new Command('keygen').action(() => print(randomBytes(SECRET_BYTES).toString('base64url')));
 }
 
 interface KeysFlags extends ClientFlags {
@@ -40,16 +31,6 @@ export function keysCommand(): Command {
     .option(
       '--now',
       'with --reload: drop a key that is gone from the file, even if members still encrypt with it',
-    )
-    .addHelpText(
-      'after',
-      `
-Shows which keys the running members have, by their ids. The first one encrypts; all of them can decrypt.
-
-To change the key without downtime, make a new one. Then take each step on every machine before the next one:
-  1. Add the new key as the second line of the key file. Then wait: bellwether keys --wait NEW-ID
-  2. Make it the first line. Then wait: bellwether keys --wait-only NEW-ID
-  3. Remove the old line.`,
     )
     .action(async (flags: KeysFlags) => {
       if (flags.wait !== undefined && flags.waitOnly !== undefined)

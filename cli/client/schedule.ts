@@ -31,21 +31,6 @@ export function scheduleCommand(): Command {
     )
     .option('--reason <TEXT>', 'with pause: why; status shows it')
     .option('--for <TIME>', 'with pause: resume after this time, such as 90min or 2d', durationMs)
-    .addHelpText(
-      'after',
-      `
-Controls a schedule of the library or of \`exec --schedule\`, whichever machine runs it. run starts one run now, also
-during a pause. cancel stops the run in progress or drops its retry, and succeeds also if there is none.
-After pause, no regular run begins until resume, and nothing is made up for.
-Exit code 0 when the request is stored; 1 without a quorum, or if the leader is too old; 2 for an unknown name
-or a wrong --due.
-
-  bellwether schedule run nightly                          # through the agent on this machine
-  bellwether schedule run nightly --due 2026-03-02T23:30Z  # repeats that night's run
-  bellwether schedule cancel nightly
-  bellwether schedule pause nightly --reason migration --for 2h
-  bellwether schedule resume nightly --join app-1 --key-file cluster.key  # needs no agent anywhere`,
-    )
     .action(async (action: string, name: string, flags: ScheduleFlags) => {
       const { due, reason, for: forMs } = flags;
       checkElectionName(name);

@@ -38,7 +38,7 @@ const TIMEOUT_MS = 10_000;
 const WAKING_MS = 1_000;
 
 export function demoCommand(): Command {
-  return withIgnoredFlags('demo', new Command('demo'))
+  const command = new Command('demo')
     .option('--nodes <N>', 'how many processes', '5')
     .option('--preset <NAME>', `timings: ${Object.keys(PRESETS).join(', ')}`, 'loopback')
     .option(
@@ -48,22 +48,10 @@ export function demoCommand(): Command {
     .option('--seconds <S>', 'end S seconds after all processes have started')
     .option('--open', 'show the cluster in a browser, with buttons to kill, pause, cut and heal')
     .option('--json', 'one JSON object per line, the summary last')
-    .addHelpText(
-      'after',
-      `
-Verbs of a script: kill, pause, resume, restart, resign, partition (each with leader, old-leader,
-follower or a node's name) and heal; times such as 4s or 250ms, from when all processes run.
-
-Examples:
-  bellwether demo
-  bellwether demo --open
-  bellwether demo --nodes 5 --seconds 18 --json --script 'kill leader @4s; pause leader @8s for 3s; resign leader @13s'
-
-Exit code 0: every promise held (never two leaders at once, and terms only rose). 1: a promise was broken.`,
-    )
     .action(async (flags: DemoFlags) => {
       process.exitCode = await runDemo(readFlags(flags));
     });
+  return withIgnoredFlags('demo', command);
 }
 
 interface DemoPlan {

@@ -51,38 +51,6 @@ export function execCommand(): ConfigurableCommand {
       'print every event of the node to standard error, not only those that concern the program',
     )
     .argument('[program...]', 'what to run, with its arguments, after --; optional with --address')
-    .addHelpText(
-      'after',
-      `
-Runs the program while this node leads the election, and nowhere else. The program should not end by itself:
-exec would then end with the same exit code, and another machine would start the program. If this node loses
-its leadership, the program gets SIGTERM shortly before the end of the lease, and SIGKILL at the end. It runs again
-when this node leads again.
-
-The program gets the variables BELLWETHER_ELECTION, BELLWETHER_TERM (a number that is higher for each new leader),
-BELLWETHER_TOKEN, BELLWETHER_NODE and BELLWETHER_CLUSTER, and no other that begins with BELLWETHER_.
-Only the program writes to standard output.
-
-With --schedule, the program runs once at each due time, on one machine, and exec stays running whatever its
-exit code. The program also gets BELLWETHER_DUE (ISO 8601) and BELLWETHER_ATTEMPT (from 1). If it is stopped and
-does not end with exit code 0, or if its machine dies, the next leader repeats the run, unless --at-most-once is set.
-The command "bellwether schedule" starts a run now, with BELLWETHER_MANUAL=1, and pauses and resumes the schedule.
-
-SIGTERM, SIGINT or SIGHUP to exec: the program gets SIGTERM and may take --drain-timeout-ms to end; then the
-lease is released. A second signal kills the program. All this includes the processes that the program started,
-also through a shell or npm.
-
-With --address, the leader's machine has that address while the program runs, and tells its neighbours. With --http,
-GET /leading/NAME answers 200 on the leader and 503 elsewhere, for a load balancer.
-
-With --agent, exec runs no node and never votes, so stopping it everywhere does not affect other programs. It
-outlasts a restart of the agent. If several agents run on the machine, --name or --socket chooses one.
-
-Examples, the same on the machines n1, n2 and n3:
-  bellwether exec --agent --election worker -- /usr/local/bin/worker
-  bellwether exec --election worker --voters n1,n2,n3 --join n1 --join n2 --join n3 -- /usr/local/bin/worker
-  bellwether exec --election nightly --schedule '0 3 * * *' --voters n1,n2,n3 --join n1 --join n2 --join n3 -- ./nightly.sh`,
-    )
     .action(async (command: readonly string[], flags: AllFlags, parsed: Command) => {
       checkAgentFlags(flags, parsed);
       process.exitCode = await (flags.agent === true ? runWithAgent : runExec)(command, flags);

@@ -35,18 +35,6 @@ export function lockCommand(): Command {
     .argument('<NAME>', 'the name of the lock')
     .argument('<command...>', 'what to run, with its arguments, after --')
     .option('--verbose', 'also report when the command starts and ends')
-    .addHelpText(
-      'after',
-      `
-Takes the lock from the agent on this machine, runs the command once, and frees the lock. If the lock is lost, the
-command gets SIGTERM, and SIGKILL before anybody else can have the lock. It gets the same variables as under exec.
-
-The exit code is that of the command, or: ${NOT_ACQUIRED} if the lock was not free in time, ${LOST} if the command was stopped
-because the lock was lost, ${NOT_FOUND} if it cannot be run, 2 if a flag is wrong or no agent answers.
-
-Example:
-  bellwether lock migration --wait-ms 60000 -- ./migrate.sh`,
-    )
     .action(async (name: string, command: readonly string[], flags: LockFlags) => {
       process.exitCode = await runLock(name, command, flags);
     });

@@ -11,7 +11,6 @@ export function pictureCommand(): Command {
     )
     .argument('[NAME]', `one of ${PICTURES.map(({ id }) => id).join(', ')} (default: all)`)
     .option('--json', 'one JSON object per picture')
-    .addHelpText('after', '\nExit code 1 if two nodes ever led at once with Bellwether.')
     .action(async (name: string | undefined, flags: { readonly json?: boolean }) => {
       const chosen = PICTURES.filter(({ id }) => name === undefined || id === name);
       if (chosen.length === 0)

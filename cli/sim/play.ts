@@ -21,15 +21,6 @@ export function playCommand(): Command {
     .argument('[NAME|FILE]', 'a scenario to begin with')
     .option('--html <FILE>', 'write the page there (default: into a new temporary folder)')
     .option('--no-open', 'only print where the page is')
-    .addHelpText(
-      'after',
-      `
-The page is one file that needs no server and no network. BROWSER names the program that opens it.
-
-Examples:
-  bellwether sim play
-  bellwether sim play even-split`,
-    )
     .action(async (name: string | undefined, flags: PlayFlags) => {
       const scenario = name === undefined ? undefined : loadScenario(name).json;
       if (flags.html !== undefined) checkHtmlFile(flags.html);

@@ -54,17 +54,6 @@ export function runCommand(): Command {
       new Option('--preset <NAME>', 'timings (default: random)').choices(Object.keys(PRESETS)),
     )
     .option('--time <D>', 'how long things go wrong, such as 60s or 10min (default: 40 leases)')
-    .addHelpText(
-      'after',
-      `
-Exit code 0: pass. 1: a safety invariant was broken. 2: the cluster did not recover in time, or an expectation
-was missed. 3: two runs of one plan differed. 4: what the run is about never happened. 64: wrong arguments.
-
-Examples:
-  bellwether sim run isolate-leader-heals
-  bellwether sim run --seed 7 --nodes 5 --story
-  bellwether sim run crash-leader --html report.html`,
-    )
     .action(async (name: string | undefined, flags: RunFlags) => {
       process.exitCode = await simRun(name, flags);
     });

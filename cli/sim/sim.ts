@@ -12,21 +12,17 @@ import { checkDeterminismCommand, swarmCommand, sweepCommand } from './sweep.ts'
 
 export function simCommand(): Command {
   const sim = new Command('sim');
-  for (const command of [
-    runCommand(),
-    playCommand(),
-    sweepCommand(),
-    swarmCommand(),
-    replayCommand(),
-    shrinkCommand(),
-    mutantsCommand(),
-    pictureCommand(),
-    listCommand(),
-    explainCommand(),
-    withIgnoredFlags('explore', exploreCommand()),
-    benchCommand(),
-    checkDeterminismCommand(),
-  ])
-    sim.addCommand(command);
+  const tasks = {
+    'Try a fault:': [playCommand(), listCommand(), runCommand(), pictureCommand()],
+    'Search for failures:': [
+      sweepCommand(),
+      swarmCommand(),
+      withIgnoredFlags('explore', exploreCommand()),
+    ],
+    'Understand a failure:': [replayCommand(), shrinkCommand(), explainCommand()],
+    'Check the simulator:': [mutantsCommand(), checkDeterminismCommand(), benchCommand()],
+  };
+  for (const [task, commands] of Object.entries(tasks))
+    for (const command of commands) sim.addCommand(command.helpGroup(task));
   return sim;
 }

@@ -146,10 +146,6 @@ export function swarmCommand(): Command {
     .addOption(workloadOption())
     .option('--focus <FEATURES>', 'only plans with all of these, such as saves,restart-chains')
     .option('--replays', 'seal all datagrams, while an attacker delivers recorded ones again')
-    .addHelpText(
-      'after',
-      '\nThe report is the same for any number of --jobs.\n\nExample:\n  bellwether sim swarm --seeds 1..1000 --nodes 3..9',
-    )
     .action(async (flags: SweepFlags & { readonly replays?: boolean; readonly focus?: string }) => {
       const [from, to] = range('--seeds', flags.seeds, 0, 0xffff_ffff);
       const wanted = wantedOf(flags);

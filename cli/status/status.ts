@@ -35,15 +35,6 @@ export function statusCommand(): Command {
       '--strict',
       'exit with 3 also for any other condition that holds now, such as an overdue job',
     )
-    .addHelpText(
-      'after',
-      `
-Shows members, voters, how many more machines may fail, elections, schedules and warnings.
-Exit code 0 if all voters answer, 3 if a quorum does but not all, 1 without a quorum, 2 if nobody could be asked.
-
-  bellwether status                                    # asks the agent on this machine
-  bellwether status --join app-1 --key-file cluster.key  # needs no agent anywhere`,
-    )
     .action(async (flags: StatusFlags) => {
       const limit =
         flags.all === true ? Infinity : (flags.limit ?? (flags.json ? undefined : TEXT_LIMIT));

@@ -18,7 +18,7 @@ async function read(
 afterEach(() => vi.unstubAllEnvs());
 
 describe('settings from the environment', () => {
-  it('exist for every flag, and --help names them', () => {
+  it('exist for every flag, and --help-all names them', () => {
     for (const command of [agentCommand(), execCommand()]) {
       const flags = command.options.filter(({ negate }) => !negate);
       expect(flags.length).toBeGreaterThan(20);

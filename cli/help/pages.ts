@@ -1,0 +1,278 @@
+/** What the help of a command says beside its arguments and flags. */
+export interface HelpPage {
+  /** Lines for a shell. A comment has its own line, because zsh would pass it on as arguments. */
+  readonly examples: readonly string[];
+  /** The flags that `--help` shows, each in a few words. Default: all that are not deprecated. */
+  readonly common?: Readonly<Record<string, string>>;
+  /** Paragraphs below the flags. */
+  readonly notes?: readonly string[];
+  /** Further paragraphs, for `--help-all`. */
+  readonly details?: readonly string[];
+}
+
+const NODE_FLAGS = {
+  '--name': "this node's unique name (default: the host's name)",
+  '--voters': 'the nodes that vote: the same list on every node',
+  '--join': 'members to join through (default port: 7946)',
+  '--key-file': "the cluster's key, made by `bellwether keygen`",
+  '--state-dir': 'where this node keeps its state across restarts',
+};
+
+const VISIT_FLAGS = {
+  '--name': "the agent's name, if several run on this machine",
+  '--join': 'ask no agent, but join through this member',
+  '--key-file': "with --join: the cluster's key",
+  '--json': 'one JSON object per line',
+};
+
+export const PAGES: Readonly<Record<string, HelpPage>> = {
+  bellwether: {
+    examples: ['bellwether demo', 'bellwether sim run crash-leader'],
+    common: {},
+  },
+  'bellwether demo': {
+    examples: [
+      'bellwether demo',
+      'bellwether demo --open',
+      'bellwether demo --nodes 5 --seconds 18 --json \\',
+      "  --script 'kill leader @4s; pause leader @8s for 3s; resign leader @13s'",
+    ],
+    notes: [
+      "Verbs of a script: kill, pause, resume, restart, resign, partition (each with leader, old-leader, follower or a node's name) and heal; times such as 4s or 250ms, from when all processes run.",
+      'Exit code 0: every promise held (never two leaders at once, and terms only rose). 1: a promise was broken.',
+    ],
+  },
+  'bellwether agent': {
+    examples: [
+      '# three voters on this machine, each in a terminal of its own',
+      'bellwether agent --name a --voters a,b,c --bind 127.0.0.1:7946',
+      'bellwether agent --name b --voters a,b,c --bind 127.0.0.1:0 --join 127.0.0.1',
+      'bellwether agent --name c --voters a,b,c --bind 127.0.0.1:0 --join 127.0.0.1',
+      '# on each of the machines n1, n2 and n3',
+      'bellwether agent --voters n1,n2,n3 --join n1,n2,n3 \\',
+      '  --key-file cluster.key --state-dir state',
+    ],
+    common: {
+      ...NODE_FLAGS,
+      '--bind': 'where to listen for UDP (default: 0.0.0.0:7946)',
+      '--election': 'be a candidate for this election (default: leader)',
+      '--role': 'candidate (default), witness (only votes) or observer',
+      '--preset': 'timings: fast, loopback, lan (default), edge or wan',
+      '--http': 'serve status, metrics and a live page, to everybody',
+      '--json': 'one JSON object per line',
+    },
+    notes: [
+      'Flags can also be set as variables: --state-dir is BELLWETHER_STATE_DIR.',
+      'Commands such as `bellwether members` or `bellwether leave` find the agent by themselves. They work for the user that runs the agent and for root.',
+      'SIGTERM, SIGINT or SIGHUP: resign, leave, exit 0; a second one exits at once.',
+    ],
+    details: [
+      'With --control, the agent reads commands from standard input, one per line: resign [ELECTION], handover ELECTION NODE, campaign ELECTION, cordon [REASON], cordon-strict [REASON], uncordon [REASON], leave, members, leader [ELECTION], explain [ELECTION|NODE], voters [...], keys reload, metrics, tag K=V, priority N, schedule run|cancel|pause|resume NAME.',
+      'With --http, everybody who can reach the port can GET /members, /leader?election=, /explain?about= and /health as JSON, /metrics for Prometheus, and a live page at /ui. GET /leading/NAME answers 200 while the agent or one of its clients leads NAME, and 503 otherwise.',
+      "Programs in any language take leases through the agent's Unix socket: POST /v1/leases. So do `bellwether lock` and `bellwether exec --agent`. An agent that is asked to end first waits for them to stop, for as long as each may drain.",
+    ],
+  },
+  'bellwether exec': {
+    examples: [
+      '# on each machine that has an agent: one worker in all, and one cron job',
+      'bellwether exec --agent --election worker -- ./worker',
+      "bellwether exec --agent --election backup --schedule '0 3 * * *' -- ./backup",
+      '# without agents, on each of the machines n1, n2 and n3',
+      'bellwether exec --election worker --voters n1,n2,n3 --join n1,n2,n3 \\',
+      '  --key-file cluster.key --state-dir state -- ./worker',
+    ],
+    common: {
+      '--election': "the job's name, the same everywhere (default: leader)",
+      '--schedule': 'run once at each time of this cron expression, in UTC',
+      '--check': 'lead only while this shell command succeeds',
+      '--address': "keep this IP address on the leader's machine",
+      '--agent': "use this machine's agent, and run no node",
+      ...NODE_FLAGS,
+    },
+    notes: [
+      'Without --schedule, the program should not end by itself: exec would then end with the same exit code, and another machine would start the program. If this node loses its leadership, the program gets SIGTERM shortly before the end of the lease, and SIGKILL at the end. It runs again when this node leads again.',
+    ],
+    details: [
+      'The program gets the variables BELLWETHER_ELECTION, BELLWETHER_TERM (a number that is higher for each new leader), BELLWETHER_TOKEN, BELLWETHER_NODE and BELLWETHER_CLUSTER, and no other that begins with BELLWETHER_. Only the program writes to standard output.',
+      'With --schedule, the program runs once at each due time, on one machine, and exec stays running whatever its exit code. The program also gets BELLWETHER_DUE (ISO 8601) and BELLWETHER_ATTEMPT (from 1). If it is stopped and does not end with exit code 0, or if its machine dies, the next leader repeats the run, unless --at-most-once is set. `bellwether schedule` starts a run now, with BELLWETHER_MANUAL=1, and pauses and resumes the schedule.',
+      'SIGTERM, SIGINT or SIGHUP to exec: the program gets SIGTERM and may take --drain-timeout-ms to end; then the lease is released. A second signal kills the program. All this includes the processes that the program started, also through a shell or npm.',
+      "With --address, the leader's machine has that address while the program runs, and tells its neighbours. With --http, GET /leading/NAME answers 200 on the leader and 503 elsewhere, for a load balancer.",
+      'With --agent, exec runs no node and never votes, so stopping it everywhere does not affect other programs. It outlasts a restart of the agent. If several agents run on the machine, --name or --socket chooses one.',
+    ],
+  },
+  'bellwether lock': {
+    examples: ['bellwether lock migration --wait-ms 60000 -- ./migrate.sh'],
+    notes: [
+      'Takes the lock from the agent on this machine, runs the command once, and frees the lock. If the lock is lost, the command gets SIGTERM, and SIGKILL before anybody else can have the lock. It gets the variables that `bellwether exec --help-all` lists.',
+      'The exit code is that of the command, or: 75 if the lock was not free in time, 76 if the command was stopped because the lock was lost, 127 if it cannot be run, 2 if a flag is wrong or no agent answers.',
+    ],
+  },
+  'bellwether init': {
+    examples: ['bellwether init --state-dir state', 'bellwether agent --state-dir state'],
+    notes: [
+      'Run it once, on the first machine. Then start an agent on each machine; the others only join. A cluster with --voters needs no init.',
+    ],
+  },
+  'bellwether keygen': {
+    examples: ['(umask 077; bellwether keygen > cluster.key)'],
+    notes: [
+      "Prints a new key. Make one key, copy its file to every machine, and pass it with --key-file. Only the service's user may read it.",
+    ],
+  },
+  'bellwether status': {
+    examples: [
+      '# ask the agent on this machine',
+      'bellwether status',
+      '# needs no agent anywhere',
+      'bellwether status --join app-1 --key-file cluster.key',
+    ],
+    common: {
+      '--all': 'list every election and member',
+      '--strict': 'exit with 3 for any condition, such as an overdue job',
+      '--http': 'ask the agent with this --http, on any machine',
+      ...VISIT_FLAGS,
+    },
+    notes: [
+      'Shows members, voters, how many more machines may fail, elections, schedules and warnings.',
+      'Exit code 0 if all voters answer, 3 if a quorum does but not all, 1 without a quorum, 2 if nobody could be asked.',
+    ],
+  },
+  'bellwether members': {
+    examples: ['bellwether members', 'bellwether members --http app-1:7947 --json'],
+  },
+  'bellwether leader': {
+    examples: ['bellwether leader worker', "bellwether leader --here && echo 'this agent leads'"],
+    notes: [
+      'Exit code 0 if a leader is known, 1 if not, 2 if no agent answers.',
+      'To run a job at fixed times on one machine, see --schedule in `bellwether exec --help`.',
+    ],
+  },
+  'bellwether health': {
+    examples: ['bellwether health', 'until bellwether health; do sleep 1; done'],
+    notes: [
+      'The agent on this machine can take part if it is a member, reaches a majority of the voters that it knows and, if it is one of them, votes. A node that knows no voters yet is ready, and says so: others can be started after it.',
+      'Exit code 0 if it can, 1 if not, with the reasons, and 2 if no agent answers.',
+    ],
+  },
+  'bellwether explain': {
+    examples: ['bellwether explain', 'bellwether explain worker', 'bellwether explain n2'],
+    notes: ['Asks the agent that runs on this machine.'],
+  },
+  'bellwether schedule': {
+    examples: [
+      'bellwether schedule run backup',
+      'bellwether schedule run backup --due 2026-03-02T03:00Z',
+      'bellwether schedule cancel backup',
+      'bellwether schedule pause backup --reason migration --for 2h',
+      '# needs no agent anywhere',
+      'bellwether schedule resume backup --join app-1 --key-file cluster.key',
+    ],
+    common: {
+      '--due': 'with run: repeat the run of this past due time',
+      '--reason': 'with pause: why; status shows it',
+      '--for': 'with pause: resume after this time, such as 90min or 2d',
+      ...VISIT_FLAGS,
+    },
+    notes: [
+      'Controls a schedule of the library or of `exec --schedule`, whichever machine runs it. run starts one run now, also during a pause. cancel stops the run in progress or drops its retry, and succeeds also if there is none. After pause, no regular run begins until resume, and nothing is made up for.',
+      'Exit code 0 when the request is stored; 1 without a quorum, or if the leader is too old; 2 for an unknown name or a wrong --due.',
+    ],
+  },
+  'bellwether cordon': {
+    examples: ["bellwether cordon --reason 'new disk' --strict && echo 'safe to switch off'"],
+    notes: [
+      'Moves the work of the agent on this machine and of its clients to other nodes, and waits for that. The agent goes on voting, and locks still work. The last line says whether the machine may be switched off without losing the quorum. With a state directory, the cordon lasts through restarts until `bellwether uncordon`. Ctrl-C ends only the wait.',
+      'A cordoned voter counts as gone. With --strict, an earlier cordon keeps its reason, and a voter that is refused lifts the cordon that it has just set, so that it does not hold up the others.',
+    ],
+  },
+  'bellwether uncordon': {
+    examples: ['bellwether uncordon', "bellwether uncordon --reason 'new disk'"],
+    notes: ['Lets the agent on this machine and its clients take work again.'],
+  },
+  'bellwether resign': {
+    examples: ['bellwether resign', 'bellwether resign worker'],
+    notes: ['The next candidate takes over. The agent on this machine remains a candidate.'],
+  },
+  'bellwether handover': {
+    examples: ['bellwether handover worker n2'],
+    notes: ['Run it on the machine that leads.'],
+  },
+  'bellwether leave': {
+    examples: ['bellwether leave'],
+    notes: [
+      'Ends the agent on this machine as SIGTERM does, and waits until it has ended. In a service, it closes the node and does not stop the process.',
+    ],
+  },
+  'bellwether voters': {
+    examples: [
+      'bellwether voters',
+      'bellwether voters replace n3 n4',
+      '# only if a majority is gone for good; run it on one machine',
+      'bellwether voters force n1 n4 --yes',
+    ],
+    notes: [
+      'Asks the agent that runs on this machine, which needs --state-dir to change the voters. Leaders keep their leases. With --http it can only list them.',
+      'Exit code 0 when a majority has adopted the new voters; 1 if the change takes too long, with what it waits for; 2 for wrong arguments.',
+    ],
+  },
+  'bellwether keys': {
+    examples: ['bellwether keys', 'bellwether keys --reload'],
+    notes: [
+      'Shows which keys the running members have, by their ids. The first one encrypts; all of them can decrypt.',
+      `To change the key without downtime, make a new one. Then take each step on every machine before the next one:
+  1. Add it as the key file's second line. Then: bellwether keys --wait NEW-ID
+  2. Make it the first line. Then: bellwether keys --wait-only NEW-ID
+  3. Remove the old line.`,
+    ],
+  },
+  'bellwether sim': {
+    examples: ['bellwether sim play', 'bellwether sim list', 'bellwether sim run crash-leader'],
+    notes: ['More: bellwether sim COMMAND --help'],
+  },
+  'bellwether sim run': {
+    examples: [
+      'bellwether sim run isolate-leader-heals',
+      'bellwether sim run --seed 7 --nodes 5 --story',
+      'bellwether sim run crash-leader --html report.html',
+    ],
+    common: {
+      '--story': 'tell what happened, line by line',
+      '--html': 'write a report with a timeline, as one page',
+      '--seed': "which run (default: the scenario's, or 1)",
+      '--nodes': 'how many nodes: 1 to 9 (default: random, 3 to 7)',
+      '--time': 'how long things go wrong, such as 60s (default: 40 leases)',
+      '--workload': 'what the nodes do: elections (default), jobs or replicas',
+      '--json': 'one JSON object per line',
+    },
+    notes: [
+      'Exit code 0: pass. 1: a safety invariant was broken. 2: the cluster did not recover in time, or an expectation was missed. 3: two runs of one plan differed. 4: what the run is about never happened. 64: wrong arguments.',
+    ],
+  },
+  'bellwether sim play': {
+    examples: ['bellwether sim play', 'bellwether sim play even-split'],
+    notes: [
+      'The page is one file that needs no server and no network. BROWSER names the program that opens it.',
+    ],
+  },
+  'bellwether sim list': { examples: ['bellwether sim list', 'bellwether sim list --all'] },
+  'bellwether sim picture': {
+    examples: ['bellwether sim picture', 'bellwether sim picture partition'],
+    notes: ['Exit code 1 if two nodes ever led at once with Bellwether.'],
+  },
+  'bellwether sim sweep': { examples: ['bellwether sim sweep crash-leader --seeds 1..50'] },
+  'bellwether sim swarm': {
+    examples: ['bellwether sim swarm --seeds 1..1000 --nodes 3..9'],
+    notes: ['The report is the same for any number of --jobs.'],
+  },
+  'bellwether sim replay': { examples: ['bellwether sim replay 7 --html report.html'] },
+  'bellwether sim shrink': {
+    examples: ['# if seed 239 has failed in a swarm', 'bellwether sim shrink 239 --out small.json'],
+  },
+  'bellwether sim explain': { examples: ['bellwether sim explain safety.S1'] },
+  'bellwether sim explore': { examples: ['bellwether sim explore --start in-office --budget 10s'] },
+  'bellwether sim mutants': {
+    examples: ['# in a clone of the repository', 'bellwether sim mutants serves-at-once'],
+  },
+  'bellwether sim check-determinism': { examples: ['bellwether sim check-determinism --seeds 5'] },
+  'bellwether sim bench': { examples: ['bellwether sim bench --nodes 5'] },
+};
