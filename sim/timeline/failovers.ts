@@ -13,7 +13,7 @@ export interface Failover {
   readonly lengthMs: number;
   /**
    * From the old leader's stop to the new one's start. A negative margin is the time for which
-   * both led. Null if the times are hearsay.
+   * both led. Null if the times are second-hand.
    */
   readonly marginMs: number | null;
 }
@@ -62,15 +62,15 @@ function successionOf(
   /** The tenure that ends last among those that have begun. */
   let from = tenures[0]!;
   for (const to of tenures.slice(1)) {
-    const isHearsay = from.isHearsay === true || to.isHearsay === true;
+    const isSecondHand = from.isSecondHand === true || to.isSecondHand === true;
     const stopMs = Math.min(endOf(from), endOf(to), Math.max(timeline.toMs, to.fromMs));
-    if (!isHearsay && endOf(from) > to.fromMs)
+    if (!isSecondHand && endOf(from) > to.fromMs)
       overlaps.push({ nodes: [from.node, to.node], fromMs: to.fromMs, toMs: stopMs });
     const causes = causesOf(from, Math.min(stopMs, to.fromMs), timeline);
     const [cause = null] = causes;
     const troubleMs = Math.min(cause?.fromMs ?? stopMs, from.toldMs ?? stopMs);
     const startMs = Math.min(from.troubleMs ?? troubleMs, to.fromMs);
-    const marginMs = isHearsay ? null : to.fromMs - stopMs;
+    const marginMs = isSecondHand ? null : to.fromMs - stopMs;
     // A lock that was given back, or that nobody wanted, has not failed over.
     const isIdle = cause === null || to.fromMs - stopMs > LOCK_WANTED_LEASES * timeline.leaseMs;
     if (!isIdle || timeline.locks?.includes(from.election) !== true)

@@ -47,7 +47,7 @@ export interface Tenure {
   /** When its failover began. Default: the start of the fault that ended it, or else `toMs`. */
   readonly troubleMs?: number;
   /** The times are those at which another node heard of it, so they prove no margin. */
-  readonly isHearsay?: boolean;
+  readonly isSecondHand?: boolean;
   /** It is the first that the agent has heard of, and may have begun long before. */
   readonly mayBeOlder?: boolean;
 }

@@ -47,7 +47,7 @@ describe('the history of a real cluster', () => {
     expect(history.timeline(9_000, [], []).tenures).toMatchObject([{ fromMs: 100, toMs: 2_000 }]);
   });
 
-  it("has an agent's own tenures, and those of others as hearsay", async () => {
+  it("has an agent's own tenures, and those of others as second-hand", async () => {
     const cluster = createTestCluster({ voters: ['n1', 'n2', 'n3'] });
     const node = cluster.node('n2');
     const first = await cluster.until(cluster.node('n1').campaign('leader'));
@@ -58,10 +58,10 @@ describe('the history of a real cluster', () => {
     await cluster.advance('2s');
     const { timeline, version } = JSON.parse(history.json(null));
     expect(timeline.tenures).toMatchObject([
-      { node: 'n1', term: first.term, isHearsay: true, toMs: expect.any(Number) },
+      { node: 'n1', term: first.term, isSecondHand: true, toMs: expect.any(Number) },
       { node: 'n2', toMs: null },
     ]);
-    expect(timeline.tenures[1].isHearsay).toBeUndefined();
+    expect(timeline.tenures[1].isSecondHand).toBeUndefined();
     expect(JSON.parse(history.json(version)).timeline).toBeNull();
     await cluster.close();
   });

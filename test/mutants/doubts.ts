@@ -1,6 +1,6 @@
 import type { Mutant } from '../../sim/runner/mutant.ts';
 
-const DOUBT = 'src/election/voter/open-doubt.ts';
+const DOUBT = 'src/election/voter/possible-loss.ts';
 const LISTS = 'src/election/reconfiguration/voter-lists.ts';
 const LOCAL = 'src/election/voter/local-voter.ts';
 const RECOVERY = 'src/election/voter/recovery.ts';

@@ -103,7 +103,7 @@ it("an agent's timeline says that nobody leads only if the voters have told it s
     seenBy: 'console',
     nodes: [],
     elections: ['w'],
-    tenures: [{ election: 'w', node: 'a', term: 1, fromMs: 10, toMs: 20, isHearsay: true }],
+    tenures: [{ election: 'w', node: 'a', term: 1, fromMs: 10, toMs: 20, isSecondHand: true }],
     faults: [],
     sightings: [],
     notes: [],

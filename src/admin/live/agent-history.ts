@@ -13,7 +13,7 @@ import { History } from './history.ts';
 const FRESH_MS = 200;
 const FAILOVER_LEASES = 2;
 
-/** The cluster's past as one agent saw it. What it knows of other leaders is hearsay. */
+/** The cluster's past as one agent saw it. What it knows of other leaders is second-hand. */
 export class AgentHistory {
   readonly #on: Viewed;
   readonly #history: History;
@@ -109,7 +109,7 @@ export class AgentHistory {
       term,
       fromMs: toMs,
       toMs: null,
-      isHearsay: true,
+      isSecondHand: true,
       ...(previous === null &&
         this.#history.lastTenure(election) === undefined && { mayBeOlder: true }),
     });
@@ -118,7 +118,7 @@ export class AgentHistory {
   /** A new leader learns from the voters for how long nobody has led. */
   #onElected({ election, takeover: { former, leaderlessMs } }: ElectedEvent): void {
     const last = this.#history.lastTenure(election);
-    if (last?.isHearsay !== true || last.node !== former || leaderlessMs === null) return;
+    if (last?.isSecondHand !== true || last.node !== former || leaderlessMs === null) return;
     const toMs = Math.max(last.fromMs, Date.now() - leaderlessMs);
     this.#history.end(last.node, election, { toMs });
     Object.assign(last, { toMs, troubleMs: toMs });

@@ -8,7 +8,7 @@ import { VOTERS } from '../reconfiguration/configuration.ts';
 import { Urgency } from '../session/link.ts';
 import { type ElectionConfig, namesAtOnce } from '../settings.ts';
 import { Beliefs, type LeaderBelief, UNKNOWN } from './beliefs.ts';
-import { Candidacy, type Surroundings, type Wish } from './candidacy.ts';
+import { Candidacy, type CandidacyHost, type Intent } from './candidacy.ts';
 import { Leases } from './leases.ts';
 import type { VoterSessions } from './voter-sessions.ts';
 import type { Snapshot } from '../snapshot.ts';
@@ -30,7 +30,7 @@ export class Candidacies {
   readonly #self: string;
   readonly #sessions: VoterSessions;
   readonly #notify: (change: LeadershipChange) => void;
-  readonly #around: Surroundings;
+  readonly #around: CandidacyHost;
   readonly #beliefs: Beliefs;
   readonly #candidacies = new Map<string, Candidacy>();
   /** Names that take no place, the oldest first. */
@@ -91,41 +91,41 @@ export class Candidacies {
     const order = hash32(this.#self, hash32(group === '' ? name : group));
     // The names of a group go to one node only if all are ranked alike.
     const isInLine = ranking === 'age' && group === '';
-    this.#wish(candidacy, { isWanted: true, priority, order, isInLine, successor: '' });
+    this.#changeIntent(candidacy, { isWanted: true, priority, order, isInLine, successor: '' });
     return true;
   }
 
   setPriority(name: string, priority: number): void {
     const candidacy = this.#candidacies.get(name);
-    if (candidacy !== undefined && candidacy.wish.priority !== priority)
-      this.#wish(candidacy, { priority });
+    if (candidacy !== undefined && candidacy.intent.priority !== priority)
+      this.#changeIntent(candidacy, { priority });
   }
 
   withdraw(name: string): void {
     const candidacy = this.#candidacies.get(name);
     if (candidacy?.isWanted !== true || candidacy.leads) return;
-    candidacy.setWish({ isWanted: false });
+    candidacy.setIntent({ isWanted: false });
     this.#release(candidacy);
   }
 
   watch(name: string): boolean {
     const candidacy = this.#open(name);
     if (candidacy === null) return false;
-    if (!candidacy.wish.isWatched) this.#wish(candidacy, { isWatched: true });
+    if (!candidacy.intent.isWatched) this.#changeIntent(candidacy, { isWatched: true });
     return true;
   }
 
   unwatch(name: string): void {
     const candidacy = this.#candidacies.get(name);
-    if (candidacy?.wish.isWatched !== true) return;
-    this.#wish(candidacy, { isWatched: false });
+    if (candidacy?.intent.isWatched !== true) return;
+    this.#changeIntent(candidacy, { isWatched: false });
     this.#noteIfIdle(candidacy);
   }
 
   setSuccessor(name: string, successor: string): void {
     const candidacy = this.#candidacies.get(name);
-    if (candidacy?.leads !== true || candidacy.wish.successor === successor) return;
-    candidacy.setWish({ successor });
+    if (candidacy?.leads !== true || candidacy.intent.successor === successor) return;
+    candidacy.setIntent({ successor });
     this.#change(candidacy, Urgency.now);
   }
 
@@ -260,7 +260,7 @@ export class Candidacies {
   bidAgain(): void {
     if (this.#areMany) return this.#reviewAll(this.#sessions.voters);
     for (const candidacy of this.#candidacies.values())
-      if (candidacy.wish.isInLine && candidacy.isWanted) this.#change(candidacy, Urgency.bid);
+      if (candidacy.intent.isInLine && candidacy.isWanted) this.#change(candidacy, Urgency.bid);
   }
 
   get #areMany(): boolean {
@@ -368,7 +368,7 @@ export class Candidacies {
     if (taken >= this.#sessions.namesMax + Number(isChanging) && name !== VOTERS) return null;
     if (known === undefined) return this.#add(name);
     this.#idle.delete(name);
-    if (known.dropHearsay()) this.#beliefs.forget(name);
+    if (known.dropSecondHandStates()) this.#beliefs.forget(name);
     return known;
   }
 
@@ -391,8 +391,8 @@ export class Candidacies {
     this.#notify({ type: 'dropped', name: oldest });
   }
 
-  #wish(candidacy: Candidacy, change: Partial<Wish>): void {
-    candidacy.setWish(change);
+  #changeIntent(candidacy: Candidacy, change: Partial<Intent>): void {
+    candidacy.setIntent(change);
     this.#change(candidacy, Urgency.bid);
   }
 

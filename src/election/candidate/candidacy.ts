@@ -20,7 +20,7 @@ interface Vote {
 }
 
 /** What the application wants of a name. */
-export interface Wish {
+export interface Intent {
   /** It wants to lead. */
   readonly isWanted: boolean;
   /** It wants to hear who leads. */
@@ -33,7 +33,7 @@ export interface Wish {
 }
 
 /** What all candidacies of a node share. */
-export interface Surroundings {
+export interface CandidacyHost {
   /** Makes the session send `voter` the present state of `name`. */
   sendState(voter: string, name: string): void;
   /** Whether a majority of the voters answers. */
@@ -50,7 +50,7 @@ export interface Endings {
   readonly lastOf: Map<string, number>;
 }
 
-const NO_WISH: Wish = {
+const NO_INTENT: Intent = {
   isWanted: false,
   isWatched: false,
   priority: 0,
@@ -68,11 +68,11 @@ const NO_WISH: Wish = {
  */
 export class Candidacy {
   readonly name: string;
-  readonly #around: Surroundings;
+  readonly #around: CandidacyHost;
   /** Read it through `#votes`. */
   readonly #rawVotes = new Map<string, Vote>();
   #seenEndings: number;
-  #wish = NO_WISH;
+  #intent = NO_INTENT;
   #leads = false;
   /** A leader whose lease is over only keeps the name (leader.L8). */
   #hasLapsed = false;
@@ -89,19 +89,19 @@ export class Candidacy {
    * @param grants The highest grant of each voter so far, over all names. Grants up to it are
    * given up: the voter may not know yet that an earlier candidacy has ended (link.K2).
    */
-  constructor(name: string, grants: Iterable<readonly [string, number]>, around: Surroundings) {
+  constructor(name: string, grants: Iterable<readonly [string, number]>, around: CandidacyHost) {
     this.name = name;
     this.#around = around;
     this.#seenEndings = around.endings.count;
     for (const [voter, grant] of grants) this.#voteAt(voter).done = grant;
   }
 
-  get wish(): Wish {
-    return this.#wish;
+  get intent(): Intent {
+    return this.#intent;
   }
 
   get isWanted(): boolean {
-    return this.#wish.isWanted;
+    return this.#intent.isWanted;
   }
 
   get leads(): boolean {
@@ -132,14 +132,14 @@ export class Candidacy {
 
   /** The application no longer needs this name. */
   get isIdle(): boolean {
-    return !this.#wish.isWanted && !this.#wish.isWatched && !this.#leads;
+    return !this.#intent.isWanted && !this.#intent.isWatched && !this.#leads;
   }
 
   // ── the application ──
 
-  setWish(change: Partial<Wish>): void {
-    this.#wish = { ...this.#wish, ...change };
-    if (!this.#wish.isWanted) this.#hasPlace = false;
+  setIntent(change: Partial<Intent>): void {
+    this.#intent = { ...this.#intent, ...change };
+    if (!this.#intent.isWanted) this.#hasPlace = false;
   }
 
   requireTermAbove(term: number): void {
@@ -156,7 +156,7 @@ export class Candidacy {
    *
    * @returns Whether there was something.
    */
-  dropHearsay(): boolean {
+  dropSecondHandStates(): boolean {
     let hadSome = false;
     for (const vote of this.#votes.values()) {
       if (vote.last === null || vote.last.grant > 0) continue;
@@ -172,7 +172,7 @@ export class Candidacy {
   stateFor(voter: string): NodeState {
     const { done = 0, grant = 0, term = 0 } = this.#votes.get(voter) ?? {};
     const { name } = this;
-    const { order, priority, successor } = this.#wish;
+    const { order, priority, successor } = this.#intent;
     const role = this.#role;
     const committed = term > 0 ? grant : 0;
     const record = this.#leads && term > 0 ? this.#record : null;
@@ -192,7 +192,7 @@ export class Candidacy {
   }
 
   get #role(): NodeState['role'] {
-    const { isWanted, isWatched } = this.#wish;
+    const { isWanted, isWatched } = this.#intent;
     if (this.#leads) return 'lead';
     if (isWanted && this.#around.mayBid()) return 'bid';
     return isWanted || isWatched ? 'watch' : 'none';
@@ -200,7 +200,7 @@ export class Candidacy {
 
   /** Each bid is younger than the one before, even if the clocks stand still or go back. */
   #takePlace(): number {
-    const nowMs = this.#wish.isInLine ? this.#around.queueMs() : 0;
+    const nowMs = this.#intent.isInLine ? this.#around.queueMs() : 0;
     if (nowMs === 0) return 0;
     if (!this.#hasPlace) this.#sinceMs = Math.max(nowMs, this.#sinceMs + 1);
     this.#hasPlace = true;
@@ -321,7 +321,7 @@ export class Candidacy {
     this.#hasLapsed = false;
     this.#record = null;
     this.#found = NO_RECORD;
-    this.setWish({ isWanted: false });
+    this.setIntent({ isWanted: false });
   }
 
   /** The latest version of this leader's record that `needed` voters have; −Infinity: none. */
@@ -366,7 +366,7 @@ export class Candidacy {
   /** @internal See `Snapshot`. */
   snapshot() {
     return {
-      wish: this.#wish,
+      intent: this.#intent,
       leads: this.#leads,
       hasLapsed: this.#hasLapsed,
       term: this.#term,
@@ -381,7 +381,7 @@ export class Candidacy {
 
   /** @internal */
   restore(snapshot: Snapshot<Candidacy>): void {
-    this.#wish = snapshot.wish;
+    this.#intent = snapshot.intent;
     this.#leads = snapshot.leads;
     this.#hasLapsed = snapshot.hasLapsed;
     this.#term = snapshot.term;
@@ -397,5 +397,5 @@ export class Candidacy {
 /** What callers outside the election may know about a candidacy. */
 export type CandidacyView = Pick<
   Candidacy,
-  'wish' | 'isWanted' | 'isIdle' | 'leads' | 'term' | 'record' | 'found' | 'holds' | 'answers'
+  'intent' | 'isWanted' | 'isIdle' | 'leads' | 'term' | 'record' | 'found' | 'holds' | 'answers'
 >;

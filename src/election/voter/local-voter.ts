@@ -394,7 +394,7 @@ export class LocalVoter {
       capabilities: CAPABILITIES,
       stamp: (remembers ? this.#diskless : null) ?? this.stamps.tell(question.from),
       lostUpTo: this.#records.lostUpTo,
-      unread: this.#records.openDoubt.unread,
+      unread: this.#records.possibleLoss.unread,
       longerLeaseMs: Math.max(this.#longerLeaseUs(now), this.#voter.longerLeaseUs) / 1_000,
     };
     const parts = remembers ? recalledParts(first, this.#records, config.packetBudget) : [first];
@@ -560,7 +560,7 @@ export class LocalVoter {
       generations: this.generations,
       stamps: this.stamps,
       records: this.#records,
-      openDoubt: this.#records.openDoubt,
+      possibleLoss: this.#records.possibleLoss,
       voter: this.#voter,
       recordSync: this.#recordSync,
       recovery: this.#recovery,

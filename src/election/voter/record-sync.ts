@@ -126,7 +126,7 @@ export class RecordSync {
     if (!records.hasRoomToCopy) return;
     const { pass } = source;
     pass.answer = { ...answer, records: [] };
-    if (!answer.remembers) return records.openDoubt.markRead(answer.from);
+    if (!answer.remembers) return records.possibleLoss.markRead(answer.from);
     const isOutsider = durable.wanted.isOutsider === true;
     for (const { name, record } of answer.records) {
       records.copy(name, record, answer);
@@ -138,7 +138,7 @@ export class RecordSync {
     parts.set(answer.after, answer.isLast ? ALL_NAMES : (answer.records.at(-1)?.name ?? ''));
     while ((parts.get(pass.after) ?? '') > pass.after) pass.after = parts.get(pass.after)!;
     if (pass.after === ALL_NAMES) {
-      records.openDoubt.markRead(answer.from);
+      records.possibleLoss.markRead(answer.from);
       pass.ticket = durable.ticket;
     } else if (parts.size === RECALL_PARTS) this.#ask(answer.from, source, now);
   }

@@ -3,7 +3,7 @@ import type { Warn } from '../host.ts';
 import { isLater, type Received, type SavedRecord } from '../messages.ts';
 import { type ElectionConfig, NAMES_MAX } from '../settings.ts';
 import type { DurableState } from './durable-state.ts';
-import { OpenDoubt } from './open-doubt.ts';
+import { PossibleLoss } from './possible-loss.ts';
 import type { Snapshot } from '../snapshot.ts';
 
 /** Each of the two warnings comes at most once in this time. */
@@ -38,7 +38,7 @@ interface Options {
  * voters, takes no place from values, and goes when all voters have seen it (record.D5 to D8).
  */
 export class Records {
-  readonly openDoubt: OpenDoubt;
+  readonly possibleLoss: PossibleLoss;
   readonly #options: Options;
   readonly #valuesMax: number;
   readonly #entries = new Map<string, Entry>();
@@ -59,7 +59,7 @@ export class Records {
 
   constructor(options: Options) {
     this.#options = options;
-    this.openDoubt = new OpenDoubt(options.self, options.durable);
+    this.possibleLoss = new PossibleLoss(options.self, options.durable);
     this.#valuesMax = options.config.namesMax ?? NAMES_MAX;
     for (const [name, record] of options.config.persistent?.records ?? [])
       this.#show(this.#put(name, record), record);
@@ -97,7 +97,7 @@ export class Records {
 
   /** Up to which term another voter's doubt counts, beside the records of `sources` (record.D14). */
   doubtOf(answer: Received<'recalled'>, sources: readonly string[]): number {
-    const isTooLow = this.openDoubt.isTooLow(answer, sources);
+    const isTooLow = this.possibleLoss.isTooLow(answer, sources);
     return Math.max(answer.mayBeLostUpTo, isTooLow ? this.#highestTerm : 0);
   }
 
@@ -115,7 +115,7 @@ export class Records {
   copy(name: string, record: SavedRecord, answer: Received<'recalled'>): void {
     const known = this.#entries.get(name)?.latest;
     if (known !== undefined && !isLater(record, known)) return;
-    this.openDoubt.copy(answer, record.term);
+    this.possibleLoss.copy(answer, record.term);
     this.#write(name, record);
   }
 

@@ -219,7 +219,7 @@ export class Recovery {
     if (question.needs.every(isMet)) {
       if (hasVote) this.#dropDeleted(complete);
       const isOpen = (other: string): boolean => recordSync.passOf(other)!.answer!.unread !== 0;
-      if (hasVote && complete.some(isOpen)) this.#openDoubt(question);
+      if (hasVote && complete.some(isOpen)) this.#assumeLoss(question);
       return this.#end(complete, hasVote, now);
     }
     if (!question.isRestart) return;
@@ -232,7 +232,7 @@ export class Recovery {
     voter.raiseHighest(this.#clockTerm(now));
     if (!isNewCluster) {
       this.#markMayBeLost();
-      this.#openDoubt(question);
+      this.#assumeLoss(question);
     }
     this.#end(complete, hasVote, now);
     onForgotten(isFirstStart);
@@ -277,9 +277,9 @@ export class Recovery {
   }
 
   /** The voters that have not answered may have records with higher terms (record.D14). */
-  #openDoubt({ others }: Question): void {
+  #assumeLoss({ others }: Question): void {
     const { recordSync, records } = this.#options;
-    records.openDoubt.open(others.filter((other) => hasAllOf(recordSync.passOf(other)!)));
+    records.possibleLoss.open(others.filter((other) => hasAllOf(recordSync.passOf(other)!)));
   }
 
   /** A record that none of these voters has was deleted, or never confirmed (record.D9). */

@@ -130,7 +130,7 @@ export class Repair {
     if (pass === null) return true;
     if (!isRead(pass) || !durable.has(pass.ticket!)) return false;
     // Its doubt is about to settle, and this voter's own may end then (record.D14).
-    if (pass.answer!.unread !== 0 && records.openDoubt.isTooLow(pass.answer!, this.#read))
+    if (pass.answer!.unread !== 0 && records.possibleLoss.isTooLow(pass.answer!, this.#read))
       return true;
     // One more pass after the last with news tells the other voter that they are stored.
     if (pass.answer!.boot !== peer.boot || Math.max(peer.changes, pass.changes) > pass.since)

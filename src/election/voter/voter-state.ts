@@ -39,7 +39,7 @@ export function voterStateOf(
   } else if (grant.term === 0) {
     const { vacancy } = nameState;
     state.mayBeLostUpTo = records.mayBeLostUpToOf(name);
-    state.isDoubtOpen = records.openDoubt.isOpen;
+    state.isDoubtOpen = records.possibleLoss.isOpen;
     if (vacancy === null) return state;
     const agoMs = Math.max(1, Math.round(ms(now.elapsedUs - vacancy.sinceUs)));
     state.leader = vacancy.leader;

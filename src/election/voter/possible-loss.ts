@@ -6,7 +6,7 @@ import type { DurableState } from './durable-state.ts';
  * that clock is behind, the records that it has lost have higher terms. So until it has read every
  * other voter, it also doubts each record that another voter has and it lacks (record.D14).
  */
-export class OpenDoubt {
+export class PossibleLoss {
   readonly #self: string;
   readonly #durable: DurableState;
   /** The voters whose records this process has read. */
