@@ -516,12 +516,13 @@ export class Election {
 
   /**
    * Whether one `advance` after the last answer can serve a whole round of keepalives. If an answer
-   * is lost, the repetition of its packet is due within R/4 (link.K7).
+   * is lost, the repetition of its packet is due within a quarter of the renewal time (link.K7).
    */
   #mayWaitForOthers(message: ElectionMessage): boolean {
     if (message.type !== 'answer' || message.states.length > 0) return false;
     if (!this.#sessions.areRenewing || this.#candidacies.isBehind) return false;
-    // A rest begins in the step of an answer (session.S9).
+    // An idle node may swap a session for polling only just after that voter's answer, so it must
+    // not put that step off (session.S9).
     return (
       this.quorum.isHeld && this.isSettled && this.change.waitsFor === null && this.#needsSessions
     );
@@ -566,7 +567,8 @@ export class Election {
     const leaseUs = this.#sender.digests.leaseUsOf(message.digest);
     if (leaseUs === null) {
       this.#otherConfiguration += 1;
-      return this.#sender.sendVoters(from); // a message under other voters does not count (config.P5)
+      // Majorities of two lists need not overlap, so the nodes first agree on one (config.P5).
+      return this.#sender.sendVoters(from);
     }
     switch (message.type) {
       case 'hello':

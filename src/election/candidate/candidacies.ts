@@ -136,7 +136,7 @@ export class Candidacies {
     if (candidacy.term < term) this.leases.resign(name, 'violation', now);
   }
 
-  /** A record that was found is saved again under this leader's term (record.D2). */
+  /** Saves the found record again, or one that few voters have could surface later (record.D2). */
   load(name: string): SavedRecord {
     const candidacy = this.#leading(name);
     const record = candidacy.record ?? this.#save(candidacy, { ...candidacy.found, version: 0 });

@@ -220,7 +220,8 @@ export class Candidacy {
     if (vote.promise !== null && mayBeLostUpTo > vote.promise.mayBeLostUpTo)
       vote.promise = { ...vote.promise, mayBeLostUpTo };
     vote.last = state;
-    if (!this.#leads && grant > 0 && state.outranked) this.release(voter); // candidate.C4
+    // If neither gave way, two candidates could each keep one voter for ever (candidate.C4).
+    if (!this.#leads && grant > 0 && state.outranked) this.release(voter);
   }
 
   /** The votes in the present sessions. Dropping those of all names at once would take too long. */

@@ -347,7 +347,8 @@ export class Session {
   }
 
   /**
-   * Packets are due each R, and sooner while one is unanswered (session.S4). All voters get them at
+   * Packets are due each renewal time, and sooner while one is unanswered, so that one lost datagram
+   * does not cost a whole renewal (session.S4). All voters get them at
    * the same time: the next leader waits until a majority has ended the old one's sessions.
    */
   #keepaliveUs({ last }: Link<NodeState>): number {

@@ -233,7 +233,10 @@ export class Sessions implements VoterSessions {
     return [...this.#sessions.values()].some(({ idlePolling }) => idlePolling.isPolling(now));
   }
 
-  /** Call this in each step. After T without need, polls replace the sessions (session.S9). */
+  /**
+   * Call this in each step. Sessions cost the voters many datagrams, so polls replace them after a
+   * lease time without need (session.S9).
+   */
   setNeeded(isNeeded: boolean, now: Now): void {
     if (isNeeded) {
       this.#idleSinceUs = Infinity;

@@ -141,7 +141,8 @@ export class Recovery {
     const { configuration } = durable.wanted;
     const { before, voters } = configuration;
     this.#isNeeded = false;
-    this.#ticket = durable.ticket; // the list itself must be stored first (config.P8)
+    // A voter that forgot the list could elect a second leader, so it is stored first (config.P8).
+    this.#ticket = durable.ticket;
     if (!voters.includes(self)) return this.#begin([majority(voters)], false);
     if (isForced(configuration)) {
       // The lost voters may have recorded higher terms than any of the forced ones, and only one

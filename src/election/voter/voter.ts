@@ -431,7 +431,7 @@ export class Voter {
     if (term === 0) return;
     const { records } = this.#options;
     this.#highest = Math.max(this.#highest, term);
-    // Only the holder saves, and only under its own term (record.D1).
+    // Records are ordered by term, so the holder may save only under its own (record.D1).
     if (state.record?.term === term && !records.save(name, state.record, now))
       this.#refuse(session, state);
   }
@@ -466,10 +466,13 @@ export class Voter {
   /** Whether a hold may get this term now. If only the disk is in the way, it asks for a write. */
   #mayRecord(nameState: NameState, term: number): boolean {
     const { durable } = this.#options;
-    if (!this.#admits(term)) return false; // voter.V7
+    // One forged commit must not use up all terms (voter.V7).
+    if (!this.#admits(term)) return false;
     durable.reserveAbove(term);
-    if (!durable.markUsed()) return false; // record.D7
-    if (!durable.covers(term)) return false; // restart.R4
+    // After a crash, a voter that has voted must not pass for a new one (record.D7).
+    if (!durable.markUsed()) return false;
+    // After a crash, terms go on from the stored bound, so it must cover this one (restart.R4).
+    if (!durable.covers(term)) return false;
     if (nameState.name !== VOTERS || nameState.hold?.term === term) return true;
     // A node that may change the voters needs a majority that can write the next list (config.P8).
     if (this.#proof.term < term) this.#proof = { term, ticket: durable.probe() };
@@ -495,7 +498,7 @@ export class Voter {
       this.#vacated.set(name, VACANCY_CHECKS);
   }
 
-  /** What the last leader did counts for a short time only (voter.V6). */
+  /** Voters may differ on what the last leader did, so it counts only briefly (voter.V6). */
   #forgetFormer(): void {
     for (const [name, checks] of this.#vacated) {
       const nameState = this.#nameStates.get(name);
