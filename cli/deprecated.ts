@@ -3,13 +3,14 @@ import { withoutEffect } from '../src/common/warnings.ts';
 import { number, numberOf, text, toggle } from './common/flag-table.ts';
 import { writeNow } from './common/output.ts';
 
-/* The flags and words of release 0.1. `src/deprecated/` decides what the options do. */
+/* The flags and words of earlier releases. `src/deprecated/` decides what the options do. */
 
 export const DEPRECATED_HEADING = 'Deprecated options:';
 
 /** The flags that set deprecated options of `createNode`. */
 export const DEPRECATED_FLAGS = {
   leaders: text('WHO', 'with `voters`, lead only as a voter; use --role observer on other nodes'),
+  previousLeaseMs: number('M', 'use --max-lease-ms'),
   reclaim: toggle('no effect'),
   weights: {
     ...text('N,N,N', 'no effect; they must be equal'),

@@ -192,6 +192,11 @@ export class ClusterNode implements AsyncDisposable {
    * @returns Resolves when all has moved that can. It waits for a scheduled run in progress.
    * @throws BellwetherError `ERR_OPTIONS`, `ERR_CLOSED`; `ERR_BUSY` if `uncordon` comes first; the
    * reason of `options.signal`.
+   * @example
+   * ```ts
+   * const { kept } = await node.cordon({ reason: 'new disk' });
+   * if (kept.length > 0) console.log('no other node can take', kept);
+   * ```
    */
   cordon(options: CordonOptions = {}): Promise<Cordoned> {
     return this.#cordoning.cordon(options);
@@ -278,6 +283,12 @@ export class ClusterNode implements AsyncDisposable {
    * @returns Resolves when `options.signal` aborts or the node closes, and the job has ended.
    * @throws BellwetherError `ERR_OPTIONS`, `ERR_BUSY`, `ERR_NOT_CANDIDATE`; with
    * `onError: 'throw'`, the job's error.
+   * @example
+   * ```ts
+   * void node.schedule('invoices', '0 3 * * *', async ({ due, signal }) => {
+   *   await sendInvoices(due, { signal });
+   * });
+   * ```
    */
   schedule(
     name: string,
@@ -342,6 +353,12 @@ export class ClusterNode implements AsyncDisposable {
    * @returns Resolves when `options.signal` aborts or the node closes, and all jobs have ended.
    * @throws BellwetherError `ERR_OPTIONS`, `ERR_BUSY`, `ERR_NOT_CANDIDATE`; with
    * `onError: 'throw'`, a job's error.
+   * @example
+   * ```ts
+   * void node.distribute('tenants', ['acme', 'globex'], async (tenant, { signal }) => {
+   *   await consume(tenant, { signal });
+   * });
+   * ```
    */
   distribute(
     name: string,
@@ -360,6 +377,10 @@ export class ClusterNode implements AsyncDisposable {
    * @throws What `fn` throws. BellwetherError `ERR_LEASE_LOST` if the lock was lost before `fn`
    * returned. If `fn` never ran: `ERR_TIMEOUT`, `ERR_CLOSED`, `ERR_OPTIONS`, `ERR_NOT_CANDIDATE`,
    * `ERR_BUSY` if this node uses `name` for another method; the reason of `options.signal`.
+   * @example
+   * ```ts
+   * await node.withLock('migrations', ({ signal }) => migrate({ signal }), { waitMs: 60_000 });
+   * ```
    */
   withLock<T>(name: string, fn: (lease: Lease) => T, options?: LockOptions): Promise<Awaited<T>> {
     return this.#jobs.withLock(name, fn, options);
@@ -387,6 +408,12 @@ export class ClusterNode implements AsyncDisposable {
    * @throws BellwetherError `ERR_BUSY` if this node is already a candidate for `name` or leads it,
    * `ERR_NOT_CANDIDATE` if it may not lead, `ERR_OPTIONS`; with `onError: 'throw'`, the job's
    * error.
+   * @example
+   * ```ts
+   * void node.lead('poller', async ({ signal }) => {
+   *   while (!signal.aborted) await poll({ signal });
+   * });
+   * ```
    */
   async lead(name: string, job: Job, options: LeadOptions = {}): Promise<void> {
     this.#port.check.one('lead', 'job', job, is.callable);
@@ -490,6 +517,12 @@ export class ClusterNode implements AsyncDisposable {
    *
    * @throws BellwetherError `ERR_TIMEOUT` with `details.reason`, `ERR_CLOSED`, `ERR_OPTIONS`; the
    * reason of `options.signal`.
+   * @example
+   * ```ts
+   * void node.lead('primary', serve);
+   * const { name, host } = await node.locate('primary');
+   * console.log(`send writes to ${name} at ${host}`);
+   * ```
    */
   locate(name: string, options?: LocateOptions): Promise<Owner> {
     return this.#locator.locate(name, options);

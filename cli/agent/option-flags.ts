@@ -111,7 +111,6 @@ export const NODE_FLAGS = {
     'M',
     'the longest lease that this node grants as a voter (default, and at least: --lease-ms)',
   ),
-  previousLeaseMs: number('M', 'the former name of --max-lease-ms'),
   renewMs: number('R', 'time between two renewals of a lease'),
   stopBeforeMs: number('N', 'how long before the end of its lease a leader is told to stop'),
   drainTimeoutMs: number(

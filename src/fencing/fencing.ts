@@ -109,6 +109,12 @@ export const FENCE_TABLE =
  * on the same connection. After 3 s of waiting for the connection, `ERR_TIMEOUT` if the term of the
  * call that keeps it is over, or the reason of the lease's signal. Any error of `work` is passed on
  * after a rollback. If PostgreSQL does not confirm the rollback, the connection is closed.
+ * @example
+ * ```ts
+ * void node.lead('cleaner', async (lease) => {
+ *   await fencedTransaction(pool, lease, (client) => client.query('DELETE FROM outbox'));
+ * });
+ * ```
  */
 export function fencedTransaction<T, Client extends PooledSqlClient = PooledSqlClient>(
   database: SqlPool<Client>,

@@ -188,7 +188,7 @@ export interface NodeOptions extends DeprecatedOptions {
    * and between the steps of a change of the voters. Default, and at least: its own `leaseMs`.
    */
   readonly maxLeaseMs?: number;
-  /** The former name of `maxLeaseMs`. If both are given, the higher one counts. */
+  /** @deprecated Use `maxLeaseMs`. If both are given, the higher one counts. */
   readonly previousLeaseMs?: number;
   /** The time between two probes of other members. Default: from the preset. */
   readonly probePeriodMs?: number;

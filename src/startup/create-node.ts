@@ -33,6 +33,16 @@ import type { NodeParts } from './start-node.ts';
  * cannot be opened; `ERR_NAME_CONFLICT` if another running process has this name;
  * `ERR_VOTERS_DIFFER` if the cluster was created with other voters; `ERR_STATE` if the state
  * directory cannot be used.
+ * @example
+ * ```ts
+ * const voters = ['app-1', 'app-2', 'app-3']; // the same on all three machines
+ * const node = await createNode({
+ *   voters,
+ *   seeds: voters,
+ *   keyFile: 'cluster.key',
+ *   stateDir: 'state',
+ * });
+ * ```
  */
 export async function createNode(options: NodeOptions = {}): Promise<ClusterNode> {
   const settings = await checkedSettings(options);

@@ -1,6 +1,6 @@
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { ROOT } from './source.ts';
+import { ROOT, filesBelow } from './source.ts';
 
 export const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
 
@@ -28,8 +28,11 @@ export interface Block {
 
 const FENCE = /^```(\w+) ?(.*)\n([\s\S]*?)^```$(?:\s*```text output\n([\s\S]*?)```)?/gm;
 
-export const BLOCKS: readonly Block[] = PAGES.flatMap((page) => {
-  const source = read(page);
+/** The sources whose comments have an `@example`, which is checked like those of the manual. */
+export const WITH_EXAMPLES = filesBelow('src').filter((path) => read(path).includes('@example'));
+
+export const BLOCKS: readonly Block[] = [...PAGES, ...WITH_EXAMPLES].flatMap((page) => {
+  const source = page.endsWith('.ts') ? read(page).replace(/^ +\* ?/gm, '') : read(page);
   return [...source.matchAll(FENCE)].map(
     ({ 1: language, 2: label, 3: text, 4: output, index }) => ({
       page,

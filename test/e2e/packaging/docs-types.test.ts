@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { APPLICATION, SCRIPTS } from '../../support/manual.ts';
+import { APPLICATION, SCRIPTS, WITH_EXAMPLES, read } from '../../support/manual.ts';
 import { ROOT } from '../../support/source.ts';
 
 /** What a snippet may use without defining or importing it. */
@@ -60,6 +60,18 @@ it('every script in the manual has the right types for the built package', () =>
   // Most examples are JavaScript, so they may have an implicit `any` (TS70xx).
   const errors = stdout.split('\n').filter((line) => /error TS(?!70\d\d)/.test(line));
   expect(errors).toEqual([expect.stringContaining('planted.ts')]);
+});
+
+it("the built declarations have an example for each call in the README's table", () => {
+  const table = /## Which call fits\n(.*?)\n## /s.exec(read('README.md'))[1];
+  const calls = [...table.matchAll(/\[`(?:node\.)?(\w+)`/g)].map(([, name]) => name);
+  const shown = WITH_EXAMPLES.flatMap((path) => [
+    ...read(`dist/${path.replace(/ts$/, 'd.ts')}`).matchAll(
+      /@example.*?\*\/\s*(?:export declare function )?(\w+)/gs,
+    ),
+  ]).map(([, name]) => name);
+  expect(calls.length).toBeGreaterThanOrEqual(7);
+  expect(shown).toEqual(expect.arrayContaining(calls));
 });
 
 it('the built declarations compile with target es2021 and without skipLibCheck', () => {
