@@ -22,9 +22,9 @@ import type { VotersChanged, VotersView } from './voters/admin.ts';
  * the user's code: jobs, `isHealthy`, listeners, the logger. On the node's side are the protocols,
  * the sockets and the files. With `maxBlockMs` the two run in different threads.
  *
- * To add a call: declare it in one of the three interfaces below, write it in `LocalNode`, and name
- * it in `thread/messages.ts`. Arguments and results must survive a structured clone. A request may
- * also take an AbortSignal as one of its arguments.
+ * To add a call: declare it in one of the three tables below, and write it in `LocalNode`. Arguments
+ * and results must survive a structured clone. A request may also take an AbortSignal as one of its
+ * arguments.
  */
 
 export type { LeaderInfo, Loss, News, NewsHandler, Owner };
@@ -43,110 +43,123 @@ export interface VoterClocks {
   readonly hasQuorum: boolean;
 }
 
+/** An entry of a table. The compiler reads its type, and `thread/` only its name. */
+const call = <Signature>(): Signature => undefined as Signature;
+
 /** Calls that nobody waits for. They take effect in their order, and must not throw. */
-export interface NodeCommands {
+export const COMMANDS = {
   /** Bids until `withdraw`, or until a tenure has ended. Does nothing while this node leads. */
-  campaign(name: string, candidate: CandidateOptions): void;
-  withdraw(name: string): void;
-  setPriority(name: string, priority: number): void;
+  campaign: call<(name: string, candidate: CandidateOptions) => void>(),
+  withdraw: call<(name: string) => void>(),
+  setPriority: call<(name: string, priority: number) => void>(),
   /** Says whether the application works under this tenure, also after the end of its lease. */
-  setJobRunning(name: string, term: number, isJobRunning: boolean): void;
+  setJobRunning: call<(name: string, term: number, isJobRunning: boolean) => void>(),
   /** Steps down. The lease is renewed until `jobEnded`. @param to The next leader. */
-  resign(name: string, term: number, reason: LostReason, to: string | null): void;
+  resign: call<(name: string, term: number, reason: LostReason, to: string | null) => void>(),
   /** Says that the work under this lease was told to stop, although the node has not resigned. */
-  setDraining(name: string, term: number): void;
-  jobEnded(name: string, term: number): void;
-  requireHigherTerm(name: string, seenTerm: number): void;
+  setDraining: call<(name: string, term: number) => void>(),
+  jobEnded: call<(name: string, term: number) => void>(),
+  requireHigherTerm: call<(name: string, seenTerm: number) => void>(),
   /** Asks the voters who leads `name`, until its place is needed. Each change comes as news. */
-  follow(name: string): void;
+  follow: call<(name: string) => void>(),
   /** A name that is followed keeps its place while it is observed. */
-  setObserved(name: string, isObserved: boolean): void;
+  setObserved: call<(name: string, isObserved: boolean) => void>(),
   /** Some events cost work, so the node emits them only once somebody listens. */
-  wantEvent(event: 'jeopardy' | 'elect'): void;
+  wantEvent: call<(event: 'jeopardy' | 'elect') => void>(),
   /** @param kept What a cordoned node could not hand over; null while its work moves. */
-  reportCordon(kept: readonly string[] | null): void;
+  reportCordon: call<(kept: readonly string[] | null) => void>(),
   /** The tag gives way to all others. @param text Null removes it. */
-  setJobsTag(text: string | null): void;
+  setJobsTag: call<(text: string | null) => void>(),
   /** The same for the tag of `exec`. */
-  setServicesTag(text: string | null): void;
+  setServicesTag: call<(text: string | null) => void>(),
   /** A job of this tenure has ignored its timeout. With `onOverrun: 'exit'`, the process ends. */
-  reportStuck(name: string, term: number): void;
-  beginClosing(): void;
-}
+  reportStuck: call<(name: string, term: number) => void>(),
+  beginClosing: call<() => void>(),
+};
+export type NodeCommands = typeof COMMANDS;
 
 /**
  * Calls that answer at once, and may throw. The application's thread waits for the node's, so keep
  * them off the path of each lock and each save.
  */
-export interface NodeViews {
-  members(): readonly Member[];
-  self(): Member;
-  state(): SelfState;
-  voters(): VotersView;
-  health(): Health;
-  metrics(): Readonly<Record<string, number>>;
+export const VIEWS = {
+  members: call<() => readonly Member[]>(),
+  self: call<() => Member>(),
+  state: call<() => SelfState>(),
+  voters: call<() => VotersView>(),
+  health: call<() => Health>(),
+  metrics: call<() => Readonly<Record<string, number>>>(),
   /** @param distributions Their items are explained only if asked for by name. */
-  explain(about: string | undefined, distributions: readonly string[]): readonly string[];
-  knownLeader(name: string): LeaderInfo;
+  explain:
+    call<(about: string | undefined, distributions: readonly string[]) => readonly string[]>(),
+  knownLeader: call<(name: string) => LeaderInfo>(),
   /** Null unless this node has current news of a leader that is a running member. */
-  knownOwner(name: string): Owner | null;
+  knownOwner: call<(name: string) => Owner | null>(),
   /** False if there were too many names to follow this one. */
-  isFollowed(name: string): boolean;
-  successor(name: string): Successor | null;
+  isFollowed: call<(name: string) => boolean>(),
+  successor: call<(name: string) => Successor | null>(),
   /** Those of `names` that have a successor. */
-  withSuccessor(names: readonly string[]): readonly string[];
+  withSuccessor: call<(names: readonly string[]) => readonly string[]>(),
   /** The term in which this node leads, until another node may; 0 if there is none. */
-  termOf(name: string): number;
-  hasQuorum(): boolean;
+  termOf: call<(name: string) => number>(),
+  hasQuorum: call<() => boolean>(),
   /** Null if the node is not cordoned. Its published tag may have had no room for the reason. */
-  cordonReason(): string | null;
+  cordonReason: call<() => string | null>(),
   /** The longest lease that any node may have: the highest ceiling of this one and the voters. */
-  longestLeaseMs(): number;
-  voterClocks(): VoterClocks;
-  setShare(name: string, text: string | null): void;
-  setTags(tags: Tags): void;
-  setPayload(name: string, term: number, payload: string): void;
-  forceVoters(voters: readonly string[]): VotersChanged;
-  campaignInPartition(name: string, priority: number, stableAfterMs: number): void;
-  releaseInPartition(name: string, reason: PartitionLostReason): void;
-  leaderInPartition(name: string): Claim | null;
+  longestLeaseMs: call<() => number>(),
+  voterClocks: call<() => VoterClocks>(),
+  setShare: call<(name: string, text: string | null) => void>(),
+  setTags: call<(tags: Tags) => void>(),
+  setPayload: call<(name: string, term: number, payload: string) => void>(),
+  forceVoters: call<(voters: readonly string[]) => VotersChanged>(),
+  campaignInPartition: call<(name: string, priority: number, stableAfterMs: number) => void>(),
+  releaseInPartition: call<(name: string, reason: PartitionLostReason) => void>(),
+  leaderInPartition: call<(name: string) => Claim | null>(),
   /** The process exits: releases the leases under which no work runs. */
-  releaseAtExit(): void;
-}
+  releaseAtExit: call<() => void>(),
+};
+export type NodeViews = typeof VIEWS;
 
 /** Calls that take a round trip to other nodes. */
-export interface NodeRequests {
+export const REQUESTS = {
   /** @param value Null deletes the record. */
-  save(
-    name: string,
-    term: number,
-    value: Uint8Array | null,
-    signal: AbortSignal | undefined,
-  ): Promise<void>;
-  saved(name: string, term: number, signal: AbortSignal | undefined): Promise<Found>;
+  save: call<
+    (
+      name: string,
+      term: number,
+      value: Uint8Array | null,
+      signal: AbortSignal | undefined,
+    ) => Promise<void>
+  >(),
+  saved: call<(name: string, term: number, signal: AbortSignal | undefined) => Promise<Found>>(),
   /** Resolves when a majority has renewed the lease since the call, or the lease is lost. */
-  confirm(name: string, term: number): Promise<void>;
+  confirm: call<(name: string, term: number) => Promise<void>>(),
   /** Tells the voters who leads next. @returns Whether a majority knows that node as a candidate. */
-  prepareHandover(name: string, term: number, to: string | null): Promise<boolean>;
+  prepareHandover: call<(name: string, term: number, to: string | null) => Promise<boolean>>(),
   /** Asks the voters, and waits for an owner with a higher term. Default wait: three leases. */
-  untilOwner(
-    name: string,
-    afterTerm: number,
-    waitMs: number | undefined,
-    signal: AbortSignal | undefined,
-  ): Promise<Owner>;
-  changeVoters(change: VotersChange, signal: AbortSignal | undefined): Promise<VotersChanged>;
+  untilOwner:
+    call<
+      (
+        name: string,
+        afterTerm: number,
+        waitMs: number | undefined,
+        signal: AbortSignal | undefined,
+      ) => Promise<Owner>
+    >(),
+  changeVoters:
+    call<(change: VotersChange, signal: AbortSignal | undefined) => Promise<VotersChanged>>(),
   /** Asks the voters for all elections. @param prefix Selects the saved values to fetch. */
-  survey(prefix: Uint8Array): Promise<Survey>;
+  survey: call<(prefix: Uint8Array) => Promise<Survey>>(),
   /** Resolves after its news, when the state is stored. @param reason Null keeps the last one. */
-  setCordon(isOn: boolean, reason: string | null): Promise<void>;
+  setCordon: call<(isOn: boolean, reason: string | null) => Promise<void>>(),
   /** Probes a member. Null without its ack. It may never settle if the node closes meanwhile. */
-  askIncarnation(name: string): Promise<Pick<Member, 'boot' | 'incarnation'> | null>;
+  askIncarnation: call<(name: string) => Promise<Pick<Member, 'boot' | 'incarnation'> | null>>(),
   /** @param now Drops removed keys at once. @returns False if the node has no key file. */
-  reloadKeys(now: boolean): Promise<boolean>;
+  reloadKeys: call<(now: boolean) => Promise<boolean>>(),
   /** Leaves the cluster and closes the node. Waits for other nodes for at most `timeoutMs`. */
-  leave(timeoutMs: number): Promise<void>;
-}
+  leave: call<(timeoutMs: number) => Promise<void>>(),
+};
+export type NodeRequests = typeof REQUESTS;
 
 export interface NodeCalls extends NodeCommands, NodeViews, NodeRequests {}
 

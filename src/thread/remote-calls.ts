@@ -1,15 +1,19 @@
 import { BellwetherError } from '../common/errors.ts';
 import type { Member } from '../common/member.ts';
-import type { NodeCalls, NodeRequests, NodeViews } from '../node/port.ts';
+import {
+  COMMANDS,
+  type NodeCalls,
+  type NodeRequests,
+  type NodeViews,
+  REQUESTS,
+  VIEWS,
+} from '../node/port.ts';
 import { signal as signalRule } from '../options/arguments.ts';
 import { onAbort } from '../waiting.ts';
 import {
   type ApplicationChannel,
-  COMMANDS,
   type KeptViews,
   type CallResult,
-  REQUESTS,
-  VIEWS,
   call,
   unpackError,
 } from './messages.ts';
@@ -25,6 +29,8 @@ export const freezeMember = (member: Member): Member => (
   Object.freeze(member.tags),
   Object.freeze(member)
 );
+
+const namesOf = <M extends string>(table: Record<M, unknown>): M[] => Object.keys(table) as M[];
 
 const isSignal = (value: unknown): boolean =>
   typeof value === 'object' && signalRule(value) === null;
@@ -42,9 +48,10 @@ export class RemoteCalls {
   constructor(channel: ApplicationChannel) {
     this.#channel = channel;
     const methods = <M extends string>(
-      names: readonly M[],
+      table: Record<M, unknown>,
       forward: (method: M, args: unknown[]) => unknown,
-    ): [M, unknown][] => names.map((name) => [name, (...args: unknown[]) => forward(name, args)]);
+    ): [M, unknown][] =>
+      namesOf(table).map((name) => [name, (...args: unknown[]) => forward(name, args)]);
     this.calls = Object.fromEntries([
       ...methods(COMMANDS, (method, args) => {
         if (this.#standIn === null) channel.send(['command', method, args]);
@@ -63,7 +70,7 @@ export class RemoteCalls {
     const { members, self } = this.#lastAnswers;
     this.#standIn = standIn;
     this.#lastAnswers = { members, self };
-    for (const view of VIEWS) if (view in views) this.#keep(view, views[view]);
+    for (const view of namesOf(VIEWS)) if (view in views) this.#keep(view, views[view]);
   }
 
   /** Call this after `stop`, when no more answers can come. */
