@@ -3,12 +3,15 @@ import type { ClusterNode } from '../cluster-node.ts';
 import { parseAddress } from '../common/address.ts';
 import { BellwetherError } from '../common/errors.ts';
 import { internalsOf } from '../internals.ts';
-import * as is from '../options/arguments.ts';
 import { optionsError } from '../options/election-options.ts';
+import { agentNodeOf } from './agent-node.ts';
 import { ControlServer } from './control-server.ts';
-import { controlledService } from './service.ts';
+import type { Controlled } from './control.ts';
+import type { Lending } from './lease-api.ts';
+import { LeaseBroker } from './lease-broker.ts';
 import { SharedPort } from './shared-port.ts';
 import { defaultSocket, noSocket, pathProblem, socketOfProcess } from './sockets.ts';
+import * as is from '../options/arguments.ts';
 
 export interface AdminOptions {
   /**
@@ -98,4 +101,25 @@ export async function serveAdmin(
     served.delete(node);
     throw error;
   }
+}
+
+/** What commands act on in a user's service, whose own code decides what it leads and when it ends. */
+function controlledService(node: ClusterNode): Controlled & Lending {
+  const agentNode = agentNodeOf(node);
+  const { jobs } = agentNode;
+  return {
+    ...agentNode,
+    get elections() {
+      return node.elections
+        .map(({ name }) => name)
+        .filter((name) => !jobs.isLock(name) && !jobs.isItem(name));
+    },
+    leading: { get: (name) => node.leaseOf(name) ?? undefined },
+    leases: new LeaseBroker(agentNode),
+    campaign: (election) => {
+      throw optionsError(`a service would have no job for '${election}'; call lead in its code`);
+    },
+    isService: true,
+    leave: () => void node.close(),
+  };
 }

@@ -1,17 +1,17 @@
 import { ms, us } from '../common/clocks.ts';
-import { GuardedLogger, type Logger } from '../common/logger.ts';
+import { GuardedLogger, type Logger, silentLogger } from '../common/logger.ts';
 import type { Runtime } from '../common/runtime.ts';
 import type { LostReason } from '../election/host.ts';
 import { beatPeriodMs } from '../node/elections/block-watch.ts';
+import { LateLosses } from '../node/elections/late-losses.ts';
 import { Events, lostEvent } from '../node/events/events.ts';
 import type { NodeEvents } from '../node/events/types.ts';
-import { LateLosses } from '../node/elections/late-losses.ts';
+import { LocalNode, noWire } from '../node/local-node.ts';
 import { PendingChanges } from '../node/pending-changes.ts';
 import type { NewsHandler, NodeCalls, NodePort } from '../node/port.ts';
 import { Timers } from '../node/timers.ts';
 import { Arguments } from '../options/arguments.ts';
 import type { NodeSettings } from '../options/options.ts';
-import { closedNode } from './closed-node.ts';
 import { readLease } from './lease-reader.ts';
 import { type ApplicationChannel, type KeptViews, type Notice, unpackError } from './messages.ts';
 import { RemoteCalls, freezeMember } from './remote-calls.ts';
@@ -293,4 +293,17 @@ class RemoteNode {
     this.#remote.end();
     this.events.emit('closed', closed);
   }
+}
+
+/** A node that has stopped. It answers calls when the thread is gone, as any closed node would. */
+function closedNode(settings: NodeSettings, runtime: Runtime): LocalNode {
+  const node = new LocalNode({
+    settings,
+    wire: noWire(settings.bind),
+    runtime: { ...runtime, wakeAt: () => {} },
+    logger: silentLogger,
+  });
+  node.begin(settings.bind, []);
+  node.halt();
+  return node;
 }
