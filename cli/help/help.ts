@@ -31,7 +31,7 @@ function format(command: Command, help: Help, isFull: boolean): string {
   const path = pathOf(command);
   const page = PAGES[path]!;
   if (!isFull) {
-    const options = commonOptions(command, page);
+    const options = commonOptions(help.visibleOptions(command), page);
     help.visibleOptions = () => options;
     help.visibleCommands = () => [...command.commands];
   }
@@ -53,11 +53,9 @@ function format(command: Command, help: Help, isFull: boolean): string {
   return `${[usage, about, examples, ...lists, ...paragraphs].join('\n\n')}\n`;
 }
 
-function commonOptions({ options }: Command, { common }: HelpPage): Option[] {
+function commonOptions(options: readonly Option[], { common }: HelpPage): Option[] {
   if (common === undefined)
-    return options.filter(
-      (one) => !one.hidden && one.helpGroupHeading === undefined && one.long !== '--help-all',
-    );
+    return options.filter((one) => one.helpGroupHeading === undefined && one.long !== '--help-all');
   return Object.entries(common).map(
     ([flag, text]) => new Option(options.find(({ long }) => long === flag)!.flags, text),
   );

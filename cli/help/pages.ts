@@ -48,6 +48,7 @@ export const PAGES: Readonly<Record<string, HelpPage>> = {
       'bellwether agent --name a --voters a,b,c --bind 127.0.0.1:7946',
       'bellwether agent --name b --voters a,b,c --bind 127.0.0.1:0 --join 127.0.0.1',
       'bellwether agent --name c --voters a,b,c --bind 127.0.0.1:0 --join 127.0.0.1',
+      'bellwether status --name a',
       '# on each of the machines n1, n2 and n3',
       'bellwether agent --voters n1,n2,n3 --join n1,n2,n3 \\',
       '  --key-file cluster.key --state-dir state',
@@ -103,7 +104,7 @@ export const PAGES: Readonly<Record<string, HelpPage>> = {
   'bellwether lock': {
     examples: ['bellwether lock migration --wait-ms 60000 -- ./migrate.sh'],
     notes: [
-      'Takes the lock from the agent on this machine, runs the command once, and frees the lock. If the lock is lost, the command gets SIGTERM, and SIGKILL before anybody else can have the lock. It gets the variables that `bellwether exec --help-all` lists.',
+      'Takes the lock from the agent on this machine, runs the command once, and frees the lock. If the lock is lost, the command gets SIGTERM, and SIGKILL before anybody else can have the lock. It gets the same variables as under exec: see `bellwether exec --help-all`.',
       'The exit code is that of the command, or: 75 if the lock was not free in time, 76 if the command was stopped because the lock was lost, 127 if it cannot be run, 2 if a flag is wrong or no agent answers.',
     ],
   },
@@ -144,7 +145,7 @@ export const PAGES: Readonly<Record<string, HelpPage>> = {
     examples: ['bellwether leader worker', "bellwether leader --here && echo 'this agent leads'"],
     notes: [
       'Exit code 0 if a leader is known, 1 if not, 2 if no agent answers.',
-      'To run a job at fixed times on one machine, see --schedule in `bellwether exec --help`.',
+      'For a cron job on one machine, see --schedule in `bellwether exec --help`.',
     ],
   },
   'bellwether health': {
@@ -227,7 +228,7 @@ export const PAGES: Readonly<Record<string, HelpPage>> = {
   },
   'bellwether sim': {
     examples: ['bellwether sim play', 'bellwether sim list', 'bellwether sim run crash-leader'],
-    notes: ['More: bellwether sim COMMAND --help'],
+    common: {},
   },
   'bellwether sim run': {
     examples: [

@@ -73,7 +73,7 @@ describe.each(paths)('the help of %s', (path) => {
       ({ commands }, word) => commands.find((one) => one.name() === word),
       program,
     );
-    const flags = options
+    const flags = [...options, { flags: '-h, --help' }]
       .filter(({ hidden, long }) => !hidden && long !== '--help-all')
       .map((option) => `\n  ${option.flags} `);
     expect(code).toBe(0);
