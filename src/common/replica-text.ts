@@ -6,6 +6,7 @@ export interface Obstacle {
   readonly why: keyof typeof OBSTACLES;
   /** The names or addresses that it is about. */
   readonly about?: string;
+  readonly reason?: string | undefined;
 }
 
 /** Why a replica has no quorum, and what helps. */
@@ -47,7 +48,8 @@ const OBSTACLES = {
   },
   'no-answer': {
     waitsFor: (names) => `a look-up of the seeds ${names} to succeed`,
-    advice: 'the name must resolve also while no replica is ready',
+    advice:
+      'the name must resolve also while no replica is ready, and neither its A nor its AAAA query may fail; a full name with a dot at its end avoids a search domain that fails',
     mayForce: NO_OTHERS,
   },
   'silent-seed': {
@@ -68,13 +70,13 @@ const OBSTACLES = {
  * @param most How many of them an operator should make the voters.
  */
 export function describeWait(
-  { why, about = '' }: Obstacle,
+  { why, about = '', reason }: Obstacle,
   replicas: readonly Replica[],
   voters: readonly string[],
   most: number,
 ): ReplicasWait {
   const { advice, mayForce, ...text }: Text = OBSTACLES[why];
-  const waitsFor = text.waitsFor(about);
+  const waitsFor = text.waitsFor(about) + (reason === undefined ? '' : ` (${reason})`);
   const names = replicas
     .filter(({ is, state }) => is !== 'stopping' && state === 'alive')
     .map(({ name }) => name);

@@ -1,4 +1,5 @@
 import type { TestedMutant } from '../../sim/runner/mutant.ts';
+import { TESTED_DNS_BUGS } from './dns.ts';
 import { TESTED_REPLICA_BUGS } from './replicas.ts';
 
 const GUARD = 'cli/exec/guard/guard.ts';
@@ -93,5 +94,6 @@ export const TESTED_MUTANTS: readonly TestedMutant[] = [
       'notices that the first went on writing, but not its probes or its close',
     ],
   },
+  ...TESTED_DNS_BUGS,
   ...TESTED_REPLICA_BUGS,
 ];

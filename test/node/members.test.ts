@@ -125,11 +125,7 @@ describe('seeds', () => {
     return found;
   };
   const names: NameService = {
-    addresses: async (host) =>
-      known(meanings.get(host)).map((address) => ({
-        address,
-        family: address.includes(':') ? 6 : 4,
-      })),
+    addresses: async (host) => ({ records: known(meanings.get(host)), failure: null }),
     services: async (name) =>
       known(services.get(name)).map((host) => ({
         name: host.split(':')[0]!,
@@ -211,6 +207,22 @@ describe('seeds', () => {
     expect((await seeds.list(undefined)).failed).toEqual([]);
   });
 
+  it('keep the missing half of an answer, and say why it is missing', async () => {
+    const addresses = vi
+      .fn()
+      .mockResolvedValueOnce({ records: ['10.0.0.1', 'fd00::1'], failure: null })
+      .mockResolvedValueOnce({ records: ['fd00::2'], failure: 'no A' })
+      .mockResolvedValueOnce({ records: ['fd00::2'], failure: null });
+    const seeds = new Seeds(['db:1'], null, silentLogger, { ...names, addresses });
+    await seeds.find();
+    expect(await seeds.list(undefined)).toMatchObject({
+      listed: ['10.0.0.1:1', '[fd00::2]:1'],
+      failed: ['db:1'],
+      reason: 'no A',
+    });
+    expect(await seeds.list(undefined)).toMatchObject({ listed: ['[fd00::2]:1'], failed: [] });
+  });
+
   it('with known addresses are returned after two seconds if the name service does not answer', async () => {
     const seeds = new Seeds(
       ['stuck:1', '10.0.0.9:7946'],
@@ -234,7 +246,7 @@ describe('seeds', () => {
     const slow = async (host: string): ReturnType<NameService['addresses']> => {
       asked();
       await new Promise((answer) => setTimeout(answer, 12_000));
-      return names.addresses(host);
+      return names.addresses(host, false);
     };
     meanings.set('db', ['10.0.0.1']);
     const seeds = new Seeds(['db:1'], null, silentLogger, { ...names, addresses: slow });

@@ -111,8 +111,8 @@ export class Founding {
   #inAnswer(): Obstacle | null {
     if (this.#seeds === null) return null;
     if (this.#answer === null) return { why: 'agreeing' };
-    const { listed, failed } = this.#answer;
-    if (failed.length > 0) return { why: 'no-answer', about: failed.join(', ') };
+    const { listed, failed, reason } = this.#answer;
+    if (failed.length > 0) return { why: 'no-answer', about: failed.join(', '), reason };
     const members = new Set(this.#driver.members.filter(isRunning).map(({ address }) => address));
     const silent = listed.filter((address) => !members.has(address));
     return silent.length === 0 ? null : { why: 'silent-seed', about: silent.sort().join(', ') };

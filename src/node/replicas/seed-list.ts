@@ -7,8 +7,10 @@ import type { NodeDriver } from '../driver.ts';
 export interface SeedAnswer {
   /** The addresses of the seeds that the user gave. */
   readonly listed: readonly Address[];
-  /** The names that could not be looked up. With any, `listed` may lack running replicas. */
+  /** The names that could not be looked up in full. With any, `listed` may lack running replicas. */
   readonly failed: readonly string[];
+  /** What went wrong with the first of them. */
+  readonly reason?: string | undefined;
   /** Further addresses at which to look for members. */
   readonly others: readonly Address[];
 }

@@ -1,159 +1,126 @@
-import type { Resolver } from 'node:dns/promises';
 import { readFile } from 'node:fs/promises';
-import { isIP } from 'node:net';
+import { hostname } from 'node:os';
 import { join } from 'node:path';
+import { Stop } from '../../waiting.ts';
+import { type Found, type Service, dns, queryAddresses, queryServices } from './dns-queries.ts';
+import { type ResolverSettings, listedIn, readResolvConf, sourcesIn } from './resolver-files.ts';
 
-/** Loaded at its first use, because many nodes have only numeric seeds. */
-const dns = () => process.getBuiltinModule('node:dns/promises');
-
-export interface HostAddress {
-  readonly address: string;
-  readonly family: number;
-}
-
-/** The DNS look-ups that the seeds need. */
+/** The DNS look-ups that the seeds need. Each rejects if it finds nothing. */
 export interface NameService {
-  addresses(host: string): Promise<readonly HostAddress[]>;
+  /** @param isTarget The name comes from an SRV record, so it is a full name in DNS. */
+  addresses(host: string, isTarget: boolean): Promise<Found<string>>;
   /** The SRV records of a name. */
-  services(name: string): Promise<readonly { readonly name: string; readonly port: number }[]>;
+  services(name: string): Promise<readonly Service[]>;
   /** Ends the queries that still wait, which would keep the process alive. */
   cancel?(): void;
 }
 
-/** Name servers that have answered within this time will not hold up the system's look-up. */
-const PROMPT_MS = 500;
-/** The first wait for each name server. Each further try waits twice as long. */
-const QUERY = { timeout: 1_000, tries: 3 };
-/** The errors by which a name server says that a name has no address. */
-const NO_ADDRESS: readonly unknown[] = ['ENOTFOUND', 'ENODATA'];
-/** Names that the system finds without a name server: by multicast DNS, or by itself. */
-const WITHOUT_DNS = /^[^.]+\.local\.?$|(^|\.)localhost\.?$/i;
+/** What look-ups need of the operating system. */
+export interface System {
+  /** The folder of `hosts`, `resolv.conf` and `nsswitch.conf`. */
+  readonly etc: string;
+  readonly env: NodeJS.ProcessEnv;
+  hostname(): string;
+  getaddrinfo(host: string): Promise<readonly string[]>;
+}
 
-const HOSTS_FILE =
-  process.platform === 'win32'
-    ? join(process.env['SystemRoot'] ?? 'C:\\Windows', 'System32', 'drivers', 'etc', 'hosts')
-    : '/etc/hosts';
+const THIS_SYSTEM: System = {
+  etc:
+    process.platform === 'win32'
+      ? join(process.env['SystemRoot'] ?? 'C:\\Windows', 'System32', 'drivers', 'etc')
+      : '/etc',
+  env: process.env,
+  hostname,
+  getaddrinfo: async (host) => (await dns().lookup(host, { all: true })).map((one) => one.address),
+};
+
+/** Name servers that have answered within this time will not hold up the system's look-up. */
+const PROMPT_MS = 900;
+/** With these sources of names, the system knows no more than we do. */
+const PLAIN = 'files dns';
+
+/** Whether the system finds a name by multicast DNS, or by itself. Unknown sources may. */
+const needsNoServer = (host: string, sources: string): boolean =>
+  (/^[^.]+\.local\.?$/i.test(host) && /^$|mdns|resolve/.test(sources)) ||
+  (/(^|\.)localhost\.?$/i.test(host) && sources !== PLAIN);
 
 /**
- * Looks up names without letting a dead name server hold up the rest of the process.
+ * Looks up names as glibc does, without letting a dead name server hold up the process.
  *
- * Only the system's look-up (`getaddrinfo`) knows all sources of names. But it cannot be cancelled,
- * the process cannot exit while one runs, and Node.js runs only two at a time. So the name servers
- * are first asked directly, which takes no thread. The system is asked once they have answered.
+ * Only `getaddrinfo` knows all sources of names. But it passes off half an answer as a whole one,
+ * it cannot be cancelled, the process cannot exit while it runs, and Node.js runs only two at a
+ * time. So the name servers are asked directly, which takes no thread. The system is asked only if
+ * it has further sources, and the name servers have just been quick.
  */
 export class SystemNames implements NameService {
   /** The last look-up of the system by any node. One at a time leaves a thread to the service. */
   static #last: Promise<unknown> = Promise.resolve();
-  readonly #resolvers = new Set<Resolver>();
-  #isCancelled = false;
+  readonly #system: System;
+  readonly #cancelled = new Stop();
+  /** By file. The targets of a service share a read, or they would fill the thread pool. */
+  readonly #reads = new Map<string, Promise<string>>();
 
-  async addresses(host: string): Promise<readonly HostAddress[]> {
-    const listed = listedIn(await readOrEmpty(HOSTS_FILE), host);
-    if (listed.length > 0) return listed;
-    if (WITHOUT_DNS.test(host)) return this.#askSystem(host);
-    const names = searchedNames(host, await readOrEmpty('/etc/resolv.conf'), process.env);
-    const startMs = performance.now();
-    const isPrompt = (): boolean => performance.now() - startMs < PROMPT_MS;
-    try {
-      const found = await this.#askNameServers(names);
-      // A slow answer means that the first name server is down, and the system would wait for it.
-      if (found.length > 0 && !isPrompt()) return found;
-    } catch (error) {
-      if (!isPrompt()) throw error;
-    }
-    return this.#askSystem(host);
+  constructor(system: System = THIS_SYSTEM) {
+    this.#system = system;
   }
 
-  services(name: string): Promise<readonly { readonly name: string; readonly port: number }[]> {
-    return this.#query((resolver) => resolver.resolveSrv(name));
+  async addresses(host: string, isTarget: boolean): Promise<Found<string>> {
+    const listed = listedIn(await this.#read('hosts'), host);
+    if (listed.length > 0) return { records: listed, failure: null };
+    const sources = sourcesIn(await this.#read('nsswitch.conf'));
+    const name = isTarget ? host.replace(/\.?$/, '.') : host;
+    if (needsNoServer(host, sources))
+      return { records: await this.#askSystem(name), failure: null };
+    const settings = await this.#settings();
+    const startMs = performance.now();
+    const found = await queryAddresses(name, settings, this.#cancelled);
+    const isPrompt = performance.now() - startMs < PROMPT_MS;
+    const mayKnowBetter =
+      found.records.length === 0 ? sources !== PLAIN : !isTarget && !sources.startsWith(PLAIN);
+    const records = isPrompt && mayKnowBetter ? await this.#askSystem(name).catch(() => []) : [];
+    // Addresses in common show that the system has asked DNS too, and half of that may have failed.
+    const isFromDns = records.some((address) => found.records.includes(address));
+    return orThrow(host, isFromDns || records.length === 0 ? found : { ...found, records });
+  }
+
+  async services(name: string): Promise<readonly Service[]> {
+    const found = await queryServices(name, await this.#settings(), this.#cancelled);
+    // The target `.` says that there is no such service.
+    const records = found.records.filter((record) => !['', '.'].includes(record.name));
+    return orThrow(name, { ...found, records }).records;
   }
 
   cancel(): void {
-    this.#isCancelled = true;
-    for (const resolver of this.#resolvers) resolver.cancel();
+    this.#cancelled.abort();
   }
 
-  /** Returns the addresses of the first name that has any. Throws if no server has an answer. */
-  async #askNameServers(names: readonly string[]): Promise<readonly HostAddress[]> {
-    for (const name of names) {
-      const answers = await Promise.allSettled([
-        this.#query((resolver) => resolver.resolve4(name)),
-        this.#query((resolver) => resolver.resolve6(name)),
-      ]);
-      const found = answers.flatMap((one) => (one.status === 'fulfilled' ? one.value : []));
-      if (found.length > 0) return found.map((address) => ({ address, family: isIP(address) }));
-      const errors = answers.flatMap((one) =>
-        one.status === 'rejected' ? [one.reason as NodeJS.ErrnoException] : [],
-      );
-      const failures = errors.filter(({ code }) => !NO_ADDRESS.includes(code));
-      if (failures.length === answers.length) throw failures[0]!;
-    }
-    return [];
+  /** Read each time, because the system's name servers may have changed. */
+  async #settings(): Promise<ResolverSettings> {
+    const system = this.#system;
+    return readResolvConf(await this.#read('resolv.conf'), system.env, system.hostname());
   }
 
-  async #query<T>(ask: (resolver: Resolver) => Promise<T>): Promise<T> {
-    this.#throwIfCancelled();
-    // A new resolver each time, because the system's name servers may have changed.
-    const resolver = new (dns().Resolver)(QUERY);
-    this.#resolvers.add(resolver);
-    try {
-      return await ask(resolver);
-    } finally {
-      this.#resolvers.delete(resolver);
-    }
+  #read(file: string): Promise<string> {
+    const text =
+      this.#reads.get(file) ??
+      readFile(join(this.#system.etc, file), 'latin1')
+        .catch(() => '')
+        .finally(() => this.#reads.delete(file));
+    this.#reads.set(file, text);
+    return text;
   }
 
-  #askSystem(host: string): Promise<readonly HostAddress[]> {
+  #askSystem(host: string): Promise<readonly string[]> {
     const found = SystemNames.#last.then(() => {
-      this.#throwIfCancelled();
-      return dns().lookup(host, { all: true });
+      if (this.#cancelled.aborted) throw new Error('the look-up was cancelled');
+      return this.#system.getaddrinfo(host);
     });
     SystemNames.#last = found.catch(() => {}); // the caller gets the error
     return found;
   }
-
-  #throwIfCancelled(): void {
-    if (this.#isCancelled) throw new Error('the look-up was cancelled');
-  }
 }
 
-const readOrEmpty = (file: string): Promise<string> => readFile(file, 'latin1').catch(() => '');
-
-const wordsOf = (line: string): string[] => line.replace(/#.*/s, '').trim().split(/\s+/);
-
-/** The addresses that the text of a hosts file gives a name. */
-export function listedIn(hostsFile: string, host: string): readonly HostAddress[] {
-  const text = hostsFile.toLowerCase();
-  const name = host.toLowerCase();
-  const found = new Set<string>();
-  // Only lines with the name are split, because a file that blocks advertising has very many.
-  for (let at = text.indexOf(name); at !== -1;) {
-    const lineEnd = text.indexOf('\n', at);
-    const end = lineEnd === -1 ? text.length : lineEnd;
-    const [address = '', ...names] = wordsOf(text.slice(text.lastIndexOf('\n', at) + 1, end));
-    if (names.includes(name) && isIP(address) !== 0) found.add(address);
-    at = lineEnd === -1 ? -1 : text.indexOf(name, end + 1);
-  }
-  return [...found].map((address) => ({ address, family: isIP(address) }));
-}
-
-/** The names that the system would ask for, in its order: see resolv.conf(5). */
-export function searchedNames(
-  host: string,
-  resolvConf: string,
-  env: Readonly<Record<string, string | undefined>>,
-): readonly string[] {
-  if (host.endsWith('.')) return [host];
-  let domains: readonly string[] = [];
-  let ndots = 1;
-  const lines = resolvConf.split('\n');
-  if (env['LOCALDOMAIN'] !== undefined) lines.push(`search ${env['LOCALDOMAIN']}`);
-  if (env['RES_OPTIONS'] !== undefined) lines.push(`options ${env['RES_OPTIONS']}`);
-  for (const [keyword, ...values] of lines.map(wordsOf)) {
-    if (keyword === 'search' || keyword === 'domain') domains = values;
-    const option = values.findLast((value) => /^ndots:[0-9]+$/.test(value));
-    if (keyword === 'options' && option !== undefined) ndots = Number(option.slice(6));
-  }
-  const extended = domains.filter((domain) => domain !== '.').map((domain) => `${host}.${domain}`);
-  return host.split('.').length > ndots ? [host, ...extended] : [...extended, host];
+function orThrow<T>(name: string, found: Found<T>): Found<T> {
+  if (found.records.length > 0) return found;
+  throw new Error(found.failure ?? `${name} has no record: ENOTFOUND`);
 }

@@ -1,5 +1,6 @@
 import {
   type Address,
+  familyOf,
   parseAddress,
   splitZone,
   withDefaultPort,
@@ -14,6 +15,7 @@ import type { SeedOrigin } from '../../membership/context.ts';
 import { waitFor } from '../../waiting.ts';
 import { hostTimers } from '../host-timers.ts';
 import { type PeerCache, REMEMBERED_MAX } from '../storage/peer-cache.ts';
+import type { Found } from './dns-queries.ts';
 import { type NameService, SystemNames } from './name-service.ts';
 
 /**
@@ -47,11 +49,9 @@ export class Seeds {
   /** The last addresses of each name. They stay in use while the name service fails. */
   readonly #resolved = new Map<string, readonly Address[]>();
   /** Look-ups that have not ended yet, by name. */
-  readonly #running = new Map<string, Promise<void>>();
-  /** Names whose last look-up failed. Each failure is logged once. */
-  readonly #failing = new Set<string>();
-  /** Services of which the last look-up has left out a host. */
-  readonly #incomplete = new Set<string>();
+  readonly #running = new Map<string, Promise<string | null>>();
+  /** Why the last look-up of a name failed, in whole or in part. That is logged once. */
+  readonly #failures = new Map<string, string>();
   #found: readonly Address[] = [];
   #formerMembers: readonly Address[] = [];
   /** Addresses found on the local network; null if discovery is off. */
@@ -122,7 +122,8 @@ export class Seeds {
     this.#found = found.flat();
     const listed = found.slice(own === undefined ? 0 : 1).flat();
     const others = this.addresses.filter((address) => !listed.includes(address));
-    return { listed, failed: [...new Set([...this.#failing, ...this.#incomplete])], others };
+    const [reason] = this.#failures.values();
+    return { listed, failed: [...this.#failures.keys()], reason, others };
   }
 
   /** Passes new addresses to the node until it is closed. */
@@ -153,60 +154,74 @@ export class Seeds {
   async #resolve(seed: string, timeoutMs = LOOK_UP_MS): Promise<readonly Address[]> {
     const address = numeric(seed);
     if (address !== null) return [address];
-    try {
-      await within(timeoutMs, this.#lookUp(seed));
-      this.#failing.delete(seed);
-    } catch (error) {
-      if (!this.#failing.has(seed))
-        this.#logger.warn(
-          { seed, error: messageOf(error) },
-          `the seed ${seed} cannot be looked up; trying again`,
-        );
-      this.#failing.add(seed);
+    const error = await within(timeoutMs, this.#lookUp(seed)).catch(messageOf);
+    if (error !== null && !this.#failures.has(seed)) {
+      const extent = this.#resolved.has(seed) ? ' in full' : '';
+      this.#logger.warn(
+        { seed, error },
+        `the seed ${seed} cannot be looked up${extent}; trying again`,
+      );
     }
+    if (error === null) this.#failures.delete(seed);
+    else this.#failures.set(seed, error);
     return this.#resolved.get(seed) ?? [];
   }
 
   /**
    * Looks up a name, unless that is still being done. An answer counts however late it comes,
    * because each can take seconds while the first of the system's name servers is down.
+   *
+   * @returns The part that has failed; null if the answer is complete.
    */
-  #lookUp(seed: string): Promise<void> {
+  #lookUp(seed: string): Promise<string | null> {
     let running = this.#running.get(seed);
     if (running === undefined) {
       const isService = seed.startsWith('_');
       running = (isService ? this.#addressesOfService(seed) : this.#addressesOf(seed))
-        // Sorted, because the order in the answers of a name service varies.
-        .then((addresses) => void this.#resolved.set(seed, [...addresses].sort()))
+        .then(({ records, failure }) => {
+          // The half of an answer that is missing may be the one that this node can use.
+          const families = new Set(records.map(familyOf));
+          const earlier = failure === null ? [] : (this.#resolved.get(seed) ?? []);
+          const kept = earlier.filter((address) => !families.has(familyOf(address)));
+          // Sorted, because the order in the answers of a name service varies.
+          this.#resolved.set(seed, [...records, ...kept].sort());
+          return failure;
+        })
         .finally(() => this.#running.delete(seed));
       this.#running.set(seed, running);
     }
     return running;
   }
 
-  async #addressesOf(seed: string): Promise<readonly Address[]> {
+  async #addressesOf(seed: string, isTarget = false): Promise<Found<Address>> {
     const colon = seed.lastIndexOf(':');
     const port = seed.slice(colon + 1);
-    const records = await this.#names.addresses(seed.slice(0, colon));
-    return records.flatMap(
-      ({ address, family }) =>
-        parseAddress(family === 6 ? `[${address}]:${port}` : `${address}:${port}`) ?? [],
+    const found = await this.#names.addresses(seed.slice(0, colon), isTarget);
+    const records = found.records.flatMap(
+      (ip) => parseAddress(ip.includes(':') ? `[${ip}]:${port}` : `${ip}:${port}`) ?? [],
     );
+    return { ...found, records };
   }
 
-  /** Looks up all hosts of a service. Hosts without an address are left out. */
-  async #addressesOfService(name: string): Promise<readonly Address[]> {
-    const all = await this.#names.services(name);
-    const hosts = all.slice(0, SERVICE_HOSTS_MAX);
-    const found = await Promise.allSettled(
-      hosts.map(({ name: host, port }) => this.#addressesOf(`${host}:${port}`)),
+  /** Looks up all hosts of a service, side by side. Hosts without an address are left out. */
+  async #addressesOfService(name: string): Promise<Found<Address>> {
+    const hosts = await this.#names.services(name);
+    const asFailure = (error: unknown): Found<Address> => ({
+      records: [],
+      failure: messageOf(error),
+    });
+    const found = await Promise.all(
+      hosts
+        .slice(0, SERVICE_HOSTS_MAX)
+        .map((host) => this.#addressesOf(`${host.name}:${host.port}`, true).catch(asFailure)),
     );
-    const failed = found.find(({ status }) => status === 'rejected');
-    if (failed !== undefined && found.every(({ status }) => status === 'rejected'))
-      throw (failed as PromiseRejectedResult).reason;
-    if (failed !== undefined || hosts.length < all.length) this.#incomplete.add(name);
-    else this.#incomplete.delete(name);
-    return found.flatMap((result) => (result.status === 'fulfilled' ? result.value : []));
+    const records = found.flatMap((one) => one.records);
+    const failure =
+      hosts.length > SERVICE_HOSTS_MAX
+        ? `${name} has more than ${SERVICE_HOSTS_MAX} hosts`
+        : (found.find((one) => one.failure !== null)?.failure ?? null);
+    if (records.length === 0 && failure !== null) throw new Error(failure);
+    return { records, failure };
   }
 }
 
@@ -217,8 +232,8 @@ export class Seeds {
 const numeric = (seed: string): Address | null => parseAddress(splitZone(seed).text);
 
 /** Limits how long a name service may delay the start. The name is looked up again later. */
-const within = (timeoutMs: number, lookUp: Promise<void>): Promise<void> =>
-  waitFor<void>(
+const within = <T>(timeoutMs: number, lookUp: Promise<T>): Promise<T> =>
+  waitFor<T>(
     hostTimers,
     { timeoutMs },
     (done, fail) => void lookUp.then(done, fail),
