@@ -22,6 +22,7 @@ import { drawBoot } from '../platform/process/boot.ts';
 import { detectMachine } from '../platform/process/machine-id.ts';
 import { createRuntime } from '../platform/runtime.ts';
 import { printWarnings } from './print-warnings.ts';
+import { monitorExceptions } from './services/exception-monitor.ts';
 import type { NodeParts } from './start-node.ts';
 
 /**
@@ -158,6 +159,7 @@ async function forApplication(
     signal.addEventListener('abort', close, { once: true });
     node.on('closed', () => signal.removeEventListener('abort', close));
   }
+  if (!node.isClosed) monitorExceptions(internalsOf(node).port);
   endStart();
   return node;
 }

@@ -51,6 +51,9 @@ export async function startServices(
   }
   if (node.isClosed) return; // it was refused meanwhile, and the rest would never end
   directory?.peers.follow(node);
+  void directory?.noteStart(node.runtime.now().wallMs).then((loop) => {
+    if (loop !== null) events.warn('member-flapping', { member: settings.name, ...loop });
+  });
   if (keys !== null && keys.exposedFile !== null)
     events.warn('key-file-exposed', { file: keys.exposedFile });
   if (keys !== null) keys.follow(node);

@@ -1,16 +1,34 @@
 import { describe, expect, it } from 'vitest';
 import { createTestCluster } from '../../sim/testing/index.ts';
 import type { ClusterNode } from '../../src/cluster-node.ts';
+import { internalsOf } from '../../src/internals.ts';
+import { noteException } from '../../src/jobs/distribute/crashes/exceptions.ts';
 import { aborted } from './cluster.ts';
 
 const numbered = (prefix: string, count: number) =>
   Array.from({ length: count }, (_, i) => `${prefix}${i}`);
 
-/** Nodes under a supervisor. A job of one of `poisons` kills its process after `crashMs`. */
-function service({ voters = ['a', 'b', 'c'], good = 11, poisons = ['poison'], crashMs = 500 }) {
+/**
+ * Nodes under a supervisor. A job of one of `poisons` ends its process after `crashMs`: at once, or
+ * through a `handler` of exceptions or rejections that closes the node.
+ */
+function service({
+  voters = ['a', 'b', 'c'],
+  good = 11,
+  poisons = ['poison'],
+  crashMs = 500,
+  handler = 'none',
+  drainMs = 0,
+}) {
   const cluster = createTestCluster({ voters, stateDir: 'state', now: 1_800_000_007_777 });
   const now = () => cluster.now.getTime();
-  const seen = { crashes: 0, blamed: new Set<unknown>(), saved: new Set<string | null>() };
+  const seen = {
+    crashes: 0,
+    blamed: new Set<unknown>(),
+    saved: new Set<string | null>(),
+    restarting: new Set<unknown>(),
+    hinted: new Set<unknown>(),
+  };
   const fault = { isFixed: false };
   const running = new Map<string, { node: string; sinceMs: number }>();
   const down = new Map<string, number>();
@@ -18,6 +36,9 @@ function service({ voters = ['a', 'b', 'c'], good = 11, poisons = ['poison'], cr
   const start = (node: ClusterNode) => {
     node.on('warning', ({ code, details }) => {
       if (code === 'item-crashes') seen.blamed.add(details['item']);
+      if (code !== 'member-flapping') return;
+      seen.restarting.add(details['member']);
+      if ('item' in details) seen.hinted.add(details['item']);
     });
     void node.distribute('tenants', items, async (item, { signal, saved }) => {
       const work = { node: node.name, sinceMs: now() };
@@ -25,6 +46,8 @@ function service({ voters = ['a', 'b', 'c'], good = 11, poisons = ['poison'], cr
       void saved().then((text) => seen.saved.add(text), Boolean);
       await aborted(signal);
       if (running.get(item) === work) running.delete(item);
+      if (drainMs > 0 && !poisons.includes(item))
+        await new Promise<void>((done) => internalsOf(node).port.setTimer(drainMs, done));
     });
   };
   cluster.nodes.forEach(start);
@@ -33,6 +56,11 @@ function service({ voters = ['a', 'b', 'c'], good = 11, poisons = ['poison'], cr
     down.set(name, now() + 1_000);
     for (const [item, { node }] of running) if (node === name) running.delete(item);
   };
+  const close = (name: string) =>
+    void cluster
+      .node(name)
+      .close()
+      .then(() => down.set(name, now() + 1_000));
   /** @returns The mean number of items that ran. */
   const run = async (forMs: number, isDone = () => false) => {
     let [sum, steps] = [0, 0];
@@ -42,7 +70,8 @@ function service({ voters = ['a', 'b', 'c'], good = 11, poisons = ['poison'], cr
         const work = running.get(item);
         if (work === undefined || now() < work.sinceMs + crashMs) continue;
         seen.crashes += 1;
-        kill(work.node);
+        if (handler === 'exception') noteException(internalsOf(cluster.node(work.node)).port);
+        (handler === 'none' ? kill : close)(work.node);
       }
       for (const [name, atMs] of down)
         if (atMs <= now() && down.delete(name)) void cluster.restart(name).then(start, Boolean);
@@ -54,7 +83,7 @@ function service({ voters = ['a', 'b', 'c'], good = 11, poisons = ['poison'], cr
     const { warnings } = await cluster.until(cluster.nodes[0]!.status());
     return warnings.filter(({ code }) => code === 'item-crashes').map(({ message }) => message);
   };
-  return { cluster, seen, fault, running, run, kill, conditions, items };
+  return { cluster, seen, fault, running, run, kill, close, conditions, items };
 }
 
 describe('an item that crashes its process', () => {
@@ -65,6 +94,12 @@ describe('an item that crashes its process', () => {
     [{ voters: ['a'], poisons: ['other', 'poison'] }, 16],
     [{ poisons: ['Küche 1/2', 'other'] }, 24],
     [{ good: 60 }, 14],
+    [{ handler: 'exception' }, 14],
+    [{ handler: 'exception', crashMs: 40_000 }, 14],
+    [{ handler: 'exception', drainMs: 1_500 }, 14],
+    [{ handler: 'rejection' }, 20],
+    [{ handler: 'rejection', crashMs: 10_000 }, 20],
+    [{ handler: 'rejection', voters: ['a'] }, 20],
   ])('is found and held back, and no other: %j', async (given, mostCrashes) => {
     const { cluster, seen, running, run, conditions, items } = service(given);
     const poisons = items.filter((item) => !item.startsWith('tenant'));
@@ -78,6 +113,15 @@ describe('an item that crashes its process', () => {
     const messages = (await conditions()).join();
     for (const item of poisons) expect(messages).toContain(`the item "${item}" of 'tenants'`);
     expect([...seen.saved].filter((text) => text !== null)).toEqual([]);
+    await cluster.close();
+  });
+
+  it('is named as a suspect by a node that keeps closing, with nobody to see it', async () => {
+    const { cluster, seen, run } = service({ voters: ['a'], handler: 'rejection' });
+    await run(120_000, () => seen.hinted.size > 0);
+    expect([...seen.restarting, ...seen.hinted, ...seen.blamed]).toEqual(['a', 'poison']);
+    const { warnings } = await cluster.until(cluster.node('a').status());
+    expect(warnings.map(({ message }) => message).join()).toContain(`"poison" of 'tenants' may be`);
     await cluster.close();
   });
 
@@ -113,9 +157,37 @@ describe('no item is blamed', () => {
       served += (await run(everyMs)) / 24;
     }
     expect([...seen.blamed]).toEqual([]);
+    expect([...seen.hinted]).toEqual([]);
     expect(served).toBeGreaterThan(leastServed);
     await run(120_000, () => running.size === 12);
     expect(running.size).toBe(12);
+    await cluster.close();
+  });
+
+  it.each([
+    [4, 3_000],
+    [7, 20_000],
+  ])('or delayed by %i deploys that stop a node every %i ms', async (deploys, everyMs) => {
+    const { cluster, seen, run, close, running } = service({ poisons: [], good: 12 });
+    await run(10_000);
+    for (let i = 0; i < 3 * deploys; i += 1) {
+      close('abc'[i % 3]!);
+      await run(750);
+      expect(running.size).toBe(12);
+      await run(everyMs - 750);
+    }
+    expect([...seen.blamed, ...seen.restarting]).toEqual([]);
+    await cluster.close();
+  });
+
+  it.each([2_000, 5_000])('if the nodes are closed in turn, every %i ms', async (everyMs) => {
+    const { cluster, seen, run, close } = service({ poisons: [], good: 12 });
+    for (let i = 0; i < 45; i += 1) {
+      await run(everyMs);
+      close('abc'[i % 3]!);
+    }
+    expect([...seen.blamed, ...seen.hinted]).toEqual([]);
+    expect(seen.restarting).toEqual(new Set('abc'));
     await cluster.close();
   });
 

@@ -94,6 +94,17 @@ export const TESTED_MUTANTS: readonly TestedMutant[] = [
       'notices that the first went on writing, but not its probes or its close',
     ],
   },
+  {
+    id: 'item-close-acquits',
+    bug: 'a process that keeps closing ends its trials in order, so no item is suspected',
+    file: 'src/jobs/distribute/crashes/crash-guard.ts',
+    find: 'else if (this.#isDying(record)) return;',
+    replace: '',
+    test: [
+      'test/jobs/crashing-items.test.ts',
+      'is named as a suspect by a node that keeps closing, with nobody to see it',
+    ],
+  },
   ...TESTED_DNS_BUGS,
   ...TESTED_REPLICA_BUGS,
 ];

@@ -71,16 +71,22 @@ export const NETWORK = {
       `another process at ${rival} has the same name as this node${gaveUp ? ', so this node has left the cluster' : ''}; give each node a name of its own`,
   }),
   /**
-   * A member has failed or crashed three times within ten minutes, or a voter has left five times
-   * soon after its start.
+   * A member has failed or crashed three times within ten minutes, or has left five times soon
+   * after its start. `item` and `distribution` name a suspect, if the member knows one.
    */
-  'member-flapping': warning<{ member: string; times: number; withinMs: number }>({
-    message: ({ member, times, withinMs }) =>
-      `${member} has failed or restarted ${times} times within ${age(withinMs)}`,
+  'member-flapping': warning<{
+    member: string;
+    times: number;
+    withinMs: number;
+    distribution?: string;
+    item?: string;
+  }>({
+    message: ({ member, times, withinMs, distribution, item }) =>
+      `${member} has failed or restarted ${times} times within ${age(withinMs)}${item === undefined ? '' : `; the item ${JSON.stringify(item)} of '${distribution}' may be the cause`}`,
     advice:
       "read its log, and check its network, power and load; if all members are named, check this node's",
     repeat: EACH_MINUTE,
-    per: ['member'],
+    per: ['member', 'item'],
   }),
   /** The voters answer so slowly that one lost datagram can cost a lease. `preset` is one that bears it. */
   'slow-network': warning<{ rttMs: number; allowedMs: number } & Fitting>({

@@ -178,7 +178,7 @@ export class Distribution {
       this.#hasWarnedUnhealthy = false;
       this.#balancer.publishSoon();
     });
-    this.#crashes.begin();
+    this.#crashes.begin(over.signal);
     this.#bids.setList(this.#firstList);
     const bidding = this.#bids.run();
     void this.#followList(over.signal);

@@ -20,6 +20,7 @@ import { Journal, SecondWriter, isEmpty } from './journal.ts';
 import { PeerCache } from './peer-cache.ts';
 import { checkPermissions } from './permissions.ts';
 import { readShutdownFile, writeShutdownFile } from './shutdown-file.ts';
+import { type RestartLoop, addStart } from './starts-file.ts';
 import { unreadableState, unusableDirectory } from './state-errors.ts';
 import { MARKER_SUFFIX, type StateFiles, stateFilesOf } from './state-files.ts';
 
@@ -163,6 +164,12 @@ export class StateDirectory {
       }
       return this.#isReplaced;
     });
+  }
+
+  /** See `addStart`. Never rejects: a disk that fails is reported by the writes that matter. */
+  async noteStart(wallMs: number): Promise<RestartLoop | null> {
+    if (this.#closing !== null) return null;
+    return this.#enqueue(() => addStart(this.#disk, this.#files.starts, wallMs)).catch(() => null);
   }
 
   async writeShutdown(state: ShutdownState): Promise<void> {

@@ -12,6 +12,8 @@ export interface StateFiles {
   readonly journal: string;
   readonly shutdown: string;
   readonly peers: string;
+  /** The node's last quick starts in a row. */
+  readonly starts: string;
   /** Exists while the node is cordoned. */
   readonly cordon: string;
   /** Names the last process that had `releaseOnExit`. */
@@ -48,6 +50,7 @@ export function stateFilesOf(directory: string, cluster: string, name: string): 
     journal: `${stem}.journal`,
     shutdown: `${stem}.shutdown`,
     peers: `${stem}.peers`,
+    starts: `${stem}.starts`,
     cordon: `${stem}.cordon`,
     process: `${stem}.process`,
     equalVotes: `${stem}.equal-votes`,

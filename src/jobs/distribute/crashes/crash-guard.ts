@@ -1,7 +1,8 @@
 import { ms } from '../../../common/clocks.ts';
 import { hash32 } from '../../../common/hash.ts';
 import { type Member, isRunning } from '../../../common/member.ts';
-import { JOBS_TAG } from '../../../common/reserved-tags.ts';
+import { JOBS_TAG, SHARE_TAG } from '../../../common/reserved-tags.ts';
+import { QUICK_MS, SHORT_LIVES } from '../../../common/restarts.ts';
 import type { Campaigns } from '../../../leadership/campaigns.ts';
 import type { Lease } from '../../../leadership/lease.ts';
 import type { NodePort } from '../../../node/port.ts';
@@ -16,12 +17,14 @@ import {
   encodeRecord,
   isBlamed,
   isBystander,
+  isPrimeSuspect,
   isSuspected,
   restLeftMs,
 } from './crash-record.ts';
 import { Deaths, LATELY_MS } from './deaths.ts';
+import { hasJustThrown } from './exceptions.ts';
 import { type Note, withNote } from './note.ts';
-import { noteStart } from './restarts.ts';
+import { type EarlierStarts, noteStart } from './restarts.ts';
 import { Suspects } from './suspects.ts';
 
 /** A job begins without its note after this many lease times, as when the voters' disks are full. */
@@ -65,6 +68,9 @@ export class CrashGuard {
   #expecting: Promise<unknown> | null = null;
   /** By item; each settles when the item's note is free again. */
   readonly #watches = new Map<string, Promise<void>>();
+  #stopping: AbortSignal | null = null;
+  /** The quick restarts in a row before this process, and when it learnt of them. */
+  #restarts = { quick: 0, atMs: 0 };
 
   constructor(port: NodePort, campaigns: Campaigns, distribution: string) {
     this.#port = port;
@@ -96,11 +102,15 @@ export class CrashGuard {
     return isSearching ? [...problems, { kind: 'watch', name, count: 1 }] : problems;
   }
 
-  begin(): void {
+  /** @param stopping Aborts when the distribution is told to end. */
+  begin(stopping: AbortSignal): void {
+    this.#stopping = stopping;
     for (const member of this.#port.members()) this.onMember(member);
-    this.#starting = this.#noteStart(false).then((isLooping) => {
+    this.#starting = this.#noteStart(false).then(({ areMany, quick }) => {
       this.#starting = null;
-      if (isLooping) this.#watchEndMs = this.#nowMs + LATELY_MS;
+      if (areMany) this.#watchEndMs = this.#nowMs + LATELY_MS;
+      this.#restarts = { quick, atMs: this.#nowMs };
+      this.#warnOfRestarts();
     });
   }
 
@@ -174,14 +184,18 @@ export class CrashGuard {
     const stored = decodeRecord(note.text);
     // This process has only lost the lease.
     const found = stored.trial?.boot === port.runtime.boot ? { ...stored, trial: null } : stored;
+    // A process that closes is alive until its jobs have drained, but withdraws its share at once.
+    const takesPart = ({ state, tags }: Member): boolean =>
+      state === 'alive' && tags[SHARE_TAG + this.#name] !== undefined;
     const record = afterTakeover(found, votersMs, (boot) =>
-      port.members().some((member) => member.boot === boot && member.state === 'alive'),
+      port.members().some((member) => member.boot === boot && takesPart(member)),
     );
     const hasDied = found.trial !== null && record.deaths > 0;
     if (hasDied) this.#deaths.add(found.trial.boot);
     if (!isSuspected(record)) return this.#try(watched, record, false);
     // A death while the item waits must not count against it.
     if (hasDied) await note.write(encodeRecord(record));
+    if (isPrimeSuspect(record)) this.#warnOfRestarts({ distribution: this.#name, item });
     if (isBlamed(record)) {
       this.#blamed.set(item, record.deaths);
       this.#labels.add(itemLabel(item));
@@ -215,7 +229,29 @@ export class CrashGuard {
     startJob();
     const isCleared = await this.#untilCleared(record, lease);
     if (isCleared) this.#labels.delete(itemLabel(item));
+    else if (this.#isDying(record)) return; // the next owner finds the trial open, as after a crash
     await note.write(isCleared || record.deaths === 0 ? null : encodeRecord(record));
+  }
+
+  /** Whether this process ends in good order, but more likely of a fault than for a deploy. */
+  #isDying(record: CrashRecord): boolean {
+    if (hasJustThrown(this.#port)) return this.#stopping?.aborted === true;
+    const isLooping = this.#quickRestarts + 1 >= SHORT_LIVES;
+    return this.#port.closing.signal.aborted && (isLooping || isSuspected(record));
+  }
+
+  /** The other members may not live long enough to notice. */
+  #warnOfRestarts(suspect?: { readonly distribution: string; readonly item: string }): void {
+    const times = this.#quickRestarts;
+    if (times < SHORT_LIVES) return;
+    const { events, settings } = this.#port;
+    const withinMs = times * QUICK_MS;
+    events.warn('member-flapping', { member: settings.name, times, withinMs, ...suspect });
+  }
+
+  /** A process that lasts has ended the loop. */
+  get #quickRestarts(): number {
+    return this.#nowMs - this.#restarts.atMs < QUICK_MS ? this.#restarts.quick : 0;
   }
 
   /** @returns False if the lease is lost first. */
@@ -240,7 +276,7 @@ export class CrashGuard {
     );
   }
 
-  async #noteStart(expectsCrash: boolean): Promise<boolean> {
+  async #noteStart(expectsCrash: boolean): Promise<EarlierStarts> {
     const stop = abortsWith(this.#over.signal);
     const limitMs = READ_LEASES * this.#leaseMs;
     // The first note waits for the quorum, as the items do.

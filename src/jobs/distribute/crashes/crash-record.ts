@@ -53,6 +53,8 @@ export const CLEAN: CrashRecord = {
 
 export const isSuspected = ({ deaths, alone, trialMs }: CrashRecord): boolean =>
   alone > 0 || deaths >= SUSPECTED + Number(trialMs > SHORT_TRIAL_MS);
+/** It has died alone after a quiet time, which is worth a hint but proves nothing yet. */
+export const isPrimeSuspect = ({ alone }: CrashRecord): boolean => alone >= 2;
 export const isBlamed = ({ alone }: CrashRecord): boolean => alone >= BLAMED;
 
 /**

@@ -1,0 +1,13 @@
+import type { Member } from './member.ts';
+import { givenName } from './replicas.ts';
+
+/** A restart is quick if it comes this soon after the last start. Cron and deploys take longer. */
+export const QUICK_MS = 45_000;
+/** So many short lives are a restart loop, even if each process has left in good order. */
+export const SHORT_LIVES = 5;
+
+/** What the processes of one member have in common. A replica gets a new name with each start. */
+export function lineageOf({ name, address }: Pick<Member, 'name' | 'address'>): string {
+  const given = givenName(name);
+  return given === name ? name : `${given} ${address}`;
+}

@@ -1,0 +1,19 @@
+import { noteException } from '../../jobs/distribute/crashes/exceptions.ts';
+import type { NodePort } from '../../node/port.ts';
+
+/** One listener serves all nodes of this process: with more than ten, Node.js warns of a leak. */
+const ports = new Set<NodePort>();
+const noteAll = (): void => ports.forEach(noteException);
+
+/**
+ * Lets a node tell a `close` after an uncaught exception from a deploy. A monitor does not change
+ * how the process handles the exception. A listener for `unhandledRejection` would, so there is none.
+ */
+export function monitorExceptions(port: NodePort): void {
+  if (ports.size === 0) process.on('uncaughtExceptionMonitor', noteAll);
+  ports.add(port);
+  port.events.on('closed', () => {
+    ports.delete(port);
+    if (ports.size === 0) process.off('uncaughtExceptionMonitor', noteAll);
+  });
+}

@@ -1,0 +1,44 @@
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { silentLogger } from '../../../src/common/logger.ts';
+import { internalsOf } from '../../../src/internals.ts';
+import { hasJustThrown } from '../../../src/jobs/distribute/crashes/exceptions.ts';
+import { createNode } from '../../../src/startup/create-node.ts';
+
+const ALONE = { name: 'a', voters: ['a'], bind: '127.0.0.1:0', logger: silentLogger };
+
+it('a node notices an uncaught exception without handling it', async () => {
+  const events = ['uncaughtException', 'unhandledRejection', 'uncaughtExceptionMonitor'];
+  const listeners = () => events.map((event) => process.listenerCount(event));
+  const before = listeners();
+  const node = await createNode(ALONE);
+  expect(listeners().slice(0, 2)).toEqual(before.slice(0, 2));
+  expect(hasJustThrown(internalsOf(node).port)).toBe(false);
+  process.emit('uncaughtExceptionMonitor', new Error('bad item'));
+  expect(hasJustThrown(internalsOf(node).port)).toBe(true);
+  await node.close();
+  expect(listeners()).toEqual(before);
+});
+
+it.each([
+  ['a damaged file', () => '[1,'],
+  ['starts by cron', () => JSON.stringify([5, 4, 3, 2, 1].map((i) => Date.now() - i * 60_000))],
+])('a node warns of its own fifth quick restart, and not of %s', async (_, earlier) => {
+  const stateDir = mkdtempSync(join(tmpdir(), 'restarts-'));
+  onTestFinished(() => rmSync(stateDir, { recursive: true }));
+  const file = join(stateDir, 'default.a.starts');
+  writeFileSync(file, earlier());
+  for (let starts = 1; starts <= 6; starts += 1) {
+    const node = await createNode({ ...ALONE, stateDir });
+    await vi.waitFor(async () => {
+      expect(JSON.parse(readFileSync(file, 'utf8'))).toHaveLength(starts);
+      const { warnings } = await node.status();
+      expect(warnings.filter(({ code }) => code === 'member-flapping')).toMatchObject(
+        starts < 6 ? [] : [{ message: expect.stringMatching(/^a has .* restarted 5 times/) }],
+      );
+    }, 20_000);
+    await node.close();
+  }
+});
