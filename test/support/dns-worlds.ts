@@ -59,9 +59,9 @@ const line = fc.oneof(
 );
 
 const fault = oneOf<Fault[]>(
-  { afterMs: 200 },
+  { afterMs: 100 },
   { code: 'SERVFAIL' },
-  { code: 'SERVFAIL', afterMs: 200 },
+  { code: 'SERVFAIL', afterMs: 100 },
   { code: 'REFUSED' },
   { code: 'silent' },
 );
