@@ -40,7 +40,12 @@ export class ReplicaMachines extends VoterMachines {
       isDiscovering: false,
       lookUp: (done) => {
         const listed = this.listed(label);
-        const answer = { listed: listed ?? [], failed: listed ? [] : ['replicas'], others: [] };
+        const answer = {
+          listed: listed ?? [],
+          failed: listed ? [] : ['replicas'],
+          reason: listed ? undefined : 'the name server is down',
+          others: [],
+        };
         local.driver.setTimer(1, () => done(answer));
       },
     };

@@ -138,7 +138,9 @@ describe('replicas wait, say why, and go on as advised', () => {
     await app.pass(500);
     app.listed = () => null;
     await app.pass(15_000);
-    expect((await app.condition('a'))?.message).toContain('look-up of the seeds replicas');
+    expect((await app.condition('a'))?.message).toContain(
+      'look-up of the seeds replicas to succeed (the name server is down)',
+    );
     app.listed = listed;
     await app.when('a leader', isLed(app), 7_000);
   });
