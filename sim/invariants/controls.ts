@@ -11,6 +11,8 @@ export class ControlsCheck {
   wasPaused = false;
   /** Whether anybody has ever asked to cancel a run. */
   wasCancelled = false;
+  /** Whether the record or the controls may ever have been lost. */
+  wasLost = false;
   /** Whether a request was stored, and no manual run has begun or been skipped since its call. */
   isRunOwed = false;
   readonly #name: string;
@@ -55,6 +57,7 @@ export class ControlsCheck {
 
   /** A node was told that the record or the controls may be lost. */
   lost(): void {
+    this.wasLost = true;
     this.#isPaused = false;
     this.#endings += 1;
     this.served();
@@ -65,11 +68,12 @@ export class ControlsCheck {
     this.#servings += 1;
   }
 
-  began(node: string, isManual: boolean, nowUs: number): void {
+  /** @param goesOn The run was interrupted, so it was in progress before this attempt. */
+  began(node: string, isManual: boolean, goesOn: boolean, nowUs: number): void {
     if (isManual) return this.served();
     this.#violations.check(
       'jobs.J7',
-      !this.#isPaused,
+      !this.#isPaused || goesOn,
       nowUs,
       () => `${node} began a regular run of '${this.#name}' during a pause`,
     );

@@ -47,6 +47,8 @@ export class ScheduleCheck {
   #wasRecordLost = false;
   /** The due times that somebody has asked to run again. */
   readonly #taken = new Set<number>();
+  /** Those of them whose request is known to be stored. */
+  readonly #requested = new Set<number>();
   readonly #skipped = new Set<number>();
   /** The expression of the last leader, and the last time that began under it. */
   #times: DueTimes | null = null;
@@ -79,11 +81,19 @@ export class ScheduleCheck {
     this.unfinishedMs = null;
   }
 
-  /** A due time for a rerun, each only once; null if none is left. */
-  takePastDue(): number | null {
-    const dueMs = [...this.#begun.keys()].findLast((ms) => !isManual(ms) && !this.#taken.has(ms));
+  /** A due time for a rerun, each only once, and one that is owed if there is one; null if none is left. */
+  takePastDue(nowUs: number): number | null {
+    const past = [...this.#begun.keys()].filter((ms) => !isManual(ms));
+    const owedMs =
+      past.length === 0 ? null : this.#times!.latest(past.at(-1)!, EPOCH_MS + nowUs / 1_000);
+    if (owedMs !== null) past.push(owedMs);
+    const dueMs = past.findLast((ms) => !this.#taken.has(ms));
     if (dueMs !== undefined) this.#taken.add(dueMs);
     return dueMs ?? null;
+  }
+
+  requested(dueMs: number): void {
+    this.#requested.add(dueMs);
   }
 
   began(run: Begun, nowUs: number): void {
@@ -99,7 +109,10 @@ export class ScheduleCheck {
     const mayRepeat = this.#guarantee === 'at-least-once';
     const failed = (this.#failed.get(dueMs) ?? []).filter((one) => one.term === term);
     const isRetry = failed.length <= this.retries && failed.at(-1)?.attempt === attempt - 1;
-    this.controls.began(node, isManual(dueMs), nowUs);
+    this.controls.began(node, isManual(dueMs), attempt > 1 && !isRetry, nowUs);
+    if (this.#taken.has(dueMs)) this.controls.served();
+    if (attempt === 1 && this.areClocksRight && !this.controls.wasLost)
+      check('jobs.J2', !this.#requested.has(dueMs), () => 'although a request stands for it');
     check(
       'jobs.J2',
       before === undefined ||
@@ -122,16 +135,11 @@ export class ScheduleCheck {
       unfinishedMs === null || unfinishedMs === dueMs,
       () => `although the run due at ${named(unfinishedMs!)} was never finished`,
     );
-    if (
-      this.areClocksRight &&
-      this.#lastMs !== null &&
-      !this.controls.wasPaused &&
-      !isManual(dueMs)
-    ) {
+    if (this.areClocksRight && this.#lastMs !== null && !isManual(dueMs)) {
       const nextMs = this.#times!.next(this.#lastMs);
       check(
         'jobs.J4',
-        nextMs >= dueMs || this.#skipped.has(nextMs),
+        nextMs >= dueMs || this.#skipped.has(nextMs) || this.#taken.has(nextMs),
         () => `although the time ${named(nextMs)} was neither run nor reported`,
       );
     }
@@ -145,6 +153,7 @@ export class ScheduleCheck {
 
   /** The job has returned, or has thrown while it held its lease. */
   finished(dueMs: number): void {
+    if (this.#guarantee === 'at-most-once' && this.#taken.has(dueMs)) this.controls.served();
     if (this.unfinishedMs === dueMs) this.unfinishedMs = null;
   }
 
@@ -171,7 +180,9 @@ export class ScheduleCheck {
     this.#violations.check(
       'jobs.J4',
       isSuperseded ||
-        (reason === 'paused' && this.controls.wasPaused) ||
+        (reason === 'paused' &&
+          this.controls.wasPaused &&
+          (attempts === 0 || this.#failed.has(dueMs))) ||
         (reason === 'cancelled' && this.controls.wasCancelled) ||
         (reason === 'given-up' && attempts >= ATTEMPTS),
       nowUs,

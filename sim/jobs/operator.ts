@@ -93,7 +93,7 @@ export class Operator {
   async #control(action: Control, name: string): Promise<boolean> {
     const desk = this.#desk;
     const check = this.#checks.schedules.get(name)!;
-    const dueMs = action === 'rerun' ? check.takePastDue() : 0;
+    const dueMs = action === 'rerun' ? check.takePastDue(this.#world.nowUs) : 0;
     if (dueMs === null) return false;
     desk.tell(`asks to ${action} '${name}'`);
     const settled = check.controls.called(action, () => desk.exists());
@@ -104,6 +104,7 @@ export class Operator {
       else if (action === 'cancel') await desk.node.cancelRun(name);
       else await desk.node[`${action}Schedule`](name);
       settled(true);
+      if (action === 'rerun') check.requested(dueMs);
     } catch (error) {
       settled(false);
       if (error instanceof BellwetherError && CONTROL_ERRORS.includes(error.code)) return false;

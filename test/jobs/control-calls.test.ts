@@ -386,6 +386,49 @@ describe('runSchedule with due', () => {
   });
 });
 
+describe('a pause', () => {
+  it('reports its due times, and raises no alarm for them', async () => {
+    const { events, warnings, schedule, ask, until } = start();
+    schedule(MINUTELY);
+    await ask((node) => node.pauseSchedule('job'));
+    await until('12:00:02');
+    expect([events, warnings]).toEqual([['skipped paused'], []]);
+    expect(await ask((node) => node.status())).toMatchObject({ schedules: [{ last: null }] });
+  });
+
+  it('warns of a run that was owed before it, and status says how to make up for that', async () => {
+    const { warnings, schedule, ask, until } = start();
+    schedule(MINUTELY, hangs);
+    await ask((node) => node.runSchedule('job'));
+    await until('12:00:00.200');
+    await ask((node) => node.pauseSchedule('job', { forMs: 1 }));
+    await ask((node) => node.cancelRun('job'));
+    await until('12:00:03');
+    expect(warnings).toContain('run-skipped');
+    const status = await cluster.until(cluster.node('a').status());
+    expect(status.warnings.find(({ code }) => code === 'run-not-done')!.advice).toContain(
+      '--due 2026-03-02T12:00:00.000Z',
+    );
+  });
+});
+
+it.each([
+  ['resumeSchedule', 'skipped at-most-once'],
+  ['runSchedule', 'done null'],
+] as const)('a request that may have run at-most-once ends after %s as %s', async (call, end) => {
+  const { events, schedule, ask } = start({ stateDir: undefined });
+  let isHealthy = false;
+  const given = { guarantee: 'at-most-once', isHealthy: () => isHealthy } as const;
+  schedule(NIGHTLY, undefined, given, [cluster.node('c')]);
+  await ask((node) => node.runSchedule('job'));
+  for (const name of ['a', 'b']) cluster.kill(name);
+  await Promise.all(['a', 'b'].map((name) => cluster.restart(name)));
+  await cluster.until(cluster.node('c')[call]('job'));
+  isHealthy = true;
+  await cluster.advance('5s');
+  expect(events).toEqual([end]);
+});
+
 describe('cancelRun', () => {
   const cancel = (node: ClusterNode) => node.cancelRun('job');
 

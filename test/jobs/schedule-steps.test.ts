@@ -47,8 +47,6 @@ class Model {
     | { is: 'reported'; run: Report }
   )[] = [];
   areControlsInDoubt = false;
-  /** The time up to which all was dealt with when the first pause came. */
-  firstPausedAfterMs: number | undefined;
   #record = '';
   #controls = '';
   /** The record of this step is saved, and its job has not begun. */
@@ -103,7 +101,8 @@ class Model {
     const { run, hasTimedOut } = this.#running;
     this.#running = null;
     const ending = hasTimedOut || run.isCancelled ? 'stopped' : outcome;
-    this.#save(stepAtEnd(this.record!, run, ending, this.nowMs, this.#settings));
+    const { record, controls, nowMs } = this;
+    this.#save(stepAtEnd({ ...this.#settings, record: record!, controls, nowMs }, run, ending));
   }
 
   timeOut(): void {
@@ -138,7 +137,6 @@ class Model {
   }
 
   pause(forMs: number | null): void {
-    this.firstPausedAfterMs ??= (this.record?.upToMs ?? 0) - 1;
     const untilMs = forMs && this.nowMs + forMs;
     this.#change({ pause: { sinceMs: this.nowMs, untilMs, isResumed: false, reason: null } });
   }
@@ -224,7 +222,7 @@ holds('no run is early, and no regular one begins in a pause or too late', (mode
   for (const { run, atMs, isPaused } of model.begun) {
     expect(atMs).toBeGreaterThanOrEqual(run.dueMs);
     if (isManualRun(run)) continue;
-    expect(isPaused).toBe(false);
+    if (run.attempts === 1) expect(isPaused).toBe(false);
     expect(atMs - run.dueMs).toBeLessThanOrEqual(given.maxLateMs ?? Infinity);
   }
 });
@@ -246,11 +244,14 @@ holds('no attempt is begun twice, and under at-most-once no run', (model, { guar
   }
 });
 
-holds('each request is begun afterwards, or reported as skipped', ({ log, controls }) => {
+holds('each request is begun afterwards, or reported as skipped', ({ log, controls }, given) => {
   for (const [i, { is, run }] of log.entries()) {
     if (is !== 'asked') continue;
-    const later = log.slice(i + 1).filter((entry) => keyOf(entry.run) === keyOf(run));
-    const isServed = (entry) => entry.is === 'begun' || entry.run.outcome === 'skipped';
+    const later = log.slice(i + 1).filter((entry) => entry.run.dueMs === run.dueMs);
+    const isServed = (entry) =>
+      entry.is === 'begun' ||
+      entry.run.outcome === 'skipped' ||
+      (given.guarantee === 'at-most-once' && entry.run.outcome === 'done');
     expect(later.some(isServed)).toBe(true);
   }
   expect(controls).toMatchObject({ requestMs: null, rerunMs: null, cancelMs: null });
@@ -278,12 +279,11 @@ holds('a cancelled run is not begun again, and no other run is cancelled', ({ lo
   }
 });
 
-holds('each due time outside a pause is begun or reported, from the first on', (model) => {
+holds('each due time is begun or reported, from the first on', (model) => {
   const seen = new Set(
-    model.log.filter(({ run }) => !isManualRun(run)).map(({ run }) => run.dueMs),
+    model.log.filter(({ is }) => is === 'begun' || is === 'reported').map(({ run }) => run.dueMs),
   );
-  // A pause also drops the due times that waited when it began.
-  const untilMs = model.firstPausedAfterMs ?? model.record!.upToMs;
+  const untilMs = model.record!.upToMs;
   for (let dueMs = times.next(START_MS); dueMs <= untilMs; dueMs = times.next(dueMs))
     // Of the due times that pass in a row, ten are reported.
     if (!seen.has(dueMs)) return expect(dueMs - START_MS).toBeGreaterThan(100_000);
@@ -312,7 +312,7 @@ test.prop([fc.array(fc.constantFrom(0, 1, 2, 3), { minLength: 30, maxLength: 30 
 
 it.each([
   ['at-least-once', ['begun rerun', 'done rerun', 'begun now', 'done now']],
-  ['at-most-once', ['skipped now', 'skipped rerun']],
+  ['at-most-once', ['skipped rerun', 'skipped now']],
 ] as const)('requests in controls that may be outdated, under %s', (guarantee, expected) => {
   const model = new Model({ guarantee });
   model.runNow();
@@ -346,7 +346,12 @@ it('the fullest controls fit into a saved value, and are read back', () => {
     reason: 'x'.repeat(REASON_BYTES),
   };
   const fullest = { requestMs: farMs + 1, rerunMs: farMs, cancelMs: farMs + 2, pause };
-  expect(encodeControls(fullest).length).toBeLessThanOrEqual(RECORD_MAX);
-  for (const controls of [fullest, { ...fullest, rerunMs: null }, { ...NO_CONTROLS, cancelMs: 0 }])
+  for (const controls of [
+    ...[[], [farMs], [farMs + 1], [farMs, farMs + 1]].map((doubted) => ({ ...fullest, doubted })),
+    { ...fullest, rerunMs: null, doubted: [] },
+    { ...NO_CONTROLS, cancelMs: 0 },
+  ]) {
+    expect(encodeControls(controls).length).toBeLessThanOrEqual(RECORD_MAX);
     expect(decodeControls(encodeControls(controls))).toEqual(controls);
+  }
 });

@@ -57,9 +57,9 @@ export const JOBS = {
         reason === 'too-late'
           ? 'could not begin within maxLateMs'
           : reason === 'paused'
-            ? 'is not repeated, because the schedule is paused'
+            ? `is not ${attempts === 0 ? 'begun' : 'repeated'}, because the schedule was paused while it waited`
             : reason === 'at-most-once'
-              ? 'was interrupted, and is not repeated because the guarantee is at-most-once'
+              ? `${attempts === 0 ? 'may have begun before the voters lost saved values' : 'was interrupted'}, and is not repeated because the guarantee is at-most-once`
               : `is given up after ${attempts} attempts, of which three ended with the loss of the node or its lease; the job may crash the process, or block the event loop for too long (see maxBlockMs)`;
       return `the run of '${election}' due at ${due} ${why}`;
     },

@@ -2,7 +2,7 @@ import type { Lease } from '../../leadership/lease.ts';
 import type { NodePort } from '../../node/port.ts';
 import { onAbort, waitFor } from '../../waiting.ts';
 import type { Locks } from '../locks/locks.ts';
-import { type Controls, decodeControls, encodeControls } from './schedule-controls.ts';
+import { type Controls, decodeControls, encodeControls, requestedIn } from './schedule-controls.ts';
 import type { UseControls } from './schedule-host.ts';
 import { checkedTime } from './voters-time.ts';
 
@@ -101,11 +101,9 @@ export class ControlsWriter {
     const { signal } = batch.over;
     const { value, mayBeLost } = await lock.inspectSaved({ signal });
     this.#close(lock.name, batch);
-    // This save clears `mayBeLost`, so drop the requests of an outdated value: they may have run.
-    let controls = {
-      ...decodeControls(value),
-      ...(mayBeLost && { requestMs: null, rerunMs: null }),
-    };
+    let controls = decodeControls(value);
+    // This save clears `mayBeLost`, and only the leader knows whether a request may run twice.
+    if (mayBeLost) controls = { ...controls, doubted: requestedIn(controls) };
     const nowMs = Math.floor(checkedTime(port).nowMs ?? port.runtime.now().wallMs);
     for (const write of batch.writes) {
       const changed = write.change(controls, nowMs);

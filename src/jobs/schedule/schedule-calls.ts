@@ -9,7 +9,7 @@ import { ControlCall, type Found } from './control-call.ts';
 import type { Change, ControlsWriter } from './controls-writer.ts';
 import { REASON_BYTES, isActive, manualDue } from './schedule-controls.ts';
 import { timesOf } from './schedule-edit.ts';
-import type { OpenRun } from './schedule-record.ts';
+import { COUNTS_CANCELS_SINCE, type OpenRun } from './schedule-record.ts';
 import { checkedTime } from './voters-time.ts';
 
 export interface RunScheduleOptions {
@@ -64,15 +64,15 @@ export class ScheduleCalls {
     this.#writer = writer;
   }
 
-  /** A request that already waits stands for this one too. */
+  /** A request that already waits stands for this one too, unless it may have run. */
   async run(name: string, given: RunScheduleOptions | undefined): Promise<void> {
     checkElectionName(name);
     if (isDate(given)) throw optionsError('runSchedule: give the date as the option due');
     const dueMs = strictly.options('runSchedule', given, RUN).due?.getTime();
     if (dueMs !== undefined)
       return this.#call(name, (call, found) => this.#rerun(call, found, name, dueMs));
-    await this.#change(name, ({ requestMs }, nowMs) => ({
-      requestMs: requestMs ?? manualDue(nowMs),
+    await this.#change(name, ({ requestMs, doubted }, nowMs) => ({
+      requestMs: requestMs === null || doubted.includes(requestMs) ? manualDue(nowMs) : requestMs,
     }));
   }
 
@@ -139,8 +139,10 @@ export class ScheduleCalls {
     if (why !== null) throw call.refusal('ERR_OPTIONS', why, { problems: [why] });
     call.requireReruns(found);
     let waitingMs = dueMs;
-    const request: Change = ({ rerunMs }) =>
-      (waitingMs = rerunMs ?? dueMs) === dueMs ? { rerunMs: dueMs } : null;
+    const request: Change = ({ rerunMs, doubted }) =>
+      (waitingMs = rerunMs ?? dueMs) === dueMs
+        ? { rerunMs: dueMs, doubted: doubted.filter((ms) => ms !== dueMs) }
+        : null;
     do {
       try {
         if (await call.write(this.#writer, request)) return;
@@ -182,16 +184,19 @@ export class ScheduleCalls {
     const { dueMs } = run;
     let isStored = false;
     for (let found = first; ; found = await call.look()) {
-      const { leader, record, controls } = found;
+      const { leader, controls } = found;
       const open = runIn(found);
-      const isPending = controls.cancelMs === dueMs;
-      // A rerun may be followed at once by another for the same due time.
-      const isServed = isStored && !isPending && run.isRerun === true && leader !== null;
-      if (open?.dueMs !== dueMs || open.isRerun !== run.isRerun || open.isCancelled || isServed) {
-        const { outcome } = record?.last?.dueMs === dueMs ? record.last : { outcome: null };
-        return outcome !== 'done' && outcome !== 'failed';
-      }
+      // The voters list no controls that nobody holds or wants.
+      const isUnread = leader === null || !found.hasControls;
+      const isPending = controls.cancelMs === dueMs || (isStored && isUnread);
+      // A rerun may follow at once with the same due time. A pending cancellation hits that one.
+      const isServed = isStored && run.isRerun === true;
+      const isAnother = !isPending && (isServed || open?.isRerun !== run.isRerun);
+      if (open?.dueMs !== dueMs || isAnother) return wasCancelled(run, first, found);
+      if (open.isCancelled === true) return true;
       call.requireReruns(found);
+      // A leader that hands over has told its job to stop, and the next one reads the controls.
+      if (isPending && isUnread) return true;
       if (!isPending) {
         // A cancellation that was stored since the look may be that of a later run.
         const isStale = (ms: number | null): boolean =>
@@ -200,11 +205,19 @@ export class ScheduleCalls {
           isStale(cancelMs) ? { cancelMs: dueMs } : null,
         );
       }
-      // A leader that hands over has told its job to stop, and the next one reads the controls.
-      if ((isStored || isPending) && (leader === null || !found.hasControls)) return true;
       if (!(await call.rest())) throw await call.timeout(leader);
     }
   }
 }
 
-const runIn = ({ record }: Found): OpenRun | null => record?.open ?? null;
+function runIn({ record }: Found): OpenRun | null {
+  const open = record?.open ?? null;
+  return open?.isCancelled === true && open.attempts === 0 ? null : open;
+}
+
+/** Whether a run that has ended between two looks was cancelled. Later runs may have ended too. */
+function wasCancelled({ dueMs }: OpenRun, before: Found, { record }: Found): boolean {
+  const { revision = 0, cancels = 0, last } = record ?? {};
+  if (revision >= COUNTS_CANCELS_SINCE) return cancels > (before.record?.cancels ?? 0);
+  return last?.dueMs !== dueMs || (last.outcome !== 'done' && last.outcome !== 'failed');
+}

@@ -25,6 +25,8 @@ export interface Controls {
   /** The due time of the open run, if that is to be cancelled. */
   readonly cancelMs: number | null;
   readonly pause: Pause | null;
+  /** The due times of requests that were found in controls that may be outdated. They may have run. */
+  readonly doubted: readonly number[];
 }
 
 /** The controls as they were read under one hold of their lock. */
@@ -37,6 +39,7 @@ export const NO_CONTROLS: Controls = {
   rerunMs: null,
   cancelMs: null,
   pause: null,
+  doubted: [],
 };
 /** With this, the encoded controls fit into a saved value. */
 export const REASON_BYTES = 160;
@@ -53,16 +56,28 @@ export const manualDue = (nowMs: number): number => (isManual(nowMs) ? nowMs : n
 export const isActive = (pause: Pause | null, nowMs: number): pause is Pause =>
   pause !== null && !pause.isResumed && nowMs < (pause.untilMs ?? Infinity);
 
+/** The due times of the requests that wait. */
+export const requestedIn = ({ rerunMs, requestMs }: Controls): number[] =>
+  [rerunMs, requestMs].filter((ms) => ms !== null);
+
 /**
  * Release 0.4 has one field for a request, and drops all after the pause when it saves. So a rerun
  * takes that field, where 0.4 keeps it and runs it with the right due time. The times that follow
  * are in base 36, or they would not fit beside the longest reason.
+ *
+ * A doubted request is wrapped in an array. That hides it from releases before 0.6, which would run
+ * it even under at-most-once.
  */
-export function encodeControls({ requestMs, rerunMs, cancelMs, pause }: Controls): string {
+export function encodeControls(controls: Controls): string {
+  const { cancelMs, pause, doubted } = controls;
   const paused = pause && [pause.sinceMs, pause.untilMs, pause.isResumed ? 1 : 0, pause.reason];
-  const later = [cancelMs, rerunMs === null ? null : requestMs];
-  const texts = later.some((ms) => ms !== null) ? later.map((ms) => ms?.toString(36) ?? 0) : [];
-  return JSON.stringify([FORMAT, rerunMs ?? requestMs, paused, ...texts]);
+  const requested = requestedIn(controls);
+  const [first = null, second = null] = [
+    ...requested.filter((ms) => !doubted.includes(ms)),
+    ...requested.filter((ms) => doubted.includes(ms)).map((ms) => [ms.toString(36)]),
+  ];
+  const later = [cancelMs, second].map((one) => (isNumber(one) ? one.toString(36) : (one ?? 0)));
+  return JSON.stringify([FORMAT, first, paused, ...(later.some((one) => one !== 0) ? later : [])]);
 }
 
 function timeOf(text: unknown): number | null {
@@ -71,12 +86,15 @@ function timeOf(text: unknown): number | null {
 }
 
 export function decodeControls(text: string | null): Controls {
-  const [format, firstMs, paused, cancel, second] = listOf(parseJson(text ?? ''));
+  const [format, first, paused, cancel, second] = listOf(parseJson(text ?? ''));
   if (format !== FORMAT) return NO_CONTROLS;
   const [sinceMs, untilMs, isResumed, reason] = listOf(paused);
+  const doubted = [first, second].map((field) => timeOf(listOf(field)[0])).filter(isNumber);
+  const requested = [first, timeOf(second), ...doubted].filter(isNumber);
   return {
-    requestMs: isNumber(firstMs) && isManual(firstMs) ? firstMs : timeOf(second),
-    rerunMs: isNumber(firstMs) && !isManual(firstMs) ? firstMs : null,
+    requestMs: requested.find(isManual) ?? null,
+    rerunMs: requested.find((ms) => !isManual(ms)) ?? null,
+    doubted,
     cancelMs: timeOf(cancel),
     pause: isNumber(sinceMs)
       ? {

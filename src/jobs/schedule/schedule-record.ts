@@ -21,7 +21,7 @@ export interface OpenRun extends RunId {
   readonly failures?: number;
   /** When the next attempt begins, if the last one has failed and ended. */
   readonly retryMs?: number;
-  /** Its job has not ended yet, but no leader begins it again. */
+  /** Its outcome is reported, and no leader begins it. Its job or its request is not gone yet. */
   readonly isCancelled?: true;
 }
 
@@ -48,9 +48,13 @@ export interface ScheduleRecord {
   readonly nextMs?: number;
   /** Missing if a release has saved this that knows neither reruns nor cancellations. */
   readonly revision?: number;
+  /** How many runs were cancelled, by which `cancelRun` sees its effect. Missing if none was. */
+  readonly cancels?: number;
 }
 
-export const REVISION = 1;
+export const REVISION = 2;
+/** Leaders that write an earlier revision drop `cancels`. */
+export const COUNTS_CANCELS_SINCE = 2;
 /** Saved as the failures of a cancelled run. No `retries` is as high, so 0.4 drops the run too. */
 const CANCELLED = 9_999_999;
 
@@ -80,6 +84,7 @@ export function encodeRecord(record: ScheduleRecord): string {
         timeZone,
         nextMs,
         revision,
+        record.cancels,
       ]),
     );
   const whole = encode(source?.cron, source?.timeZone);
@@ -98,8 +103,10 @@ const trimmed = (fields: readonly unknown[]): unknown[] =>
 
 /** @returns Null if the text is no schedule's record: a job of `lead` may have saved it. */
 export function decodeRecord(text: string): ScheduleRecord | null {
-  const [format, hash, upToMs, formerMs, open, last, successMs, cron, timeZone, nextMs, revision] =
-    listOf(parseJson(text));
+  const [format, hash, upToMs, formerMs, open, last, successMs, ...appended] = listOf(
+    parseJson(text),
+  );
+  const [cron, timeZone, nextMs, revision, cancels] = appended;
   if (format !== FORMAT || typeof hash !== 'string' || !isNumber(upToMs)) return null;
   return {
     hash,
@@ -111,6 +118,7 @@ export function decodeRecord(text: string): ScheduleRecord | null {
     ...(typeof cron === 'string' && typeof timeZone === 'string' && { source: { cron, timeZone } }),
     ...(isNumber(nextMs) && { nextMs }),
     ...(isNumber(revision) && { revision }),
+    ...(isNumber(cancels) && { cancels }),
   };
 }
 

@@ -190,7 +190,8 @@ export class ScheduleRunner<L extends ScheduleLease> {
     const job = { tookMs: this.#host.elapsedMs() - sinceMs, endMs: nowMs };
     this.#manualMs = manualMsAfter(this.#record!, job, this.#manualMs, settings);
     try {
-      await this.#save(stepAtEnd(this.#record!, ended, ending.outcome, nowMs, settings));
+      const known = { ...settings, record: this.#record!, controls: this.#controls.latest, nowMs };
+      await this.#save(stepAtEnd(known, ended, ending.outcome));
     } finally {
       if ('error' in ending && (ending.outcome === 'failed' || hasTimedOut))
         await settings.onFailure(this.#placed, ending.error);
@@ -214,7 +215,9 @@ export class ScheduleRunner<L extends ScheduleLease> {
     const { name: election, term } = this.#lease;
     const { attempt, outcome, reason } = report;
     const [due, manual] = [new Date(report.dueMs), isManualRun(report)];
-    if (outcome === 'skipped' && reason !== 'superseded' && reason !== 'cancelled') {
+    const isExpected =
+      reason === 'superseded' || reason === 'cancelled' || report.isInPause === true;
+    if (outcome === 'skipped' && !isExpected) {
       const details = { election, due: due.toISOString(), reason: reason!, attempts: attempt };
       this.#host.warn('run-skipped', details);
     }

@@ -8,6 +8,7 @@ import {
   type Pause,
   isActive,
   isManualRun,
+  requestedIn,
 } from './schedule-controls.ts';
 import { editedUpToMs } from './schedule-edit.ts';
 import type { ClusterTime } from './schedule-host.ts';
@@ -16,7 +17,8 @@ import { AGREEMENT_MS } from './voters-time.ts';
 
 /*
  * What the leader of a schedule decides, as pure functions. `ScheduleRunner` carries the steps out,
- * and may crash between any two.
+ * and may crash between any two. A step that passes a due time or closes a run also reports it,
+ * and a request is deleted only when the record has its run.
  */
 
 /** A run is given up after this many attempts of which nothing more was heard. */
@@ -55,6 +57,8 @@ export interface ScheduleState {
 /** What became of a run. It is emitted as the event `run`. */
 export interface Report extends LastRun {
   readonly reason: RunEvent['reason'];
+  /** It was due during a pause, so its skip is no cause for a warning. */
+  readonly isInPause?: true;
 }
 
 /** Emit the reports, and save the record. */
@@ -131,45 +135,44 @@ function begin(record: ScheduleRecord | null, times: DueTimes, fromMs: number): 
 /** Whatever has run is within the record, or was due by a right clock, which may be the latest. */
 function beginInDoubt(record: ScheduleRecord | null, times: DueTimes, latestMs: number): SaveStep {
   const { open = null, upToMs = latestMs } = record ?? {};
+  const passed = record?.hash === times.hash ? dueBetween(times, upToMs, latestMs) : [];
   return save(
     { ...NOTHING_YET, ...record, hash: times.hash, upToMs: Math.max(upToMs, latestMs) },
     { open: open && { ...open, attempts: Math.max(1, open.attempts) } },
+    passed.map((dueMs) => reportOf({ dueMs, attempts: 0 }, 'at-most-once')),
   );
 }
 
 /** Removes from the controls what the record has taken over, and applies a cancellation. */
-function settleControls({ record, controls, guarantee }: Situation): Step | null {
+function settleControls({ record, controls }: Situation): Step | null {
   const { open } = record;
   const { requestMs, rerunMs, cancelMs, mayBeLost } = controls;
+  // A save clears `mayBeLost`, or every later leader would warn again. The requests keep the doubt.
+  if (mayBeLost) return changeControls({ doubted: requestedIn(controls) });
   // Save the manual run as open, delete the request, then start. A crash in between neither loses
   // nor repeats it.
   const isTaken = (run: RunId): boolean =>
     open?.dueMs === run.dueMs &&
     (run.isRerun !== true || (open.isRerun === true && open.attempts === 0));
-  const requests = requestsOf(controls).filter((run) => !isTaken(run));
-  if (mayBeLost && guarantee === 'at-most-once' && requests.length > 0) {
-    // Outdated controls may ask for what has run already. Report those requests, then delete them.
-    const [first] = requests;
-    const isReported = record.last?.dueMs === first!.dueMs && record.last.outcome === 'skipped';
-    if (isReported) return changeControls({ requestMs: null, rerunMs: null });
-    const reports = requests.map((run) => reportOf({ ...run, attempts: 1 }, 'at-most-once'));
-    return save(record, {}, reports.reverse());
-  }
   if (requestMs !== null && isTaken({ dueMs: requestMs }))
     return changeControls({ requestMs: null });
   if (rerunMs !== null && isTaken({ dueMs: rerunMs, isRerun: true }))
     return changeControls({ rerunMs: null });
   if (isToCancel(open, controls)) return skip(record, open, 'cancelled');
   // The cancellation goes before another run is opened, which may have the same due time.
-  if (cancelMs !== null) return changeControls({ cancelMs: null });
-  // Save the controls unchanged to clear `mayBeLost`, or every later leader would warn again.
-  return mayBeLost ? changeControls({}) : null;
+  return cancelMs === null ? null : changeControls({ cancelMs: null });
 }
 
-const requestsOf = ({ rerunMs, requestMs }: Controls): RunId[] => [
-  ...(rerunMs === null ? [] : [{ dueMs: rerunMs, isRerun: true } as const]),
-  ...(requestMs === null ? [] : [{ dueMs: requestMs }]),
-];
+/** The requests that can be opened. One for a time that is still owed waits until that is taken up. */
+function requestsOf({ record, controls, times, nowMs }: Situation): RunId[] {
+  const { rerunMs, requestMs } = controls;
+  const isOwed = (ms: number): boolean =>
+    times.next(record.upToMs) <= ms && ms <= nowMs + AGREEMENT_MS;
+  return [
+    ...(rerunMs === null || isOwed(rerunMs) ? [] : [{ dueMs: rerunMs, isRerun: true } as const]),
+    ...(requestMs === null ? [] : [{ dueMs: requestMs }]),
+  ];
+}
 
 const kindOf = (run: RunId): Kind =>
   run.isRerun === true ? 'rerun' : isManualRun(run) ? 'now' : 'regular';
@@ -182,19 +185,30 @@ function takeNext(situation: Situation): Step {
   if (regular !== null && regular.type !== 'wait') return regular;
   const dueMs = pause === null ? times.latest(record.upToMs, nowMs) : null;
   const mustWait = pause === null && waitsForRegular(record, nowMs, situation.manualMs, situation);
-  const requests = mustWait ? [] : requestsOf(controls);
+  const requests = mustWait ? [] : requestsOf(situation);
   const waiting = [...(dueMs === null ? [] : [{ dueMs }]), ...requests];
   const lastTurn = KINDS.indexOf(record.last === null ? 'now' : kindOf(record.last));
   const run = waiting.find((one) => KINDS.indexOf(kindOf(one)) > lastTurn) ?? waiting[0];
   if (run === undefined) return regular ?? wait(times.next(record.upToMs) - nowMs);
-  return isManualRun(run) ? save(record, { open: opened(run) }) : takeUp(situation, run.dueMs);
+  if (!isManualRun(run)) return takeUp(situation, run.dueMs);
+  if (situation.guarantee === 'at-most-once' && controls.doubted.includes(run.dueMs))
+    return save(record, { open: settled(run) }, [reportOf(opened(run), 'at-most-once')]);
+  return save(record, { open: opened(run) });
 }
 
-/** Moves the record past the due times of a pause, and removes a pause that has ended. */
-function passOver({ record, times, nowMs }: Situation, pause: Pause): Step {
+/** Skips the due times up to the end of a pause, and removes a pause that has ended. */
+function passOver(situation: Situation, pause: Pause): Step {
+  const { record, times, nowMs } = situation;
   const untilMs = Math.min(nowMs, pause.untilMs ?? Infinity);
+  const owedMs = times.latest(record.upToMs, Math.min(pause.sinceMs, untilMs));
+  if (owedMs !== null) return takeUp(situation, owedMs);
   const nextMs = times.next(record.upToMs);
-  if (nextMs <= untilMs) return save(record, { upToMs: untilMs });
+  if (nextMs <= untilMs) {
+    const passed = skipsBetween(situation, record.upToMs, untilMs, 'paused');
+    // These do not become the last run, which `status` would show as not done.
+    const reports = passed.map((report): Report => ({ ...report, isInPause: true }));
+    return { ...save(record, { upToMs: untilMs }), reports };
+  }
   if (!isActive(pause, nowMs)) return changeControls({ pause: null });
   return wait(Math.min(nextMs, pause.untilMs ?? Infinity) - nowMs);
 }
@@ -211,14 +225,32 @@ function takeUp(situation: Situation, dueMs: number): Step {
     if (isBack) return save(record, { upToMs: formerMs, formerMs: null });
   }
   const hasPassedFormer = formerMs !== null && dueMs > formerMs;
-  const passed: Report[] = [];
-  let passedMs = times.next(hasPassedFormer ? Math.max(upToMs, formerMs) : upToMs);
-  while (passed.length < PASSED_REPORTS && passedMs < dueMs) {
-    passed.push(reportOf({ dueMs: passedMs, attempts: 0 }, 'superseded'));
-    passedMs = times.next(passedMs);
-  }
+  const afterMs = hasPassedFormer ? Math.max(upToMs, formerMs) : upToMs;
+  const passed = skipsBetween(situation, afterMs, dueMs - 1, 'superseded');
   const taken = { ...record, upToMs: dueMs, formerMs: hasPassedFormer ? null : formerMs };
   return attempt({ ...situation, record: taken }, opened({ dueMs }), passed);
+}
+
+/** A due time for which a request waits is not skipped: it gets the outcome of that run. */
+const skipsBetween = (
+  { times, controls }: Situation,
+  afterMs: number,
+  untilMs: number,
+  reason: SkipReason,
+): Report[] =>
+  dueBetween(times, afterMs, untilMs)
+    .filter((dueMs) => dueMs !== controls.rerunMs)
+    .map((dueMs) => reportOf({ dueMs, attempts: 0 }, reason));
+
+function dueBetween(times: DueTimes, afterMs: number, untilMs: number): number[] {
+  const due: number[] = [];
+  for (
+    let ms = times.next(afterMs);
+    ms <= untilMs && due.length < PASSED_REPORTS;
+    ms = times.next(ms)
+  )
+    due.push(ms);
+  return due;
 }
 
 /** Begins, repeats or drops the run that is open. */
@@ -231,9 +263,9 @@ function resume(situation: Situation, open: OpenRun): Step {
   const drop = (reason: SkipReason): Step => skip(record, open, reason, reports);
   if (attempts > 0 && guarantee === 'at-most-once') return drop('at-most-once');
   if (crashes >= CRASHES_MAX) return drop('given-up');
-  if (isActive(controls.pause, nowMs) && (retryMs !== undefined || !isManualRun(open)))
-    return attempts === 0 ? save(record, { open: null }) : drop('paused');
+  // A run that was interrupted is still in progress, so it goes on during a pause.
   if (retryMs === undefined) return attempt(situation, open, reports);
+  if (isActive(controls.pause, nowMs)) return drop('paused');
   const nextMs = times.next(record.upToMs);
   // A rerun of another due time does other work, so it waits for the retries.
   if (controls.requestMs !== null || controls.rerunMs === dueMs || nextMs <= nowMs)
@@ -245,8 +277,15 @@ function resume(situation: Situation, open: OpenRun): Step {
 }
 
 function attempt(situation: Situation, before: OpenRun, reports: readonly Report[]): Step {
-  const { record, nowMs } = situation;
+  const { record, controls, nowMs } = situation;
+  const isRequested = controls.rerunMs === before.dueMs;
+  if (before.attempts === 0 && !isManualRun(before)) {
+    if (isRequested) return save(record, { open: { ...before, isRerun: true } }, reports);
+    if (controls.pause !== null) return skip(record, before, 'paused', reports);
+  }
   if (isTooLate(before, nowMs, situation)) return skip(record, before, 'too-late', reports);
+  // The attempt that is owed anyway serves the request.
+  if (isRequested) return changeControls({ rerunMs: null });
   const { retryMs: _, ...run } = { ...before, attempts: before.attempts + 1, isSilent: false };
   // The attempt counts as a crash until this node says otherwise.
   const open = { ...run, crashes: before.crashes + 1, isSilent: true };
@@ -302,17 +341,21 @@ export function stepAtStop(
  * @param outcome `stopped`: `stepAtStop` has reported a timeout or a cancellation.
  */
 export function stepAtEnd(
-  record: ScheduleRecord,
+  situation: Omit<Situation, 'manualMs' | 'controls'> & { readonly controls: Controls },
   run: OpenRun,
   outcome: 'done' | 'interrupted' | 'failed' | 'stopped',
-  nowMs: number,
-  settings: StepSettings,
 ): SaveStep {
+  const { record, controls, nowMs, guarantee } = situation;
   const reports = outcome === 'stopped' ? [] : [reportOf(run, null, outcome)];
-  if (outcome === 'done') return save(record, { open: null, successMs: nowMs }, reports);
+  if (outcome === 'done') {
+    // Whoever has asked for this due time meanwhile could not know that it would be done.
+    const isServed = guarantee === 'at-most-once' && controls.rerunMs === run.dueMs;
+    const open = isServed ? settled({ dueMs: run.dueMs, isRerun: true }) : null;
+    return save(record, { open, successMs: nowMs }, reports);
+  }
   if (outcome === 'interrupted') return save(record, { open: run }, reports);
   const after = outcome === 'failed' ? failed(run) : run;
-  const waitMs = run.isCancelled === true ? null : retryDelayMs(after.failures ?? 0, settings);
+  const waitMs = run.isCancelled === true ? null : retryDelayMs(after.failures ?? 0, situation);
   const open = waitMs === null ? null : { ...after, retryMs: nowMs + waitMs };
   return save(record, { open }, reports);
 }
@@ -324,6 +367,9 @@ export const retryDelayMs = (failures: number, { retries }: StepSettings): numbe
 const failed = (run: OpenRun): OpenRun => ({ ...run, failures: (run.failures ?? 0) + 1 });
 
 const opened = (run: RunId): OpenRun => ({ ...run, attempts: 0, crashes: 0, isSilent: false });
+
+/** Takes over a request that is not to run. A leader of any release deletes it, and begins nothing. */
+const settled = (run: RunId): OpenRun => ({ ...opened(run), isCancelled: true });
 
 const wait = (forMs: number): Step => ({ type: 'wait', forMs: Math.min(forMs, CHECK_MS) });
 
@@ -341,9 +387,11 @@ function save(
   change: Partial<ScheduleRecord>,
   reports: readonly Report[] = [],
 ): SaveStep {
+  const last = reports.at(-1);
+  const counted = last?.reason === 'cancelled' && { cancels: (record.cancels ?? 0) + 1 };
   return {
     type: 'save',
-    record: { ...record, ...change, last: reports.at(-1) ?? record.last },
+    record: { ...record, ...change, ...counted, last: last ?? record.last },
     reports,
   };
 }

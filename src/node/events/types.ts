@@ -145,9 +145,9 @@ export type RunOutcome = 'done' | 'failed' | 'interrupted' | 'skipped';
 /**
  * - `superseded`: a later due time had come before the run could begin.
  * - `too-late`: `maxLateMs` had passed.
- * - `at-most-once`: the run was interrupted, and may not be repeated.
+ * - `at-most-once`: the run was interrupted or may have begun, and may not be repeated.
  * - `given-up`: three attempts ended with the loss of their node.
- * - `paused`: the run was to be repeated, but the schedule is paused.
+ * - `paused`: it was due during a pause, or it or its retry was waiting when the pause began.
  * - `cancelled`: `cancelRun` has dropped it.
  */
 export type SkipReason =
