@@ -1,4 +1,4 @@
-import type { Mutant } from '../../sim/runner/mutant.ts';
+import type { Mutant, TestedMutant } from '../../sim/runner/mutant.ts';
 
 const RUNNER = 'src/jobs/schedule/schedule-runner.ts';
 const STEPS = 'src/jobs/schedule/schedule-steps.ts';
@@ -137,3 +137,49 @@ const BUGS: readonly Omit<Mutant, 'workload'>[] = [
 
 /** Planted bugs in `schedule` and its controls. */
 export const SCHEDULE_BUGS: readonly Mutant[] = BUGS.map((bug) => ({ ...bug, workload: 'jobs' }));
+
+const MODEL = 'test/model/schedules.test.ts';
+
+/** Bugs that the ledger of due times and requests must find. */
+export const TESTED_SCHEDULE_BUGS: readonly TestedMutant[] = [
+  {
+    id: 'run-dropped-in-pause',
+    bug: 'a pause drops a run that a deploy has interrupted',
+    file: STEPS,
+    find: 'if (retryMs === undefined) return attempt',
+    replace: 'if (retryMs === undefined && controls.pause === null) return attempt',
+    test: [MODEL, 'the ledger is right after a deploy in a pause'],
+  },
+  {
+    id: 'run-owed-vanishes',
+    bug: 'a pause drops an owed run without a report',
+    file: STEPS,
+    find: "skip(record, before, 'paused', reports)",
+    replace: 'save(record, { open: null }, reports)',
+    test: [MODEL, 'the ledger is right after a pause while a run is owed'],
+  },
+  {
+    id: 'run-owed-and-requested',
+    bug: 'a request for an owed time is opened beside its regular run',
+    file: STEPS,
+    find: 'rerunMs === null || isOwed(rerunMs)',
+    replace: 'rerunMs === null',
+    test: [MODEL, 'the ledger is right after a request for a time behind another run'],
+  },
+  {
+    id: 'run-cancelled-in-vain',
+    bug: 'cancelRun takes a run that has ended for a cancelled one',
+    file: 'src/jobs/schedule/schedule-calls.ts',
+    find: 'revision >= COUNTS_CANCELS_SINCE',
+    replace: 'false',
+    test: [MODEL, 'the ledger is right after a cancellation that is too late'],
+  },
+  {
+    id: 'run-request-lost-in-doubt',
+    bug: 'a call drops the requests of controls that may be outdated',
+    file: 'src/jobs/schedule/controls-writer.ts',
+    find: 'doubted: requestedIn(controls)',
+    replace: 'requestMs: null, rerunMs: null',
+    test: [MODEL, 'the ledger is right after a request in doubt'],
+  },
+];

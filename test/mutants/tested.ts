@@ -1,6 +1,7 @@
 import type { TestedMutant } from '../../sim/runner/mutant.ts';
 import { TESTED_DNS_BUGS } from './dns.ts';
 import { TESTED_REPLICA_BUGS } from './replicas.ts';
+import { TESTED_SCHEDULE_BUGS } from './schedules.ts';
 
 const GUARD = 'cli/exec/guard/guard.ts';
 const BROKER = 'src/admin/lease-broker.ts';
@@ -107,4 +108,5 @@ export const TESTED_MUTANTS: readonly TestedMutant[] = [
   },
   ...TESTED_DNS_BUGS,
   ...TESTED_REPLICA_BUGS,
+  ...TESTED_SCHEDULE_BUGS,
 ];
