@@ -37,7 +37,7 @@ import { type Found, Records } from './elections/records.ts';
 import { type Health, healthOf, metricsOf } from './diagnostics/health.ts';
 import { type Survey, Surveyor } from './elections/survey.ts';
 import { LocalReplica, type ReplicaSearch, keepInMemory } from './replicas/replica.ts';
-import { untilStep } from './until-step.ts';
+import { type Waits, untilStep } from './until-step.ts';
 import { VoterAdmin, type VotersChanged, type VotersView } from './voters/admin.ts';
 import { leaveAfterOthersDrain } from './voters/last-votes.ts';
 import { VoterReplacement } from './voters/replacement.ts';
@@ -284,27 +284,33 @@ export class LocalNode implements NodePort {
   }
 
   async leave(timeoutMs: number): Promise<void> {
+    for (const { until = () => false, mostMs } of this.leaving(timeoutMs))
+      await untilStep(this.driver, until, mostMs);
+    await this.#shut('closed');
+  }
+
+  /** All of `leave` that the cluster sees. Halt the node afterwards. */
+  *leaving(timeoutMs: number): Waits {
     const { driver } = this;
-    if (driver.isClosed || !driver.isOpen) return this.#shut('closed');
+    if (driver.isClosed || !driver.isOpen) return;
     this.#leaveByMs = ms(this.runtime.elapsedUs()) + timeoutMs;
     // The news that this node leaves would keep the voters and its successor busy.
     const waitMs = this.#hasReleasedToClose ? Math.min(HANDOVER_MS, timeoutMs / 2) : 0;
-    if (waitMs > 0) await untilStep(driver, () => false, waitMs);
-    if (this.#replica !== null) await this.#handOnVote(this.#replica);
-    await leaveAfterOthersDrain(driver, () => this.closingLeftMs);
+    if (waitMs > 0) yield { mostMs: waitMs };
+    if (this.#replica !== null) yield* this.#handOnVote(this.#replica);
+    yield* leaveAfterOthersDrain(driver, () => this.closingLeftMs);
     if (driver.isClosed) return;
     // From here on, the election answers no message.
     const state = driver.election.leave(driver.runtime.now());
     // Closing the store waits for this write, and not for too long.
     if (state !== null) void this.#store?.writeShutdown(state);
-    await this.#shut('closed');
   }
 
-  async #handOnVote(replica: LocalReplica): Promise<void> {
+  *#handOnVote(replica: LocalReplica): Waits {
     // Without a goodbye, the others would take this replica for one that is only cut off.
     const goodbyeMs = Math.min(this.closingLeftMs / 2, ms(this.settings.election.renewUs));
     const mostMs = Math.min(replica.patienceMs, this.closingLeftMs - goodbyeMs);
-    await untilStep(this.driver, () => replica.mayGo, mostMs);
+    yield { until: () => replica.mayGo, mostMs };
     replica.end();
   }
 

@@ -2,6 +2,12 @@ import { waitFor } from '../waiting.ts';
 import type { NodeDriver } from './driver.ts';
 
 /**
+ * A procedure that yields the arguments of `untilStep` where it would await that. The protocol
+ * simulator is synchronous, so it can run such a procedure but no async function.
+ */
+export type Waits = Generator<{ readonly until?: () => boolean; readonly mostMs: number }, void>;
+
+/**
  * Waits until `condition` is true, checking it now and whenever the protocols have run.
  *
  * @returns False if `mostMs` have passed, or the node has stopped, before that.

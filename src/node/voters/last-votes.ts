@@ -2,7 +2,7 @@ import { ms } from '../../common/clocks.ts';
 import { isRunning } from '../../common/member.ts';
 import { VOTERS } from '../../election/reconfiguration/configuration.ts';
 import type { NodeDriver } from '../driver.ts';
-import { untilStep } from '../until-step.ts';
+import type { Waits } from '../until-step.ts';
 
 /** A supervisor that stops several processes does not reach all in the same instant. */
 const SAME_STOP_MS = 200;
@@ -13,28 +13,21 @@ const CHECK_MS = 20;
  * Leaves the membership. A closing voter stays at work while the quorum needs it and another node's job drains (jobs.G1).
  * Without its vote, that lease would run out, and a successor could begin beside the job.
  */
-export async function leaveAfterOthersDrain(
-  driver: NodeDriver,
-  leftMs: () => number,
-): Promise<void> {
+export function* leaveAfterOthersDrain(driver: NodeDriver, leftMs: () => number): Waits {
   // A voter that knows that it is needed stays a member, so that new siblings can still join it.
   const wasNeeded = !driver.isClosed && isNeeded(driver);
-  if (wasNeeded) await voteWhileOthersDrain(driver, SAME_STOP_MS, leftMs());
+  if (wasNeeded) yield* voteWhileOthersDrain(driver, SAME_STOP_MS, leftMs());
   if (driver.isClosed) return;
   const hasTime = leftMs() > 0;
   driver.run((now) => driver.membership.leave(now.elapsedUs));
-  await untilStep(driver, () => driver.membership.selfState === 'left', leftMs());
+  yield { until: () => driver.membership.selfState === 'left', mostMs: leftMs() };
   // Of voters that stop together, the last one knows of all others by now. So they cannot each
   // count on the rest.
-  if (hasTime) await voteWhileOthersDrain(driver, wasNeeded ? 0 : SAME_STOP_MS, leftMs());
+  if (hasTime) yield* voteWhileOthersDrain(driver, wasNeeded ? 0 : SAME_STOP_MS, leftMs());
 }
 
 /** @param graceMs How long to wait for a drain to begin. */
-async function voteWhileOthersDrain(
-  driver: NodeDriver,
-  graceMs: number,
-  mostMs: number,
-): Promise<void> {
+function* voteWhileOthersDrain(driver: NodeDriver, graceMs: number, mostMs: number): Waits {
   const beganUs = driver.runtime.elapsedUs();
   let hasSaid = false;
   while (!driver.isClosed && isNeeded(driver)) {
@@ -52,7 +45,7 @@ async function voteWhileOthersDrain(
         `${driver.settings.name} votes until the job of '${draining.election}' on ${draining.member} has ended, because the quorum needs it`,
       );
     }
-    await untilStep(driver, () => false, Math.min(CHECK_MS, Math.ceil(mostMs - waitedMs)));
+    yield { mostMs: Math.min(CHECK_MS, Math.ceil(mostMs - waitedMs)) };
   }
 }
 
