@@ -200,7 +200,6 @@ export class Application implements ApplicationPort {
     { name, term }: { readonly name: string; readonly term: number },
   ): void {
     const endJob = (): void => this.#world.jobEnded(process, name, term);
-    if (process.isLeaving) return this.#world.later(machine, process, 0, endJob);
     const { settleNowPpm, settleNeverPpm, settleMaxUs } = this.#world.plan.application;
     const draw = this.#draw(machine);
     if (chance(draw, settleNeverPpm)) return this.#world.marks.hit('job-outlives-lease');

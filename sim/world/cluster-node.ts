@@ -1,35 +1,28 @@
 import { type Logger, silentLogger } from '../../src/common/logger.ts';
-import { us } from '../../src/common/clocks.ts';
-import { NodeDriver } from '../../src/node/driver.ts';
-import { VoterReplacement } from '../../src/node/voters/replacement.ts';
+import type { ShutdownState } from '../../src/election/persistence.ts';
+import { LocalNode, type Store } from '../../src/node/local-node.ts';
 import type { NodeSettings } from '../../src/options/options.ts';
+import { closing, stepThrough } from './closing.ts';
 import type { NodeFactory, NodeSetup, SimulatedNode } from './node-interface.ts';
-import type { Write } from '../../src/election/persistence.ts';
-import { keepInMemory } from '../../src/node/replicas/replica.ts';
-import { asReplica } from './replica-node.ts';
 import { withThread } from './threaded-node.ts';
 
 /** The same node that applications run, driven synchronously. */
 export const clusterNode: NodeFactory = (setup) => {
-  const { wire, runtime, write, observer } = setup;
-  const { logger, rethrow } = errorTrap();
-  const keep: Write =
-    setup.replicas === undefined ? write : (_, done) => keepInMemory(driver, done);
-  const driver: NodeDriver = new NodeDriver(
-    settingsFor(setup),
-    wire,
-    runtime,
-    logger,
-    keep,
-    observer,
-  );
-  driver.afterRun(rethrow);
-  const plain = simulatedNode(driver, setup);
-  const node = setup.replicas === undefined ? plain : asReplica(plain, driver, setup);
-  return setup.thread === undefined ? node : withThread(node, driver, setup.thread, observer);
+  const { local, node } = simulatedNode(setup);
+  // The election reports what voters refuse. It never sees a bid that finds the node's own table
+  // full.
+  const { dispatch } = local.driver;
+  const refuse = dispatch.refuse.bind(dispatch);
+  dispatch.refuse = (name, election) => {
+    refuse(name, election);
+    setup.observer.election({ type: 'refused', name });
+  };
+  if (setup.thread !== undefined) return withThread(node, local, setup.thread);
+  local.attach(() => {}); // the application hears all from the observer
+  return node;
 };
 
-export function settingsFor(setup: NodeSetup): NodeSettings {
+function settingsFor(setup: NodeSetup): NodeSettings {
   const { name, bound, tags, membership, election, replaceVoterAfterMs, votersWanted } = setup;
   return {
     name,
@@ -54,7 +47,7 @@ export function settingsFor(setup: NodeSetup): NodeSettings {
  *
  * @param isExpected Whether an error was thrown on purpose.
  */
-export function errorTrap(isExpected: (error: unknown) => boolean = () => false): {
+function errorTrap(isExpected: (error: unknown) => boolean = () => false): {
   readonly logger: Logger;
   readonly rethrow: () => void;
 } {
@@ -69,47 +62,73 @@ export function errorTrap(isExpected: (error: unknown) => boolean = () => false)
   };
 }
 
-export function simulatedNode(driver: NodeDriver, setup: NodeSetup): SimulatedNode {
-  const { bound, wire, runtime } = setup;
-  return {
+/**
+ * Makes a `LocalNode`, and the interface through which the world drives it. Where its method returns
+ * a promise, the world calls the election instead.
+ */
+export function simulatedNode(
+  setup: NodeSetup,
+  isExpected?: (error: unknown) => boolean,
+): { readonly local: LocalNode; readonly node: SimulatedNode } {
+  const { wire, runtime, observer, replicas } = setup;
+  let shutdown: ShutdownState | null = null;
+  const store: Store = {
+    write: setup.write,
+    writeShutdown: async (state) => void (shutdown = state),
+    close: async () => {},
+  };
+  const { logger, rethrow } = errorTrap(isExpected);
+  const settings = settingsFor(setup);
+  const local = new LocalNode({ settings, wire, runtime, logger, store, observer });
+  if (replicas !== undefined) local.search = { lookUp: replicas.lookUp, isDiscovering: false };
+  const { driver } = local;
+  driver.afterRun(rethrow);
+  const parts = new Set<string>();
+  const node: SimulatedNode = {
     begin: () => {
       void wire.open(driver.handlers);
-      driver.begin(bound, setup.seeds);
-      if (setup.election.isDurable && setup.replicas === undefined) new VoterReplacement(driver);
+      local.begin(setup.bound, setup.seeds);
     },
-    join: (seeds) => driver.join(seeds),
+    join: (seeds) => local.join(seeds),
     catchUp: () => driver.run(() => {}),
-    campaign: (name, priority, { group = '', ranking }) =>
-      driver.run(() => driver.election.campaign(name, priority, group, ranking)) === true,
-    watch: (name) => void driver.run(() => driver.election.watch(name)),
-    campaignInPartition: (name, priority, stableAfterMs) =>
-      driver.run((now) => driver.partition.campaign(name, priority, us(stableAfterMs), now)),
-    resign: (name, reason, to) =>
-      driver.run((now) => {
-        driver.election.setSuccessor(name, to ?? '');
-        driver.election.resign(name, reason, now);
-      }),
-    successor: (name) => driver.election.nextOf(name),
-    jobEnded: (name, term) => driver.run(() => driver.election.jobEnded(name, term)),
-    isHeld: (name) => driver.isHeld(name),
+    campaign: (name, priority, order) => {
+      local.campaign(name, { priority, group: '', ...order });
+      return true;
+    },
+    watch: (name) => local.follow(name),
+    campaignInPartition: (name, priority, stableAfterMs) => {
+      parts.add(name);
+      local.campaignInPartition(name, priority, stableAfterMs);
+    },
+    resign: (name, reason, to) => {
+      const term = local.termOf(name);
+      if (term > 0) local.resign(name, term, reason, to);
+    },
+    successor: (name) => local.successor(name),
+    jobEnded: (name, term) => local.jobEnded(name, term),
+    isHeld: (name) => local.isHeld(name),
     load: (name) => driver.run(() => driver.election.load(name)),
     save: (name, value) => driver.run(() => driver.election.save(name, value)),
-    setPriority: (name, priority) => driver.run(() => driver.election.setPriority(name, priority)),
-    setTags: (value) => driver.changeTags((tags) => tags.setTags(value)),
-    advertise: (address) =>
-      driver.run((now) => driver.membership.advertise(address, now.elapsedUs)),
+    setPriority: (name, priority) => local.setPriority(name, priority),
+    setTags: (tags) => local.setTags(tags),
+    advertise: (address) => local.advertise(address),
     changeVoters: (change) => driver.run((now) => driver.election.changeVoters(change, now)),
     forceVoters: (voters) => void driver.run((now) => driver.election.forceVoters(voters, now)),
-    handOn: () => driver.election.leave(runtime.now()),
-    leave: () =>
-      driver.run((now) => {
-        const { election } = driver;
-        for (const name of setup.elections) {
-          election.withdraw(name);
-          election.resign(name, 'shutdown', now);
-        }
-        if (setup.replicas === undefined) driver.membership.leave(now.elapsedUs);
-      }),
+    handOn: () => shutdown,
+    leave: () => {
+      for (const name of parts) local.releaseInPartition(name, 'shutdown');
+      node.goOnLeaving = stepThrough(driver, closing(local, setup.elections));
+      node.goOnLeaving();
+    },
+    get isClosed() {
+      return local.isClosed;
+    },
+    get isReady() {
+      return local.health().ready;
+    },
+    get replicasWait() {
+      return local.voters().replicasWait ?? null;
+    },
     get membership() {
       return driver.membership;
     },
@@ -120,4 +139,5 @@ export function simulatedNode(driver: NodeDriver, setup: NodeSetup): SimulatedNo
       return driver.election;
     },
   };
+  return { local, node };
 }

@@ -4,6 +4,7 @@ import { Cuts } from './cuts.ts';
 import { type DiskFault, describeDiskFault } from './disk.ts';
 import { type Machine, leaseEndOf } from './machine.ts';
 import type { Blocks } from './blocks.ts';
+import { LEAVING_US } from './closing.ts';
 import type { Controls } from './controls.ts';
 import type { Orchestrator } from './orchestrator.ts';
 import { Roles } from './roles.ts';
@@ -15,8 +16,6 @@ type WithBlocks = Controls & {
 
 /** How long a host takes to notice that it has another address. */
 const NOTICED_AFTER_US = 1_000_000;
-/** Time between a graceful shutdown and the end of the process, in which the others hear of it. */
-const LEAVING_US = 1_000_000;
 
 const nameOf = ({ replica, name }: Machine): string => replica ?? name;
 

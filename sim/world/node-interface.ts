@@ -52,7 +52,7 @@ export interface SimulatedNode {
   join(seeds: readonly Address[]): void;
   /** Runs overdue timers, as each of the other methods does first. */
   catchUp(): void;
-  /** @returns False if the node has too many names. */
+  /** A node that has too many names reports `refused`, or returns false. */
   campaign(election: string, priority: number, order: Order): boolean;
   /** Follows who leads, without becoming a candidate. */
   watch(election: string): void;
@@ -79,12 +79,14 @@ export interface SimulatedNode {
   changeVoters(change: VotersChange): void;
   /** Makes these nodes the only voters, because the others are gone for good. */
   forceVoters(voters: readonly string[]): void;
-  /** Stops answering. @returns What the next instance must know, so that it need not wait. */
+  /** What `leave` has stored, so that the next instance need not wait. */
   handOn(): ShutdownState | null;
   /** Resigns from every election and leaves the cluster. The process ends afterwards. */
   leave(): void;
-  /** A replica leaves only when its vote has moved. Call this again and again after `leave`. */
+  /** Leaving takes time. Call this after each transition that follows `leave`. */
   goOnLeaving?(): void;
+  /** Whether it has finished leaving. Default: whether it has left the membership. */
+  readonly isClosed?: boolean;
   /** What a replica's readiness probe says, and why it has no quorum. */
   readonly isReady?: boolean;
   readonly replicasWait?: ReplicasWait | null;

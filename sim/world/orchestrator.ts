@@ -66,14 +66,13 @@ export class Orchestrator {
     world.tell('leave', machine, `${machine.name} is told to stop`);
     const poll = (): void => {
       if (machine.process !== process) return;
-      if (process.isLeaving) world.enter(machine, () => process.node.goOnLeaving?.());
-      else if (machine.state === 'running') {
+      if (!process.isLeaving && machine.state === 'running') {
         // Otherwise an election that it has already won would be reported after it began to stop.
         world.enter(machine, () => process.node.catchUp());
         process.isLeaving = true;
         world.enter(machine, () => process.node.leave());
       }
-      const hasLeft = process.node.membership.selfState === 'left';
+      const hasLeft = process.node.isClosed ?? process.node.membership.selfState === 'left';
       if (!hasLeft && world.nowUs < killUs) return world.after(POLL_US, poll);
       if (!hasLeft) world.marks.hit('stop-killed');
       world.crash(machine);

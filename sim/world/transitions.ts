@@ -39,6 +39,7 @@ export class Transitions {
     let failure: unknown = null;
     try {
       step();
+      if (process.isLeaving) process.node.goOnLeaving?.();
     } catch (error) {
       failure = error;
     }

@@ -4,6 +4,7 @@ import { DOUBT_BUGS } from './doubts.ts';
 import { DURABILITY_BUGS } from './durability.ts';
 import { ELECTION_BUGS } from './election.ts';
 import { JOB_BUGS } from './jobs.ts';
+import { LEAVE_BUGS } from './leave.ts';
 import { MAINTENANCE_BUGS } from './maintenance.ts';
 import { MEMBERSHIP_BUGS } from './membership.ts';
 import { MIXED_LEASE_BUGS } from './mixed-leases.ts';
@@ -28,6 +29,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...PREDECESSOR_BUGS,
   ...REPLICA_BUGS,
   ...MEMBERSHIP_BUGS,
+  ...LEAVE_BUGS,
   ...PARTITION_BUGS,
   ...THREAD_BUGS,
   ...SCHEDULE_BUGS,

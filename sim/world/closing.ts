@@ -1,0 +1,48 @@
+import { ms } from '../../src/common/clocks.ts';
+import { handoverMsOf } from '../../src/common/replicas.ts';
+import type { NodeDriver } from '../../src/node/driver.ts';
+import type { LocalNode } from '../../src/node/local-node.ts';
+import type { Waits } from '../../src/node/until-step.ts';
+
+/** Time between a graceful shutdown and the end of the process. */
+export const LEAVING_US = 1_000_000;
+/** The `timeoutMs` of `close`. It ends before the process does, also on a slow clock. */
+const CLOSE_MS = 0.8 * ms(LEAVING_US);
+
+/** Calls the node as `ClusterNode.close` does, which the simulator cannot await. */
+export function* closing(local: LocalNode, elections: readonly string[]): Waits {
+  const { driver, runtime } = local;
+  const endMs = ms(runtime.elapsedUs()) + Math.max(CLOSE_MS, handoverMsOf(local.members()));
+  const leads = (name: string): boolean => driver.election.termOf(name) > 0;
+  for (const name of elections) local.withdraw(name);
+  const led = elections.filter(leads);
+  for (const name of led) local.resign(name, local.termOf(name), 'shutdown', null);
+  local.beginClosing();
+  yield { until: () => !led.some(leads), mostMs: CLOSE_MS };
+  yield* local.leaving(Math.max(0, endMs - ms(runtime.elapsedUs())));
+  local.halt();
+}
+
+/**
+ * Waits as `untilStep` does, but without promises.
+ *
+ * @returns A function that continues `waits` if its present wait is over. Call it after each
+ * transition, which is when a promise would continue.
+ */
+export function stepThrough(driver: NodeDriver, waits: Waits): () => void {
+  let isOver = true;
+  let stops: (() => void)[] = [];
+  return () => {
+    while (isOver) {
+      for (const stop of stops.splice(0)) stop();
+      const next = waits.next();
+      if (next.done === true) return;
+      const { until = () => false, mostMs } = next.value;
+      isOver = until();
+      stops = [
+        driver.afterAdvance(() => void (isOver ||= until())),
+        driver.setTimer(mostMs, () => void (isOver = true)),
+      ];
+    }
+  };
+}

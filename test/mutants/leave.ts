@@ -1,0 +1,22 @@
+import type { Mutant } from '../../sim/runner/mutant.ts';
+
+const LOCAL_NODE = 'src/node/local-node.ts';
+
+/** Runs without a workload find these, which shows that they use the leave that ships. */
+export const LEAVE_BUGS: readonly Mutant[] = [
+  {
+    id: 'leave-frees-running-job',
+    bug: 'a node whose time to close is up frees its names although a job still runs',
+    file: LOCAL_NODE,
+    find: 'driver.election.leave(driver.runtime.now());',
+    replace: 'driver.election.leave(driver.runtime.now(), 0);',
+  },
+  {
+    id: 'leave-untold',
+    bug: 'a node closes without telling the members',
+    scenario: 'graceful-leave',
+    file: LOCAL_NODE,
+    find: 'yield* leaveAfterOthersDrain(driver, () => this.closingLeftMs);',
+    replace: '',
+  },
+];
