@@ -1,5 +1,4 @@
 import * as v from 'valibot';
-import { parseDurationUs } from '../../src/common/duration.ts';
 import { LEASE_MAX_MS } from '../../src/election/messages.ts';
 import { PRESETS } from '../../src/options/presets.ts';
 import { type Degradation, LINK_DELAY_MAX_MS } from '../kernel/degraded-links.ts';
@@ -9,11 +8,21 @@ import {
   NO_NOISE,
   type Plan,
   type Step,
-  type Target,
 } from '../plan/plan.ts';
 import { convergenceUs, timingOf } from '../plan/timings.ts';
 import { MEASURE_IN_ANSWER } from '../run/answer.ts';
 import { problemWith } from '../run/measures.ts';
+import {
+  FEATURE_FIELDS,
+  JOB_FIELDS,
+  NETWORK_FIELDS,
+  NODE_FIELDS,
+  STEP_FIELDS,
+  ppm,
+  toPlan,
+  us,
+  who,
+} from './fields.ts';
 import {
   defaultVoters,
   replicasOf,
@@ -36,6 +45,14 @@ export interface Named {
   readonly source?: string;
   readonly plan: Plan;
 }
+
+const DEFAULT_NOISE = {
+  ...NO_NOISE,
+  tailUs: 1,
+  burstUs: 200_000,
+  duplicateUs: 1_000,
+  reorderUs: 1_000,
+};
 
 /** Lists all problems of a scenario file. */
 export class ScenarioError extends Error {}
@@ -60,11 +77,8 @@ export function planOfScenario(json: unknown, seed?: number): Named {
   const voters = s.voters ?? (replicas === undefined ? defaultVoters(list) : 3);
   const calmUs = us(s.duration);
   refuse(endlessSteps(s.steps, calmUs));
-  const n = s.network;
   const maxBlockMs = s.maxBlockMs ?? PRESETS[s.preset].maxBlockMs ?? 0;
   const maxBlockUs = s.maxBlock === undefined ? Math.round(1_000 * maxBlockMs) : us(s.maxBlock);
-  const opt = <T>(value: string | undefined, read: (text: string) => T, otherwise: T): T =>
-    value === undefined ? otherwise : read(value);
   const plan: Omit<Plan, 'endUs'> = {
     seed: seed ?? s.seed,
     timing: s.preset,
@@ -74,90 +88,25 @@ export function planOfScenario(json: unknown, seed?: number): Named {
     elections: s.elections,
     ...(s.parts.length === 0 ? {} : { parts: s.parts }),
     calmUs,
-    ...(s.stateDirs || s.steps.some((one) => one.do.startsWith('disk-'))
-      ? { stateDirs: true }
-      : {}),
+    ...toPlan(FEATURE_FIELDS, s),
+    ...(s.steps.some((one) => one.do.startsWith('disk-')) && { stateDirs: true }),
     ...(maxBlockUs > 0 && { maxBlockUs }),
-    ...(s.diskWrite === undefined ? {} : { diskUs: us(s.diskWrite) }),
-    ...(s.turns === undefined
-      ? {}
-      : {
-          turns: {
-            ...(s.turns.preemptAfter === undefined
-              ? {}
-              : { preemptAfterUs: us(s.turns.preemptAfter) }),
-            ...(s.turns.maxTenure === undefined ? {} : { maxTenureUs: us(s.turns.maxTenure) }),
-          },
-        }),
-    ...(s.handOn ? { handOn: true } : {}),
-    ...(s.earlierLease === undefined ? {} : { earlierGrantUs: us(s.earlierLease) }),
-    ...(s.mixedLeases === undefined ? {} : { mixedLeasesUs: us(s.mixedLeases) }),
-    ...(s.order === undefined
-      ? {}
-      : {
-          order: {
-            ...(s.order.groups === undefined ? {} : { groups: s.order.groups }),
-          },
-        }),
-    ...(s.disaster ? { disaster: true } : {}),
-    ...(s.ownSeeds ? { ownSeeds: true } : {}),
-    ...(s.saves ? { saves: true } : {}),
-    ...(s.records === undefined
-      ? {}
-      : {
-          records: {
-            names: s.records.names,
-            ...(s.records.limit === undefined ? {} : { limit: s.records.limit }),
-          },
-        }),
-    ...(s.queues ? { queues: true } : {}),
     ...((s.replaceVoterAfterMs ?? Number(s.replacesVoters)) > 0 ? { replacesVoters: true } : {}),
-    ...(s.otherVoters ? { otherVoters: true } : {}),
     lyingView: s.lyingView,
     silentHosts: s.silentHosts,
     features: [s.name],
     nodes: list.map((one, i) => ({
       name: `n${i + 1}`,
-      ratePpm: opt(one.rate, ppm, 0),
-      wallMs: opt(one.wall, us, 0) / 1_000,
-      wallDrifts: one.wallDrifts ?? true,
-      ...(one.wallTick === undefined ? {} : { wallTickUs: us(one.wallTick) }),
-      ...(one.uptimeTick === undefined ? {} : { uptimeTickUs: us(one.uptimeTick) }),
-      priority: one.priority ?? 0,
-      ...(one.witness === true || (one.role ?? 'candidate') !== 'candidate'
-        ? { witness: true }
-        : {}),
-      ...(one.noStateDir === true ? { hasNoStateDir: true } : {}),
-      ...(one.wrongAddress === true ? { hasWrongAddress: true } : {}),
-      startUs: opt(one.start, us, i * 1_000),
+      ratePpm: 0,
+      wallMs: 0,
+      wallDrifts: true,
+      priority: 0,
+      startUs: i * 1_000,
+      ...toPlan(NODE_FIELDS, one),
+      ...((one.role ?? 'candidate') !== 'candidate' && { witness: true }),
     })),
-    noise: {
-      baseUs: opt(n.delay, us, NO_NOISE.baseUs),
-      jitterUs: opt(n.jitter, us, NO_NOISE.jitterUs),
-      offsetUs: opt(n.offset, us, 0),
-      tailPpm: opt(n.tail, ppm, 0),
-      tailUs: opt(n.tailUpTo, us, 1),
-      lossPpm: opt(n.loss, ppm, 0),
-      burstPpm: opt(n.bursts, ppm, 0),
-      burstUs: opt(n.burst, us, 200_000),
-      damagePpm: opt(n.damage, ppm, 0),
-      mtuBytes: n.mtu ?? 0,
-      bandwidthBps: n.bandwidth ?? 0,
-      duplicatePpm: opt(n.duplicates, ppm, 0),
-      duplicateUs: opt(n.duplicateAfter, us, 1_000),
-      reorderPpm: opt(n.reorder, ppm, 0),
-      reorderUs: opt(n.reorderBy, us, 1_000),
-      latenessUs: opt(n.lateTimers, us, 0),
-    },
-    application:
-      s.jobs === undefined
-        ? CALM_APPLICATION
-        : {
-            settleNowPpm: ppm(s.jobs.settleNow),
-            settleNeverPpm: ppm(s.jobs.settleNever),
-            settleMaxUs: us(s.jobs.settleWithin),
-            standMaxUs: us(s.jobs.standAgainWithin),
-          },
+    noise: { ...DEFAULT_NOISE, ...toPlan(NETWORK_FIELDS, s.network) },
+    application: { ...CALM_APPLICATION, ...toPlan(JOB_FIELDS, s.jobs ?? {}) },
     steps: s.steps.flatMap((one) => stepsOf(one, calmUs)).sort((a, b) => a.atUs - b.atUs),
     expect: s.expect.map(({ measure, atLeast, atMost }): Expectation => ({
       measure,
@@ -375,34 +324,10 @@ function actionOf(s: StepIn, calmUs: number): object {
         ...lasting(s.for),
         kind: s.kind,
       };
-    case 'heal':
-      return { do: 'heal' };
-    case 'deploy':
-      return { do: 'deploy', surge: s.surge };
-    case 'scale':
-      return { do: 'scale', to: s.to };
-    case 'crash':
-      return { do: 'crash', node: who(s.node) };
     case 'kill':
       return s.for === undefined
         ? { do: 'crash', node: who(s.node) }
         : { do: 'restart', node: who(s.node), downUs: us(s.for), newAddress: false };
-    case 'start':
-      return { do: 'start', node: who(s.node), newAddress: s.newAddress };
-    case 'restart':
-      return {
-        do: 'restart',
-        node: who(s.node),
-        downUs: us(s.down),
-        newAddress: s.newAddress,
-        ...(s.offline === undefined ? {} : { offlineUs: us(s.offline) }),
-      };
-    case 'power-cut':
-      return { do: 'power-cut', node: who(s.node), downUs: us(s.down) };
-    case 'leave':
-      return { do: 'leave', node: who(s.node), downUs: us(s.down) };
-    case 'pause':
-      return { do: 'pause', node: who(s.node), forUs: us(s.for), wakeFirst: s.wakeFirst };
     case 'block':
       return {
         do: 'pause',
@@ -411,10 +336,6 @@ function actionOf(s: StepIn, calmUs: number): object {
         wakeFirst: 'timers',
         why: 'blocked',
       };
-    case 'slow':
-      return { do: 'slow', node: who(s.node), forUs: us(s.for), eachUs: us(s.each) };
-    case 'suspend':
-      return { do: 'suspend', node: who(s.node), forUs: us(s.for) };
     case 'isolate':
       return {
         do: 'cut',
@@ -453,10 +374,6 @@ function actionOf(s: StepIn, calmUs: number): object {
         degradation: degradationOf(s),
       };
     }
-    case 'drift':
-      return { do: 'drift', node: who(s.node), ratePpm: ppm(s.rate) };
-    case 'wall':
-      return { do: 'wall', node: who(s.node), stepMs: us(s.step) / 1_000 };
     case 'resign':
       return {
         do: 'resign',
@@ -473,33 +390,7 @@ function actionOf(s: StepIn, calmUs: number): object {
         reason: 'handover',
         to: s.to === null ? null : who(s.to),
       };
-    case 'priority':
-      return { do: 'priority', node: who(s.node), election: s.election, priority: s.priority };
-    case 'tag':
-      return { do: 'tag', node: who(s.node), value: s.value };
-    case 'move':
-      return { do: 'move', node: who(s.node), isNoticed: s.noticed };
-    case 'voters':
-      return { do: 'voters', node: who(s.node), change: s.change };
-    case 'overlap':
-      return { do: 'overlap', node: who(s.node), forUs: us(s.for) };
-    case 'disk-full':
-    case 'disk-read-only':
-    case 'disk-stalled':
-    case 'disk-flaky':
-      return { do: s.do, node: who(s.node), forUs: us(s.for) };
-    case 'disk-slow':
-      return { do: s.do, node: who(s.node), forUs: us(s.for), eachUs: us(s.each) };
+    default:
+      return toPlan(STEP_FIELDS, s);
   }
 }
-
-const who = (name: string): Target =>
-  /^n[0-9]+$/.test(name) ? Number(name.slice(1)) - 1 : (name as Target);
-const us = (text: string): number => {
-  const sizeUs = parseDurationUs(text.replace(/^[+-]/, ''))!; // the schema has checked it
-  return text.startsWith('-') ? -sizeUs : sizeUs;
-};
-const ppm = (text: string): number => {
-  const [, sign, number, unit] = /^([+-]?)([0-9.]+)(%|ppm)$/.exec(text)!;
-  return Math.round(Number(number) * (unit === '%' ? 10_000 : 1)) * (sign === '-' ? -1 : 1);
-};
