@@ -133,11 +133,12 @@ export class MessageSender {
 
   /** @internal See `Snapshot`. */
   snapshot() {
-    return { loopback: this.#loopback, digests: this.digests };
+    return { loopback: this.#loopback, digests: this.digests, isLeaseUnused: this.isLeaseUnused };
   }
 
   /** @internal */
   restore(snapshot: Snapshot<MessageSender>): void {
     this.#loopback = snapshot.loopback;
+    this.isLeaseUnused = snapshot.isLeaseUnused;
   }
 }

@@ -4,6 +4,6 @@
  *
  * A snapshot is one level deep: it has the fields that decide what the part does next, and refers
  * to its maps, sets and other parts, which the caller saves in turn. It leaves out settings, and
- * what is only reported to people.
+ * what is only reported to people. test/sim/snapshot-fields.test.ts lists each such field.
  */
 export type Snapshot<Part extends { snapshot(): object }> = ReturnType<Part['snapshot']>;

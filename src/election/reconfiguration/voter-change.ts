@@ -196,6 +196,7 @@ export class VoterChanger {
       newcomers: this.#newcomers,
       notReady: this.#notReady,
       readyUs: this.#readyUs,
+      waitsFor: this.#waitsFor,
     };
   }
 
@@ -207,5 +208,6 @@ export class VoterChanger {
     this.#helloUs = snapshot.helloUs;
     this.#newcomers = snapshot.newcomers;
     this.#notReady = snapshot.notReady;
+    this.#waitsFor = snapshot.waitsFor;
   }
 }

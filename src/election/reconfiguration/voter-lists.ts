@@ -217,11 +217,19 @@ export class VoterLists {
 
   /** @internal See `Snapshot`. */
   snapshot() {
-    return { isSettled: this.#isSettled, change: this.change, search: this.search };
+    return {
+      isSettled: this.#isSettled,
+      change: this.change,
+      search: this.search,
+      quorumUs: this.#quorumUs,
+      disowned: this.#disowned,
+    };
   }
 
   /** @internal */
   restore(snapshot: Snapshot<VoterLists>): void {
     this.#isSettled = snapshot.isSettled;
+    this.#quorumUs = snapshot.quorumUs;
+    this.#disowned = snapshot.disowned;
   }
 }

@@ -75,7 +75,12 @@ export class IdlePolling {
 
   /** @internal See `Snapshot`. */
   snapshot() {
-    return { isOn: this.#isOn, pollUs: this.#pollUs, answeredUs: this.#answeredUs };
+    return {
+      isOn: this.#isOn,
+      pollUs: this.#pollUs,
+      answeredUs: this.#answeredUs,
+      phase: this.#phase,
+    };
   }
 
   /** @internal */
@@ -83,5 +88,6 @@ export class IdlePolling {
     this.#isOn = snapshot.isOn;
     this.#pollUs = snapshot.pollUs;
     this.#answeredUs = snapshot.answeredUs;
+    this.#phase = snapshot.phase;
   }
 }

@@ -380,6 +380,7 @@ export class Session {
       capabilities: this.#capabilities,
       ceilingUs: this.#ceilingUs,
       faults: this.#faults,
+      isQuick: this.#isQuick,
     };
   }
 
@@ -404,5 +405,6 @@ export class Session {
     this.#capabilities = snapshot.capabilities;
     this.#ceilingUs = snapshot.ceilingUs;
     this.#faults = snapshot.faults;
+    this.#isQuick = snapshot.isQuick;
   }
 }

@@ -418,6 +418,7 @@ export class Sessions implements VoterSessions {
       idleSinceUs: this.#idleSinceUs,
       quorum: this.quorum,
       sessions: this.#sessions,
+      boots: this.#boots,
     };
   }
 

@@ -568,6 +568,7 @@ export class LocalVoter {
       registering: this.#registering,
       early: this.#early,
       old: this.#old,
+      othersUs: this.#othersUs,
     };
   }
 
@@ -576,6 +577,7 @@ export class LocalVoter {
     this.#generationTicket = snapshot.generationTicket;
     this.#longer = snapshot.longer;
     this.#isActive = snapshot.isActive;
+    this.#othersUs = snapshot.othersUs;
   }
 }
 

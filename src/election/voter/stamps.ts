@@ -227,12 +227,19 @@ export class Stamps {
 
   /** @internal See `Snapshot`. */
   snapshot() {
-    return { checked: this.#checked, upToDate: this.#upToDate, staleUs: this.#staleUs };
+    return {
+      checked: this.#checked,
+      upToDate: this.#upToDate,
+      staleUs: this.#staleUs,
+      foundGeneration: this.#foundGeneration,
+      hasMissedDirectory: this.#hasMissedDirectory,
+    };
   }
 
   /** @internal */
   restore(snapshot: Snapshot<Stamps>): void {
     this.#staleUs = snapshot.staleUs;
+    this.#hasMissedDirectory = snapshot.hasMissedDirectory;
   }
 }
 
