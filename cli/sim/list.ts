@@ -78,7 +78,7 @@ export function listCommand(): Command {
         scenarios.map(({ name, question }) => [name, question]),
       );
       writeSection(
-        'Directed schedules:',
+        'Scripts (directed tests):',
         directed.map(({ id, says }) => [id, says]),
       );
       writeSection(

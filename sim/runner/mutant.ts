@@ -7,10 +7,10 @@ export interface Mutant {
   /** What is wrong with it, in a few words. */
   readonly bug: string;
   /**
-   * The directed schedule that was written for this bug, because random seeds rarely find it. It is
+   * The script that was written for this bug, because random seeds rarely find it. It is
    * tried first.
    */
-  readonly schedule?: string;
+  readonly script?: string;
   /** The same for a scenario. */
   readonly scenario?: string;
   /** `jobs`: only runs whose nodes use `schedule`, `distribute` and `withLock` can find it. `replicas` alike. */

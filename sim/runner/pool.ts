@@ -22,7 +22,7 @@ export interface Task {
   readonly replays?: boolean;
   /** Whether each plan runs twice, and both hashes must be equal. */
   readonly twice?: boolean;
-  /** With a mutant: runs all directed schedules, or the one with this id, instead of plans. */
+  /** With a mutant: runs all scripts, or the one with this id, instead of plans. */
   readonly directed?: 'all' | { readonly id: string };
   /** Makes the report of the first plan, about this subject, and runs no other. */
   readonly reportOn?: Subject;

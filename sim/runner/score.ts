@@ -28,7 +28,7 @@ export interface ScoreOptions {
   onScore?(score: Score): void;
 }
 
-/** Number of seeds that are tried before all schedules and scenarios. */
+/** Number of seeds that are tried before all scripts and scenarios. */
 const FEW = 20;
 
 /** Distance between the first seeds of two sweeps. */
@@ -117,10 +117,11 @@ async function scoreOne(mutant: Mutant, options: ScoreOptions): Promise<Score> {
       seeds,
       words: killer.words,
     });
-    const bySchedule = async (directed: NonNullable<Task['directed']>): Promise<Score | null> => {
+    const byScript = async (directed: NonNullable<Task['directed']>): Promise<Score | null> => {
       const killer = await search([
         { id: 0, seeds: [], wanted: {}, directed, codecEvery: 0, untilFailure: true },
       ]);
+      // Programs read this in `--json`, so it keeps the released word for a script.
       return killer === undefined ? null : found(killer, `schedule ${killer.words!.split(':')[0]}`);
     };
     // Scenarios also have expectations about what users see.
@@ -135,19 +136,19 @@ async function scoreOne(mutant: Mutant, options: ScoreOptions): Promise<Score> {
         ? null
         : await byScenarios([readScenario(mutant.scenario).plan]);
     if (named !== null) return named;
-    const own = mutant.schedule === undefined ? null : await bySchedule({ id: mutant.schedule });
+    const own = mutant.script === undefined ? null : await byScript({ id: mutant.script });
     if (own !== null) return own;
     if (mutant.seed !== undefined) {
       const short = await search(seedTasks(mutant.seed, mutant.seed, SHORT_RUN, 0, true));
       if (short !== undefined)
         return found(short, `short run (${short.invariant ?? short.verdict})`);
     }
-    // A few seeds find most mutants. The others are tried with schedules and scenarios before more
+    // A few seeds find most mutants. The others are tried with scripts and scenarios before more
     // seeds.
     const few = mutant.workload === undefined ? Math.min(budget, FEW) : budget;
     let killer = await search(seedTasks(from, from + few - 1, {}, 0, true));
     if (killer === undefined && mutant.workload === undefined) {
-      const directed = await bySchedule('all');
+      const directed = await byScript('all');
       if (directed !== null) return directed;
       const scenario = await byScenarios(options.scenarios);
       if (scenario !== null) return scenario;

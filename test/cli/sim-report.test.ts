@@ -1,7 +1,7 @@
 import { runInThisContext } from 'node:vm';
 import { expect, it, vi } from 'vitest';
 import { MUTANTS } from '../mutants/index.ts';
-import { DIRECTED, brokenSchedule } from '../directed/index.ts';
+import { DIRECTED, brokenScript } from '../directed/index.ts';
 import { type Score, checkMutants, isMisfit } from '../../sim/runner/score.ts';
 import { interruptible } from '../../cli/sim/options.ts';
 import { tableOf } from '../../cli/sim/mutants.ts';
@@ -28,8 +28,8 @@ it('the table of planted bugs says what found each, and which survived', () => {
   ]);
 });
 
-it('planted bugs name only schedules that exist', () => {
-  const named = MUTANTS.flatMap(({ schedule }) => schedule ?? []);
+it('planted bugs name only scripts that exist', () => {
+  const named = MUTANTS.flatMap(({ script }) => script ?? []);
   expect(named.length).toBeGreaterThan(30);
   expect(named.filter((name) => !DIRECTED.some(({ id }) => id === name))).toEqual([]);
 });
@@ -46,7 +46,7 @@ it('all planted bugs that do not match the source any more are reported before a
 it('a patch that names something that is gone does not count as a bug that was found', () => {
   const broken = (run) => {
     vi.spyOn(DIRECTED[0]!, 'run').mockImplementationOnce(run);
-    return { verdict: 'safety', words: brokenSchedule(DIRECTED[0]!.id)!.words } as const;
+    return { verdict: 'safety', words: brokenScript(DIRECTED[0]!.id)!.words } as const;
   };
   expect(isMisfit(broken(() => runInThisContext('renamed.next()')))).toBe(true);
   expect(isMisfit(broken(() => runInThisContext('[].renamed()')))).toBe(true);

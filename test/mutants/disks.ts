@@ -10,7 +10,7 @@ export const DISK_BUGS: readonly Mutant[] = [
   {
     id: 'alone-is-new',
     bug: 'an emptied voter that hears nobody takes the cluster for new (record.D11)',
-    schedule: 'emptied-first',
+    script: 'emptied-first',
     file: RECOVERY,
     find: 'answered + 1 < majorityOf(passes.length + 1)',
     replace: 'false',
@@ -18,7 +18,7 @@ export const DISK_BUGS: readonly Mutant[] = [
   {
     id: 'late-voter-hurries',
     bug: 'a new voter that has waited alone gives the second answer no time (record.D11)',
-    schedule: 'first-starts',
+    script: 'first-starts',
     file: RECOVERY,
     find: 'if (now.elapsedUs < heardUs + config.leaseUs) return false;',
     replace: '',
@@ -26,7 +26,7 @@ export const DISK_BUGS: readonly Mutant[] = [
   {
     id: 'stamp-ignored',
     bug: 'a voter does not compare the stamp that another one has seen (restart.R8)',
-    schedule: 'restored-catches-up',
+    script: 'restored-catches-up',
     file: STAMPS,
     find: 'seen !== null && isAfter(seen, peer.told)',
     replace: 'false',
@@ -34,7 +34,7 @@ export const DISK_BUGS: readonly Mutant[] = [
   {
     id: 'stamp-only-at-start',
     bug: 'writes raise no stamp (restart.R8)',
-    schedule: 'restored-waits',
+    script: 'restored-waits',
     file: LOCAL,
     find: 'this.stamps.onWrite(now.elapsedUs);',
     replace: '',
@@ -42,7 +42,7 @@ export const DISK_BUGS: readonly Mutant[] = [
   {
     id: 'stamp-for-absent',
     bug: 'stamps rise for voters that have not checked the directory (restart.R8)',
-    schedule: 'restored-unnoticed',
+    script: 'restored-unnoticed',
     file: STAMPS,
     find: '(voter) => voter === from',
     replace: '() => true',
@@ -50,7 +50,7 @@ export const DISK_BUGS: readonly Mutant[] = [
   {
     id: 'stamp-unstored',
     bug: 'a voter tells a stamp that is not on its disk (restart.R8)',
-    schedule: 'stamp-unstored',
+    script: 'stamp-unstored',
     file: STAMPS,
     find: 'durable.stored.stamps, voter',
     replace: 'durable.wanted.stamps, voter',
@@ -58,7 +58,7 @@ export const DISK_BUGS: readonly Mutant[] = [
   {
     id: 'stamp-of-another',
     bug: 'a voter compares a stamp that was meant for another one (restart.R8)',
-    schedule: 'stamp-misdelivered',
+    script: 'stamp-misdelivered',
     file: STAMPS,
     find: 'seen.voter !== this.#options.self',
     replace: 'false',
@@ -66,7 +66,7 @@ export const DISK_BUGS: readonly Mutant[] = [
   {
     id: 'stamp-outlives-rollback',
     bug: 'a voter keeps the stamp of one that runs release 0.3 again (restart.R8)',
-    schedule: 'rolled-back',
+    script: 'rolled-back',
     file: STAMPS,
     find: 'isOld && peer.seen.generation > 0',
     replace: 'false',
@@ -74,7 +74,7 @@ export const DISK_BUGS: readonly Mutant[] = [
   {
     id: 'stamp-never-settled',
     bug: 'a loss that was repaired counts again when another voter returns (restart.R8)',
-    schedule: 'emptied-caught-up',
+    script: 'emptied-caught-up',
     file: RECOVERY,
     find: 'stamps.settle();',
     replace: ';',
@@ -82,7 +82,7 @@ export const DISK_BUGS: readonly Mutant[] = [
   {
     id: 'restored-keeps-deleted',
     bug: 'a restored voter keeps records that were deleted since the backup (restart.R9)',
-    schedule: 'restored-catches-up',
+    script: 'restored-catches-up',
     file: LOCAL,
     find: 'isOutsider: true, isUnused: false',
     replace: 'isUnused: false',
@@ -90,7 +90,7 @@ export const DISK_BUGS: readonly Mutant[] = [
   {
     id: 'restored-goes-on',
     bug: 'a restored voter goes on without the answers of silent voters (restart.R9)',
-    schedule: 'restored-waits',
+    script: 'restored-waits',
     file: RECOVERY,
     find: 'durable.wanted.isRestored === true',
     replace: 'false',
@@ -98,7 +98,7 @@ export const DISK_BUGS: readonly Mutant[] = [
   {
     id: 'restored-beyond-force',
     bug: 'a restored voter waits for silent voters even when it is forced (restart.R9)',
-    schedule: 'restored-forced',
+    script: 'restored-forced',
     file: LOCAL,
     find: 'durable.set({ isRestored: false });',
     replace: ';',
@@ -106,7 +106,7 @@ export const DISK_BUGS: readonly Mutant[] = [
   {
     id: 'late-loss-repaired',
     bug: 'a voter that has served after a loss just copies the records again (record.D12)',
-    schedule: 'two-emptied',
+    script: 'two-emptied',
     file: LOCAL,
     find: 'if (!isLate) return;',
     replace: 'return;',
@@ -114,7 +114,7 @@ export const DISK_BUGS: readonly Mutant[] = [
   {
     id: 'loss-kept-secret',
     bug: 'only the voter that has lost state flags values (record.D12)',
-    schedule: 'restored-unnoticed',
+    script: 'restored-unnoticed',
     file: LOCAL,
     find: 'lostUpTo <= this.#records.lostUpTo',
     replace: 'true',
@@ -122,7 +122,7 @@ export const DISK_BUGS: readonly Mutant[] = [
   {
     id: 'leader-outlasts-loss',
     bug: 'a leader goes on with what it read before a loss was noticed (record.D12)',
-    schedule: 'loss-under-leader',
+    script: 'loss-under-leader',
     file: CANDIDACIES,
     find: 'state.mayBeLostUpTo > 0 && candidacy.isDiscredited',
     replace: 'false',
@@ -130,7 +130,7 @@ export const DISK_BUGS: readonly Mutant[] = [
   {
     id: 'renamed-in-silence',
     bug: 'values that were left under another name look as if they were never saved (record.D13)',
-    schedule: 'renamed',
+    script: 'renamed',
     file: LOCAL,
     find: 'this.#noteLoss(NO_VALUE);',
     replace: '',

@@ -19,7 +19,7 @@ export const DOUBT_BUGS: readonly Mutant[] = [
   {
     id: 'longer-lease-untold',
     bug: 'a node does not tell its lease to one with a shorter lease (restart.R10)',
-    schedule: 'lease-rolled-worker',
+    script: 'lease-rolled-worker',
     file: LISTS,
     find: 'isAboveCeiling || (isFit && (isAhead || (isOtherLease && !isReply)))',
     replace: 'isFit && isAhead',
@@ -27,7 +27,7 @@ export const DOUBT_BUGS: readonly Mutant[] = [
   {
     id: 'longer-lease-unrelayed',
     bug: 'a voter does not pass on the longer lease of a node that it has heard (restart.R10)',
-    schedule: 'lease-rolled-cut-off',
+    script: 'lease-rolled-cut-off',
     file: LOCAL,
     find: 'now.elapsedUs < this.#longer.untilUs',
     replace: 'false',
@@ -35,7 +35,7 @@ export const DOUBT_BUGS: readonly Mutant[] = [
   {
     id: 'longer-lease-unstored',
     bug: 'a voter forgets the longer lease if it crashes during the wait (restart.R10)',
-    schedule: 'lease-rolled-crash',
+    script: 'lease-rolled-crash',
     file: RECOVERY,
     find: 'leaseUs > durable.wanted.leaseUs',
     replace: 'false',
@@ -43,7 +43,7 @@ export const DOUBT_BUGS: readonly Mutant[] = [
   {
     id: 'stray-waited-out',
     bug: 'a node with a lease that was never granted keeps a starting voter waiting (restart.R10)',
-    schedule: 'lease-of-stray',
+    script: 'lease-of-stray',
     file: LISTS,
     find: '!message.isLeaseUnused',
     replace: 'true',
@@ -51,7 +51,7 @@ export const DOUBT_BUGS: readonly Mutant[] = [
   {
     id: 'late-lease-ignored',
     bug: 'a voter that has begun to serve ignores a longer lease that may still run (restart.R10)',
-    schedule: 'lease-heard-late',
+    script: 'lease-heard-late',
     file: RECOVERY,
     find: 'this.remembers && !this.#isUnsureOfLeases',
     replace: 'this.remembers',
@@ -67,7 +67,7 @@ export const DOUBT_BUGS: readonly Mutant[] = [
   {
     id: 'diskless-marked-late',
     bug: 'a voter tells that it has no state directory only when it is asked (restart.R11)',
-    schedule: 'directory-left-out',
+    script: 'directory-left-out',
     file: LOCAL,
     find: 'this.stamps.hear(question);',
     replace: '',
@@ -75,7 +75,7 @@ export const DOUBT_BUGS: readonly Mutant[] = [
   {
     id: 'diskless-mark-unstored',
     bug: 'a voter answers one without a state directory before it has stored that (restart.R11)',
-    schedule: 'directory-left-out',
+    script: 'directory-left-out',
     file: LOCAL,
     find: '!this.stamps.hasStored(question) && durable.fault === null',
     replace: 'false',
@@ -83,7 +83,7 @@ export const DOUBT_BUGS: readonly Mutant[] = [
   {
     id: 'diskless-by-order',
     bug: 'a start without the directory counts only above the stamps there (restart.R11)',
-    schedule: 'directory-left-out-earlier',
+    script: 'directory-left-out-earlier',
     file: STAMPS,
     find: 'isLater || isNewDiskless',
     replace: 'isLater',
@@ -91,7 +91,7 @@ export const DOUBT_BUGS: readonly Mutant[] = [
   {
     id: 'first-directory-outdated',
     bug: 'the first state directory of a voter counts as out of date (restart.R11)',
-    schedule: 'directories-added',
+    script: 'directories-added',
     file: STAMPS,
     find: 'isEmpty && !isBypassed',
     replace: 'false',
@@ -99,7 +99,7 @@ export const DOUBT_BUGS: readonly Mutant[] = [
   {
     id: 'dropped-stamps-count',
     bug: 'a directory whose stamps an earlier release has dropped counts as restored (restart.R8)',
-    schedule: 'rolled-back-alone',
+    script: 'rolled-back-alone',
     file: STAMPS,
     find: 'generation === 0 ? last :',
     replace: 'true ? last :',
@@ -107,7 +107,7 @@ export const DOUBT_BUGS: readonly Mutant[] = [
   {
     id: 'hearsay-counts',
     bug: 'a start that another voter knows only by hearsay proves a restore (restart.R8)',
-    schedule: 'start-by-hearsay',
+    script: 'start-by-hearsay',
     file: STAMPS,
     find: 'seen.generation <= this.#foundGeneration',
     replace: 'false',
@@ -115,7 +115,7 @@ export const DOUBT_BUGS: readonly Mutant[] = [
   {
     id: 'planned-start-uncounted',
     bug: 'a planned start keeps its generation (restart.R8)',
-    schedule: 'restored-over-upgrade',
+    script: 'restored-over-upgrade',
     file: 'src/election/voter/generations.ts',
     find: 'this.#own = former + 1;',
     replace: 'this.#own = former;',
@@ -123,7 +123,7 @@ export const DOUBT_BUGS: readonly Mutant[] = [
   {
     id: 'registered-unchecked',
     bug: 'a voter ignores the stamp in the answer to its start (restart.R8)',
-    schedule: 'restored-one-way',
+    script: 'restored-one-way',
     file: LOCAL,
     find: 'isSameList && message.seen !== null',
     replace: 'false',
@@ -131,7 +131,7 @@ export const DOUBT_BUGS: readonly Mutant[] = [
   {
     id: 'generations-kept',
     bug: 'a node with one session ignores voters for good whose clocks were set back (restart.R6)',
-    schedule: 'slow-clocks-one-right',
+    script: 'slow-clocks-one-right',
     file: 'src/election/session/sessions.ts',
     find: 'generations.forget();',
     replace: 'if (!this.#all.some(({ isOpen }) => isOpen)) generations.forget();',
@@ -147,7 +147,7 @@ export const DOUBT_BUGS: readonly Mutant[] = [
   {
     id: 'open-doubt-unread',
     bug: 'a leader trusts a record that a doubting voter lacks (record.D14)',
-    schedule: 'slow-clock-elects',
+    script: 'slow-clock-elects',
     file: 'src/election/candidate/promises.ts',
     find: 'isDoubtOpen && isLater(latest, record ?? NO_RECORD)',
     replace: 'false',
@@ -155,7 +155,7 @@ export const DOUBT_BUGS: readonly Mutant[] = [
   {
     id: 'doubt-misses-copies',
     bug: 'a doubt does not grow with the terms of a voter that answers late (record.D14)',
-    schedule: 'slow-clock-not-cleared',
+    script: 'slow-clock-not-cleared',
     file: DOUBT,
     find: 'this.#isUnread(from) ? highest : mayBeLostUpTo',
     replace: '0',
@@ -163,7 +163,7 @@ export const DOUBT_BUGS: readonly Mutant[] = [
   {
     id: 'doubt-covers-all',
     bug: 'a doubt grows with each record that another voter has a moment earlier (record.D14)',
-    schedule: 'third-voter-late',
+    script: 'third-voter-late',
     file: DOUBT,
     find: 'this.#isUnread(from) ? highest : mayBeLostUpTo',
     replace: 'highest',
@@ -171,7 +171,7 @@ export const DOUBT_BUGS: readonly Mutant[] = [
   {
     id: 'open-doubt-uninherited',
     bug: 'a voter takes over a doubt that is too low (record.D14)',
-    schedule: 'slow-clock-inherited',
+    script: 'slow-clock-inherited',
     file: 'src/election/voter/records.ts',
     find: 'isTooLow ? this.#highestTerm : 0',
     replace: '0',

@@ -18,7 +18,7 @@ export const DURABILITY_BUGS: readonly Mutant[] = [
   {
     id: 'repair-never',
     bug: 'voters never copy records from each other while they serve (record.D10)',
-    schedule: 'repair-late-network',
+    script: 'repair-late-network',
     file: REPAIR,
     find: 'return recordSync.advance(active, now);',
     replace: 'return Infinity;',
@@ -26,7 +26,7 @@ export const DURABILITY_BUGS: readonly Mutant[] = [
   {
     id: 'repair-everything',
     bug: 'each pass copies all records, not only those that have changed (record.D10)',
-    schedule: 'repair-idle',
+    script: 'repair-idle',
     file: RECORDS,
     find: 'entry.change > since &&',
     replace: '',
@@ -34,7 +34,7 @@ export const DURABILITY_BUGS: readonly Mutant[] = [
   {
     id: 'doubt-for-ever',
     bug: 'a voter keeps its doubt after it has got all records (record.D7)',
-    schedule: 'repair-late-network',
+    script: 'repair-late-network',
     file: REPAIR,
     find: 'this.#clearMayBeLost();',
     replace: '',
@@ -42,7 +42,7 @@ export const DURABILITY_BUGS: readonly Mutant[] = [
   {
     id: 'tombstone-unconfirmed',
     bug: 'a tombstone is dropped before every voter has it (record.D8)',
-    schedule: 'deleted-stale',
+    script: 'deleted-stale',
     file: REPAIR,
     find: 'records.dropTombstones(this.#clearedUpTo);',
     replace: 'records.dropTombstones(Infinity);',
@@ -50,7 +50,7 @@ export const DURABILITY_BUGS: readonly Mutant[] = [
   {
     id: 'tombstone-unstored',
     bug: 'a voter confirms tombstones that are not on its disk (record.D8)',
-    schedule: 'deleted-unstored',
+    script: 'deleted-unstored',
     file: 'src/election/voter/record-sync.ts',
     find: 'pass.ticket = durable.ticket;',
     replace: 'pass.ticket = 0;',
@@ -58,7 +58,7 @@ export const DURABILITY_BUGS: readonly Mutant[] = [
   {
     id: 'tombstone-no-round',
     bug: 'a tombstone is dropped while an older value may still be on its way (record.D8)',
-    schedule: 'deleted-overtaken',
+    script: 'deleted-overtaken',
     file: REPAIR,
     find: 'if (others.every(hasPassed))',
     replace: '',
@@ -66,7 +66,7 @@ export const DURABILITY_BUGS: readonly Mutant[] = [
   {
     id: 'tombstones-stay',
     bug: 'tombstones are never dropped (record.D8)',
-    schedule: 'tombstones-go',
+    script: 'tombstones-go',
     file: REPAIR,
     find: 'this.#dropTombstones(now);',
     replace: '',
@@ -74,7 +74,7 @@ export const DURABILITY_BUGS: readonly Mutant[] = [
   {
     id: 'tombstones-unbounded',
     bug: 'a voter keeps any number of tombstones (record.D8)',
-    schedule: 'tombstones-full',
+    script: 'tombstones-full',
     file: RECORDS,
     find: 'this.#entries.size < 2 * this.#valuesMax',
     replace: 'true',
@@ -82,7 +82,7 @@ export const DURABILITY_BUGS: readonly Mutant[] = [
   {
     id: 'reads-count',
     bug: 'the tombstones of reads push values out (record.D5)',
-    schedule: 'reads-take-no-place',
+    script: 'reads-take-no-place',
     file: RECORDS,
     find: 'this.#entries.size - this.#tombstones.size >',
     replace: 'this.#entries.size >',
@@ -90,7 +90,7 @@ export const DURABILITY_BUGS: readonly Mutant[] = [
   {
     id: 'reads-fill-up',
     bug: 'the tombstones of reads use up all room while a voter is away (record.D5)',
-    schedule: 'reads-take-no-place',
+    script: 'reads-take-no-place',
     file: RECORDS,
     find: 'this.#marks.add(entry);',
     replace: ';',
@@ -98,7 +98,7 @@ export const DURABILITY_BUGS: readonly Mutant[] = [
   {
     id: 'evicted-without-tombstone',
     bug: 'an evicted value leaves no tombstone, so an older one comes back (record.D6)',
-    schedule: 'evicted-stale',
+    script: 'evicted-stale',
     file: RECORDS,
     find: 'this.#write(entry.name, { ...entry.latest, value: null, mayBeLost: true });',
     replace: 'this.#remove(entry);',
@@ -106,7 +106,7 @@ export const DURABILITY_BUGS: readonly Mutant[] = [
   {
     id: 'evicted-in-silence',
     bug: 'an evicted value looks as if it was never saved (record.D6)',
-    schedule: 'evicted-gone',
+    script: 'evicted-gone',
     file: RECORDS,
     find: 'durable.set({ hasEvicted: true });',
     replace: ';',
@@ -114,7 +114,7 @@ export const DURABILITY_BUGS: readonly Mutant[] = [
   {
     id: 'restart-in-silence',
     bug: 'voters that go on with too few answers have no doubt (record.D7)',
-    schedule: 'doubt-restart',
+    script: 'doubt-restart',
     file: RECOVERY,
     find: 'if (!isNewCluster) {',
     replace: 'if (false) {',
@@ -122,7 +122,7 @@ export const DURABILITY_BUGS: readonly Mutant[] = [
   {
     id: 'doubt-read-away',
     bug: 'a read makes a doubtful record look certain (record.D7)',
-    schedule: 'doubt-restart',
+    script: 'doubt-restart',
     file: CANDIDACIES,
     find: '{ ...candidacy.found, version: 0 }',
     replace: '{ value: candidacy.found.value, version: 0 }',
@@ -130,7 +130,7 @@ export const DURABILITY_BUGS: readonly Mutant[] = [
   {
     id: 'forced-in-silence',
     bug: 'forced voters have no doubt (record.D7)',
-    schedule: 'doubt-forced',
+    script: 'doubt-forced',
     file: RECOVERY,
     find: 'this.leap(now); this.#markMayBeLost();',
     replace: 'this.leap(now);',
@@ -138,7 +138,7 @@ export const DURABILITY_BUGS: readonly Mutant[] = [
   {
     id: 'doubt-not-inherited',
     bug: 'a new voter does not take over the doubt of those that it copies (record.D7)',
-    schedule: 'doubt-forced',
+    script: 'doubt-forced',
     file: RECOVERY,
     find: 'Math.max(durable.wanted.mayBeLostUpTo ?? 0, ...doubts)',
     replace: 'durable.wanted.mayBeLostUpTo',
@@ -146,7 +146,7 @@ export const DURABILITY_BUGS: readonly Mutant[] = [
   {
     id: 'outsider-keeps',
     bug: 'a former voter keeps records that were deleted meanwhile (record.D9)',
-    schedule: 'deleted-former-voter',
+    script: 'deleted-former-voter',
     file: RECOVERY,
     find: 'if (hasVote) this.#dropDeleted(complete);',
     replace: '',
@@ -154,7 +154,7 @@ export const DURABILITY_BUGS: readonly Mutant[] = [
   {
     id: 'tombstone-missed',
     bug: 'a voter does not tell a newcomer that it has missed a tombstone (record.D9)',
-    schedule: 'deleted-after-copy',
+    script: 'deleted-after-copy',
     file: LOCAL,
     find: '&& question.since >= this.#records.droppedUpTo',
     replace: '',
@@ -162,7 +162,7 @@ export const DURABILITY_BUGS: readonly Mutant[] = [
   {
     id: 'copy-in-the-step',
     bug: 'a newcomer copies the records only when it is a voter (config.P11)',
-    schedule: 'copy-before-step',
+    script: 'copy-before-step',
     file: RECOVERY,
     find: 'this.#begin([majority(voters)], false)',
     replace: 'this.#begin([], false)',
@@ -170,7 +170,7 @@ export const DURABILITY_BUGS: readonly Mutant[] = [
   {
     id: 'step-while-copying',
     bug: 'a change does not wait for voters that still copy records (config.P11)',
-    schedule: 'copy-after-restart',
+    script: 'copy-after-restart',
     file: CHANGE,
     find: 'behind.length > 0',
     replace: 'false',
@@ -178,7 +178,7 @@ export const DURABILITY_BUGS: readonly Mutant[] = [
   {
     id: 'below-a-record',
     bug: 'a leader keeps a term below that of a record, and can never save (leader.L6)',
-    schedule: 'record-from-the-future',
+    script: 'record-from-the-future',
     file: CANDIDACIES,
     find: 'this.requireHigherTerm(name, record.term, now);',
     replace: ';',
@@ -186,7 +186,7 @@ export const DURABILITY_BUGS: readonly Mutant[] = [
   {
     id: 'confirmed-unstored',
     bug: 'a voter confirms a record before it is stored (restart.R4)',
-    schedule: 'disks-stall',
+    script: 'disks-stall',
     file: RECORDS,
     find: 'if (!config.isDurable) this.#store(entry, record);',
     replace: 'this.#store(entry, record);',
@@ -194,7 +194,7 @@ export const DURABILITY_BUGS: readonly Mutant[] = [
   {
     id: 'renewal-waits',
     bug: 'a voter does not answer while it writes (restart.R4)',
-    schedule: 'disks-stall',
+    script: 'disks-stall',
     file: LOCAL,
     find: 'durable.hasTried(this.#generationTicket)',
     replace: 'durable.hasTried(this.#options.durable.ticket)',
@@ -202,7 +202,7 @@ export const DURABILITY_BUGS: readonly Mutant[] = [
   {
     id: 'term-unstored',
     bug: 'a voter confirms a term that its disk does not cover (restart.R4)',
-    schedule: 'term-unstored',
+    script: 'term-unstored',
     file: VOTER,
     find: 'if (!durable.covers(term)) return false;',
     replace: '',
@@ -210,7 +210,7 @@ export const DURABILITY_BUGS: readonly Mutant[] = [
   {
     id: 'disk-untested',
     bug: 'a voter never tests its disk (restart.R7)',
-    schedule: 'disk-fails-unused',
+    script: 'disk-fails-unused',
     file: DURABLE,
     find: 'PROBE_LEASES = 15',
     replace: 'PROBE_LEASES = Infinity',
@@ -218,7 +218,7 @@ export const DURABILITY_BUGS: readonly Mutant[] = [
   {
     id: 'restart-jumps',
     bug: 'after a planned restart, a voter goes on from the bound on its disk (restart.R5)',
-    schedule: 'peer-restarts-planned',
+    script: 'peer-restarts-planned',
     file: VOTER,
     find: 'this.#highest = highest ?? this.#highest;',
     replace: '',
@@ -226,7 +226,7 @@ export const DURABILITY_BUGS: readonly Mutant[] = [
   {
     id: 'jump-unheard',
     bug: 'voters learn of a jump in terms only from the next election (restart.R4)',
-    schedule: 'peer-restarts-crashed',
+    script: 'peer-restarts-crashed',
     file: VOTER,
     find: 'if (isAdmitted) this.#highest = Math.max(this.#highest, term);',
     replace: '',
@@ -234,7 +234,7 @@ export const DURABILITY_BUGS: readonly Mutant[] = [
   {
     id: 'answer-of-old-list',
     bug: 'answers of voters that still use the former list count (config.P7)',
-    schedule: 'disk-lost-in-change',
+    script: 'disk-lost-in-change',
     file: LOCAL,
     find: 'answer.epoch !== epoch || answer.listTerm !== term || answer.version !== version',
     replace: 'false',
@@ -242,7 +242,7 @@ export const DURABILITY_BUGS: readonly Mutant[] = [
   {
     id: 'present-list-unasked',
     bug: 'a voter that has lost its disk asks only the former voters (restart.R2)',
-    schedule: 'disk-lost-after-step',
+    script: 'disk-lost-after-step',
     file: RECOVERY,
     find: ', oneOfEveryMajority(voters)], true); }',
     replace: '], true); }',
@@ -250,7 +250,7 @@ export const DURABILITY_BUGS: readonly Mutant[] = [
   {
     id: 'terms-by-the-millisecond',
     bug: 'elections can outrun the terms of the clock (restart.R3)',
-    schedule: 'terms-fast',
+    script: 'terms-fast',
     file: RECOVERY,
     find: 'TERMS_PER_MS = 256',
     replace: 'TERMS_PER_MS = 1',
@@ -258,7 +258,7 @@ export const DURABILITY_BUGS: readonly Mutant[] = [
   {
     id: 'jump-frees',
     bug: 'a leader whose clock jumps frees the name at once (leader.L8)',
-    schedule: 'clock-jumps',
+    script: 'clock-jumps',
     file: LEASES,
     find: 'lease.hasLapsed ? lease.pinnedKeptUs : Infinity',
     replace: 'lease.hasLapsed ? -Infinity : Infinity',
@@ -266,7 +266,7 @@ export const DURABILITY_BUGS: readonly Mutant[] = [
   {
     id: 'drain-frees',
     bug: 'a short drain frees the name before the time that the job was told (leader.L8)',
-    schedule: 'drain-short',
+    script: 'drain-short',
     file: LEASES,
     find: 'config.drainTimeoutUs, this.#keptUs(lease))',
     replace: 'config.drainTimeoutUs)',
@@ -274,7 +274,7 @@ export const DURABILITY_BUGS: readonly Mutant[] = [
   {
     id: 'names-in-one-step',
     bug: 'a node begins the leases of all names that it has won in one step (link.K11)',
-    schedule: 'names-in-steps',
+    script: 'names-in-steps',
     file: 'src/election/candidate/candidacies.ts',
     find: 'WON_AT_ONCE = 64',
     replace: 'WON_AT_ONCE = Infinity',
@@ -282,7 +282,7 @@ export const DURABILITY_BUGS: readonly Mutant[] = [
   {
     id: 'refused-in-silence',
     bug: 'a candidate does not hear that the voters have no room (link.K10)',
-    schedule: 'names-room',
+    script: 'names-room',
     file: CANDIDACIES,
     find: 'if (state.isRefused)',
     replace: 'if (false)',
@@ -290,7 +290,7 @@ export const DURABILITY_BUGS: readonly Mutant[] = [
   {
     id: 'age-ignored',
     bug: 'voters ignore how long a bid has waited (voter.V8)',
-    schedule: 'turns-in-order',
+    script: 'turns-in-order',
     file: NAME_STATE,
     find: 'aBid.sinceMs !== bBid.sinceMs',
     replace: 'false',
@@ -298,7 +298,7 @@ export const DURABILITY_BUGS: readonly Mutant[] = [
   {
     id: 'age-for-all',
     bug: 'bids have an age although a voter ignores it (wire.W1)',
-    schedule: 'turns-mixed',
+    script: 'turns-mixed',
     file: SESSIONS,
     find: 'if (this.#lacks(Capability.queue)) return 0;',
     replace: '',
@@ -306,7 +306,7 @@ export const DURABILITY_BUGS: readonly Mutant[] = [
   {
     id: 'counters-narrow',
     bug: 'numbers in a session end at 2^32',
-    schedule: 'counters-wide',
+    script: 'counters-wide',
     file: MESSAGES,
     find: 'number: field(u48,',
     replace: 'number: field(u32,',

@@ -18,7 +18,7 @@ export const ELECTION_BUGS: readonly Mutant[] = [
   {
     id: 'offer-stands',
     bug: 'a voter keeps its old offer to a node beside the new one (session.S1)',
-    schedule: 'offer-replaced',
+    script: 'offer-replaced',
     file: OFFERS,
     find: 'if (standing !== undefined) this.#remove(standing);',
     replace: 'if (false);',
@@ -26,7 +26,7 @@ export const ELECTION_BUGS: readonly Mutant[] = [
   {
     id: 'id-twice',
     bug: 'a session can begin again after its end (session.S2)',
-    schedule: 'session-over',
+    script: 'session-over',
     file: OFFERS,
     find: 'this.#remove(offer); return',
     replace: 'return',
@@ -34,7 +34,7 @@ export const ELECTION_BUGS: readonly Mutant[] = [
   {
     id: 'nonce-twice',
     bug: 'a node accepts several offers for one nonce (session.S3)',
-    schedule: 'nonce-once',
+    script: 'nonce-once',
     file: SESSION,
     find: 'this.#nonce = drawId(random);',
     replace: '',
@@ -42,7 +42,7 @@ export const ELECTION_BUGS: readonly Mutant[] = [
   {
     id: 'keepalive-once',
     bug: 'after an unanswered packet, a node waits for R until it sends the next one (session.S4)',
-    schedule: 'loss',
+    script: 'loss',
     file: SESSION,
     find: 'if (last.isOpen) return last.sentUs + renewUs / 4;',
     replace: '',
@@ -50,7 +50,7 @@ export const ELECTION_BUGS: readonly Mutant[] = [
   {
     id: 'greets-late',
     bug: 'a node says hello to a restarted voter only when its next packet is due (session.S7)',
-    schedule: 'restart-release',
+    script: 'restart-release',
     file: SESSION,
     find: 'this.sendNow();',
     replace: '',
@@ -58,7 +58,7 @@ export const ELECTION_BUGS: readonly Mutant[] = [
   {
     id: 'session-short',
     bug: 'a voter ends a session before its time (session.S5)',
-    schedule: 'leader-cut',
+    script: 'leader-cut',
     file: VOTER,
     find: 'session.untilUs = now.elapsedUs + session.leaseUs;',
     replace: 'session.untilUs = now.elapsedUs + session.leaseUs * 0.8;',
@@ -66,7 +66,7 @@ export const ELECTION_BUGS: readonly Mutant[] = [
   {
     id: 'believed-from-answer',
     bug: 'a node counts a session from when the answer came, not from when its packet was sent',
-    schedule: 'answers-late',
+    script: 'answers-late',
     file: SESSION,
     find: 'sentAt.leaderUs + reliedOnUs',
     replace: 'now.leaderUs + reliedOnUs',
@@ -74,7 +74,7 @@ export const ELECTION_BUGS: readonly Mutant[] = [
   {
     id: 'believed-from-latest',
     bug: 'a node counts a session from its latest packet, even if that was not answered',
-    schedule: 'answers-late',
+    script: 'answers-late',
     file: SESSION,
     find: 'sentAt.leaderUs + reliedOnUs',
     replace: 'link.last.sentUs + now.leaderUs - now.elapsedUs + reliedOnUs',
@@ -82,7 +82,7 @@ export const ELECTION_BUGS: readonly Mutant[] = [
   {
     id: 'no-drift',
     bug: 'a node does not allow for clocks that run at different rates',
-    schedule: 'drift-at-the-limit',
+    script: 'drift-at-the-limit',
     file: 'src/election/settings.ts',
     find: 'Math.floor((durationUs * (PPM - driftPpm)) / (PPM + driftPpm))',
     replace: 'durationUs',
@@ -100,7 +100,7 @@ export const ELECTION_BUGS: readonly Mutant[] = [
   {
     id: 'given-up-counts',
     bug: 'a node takes a grant that it has given up for a new one (link.K2)',
-    schedule: 'given-up',
+    script: 'given-up',
     file: CANDIDACY,
     find: 'state.grant > vote.done ? state.grant : 0',
     replace: 'state.grant',
@@ -108,7 +108,7 @@ export const ELECTION_BUGS: readonly Mutant[] = [
   {
     id: 'late-state',
     bug: 'a late datagram brings back an old state (link.K3)',
-    schedule: 'late-withdrawal',
+    script: 'late-withdrawal',
     file: LINK,
     find: 'newer.size === 0 ? states : states.filter(({ name }) => !newer.has(name))',
     replace: 'states',
@@ -116,7 +116,7 @@ export const ELECTION_BUGS: readonly Mutant[] = [
   {
     id: 'datagram-twice',
     bug: 'a datagram that was read before is read again (link.K3)',
-    schedule: 'late-withdrawal',
+    script: 'late-withdrawal',
     file: LINK,
     find: 'bit >= SPAN || ((this.#ackBits >>> bit) & 1) === 1',
     replace: 'false',
@@ -125,7 +125,7 @@ export const ELECTION_BUGS: readonly Mutant[] = [
   {
     id: 'window-open',
     bug: 'a voter sends a silent node as many datagrams as others (link.K4)',
-    schedule: 'node-dead',
+    script: 'node-dead',
     file: LINK,
     find: 'this.#window = isPrompt ? WINDOW : 1;',
     replace: 'this.#window = WINDOW;',
@@ -133,7 +133,7 @@ export const ELECTION_BUGS: readonly Mutant[] = [
   {
     id: 'path-unmeasured',
     bug: 'if answers take longer than R/4, the same names are sent again for ever (link.K6)',
-    schedule: 'path-slow',
+    script: 'path-slow',
     file: LINK,
     find: 'Math.max(this.#options.renewUs / 4, 2 * this.#roundTripUs)',
     replace: 'this.#options.renewUs / 4',
@@ -141,7 +141,7 @@ export const ELECTION_BUGS: readonly Mutant[] = [
   {
     id: 'silence-is-loss',
     bug: 'after a silence, all names are sent again, not only the oldest ones (link.K6)',
-    schedule: 'voter-busy',
+    script: 'voter-busy',
     file: LINK,
     find: 'this.#lost(this.#oldestWithNames);',
     replace: 'for (const flight of this.#flights.values()) this.#lost(flight);',
@@ -149,7 +149,7 @@ export const ELECTION_BUGS: readonly Mutant[] = [
   {
     id: 'news-at-once',
     bug: 'voters report each step of an election to the nodes that do not win it (link.K8)',
-    schedule: 'news-last',
+    script: 'news-last',
     file: LINK,
     find: 'this.#newsAtUs = now.elapsedUs + this.#options.renewUs / 4;',
     replace: 'this.#newsAtUs = now.elapsedUs;',
@@ -159,7 +159,7 @@ export const ELECTION_BUGS: readonly Mutant[] = [
   {
     id: 'dead-are-promised',
     bug: 'a voter promises names to nodes that have been silent for long (voter.V2)',
-    schedule: 'second-dies',
+    script: 'second-dies',
     file: NAME_STATE,
     find: 'if (a.isPrompt !== b.isPrompt) return a.isPrompt;',
     replace: '',
@@ -167,7 +167,7 @@ export const ELECTION_BUGS: readonly Mutant[] = [
   {
     id: 'burst-is-death',
     bug: 'a voter takes a node for dead that needs long to read many states (voter.V2)',
-    schedule: 'burst',
+    script: 'burst',
     file: LINK,
     find: 'if (!flight.hadNames) return; this.#progressUs = now.elapsedUs;',
     replace: 'if (!flight.hadNames) return;',
@@ -175,7 +175,7 @@ export const ELECTION_BUGS: readonly Mutant[] = [
   {
     id: 'commit-over-hold',
     bug: 'a voter accepts a commit while another node holds the name (voter.V3)',
-    schedule: 'commit-late',
+    script: 'commit-late',
     file: NAME_STATE,
     find: 'const own = this.#grant; if (term === 0 || own === null || own.to !== bidder || own.number !== grant) return 0;',
     replace:
@@ -184,7 +184,7 @@ export const ELECTION_BUGS: readonly Mutant[] = [
   {
     id: 'hold-taken-away',
     bug: 'a voter takes a hold back for a better candidate (voter.V4)',
-    schedule: 'better-comes',
+    script: 'better-comes',
     file: NAME_STATE,
     find: 'grant.isOutranked = isOutranked;',
     replace:
@@ -193,7 +193,7 @@ export const ELECTION_BUGS: readonly Mutant[] = [
   {
     id: 'leader-is-best',
     bug: 'no candidate ever ranks above a leader (voter.V5)',
-    schedule: 'better-comes',
+    script: 'better-comes',
     file: NAME_STATE,
     find: "role: 'bid' };",
     replace: '};',
@@ -201,7 +201,7 @@ export const ELECTION_BUGS: readonly Mutant[] = [
   {
     id: 'successor-for-ever',
     bug: 'voters never forget the successor that the last leader named (voter.V6)',
-    schedule: 'successors-differ',
+    script: 'successors-differ',
     file: VOTER,
     find: 'const VACANCY_CHECKS = 8;',
     replace: 'const VACANCY_CHECKS = Infinity;',
@@ -209,7 +209,7 @@ export const ELECTION_BUGS: readonly Mutant[] = [
   {
     id: 'any-term',
     bug: 'a voter accepts any term, however high (voter.V7)',
-    schedule: 'forged-term',
+    script: 'forged-term',
     file: VOTER,
     find: 'if (!this.#admits(term)) return false;',
     replace: '',
@@ -219,7 +219,7 @@ export const ELECTION_BUGS: readonly Mutant[] = [
   {
     id: 'bids-alone',
     bug: 'a candidate that reaches no majority keeps its grants (candidate.C1)',
-    schedule: 'minority-hold-released',
+    script: 'minority-hold-released',
     file: CANDIDACIES,
     find: 'this.#mayBid = hasQuorum;',
     replace: 'hasQuorum = true; this.#mayBid = true;',
@@ -227,7 +227,7 @@ export const ELECTION_BUGS: readonly Mutant[] = [
   {
     id: 'term-kept',
     bug: 'a candidate keeps its term although a later grant comes with a higher one (candidate.C2)',
-    schedule: 'grant-late',
+    script: 'grant-late',
     file: CANDIDACY,
     find: 'if (this.#term <= highest)',
     replace: 'if (this.#term === 0)',
@@ -235,7 +235,7 @@ export const ELECTION_BUGS: readonly Mutant[] = [
   {
     id: 'term-alone',
     bug: 'a candidate ignores the highest terms that the voters have recorded (candidate.C2)',
-    schedule: 'leader-cut',
+    script: 'leader-cut',
     file: CANDIDACY,
     find: 'Math.max(highest, promise.highest)',
     replace: 'highest',
@@ -243,7 +243,7 @@ export const ELECTION_BUGS: readonly Mutant[] = [
   {
     id: 'term-endless',
     bug: 'a candidate goes above its own term, again and again (candidate.C2)',
-    schedule: 'calm',
+    script: 'calm',
     file: CANDIDACY,
     find: 'for (const { promise } of granted) highest',
     replace: 'for (const { last: promise } of granted) highest',
@@ -251,7 +251,7 @@ export const ELECTION_BUGS: readonly Mutant[] = [
   {
     id: 'former-session-counts',
     bug: 'the grants of a session that was given up still count in the next session (candidate.C3)',
-    schedule: 'session-new',
+    script: 'session-new',
     file: CANDIDACY,
     find: 'this.#rawVotes.delete(voter);',
     replace: ';',
@@ -259,7 +259,7 @@ export const ELECTION_BUGS: readonly Mutant[] = [
   {
     id: 'lease-too-short',
     bug: 'a node is elected when its lease is almost over (candidate.C3)',
-    schedule: 'lease-short',
+    script: 'lease-short',
     file: LEASES,
     find: 'now.leaderUs >= this.#supportedUs(candidacy) - config.stopBeforeUs',
     replace: 'false',
@@ -267,7 +267,7 @@ export const ELECTION_BUGS: readonly Mutant[] = [
   {
     id: 'elected-late',
     bug: 'a node does not read the clock again before it tells the application that it leads (candidate.C3)',
-    schedule: 'elected-late',
+    script: 'elected-late',
     file: 'src/node/dispatch.ts',
     find: 'if (!election.isHeld(name, now.leaderUs)) return election.advance(now);',
     replace: '',
@@ -275,7 +275,7 @@ export const ELECTION_BUGS: readonly Mutant[] = [
   {
     id: 'never-gives-way',
     bug: 'a candidate does not give way to a better one (candidate.C4)',
-    schedule: 'split-vote-voter-dies',
+    script: 'split-vote-voter-dies',
     file: CANDIDACY,
     find: 'if (!this.#leads && grant > 0 && state.outranked) this.release(voter);',
     replace: '',
@@ -285,7 +285,7 @@ export const ELECTION_BUGS: readonly Mutant[] = [
   {
     id: 'one-is-enough',
     bug: 'a lease lasts as long as one of its sessions, not as long as a majority of them (leader.L1)',
-    schedule: 'leader-cut',
+    script: 'leader-cut',
     file: LEASES,
     find: 'return reachedBy(sessions.needed, ends);',
     replace: 'return reachedBy(1, ends);',
@@ -293,7 +293,7 @@ export const ELECTION_BUGS: readonly Mutant[] = [
   {
     id: 'lease-returns',
     bug: 'a lease that has ended comes back when the voters answer again (leader.L2)',
-    schedule: 'lease-over',
+    script: 'lease-over',
     file: LEASES,
     find: 'now.leaderUs >= endUs && !lease.hasLapsed',
     replace: 'false',
@@ -301,7 +301,7 @@ export const ELECTION_BUGS: readonly Mutant[] = [
   {
     id: 'grants-of-former-session',
     bug: 'a new candidate counts the grants of a session that has ended as given up, and ignores those of the next one (link.K2)',
-    schedule: 'bid-while-voter-down',
+    script: 'bid-while-voter-down',
     file: SESSION,
     find: 'this.#lastGrant = 0;',
     replace: '',
@@ -309,7 +309,7 @@ export const ELECTION_BUGS: readonly Mutant[] = [
   {
     id: 'released-counts',
     bug: 'a node leads with a grant that it has given up (leader.L5)',
-    schedule: 'release-and-bid',
+    script: 'release-and-bid',
     file: CANDIDACY,
     find: 'vote.grant = 0; vote.promise = null; vote.term = 0;',
     replace: '',
@@ -317,7 +317,7 @@ export const ELECTION_BUGS: readonly Mutant[] = [
   {
     id: 'room-for-anybody',
     bug: 'a leader makes room for a candidate that only one voter has named (leader.L4)',
-    schedule: 'room-early',
+    script: 'room-early',
     file: CANDIDACIES,
     find: 'agreed(this.#sessions.needed, (state) => state.next || null)',
     replace: 'agreed(1, (state) => state.next || null)',
@@ -325,7 +325,7 @@ export const ELECTION_BUGS: readonly Mutant[] = [
   {
     id: 'resigns-at-once',
     bug: 'a node releases a name while its job still runs (leader.L5)',
-    schedule: 'job-first',
+    script: 'job-first',
     file: LEASES,
     find: 'this.#checkAt(now.leaderUs + this.#options.config.drainTimeoutUs);',
     replace: 'if (this.#leases.has(name)) this.#finish(lease);',
@@ -333,7 +333,7 @@ export const ELECTION_BUGS: readonly Mutant[] = [
   {
     id: 'resource-ignored',
     bug: 'the next term of a node is not above the one that a resource has seen (leader.L6)',
-    schedule: 'resource-ahead',
+    script: 'resource-ahead',
     file: CANDIDACY,
     find: 'this.#seenTerm = Math.max(this.#seenTerm, term);',
     replace: '',
@@ -341,7 +341,7 @@ export const ELECTION_BUGS: readonly Mutant[] = [
   {
     id: 'coarse-clock',
     bug: 'each tick of a coarse clock counts as a suspend (leader.L7)',
-    schedule: 'uptime-seconds',
+    script: 'uptime-seconds',
     file: 'src/common/leader-clock.ts',
     find: '- Math.max(this.#unitUs, TICK_US)',
     replace: '',
@@ -349,7 +349,7 @@ export const ELECTION_BUGS: readonly Mutant[] = [
   {
     id: 'never-wakes',
     bug: 'a resting node goes on polling when it wants to lead (session.S9)',
-    schedule: 'calm',
+    script: 'calm',
     file: 'src/election/session/idle-polling.ts',
     find: 'this.poll(Infinity, now); this.#isOn = false;',
     replace: 'this.poll(Infinity, now);',

@@ -17,7 +17,7 @@ import { VOTER_BUGS } from './voters.ts';
 
 /**
  * Planted bugs that test the simulator. Each leaves out or reverses one rule of the protocols. A
- * directed schedule, a scenario or a run from a seed must find it.
+ * script, a scenario or a run from a seed must find it.
  */
 export const MUTANTS: readonly Mutant[] = [
   ...ELECTION_BUGS,

@@ -14,7 +14,7 @@ export const MEMBERSHIP_BUGS: readonly Mutant[] = [
   {
     id: 'newer-name-wins',
     bug: 'if two processes have one name, the one that started later keeps it',
-    schedule: 'two-names',
+    script: 'two-names',
     file: 'src/membership/lifecycle/admission.ts',
     find: 'return this.#check(update, peer.update, from, resume);',
     replace: 'return this.#admit(update, from);',
@@ -22,7 +22,7 @@ export const MEMBERSHIP_BUGS: readonly Mutant[] = [
   {
     id: 'other-voters-join',
     bug: 'a cluster admits a node that has other voters (member.J3)',
-    schedule: 'other-voters',
+    script: 'other-voters',
     file: 'src/membership/lifecycle/first-voters.ts',
     find: "return voters !== '' && this.#voters !== '' && voters !== this.#voters;",
     replace: 'return false;',
@@ -30,7 +30,7 @@ export const MEMBERSHIP_BUGS: readonly Mutant[] = [
   {
     id: 'used-node-adopts',
     bug: 'a node that has voted under its list joins a cluster in which that list is the present one (member.J5)',
-    schedule: 'present-voters',
+    script: 'present-voters',
     file: 'src/membership/lifecycle/first-voters.ts',
     find: '&& host.isBlank?.() === true',
     replace: '',
@@ -38,7 +38,7 @@ export const MEMBERSHIP_BUGS: readonly Mutant[] = [
   {
     id: 'yields-to-present-voters',
     bug: 'a restarted cluster gives way to a node that was given its present voters (member.J5)',
-    schedule: 'present-voters-wait',
+    script: 'present-voters-wait',
     file: 'src/membership/lifecycle/first-voters.ts',
     find: 'theirs.voters === this.#present',
     replace: 'false',
@@ -46,7 +46,7 @@ export const MEMBERSHIP_BUGS: readonly Mutant[] = [
   {
     id: 'disowned-list-returns',
     bug: 'a node takes the list that it has given up back from another new node (member.J5)',
-    schedule: 'present-voters-twice',
+    script: 'present-voters-twice',
     file: 'src/election/reconfiguration/voter-lists.ts',
     find: 'cluster === this.#disowned',
     replace: 'false',
@@ -104,7 +104,7 @@ export const MEMBERSHIP_BUGS: readonly Mutant[] = [
   {
     id: 'relay-ack-ignored',
     bug: 'a node ignores acks that come through relays',
-    schedule: 'relays-reach',
+    script: 'relays-reach',
     file: PROBE,
     find: 'if (probe === undefined) return false; const { target } = probe.plan;',
     replace:
@@ -139,7 +139,7 @@ export const MEMBERSHIP_BUGS: readonly Mutant[] = [
   {
     id: 'incarnation-unbounded',
     bug: 'one message can raise incarnations to the highest possible one (member.I6)',
-    schedule: 'forged-incarnation',
+    script: 'forged-incarnation',
     file: 'src/membership/state/incarnation-limit.ts',
     find: 'return kept;',
     replace: 'return updates;',
@@ -147,7 +147,7 @@ export const MEMBERSHIP_BUGS: readonly Mutant[] = [
   {
     id: 'strangers-believed',
     bug: 'a node reads the messages of a stranger that has not answered a ping (member.J2)',
-    schedule: 'forged-source',
+    script: 'forged-source',
     file: 'src/membership/inbox.ts',
     find: 'this.#parts.unverified.isKnown(from, received) ||',
     replace: 'true ||',
@@ -155,7 +155,7 @@ export const MEMBERSHIP_BUGS: readonly Mutant[] = [
   {
     id: 'looked-for-ever',
     bug: 'a node also pings failed members that have never answered it (member.D4)',
-    schedule: 'nobody-there',
+    script: 'nobody-there',
     file: 'src/membership/lifecycle/reconnect.ts',
     find: 'source !== null',
     replace: 'true',
@@ -180,7 +180,7 @@ export const MEMBERSHIP_BUGS: readonly Mutant[] = [
   {
     id: 'death-without-age',
     bug: 'news of a failure does not say how long ago that was (merge.M4)',
-    schedule: 'death-age',
+    script: 'death-age',
     file: 'src/membership/state/member-record.ts',
     find: 'return { ...this.update, ageMs: ageMs(this.sinceUs, nowUs) };',
     replace: 'return { ...this.update, ageMs: 0 };',
@@ -188,7 +188,7 @@ export const MEMBERSHIP_BUGS: readonly Mutant[] = [
   {
     id: 'refused-to-one',
     bug: 'a member is declared failed when its host has refused only one other member (member.D5)',
-    schedule: 'refused-to-one',
+    script: 'refused-to-one',
     file: PROBE,
     find: 'const REFUSED_BY_MIN = 2;',
     replace: 'const REFUSED_BY_MIN = 1;',
@@ -196,7 +196,7 @@ export const MEMBERSHIP_BUGS: readonly Mutant[] = [
   {
     id: 'refused-once',
     bug: 'a relay reports that a host refuses after a single refusal (member.D5)',
-    schedule: 'refused-once',
+    script: 'refused-once',
     file: 'src/membership/detection/ping-req.ts',
     find: 'if (relayed.refusedUs === -Infinity) {',
     replace: 'if (false) {',
@@ -204,7 +204,7 @@ export const MEMBERSHIP_BUGS: readonly Mutant[] = [
   {
     id: 'refused-unmet',
     bug: 'a refusal counts although that instance has never answered (member.D5)',
-    schedule: 'refused-unmet',
+    script: 'refused-unmet',
     file: PROBE,
     find: '&& peer.lastAckUs > -Infinity',
     replace: '&& true',
@@ -212,7 +212,7 @@ export const MEMBERSHIP_BUGS: readonly Mutant[] = [
   {
     id: 'refused-again',
     bug: 'a node believes refusals about an instance that have misled it before (member.D5)',
-    schedule: 'refused-again',
+    script: 'refused-again',
     file: MERGE,
     find: 'peer.incidents.ignoresRefusals = before.boot === update.boot;',
     replace: 'peer.incidents.ignoresRefusals = false;',
@@ -220,7 +220,7 @@ export const MEMBERSHIP_BUGS: readonly Mutant[] = [
   {
     id: 'no-ring',
     bug: 'no node probes the next member on the ring (member.D6)',
-    schedule: 'ring-turns',
+    script: 'ring-turns',
     file: PROBE_ORDER,
     find: 'const successor = this.#isRingTurn ? this.#successor() : null;',
     replace: 'const successor = null;',
@@ -228,7 +228,7 @@ export const MEMBERSHIP_BUGS: readonly Mutant[] = [
   {
     id: 'news-late',
     bug: 'news is not sent at once, but on the next tick (member.G1)',
-    schedule: 'news-at-once',
+    script: 'news-at-once',
     file: 'src/membership/context.ts',
     find: 'this.hasUrgentNews = true;',
     replace: '',
@@ -236,7 +236,7 @@ export const MEMBERSHIP_BUGS: readonly Mutant[] = [
   {
     id: 'news-later',
     bug: 'the second round of news follows after a whole tick, not after a quarter (member.G1)',
-    schedule: 'news-soon',
+    script: 'news-soon',
     file: GOSSIP,
     find: '(hasUrgentNews ? SECOND_ROUND_SOONER : 1)',
     replace: '1',
@@ -244,7 +244,7 @@ export const MEMBERSHIP_BUGS: readonly Mutant[] = [
   {
     id: 'path-bound',
     bug: 'on a path that was never measured, a probe waits for the upper bound of the preset (member.D8)',
-    schedule: 'path-new',
+    script: 'path-new',
     file: 'src/membership/detection/round-trip-times.ts',
     find: 'trips?.worstUs ?? everybodys.quantileUs(1)',
     replace: 'trips?.worstUs ?? null',
@@ -252,7 +252,7 @@ export const MEMBERSHIP_BUGS: readonly Mutant[] = [
   {
     id: 'news-once',
     bug: 'each member sends a piece of news only once (member.G1)',
-    schedule: 'news-at-once',
+    script: 'news-at-once',
     file: GOSSIP_QUEUE,
     find: 'pending.sent += 1;',
     replace: 'pending.sent = limit;',
@@ -260,7 +260,7 @@ export const MEMBERSHIP_BUGS: readonly Mutant[] = [
   {
     id: 'news-each',
     bug: 'each piece of news is sent at once, however soon it follows the last one (member.G1)',
-    schedule: 'news-pace',
+    script: 'news-pace',
     file: GOSSIP,
     find: 'this.#pushNotBeforeUs = nowUs + PUSH_SPACING_US;',
     replace: 'this.#pushNotBeforeUs = nowUs;',
@@ -268,7 +268,7 @@ export const MEMBERSHIP_BUGS: readonly Mutant[] = [
   {
     id: 'news-to-all',
     bug: 'news is sent to all members at once (member.G1)',
-    schedule: 'news-pace',
+    script: 'news-pace',
     file: GOSSIP,
     find: 'i < config.gossipFanout && queue.size > 0',
     replace: 'queue.size > 0',
@@ -276,7 +276,7 @@ export const MEMBERSHIP_BUGS: readonly Mutant[] = [
   {
     id: 'idle-gossip',
     bug: 'with each probe, a node tells the others again that it is alive (member.G1)',
-    schedule: 'idle-silent',
+    script: 'idle-silent',
     file: PROBE_ORDER,
     find: 'this.#isRingTurn = !this.#isRingTurn;',
     replace: 'this.#isRingTurn = !this.#isRingTurn; this.#ctx.spread(this.#ctx.own, null);',

@@ -10,7 +10,7 @@ export const MIXED_LEASE_BUGS: readonly Mutant[] = [
   {
     id: 'session-of-voter',
     bug: 'a session lasts for the lease of the voter, and not for that of the node (session.S11)',
-    schedule: 'own-lease-long',
+    script: 'own-lease-long',
     file: VOTER,
     find: 'now.elapsedUs + session.leaseUs',
     replace: 'now.elapsedUs + this.#options.config.leaseUs',
@@ -18,7 +18,7 @@ export const MIXED_LEASE_BUGS: readonly Mutant[] = [
   {
     id: 'session-of-ceiling',
     bug: 'every session lasts for the ceiling (session.S11)',
-    schedule: 'own-lease-short',
+    script: 'own-lease-short',
     file: VOTER,
     find: 'now.elapsedUs + session.leaseUs',
     replace: 'now.elapsedUs + ceilingUs(this.#options.config)',
@@ -26,7 +26,7 @@ export const MIXED_LEASE_BUGS: readonly Mutant[] = [
   {
     id: 'prompt-by-voter',
     bug: 'a voter expects every node to renew as often as it does itself (voter.V2)',
-    schedule: 'own-lease-prompt',
+    script: 'own-lease-prompt',
     file: VOTER,
     find: '2 * session.renewUs',
     replace: '2 * this.#options.config.renewUs',
@@ -34,7 +34,7 @@ export const MIXED_LEASE_BUGS: readonly Mutant[] = [
   {
     id: 'no-ceiling',
     bug: 'a voter grants whatever lease a node has (session.S11)',
-    schedule: 'above-ceiling',
+    script: 'above-ceiling',
     file: LOCAL,
     find: 'leaseUs > ceilingUs(config)',
     replace: 'false',
@@ -42,7 +42,7 @@ export const MIXED_LEASE_BUGS: readonly Mutant[] = [
   {
     id: 'ceiling-unstored',
     bug: 'a voter stores its own lease, and not its ceiling (restart.R1)',
-    schedule: 'ceiling-stored',
+    script: 'ceiling-stored',
     file: DURABLE,
     find: 'persist(change);',
     replace: 'persist({ ...change, fields: { ...change.fields, leaseUs: config.leaseUs } });',
@@ -50,7 +50,7 @@ export const MIXED_LEASE_BUGS: readonly Mutant[] = [
   {
     id: 'registered-own-lease',
     bug: 'a voter waits only for its own lease after the others have heard of its start (restart.R6)',
-    schedule: 'ceiling-second-process',
+    script: 'ceiling-second-process',
     file: LOCAL,
     find: 'leaseUs: formerLeaseUs(config)',
     replace: 'leaseUs: config.leaseUs',
@@ -58,7 +58,7 @@ export const MIXED_LEASE_BUGS: readonly Mutant[] = [
   {
     id: 'steps-by-own-lease',
     bug: 'a node waits only for its own lease between two steps of a change (config.P6)',
-    schedule: 'ceiling-between-steps',
+    script: 'ceiling-between-steps',
     file: VOTER_CHANGE,
     find: 'this.#options.longestLeaseUs()',
     replace: 'this.#options.config.leaseUs',
@@ -66,7 +66,7 @@ export const MIXED_LEASE_BUGS: readonly Mutant[] = [
   {
     id: 'any-release-changes',
     bug: 'a voter with a ceiling lets a node of release 0.4 change the voters (config.P12)',
-    schedule: 'ceiling-earlier-release',
+    script: 'ceiling-earlier-release',
     file: VOTER,
     find: '!session.mayChangeVoters',
     replace: 'false',
@@ -74,7 +74,7 @@ export const MIXED_LEASE_BUGS: readonly Mutant[] = [
   {
     id: 'no-release-changes',
     bug: 'a voter never lets a node of release 0.4 change the voters (config.P12)',
-    schedule: 'earlier-release-changes',
+    script: 'earlier-release-changes',
     file: VOTER,
     find: '|| leaseUs >= ceilingUs(config)',
     replace: '',
@@ -82,7 +82,7 @@ export const MIXED_LEASE_BUGS: readonly Mutant[] = [
   {
     id: 'forced-own-ceiling',
     bug: 'a forced voter waits only for its own ceiling (config.F1)',
-    schedule: 'ceiling-forced',
+    script: 'ceiling-forced',
     file: LOCAL,
     find: 'this.#recovery.waitOut(this.#longerLeaseUs(now), now);',
     replace: '',
@@ -90,7 +90,7 @@ export const MIXED_LEASE_BUGS: readonly Mutant[] = [
   {
     id: 'forced-ceiling-untold',
     bug: 'a forced voter keeps the ceiling of the former voters to itself (config.F1)',
-    schedule: 'ceiling-forced-newcomers',
+    script: 'ceiling-forced-newcomers',
     file: LOCAL,
     find: 'Math.max(this.#longerLeaseUs(now), this.#voter.longerLeaseUs)',
     replace: 'this.#voter.longerLeaseUs',
@@ -98,7 +98,7 @@ export const MIXED_LEASE_BUGS: readonly Mutant[] = [
   {
     id: 'long-session-untold',
     bug: 'a voter does not tell one that starts of its sessions with a longer lease (restart.R10)',
-    schedule: 'ceiling-dropped',
+    script: 'ceiling-dropped',
     file: LOCAL,
     find: 'Math.max(this.#longerLeaseUs(now), this.#voter.longerLeaseUs)',
     replace: 'this.#longerLeaseUs(now)',

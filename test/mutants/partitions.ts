@@ -7,7 +7,7 @@ export const PARTITION_BUGS: readonly Mutant[] = [
   {
     id: 'part-keeps-both',
     bug: 'when two parts meet, both leaders stay',
-    schedule: 'merge-with-equal-terms',
+    script: 'merge-with-equal-terms',
     file: ELECTION,
     find: 'if (rival !== null && compareClaims(rival, contest.state) < 0)',
     replace: 'if (false)',
@@ -15,7 +15,7 @@ export const PARTITION_BUGS: readonly Mutant[] = [
   {
     id: 'part-equal-term',
     bug: 'when two leaders with the same term meet, the one that stays keeps this term',
-    schedule: 'merge-with-equal-terms',
+    script: 'merge-with-equal-terms',
     file: ELECTION,
     find: 'if (other.term >= contest.state.term)',
     replace: 'if (other.term > contest.state.term)',
@@ -23,7 +23,7 @@ export const PARTITION_BUGS: readonly Mutant[] = [
   {
     id: 'part-nobody-after-merge',
     bug: 'when two parts meet, both leaders give way',
-    schedule: 'merge-with-equal-terms',
+    script: 'merge-with-equal-terms',
     file: ELECTION,
     find: 'if (rival !== null && compareClaims(rival, contest.state) < 0)',
     replace: 'if (rival !== null)',
@@ -31,7 +31,7 @@ export const PARTITION_BUGS: readonly Mutant[] = [
   {
     id: 'part-forgets-terms',
     bug: 'the leader of a part takes its term from the clock, even if it knows a higher one',
-    schedule: 'part-still',
+    script: 'part-still',
     file: ELECTION,
     find: 'known > 0 ? known + 1 :',
     replace: '',
@@ -39,7 +39,7 @@ export const PARTITION_BUGS: readonly Mutant[] = [
   {
     id: 'part-at-once',
     bug: 'a candidate leads as soon as its part has no leader, without waiting (part.C2)',
-    schedule: 'part-blink',
+    script: 'part-blink',
     file: ELECTION,
     find: 'this.#changedUs + stableAfterUs',
     replace: '0',

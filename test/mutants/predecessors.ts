@@ -7,7 +7,7 @@ export const PREDECESSOR_BUGS: readonly Mutant[] = [
   {
     id: 'reports-running-process',
     bug: 'a process reports the last one although it still exists (session.S12)',
-    schedule: 'predecessor-runs',
+    script: 'predecessor-runs',
     file: PREDECESSOR,
     find: 'if (goneForMs === null) return after(pauseMs, look);',
     replace: '',
@@ -15,7 +15,7 @@ export const PREDECESSOR_BUGS: readonly Mutant[] = [
   {
     id: 'reports-across-kernels',
     bug: 'a process believes a kernel that never ran the last one (session.S12)',
-    schedule: 'directory-on-other-kernel',
+    script: 'directory-on-other-kernel',
     file: PREDECESSOR,
     find: 'last.kernel !== own.kernel',
     replace: 'false',
@@ -23,7 +23,7 @@ export const PREDECESSOR_BUGS: readonly Mutant[] = [
   {
     id: 'clone-reports-original',
     bug: 'a cloned machine reports the process that runs on the original (session.S12)',
-    schedule: 'cloned-machine',
+    script: 'cloned-machine',
     file: PREDECESSOR,
     find: 'last.address !== own.address',
     replace: 'false',
@@ -31,7 +31,7 @@ export const PREDECESSOR_BUGS: readonly Mutant[] = [
   {
     id: 'report-from-anywhere',
     bug: 'a voter takes a report from another address than that of the session (session.S12)',
-    schedule: 'cloned-machine-behind-nat',
+    script: 'cloned-machine-behind-nat',
     file: 'src/election/voter/voter.ts',
     find: '&& !mayBeClone',
     replace: '',
@@ -39,7 +39,7 @@ export const PREDECESSOR_BUGS: readonly Mutant[] = [
   {
     id: 'report-after-own-drain',
     bug: 'a process ignores the longer drain of the last one (session.S12)',
-    schedule: 'longer-drain-counts',
+    script: 'longer-drain-counts',
     file: PREDECESSOR,
     find: 'Math.max(last.drainMs, own.drainMs)',
     replace: 'own.drainMs',
@@ -47,7 +47,7 @@ export const PREDECESSOR_BUGS: readonly Mutant[] = [
   {
     id: 'reports-once',
     bug: 'a lost report is not repeated (session.S12)',
-    schedule: 'report-lost',
+    script: 'report-lost',
     file: PREDECESSOR,
     find: 'after(pauseMs, report);',
     replace: '',

@@ -39,7 +39,7 @@ export const REPLICA_BUGS: readonly Mutant[] = [
   {
     id: 'standing-steps-at-once',
     bug: 'a node that keeps the right to change the voters waits before no step (config.P13)',
-    schedule: 'standing-lease',
+    script: 'standing-lease',
     file: 'src/election/reconfiguration/voter-change.ts',
     find: 'next === null ? renewUs : this.#leasesUs',
     replace: 'next === null ? renewUs : this.#isStanding ? 0 : this.#leasesUs',
@@ -47,7 +47,7 @@ export const REPLICA_BUGS: readonly Mutant[] = [
   {
     id: 'epoch-without-clock',
     bug: 'the epoch of a new cluster of replicas does not follow the clock (config.F2)',
-    schedule: 'later-cluster-prevails',
+    script: 'later-cluster-prevails',
     file: 'src/election/reconfiguration/voter-lists.ts',
     find: 'Math.max(epoch, seconds * 0x1_0000)',
     replace: 'epoch',

@@ -24,7 +24,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'saved-at-one',
     bug: 'a record counts as saved when one voter has it (record.D1)',
-    schedule: 'record-unseen',
+    script: 'record-unseen',
     file: CANDIDACIES,
     find: 'savedVersion(this.#sessions.needed)',
     replace: 'savedVersion(1)',
@@ -32,7 +32,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'record-not-saved-again',
     bug: 'a leader shows the record that it found without saving it again (record.D2)',
-    schedule: 'record-unseen',
+    script: 'record-unseen',
     file: CANDIDACIES,
     find: 'this.#save(candidacy, { ...candidacy.found, version: 0 })',
     replace: 'candidacy.found',
@@ -40,7 +40,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'no-record-not-saved',
     bug: 'a leader that found no record does not save an empty one (record.D2)',
-    schedule: 'record-unseen',
+    script: 'record-unseen',
     file: CANDIDACIES,
     find: 'this.#save(candidacy, { ...candidacy.found, version: 0 })',
     replace:
@@ -49,7 +49,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'record-from-present-votes',
     bug: 'a leader takes the record from the votes that it has now, not from those that elected it (record.D2)',
-    schedule: 'record-fewer-voters',
+    script: 'record-fewer-voters',
     file: CANDIDACIES,
     find: 'const record = candidacy.record ??',
     replace: 'candidacy.lead(); const record = candidacy.record ??',
@@ -57,7 +57,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'hold-outlives-tenure',
     bug: 'a voter keeps the name for a leader that bids anew, and sends it no record (session.S2)',
-    schedule: 'record-lead-again',
+    script: 'record-lead-again',
     file: 'src/election/voter/name-state.ts',
     find: "|| (lead === grant && state.role !== 'lead')",
     replace: '',
@@ -67,7 +67,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'no-wait',
     bug: 'a restarted voter does not wait (restart.R1)',
-    schedule: 'only-voter-restarts',
+    script: 'only-voter-restarts',
     file: LOCAL,
     find: 'isPlanned ? 0 : waitUs',
     replace: '0',
@@ -75,7 +75,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'serves-at-once',
     bug: 'a restarted voter neither waits nor asks (restart.R1, R2, R6)',
-    schedule: 'only-voter-restarts',
+    script: 'only-voter-restarts',
     file: LOCAL,
     find: 'return this.mayVote && this.#isPrepared(now) && this.generations.mayServe(now);',
     replace: 'return this.mayVote;',
@@ -83,7 +83,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'former-lease-forgotten',
     bug: 'a restarted voter waits for its new lease time only, although it had granted longer leases (restart.R1)',
-    schedule: 'restart-shorter-lease',
+    script: 'restart-shorter-lease',
     file: LOCAL,
     find: 'Math.max(ceilingUs(config), config.persistent?.leaseUs ?? 0)',
     replace: 'config.leaseUs',
@@ -91,7 +91,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'longer-leases-forgotten',
     bug: 'a voter does not wait after a planned restart with a shorter lease time, and then forgets the longer leases (restart.R5)',
-    schedule: 'lease-shorter-twice',
+    script: 'lease-shorter-twice',
     file: LOCAL,
     find: '&& waitUs === ceilingUs(config)',
     replace: '',
@@ -99,7 +99,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'wait-cut-short',
     bug: 'when voters are forced, a voter waits for the present lease time only (restart.R1)',
-    schedule: 'forced-early',
+    script: 'forced-early',
     file: RESTART,
     find: 'Math.max(this.#waitsUntilUs, now.elapsedUs + waitUs)',
     replace: 'now.elapsedUs + waitUs',
@@ -107,7 +107,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'no-read',
     bug: 'a restarted voter does not ask the others (restart.R2)',
-    schedule: 'restart-few',
+    script: 'restart-few',
     file: LOCAL,
     find: 'if (!durable.stored.isAdopted) this.#recovery.ask(now);',
     replace: '',
@@ -115,7 +115,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'never-asked',
     bug: 'a voter that has never asked the others counts as one that remembers, once it has a state directory (restart.R2)',
-    schedule: 'first-start-twice',
+    script: 'first-start-twice',
     file: RESTART,
     find: 'isAdopted || highest > 0',
     replace: 'options.config.persistent !== null',
@@ -123,7 +123,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'former-majority-missing',
     bug: 'a voter that has lost its state directory asks a majority of two former voters, and is one of them (restart.R2)',
-    schedule: 'disk-lost',
+    script: 'disk-lost',
     file: RESTART,
     find: 'oneOfEveryMajority(before.voters)',
     replace: 'majority(before.voters)',
@@ -131,7 +131,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'parts-in-order',
     bug: 'a voter ignores records that come before those of earlier names (config.P7)',
-    schedule: 'copy-reordered',
+    script: 'copy-reordered',
     file: RECORD_SYNC,
     find: 'const { parts } = pass;',
     replace: 'if (answer.after !== pass.after) return; const { parts } = pass;',
@@ -139,7 +139,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'records-for-ever',
     bug: 'a voter never forgets a record, so names that were used long ago leave no room for new ones (link.K10)',
-    schedule: 'evicted-gone',
+    script: 'evicted-gone',
     file: RECORDS,
     find: 'this.#entries.size - this.#tombstones.size > this.#valuesMax',
     replace: 'false',
@@ -147,7 +147,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'reads-early',
     bug: 'a restarted voter asks the others before it has waited (restart.R2)',
-    schedule: 'restart-early',
+    script: 'restart-early',
     file: RESTART,
     find: 'if (now.elapsedUs < this.#waitsUntilUs) return this.#waitsUntilUs;',
     replace: '',
@@ -155,7 +155,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'reads-one',
     bug: 'a restarted voter asks one of two others (restart.R2)',
-    schedule: 'restart-few',
+    script: 'restart-few',
     file: RESTART,
     find: 'voters.length - majorityOf(voters.length) + 1',
     replace: 'voters.length - majorityOf(voters.length)',
@@ -163,7 +163,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'reads-too-short',
     bug: 'a restarted voter stops asking after a while, although records are still coming (restart.R3)',
-    schedule: 'record-pages',
+    script: 'record-pages',
     file: RECORD_SYNC,
     find: 'pass.heardUs = now.elapsedUs;',
     replace: '',
@@ -171,7 +171,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'reads-slowly',
     bug: 'a voter sends only one datagram with records for each question, so voters with many records stand still for too long (config.P7)',
-    schedule: 'copy-before-step',
+    script: 'copy-before-step',
     file: 'src/election/voter/recall.ts',
     find: 'RECALL_PARTS = 16',
     replace: 'RECALL_PARTS = 1',
@@ -179,7 +179,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'no-wall-clock',
     bug: 'terms start again at 1 when all voters have forgotten them (restart.R3)',
-    schedule: 'diskless-restart',
+    script: 'diskless-restart',
     file: RESTART,
     find: 'voter.raiseHighest(this.#clockTerm(now));',
     replace: '',
@@ -187,7 +187,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'record-in-memory',
     bug: 'a voter confirms a record without writing it to its state directory (restart.R4)',
-    schedule: 'record-on-disk',
+    script: 'record-on-disk',
     file: RECORDS,
     find: 'durable.setRecord(name, record); if (!config.isDurable)',
     replace: '',
@@ -195,7 +195,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'full-disk-not-tried-again',
     bug: 'a voter that could not write a hold or a record does not try again (restart.R4)',
-    schedule: 'disk-full-record',
+    script: 'disk-full-record',
     file: MEMORY,
     find: 'this.#retryUs = now.elapsedUs + this.#pauseUs;',
     replace: 'this.#retryUs = Infinity;',
@@ -203,7 +203,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'holds-forgotten',
     bug: 'after a planned restart, a voter gives away names that still have a holder (restart.R5)',
-    schedule: 'restart-planned',
+    script: 'restart-planned',
     file: LOCAL,
     find: 'this.#voter.resume(shutdown, waitUs, now);',
     replace: ';',
@@ -211,7 +211,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'holds-outdated',
     bug: 'a voter uses the holds of a process after which another one has voted (restart.R5)',
-    schedule: 'shutdown-outdated',
+    script: 'shutdown-outdated',
     file: LOCAL,
     find: 'shutdown?.generation === generation',
     replace: 'shutdown !== null',
@@ -219,7 +219,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'generation-not-on-disk',
     bug: 'after a planned restart, a voter takes its generation from a state that could not be written (restart.R5)',
-    schedule: 'disk-generation',
+    script: 'disk-generation',
     file: LOCAL,
     find: 'Math.max(persistent?.generation ?? 0, shutdown?.generation ?? 0)',
     replace: 'persistent?.generation ?? 0',
@@ -227,7 +227,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'two-of-one-name',
     bug: 'a node keeps its session with the earlier process of a voter (restart.R6)',
-    schedule: 'two-processes-of-a-voter',
+    script: 'two-processes-of-a-voter',
     file: SESSIONS,
     find: 'session.generation >= latest',
     replace: 'true',
@@ -235,7 +235,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'registered-late',
     bug: 'a voter serves too early if the other voters hear late that it was started again (restart.R6)',
-    schedule: 'registered-late',
+    script: 'registered-late',
     file: GENERATIONS,
     find: 'this.#acceptedUs < assumedUs ?',
     replace: 'this.#acceptedUs + leaseUs < assumedUs ?',
@@ -243,7 +243,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'registered-elsewhere',
     bug: 'a voter counts nodes without a vote among those that know of its start (restart.R6)',
-    schedule: 'registered-elsewhere',
+    script: 'registered-elsewhere',
     file: GENERATIONS,
     find: 'missing.length < majorityOf(voters.length)',
     replace: 'this.#accepted.size > voters.length - majorityOf(voters.length)',
@@ -251,7 +251,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'registered-forgotten',
     bug: 'a voter confirms that another one was started again, but forgets it when it restarts itself (restart.R6)',
-    schedule: 'registered-forgotten',
+    script: 'registered-forgotten',
     file: LOCAL,
     find: 'learn(durable.stored.starts);',
     replace: '',
@@ -259,7 +259,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'replaced-remembers',
     bug: 'a process that was replaced counts as one that remembers all terms (restart.R6)',
-    schedule: 'replaced-recall',
+    script: 'replaced-recall',
     file: RESTART,
     find: '(generation ?? Infinity) < generations.of(other)',
     replace: 'false',
@@ -267,7 +267,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'no-notice',
     bug: 'if the deciding voter restarts, the lease ends at once, and the application gets no time to stop (session.S7)',
-    schedule: 'restart-notice',
+    script: 'restart-notice',
     file: SESSIONS,
     find: 'candidacies().leases.pinDeadlines();',
     replace: '',
@@ -276,7 +276,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'holds-end',
     bug: 'a voter gives away the names of a leader that begins a new session there (session.S2)',
-    schedule: 'restart-doubted',
+    script: 'restart-doubted',
     file: VOTER,
     find: 'if (hold?.to === older)',
     replace: 'if (false)',
@@ -284,7 +284,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'answers-itself',
     bug: 'a voter counts its own answer to its registration (restart.R6)',
-    schedule: 'answers-itself',
+    script: 'answers-itself',
     file: ELECTION,
     find: 'if (message.from === this.#self.name)',
     replace: 'if (false)',
@@ -294,7 +294,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'clocks-set-back',
     bug: 'nodes ignore voters for ever if their clocks were set back before all of them restarted (restart.R6)',
-    schedule: 'clocks-set-back',
+    script: 'clocks-set-back',
     file: ELECTION,
     find: 'sessions.relearn();',
     replace: ';',
@@ -302,7 +302,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'forged-generation',
     bug: 'one message with the highest possible generation keeps voters from voting for ever (restart.R6)',
-    schedule: 'forged-generation',
+    script: 'forged-generation',
     file: GENERATIONS,
     find: 'this.#limit.admit(generation)',
     replace: 'true',
@@ -310,7 +310,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'forged-highest',
     bug: 'one voter that reports an impossible term keeps all candidates from leading (candidate.C5)',
-    schedule: 'forged-highest',
+    script: 'forged-highest',
     file: CANDIDACY,
     find: 'highest <= limit',
     replace: 'highest >= 0',
@@ -318,7 +318,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'first-packet',
     bug: 'a session whose only packet has the number 0 never ends (session.S8)',
-    schedule: 'first-packet',
+    script: 'first-packet',
     file: VOTER,
     find: 'untilUs: now.elapsedUs + leaseUs',
     replace: 'untilUs: Infinity',
@@ -326,7 +326,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'verified-often',
     bug: 'a leader that asks the voters very often over a slow path loses its lease (session.S4)',
-    schedule: 'verified-often',
+    script: 'verified-often',
     file: SESSION,
     find: '&& !link.last.areMany',
     replace: '',
@@ -334,7 +334,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'record-overtaken',
     bug: 'a voter writes the record of an earlier leader over that of the present one (record.D1)',
-    schedule: 'record-older',
+    script: 'record-older',
     file: RECORDS,
     find: 'known === undefined || isBack || isLater(record, known)',
     replace: 'true',
@@ -342,7 +342,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'records-one-by-one',
     bug: 'a voter writes each record by itself, and stands still when there are many (restart.R4)',
-    schedule: 'records-at-once',
+    script: 'records-at-once',
     file: MEMORY,
     find: 'const change = { fields: this.#hasNewFields ? this.#wanted : stamps, records: this.#records }; this.#hasNewFields = false; this.#hasNewStamps = false; this.#records = new Map();',
     replace:
@@ -353,7 +353,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'list-not-own',
     bug: 'the node that changes the voters does not first save the present list under its own term (config.P1)',
-    schedule: 'changes-unheard',
+    script: 'changes-unheard',
     file: VOTER_CHANGE,
     find: 'if (present.term !== term())',
     replace: 'if (false)',
@@ -361,7 +361,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'former-list-needed',
     bug: 'after the last change, a voter that missed it still needs voters that were removed (config.P7)',
-    schedule: 'replaced-meanwhile',
+    script: 'replaced-meanwhile',
     file: VOTER_CHANGE,
     find: 'next === null && present.before?.voters.length === voters.length',
     replace: 'next === null',
@@ -369,7 +369,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'removed-too-early',
     bug: 'a voter is removed although the others are no majority without it (config.P3)',
-    schedule: 'removed-at-last',
+    script: 'removed-at-last',
     file: VOTER_CHANGE,
     find: 'list.length - dead.length < majorityOf(list.length)',
     replace: 'false',
@@ -377,7 +377,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'list-not-settled',
     bug: 'the next list of voters does not wait until a majority uses the present one (config.P1)',
-    schedule: 'list-late',
+    script: 'list-late',
     file: VOTER_CHANGE,
     find: 'if (missing > 0)',
     replace: 'if (false)',
@@ -385,7 +385,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'voters-at-once',
     bug: 'several voters are added in one step (config.P3)',
-    schedule: 'change-during-partition',
+    script: 'change-during-partition',
     file: 'src/election/reconfiguration/configuration.ts',
     find: 'return [...voters, missing].sort();',
     replace: 'return wanted;',
@@ -393,7 +393,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'any-list',
     bug: 'a voter answers nodes that use another list of voters (config.P5)',
-    schedule: 'stale-voter-list',
+    script: 'stale-voter-list',
     file: ELECTION,
     find: 'leaseUsOf(message.digest);',
     replace: 'leaseUsOf(message.digest) ?? (this.#sender.sendVoters(from), this.#config.leaseUs);',
@@ -401,7 +401,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'steps-at-once',
     bug: 'the next list of voters does not wait for leases from before the last change (config.P6)',
-    schedule: 'two-changes-in-a-lease',
+    script: 'two-changes-in-a-lease',
     file: VOTER_CHANGE,
     find: 'next === null ? renewUs : this.#leasesUs',
     replace: '0',
@@ -409,7 +409,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'list-not-asked',
     bug: 'the voters of a new list do not ask those of the list before for their terms (config.P7)',
-    schedule: 'list-learned',
+    script: 'list-learned',
     file: LOCAL,
     find: 'this.#repair.reset(); this.#recovery.ask(now);',
     replace: 'this.#repair.reset();',
@@ -417,7 +417,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'promises-of-former-voters',
     bug: 'a candidate goes on with promises from before the voters changed (config.P7)',
-    schedule: 'promise-old',
+    script: 'promise-old',
     file: LISTS,
     find: 'candidacies.forgetPromises();',
     replace: '',
@@ -425,7 +425,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'dead-voter-stays',
     bug: 'a dead voter is removed only after its replacement was added, so the list could not lose any other (config.P3)',
-    schedule: 'replace-dead',
+    script: 'replace-dead',
     file: 'src/election/reconfiguration/configuration.ts',
     find: 'extra.find((name) => !answering.includes(name))',
     replace: 'undefined',
@@ -433,7 +433,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'list-forgotten',
     bug: 'voters without a state directory accept a changed list (config.P8)',
-    schedule: 'voters-forget',
+    script: 'voters-forget',
     file: LOCAL,
     find: '(isFirst || config.isDurable)',
     replace: 'true',
@@ -441,7 +441,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'forced-at-once',
     bug: 'forced voters do not wait for earlier leases (config.F1)',
-    schedule: 'voters-forced',
+    script: 'voters-forced',
     file: LOCAL,
     find: 'if (configuration.before === null) this.#recovery.begin(ceilingUs(config), now);',
     replace: '',
@@ -449,7 +449,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'forced-terms',
     bug: 'the terms of forced voters are not above those of the former voters (config.F1)',
-    schedule: 'voters-forced',
+    script: 'voters-forced',
     file: RESTART,
     find: 'Math.max(voter.highest, this.#clockTerm(now))',
     replace: 'this.#clockTerm(now)',
@@ -457,7 +457,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'forced-alone',
     bug: 'a node that has never voted begins with term 1 when it becomes the only voter by force (config.F1)',
-    schedule: 'forced-alone',
+    script: 'forced-alone',
     file: RESTART,
     find: 'Math.max(voter.highest, this.#clockTerm(now))',
     replace: 'voter.highest',
@@ -465,7 +465,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'forced-unasked',
     bug: 'forced voters do not ask each other for terms and records (config.F1)',
-    schedule: 'forced-stale',
+    script: 'forced-stale',
     file: RESTART,
     find: 'count: voters.length - 1',
     replace: 'count: 0',
@@ -473,7 +473,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'frozen-goes-on',
     bug: 'a leader whose clocks stood still goes on with its old term after all voters have restarted (leader.L3)',
-    schedule: 'frozen-leader',
+    script: 'frozen-leader',
     file: CANDIDACY,
     find: '!this.#leads || this.holds.length > all - needed',
     replace: 'true',
@@ -481,7 +481,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'forced-remembers',
     bug: 'a voter that has forgotten everything counts as one that remembers, once it has learned a forced list (restart.R2)',
-    schedule: 'deleted-former-voter',
+    script: 'deleted-former-voter',
     file: LOCAL,
     find: 'isAdopted: false, isOutsider }',
     replace: 'isAdopted: false, isOutsider: false, highest: durable.wanted.highest + 1 }',
@@ -489,7 +489,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'forced-short-lease',
     bug: 'a voter with forced voters forgets that its last process granted longer leases (restart.R1)',
-    schedule: 'forced-twice',
+    script: 'forced-twice',
     file: LOCAL,
     find: 'isAdopted: false, isOutsider }',
     replace: 'isAdopted: false, isOutsider, leaseUs: config.leaseUs }',
@@ -497,7 +497,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'no-search',
     bug: 'a node does not ask other members for a newer list of voters (config.P10)',
-    schedule: 'voters-back',
+    script: 'voters-back',
     file: 'src/election/reconfiguration/voter-search.ts',
     find: 'if (others.length === 0) return Infinity;',
     replace: 'if (true) return Infinity;',
@@ -505,7 +505,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'all-ask',
     bug: 'all nodes with state directories ask for the records when the voters change (config.P7)',
-    schedule: 'records-unasked',
+    script: 'records-unasked',
     file: RESTART,
     find: '!(hasVote || this.#isNeeded)',
     replace: 'false',
@@ -513,7 +513,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'bids-anew',
     bug: 'all candidates bid anew when the voters change (config.P7)',
-    schedule: 'bids-stay',
+    script: 'bids-stay',
     file: LISTS,
     find: 'candidacies.forgetPromises();',
     replace: 'candidacies.setQuorum(false); candidacies.setQuorum(true);',
@@ -521,7 +521,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'newcomer-unasked',
     bug: 'a node becomes a voter although it does not answer (config.P3)',
-    schedule: 'newcomer-unreachable',
+    script: 'newcomer-unreachable',
     file: VOTER_CHANGE,
     find: '?? -Infinity) > sinceUs',
     replace: '?? -Infinity) > -Infinity || true',
@@ -529,7 +529,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'newcomer-waits',
     bug: 'a node becomes a voter although it has just started and does not serve yet (config.P3)',
-    schedule: 'newcomer-restarts',
+    script: 'newcomer-restarts',
     file: LOCAL,
     find: 'return this.#isPrepared(now) && now.elapsedUs >= this.generations.serveUs;',
     replace: 'return true;',
@@ -537,7 +537,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'forced-list-changed',
     bug: 'a change of the voters that was under way goes on after an operator has forced voters (config.F1)',
-    schedule: 'forced-pending',
+    script: 'forced-pending',
     file: LISTS,
     find: 'if (configuration.epoch > this.#configuration.epoch) this.change.abandon();',
     replace: '',
@@ -545,7 +545,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
   {
     id: 'lease-lost-with-list',
     bug: 'a lease ends when the voters change (config.L1)',
-    schedule: 'leader-replaced-as-voter',
+    script: 'leader-replaced-as-voter',
     file: LISTS,
     find: 'candidacies.leases.pinDeadlines();',
     replace: '',

@@ -2,12 +2,12 @@ import { parentPort } from 'node:worker_threads';
 import type { Task, TaskResult } from '../../sim/runner/pool.ts';
 import { runTask } from '../../sim/runner/run-task.ts';
 import { type RunSummary, internalError } from '../../sim/runner/summary.ts';
-import { brokenSchedule } from '../directed/index.ts';
+import { brokenScript } from '../directed/index.ts';
 
-// The worker for planted bugs. Unlike the shipped one, it also runs directed schedules.
+// The worker for planted bugs. Unlike the shipped one, it also runs scripts.
 parentPort!.on('message', (task: Task) => {
   if (task.directed === undefined) return runTask(task);
-  const broken = brokenSchedule(task.directed === 'all' ? undefined : task.directed.id);
+  const broken = brokenScript(task.directed === 'all' ? undefined : task.directed.id);
   const rows: RunSummary[] = [];
   if (broken !== null)
     rows.push({

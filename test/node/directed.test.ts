@@ -7,7 +7,7 @@ import { localOf } from '../support/local-node.ts';
 
 const abc = ['a', 'b', 'c'];
 
-describe('schedules about the end of a tenure', () => {
+describe('scripts about the end of a tenure', () => {
   it('the release messages of a leader that ends by itself release the name after the drain, and not before', async () => {
     const { world, a, b } = await threeVoters();
     const first = a.campaign('job');
@@ -59,7 +59,7 @@ describe('schedules about the end of a tenure', () => {
   });
 });
 
-describe('schedules about clocks that are out of bounds', () => {
+describe('scripts about clocks that are out of bounds', () => {
   /**
    * Makes `a` lead while the clocks run at these rates. Returns which node warned of which clock.
    */
@@ -117,7 +117,7 @@ describe('schedules about clocks that are out of bounds', () => {
   });
 });
 
-describe('schedules about semaphores', () => {
+describe('scripts about semaphores', () => {
   it('two slots have at most two holders among five nodes, even if a holder crashes while the cluster is split', async () => {
     const names = ['a', 'b', 'c', 'd', 'e'];
     const world = new TestMachines();

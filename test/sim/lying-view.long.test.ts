@@ -1,15 +1,15 @@
 import { afterEach, describe, it, vi } from 'vitest';
 import { DIRECTED } from '../directed/index.ts';
 import { ElectionWorld } from '../directed/election/world.ts';
-import { MEMBERSHIP_SCHEDULES } from '../directed/membership/membership.ts';
+import { MEMBERSHIP_SCRIPTS } from '../directed/membership/membership.ts';
 import { lie } from '../../sim/world/false-views.ts';
 
-// This checks safety only. With a false view, a schedule may end differently, and a leader may come
+// This checks safety only. With a false view, a script may end differently, and a leader may come
 // late. Half of the seeds of a swarm have such a view, too.
-const schedules = DIRECTED.filter((schedule) => !MEMBERSHIP_SCHEDULES.includes(schedule));
+const scripts = DIRECTED.filter((script) => !MEMBERSHIP_SCRIPTS.includes(script));
 
 /**
- * What the election says when a schedule goes on with the leader that it expected, and the lies have
+ * What the election says when a script goes on with the leader that it expected, and the lies have
  * chosen another. Any other error is a broken invariant or a bug.
  */
 const OTHER_LEADER = /^BUG: (only the leader has the record|the node leads that name already)/;
@@ -17,7 +17,7 @@ const OTHER_LEADER = /^BUG: (only the leader has the record|the node leads that 
 describe('a membership view that lies does not break safety', () => {
   const { view } = ElectionWorld.prototype;
   afterEach(() => void vi.restoreAllMocks());
-  it.each(schedules.map(({ id, run }) => [id, run] as const))('in the schedule %s', (_, run) => {
+  it.each(scripts.map(({ id, run }) => [id, run] as const))('in the script %s', (_, run) => {
     for (let seed = 1; seed <= 4; seed += 1) {
       const lies = vi.spyOn(ElectionWorld.prototype, 'view').mockImplementation(function (
         this: ElectionWorld,

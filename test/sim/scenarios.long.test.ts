@@ -48,7 +48,7 @@ describe('failures that were found once', () => {
   });
 });
 
-describe('directed schedules', () => {
+describe('scripts', () => {
   it.each(DIRECTED.map(({ id, says, run }) => [id, says, run] as const))('%s: %s', (_, __, run) =>
     expect(run()).toBe(null),
   );

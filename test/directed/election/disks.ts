@@ -60,8 +60,8 @@ function twoEmptied(): ElectionWorld {
   return world.start('b', 'c').run(4_000);
 }
 
-/** Schedules about state directories that were emptied, restored, or left under another name. */
-export const DISK_SCHEDULES: readonly Directed[] = [
+/** Scripts about state directories that were emptied, restored, or left under another name. */
+export const DISK_SCRIPTS: readonly Directed[] = [
   {
     id: 'first-starts',
     says: 'a new cluster warns of nothing and doubts nothing, in whatever order and at whatever pace its voters start (record.D11)',

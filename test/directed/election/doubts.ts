@@ -25,8 +25,8 @@ const expectFlagged = (world: ElectionWorld, node: string, name: string): string
   return value.endsWith('?') ? null : `${node} finds ${value} for '${name}', and is not told`;
 };
 
-/** Schedules in which a voter that has forgotten everything has a clock that is behind. */
-export const DOUBT_SCHEDULES: readonly Directed[] = [
+/** Scripts in which a voter that has forgotten everything has a clock that is behind. */
+export const DOUBT_SCRIPTS: readonly Directed[] = [
   {
     id: 'slow-clock-elects',
     says: 'a voter whose clock is behind flags the records of a voter that only the candidate reaches, in its first election and after it (record.D14)',

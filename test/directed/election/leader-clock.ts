@@ -65,8 +65,8 @@ function electedLate(): string | null {
   return leftMs > 0 ? null : `a was told that it leads ${-leftMs} ms after the end of its lease`;
 }
 
-/** Schedules about the leader's clock, and about a node that is elected while it stands still. */
-export const LEADER_CLOCK_SCHEDULES: readonly Directed[] = [
+/** Scripts about the leader's clock, and about a node that is elected while it stands still. */
+export const LEADER_CLOCK_SCRIPTS: readonly Directed[] = [
   {
     id: 'elected-late',
     says: 'if a process is stopped while it is elected, it does not begin to lead after its lease is over (candidate.C3)',

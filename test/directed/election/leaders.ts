@@ -14,8 +14,8 @@ import {
 
 const abc = ['a', 'b', 'c'];
 
-/** Schedules about promises, leaders and the end of their leases. */
-export const LEADER_SCHEDULES: readonly Directed[] = [
+/** Scripts about promises, leaders and the end of their leases. */
+export const LEADER_SCRIPTS: readonly Directed[] = [
   {
     id: 'second-dies',
     says: 'if the best candidate crashes half a lease after the leader, another one leads soon after the leader’s lease has ended (voter.V2)',

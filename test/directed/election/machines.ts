@@ -39,8 +39,8 @@ function asRelease02(world: ElectionWorld, voter: string): void {
   };
 }
 
-/** Schedules about sick disks, clocks that jump, many names at once, and turns. */
-export const MACHINE_SCHEDULES: readonly Directed[] = [
+/** Scripts about sick disks, clocks that jump, many names at once, and turns. */
+export const MACHINE_SCRIPTS: readonly Directed[] = [
   {
     id: 'disks-stall',
     says: 'disks that stall cost no lease, delay no election, and are reported (restart.R4, R7)',

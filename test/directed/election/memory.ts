@@ -36,8 +36,8 @@ const withRecords = (world: ElectionWorld, count = 300): ElectionWorld => {
   return world;
 };
 
-/** Schedules about what a voter must remember, and when it must not rely on that. */
-export const MEMORY_SCHEDULES: readonly Directed[] = [
+/** Scripts about what a voter must remember, and when it must not rely on that. */
+export const MEMORY_SCRIPTS: readonly Directed[] = [
   {
     id: 'bid-while-voter-down',
     says: 'a node that became a candidate while a voter was down takes the vote of this voter when it is back (link.K2)',

@@ -48,8 +48,8 @@ function asEarlierRelease(world: ElectionWorld, name: string, lost: (flight: Fli
   };
 }
 
-/** Schedules in which the nodes have different leases. */
-export const MIXED_LEASE_SCHEDULES: readonly Directed[] = [
+/** Scripts in which the nodes have different leases. */
+export const MIXED_LEASE_SCRIPTS: readonly Directed[] = [
   {
     id: 'own-lease-long',
     says: 'voters with a short lease keep the name of a node with a long one for that long (session.S11)',

@@ -27,8 +27,8 @@ function recorded(): { readonly world: ElectionWorld; readonly said: readonly Fl
   return { world, said: [...said] };
 }
 
-/** Schedules about networks, stopped processes, clocks and other configurations. */
-export const NETWORK_SCHEDULES: readonly Directed[] = [
+/** Scripts about networks, stopped processes, clocks and other configurations. */
+export const NETWORK_SCRIPTS: readonly Directed[] = [
   {
     id: 'last-message-releases',
     says: 'if the last message of a leader says how long the voters must keep its names, they free them after that time, and not before',

@@ -29,8 +29,8 @@ function forger(world: ElectionWorld, from: string): (to: string, body: Election
     });
 }
 
-/** Schedules about numbers that are wrong, and about very many messages or records. */
-export const NUMBER_SCHEDULES: readonly Directed[] = [
+/** Scripts about numbers that are wrong, and about very many messages or records. */
+export const NUMBER_SCRIPTS: readonly Directed[] = [
   {
     id: 'clocks-set-back',
     says: 'nodes accept voters whose clocks were set back before all of them restarted (restart.R6)',

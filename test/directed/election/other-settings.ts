@@ -18,8 +18,8 @@ function halfRolled(leader: string, change: Partial<ElectionConfig> = {}): Elect
   return world.kill('b').startWith('b', { ...SHORT, ...change });
 }
 
-/** Schedules in which a voter starts with another lease, or without its state directory. */
-export const OTHER_SETTINGS_SCHEDULES: readonly Directed[] = [
+/** Scripts in which a voter starts with another lease, or without its state directory. */
+export const OTHER_SETTINGS_SCRIPTS: readonly Directed[] = [
   {
     id: 'lease-rolled',
     says: 'a voter without a state directory waits out the longer lease of another voter (restart.R10)',

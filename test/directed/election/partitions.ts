@@ -11,7 +11,7 @@ import { PartitionElection } from '../../../src/election/per-partition/partition
 const R_US = 150_000;
 const NAME = 'cache';
 
-/** A candidate for the leadership of its part. The schedule writes its view of the members. */
+/** A candidate for the leadership of its part. The script writes its view of the members. */
 export class PartitionNode {
   readonly name: string;
   readonly core: PartitionElection;
@@ -140,8 +140,8 @@ function leaderOutOfSight(): string | null {
     : null;
 }
 
-/** Schedules about the leaders of partitions. */
-export const PARTITION_SCHEDULES: readonly Directed[] = [
+/** Scripts about the leaders of partitions. */
+export const PARTITION_SCRIPTS: readonly Directed[] = [
   {
     id: 'merge-with-equal-terms',
     says: 'if parts meet whose leaders have the same term, one leader stays, and its token is above all earlier ones',

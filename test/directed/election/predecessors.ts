@@ -78,8 +78,8 @@ function besideLeader(source: string, successor: Successor): string | null {
   return expectLeader(world, 'x') ?? expectLeader(world.run(1_500, runTimers), 'y');
 }
 
-/** Schedules about a process that reports the last one of its node as killed. */
-export const PREDECESSOR_SCHEDULES: readonly Directed[] = [
+/** Scripts about a process that reports the last one of its node as killed. */
+export const PREDECESSOR_SCRIPTS: readonly Directed[] = [
   {
     id: 'quick-restarts',
     says: 'after each kill and quick restart of the leader, voter or not, the next one leads soon after the drain and never before (session.S12)',

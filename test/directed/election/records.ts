@@ -94,8 +94,8 @@ function withManyValues(others: string, count = 1_500): ElectionWorld {
 const keptItsLease = (world: ElectionWorld): string | null =>
   world.terms.length === 1 ? expectLeader(world, 'x') : 'x has lost its lease';
 
-/** Schedules about the promise that a value never goes back, and never vanishes in silence. */
-export const RECORD_SCHEDULES: readonly Directed[] = [
+/** Scripts about the promise that a value never goes back, and never vanishes in silence. */
+export const RECORD_SCRIPTS: readonly Directed[] = [
   {
     id: 'repair-late-network',
     says: 'a voter that started before its network gets the records later, and has no doubt then (record.D10, D7)',

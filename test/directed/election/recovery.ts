@@ -21,13 +21,13 @@ const grown = (...others: readonly string[]): ElectionWorld => {
 };
 const serves = (world: ElectionWorld, name: string): string | null =>
   world.election(name).isServing(world.now(name)) ? null : `${name} never votes again`;
-/** The limit of names in these schedules. */
+/** The limit of names in these scripts. */
 const LIMIT = 200;
 const SMALL = { isDurable: true, namesMax: LIMIT };
 const names = (count: number): string[] => Array.from({ length: count }, (_, i) => `n${i}`);
 
-/** Schedules about voters that forget, restart while others ask them, or have no room left. */
-export const RECOVERY_SCHEDULES: readonly Directed[] = [
+/** Scripts about voters that forget, restart while others ask them, or have no room left. */
+export const RECOVERY_SCRIPTS: readonly Directed[] = [
   {
     id: 'disk-lost',
     says: 'a voter that has lost its state directory votes again, and knows the last term (restart.R2)',

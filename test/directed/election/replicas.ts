@@ -1,8 +1,8 @@
 import type { Directed } from '../directed.ts';
 import { ElectionWorld, between, expectLeader, worldWithoutLeader } from './world.ts';
 
-/** Schedules about what the election does for replicas. */
-export const REPLICA_SCHEDULES: readonly Directed[] = [
+/** Scripts about what the election does for replicas. */
+export const REPLICA_SCRIPTS: readonly Directed[] = [
   {
     id: 'standing-lease',
     says: 'a node that has kept the right to change the voters makes its first step at once, and the second only when leases from before the first have ended (config.P13)',

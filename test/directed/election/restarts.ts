@@ -43,8 +43,8 @@ const secondProcess = (cutMs: number, stranger = ''): string | null => {
   return expectLeader(world.campaignWithPriority('y', 5).run(5_000), 'y');
 };
 
-/** Schedules about what voters remember, and what they may answer after a restart. */
-export const RESTART_SCHEDULES: readonly Directed[] = [
+/** Scripts about what voters remember, and what they may answer after a restart. */
+export const RESTART_SCRIPTS: readonly Directed[] = [
   {
     id: 'record-unseen',
     says: 'if a record reached only one voter, and the next leader did not find it, no later leader finds it (record.D1, D2)',

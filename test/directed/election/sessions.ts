@@ -16,11 +16,11 @@ import {
 const abc = ['a', 'b', 'c'];
 
 /**
- * Schedules about sessions, and what they carry. The voters are a, b and c; x, y and z do not vote.
- * Most of these schedules are the shortest traces that a model checker found when a rule was left
+ * Scripts about sessions, and what they carry. The voters are a, b and c; x, y and z do not vote.
+ * Most of these scripts are the shortest traces that a model checker found when a rule was left
  * out.
  */
-export const SESSION_SCHEDULES: readonly Directed[] = [
+export const SESSION_SCRIPTS: readonly Directed[] = [
   {
     id: 'calm',
     says: 'if nothing goes wrong, one node is elected and keeps leading',

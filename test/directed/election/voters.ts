@@ -28,8 +28,8 @@ const newsTo =
   ({ to, message }) =>
     names.includes(to) && message.type === 'voters' && message.voters.length > 3;
 
-/** Schedules about changes of the voters. */
-export const VOTER_SCHEDULES: readonly Directed[] = [
+/** Scripts about changes of the voters. */
+export const VOTER_SCRIPTS: readonly Directed[] = [
   {
     id: 'changes-unheard',
     says: 'if two nodes change the voters one after the other, and the second has not heard of the first change, the two lists have different numbers (config.P1)',

@@ -34,7 +34,7 @@ export const bytes = (value: string): Uint8Array => new TextEncoder().encode(val
 /** Converts milliseconds to microseconds. */
 export const at = (ms: number): number => ms * 1_000;
 
-/** The timing of these schedules: T = 1 s, R = 250 ms, and no drift. */
+/** The timing of these scripts: T = 1 s, R = 250 ms, and no drift. */
 export const storyConfig = (
   voters: readonly string[],
   change: Partial<ElectionConfig> = {},
@@ -110,7 +110,7 @@ interface Process {
 }
 
 /**
- * Nodes that only hold elections, in virtual time. They know each other's addresses. A schedule
+ * Nodes that only hold elections, in virtual time. They know each other's addresses. A script
  * decides what happens to each datagram. The world throws as soon as an invariant of leases or
  * voters is broken.
  */
@@ -270,7 +270,7 @@ export class ElectionWorld {
     return this;
   }
 
-  /** Sends a recorded datagram again, or one that the schedule has made up. */
+  /** Sends a recorded datagram again, or one that the script has made up. */
   send(flight: Flight, delayUs = at(1)): void {
     this.#network.send(flight, Math.max(1, Math.ceil(delayUs)));
   }

@@ -10,10 +10,10 @@ import { Cluster, type Packet, type Process, lan, loopback } from './world.ts';
 const FLOOR_MS = loopback.pauseToleranceUs / 1_000;
 
 /**
- * Schedules about membership. They test rules of `docs/internals/membership.md` that save time or
+ * Scripts about membership. They test rules of `docs/internals/membership.md` that save time or
  * packets. If such a rule is broken, no view becomes wrong, so the invariants report nothing.
  */
-export const MEMBERSHIP_SCHEDULES: readonly Directed[] = [
+export const MEMBERSHIP_SCRIPTS: readonly Directed[] = [
   {
     id: 'two-names',
     says: 'a second process with the name of a running member is refused, and the others do not notice it; after that member has crashed, a new process with its name is admitted',

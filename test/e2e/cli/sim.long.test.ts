@@ -96,7 +96,7 @@ describe('sim', { timeout: 120_000 }, () => {
     expect(row).toMatchObject({ verdict: 'pass', traceHash });
   });
 
-  it('finds planted bugs by an invariant and by a directed schedule, and lists those that it does not find', async () => {
+  it('finds planted bugs by an invariant and by a script, and lists those that it does not find', async () => {
     const bugs = ['refute-same', 'offer-stands'];
     const { code, stdout } = await run('sim', 'mutants', ...bugs, '--budget', '8', '--json');
     expect(code).toBe(0);
@@ -161,7 +161,7 @@ describe('sim', { timeout: 120_000 }, () => {
     expect(scenarioNames()).toEqual(expect.arrayContaining(names));
   });
 
-  it('lists scenarios, schedules, invariants and planted bugs, and prints the schema', async () => {
+  it('lists scenarios, scripts, invariants and planted bugs, and prints the schema', async () => {
     const { stdout } = await run('sim', 'list', '--json');
     const events = new Set(
       stdout
