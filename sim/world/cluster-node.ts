@@ -1,7 +1,8 @@
 import { type Logger, silentLogger } from '../../src/common/logger.ts';
 import type { ShutdownState } from '../../src/election/persistence.ts';
-import { LocalNode, type Store } from '../../src/node/local-node.ts';
+import { LocalNode } from '../../src/node/local-node.ts';
 import type { NodeSettings } from '../../src/options/options.ts';
+import { storeOf } from '../run/store.ts';
 import { closing, stepThrough } from './closing.ts';
 import type { NodeFactory, NodeSetup, SimulatedNode } from './node-interface.ts';
 import { withThread } from './threaded-node.ts';
@@ -72,11 +73,7 @@ export function simulatedNode(
 ): { readonly local: LocalNode; readonly node: SimulatedNode } {
   const { wire, runtime, observer, replicas } = setup;
   let shutdown: ShutdownState | null = null;
-  const store: Store = {
-    write: setup.write,
-    writeShutdown: async (state) => void (shutdown = state),
-    close: async () => {},
-  };
+  const store = storeOf(setup.write, (state) => (shutdown = state));
   const { logger, rethrow } = errorTrap(isExpected);
   const settings = settingsFor(setup);
   const local = new LocalNode({ settings, wire, runtime, logger, store, observer });
