@@ -6,19 +6,21 @@ import type { Waits } from '../../src/node/until-step.ts';
 
 /** Time between a graceful shutdown and the end of the process. */
 export const LEAVING_US = 1_000_000;
-/** The `timeoutMs` of `close`. It ends before the process does, also on a slow clock. */
-const CLOSE_MS = 0.8 * ms(LEAVING_US);
+/** A close ends before the process does, also on a slow clock. */
+const CLOSE_MAX_MS = 0.8 * ms(LEAVING_US);
 
 /** Calls the node as `ClusterNode.close` does, which the simulator cannot await. */
 export function* closing(local: LocalNode, elections: readonly string[]): Waits {
-  const { driver, runtime } = local;
-  const endMs = ms(runtime.elapsedUs()) + Math.max(CLOSE_MS, handoverMsOf(local.members()));
+  const { driver, runtime, settings } = local;
+  // So short that a slow job outlives its node while the lease still counts.
+  const timeoutMs = Math.min(CLOSE_MAX_MS, ms(settings.election.leaseUs) / 2);
+  const endMs = ms(runtime.elapsedUs()) + Math.max(timeoutMs, handoverMsOf(local.members()));
   const leads = (name: string): boolean => driver.election.termOf(name) > 0;
   for (const name of elections) local.withdraw(name);
   const led = elections.filter(leads);
   for (const name of led) local.resign(name, local.termOf(name), 'shutdown', null);
   local.beginClosing();
-  yield { until: () => !led.some(leads), mostMs: CLOSE_MS };
+  yield { until: () => !led.some(leads), mostMs: timeoutMs };
   yield* local.leaving(Math.max(0, endMs - ms(runtime.elapsedUs())));
   local.halt();
 }
