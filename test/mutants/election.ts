@@ -92,7 +92,7 @@ export const ELECTION_BUGS: readonly Mutant[] = [
   {
     id: 'release-unnumbered',
     bug: 'a voter ignores the number up to which a node has given up its grants (link.K2)',
-    seed: 11,
+    seed: 19,
     file: NAME_STATE,
     find: 'grant.number <= state.done ||',
     replace: '',
@@ -357,7 +357,7 @@ export const ELECTION_BUGS: readonly Mutant[] = [
   {
     id: 'sessions-never-end',
     bug: 'a voter never looks for sessions that have run out (session.S8)',
-    seed: 1,
+    seed: 4,
     file: 'src/election/voter/voter.ts',
     find: 'this.#expiresUs = Math.min(this.#expiresUs, untilUs);',
     replace: '',

@@ -61,7 +61,7 @@ export const MEMBERSHIP_BUGS: readonly Mutant[] = [
   {
     id: 'equal-alive-wins',
     bug: 'a failed member comes back by an update that is not newer',
-    seed: 1,
+    seed: 2,
     file: CLAIM,
     find: 'RANK[a.state] > RANK[b.state]',
     replace: '(RANK[a.state] > RANK[b.state] || (a.state === "alive" && b.state !== "alive"))',
@@ -171,7 +171,7 @@ export const MEMBERSHIP_BUGS: readonly Mutant[] = [
   {
     id: 'event-forgotten',
     bug: 'a node does not report that a member has become a suspect',
-    seed: 3,
+    seed: 4,
     file: MERGE,
     find: "this.#ctx.host.notify({ type: 'member', before, after: peer.member, reason: why });",
     replace:

@@ -11,7 +11,7 @@ const BUGS: readonly Omit<Mutant, 'workload'>[] = [
   {
     id: 'replica-name-returns',
     bug: 'a restarted replica has the name of its predecessor (replica.N1)',
-    seed: 13,
+    seed: 2,
     file: 'src/common/replicas.ts',
     find: '${digits(Math.max(0, Math.floor(wallMs / 1_000)), 6)}${digits(random, 6)}',
     replace: '${digits(0, 12)}',
