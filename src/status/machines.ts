@@ -66,8 +66,12 @@ function wayOut({ voters, quorum, diskless }: MachineFacts): string {
   if (running.length >= quorum!.needed) return 'wait for the voters that have just started';
   const start = 'start the missing voters, or look at the network between them and this node';
   const left = running.filter((name) => !diskless.includes(name));
-  // A silent voter runs, so forcing a list without it could make two leaders.
-  if (left.length === 0 || voters.some(({ state }) => state === 'silent')) return start;
+  if (left.length === 0) return start;
+  // A silent voter may run, so forcing a list without it could make two leaders. But a dead one is
+  // also silent until its failure is detected, and the operator must know that more advice follows.
+  const silent = voters.filter(({ state }) => state === 'silent').map(({ name }) => name);
+  if (silent.length > 0)
+    return `${start}. Do not force a new list of voters while these still count as running: ${silent.join(', ')}. If they are gone for good, ask again when they are listed as failed`;
   return `${start}. Only if they are gone for good and run nowhere, run \`${commandLine('bellwether voters force', left, '--yes')}\` on ${left[0]}, and then add voters with \`bellwether voters add\``;
 }
 
@@ -83,11 +87,14 @@ function ofVoter(voter: VoterStatus, { quorum, diskless, known }: MachineFacts):
       : [fromTable('replica-missing', { voter: voter.name })];
   const canReplace = isReplaceable(voter.name, quorum!.reachable >= quorum!.needed, diskless);
   const advice =
-    voter.state === 'silent'
-      ? 'look for the warning config-mismatch, which shows a lease that it does not grant, and at the network'
-      : adviceOnVoter(voter, canReplace);
+    voter.state === 'silent' ? adviceOnSilence(voter, known) : adviceOnVoter(voter, canReplace);
   return [condition('voter-missing', formatVoter(voter), advice)];
 }
+
+const adviceOnSilence = (voter: VoterStatus, known: readonly Member[]): string =>
+  known.some(({ name, state }) => name === voter.name && state === 'suspect')
+    ? 'it answers no probes either: check that it runs, and look at the network'
+    : 'look for the warning config-mismatch, which shows a lease that it does not grant, and at the network';
 
 function* ofClocks({ clocks }: MachineFacts): Iterable<CurrentWarning> {
   const unset = unsetClocks(clocks);

@@ -70,6 +70,25 @@ describe('the advice on missing voters', () => {
     expect(advice).not.toContain('replace');
   });
 
+  it('is to ask again while only one of two dead voters is known to have failed', async () => {
+    const cluster = await startCluster(() => {}, DURABLE);
+    cluster.kill('c');
+    await cluster.run(30_000);
+    cluster.kill('b');
+    const reports = [];
+    while (reports.at(-1)?.voters[1].state !== 'failed') {
+      await cluster.run(50);
+      reports.push(await cluster.until(cluster.node('a').status(), 10_000));
+    }
+    const { warnings } = reports.find(
+      ({ verdict, members }) => verdict === 'down' && members[1].state === 'suspect',
+    );
+    const advice = warnings.map((one) => one.advice).join('\n');
+    expect(advice).toMatch(/Do not force .* still count as running: b\. .* ask again/);
+    expect(advice).not.toMatch(/--yes|config-mismatch/);
+    expect(reports.at(-1).warnings[0].advice).toContain('`bellwether voters force a --yes`');
+  });
+
   it.each([[['c']], [['b', 'c']]])('is neither without state directories: %s', async (dead) => {
     expect(await adviceAfter(dead)).not.toMatch(/replace|force/);
   });
