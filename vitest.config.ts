@@ -66,11 +66,13 @@ const uncachedPrograms: Plugin = {
     defineKey(({ id }) => (id.includes('embedded/') ? false : undefined)),
 };
 
+const tags = [{ name: 'release', description: 'Only `.ci/run --release` runs it.' }];
+
 export default defineConfig({
   test: {
     projects: projects.map((test) => ({
       plugins: [embedded(), uncachedPrograms],
-      test: { ...test, experimental: { fsModuleCache: true } },
+      test: { ...test, tags, experimental: { fsModuleCache: true } },
     })),
   },
 });

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { askAgentAt } from '../../../src/admin/ask-agent.ts';
 import { MAIN, Started, endAll, socketOf } from '../../support/processes.ts';
-import { frozen, releaseFolder, unpackCommands } from '../../support/releases.ts';
+import { frozen, releaseFolder, tagsOf, unpackCommands } from '../../support/releases.ts';
 
 const RELEASES = ['0.3', '0.4', '0.5'];
 const SOON = { timeout: 20_000, interval: 25 };
@@ -53,49 +53,52 @@ it.each(RELEASES)(
   },
 );
 
-it.each(
-  RELEASES.flatMap((release) => [
-    [release, 'this release', release],
-    ['this release', release, release],
-  ]),
-)(
-  'exec --agent of %s works with an agent of %s, and goes on when that is replaced by its own',
-  { timeout: 90_000 },
-  async (ofExec, _, release) => {
-    const former = unpackCommands(release, releaseFolder());
-    const [own, other] = ofExec === release ? [former, MAIN] : [MAIN, former];
-    const agent = startAgent(other);
-    const socket = await socketOf(agent);
-    const exec = (election: string, flags: string[], script: string) => {
-      appendFileSync(join(dir, election), '');
-      const through = ['--agent', '--socket', socket, '--election', election];
-      const command = ['sh', '-c', script, join(dir, election)];
-      return new Started(['exec', ...through, ...flags, '--', ...command], [], own);
-    };
-    const noted = (election: string) =>
-      readFileSync(join(dir, election), 'utf8').split('\n').slice(0, -1);
-    const clients = [
-      exec('worker', [], 'echo $BELLWETHER_TERM >> $0; exec sleep 600'),
-      exec('cron', ['--schedule', '* * * * * *'], 'echo $BELLWETHER_DUE $BELLWETHER_ATTEMPT >> $0'),
-    ];
-    await expect.poll(() => noted('worker').length, SOON).toBeGreaterThan(0);
-    await expect.poll(() => noted('cron').length, SOON).toBeGreaterThan(1);
+for (const release of RELEASES)
+  it.each([
+    [release, 'this release'],
+    ['this release', release],
+  ])(
+    'exec --agent of %s works with an agent of %s, and goes on when that is replaced by its own',
+    { timeout: 90_000, tags: tagsOf(release) },
+    async (ofExec) => {
+      const former = unpackCommands(release, releaseFolder());
+      const [own, other] = ofExec === release ? [former, MAIN] : [MAIN, former];
+      const agent = startAgent(other);
+      const socket = await socketOf(agent);
+      const exec = (election: string, flags: string[], script: string) => {
+        appendFileSync(join(dir, election), '');
+        const through = ['--agent', '--socket', socket, '--election', election];
+        const command = ['sh', '-c', script, join(dir, election)];
+        return new Started(['exec', ...through, ...flags, '--', ...command], [], own);
+      };
+      const noted = (election: string) =>
+        readFileSync(join(dir, election), 'utf8').split('\n').slice(0, -1);
+      const clients = [
+        exec('worker', [], 'echo $BELLWETHER_TERM >> $0; exec sleep 600'),
+        exec(
+          'cron',
+          ['--schedule', '* * * * * *'],
+          'echo $BELLWETHER_DUE $BELLWETHER_ATTEMPT >> $0',
+        ),
+      ];
+      await expect.poll(() => noted('worker').length, SOON).toBeGreaterThan(0);
+      await expect.poll(() => noted('cron').length, SOON).toBeGreaterThan(1);
 
-    agent.kill('SIGTERM');
-    expect(await agent.ended()).toEqual({ code: 0, signal: null });
-    const [tenures, runs] = [noted('worker').length, noted('cron').length];
-    startAgent(own);
-    await expect.poll(() => noted('worker').length, SOON).toBeGreaterThan(tenures);
-    await expect.poll(() => noted('cron').length, SOON).toBeGreaterThan(runs + 1);
+      agent.kill('SIGTERM');
+      expect(await agent.ended()).toEqual({ code: 0, signal: null });
+      const [tenures, runs] = [noted('worker').length, noted('cron').length];
+      startAgent(own);
+      await expect.poll(() => noted('worker').length, SOON).toBeGreaterThan(tenures);
+      await expect.poll(() => noted('cron').length, SOON).toBeGreaterThan(runs + 1);
 
-    expect(Number(noted('worker').at(-1))).toBeGreaterThan(Number(noted('worker')[tenures - 1]));
-    const begun = noted('cron');
-    expect(begun).toEqual([...new Set(begun)].sort());
-    for (const client of clients) {
-      expect(client.exit).toBe(null);
-      client.kill('SIGTERM');
-      await client.ended();
-      expect(client.stderr).not.toMatch(/doubtful|Error/);
-    }
-  },
-);
+      expect(Number(noted('worker').at(-1))).toBeGreaterThan(Number(noted('worker')[tenures - 1]));
+      const begun = noted('cron');
+      expect(begun).toEqual([...new Set(begun)].sort());
+      for (const client of clients) {
+        expect(client.exit).toBe(null);
+        client.kill('SIGTERM');
+        await client.ended();
+        expect(client.stderr).not.toMatch(/doubtful|Error/);
+      }
+    },
+  );

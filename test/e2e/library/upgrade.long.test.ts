@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { VERSION } from '../../../src/common/version.ts';
 import { freePorts } from '../../support/ports.ts';
 import { Started, endAll } from '../../support/processes.ts';
-import { releaseFolder, unpackLibrary } from '../../support/releases.ts';
+import { releaseFolder, tagsOf, unpackLibrary } from '../../support/releases.ts';
 import { ROOT } from '../../support/source.ts';
 
 const SERVICE = join(ROOT, 'test/e2e/fixtures/counter.mjs');
@@ -17,6 +17,28 @@ function ask(node: Started, command: string, event: string) {
   return node.line(event, {}, since);
 }
 const next = (node: Started, event: string) => node.line(event, {}, node.lines.length);
+
+const linesIn = (all: Started[], event: string) =>
+  all.flatMap(({ lines }) => lines.filter((line) => line.event === event));
+
+function expectUnbrokenWork(all: Started[]): void {
+  // A value that was saved and then lost would be counted twice, or under a higher term.
+  const counts = linesIn(all, 'counted').sort((a, b) => a.term - b.term);
+  expect(counts.filter(({ value }, i) => i > 0 && value <= counts[i - 1].value)).toEqual([]);
+  expect(new Set(counts.map(({ term }) => term)).size).toBeGreaterThan(5);
+
+  // Each leader of the schedule goes on from the record of the one before.
+  const runs = linesIn(all, 'ran').sort((a, b) => a.term - b.term);
+  const follows = (run, before) =>
+    run.dueMs === before.dueMs ? run.attempt > before.attempt : run.lastMs >= before.dueMs;
+  expect(runs.filter((run, i) => i > 0 && !follows(run, runs[i - 1]))).toEqual([]);
+  expect(new Set(runs.map(({ term }) => term)).size).toBeGreaterThan(1);
+
+  const spans = linesIn(all, 'held');
+  const overlap = (a, b) => a.item === b.item && a.fromUs < b.untilUs && b.fromUs < a.untilUs;
+  expect(spans.filter((a) => spans.some((b) => a !== b && overlap(a, b)))).toEqual([]);
+  expect(all.map(({ stderr }) => stderr).join('')).toBe('');
+}
 
 /** Three nodes that begin with a frozen release. */
 async function clusterOf(
@@ -46,8 +68,7 @@ async function clusterOf(
     versions[i] = version;
   }
   const reports = () => Promise.all(nodes.map((node) => ask(node, 'report', 'report')));
-  const linesOf = (event: string) =>
-    all.flatMap(({ lines }) => lines.filter((line) => line.event === event));
+  const linesOf = (event: string) => linesIn(all, event);
 
   /** Waits until every kind of work goes on. */
   async function untilWorking(): Promise<void> {
@@ -115,30 +136,15 @@ async function clusterOf(
       await untilWorking();
     },
     expectNothingLost(): void {
-      // A value that was saved and then lost would be counted twice, or under a higher term.
-      const counts = linesOf('counted').sort((a, b) => a.term - b.term);
-      expect(counts.filter(({ value }, i) => i > 0 && value <= counts[i - 1].value)).toEqual([]);
-      expect(new Set(counts.map(({ term }) => term)).size).toBeGreaterThan(5);
-
-      // Each leader of the schedule goes on from the record of the one before.
-      const runs = linesOf('ran').sort((a, b) => a.term - b.term);
-      const follows = (run, before) =>
-        run.dueMs === before.dueMs ? run.attempt > before.attempt : run.lastMs >= before.dueMs;
-      expect(runs.filter((run, i) => i > 0 && !follows(run, runs[i - 1]))).toEqual([]);
-      expect(new Set(runs.map(({ term }) => term)).size).toBeGreaterThan(1);
-
-      const spans = linesOf('held');
-      const overlap = (a, b) => a.item === b.item && a.fromUs < b.untilUs && b.fromUs < a.untilUs;
-      expect(spans.filter((a) => spans.some((b) => a !== b && overlap(a, b)))).toEqual([]);
+      expectUnbrokenWork(all);
       expect(linesOf('warning').filter(({ code }) => /^(record|state)-/.test(code))).toEqual([]);
-      expect(all.map(({ stderr }) => stderr).join('')).toBe('');
     },
   };
 }
 
 it(
   'a cluster of 0.2 is upgraded node by node, and loses nothing',
-  { timeout: 120_000 },
+  { timeout: 120_000, tags: tagsOf('0.2') },
   async () => {
     // The largest tags that 0.2 accepts. A later release must take nothing from them.
     const cluster = await clusterOf('0.2', { tags: { filler: 'x'.repeat(466) } });
@@ -150,7 +156,7 @@ it(
 
 it(
   'a cluster of 0.3 with a schedule and a distribution is upgraded, and rolled back by plain restarts',
-  { timeout: 180_000 },
+  { timeout: 180_000, tags: tagsOf('0.3') },
   async () => {
     const cluster = await clusterOf('0.3', { items: ['a', 'b', 'c', 'd', 'e', 'f'] });
     await cluster.roll(cluster.present);
@@ -165,26 +171,74 @@ it(
   },
 );
 
+for (const release of ['0.4', '0.5'])
+  it(
+    `a cluster of ${release} with a paused schedule, a distribution and a cordoned node is upgraded and rolled back`,
+    { timeout: 180_000, tags: tagsOf(release) },
+    async () => {
+      const items = ['a', 'b', 'c', 'd', 'e', 'f'];
+      const cluster = await clusterOf(release, { items, hasSecondSchedule: true });
+      const runs = () => cluster.linesOf('ran second').length;
+      await expect.poll(runs, SOON).toBeGreaterThan(0);
+      await cluster.hold(1);
+      await next(cluster.nodes[2], 'counted'); // by then, all lines from before the pause are read
+      const before = runs();
+      await cluster.roll(cluster.present);
+      await cluster.roll(cluster.former, [1]);
+      await cluster.killAllAndStart(cluster.present);
+      await expect
+        .poll(async () => (await ask(cluster.nodes[0], 'cordons', 'cordons')).reasons, SOON)
+        .toEqual([null, 'upgrade', null]);
+      expect(runs()).toBe(before);
+      await cluster.hold(null);
+      await expect.poll(runs, SOON).toBeGreaterThan(before);
+      cluster.expectNothingLost();
+    },
+  );
+
 it(
-  'a cluster of 0.4 with a paused schedule, a distribution and a cordoned node is upgraded and rolled back',
-  { timeout: 180_000 },
+  'replicas of 0.5 hand all votes to this release, take them back, and lose nothing',
+  { timeout: 180_000, tags: tagsOf('0.5') },
   async () => {
-    const items = ['a', 'b', 'c', 'd', 'e', 'f'];
-    const cluster = await clusterOf('0.4', { items, hasSecondSchedule: true });
-    const runs = () => cluster.linesOf('ran second').length;
-    await expect.poll(runs, SOON).toBeGreaterThan(0);
-    await cluster.hold(1);
-    await next(cluster.nodes[2], 'counted'); // by then, all lines from before the pause are read
-    const before = runs();
-    await cluster.roll(cluster.present);
-    await cluster.roll(cluster.former, [1]);
-    await cluster.killAllAndStart(cluster.present);
-    await expect
-      .poll(async () => (await ask(cluster.nodes[0], 'cordons', 'cordons')).reasons, SOON)
-      .toEqual([null, 'upgrade', null]);
-    expect(runs()).toBe(before);
-    await cluster.hold(null);
-    await expect.poll(runs, SOON).toBeGreaterThan(before);
-    cluster.expectNothingLost();
+    const former = unpackLibrary('0.5', releaseFolder());
+    const port = freePorts();
+    const addresses = Array.from({ length: 9 }, (_, i) => `127.0.0.1:${port + i}`);
+    const all: Started[] = [];
+    function start(library: string): Started {
+      const i = all.length;
+      // Like a DNS name, these list the replicas that run.
+      const seeds = i < 3 ? addresses.slice(0, 3) : addresses.slice(i - 3, i + 1);
+      const options = { name: `r${i}`, bind: addresses[i], seeds, minReplicas: 3 };
+      const work = { priority: i, items: ['a', 'b', 'c'] };
+      all.push(new Started([library, JSON.stringify({ ...options, ...work })], [], SERVICE));
+      return all[i];
+    }
+    async function untilTheLastThreeVote(): Promise<void> {
+      const running = all.slice(-3);
+      const names = await Promise.all(running.map(async (node) => (await node.line('ready')).name));
+      for (const node of running)
+        await expect
+          .poll(async () => (await ask(node, 'report', 'report')).voters, SOON)
+          .toEqual(names);
+      await next(running[2], 'counted');
+      const runs = linesIn(all, 'ran').length;
+      await expect.poll(() => linesIn(all, 'ran').length, SOON).toBeGreaterThan(runs);
+    }
+
+    for (let i = 0; i < 3; i += 1) start(former);
+    await untilTheLastThreeVote();
+    await ask(all[0], `write ${NOTE}`, 'note');
+    for (const library of ['bellwether', 'bellwether', 'bellwether', former, former, former]) {
+      const oldest = all.at(-3);
+      const newest = start(library);
+      await newest.line('ready');
+      oldest.kill('SIGTERM');
+      expect(await oldest.ended()).toEqual({ code: 0, signal: null });
+      await untilTheLastThreeVote();
+      // A cluster that had begun anew, in place of taking the votes over, would flag the value.
+      expect(await ask(newest, 'read', 'note')).toMatchObject({ text: NOTE, mayBeLost: false });
+      expect((await ask(newest, 'report', 'report')).unread).toEqual([]);
+    }
+    expectUnbrokenWork(all);
   },
 );
