@@ -1,5 +1,6 @@
 import { type Plugin, defineConfig } from 'vitest/config';
 import { embedded } from './scripts/build/rolldown.plugins.ts';
+import { plainExports } from './test/support/plain-exports.ts';
 
 /** A test that is slow or needs root has such a name. `npm test` leaves it out. */
 const LONG = '**/*.long.test.ts';
@@ -12,6 +13,8 @@ const unit = {
   isolate: false,
   restoreMocks: true,
   unstubEnvs: true,
+  // Simulations make much short-lived garbage, and leave no core for threads that collect it.
+  execArgv: ['--min-semi-space-size=32', '--max-semi-space-size=64', '--single-threaded-gc'],
 };
 
 /** Real processes, sockets and time: three files at a time, since they mostly wait, on the command line as it is built. */
@@ -25,6 +28,13 @@ const e2e = {
 
 /** These replace a module or the platform before the source is loaded, so each needs a process. */
 const ISOLATED = ['test/cli/{as-typed,windows}.test.ts'];
+
+/** Each of these keeps a core busy, and would starve the tests that wait. They run beside the unit tests. */
+const BUSY = [
+  'test/e2e/cli/{explore,page,sim}.long.test.ts',
+  'test/e2e/library/testing-page.long.test.ts',
+  'test/e2e/packaging/*.long.test.ts',
+];
 
 const projects = [
   {
@@ -49,12 +59,13 @@ const projects = [
   },
   { ...unit, name: 'unit-long', include: [`test/${LONG}`], exclude: ['test/e2e/**'] },
   { ...e2e, name: 'e2e', include: ['test/e2e/**/*.test.ts'], exclude: [LONG] },
-  // Some of these keep both cores busy, and a third file would starve the others.
+  { ...e2e, name: 'e2e-busy', include: BUSY, maxWorkers: 2, sequence: { groupOrder: 0 } },
   {
     ...e2e,
     name: 'e2e-long',
     include: [`test/e2e/${LONG}`],
-    maxWorkers: 2,
+    exclude: BUSY,
+    maxWorkers: 5,
     sequence: { groupOrder: 2 },
   },
 ];
@@ -71,7 +82,7 @@ const tags = [{ name: 'release', description: 'Only `.ci/run --release` runs it.
 export default defineConfig({
   test: {
     projects: projects.map((test) => ({
-      plugins: [embedded(), uncachedPrograms],
+      plugins: [embedded(), uncachedPrograms, plainExports],
       test: { ...test, tags, experimental: { fsModuleCache: true } },
     })),
   },

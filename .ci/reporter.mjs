@@ -22,15 +22,26 @@ function objectionTo(test, name) {
   return note === undefined ? 'was skipped' : `was skipped: ${note}`;
 }
 
+const isLeftForRelease = (test) =>
+  process.env.LEFT_FOR_RELEASE === 'true' && test.tags.includes('release');
+
 function recordOf(module) {
   const file = `${module.project.name} ${module.relativeModuleId}`;
   const { collectDuration, duration } = module.diagnostic();
-  const record = { file, ms: collectDuration + duration, passed: 0, skipped: 0, failures: [] };
+  const record = {
+    file,
+    ms: collectDuration + duration,
+    passed: 0,
+    skipped: 0,
+    left: 0,
+    failures: [],
+  };
   for (const test of module.children.allTests()) {
     const name = `${file} > ${test.fullName}`;
     const { state } = test.result();
     const objection = objectionTo(test, name);
-    if (objection !== null) record.failures.push(`${name} (${objection})`);
+    if (state === 'skipped' && isLeftForRelease(test)) record.left += 1;
+    else if (objection !== null) record.failures.push(`${name} (${objection})`);
     else if (state === 'failed') record.failures.push(name);
     else record[state] += 1;
   }

@@ -5,6 +5,7 @@ ci=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 record=$(mktemp -d)
 touch "$record/steps" "$record/tests"
 background=
+unset LEFT_FOR_RELEASE
 
 # step NAME COMMAND... ends the run if the command fails.
 step() {
@@ -18,7 +19,13 @@ step() {
 
 # counted COMMAND... runs a command that ends in `vitest run`, with the reporter that judges skips.
 counted() {
-  TEST_RECORD=$record/tests "$@" --reporter=default --reporter="$ci/reporter.mjs"
+  # No test uses TLS, and with this variable each of their processes would first parse certificates.
+  TEST_RECORD=$record/tests env -u NODE_EXTRA_CA_CERTS "$@" --reporter=default --reporter="$ci/reporter.mjs"
+}
+
+# counted_without_release COMMAND... does the same, but leaves out the tests with the tag `release`.
+counted_without_release() {
+  LEFT_FOR_RELEASE=true counted "$@" --tags-filter='!release'
 }
 
 # in_background FUNCTION runs the function's steps on the CPU time that the other steps leave idle.

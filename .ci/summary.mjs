@@ -26,6 +26,7 @@ const failures = files.flatMap((file) => file.failures);
 if (failures.length === 0 && status !== '0')
   failures.push(steps.find(([, , code]) => code !== '0')?.[0] ?? 'the run did not finish');
 if (failures.length === 0 && total('passed') === 0) failures.push('no test ran');
+if (total('left') > 0) console.log(`tests that only .ci/run --release runs: ${total('left')}`);
 for (const failure of failures) console.log(`FAILED: ${failure}`);
 console.log(`${total('passed')} passed, ${failures.length} failed, ${total('skipped')} skipped`);
 process.exitCode = failures.length === 0 ? 0 : 1;

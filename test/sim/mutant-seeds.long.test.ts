@@ -1,3 +1,4 @@
+/** @module-tag release */
 import { expect, it } from 'vitest';
 import { runJobs } from '../../sim/jobs/run-jobs.ts';
 import { MUTANTS } from '../mutants/index.ts';

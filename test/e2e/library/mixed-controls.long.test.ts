@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { afterEach, expect, it } from 'vitest';
 import * as present from '../../../src/index.ts';
 import { freePorts } from '../../support/ports.ts';
-import { releaseFolder, unpackLibrary } from '../../support/releases.ts';
+import { releaseFolder, tagsOf, unpackLibrary } from '../../support/releases.ts';
 
 const SOON = { timeout: 20_000, interval: 50 };
 const LEAP_DAY = '0 0 29 2 *';
@@ -11,49 +11,53 @@ const [EARLIER, LATER] = ['2020', '2024'].map((year) => new Date(`${year}-02-29T
 const nodes: present.ClusterNode[] = [];
 afterEach(() => Promise.all(nodes.splice(0).map((node) => node.close())));
 
-it('reruns and cancellations beside a node of release 0.4', { timeout: 60_000 }, async () => {
-  const dir = releaseFolder();
-  const former = await import(unpackLibrary('0.4', dir));
-  const port = freePorts();
-  const voters = ['new', 'old'];
-  const seeds = voters.map((_, i) => `127.0.0.1:${port + i}`);
-  const [newer, older] = await Promise.all(
-    [present, former].map(({ createNode }, i) => {
-      const name = voters[i]!;
-      return createNode({ name, bind: seeds[i], seeds, voters, stateDir: join(dir, name) });
-    }),
-  );
-  nodes.push(newer, older);
-  const runs: string[] = [];
-  let finish = () => {};
-  const jobOf = (node: string) => (run: present.Run) => {
-    runs.push(`${node} ${run.due.getUTCFullYear()}`);
-    return new Promise<void>((resolve, reject) => {
-      finish = () => (run.signal.aborted ? reject(run.signal.reason) : resolve());
-    });
-  };
-  const stop = new AbortController();
-  void newer.schedule('job', LEAP_DAY, jobOf('new'), { priority: 1, signal: stop.signal });
-  // Until there is a leader, the old node may become it, so a rerun would be refused.
-  await expect.poll(() => newer.schedules[0]?.isLeader, SOON).toBe(true);
-  await newer.runSchedule('job', { due: EARLIER });
-  await expect.poll(() => runs, SOON).toEqual(['new 2020']);
-  void older.schedule('job', LEAP_DAY, jobOf('old'));
+it(
+  'reruns and cancellations beside a node of release 0.4',
+  { timeout: 60_000, tags: tagsOf('0.4') },
+  async () => {
+    const dir = releaseFolder();
+    const former = await import(unpackLibrary('0.4', dir));
+    const port = freePorts();
+    const voters = ['new', 'old'];
+    const seeds = voters.map((_, i) => `127.0.0.1:${port + i}`);
+    const [newer, older] = await Promise.all(
+      [present, former].map(({ createNode }, i) => {
+        const name = voters[i]!;
+        return createNode({ name, bind: seeds[i], seeds, voters, stateDir: join(dir, name) });
+      }),
+    );
+    nodes.push(newer, older);
+    const runs: string[] = [];
+    let finish = () => {};
+    const jobOf = (node: string) => (run: present.Run) => {
+      runs.push(`${node} ${run.due.getUTCFullYear()}`);
+      return new Promise<void>((resolve, reject) => {
+        finish = () => (run.signal.aborted ? reject(run.signal.reason) : resolve());
+      });
+    };
+    const stop = new AbortController();
+    void newer.schedule('job', LEAP_DAY, jobOf('new'), { priority: 1, signal: stop.signal });
+    // Until there is a leader, the old node may become it, so a rerun would be refused.
+    await expect.poll(() => newer.schedules[0]?.isLeader, SOON).toBe(true);
+    await newer.runSchedule('job', { due: EARLIER });
+    await expect.poll(() => runs, SOON).toEqual(['new 2020']);
+    void older.schedule('job', LEAP_DAY, jobOf('old'));
 
-  // The old node rewrites the controls, and then takes over from a cancelled run.
-  await newer.runSchedule('job', { due: LATER });
-  await older.pauseSchedule('job', { reason: 'upgrade' });
-  await older.resumeSchedule('job');
-  expect(await newer.cancelRun('job')).toBe(true);
-  stop.abort();
-  finish();
-  await expect.poll(() => runs, SOON).toEqual(['new 2020', 'old 2024']);
+    // The old node rewrites the controls, and then takes over from a cancelled run.
+    await newer.runSchedule('job', { due: LATER });
+    await older.pauseSchedule('job', { reason: 'upgrade' });
+    await older.resumeSchedule('job');
+    expect(await newer.cancelRun('job')).toBe(true);
+    stop.abort();
+    finish();
+    await expect.poll(() => runs, SOON).toEqual(['new 2020', 'old 2024']);
 
-  const refusal = { code: 'ERR_VERSION', details: { leader: 'old' } };
-  await expect(newer.cancelRun('job')).rejects.toMatchObject(refusal);
-  await expect(newer.runSchedule('job', { due: EARLIER })).rejects.toMatchObject(refusal);
-  await newer.runSchedule('job');
-  finish();
-  await expect.poll(() => runs.length, SOON).toBe(3);
-  finish();
-});
+    const refusal = { code: 'ERR_VERSION', details: { leader: 'old' } };
+    await expect(newer.cancelRun('job')).rejects.toMatchObject(refusal);
+    await expect(newer.runSchedule('job', { due: EARLIER })).rejects.toMatchObject(refusal);
+    await newer.runSchedule('job');
+    finish();
+    await expect.poll(() => runs.length, SOON).toBe(3);
+    finish();
+  },
+);

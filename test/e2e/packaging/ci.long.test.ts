@@ -33,12 +33,12 @@ function bash(args: string[], env = {}) {
 const steps = (script: string) => bash(['-c', `source "$0"; ${script}`, `${ROOT}/.ci/steps.sh`]);
 
 /** Runs these test files with our own settings of vitest, and then the steps of `after`. */
-function tests(files: Record<string, string>, after = '') {
+function tests(files: Record<string, string>, after = '', counted = 'counted') {
   write('test/support/build.ts', 'export default () => {};');
   for (const [file, text] of Object.entries(files))
     write(`test/e2e/${file}`, `import { beforeAll, expect, it } from 'vitest';\n${text}`);
   return steps(
-    `step tests counted node ../node_modules/vitest/vitest.mjs run --root . --config "${ROOT}/vitest.config.ts"; ${after}`,
+    `step tests ${counted} node ../node_modules/vitest/vitest.mjs run --root . --config "${ROOT}/vitest.config.ts"; ${after}`,
   );
 }
 
@@ -78,6 +78,19 @@ it('fails every other kind of skip, and a test that asks for a second try itself
   expect(run).toMatchObject({ status: 1, last: '1 passed, 4 failed, 0 skipped' });
   expect(run.stdout).toContain('a.test.ts > within (was skipped: needs a tool)');
   expect(run.stdout).not.toContain('== next');
+});
+
+it('leaves a test with the tag `release` to the run for a release, which may not skip it', () => {
+  const files = {
+    'a.test.ts': `
+      it('passes', () => {});
+      it('fails', { tags: 'release' }, () => expect(1).toBe(2));
+      it('skips', { tags: 'release' }, ({ skip }) => skip());`,
+  };
+  const usual = tests(files, '', 'counted_without_release');
+  expect(usual).toMatchObject({ status: 0, last: '1 passed, 0 failed, 0 skipped' });
+  expect(usual.stdout).toContain('only .ci/run --release runs: 2\n');
+  expect(tests(files)).toMatchObject({ status: 1, last: '1 passed, 2 failed, 0 skipped' });
 });
 
 it('fails if a step in the background fails', () => {
