@@ -365,7 +365,9 @@ function checkLease(
   const term = election.termOf(name);
   if (term === 0) return leases.check(machine.name, process.boot, 0, -Infinity, canAct, nowUs);
   const leaseEndUs = election.leaseEndUs(name);
-  const endUs = canAct ? process.clock.when(leaseEndUs, nowUs) : Infinity;
+  // A node that has closed while its job ran keeps the term, but has no lease to sleep with.
+  const asleepUs = leaseEndUs === -Infinity ? -Infinity : Infinity;
+  const endUs = canAct ? process.clock.when(leaseEndUs, nowUs) : asleepUs;
   leases.check(machine.name, process.boot, term, endUs, canAct, nowUs);
   if (!canAct || endUs <= nowUs) return;
   fencing.write(machine.name, term, nowUs);
