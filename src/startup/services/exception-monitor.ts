@@ -1,5 +1,7 @@
 import { noteException } from '../../jobs/distribute/crashes/exceptions.ts';
+import { stopRequests } from '../../jobs/distribute/crashes/stop-requests.ts';
 import type { NodePort } from '../../node/port.ts';
+import { signalMonitor } from './signal-monitor.ts';
 
 /** One listener serves all nodes of this process: with more than ten, Node.js warns of a leak. */
 const ports = new Set<NodePort>();
@@ -12,8 +14,11 @@ const noteAll = (): void => ports.forEach(noteException);
 export function monitorExceptions(port: NodePort): void {
   if (ports.size === 0) process.on('uncaughtExceptionMonitor', noteAll);
   ports.add(port);
+  stopRequests.set(port, signalMonitor);
   port.events.on('closed', () => {
     ports.delete(port);
-    if (ports.size === 0) process.off('uncaughtExceptionMonitor', noteAll);
+    if (ports.size > 0) return;
+    process.off('uncaughtExceptionMonitor', noteAll);
+    signalMonitor.end();
   });
 }

@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -5,7 +6,9 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { silentLogger } from '../../../src/common/logger.ts';
 import { internalsOf } from '../../../src/internals.ts';
 import { hasJustThrown } from '../../../src/jobs/distribute/crashes/exceptions.ts';
+import { Suspects } from '../../../src/jobs/distribute/crashes/suspects.ts';
 import { createNode } from '../../../src/startup/create-node.ts';
+import { signalMonitor } from '../../../src/startup/services/signal-monitor.ts';
 
 const ALONE = { name: 'a', voters: ['a'], bind: '127.0.0.1:0', logger: silentLogger };
 
@@ -20,6 +23,38 @@ it('a node notices an uncaught exception without handling it', async () => {
   expect(hasJustThrown(internalsOf(node).port)).toBe(true);
   await node.close();
   expect(listeners()).toEqual(before);
+});
+
+it('no item is delayed by restarts that a signal asks for', async () => {
+  const stateDir = mkdtempSync(join(tmpdir(), 'restarts-'));
+  onTestFinished(() => rmSync(stateDir, { recursive: true }));
+  const suspected = vi.spyOn(Suspects.prototype, 'inTurn');
+  onTestFinished(() => suspected.mockRestore());
+  for (let starts = 1; starts <= 9; starts += 1) {
+    const node = await createNode({ ...ALONE, stateDir });
+    const closed = once(process, 'SIGUSR2').then(() => node.close());
+    void node.distribute('tenants', ['acme'], async (_, { signal }) => {
+      process.emit('SIGUSR2');
+      await once(signal, 'abort');
+    });
+    await closed;
+  }
+  expect(suspected.mock.calls.length).toBe(0);
+});
+
+it('a signal has our listener only beside another, which does not see it', () => {
+  onTestFinished(() => signalMonitor.end());
+  const count = vi.fn(() => process.listenerCount('SIGUSR2'));
+  signalMonitor.watch();
+  expect(count()).toBe(0);
+  process.on('SIGUSR2', count);
+  signalMonitor.watch();
+  expect(count()).toBe(2);
+  process.emit('SIGUSR2');
+  expect(count).toHaveLastReturnedWith(1);
+  signalMonitor.watch();
+  process.off('SIGUSR2', count);
+  expect(count()).toBe(0);
 });
 
 it.each([

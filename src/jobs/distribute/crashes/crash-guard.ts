@@ -25,6 +25,7 @@ import { Deaths, LATELY_MS } from './deaths.ts';
 import { hasJustThrown } from './exceptions.ts';
 import { type Note, withNote } from './note.ts';
 import { type EarlierStarts, noteStart } from './restarts.ts';
+import { stopRequests } from './stop-requests.ts';
 import { Suspects } from './suspects.ts';
 
 /** A job begins without its note after this many lease times, as when the voters' disks are full. */
@@ -224,6 +225,7 @@ export class CrashGuard {
   async #try(watched: Watched, record: CrashRecord, isAlone: boolean): Promise<void> {
     const { item, lease, note, startJob } = watched;
     const port = this.#port;
+    stopRequests.get(port)?.watch();
     const trial = { boot: port.runtime.boot, sinceMs: Math.floor(roughNowMs(port)), isAlone };
     if (!lease.signal.aborted) await note.write(encodeRecord({ ...record, trial }));
     startJob();
@@ -236,6 +238,7 @@ export class CrashGuard {
   /** Whether this process ends in good order, but more likely of a fault than for a deploy. */
   #isDying(record: CrashRecord): boolean {
     if (hasJustThrown(this.#port)) return this.#stopping?.aborted === true;
+    if (stopRequests.get(this.#port)?.hasJustCome) return false;
     const isLooping = this.#quickRestarts + 1 >= SHORT_LIVES;
     return this.#port.closing.signal.aborted && (isLooping || isSuspected(record));
   }

@@ -2,7 +2,7 @@ import { ms } from '../../../common/clocks.ts';
 import type { NodePort } from '../../../node/port.ts';
 
 /** A handler may flush its logs and drain its server for this long before it closes the node. */
-const HANDLER_MS = 30_000;
+export const HANDLER_MS = 30_000;
 
 const thrownMs = new WeakMap<NodePort, number>();
 
