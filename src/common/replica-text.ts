@@ -49,7 +49,7 @@ const OBSTACLES = {
   'no-answer': {
     waitsFor: (names) => `a look-up of the seeds ${names} to succeed`,
     advice:
-      'the name must resolve also while no replica is ready, and neither its A nor its AAAA query may fail; a full name with a dot at its end avoids a search domain that fails',
+      'the name must resolve also while no replica is ready, and no query for the IP version of the replicas may fail; a full name with a dot at its end avoids a search domain that fails',
     mayForce: NO_OTHERS,
   },
   'silent-seed': {

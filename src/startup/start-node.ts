@@ -140,7 +140,9 @@ async function startOne(
   const discovery = isDiscovering ? new Discovery(settings, seeds, zones, node) : null;
   node.driver.originOf = (address) => seeds.originOf(address);
   const lookUp: LookUp | null =
-    (options.seeds ?? []).length === 0 ? null : (done) => void seeds.list(hooks?.seed).then(done);
+    (options.seeds ?? []).length === 0
+      ? null
+      : (done, family) => void seeds.list(hooks?.seed, family).then(done);
   node.search = { lookUp, isDiscovering };
   const addresses = await seeds.find();
   const names = {

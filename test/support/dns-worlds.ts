@@ -16,6 +16,8 @@ export interface World {
   hosts: string;
   sources: string;
   hostname: string;
+  /** The IP version of the replica that asks. */
+  family?: 4 | 6;
   env: Record<string, string>;
   /** What the system finds in a source other than DNS. */
   elsewhere?: string[];

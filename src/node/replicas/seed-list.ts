@@ -16,7 +16,7 @@ export interface SeedAnswer {
 }
 
 /** Looks up the seeds anew, and calls `done` once, never before it returns. */
-export type LookUp = (done: (answer: SeedAnswer) => void) => void;
+export type LookUp = (done: (answer: SeedAnswer) => void, family: 4 | 6) => void;
 
 /** The time between two look-ups while nobody asks for one. */
 const CALM_MS = 10_000;
@@ -63,7 +63,7 @@ export class SeedList {
       this.#dueMs = Infinity;
       this.#lookUp((answer) => {
         if (!this.#driver.isClosed) this.#driver.run(() => this.#take(answer));
-      });
+      }, this.#family);
     });
   }
 
@@ -72,7 +72,7 @@ export class SeedList {
     this.#askAt(this.#nowMs + CALM_MS);
     this.#listed = answer.listed;
     this.#search([...answer.listed, ...answer.others], answer.failed);
-    const family = familyOf(this.#driver.membership.self.address);
+    const family = this.#family;
     this.onAnswer({ ...answer, listed: answer.listed.filter((one) => familyOf(one) === family) });
   }
 
@@ -88,6 +88,10 @@ export class SeedList {
     if (strangers(addresses) === strangers(this.#searched) || driver.closing.signal.aborted) return;
     this.#searched = addresses;
     driver.join(addresses, failed);
+  }
+
+  get #family(): 4 | 6 {
+    return familyOf(this.#driver.membership.self.address);
   }
 
   get #nowMs(): number {

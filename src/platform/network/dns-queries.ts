@@ -38,12 +38,18 @@ const HEAD_START_MS = 1_000;
 const NO_RECORD: readonly unknown[] = ['ENOTFOUND', 'ENODATA', 'EBADNAME'];
 const NO_REPLY: readonly unknown[] = ['ETIMEOUT', 'ECONNREFUSED'];
 
-/** Finds the addresses of the first searched name that has any. */
+/**
+ * Finds the addresses of the first searched name that has any.
+ *
+ * @param family If given, the query for the other IP version may fail.
+ */
 export async function queryAddresses(
   host: string,
   settings: ResolverSettings,
   signal: StopSignal,
+  family?: 4 | 6,
 ): Promise<Found<string>> {
+  const needless = family === undefined ? null : (family === 4 ? AAAA : A).type;
   const questions = settings.options.includes('no-aaaa') ? [A] : [A, AAAA];
   const names = searchedNames(host, settings);
   const turns = staggered(names, signal, (name, over) => askAll(name, questions, settings, over));
@@ -54,7 +60,8 @@ export async function queryAddresses(
       if (!isSearching && name !== host) continue;
       const replies = await turns.resultOf(i);
       const found = foundIn(name, replies);
-      failure ??= found.failure;
+      const needed = replies.filter(({ type }) => type !== needless);
+      failure ??= foundIn(name, needed).failure;
       if (found.records.length > 0) return { records: found.records, failure };
       // After silence or a refusal, glibc leaves out the other domains.
       const isDeadEnd = replies.every(({ error }) => error !== null && error !== 'ESERVFAIL');

@@ -1,4 +1,5 @@
 import { readFile } from 'node:fs/promises';
+import { isIP } from 'node:net';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { Stop } from '../../waiting.ts';
@@ -7,8 +8,11 @@ import { type ResolverSettings, listedIn, readResolvConf, sourcesIn } from './re
 
 /** The DNS look-ups that the seeds need. Each rejects if it finds nothing. */
 export interface NameService {
-  /** @param isTarget The name comes from an SRV record, so it is a full name in DNS. */
-  addresses(host: string, isTarget: boolean): Promise<Found<string>>;
+  /**
+   * @param isTarget The name comes from an SRV record, so it is a full name in DNS.
+   * @param family The IP version whose addresses must be complete; by default both.
+   */
+  addresses(host: string, isTarget: boolean, family?: 4 | 6): Promise<Found<string>>;
   /** The SRV records of a name. */
   services(name: string): Promise<readonly Service[]>;
   /** Ends the queries that still wait, which would keep the process alive. */
@@ -64,23 +68,23 @@ export class SystemNames implements NameService {
     this.#system = system;
   }
 
-  async addresses(host: string, isTarget: boolean): Promise<Found<string>> {
+  async addresses(host: string, isTarget: boolean, family?: 4 | 6): Promise<Found<string>> {
     const listed = listedIn(await this.#read('hosts'), host);
     if (listed.length > 0) return { records: listed, failure: null };
     const sources = sourcesIn(await this.#read('nsswitch.conf'));
     const name = isTarget ? host.replace(/\.?$/, '.') : host;
-    if (needsNoServer(host, sources))
-      return { records: await this.#askSystem(name), failure: null };
+    if (needsNoServer(host, sources)) return fromSystem(host, await this.#askSystem(name), family);
     const settings = await this.#settings();
     const startMs = performance.now();
-    const found = await queryAddresses(name, settings, this.#cancelled);
+    const found = await queryAddresses(name, settings, this.#cancelled, family);
     const isPrompt = performance.now() - startMs < PROMPT_MS;
     const mayKnowBetter =
       found.records.length === 0 ? sources !== PLAIN : !isTarget && !sources.startsWith(PLAIN);
     const records = isPrompt && mayKnowBetter ? await this.#askSystem(name).catch(() => []) : [];
     // Addresses in common show that the system has asked DNS too, and half of that may have failed.
     const isFromDns = records.some((address) => found.records.includes(address));
-    return orThrow(host, isFromDns || records.length === 0 ? found : { ...found, records });
+    if (isFromDns || records.length === 0) return orThrow(host, found);
+    return fromSystem(host, records, family);
   }
 
   async services(name: string): Promise<readonly Service[]> {
@@ -118,6 +122,15 @@ export class SystemNames implements NameService {
     SystemNames.#last = found.catch(() => {}); // the caller gets the error
     return found;
   }
+}
+
+/** `getaddrinfo` does not tell a query that has failed from one without records. */
+function fromSystem(host: string, records: readonly string[], family?: 4 | 6): Found<string> {
+  const isWhole = family === undefined || records.some((address) => isIP(address) === family);
+  return {
+    records,
+    failure: isWhole ? null : `the system finds no IPv${family} address of ${host}`,
+  };
 }
 
 function orThrow<T>(name: string, found: Found<T>): Found<T> {

@@ -52,6 +52,8 @@ export class Seeds {
   readonly #running = new Map<string, Promise<string | null>>();
   /** Why the last look-up of a name failed, in whole or in part. That is logged once. */
   readonly #failures = new Map<string, string>();
+  /** The IP version of a replica. It ignores addresses of the other one, so they may be missing. */
+  #family: 4 | 6 | undefined;
   #found: readonly Address[] = [];
   #formerMembers: readonly Address[] = [];
   /** Addresses found on the local network; null if discovery is off. */
@@ -117,7 +119,8 @@ export class Seeds {
    *
    * @param own A seed on this machine, which the user did not give.
    */
-  async list(own: Address | undefined): Promise<SeedAnswer> {
+  async list(own: Address | undefined, family?: 4 | 6): Promise<SeedAnswer> {
+    this.#family = family;
     const found = await Promise.all(this.#given.map((seed) => this.#resolve(seed, Infinity)));
     this.#found = found.flat();
     const listed = found.slice(own === undefined ? 0 : 1).flat();
@@ -196,7 +199,7 @@ export class Seeds {
   async #addressesOf(seed: string, isTarget = false): Promise<Found<Address>> {
     const colon = seed.lastIndexOf(':');
     const port = seed.slice(colon + 1);
-    const found = await this.#names.addresses(seed.slice(0, colon), isTarget);
+    const found = await this.#names.addresses(seed.slice(0, colon), isTarget, this.#family);
     const records = found.records.flatMap(
       (ip) => parseAddress(ip.includes(':') ? `[${ip}]:${port}` : `${ip}:${port}`) ?? [],
     );

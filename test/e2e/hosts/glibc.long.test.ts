@@ -84,6 +84,21 @@ describe.concurrent('beside glibc', { timeout: BATCH_MS * Math.ceil(RUNS / AT_ON
     ).toMatchObject([partial, partial, partial, { ours: BOTH, isComplete: true }]);
   });
 
+  it('a replica needs the half of its own IP version, from any source', async () => {
+    const failing = (query: string) => [{ [query]: { code: 'SERVFAIL' } } as const];
+    const sources = 'files resolve dns';
+    const results = await lookUp(
+      { family: 4, servers: failing('app AAAA') },
+      { family: 6, servers: failing('app A') },
+      { family: 4, servers: failing('app'), sources, elsewhere: ['10.0.0.7'] },
+      { family: 4, servers: failing('app A') },
+      { family: 6, servers: failing('app AAAA') },
+      { family: 4, zone: {}, sources, elsewhere: ['fd00::7'] },
+      { family: 4, seed: 'app.local', sources, elsewhere: ['fd00::7'] },
+    );
+    expect(results.map(({ isComplete }) => Number(isComplete))).toEqual([1, 1, 1, 0, 0, 0, 0]);
+  });
+
   it('the search goes on after a domain that fails', async () => {
     const zone = { ...PLAIN_WORLD.zone, 'app.b.test': { A: ['10.0.0.2'] } };
     expect(
