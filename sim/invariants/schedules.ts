@@ -174,9 +174,13 @@ export class ScheduleCheck {
     if (isManual(dueMs)) this.controls.served();
     if (['given-up', 'paused', 'cancelled'].includes(reason)) this.finished(dueMs);
     if (this.#guarantee === 'at-most-once' || !this.areClocksRight) return;
+    const isOfFormer =
+      attempts === 0 &&
+      !isManual(dueMs) &&
+      (dueMs <= this.#editedMs || times.next(dueMs - 1) !== dueMs);
     const isSuperseded =
       reason === 'superseded' &&
-      (this.#failed.has(dueMs) || this.#hasCome(times.next(dueMs), nowUs));
+      (isOfFormer || this.#failed.has(dueMs) || this.#hasCome(times.next(dueMs), nowUs));
     this.#violations.check(
       'jobs.J4',
       isSuperseded ||

@@ -280,13 +280,12 @@ holds('a cancelled run is not begun again, and no other run is cancelled', ({ lo
 });
 
 holds('each due time is begun or reported, from the first on', (model) => {
-  const seen = new Set(
-    model.log.filter(({ is }) => is === 'begun' || is === 'reported').map(({ run }) => run.dueMs),
-  );
+  const seen = model.log.filter(({ is }) => is === 'begun' || is === 'reported');
   const untilMs = model.record!.upToMs;
-  for (let dueMs = times.next(START_MS); dueMs <= untilMs; dueMs = times.next(dueMs))
-    // Of the due times that pass in a row, ten are reported.
-    if (!seen.has(dueMs)) return expect(dueMs - START_MS).toBeGreaterThan(100_000);
+  for (let ms = times.next(START_MS); ms <= untilMs; ms = times.next(ms))
+    expect(seen.some(({ run }) => run.dueMs <= ms && ms <= (run.throughMs ?? run.dueMs))).toBe(
+      true,
+    );
 });
 
 test.prop([fc.array(fc.constantFrom(0, 1, 2, 3), { minLength: 30, maxLength: 30 })], { seed: 1 })(
@@ -335,6 +334,25 @@ it.each([
   model.drain();
   const begun = model.begun.map(({ run }) => `${kindOf(run)} ${run.attempts}`);
   expect(begun).toEqual([...expected, 'regular 1']);
+});
+
+it('the fullest record fits into a saved value, without its expression', () => {
+  const [ms, many] = [Date.parse('2200-01-01T00:00:00Z'), 999_999];
+  const run = { dueMs: ms, isRerun: true } as const;
+  const record = {
+    hash: 'z'.repeat(14),
+    upToMs: ms,
+    formerMs: ms,
+    open: { ...run, attempts: many, crashes: 3, isSilent: true, failures: many, retryMs: ms },
+    last: { ...run, attempt: many, outcome: 'interrupted' },
+    successMs: ms,
+    nextMs: ms,
+    revision: 99,
+    cancels: 2 ** 32,
+  } as const;
+  const text = encodeRecord({ ...record, source: { cron: '1,'.repeat(60), timeZone: 'UTC' } });
+  expect(text.length).toBeLessThanOrEqual(RECORD_MAX);
+  expect(decodeRecord(text)).toEqual(record);
 });
 
 it('the fullest controls fit into a saved value, and are read back', () => {

@@ -15,6 +15,8 @@ interface Run {
 }
 
 interface Outcome extends Run {
+  through?: Date;
+  attempt: number;
   outcome: string;
   reason?: string | null;
 }
@@ -27,7 +29,7 @@ type Call = () => Promise<boolean>;
 /** A leader stores an outcome, and reads a request, within this time. */
 const LAG_MS = 500;
 const OPEN = { isOpen: true, begun: 0, failures: 0, awaitsRetry: false, mayRepeat: false };
-const newEntry = () => ({ ...OPEN, rerun: 'no' as Known, askedMs: 0, seenMs: 0 });
+const newEntry = () => ({ ...OPEN, rerun: 'no' as Known, askedMs: 0, seenMs: 0, failedAttempt: 0 });
 
 export class Ledger {
   readonly faults: string[] = [];
@@ -108,12 +110,23 @@ export class Ledger {
   }
 
   reported(event: Outcome) {
+    this.#reportedOne(event);
+    const { due, through } = event;
+    if (through === undefined) return;
+    for (const ms of this.#entries.keys())
+      if (ms % 1_000 === 0 && ms > due.getTime() && ms < through.getTime())
+        this.#reportedOne({ ...event, due: new Date(ms) });
+    this.#reportedOne({ ...event, due: through });
+  }
+
+  #reportedOne(event: Outcome) {
     const { outcome, reason } = event;
-    if (outcome === 'interrupted' && reason !== 'cancelled') return;
+    if (outcome === 'interrupted' && reason !== 'cancelled') return this.#interrupted(event);
     const entry = this.#entryOf(event);
     if (reason === 'cancelled') this.#cancels.seen += 1;
     if (outcome === 'failed' && (entry.failures += 1) <= this.#rules.retries) {
       entry.awaitsRetry = true;
+      entry.failedAttempt = event.attempt;
       return;
     }
     const [dueMs, isWaiting] = [event.due.getTime(), entry.begun === 0 && !event.manual];
@@ -132,6 +145,13 @@ export class Ledger {
     if (outcome === 'done' && this.#isAtMostOnce)
       entry.rerun = this.#nowMs() - entry.askedMs < LAG_MS ? 'maybe' : 'no';
     else if (entry.begun === 0 && event.manual) entry.rerun = 'no';
+  }
+
+  /** A failure does not count if its leader was killed before it had stored it. */
+  #interrupted({ due, attempt }: Outcome) {
+    const entry = this.#entries.get(due.getTime());
+    if (this.#kills > 0 && entry?.awaitsRetry && entry.failedAttempt === attempt)
+      Object.assign(entry, { failures: entry.failures - 1, awaitsRetry: false });
   }
 
   /** To be called when the cluster has been healthy and without a pause for a while. */

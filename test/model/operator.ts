@@ -10,6 +10,7 @@ const logger = { debug() {}, info() {}, warn() {}, error() {} };
 
 const WEIGHTS = {
   due: 4,
+  'many due': 1,
   pause: 3,
   resume: 2,
   run: 2,
@@ -23,6 +24,8 @@ const WEIGHTS = {
   deploy: 2,
   kill: 1,
   'kill two': 1,
+  cordon: 1,
+  'slow link': 1,
 };
 type Action = keyof typeof WEIGHTS;
 
@@ -129,6 +132,21 @@ export async function play(story: Story, create: typeof createTestCluster) {
       ledger.due(dueMs);
       await cluster.advance(2);
     },
+    async 'many due'(n) {
+      const hourMs = Math.floor(cluster.now.getTime() / HOUR_MS) * HOUR_MS;
+      const passing = Array.from({ length: 20 - n }, (_, i) => hourMs + (i + 1) * HOUR_MS);
+      dueTimes.push(...passing);
+      for (const dueMs of passing) ledger.due(dueMs);
+      await cluster.setTime(new Date(passing.at(-1)! + 60_000));
+      await cluster.advance('2s');
+    },
+    async cordon(n) {
+      const node = leaderOr(n);
+      const drained = node.cordon(); // which waits for the run in progress
+      await cluster.advance(n * 300);
+      await answer(Promise.all([drained, node.uncordon()]));
+    },
+    'slow link': (n) => cluster.degrade(nodeAt(n).name, { delay: '30ms' }),
     pause: (n) => ledger.pause(() => answer(nodeAt(n).pauseSchedule(JOB))),
     resume: (n) => ledger.resume(() => answer(nodeAt(n).resumeSchedule(JOB))),
     run: (n) => ledger.run(() => answer(nodeAt(n).runSchedule(JOB))),

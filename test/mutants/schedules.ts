@@ -159,6 +159,14 @@ export const TESTED_SCHEDULE_BUGS: readonly TestedMutant[] = [
     test: [MODEL, 'the ledger is right after a pause while a run is owed'],
   },
   {
+    id: 'run-skips-cut-short',
+    bug: 'of many due times that pass at once, only ten are reported',
+    file: 'src/jobs/schedule/due-spans.ts',
+    find: 'throughMs === null ? { dueMs } : { dueMs, throughMs }',
+    replace: '{ dueMs }',
+    test: [MODEL, 'the ledger is right after many due times behind a run'],
+  },
+  {
     id: 'run-owed-and-requested',
     bug: 'a request for an owed time is opened beside its regular run',
     file: STEPS,

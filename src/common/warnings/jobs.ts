@@ -51,8 +51,14 @@ export const JOBS = {
    * A scheduled run was [skipped](../guides/schedules.md#check-that-it-ran). Check whether you must
    * do its work yourself.
    */
-  'run-skipped': warning<{ election: string; due: string; reason: string; attempts: number }>({
-    message: ({ election, due, reason, attempts }) => {
+  'run-skipped': warning<{
+    election: string;
+    due: string;
+    through?: string;
+    reason: string;
+    attempts: number;
+  }>({
+    message: ({ election, due, through, reason, attempts }) => {
       const why =
         reason === 'too-late'
           ? 'could not begin within maxLateMs'
@@ -61,7 +67,9 @@ export const JOBS = {
             : reason === 'at-most-once'
               ? `${attempts === 0 ? 'may have begun before the voters lost saved values' : 'was interrupted'}, and is not repeated because the guarantee is at-most-once`
               : `is given up after ${attempts} attempts, of which three ended with the loss of the node or its lease; the job may crash the process, or block the event loop for too long (see maxBlockMs)`;
-      return `the run of '${election}' due at ${due} ${why}`;
+      return through === undefined
+        ? `the run of '${election}' due at ${due} ${why}`
+        : `each run of '${election}' due from ${due} through ${through} ${why}`;
     },
     advice: 'check whether the work of that run must be done by hand',
   }),

@@ -1,4 +1,5 @@
 import { BellwetherError } from '../../common/errors.ts';
+import { type DueSpan, spansBetween } from './due-spans.ts';
 import { DueTimes } from './due-times.ts';
 import type { ScheduleRecord } from './schedule-record.ts';
 
@@ -22,6 +23,23 @@ export function editedUpToMs(record: ScheduleRecord, times: DueTimes, nowMs: num
     afterMs = formerMs - 1;
   }
   return Math.max(nowMs, record.upToMs);
+}
+
+/** What the former expression owed at `nowMs`, and the new one does not take over after `upToMs`. */
+export function droppedByEdit(
+  record: ScheduleRecord,
+  times: DueTimes,
+  upToMs: number,
+  nowMs: number,
+): DueSpan[] {
+  const former = timesOf(record);
+  if (former === null) return [];
+  const isDropped = ({ dueMs, throughMs }: DueSpan): boolean =>
+    throughMs !== undefined || times.next(dueMs - 1) !== dueMs;
+  return [
+    ...spansBetween(former, record.upToMs, upToMs),
+    ...spansBetween(former, upToMs, nowMs).filter(isDropped),
+  ];
 }
 
 /** The expression by which a record was written; null if it is not known. */

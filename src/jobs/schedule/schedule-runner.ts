@@ -215,13 +215,18 @@ export class ScheduleRunner<L extends ScheduleLease> {
     const { name: election, term } = this.#lease;
     const { attempt, outcome, reason } = report;
     const [due, manual] = [new Date(report.dueMs), isManualRun(report)];
+    const through = report.throughMs === undefined ? null : new Date(report.throughMs);
     const isExpected =
       reason === 'superseded' || reason === 'cancelled' || report.isInPause === true;
     if (outcome === 'skipped' && !isExpected) {
       const details = { election, due: due.toISOString(), reason: reason!, attempts: attempt };
-      this.#host.warn('run-skipped', details);
+      this.#host.warn('run-skipped', {
+        ...details,
+        ...(through && { through: through.toISOString() }),
+      });
     }
-    this.#settings.report({ election, term, due, attempt, manual, outcome, reason });
+    const event = { election, term, due, attempt, manual, outcome, reason };
+    this.#settings.report({ ...event, ...(through && { through }) });
   }
 
   /** Ends early when the lease's signal aborts, or the controls have been read. */

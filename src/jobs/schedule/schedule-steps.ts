@@ -1,5 +1,6 @@
 import { LONGEST_DELAY_MS, backoffMs } from '../../leadership/job-runner.ts';
 import type { RunEvent, SkipReason } from '../../node/events/types.ts';
+import { type DueSpan, spansBetween } from './due-spans.ts';
 import type { DueTimes } from './due-times.ts';
 import { waitsForRegular } from './late-turns.ts';
 import {
@@ -10,7 +11,7 @@ import {
   isManualRun,
   requestedIn,
 } from './schedule-controls.ts';
-import { editedUpToMs } from './schedule-edit.ts';
+import { droppedByEdit, editedUpToMs, timesOf } from './schedule-edit.ts';
 import type { ClusterTime } from './schedule-host.ts';
 import type { LastRun, OpenRun, RunId, ScheduleRecord } from './schedule-record.ts';
 import { AGREEMENT_MS } from './voters-time.ts';
@@ -27,8 +28,9 @@ const CRASHES_MAX = 3;
 const AHEAD_MS = 3_600_000;
 /** The voters' time can jump, so a leader reads it at least this often. */
 export const CHECK_MS = 1_000;
-/** Of the due times that passed unused in a row, this many are reported. */
-const PASSED_REPORTS = 10;
+/** When a pause has lasted this long, the due times of each `GATHER_MS` share one report. */
+const LONG_PAUSE_MS = 600_000;
+const GATHER_MS = 60_000;
 
 export type Guarantee = 'at-least-once' | 'at-most-once';
 
@@ -55,7 +57,7 @@ export interface ScheduleState {
 }
 
 /** What became of a run. It is emitted as the event `run`. */
-export interface Report extends LastRun {
+export interface Report extends LastRun, DueSpan {
   readonly reason: RunEvent['reason'];
   /** It was due during a pause, so its skip is no cause for a warning. */
   readonly isInPause?: true;
@@ -129,17 +131,21 @@ const NOTHING_YET = { formerMs: null, open: null, last: null, successMs: null };
 /** Starts the schedule, or another expression or zone. An open run stays open. */
 function begin(record: ScheduleRecord | null, times: DueTimes, fromMs: number): SaveStep {
   const upToMs = record === null ? fromMs : editedUpToMs(record, times, fromMs);
-  return save({ ...NOTHING_YET, ...record, hash: times.hash, upToMs }, {});
+  const dropped = record === null ? [] : droppedByEdit(record, times, upToMs, fromMs);
+  // These do not become the last run, because they may have been due in a pause.
+  const reports = skipsOf(dropped, 'superseded');
+  return { ...save({ ...NOTHING_YET, ...record, hash: times.hash, upToMs }, {}), reports };
 }
 
 /** Whatever has run is within the record, or was due by a right clock, which may be the latest. */
 function beginInDoubt(record: ScheduleRecord | null, times: DueTimes, latestMs: number): SaveStep {
   const { open = null, upToMs = latestMs } = record ?? {};
-  const passed = record?.hash === times.hash ? dueBetween(times, upToMs, latestMs) : [];
+  const former = record?.hash === times.hash ? times : timesOf(record ?? {});
+  const passed = former === null ? [] : spansBetween(former, upToMs, latestMs);
   return save(
     { ...NOTHING_YET, ...record, hash: times.hash, upToMs: Math.max(upToMs, latestMs) },
     { open: open && { ...open, attempts: Math.max(1, open.attempts) } },
-    passed.map((dueMs) => reportOf({ dueMs, attempts: 0 }, 'at-most-once')),
+    skipsOf(passed, 'at-most-once'),
   );
 }
 
@@ -198,13 +204,19 @@ function takeNext(situation: Situation): Step {
 
 /** Skips the due times up to the end of a pause, and removes a pause that has ended. */
 function passOver(situation: Situation, pause: Pause): Step {
-  const { record, times, nowMs } = situation;
+  const { record, controls, times, nowMs } = situation;
   const untilMs = Math.min(nowMs, pause.untilMs ?? Infinity);
   const owedMs = times.latest(record.upToMs, Math.min(pause.sinceMs, untilMs));
   if (owedMs !== null) return takeUp(situation, owedMs);
   const nextMs = times.next(record.upToMs);
   if (nextMs <= untilMs) {
-    const passed = skipsBetween(situation, record.upToMs, untilMs, 'paused');
+    const gatheredMs = nextMs + GATHER_MS;
+    const gathers = nextMs - pause.sinceMs > LONG_PAUSE_MS && times.next(nextMs) < gatheredMs;
+    // A request for one of these times cannot begin until they are passed.
+    if (gathers && nowMs < gatheredMs && isActive(pause, nowMs) && controls.rerunMs === null)
+      return wait(Math.min(gatheredMs, pause.untilMs ?? Infinity) - nowMs);
+    const most = gathers ? 1 : undefined;
+    const passed = skipsOf(unrequested(situation, record.upToMs, untilMs, most), 'paused');
     // These do not become the last run, which `status` would show as not done.
     const reports = passed.map((report): Report => ({ ...report, isInPause: true }));
     return { ...save(record, { upToMs: untilMs }), reports };
@@ -226,32 +238,28 @@ function takeUp(situation: Situation, dueMs: number): Step {
   }
   const hasPassedFormer = formerMs !== null && dueMs > formerMs;
   const afterMs = hasPassedFormer ? Math.max(upToMs, formerMs) : upToMs;
-  const passed = skipsBetween(situation, afterMs, dueMs - 1, 'superseded');
+  const passed = skipsOf(unrequested(situation, afterMs, dueMs - 1), 'superseded');
   const taken = { ...record, upToMs: dueMs, formerMs: hasPassedFormer ? null : formerMs };
   return attempt({ ...situation, record: taken }, opened({ dueMs }), passed);
 }
 
 /** A due time for which a request waits is not skipped: it gets the outcome of that run. */
-const skipsBetween = (
-  { times, controls }: Situation,
+function unrequested(
+  { times, controls: { rerunMs } }: Situation,
   afterMs: number,
   untilMs: number,
-  reason: SkipReason,
-): Report[] =>
-  dueBetween(times, afterMs, untilMs)
-    .filter((dueMs) => dueMs !== controls.rerunMs)
-    .map((dueMs) => reportOf({ dueMs, attempts: 0 }, reason));
-
-function dueBetween(times: DueTimes, afterMs: number, untilMs: number): number[] {
-  const due: number[] = [];
-  for (
-    let ms = times.next(afterMs);
-    ms <= untilMs && due.length < PASSED_REPORTS;
-    ms = times.next(ms)
-  )
-    due.push(ms);
-  return due;
+  most?: number,
+): DueSpan[] {
+  if (rerunMs === null || rerunMs <= afterMs || rerunMs > untilMs)
+    return spansBetween(times, afterMs, untilMs, most);
+  return [
+    ...spansBetween(times, afterMs, rerunMs - 1, most),
+    ...spansBetween(times, rerunMs, untilMs, most),
+  ];
 }
+
+const skipsOf = (spans: readonly DueSpan[], reason: SkipReason): Report[] =>
+  spans.map((span) => ({ ...span, attempt: 0, outcome: 'skipped', reason }));
 
 /** Begins, repeats or drops the run that is open. */
 function resume(situation: Situation, open: OpenRun): Step {

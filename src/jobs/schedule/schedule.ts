@@ -151,7 +151,7 @@ export class Schedule<L extends ScheduleLease = ScheduleLease> {
     const runner = this.#runner;
     const upToMs = runner?.record?.upToMs ?? this.#leaderlessMs;
     if (upToMs === null || this.#pause !== null) return null;
-    const dueMs = this.#times.next(upToMs);
+    const dueMs = this.#times.next(this.#afterPause(upToMs));
     return dueMs === Infinity ? null : { dueMs, isRunning: (runner?.running ?? null) !== null };
   }
 
@@ -221,7 +221,7 @@ export class Schedule<L extends ScheduleLease = ScheduleLease> {
     // A follower takes it that the leader does its work. Without a leader, nobody does.
     const upToMs = present?.upToMs ?? this.#leaderlessMs ?? this.#nowMs();
     const pause = this.#pause;
-    const afterMs = pause === null ? upToMs : pause.untilMs;
+    const afterMs = pause === null ? this.#afterPause(upToMs) : pause.untilMs;
     const nextMs = afterMs === null ? Infinity : this.#times.next(afterMs);
     const { dueMs = 0, attempts = 0, retryMs } = present?.open ?? {};
     return {
@@ -250,6 +250,11 @@ export class Schedule<L extends ScheduleLease = ScheduleLease> {
   get #pause(): Pause | null {
     const pause = this.#runner?.pause ?? null;
     return pause !== null && isActive(pause, this.#nowMs()) ? pause : null;
+  }
+
+  /** The times of a pause that has ended are not owed, even if a run still delays their report. */
+  #afterPause(upToMs: number): number {
+    return Math.max(upToMs, this.#runner?.pause?.untilMs ?? upToMs);
   }
 
   /** @param failures How often the job had failed here before. */

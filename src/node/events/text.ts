@@ -202,13 +202,14 @@ const ENTRIES: {
 };
 
 function describeRun(
-  { election, due, attempt, manual, outcome, reason }: EventFacts['run'],
+  { election, due, through, attempt, manual, outcome, reason }: EventFacts['run'],
   self: string,
 ): LogEntry {
   // Only a due time of the expression is a whole second.
   const asked = due.getUTCMilliseconds() === 0 ? 'on request for' : 'asked for at';
   const when = manual ? asked : 'due at';
   const run = `'${election}', ${when} ${due.toISOString()}${attempt > 1 ? ` (attempt ${attempt})` : ''}`;
+  const others = through ? `, and each due time through ${through.toISOString()}` : '';
   switch (outcome) {
     case 'done':
       return info(`${self} ran ${run}`);
@@ -217,7 +218,7 @@ function describeRun(
     case 'interrupted':
       return info(`the run of ${run}, was ${reason ?? 'interrupted'}`);
     case 'skipped':
-      return info(`${self} skips ${run}: ${reason}`);
+      return info(`${self} skips ${run}${others}: ${reason}`);
   }
 }
 

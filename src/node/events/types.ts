@@ -143,7 +143,7 @@ export interface QuorumEvent {
 export type RunOutcome = 'done' | 'failed' | 'interrupted' | 'skipped';
 
 /**
- * - `superseded`: a later due time had come before the run could begin.
+ * - `superseded`: a later due time had come before the run could begin, or the expression changed.
  * - `too-late`: `maxLateMs` had passed.
  * - `at-most-once`: the run was interrupted or may have begun, and may not be repeated.
  * - `given-up`: three attempts ended with the loss of their node.
@@ -158,6 +158,8 @@ export interface RunEvent {
   readonly election: string;
   readonly term: number;
   readonly due: Date;
+  /** Only on a skip that stands for several due times: all from `due` up to and including this. */
+  readonly through?: Date;
   /** How many times the job was begun for this due time. With `skipped`, this can be 0. */
   readonly attempt: number;
   readonly outcome: RunOutcome;
