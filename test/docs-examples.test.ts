@@ -15,6 +15,7 @@ const MODULES = {
   'bellwether/sim': simulator,
   'bellwether/testing': testing,
 };
+const loaded = { ...MODULES };
 const AsyncFunction = (async () => {}).constructor;
 const IMPORT = /^import \{([^}]+)\} from '([^']+)';$/gm;
 const titled = (blocks) => blocks.map((block) => [`${block.page}:${block.line}`, block]);
@@ -23,7 +24,7 @@ const titled = (blocks) => blocks.map((block) => [`${block.page}:${block.line}`,
 async function run(text, scope) {
   const names = { ...scope };
   for (const [, list, from] of text.matchAll(IMPORT)) {
-    const module = MODULES[from] ?? (await import(from));
+    const module = loaded[from] ?? (await import(from));
     for (const name of list.match(/\w+/g)) {
       expect(module[name], `${from} exports ${name}`).toBeDefined();
       names[name] = module[name];
@@ -83,6 +84,8 @@ describe('snippets in the manual', () => {
     const application = Object.fromEntries(APPLICATION.map((name) => [name, () => turn(1)]));
     const values = { cluster, node, lease, pool, meters: ['hall'], sheets: ['totals'] };
     const scope = { ...library, ...application, ...values, console: { log() {} } };
+    // An import takes real time, in which the virtual seconds below could run out.
+    for (const [, , from] of text.matchAll(IMPORT)) loaded[from] ??= await import(from);
     let isDone = false;
     const running = run(text, scope).finally(() => (isDone = true));
     const watched = Promise.allSettled([running]);
