@@ -66,6 +66,7 @@ describe('sim explore', { timeout: 120_000 }, () => {
     ['epoch-without-clock', 'clusters-unite', 3, 'safety.S3'],
   ])(
     'finds the shortest way to a broken invariant with the planted bug %s',
+    { tags: 'release' },
     async (mutant, start, steps, invariant) => {
       const { code, verdict } = await explore('--start', start, '--mutant', mutant);
       expect(code).toBe(1);
