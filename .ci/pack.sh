@@ -25,6 +25,7 @@ npx bellwether sim run --seed 3 --html report.html | tail -2
 grep -q '{"view":"report"' report.html
 npx bellwether sim swarm --seeds 1..8 2> /dev/null | tail -1
 { npx bellwether sim mutants 2>&1 || true; } | grep -q 'in a clone of Bellwether'
+if grep -rlE 'hold-taken-away|offer-replaced' node_modules/bellwether/dist; then echo 'the package contains our mutants or scripts'; exit 1; fi
 node "$root/.ci/links.mjs" node_modules/bellwether
 npx bellwether demo --nodes 3 --seconds 5 --script 'kill leader @3s' | tail -1
 cat > scrape.mjs <<'JS'
