@@ -47,7 +47,7 @@ export function useBrowser(): TestBrowser {
   let dir = '';
   beforeAll(async () => {
     if (executablePath === undefined) throw new Error('install chromium, or set CHROMIUM');
-    dir = mkdtempSync(join(tmpdir(), 'bellwether-page-'));
+    dir = mkdtempSync(join(tmpdir(), 'bw-scratch-page-'));
     browser = await chromium.launch({ executablePath, args: ['--disable-gpu', '--disable-quic'] });
   });
   afterAll(async () => {

@@ -285,7 +285,7 @@ describe('the Unix socket of an agent', () => {
 /** Two user ids that nothing else on this machine uses. */
 const [ALICE, BOB] = ['54321', '54322'];
 /** A copy of the package, since these users may be unable to read the checkout. */
-const PUBLIC = join(tmpdir(), `bellwether-public-${process.pid}`);
+const PUBLIC = join(tmpdir(), `bw-scratch-public-${process.pid}`);
 const PUBLIC_MAIN = join(PUBLIC, 'dist/cli/main.js');
 const as = (
   user: string,

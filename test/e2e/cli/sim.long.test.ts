@@ -10,7 +10,7 @@ import { runTasks, seedTasks } from '../../../sim/runner/pool.ts';
 import { scenarioNames } from '../../../sim/runner/files.ts';
 import { MAIN, run } from '../../support/processes.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'bellwether-'));
+const folder = mkdtempSync(join(tmpdir(), 'bw-scratch-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
 const verdictOf = (stdout: string): Record<string, unknown> =>

@@ -15,7 +15,7 @@ let directory: string;
 beforeEach((context) => {
   needsHosts(context);
   lan = new Lan();
-  directory = mkdtempSync(join(tmpdir(), 'bellwether-'));
+  directory = mkdtempSync(join(tmpdir(), 'bw-scratch-'));
 });
 afterEach(async () => {
   await endAll();

@@ -29,7 +29,7 @@ let machines: Record<string, SystemdMachine> = {};
 beforeEach((context) => {
   needsHosts(context);
   lan = new Lan();
-  directory = mkdtempSync(join(tmpdir(), 'bellwether-'));
+  directory = mkdtempSync(join(tmpdir(), 'bw-scratch-'));
 });
 afterEach(async () => {
   await endAll();

@@ -17,7 +17,7 @@ let containers: ReplicaHosts;
 beforeEach(async (context) => {
   needsHosts(context);
   lan = new Lan();
-  directory = mkdtempSync(join(tmpdir(), 'bellwether-'));
+  directory = mkdtempSync(join(tmpdir(), 'bw-scratch-'));
   containers = new ReplicaHosts(lan, directory);
   await containers.startNameServer(fixture('name-server.mjs'));
 });

@@ -64,7 +64,7 @@ interface Service {
 async function setUp(context: TestContext, count: number) {
   needsHosts(context);
   const lan = new Lan();
-  const root = mkdtempSync(join(tmpdir(), 'bellwether-tutorial-'));
+  const root = mkdtempSync(join(tmpdir(), 'bw-scratch-tutorial-'));
   const services: Service[] = [];
   const running = () =>
     services.filter(({ child }) => child.exitCode === null && child.signalCode === null);

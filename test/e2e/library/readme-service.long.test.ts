@@ -98,7 +98,7 @@ let machines: Machine[] = [];
 beforeEach((context) => {
   needsHosts(context);
   lan = new Lan();
-  folder = mkdtempSync(join(tmpdir(), 'bellwether-readme-'));
+  folder = mkdtempSync(join(tmpdir(), 'bw-scratch-readme-'));
   machines = MACHINES.map((name, i) => new Machine(lan.host(name, i + 1), join(folder, name)));
   // As on Debian, each host knows its own name only as 127.0.1.1.
   for (const { host } of machines)

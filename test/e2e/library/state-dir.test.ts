@@ -11,7 +11,7 @@ import { agent, endAll } from '../../support/processes.ts';
 import { ROOT } from '../../support/source.ts';
 import { stateFilesOf } from '../../../src/platform/storage/state-files.ts';
 
-const dir = mkdtempSync(join(tmpdir(), 'bellwether-'));
+const dir = mkdtempSync(join(tmpdir(), 'bw-scratch-'));
 afterEach(endAll);
 afterAll(() => rmSync(dir, { recursive: true }));
 

@@ -9,7 +9,7 @@ import { othersStatesOf, stateFilesOf } from '../../../src/platform/storage/stat
 const refused = Object.assign(new Error('permission denied'), { code: 'EACCES' });
 let files;
 beforeEach(() => {
-  files = stateFilesOf(mkdtempSync(join(tmpdir(), 'bellwether-')), 'shop', 'n1');
+  files = stateFilesOf(mkdtempSync(join(tmpdir(), 'bw-scratch-')), 'shop', 'n1');
   writeFileSync(files.journal, '');
 });
 afterEach(() => {
