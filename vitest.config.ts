@@ -65,7 +65,7 @@ const projects = [
     name: 'e2e-long',
     include: [`test/e2e/${LONG}`],
     exclude: BUSY,
-    maxWorkers: 5,
+    maxWorkers: 3, // five keep both cores busy, and a node with a short lease can then lose it
     sequence: { groupOrder: 2 },
   },
 ];
