@@ -9,6 +9,11 @@ import { SPARE_TAG } from './reserved-tags.ts';
 
 /** What replicas give as their first voters, so that they and fixed voters stay apart (member.J3). */
 export const REPLICAS_FOUNDING = '#replicas minReplicas';
+/**
+ * What they tell a node before 0.5 that they refuse, which prints it as the cluster's voters and
+ * would take `#` for the mark of `init`. It is as long, because lengths break ties (member.J3).
+ */
+export const REPLICAS_IN_WORDS = 'none, it has replicas';
 /** More voters than this, with one on its way in, would not fit into a datagram. */
 export const REPLICA_VOTERS_MAX = 7;
 /** A stopping replica waits for so many leases until its vote has moved (replica.V3). */

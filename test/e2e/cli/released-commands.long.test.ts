@@ -102,3 +102,16 @@ for (const release of RELEASES)
       }
     },
   );
+
+it.each(RELEASES)('an agent of %s that a replica refuses names the cause', async (release) => {
+  const agent = (name: string, flags: string[], main: string) => {
+    const own = ['--name', name, '--bind', '127.0.0.1:0', '--socket', join(dir, `${name}.sock`)];
+    return new Started(['agent', '--json', ...own, ...flags], [], main);
+  };
+  const replica = agent('app', ['--min-replicas', '1'], MAIN);
+  const { address } = await replica.line('started');
+  const former = unpackCommands(release, releaseFolder());
+  const old = agent('n1', ['--voters', 'n1,n2,n3', '--join', address], former);
+  await expect.poll(() => old.stderr, SOON).toMatch(/(has|consists of) replicas/);
+  expect(old.stderr).not.toContain('bellwether init');
+});
