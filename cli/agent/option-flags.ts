@@ -89,6 +89,10 @@ export const NODE_FLAGS = {
   seedsListAll: toggle(
     'with --min-replicas: you vouch that --join always lists every running replica, so they also recover when most have crashed',
   ),
+  seedsCacheMs: number(
+    'N',
+    'with --min-replicas: how old an answer for --join can be; they wait that long before they begin a cluster (default: 35000 behind DNS, else 0)',
+  ),
   role: {
     ...repeatable(
       'ROLE',

@@ -135,12 +135,12 @@ export class Machines {
    * Lets time pass until all nodes are ready. It is synchronous, because no code of the test can be
    * waiting yet.
    */
-  settle(): void {
+  settle(extraUs = 0): void {
     const isLate = ({ node }: Machine): boolean => !node.isClosed && !node.health().ready;
     // One late machine is reason enough to go on, so the others are asked only when it is ready.
     for (let late = this.all.find(isLate); late !== undefined; late = this.all.find(isLate))
       while (isLate(late)) {
-        if (this.nowUs > READY_MAX_US)
+        if (this.nowUs > READY_MAX_US + extraUs)
           throw new Error('BUG: the nodes of a test cluster are not ready');
         this.#scheduler.skipTo(this.#scheduler.nextUs);
         this.#scheduler.runDue();

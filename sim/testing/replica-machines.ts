@@ -44,6 +44,7 @@ export class ReplicaMachines extends VoterMachines {
           listed: listed ?? [],
           failed: listed ? [] : ['replicas'],
           reason: listed ? undefined : 'the name server is down',
+          isFresh: true,
           others: [],
         };
         local.driver.setTimer(1, () => done(answer));

@@ -49,7 +49,7 @@ export interface TestClusterOptions extends Pick<
 export interface TestReplicasOptions
   extends
     Omit<TestClusterOptions, 'voters' | 'stateDir'>,
-    Pick<NodeOptions, 'seedsListAll' | 'votersWanted'> {
+    Pick<NodeOptions, 'seedsListAll' | 'seedsCacheMs' | 'votersWanted'> {
   readonly minReplicas: number;
 }
 
@@ -158,7 +158,7 @@ export function createTestCluster(options: TestClusterOptions | TestReplicasOpti
   const machines = new Kind(nodeOptions, advanceTimers, startMs);
   const replicas = Array.from({ length: minReplicas ?? 0 }, (_, i) => `r${i + 1}`);
   for (const name of [...voters, ...replicas]) machines.start(name);
-  machines.settle();
+  machines.settle(2 * us(nodeOptions.seedsCacheMs ?? 0));
   const wallTime = new WallTime(machines);
 
   const nodes = (): ClusterNode[] => machines.running.map(({ node }) => node);

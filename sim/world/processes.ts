@@ -218,7 +218,7 @@ export class Processes {
     const { min, seedsListAll } = replicas;
     const settings = { min, seedsListAll, votersWanted: voters, application: shortHash('app') };
     const lookUp: LookUp = (done) => {
-      const answer = { listed: this.#names.answer(machine), failed: [], others: [] };
+      const answer = { listed: this.#names.answer(machine), failed: [], isFresh: true, others: [] };
       this.#stage.after(LOOK_UP_US, () => {
         const tell = (): void => this.#transitions.enter(machine, () => done(answer));
         if (machine.process !== process) return;

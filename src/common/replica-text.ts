@@ -15,6 +15,9 @@ export interface ReplicasWait {
   readonly advice: string;
 }
 
+/** Fewer replicas run than a new cluster would need. */
+export type ReplicasShortage = { readonly running: number; readonly minReplicas: number };
+
 interface Text {
   readonly waitsFor: (about: string) => string;
   /** What to try first. */
@@ -28,6 +31,12 @@ const NETWORK = 'look at the network between the replicas, which must carry UDP 
 
 const OBSTACLES = {
   agreeing: { waitsFor: () => 'the replicas to agree on their first voters', advice: NETWORK },
+  cache: {
+    waitsFor: (left) =>
+      `cached answers of DNS to expire, which could hide a running cluster: ${left} left (seedsCacheMs)`,
+    advice:
+      'the replicas then begin by themselves; if the wait starts over again and again, stop the replica that keeps restarting',
+  },
   voters: {
     waitsFor: () => 'the voters to answer',
     advice: `follow the warning config-mismatch if there is one, or ${NETWORK}`,

@@ -97,6 +97,9 @@ export function replicasOf(members: Iterable<Member>): readonly Replica[] {
   return replicas.sort((a, b) => byStart(a.name, b.name));
 }
 
+/** For so long, a member leaves it to replicas to say why there are no voters yet. */
+export const FIRST_VOTERS_MS = 120_000;
+
 /** What counts as one lease among these replicas: each change of the voters waits that long. */
 export const longestLeaseMs = (replicas: readonly Replica[]): number =>
   replicas.reduce((most, { ceilingMs }) => Math.max(most, ceilingMs), 0);

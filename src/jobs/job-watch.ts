@@ -1,6 +1,7 @@
 import { ms } from '../common/clocks.ts';
 import { hash32 } from '../common/hash.ts';
 import { isRunning } from '../common/member.ts';
+import { FIRST_VOTERS_MS, replicasOf } from '../common/replicas.ts';
 import { JOBS_TAG } from '../common/reserved-tags.ts';
 import type { Warn } from '../common/warnings.ts';
 import type { NodePort } from '../node/port.ts';
@@ -63,6 +64,7 @@ export class JobWatch {
   readonly #byName = new Map<string, Set<Notes>>();
   readonly #distributions = new Set<WatchedDistribution>();
   #isTicking = false;
+  #beginLeftMs = FIRST_VOTERS_MS;
   #problems: readonly JobProblem[] = [];
   #tag: string | null = null;
   /** The sum of a hash of each schedule's name and expression. */
@@ -154,7 +156,7 @@ export class JobWatch {
   #tick(): void {
     const digest = this.#schedules.size === 0 ? null : (this.#digest % 2 ** 32).toString(36);
     if (digest !== null) {
-      this.#checkOverdue();
+      if (!this.#mayReplicasBegin()) this.#checkOverdue();
       this.#checkExpressions(digest);
     }
     const problems = [...this.#distributions].flatMap((one) => one.problems());
@@ -165,6 +167,15 @@ export class JobWatch {
     this.#problems = problems;
     const tag = encodeJobsTag(digest, problems);
     if (tag !== this.#tag) this.#port.setJobsTag((this.#tag = tag));
+  }
+
+  /** Before their first cluster, replicas wait for DNS caches, and owe no run. */
+  #mayReplicasBegin(): boolean {
+    const port = this.#port;
+    if (this.#beginLeftMs <= 0) return false;
+    const mayBegin = port.voters().total === 0 && replicasOf(port.members()).length > 0;
+    this.#beginLeftMs = mayBegin ? this.#beginLeftMs - TICK_MS : 0;
+    return mayBegin;
   }
 
   #checkOverdue(): void {

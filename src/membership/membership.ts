@@ -7,7 +7,7 @@ import { Context, type SeedOrigin, type SelfIdentity } from './context.ts';
 import { explain } from './explain.ts';
 import type { MembershipHost, SelfState } from './host.ts';
 import { INCARNATION_END, PACKET_BUDGET_MIN, TAGS_MAX_BYTES } from './limits.ts';
-import { isActive } from './state/member-update.ts';
+import { type MemberUpdate, isActive } from './state/member-update.ts';
 import type { MembershipMessage } from './wire/messages.ts';
 import type { Sender } from './addressing/unverified-senders.ts';
 import { tagsBytes } from './wire/member-update-type.ts';
@@ -71,9 +71,15 @@ export class Membership {
   }
 
   /** The last news of a name, also of one that failed or left before this node had met it. */
-  lastKnown(name: string): Pick<Member, 'address' | 'state'> | undefined {
+  lastKnown(name: string): MemberUpdate | undefined {
     const { table } = this.#ctx;
-    return table.members.get(name) ?? table.tombstones.get(name)?.update;
+    const peer = table.get(name);
+    return peer ? { ...peer.update, address: peer.address } : table.tombstones.get(name)?.update;
+  }
+
+  /** Tells a member that another has failed or left, however long ago: old news is dropped. */
+  remind(to: Address, update: MemberUpdate): void {
+    if (this.#ctx.lifecycle === 'joined') this.#ctx.sendUpdates(to, [{ ...update, ageMs: 0 }]);
   }
 
   /** Whether this node suspects a member because of a probe of its own. */

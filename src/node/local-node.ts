@@ -36,6 +36,7 @@ import { type Owner, Owners } from './elections/owners.ts';
 import { type Found, Records } from './elections/records.ts';
 import { type Health, healthOf, metricsOf } from './diagnostics/health.ts';
 import { type Survey, Surveyor } from './elections/survey.ts';
+import { GoneVoters } from './replicas/gone-voters.ts';
 import { LocalReplica, type ReplicaSearch, keepInMemory } from './replicas/replica.ts';
 import { type Waits, untilStep } from './until-step.ts';
 import { VoterAdmin, type VotersChanged, type VotersView } from './voters/admin.ts';
@@ -236,10 +237,11 @@ export class LocalNode implements NodePort {
     const { driver } = this;
     warnOfFlapping(driver);
     const { replicas, election } = this.settings;
-    if (replicas !== undefined) this.#replica = new LocalReplica(driver, seeds, this.search);
+    const gone = new GoneVoters(driver);
+    if (replicas !== undefined) this.#replica = new LocalReplica(driver, seeds, this.search, gone);
     driver.begin(address, seeds, names.unresolved());
     if (election.isDurable && replicas === undefined) new VoterReplacement(driver);
-    warnOfSilence(driver, names);
+    warnOfSilence(driver, names, () => this.#replica?.cacheMs ?? 0);
     if (replicas === undefined) warnOfNoVoters(driver, this.#store?.othersFiles ?? []);
     warnOfMissingVoters(driver);
     warnOfCrowdedMachine(driver);
@@ -614,8 +616,10 @@ export class LocalNode implements NodePort {
   // ── voters ──
 
   voters(): VotersView {
-    const replicasWait = this.#replica?.wait ?? null;
-    return replicasWait === null ? this.#voters.view : { ...this.#voters.view, replicasWait };
+    const { view } = this.#voters;
+    const { wait, shortage } = this.#replica ?? {};
+    if (wait) return { ...view, replicasWait: wait };
+    return shortage ? { ...view, replicasShortage: shortage } : view;
   }
 
   longestLeaseMs(): number {

@@ -107,6 +107,12 @@ export interface NodeOptions extends DeprecatedOptions {
    */
   readonly seedsListAll?: boolean;
   /**
+   * With `minReplicas`: how old an answer for `seeds` can be, through all caches. Replicas wait that
+   * long before they begin a cluster. Default: 35,000, or 0 if all seeds are numeric or in the hosts
+   * file.
+   */
+  readonly seedsCacheMs?: number;
+  /**
    * - `candidate` (default): this node can lead, and votes if it is a voter.
    * - `witness`: it votes and never leads.
    * - `observer`: it does neither.
@@ -231,6 +237,8 @@ export interface NodeOptions extends DeprecatedOptions {
 export interface ReplicaSettings {
   readonly min: number;
   readonly seedsListAll: boolean;
+  /** By default, this depends on where an answer comes from. */
+  readonly seedsCacheMs?: number | undefined;
   readonly votersWanted: number;
   /** Stands for the names among the seeds, which tell one application from another. */
   readonly application: string;
@@ -318,13 +326,13 @@ export function survivedPauseMs(options: NodeOptions): number {
 const REPLICA_RETENTION_MS = 600_000;
 
 function replicaSettingsOf(options: NodeOptions): ReplicaSettings | undefined {
-  const { minReplicas, seedsListAll = false, votersWanted = 3, seeds = [] } = options;
+  const { minReplicas, seedsListAll = false, seedsCacheMs, votersWanted = 3, seeds = [] } = options;
   if (minReplicas === undefined) return undefined;
   const names = seeds
     .map((seed) => withDefaultPort(seed).toLowerCase())
     .filter((seed) => parseAddress(splitZone(seed).text) === null);
   const application = shortHash(names.sort().join());
-  return { min: minReplicas, seedsListAll, votersWanted, application };
+  return { min: minReplicas, seedsListAll, seedsCacheMs, votersWanted, application };
 }
 
 /**

@@ -165,6 +165,7 @@ const NODE_OPTIONS: Schema<NodeOptions> = {
   votersWanted: count(1, VOTERS_MAX),
   minReplicas: count(1, 64),
   seedsListAll: flag,
+  seedsCacheMs: time(0, DAY),
   role: oneOf('candidate', 'witness', 'observer'),
   preset: oneOf(...Object.keys(PRESETS)),
   tags,
@@ -281,11 +282,12 @@ function zoneRules(options: NodeOptions, label: (option: string) => string): str
 }
 
 function replicaRules(options: NodeOptions, label: (option: string) => string): string[] {
-  const { minReplicas, seedsListAll, seeds = [], votersWanted = 3, role, tags: given } = options;
+  const { minReplicas, seeds = [], votersWanted = 3, role, tags: given } = options;
   const min = label('minReplicas');
   const problems: string[] = [];
-  if (seedsListAll === true && (minReplicas === undefined || seeds.length === 0))
-    problems.push(`${label('seedsListAll')} needs ${min} and ${label('seeds')}`);
+  for (const option of ['seedsListAll', 'seedsCacheMs'] as const)
+    if (options[option] && (minReplicas === undefined || seeds.length === 0))
+      problems.push(`${label(option)} needs ${min} and ${label('seeds')}`);
   if (minReplicas === undefined) return problems;
   for (const fixed of ['voters', 'stateDir', 'bootstrapExpect'] as const)
     if (options[fixed] !== undefined)

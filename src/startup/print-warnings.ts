@@ -19,7 +19,7 @@ const MISTAKES: readonly string[] = [
   'state-dir-missing',
   'doubtful-argument',
   'no-thread',
-  'one-replica',
+  'too-few-replicas',
   'slow-stop',
   'no-socket',
   'http-taken',

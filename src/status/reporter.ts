@@ -124,6 +124,7 @@ export class StatusReporter {
           diskless,
           clocks,
           replicasWait: port.voters().replicasWait,
+          replicasShortage: port.voters().replicasShortage,
         }),
         ...ofServices.conditions,
         ...ofJobs.conditions,

@@ -68,8 +68,8 @@ export const TESTED_REPLICA_BUGS: readonly TestedMutant[] = [
     id: 'replica-silent-has-ended',
     bug: 'a voter that has failed counts as one that has ended (replica.F2)',
     file: ENDED,
-    find: "last?.state === 'left' ||",
-    replace: "last?.state === 'left' || last?.state === 'failed' ||",
+    find: "last?.state === 'left'",
+    replace: "last?.state === 'left' || last?.state === 'failed'",
     test: [
       FOUNDING_TESTS,
       'when most voters are silent, also after the last witness of that has gone',

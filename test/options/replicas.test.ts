@@ -11,6 +11,8 @@ it.each([
   [{ minReplicas: 3, role: 'observer' }, 'leave out minReplicas'],
   [{ minReplicas: 3, votersWanted: 4 }, 'must be 1, 3, 5 or 7'],
   [{ minReplicas: 3, seedsListAll: true }, 'seedsListAll needs minReplicas and seeds'],
+  [{ seeds: ['app'], seedsCacheMs: 1 }, 'seedsCacheMs needs minReplicas and seeds'],
+  [{ minReplicas: 3, seeds: ['app'], seedsCacheMs: -1 }, 'seedsCacheMs must be'],
   [{ seeds: ['app'], seedsListAll: true }, 'seedsListAll needs minReplicas and seeds'],
   [
     { minReplicas: 3, tags: { a: 'x'.repeat(235), b: 'x'.repeat(230) } },

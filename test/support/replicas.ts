@@ -65,6 +65,23 @@ export class Replicas extends ReplicaMachines {
     this.link = (from, to) => side.includes(from) === side.includes(to);
   }
 
+  /** Puts a cache in front of DNS. It fetches its answer now. */
+  cache(forMs: number) {
+    const fetch = () => ({
+      untilUs: this.nowUs + forMs * 1_000,
+      listed: this.running
+        .filter(({ local }) => local.settings.replicas !== undefined)
+        .map(({ address }) => address),
+    });
+    let entry = fetch();
+    this.listed = () => (entry = this.nowUs < entry.untilUs ? entry : fetch()).listed;
+  }
+
+  observe(name: string) {
+    const asMember = { minReplicas: undefined, seedsListAll: undefined, seedsCacheMs: undefined };
+    return this.start(name, { ...asMember, role: 'observer' }).node;
+  }
+
   addresses(names: string) {
     return names.split(' ').map((name) => this.addressOf(name));
   }

@@ -1,3 +1,4 @@
+import type { ReplicasShortage } from '../replica-text.ts';
 import { duration } from '../words.ts';
 import { EACH_MINUTE, warning } from './kind.ts';
 
@@ -5,7 +6,8 @@ import { EACH_MINUTE, warning } from './kind.ts';
 export const REPLICAS = {
   /**
    * [Replicas](../guides/replicas.md#when-replicas-wait) have had no quorum for 10 s, or five leases
-   * if that is longer, and begin no cluster by themselves.
+   * if that is longer, and begin no cluster by themselves. A wait that `seedsCacheMs` explains does
+   * not count.
    */
   'replicas-wait': warning<{ why: string; waitsFor: string; advice: string }>({
     message: ({ waitsFor, advice }) =>
@@ -35,11 +37,16 @@ export const REPLICAS = {
       'unless an operator has forced these voters, make the seeds list every running replica; check the work of both leaders',
     lasts: 'until-restart',
   }),
-  /** `minReplicas` is 1, so one outdated answer of DNS is enough for a second leader. */
-  'one-replica': warning<Record<string, never>>({
-    message: () =>
-      'minReplicas is 1, so a new replica that the seeds show no other one begins a second cluster, for example after an outdated answer of DNS; in production, set it to 2 or 3',
+  /** For a minute, fewer than `minReplicas` have run. They work, but could not begin again. */
+  'too-few-replicas': warning<ReplicasShortage>({
+    message: ({ running, minReplicas }) =>
+      `minReplicas is ${minReplicas}, but only ${running} ${running === 1 ? 'runs' : 'run'}, so no work would resume after a lost quorum or a restart of all; start ${minReplicas - running} more, or roll out minReplicas: ${running}`,
+    lasts: 'while-true',
+    repeat: 'until-cleared',
+    per: ['running'],
   }),
+  /** Deprecated, and never raised. */
+  'one-replica': warning<Record<string, never>>({ message: () => 'minReplicas is 1' }),
   /** A stop can take longer than the 10 s that Docker allows by default. */
   'slow-stop': warning<{ stopMs: number }>({
     message: ({ stopMs }) =>

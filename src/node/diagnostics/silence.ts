@@ -1,4 +1,5 @@
 import { LOCAL_NETWORK } from '../../common/address.ts';
+import { FIRST_VOTERS_MS, replicasOf } from '../../common/replicas.ts';
 import type { SelfState } from '../../membership/host.ts';
 import type { NodeDriver } from '../driver.ts';
 
@@ -16,12 +17,18 @@ const NOBODY_HERE =
  * @param othersFiles Files of other nodes in the state directory. One of them may be meant for this
  * node, if `bellwether init` was run with another name.
  */
-export function warnOfNoVoters(driver: NodeDriver, othersFiles: readonly string[]): void {
+export function warnOfNoVoters(
+  driver: NodeDriver,
+  othersFiles: readonly string[],
+  waitedMs = 0,
+): void {
   driver.setTimer(2 * WARN_AFTER_MS, () => {
     const { names, configuration } = driver.election;
     if (configuration.voters.length > 0) return;
+    const mayBegin = waitedMs < FIRST_VOTERS_MS && replicasOf(driver.members).length > 0;
     // The application may ask for its first election at any time.
-    if ([...names].length === 0) return warnOfNoVoters(driver, othersFiles);
+    if ([...names].length === 0 || mayBegin)
+      return warnOfNoVoters(driver, othersFiles, waitedMs + 2 * WARN_AFTER_MS);
     driver.events.warn('no-voters', { othersFiles: othersFiles.join(', ') });
   });
 }
@@ -39,8 +46,10 @@ export interface SeedNames {
 /**
  * Warns once each time this node receives nothing for a while: no seed has ever answered, or the
  * node is isolated and gets no answers.
+ *
+ * @param cacheMs For how long the seeds may give the addresses of replicas that have ended.
  */
-export function warnOfSilence(driver: NodeDriver, names: SeedNames): void {
+export function warnOfSilence(driver: NodeDriver, names: SeedNames, cacheMs: () => number): void {
   const { events, settings, wire } = driver;
   const seeds = names.given.filter((seed) => seed.replace(/:\d+$/, '') !== settings.name);
   let cancel = (): void => {};
@@ -55,7 +64,7 @@ export function warnOfSilence(driver: NodeDriver, names: SeedNames): void {
     const [before, received] = [{ ...wire.counters }, driver.received];
     const grown = (counter: string): number =>
       (wire.counters[counter] ?? 0) - (before[counter] ?? 0);
-    cancel = driver.setTimer(WARN_AFTER_MS, () => {
+    const warn = (): void => {
       const cannotSend = grown('sendFailed.unreachable') > 0;
       if (state === 'alone') {
         const unknown = names.unresolved().filter((name) => name !== LOCAL_NETWORK);
@@ -73,6 +82,10 @@ export function warnOfSilence(driver: NodeDriver, names: SeedNames): void {
           hint: 'this node sends datagrams but receives none: all others have stopped, or a firewall drops incoming UDP datagrams',
         });
       }
+    };
+    cancel = driver.setTimer(WARN_AFTER_MS, () => {
+      if (state === 'alone' && cacheMs() > 0) cancel = driver.setTimer(cacheMs(), warn);
+      else warn();
     });
   };
   events.on('self', ({ state }) => onState(state));

@@ -1,7 +1,7 @@
-import type { Address } from '../../common/address.ts';
 import { isRunning } from '../../common/member.ts';
-import { NO_HASH, type Replica, byStart, givenName, shortHash } from '../../common/replicas.ts';
+import { NO_HASH, type Replica, givenName, shortHash } from '../../common/replicas.ts';
 import type { NodeDriver } from '../driver.ts';
+import type { GoneVoters } from './gone-voters.ts';
 
 /** Whether a majority of these voters is among the members. */
 export const hasMajority = (
@@ -15,13 +15,16 @@ export const hasMajority = (
  */
 export class EndedVoters {
   readonly #driver: NodeDriver;
-  /** What is known of each voter. It is kept here because the membership forgets. */
-  readonly #voters = new Map<string, { readonly address: Address; readonly hasEnded: boolean }>();
+  readonly #gone: GoneVoters;
+  readonly #ended = new Set<string>();
+  /** Namesakes of voters that are being asked whether they run. */
+  readonly #asked = new Set<string>();
   /** A list that another replica has seen end. */
   #endedList = NO_HASH;
 
-  constructor(driver: NodeDriver) {
+  constructor(driver: NodeDriver, gone: GoneVoters) {
     this.#driver = driver;
+    this.#gone = gone;
   }
 
   /** Stands for the list of voters that this replica knows. */
@@ -39,7 +42,7 @@ export class EndedVoters {
   }
 
   hasEnded(voter: string): boolean {
-    return this.#voters.get(voter)?.hasEnded === true;
+    return this.#ended.has(voter);
   }
 
   /** Whether the present list can never elect again. */
@@ -55,24 +58,36 @@ export class EndedVoters {
   }
 
   update(replicas: readonly Replica[]): void {
-    const { election, membership } = this.#driver;
-    const { voters, before } = election.configuration;
-    const names = new Set([...voters, ...(before?.voters ?? [])]);
-    for (const name of this.#voters.keys()) if (!names.has(name)) this.#voters.delete(name);
-    for (const name of names) {
-      const last = membership.lastKnown(name);
-      const address = last?.address ?? this.#voters.get(name)?.address;
-      if (address === undefined || this.hasEnded(name)) continue;
-      const isRestart = (other: Replica): boolean =>
-        other.address === address &&
-        givenName(other.name) === givenName(name) &&
-        byStart(name, other.name) < 0;
-      const hasEnded = last?.state === 'left' || replicas.some(isRestart);
-      this.#voters.set(name, { address, hasEnded });
+    const { election } = this.#driver;
+    const news = this.#gone.lastNews();
+    for (const name of this.#ended) if (!news.has(name)) this.#ended.delete(name);
+    for (const [name, last] of news) if (last?.state === 'left') this.#ended.add(name);
+    for (const { name, address } of replicas.filter((one) => !this.hasEnded(one.name))) {
+      const namesakes = [...news.keys()]
+        .filter((voter) => voter !== name && news.get(voter)?.address === address)
+        .filter((voter) => givenName(voter) === givenName(name) && !this.hasEnded(voter));
+      if (namesakes.length > 0) this.#endIfRuns(namesakes, name);
     }
     // A newcomer inherits the list, but has never met the voters that ended before it came.
     const { list } = this;
     if (election.quorum.isHeld) this.#endedList = NO_HASH;
     else if (replicas.some((one) => one.is === 'new' && one.list === list)) this.#endedList = list;
+  }
+
+  /** The process that answers at the address now is the later one, whatever the clocks said. */
+  #endIfRuns(voters: readonly string[], namesake: string): void {
+    const driver = this.#driver;
+    const end = (): void => voters.forEach((voter) => this.#ended.add(voter));
+    if (namesake === driver.settings.name) return end();
+    if (this.#asked.has(namesake)) return;
+    this.#asked.add(namesake);
+    driver.run((now) =>
+      driver.membership.askIncarnation(namesake, now.elapsedUs, (answer) => {
+        this.#asked.delete(namesake);
+        if (answer === null) return;
+        end();
+        driver.dispatch.onVotesAtStake?.();
+      }),
+    );
   }
 }

@@ -1,22 +1,17 @@
-import type { Address } from '../../common/address.ts';
-import { ms } from '../../common/clocks.ts';
+import { ms, us } from '../../common/clocks.ts';
 import { machinesOf } from '../../common/machines.ts';
-import { isRunning } from '../../common/member.ts';
+import { type Member, isRunning } from '../../common/member.ts';
 import type { Obstacle } from '../../common/replica-text.ts';
-import { type Replica, longestLeaseMs, replicasOf } from '../../common/replicas.ts';
+import { type Replica, longestLeaseMs, readReplicaTag, replicasOf } from '../../common/replicas.ts';
 import type { ReplicaSettings } from '../../options/options.ts';
 import type { NodeDriver } from '../driver.ts';
 import { chooseVoters } from '../voters/spread.ts';
+import { Calm, type Group, othersAt } from './calm.ts';
 import { type EndedVoters, hasMajority } from './ended-voters.ts';
 import type { SeedAnswer, SeedList } from './seed-list.ts';
 
-/** A time in which nothing has spoken against a new cluster of these replicas. */
-interface Calm {
-  readonly names: string;
-  readonly sinceMs: number;
-  /** The addresses in the answers since then. */
-  readonly listed: Set<Address>;
-  isConfirming: boolean;
+interface Founders extends Group<Member> {
+  readonly replicas: readonly Replica[];
 }
 
 /**
@@ -41,7 +36,7 @@ export class Founding {
     this.#ended = ended;
     this.#seeds = seeds;
     this.#isSolitary = isSolitary;
-    if (seeds !== null) seeds.onAnswer = (answer) => this.#onAnswer(answer);
+    if (seeds !== null) seeds.onAnswer = (answer, askedMs) => this.#onAnswer(answer, askedMs);
   }
 
   /** Why no cluster begins; null if this replica has a quorum. */
@@ -50,33 +45,35 @@ export class Founding {
   }
 
   check(): void {
-    const replicas = this.#judge();
-    if (this.#seeds === null) this.#decide(replicas);
+    const group = this.#judge();
+    if (group !== null && this.#seeds === null) this.#decide(group, this.#nowMs);
   }
 
-  /** @returns The replicas that a new cluster would consist of. */
-  #judge(): readonly Replica[] {
-    if (this.#driver.election.quorum.isHeld) {
+  /** @returns Null if this replica has a quorum. */
+  #judge(): Founders | null {
+    const { election, members } = this.#driver;
+    if (election.quorum.isHeld) {
       [this.#answer, this.#calm, this.#obstacle] = [null, null, null];
-      return [];
+      return null;
     }
     this.#seeds?.refresh();
-    const replicas = replicasOf(this.#driver.members).filter((one) => !this.#hasEnded(one));
-    const obstacle = this.#amongMembers(replicas) ?? this.#inAnswer();
-    const names = replicas.map(({ name }) => name).join();
+    const replicas = replicasOf(members).filter((one) => !this.#hasEnded(one));
+    const others = members.filter((one) => isRunning(one) && readReplicaTag(one.tags) === null);
+    const group = { list: this.#ended.list, replicas, others };
+    const obstacle = this.#amongMembers(replicas) ?? this.#inAnswer(group);
     if (obstacle !== null) this.#calm = null;
-    else if (this.#calm?.names !== names)
-      this.#calm = { names, sinceMs: this.#nowMs, listed: new Set(), isConfirming: false };
-    this.#obstacle = obstacle ?? this.#unlisted(replicas) ?? { why: 'agreeing' };
-    return replicas;
+    else if (this.#calm?.holdsFor(group, this.#answer?.listed ?? []) !== true)
+      this.#calm = new Calm(group, this.#nowMs);
+    this.#obstacle = obstacle ?? this.#unlisted(replicas) ?? this.#inCalm(replicas);
+    return group;
   }
 
-  #onAnswer(answer: SeedAnswer): void {
+  #onAnswer(answer: SeedAnswer, askedMs: number): void {
     this.#answer = answer;
-    const replicas = this.#judge();
+    const group = this.#judge();
     for (const address of answer.listed) this.#calm?.listed.add(address);
     // Only an answer that has just come may decide: an older one lacks the replicas since then.
-    this.#decide(replicas);
+    if (group !== null) this.#decide(group, askedMs);
   }
 
   /** The membership can suspect a crashed replica for a long time, if few are left to confirm it. */
@@ -108,12 +105,12 @@ export class Founding {
   }
 
   /** Whatever runs at a listed address and is no member may belong to a cluster that works. */
-  #inAnswer(): Obstacle | null {
+  #inAnswer({ replicas, others }: Founders): Obstacle | null {
     if (this.#seeds === null) return null;
     if (this.#answer === null) return { why: 'agreeing' };
     const { listed, failed, reason } = this.#answer;
     if (failed.length > 0) return { why: 'no-answer', about: failed.join(', '), reason };
-    const members = new Set(this.#driver.members.filter(isRunning).map(({ address }) => address));
+    const members = new Set([...replicas, ...others].map(({ address }) => address));
     const silent = listed.filter((address) => !members.has(address));
     return silent.length === 0 ? null : { why: 'silent-seed', about: silent.sort().join(', ') };
   }
@@ -128,27 +125,42 @@ export class Founding {
     return lacking.length === 0 ? null : { why: 'unlisted', about: lacking.sort().join(', ') };
   }
 
-  #decide(replicas: readonly Replica[]): void {
+  #inCalm(replicas: readonly Replica[]): Obstacle {
+    const leftS = Math.ceil((this.#calmEndMs(replicas) - this.#nowMs) / 1_000);
+    const isCached = (this.#seeds?.cacheMs ?? 0) > 0;
+    return isCached && leftS > 0 ? { why: 'cache', about: `${leftS} s` } : { why: 'agreeing' };
+  }
+
+  #calmEndMs(replicas: readonly Replica[]): number {
+    const cacheMs = this.#seeds?.cacheMs ?? 0;
+    const driftMs = (cacheMs * this.#driver.settings.election.driftPpm) / 1_000_000;
+    return this.#calm!.endMs(cacheMs, Math.max(longestLeaseMs(replicas), driftMs));
+  }
+
+  /** @param askedMs When the last look-up began. Its answer can be a cache time older. */
+  #decide(group: Founders, askedMs: number): void {
+    const { runtime, settings } = this.#driver;
+    const { replicas } = group;
     const calm = this.#calm;
     if (calm === null || calm.isConfirming || this.#obstacle?.why !== 'agreeing') return;
-    if (replicas[0]?.name !== this.#driver.settings.name) return;
-    const leaseMs = longestLeaseMs(replicas);
+    if (replicas[0]?.name !== settings.name) return;
     const isAlone = this.#isSolitary && replicas.length === 1;
-    if (!isAlone && this.#nowMs < calm.sinceMs + leaseMs) return;
+    if (!isAlone && askedMs < this.#calmEndMs(replicas)) return;
     calm.isConfirming = true;
-    const askedMs = this.#nowMs;
-    this.#confirm(replicas, (areCurrent) => {
+    // This clock also counts a suspend, after which all that was heard is out of date.
+    const untilUs = runtime.now().leaderUs + us(longestLeaseMs(replicas));
+    this.#confirm([...replicas, ...othersAt(group, this.#answer?.listed ?? [])], (areCurrent) => {
       calm.isConfirming = false;
       this.#judge();
-      if (areCurrent && this.#calm === calm && this.#nowMs < askedMs + leaseMs)
+      if (areCurrent && this.#calm === calm && runtime.now().leaderUs < untilUs)
         this.#found(replicas);
     });
   }
 
-  /** Asks each replica whether its tag is still the one known here. Gossip may be far behind. */
-  #confirm(replicas: readonly Replica[], done: (areCurrent: boolean) => void): void {
+  /** Asks each member whether it still runs with the tag known here. Gossip may be far behind. */
+  #confirm(members: readonly Member[], done: (areCurrent: boolean) => void): void {
     const driver = this.#driver;
-    let open = replicas.length;
+    let open = members.length;
     let areCurrent = true;
     const answered = (isCurrent: boolean): void => {
       areCurrent &&= isCurrent;
@@ -156,7 +168,7 @@ export class Founding {
       // The membership must not be called from within its own callback.
       if (open === 0) driver.setTimer(0, () => done(areCurrent));
     };
-    for (const { name, boot, incarnation } of replicas)
+    for (const { name, boot, incarnation } of members)
       if (name === driver.settings.name) answered(true);
       else
         driver.run((now) =>
@@ -186,8 +198,8 @@ export class Founding {
     driver.run(() => election.announceVoters());
   }
 
-  /** This clock also counts a suspend, after which all that was heard is out of date. */
+  /** Monotonic, because a jump of the clock must not end the calm. */
   get #nowMs(): number {
-    return ms(this.#driver.runtime.now().leaderUs);
+    return ms(this.#driver.runtime.elapsedUs());
   }
 }

@@ -1,6 +1,10 @@
 import type { Address } from '../../common/address.ts';
 import { ms } from '../../common/clocks.ts';
-import { type ReplicasWait, describeWait } from '../../common/replica-text.ts';
+import {
+  type ReplicasShortage,
+  type ReplicasWait,
+  describeWait,
+} from '../../common/replica-text.ts';
 import {
   HANDOVER_LEASES,
   NO_HASH,
@@ -15,14 +19,18 @@ import { ceilingUs } from '../../election/settings.ts';
 import type { NodeDriver } from '../driver.ts';
 import { EndedVoters, hasMajority } from './ended-voters.ts';
 import { Founding } from './founding.ts';
+import type { GoneVoters } from './gone-voters.ts';
 import { type LookUp, SeedList } from './seed-list.ts';
 import { Steering } from './steering.ts';
 import { Strangers } from './strangers.ts';
+import { WaitNotices } from './wait-notices.ts';
 
 /** After so many leases, a stopping voter may go if the staying ones have the majority. */
 const PATIENT_LEASES = 3;
-/** Longer than replicas take that start together. */
-const WARN_AFTER_MS = 10_000;
+/** Longer than an orchestrator takes to replace a replica. */
+const SHORTAGE_MS = 60_000;
+/** No event tells of a quorum that ends while its voters say that they are starting. */
+const AT_REST_MS = 10_000;
 const DOCKER_GRACE_MS = 10_000;
 
 /** How a replica finds the others. */
@@ -38,35 +46,45 @@ export const keepInMemory = (driver: NodeDriver, done: (failure: null) => void):
 
 /**
  * This node as one of identical replicas (option `minReplicas`): it says how it stands, and lets
- * `Founding` and `Steering` act on what all have said. At rest, only a change wakes it.
+ * `Founding` and `Steering` act on what all have said.
  */
 export class LocalReplica {
   readonly #driver: NodeDriver;
   readonly #ended: EndedVoters;
   readonly #founding: Founding;
   readonly #steering: Steering;
+  readonly #seeds: SeedList | null;
+  readonly #notices: WaitNotices;
   #state: ReplicaState = 'new';
   #replicas: readonly Replica[] = [];
-  /** When this replica first had a quorum, when it last had one, and when it began to stop. */
+  /** When this replica first had a quorum, and when it began to stop. */
   #joinedMs = Infinity;
-  #quorumMs: number;
   #stopsSinceMs = Infinity;
+  /** When it last had a quorum, or a new cluster began. */
+  #waitsSinceMs: number;
   /** When the voters changed last, and their epoch. */
   #steppedMs = -Infinity;
   #epoch = 0;
-  /** Why this replica waits, and since when for that reason. */
-  #waits: { readonly why: string; readonly sinceMs: number } | null = null;
+  /** Since when fewer than `minReplicas` run. */
+  #shortSinceMs = Infinity;
   #dueMs = Infinity;
   #cancel = (): void => {};
 
   /** Call this before the driver begins: the first datagram must show that this is a replica. */
-  constructor(driver: NodeDriver, seeds: readonly Address[], search: ReplicaSearch) {
+  constructor(
+    driver: NodeDriver,
+    seeds: readonly Address[],
+    search: ReplicaSearch,
+    gone: GoneVoters,
+  ) {
     const { lookUp, isDiscovering } = search;
-    const { min, application } = driver.settings.replicas!;
+    const { application } = driver.settings.replicas!;
     const list = lookUp === null ? null : new SeedList(driver, lookUp, seeds);
     this.#driver = driver;
-    this.#quorumMs = this.#nowMs;
-    this.#ended = new EndedVoters(driver);
+    this.#seeds = list;
+    this.#notices = new WaitNotices(driver);
+    this.#waitsSinceMs = this.#nowMs;
+    this.#ended = new EndedVoters(driver, gone);
     this.#founding = new Founding(driver, this.#ended, list, list === null && !isDiscovering);
     this.#steering = new Steering(driver, this.#ended);
     driver.tags.voters = this.#tags(NO_HASH);
@@ -76,8 +94,7 @@ export class LocalReplica {
       driver.admits = (message, from) => strangers.admit(message, from);
     }
     driver.dispatch.onVotesAtStake = () => this.#checkIn(0);
-    driver.events.on('voters', () => this.#onVoters());
-    if (min === 1 && list !== null) driver.events.warn('one-replica', {});
+    driver.events.on('voters', () => void (this.#steppedMs = this.#nowMs));
     const stopMs = Math.ceil(HANDOVER_LEASES) * this.#ceilingMs;
     if (stopMs > DOCKER_GRACE_MS) driver.events.warn('slow-stop', { stopMs });
   }
@@ -89,6 +106,17 @@ export class LocalReplica {
     const obstacle = this.#founding.obstacle ?? { why: 'agreeing' };
     const { voters } = election.configuration;
     return describeWait(obstacle, this.#replicas, voters, settings.replicas!.votersWanted);
+  }
+
+  /** Null unless a working cluster has stayed too small to begin again. */
+  get shortage(): ReplicasShortage | null {
+    if (this.#nowMs < this.#shortSinceMs + SHORTAGE_MS) return null;
+    return { running: this.#replicas.length, minReplicas: this.#driver.settings.replicas!.min };
+  }
+
+  /** How old an answer for the seeds can be. */
+  get cacheMs(): number {
+    return this.#seeds?.cacheMs ?? 0;
   }
 
   /** Why an orchestrator must not stop the next replica yet; null: it may (replica.V4). */
@@ -163,17 +191,19 @@ export class LocalReplica {
     const driver = this.#driver;
     const { election, membership, settings } = driver;
     if (membership.selfState === 'joining' || membership.selfState === 'left') return;
+    this.#watchEpoch();
     const { isHeld } = election.quorum;
-    if (isHeld || this.#state === 'ready') this.#quorumMs = this.#nowMs;
+    if (isHeld || this.#state === 'ready') this.#waitsSinceMs = this.#nowMs;
     if (isHeld) this.#joinedMs = Math.min(this.#joinedMs, this.#nowMs);
     this.#ended.update(replicasOf(driver.members));
     this.#publish();
     this.#replicas = replicasOf(driver.members);
     this.#founding.check();
     this.#steering.check(this.#replicas);
-    this.#warnOfWait();
-    if (this.#state !== 'ready' || !this.#steering.isAtRest)
-      this.#checkIn(ms(settings.election.renewUs) / 4);
+    this.#tellOfWait();
+    this.#warnOfShortage();
+    const isAtRest = this.#state === 'ready' && this.#steering.isAtRest;
+    this.#checkIn(isAtRest ? AT_REST_MS : ms(settings.election.renewUs) / 4);
   }
 
   #publish(): void {
@@ -194,33 +224,32 @@ export class LocalReplica {
     return replicaTags({ is: this.#state, application, list, ceilingMs: this.#ceilingMs });
   }
 
-  #warnOfWait(): void {
-    const { events } = this.#driver;
-    const { wait } = this;
-    if (wait === null) {
-      this.#waits = null;
-      return events.clearWarning('replicas-wait');
-    }
-    const leaseMs = longestLeaseMs(this.#replicas);
-    const afterMs = Math.max(WARN_AFTER_MS, 5 * leaseMs);
-    if (this.#nowMs < this.#quorumMs + afterMs || this.#state === 'stopping') return;
+  #tellOfWait(): void {
+    const { wait, cacheMs } = this;
+    if (wait === null) return this.#notices.end();
+    if (this.#state === 'stopping') return;
+    const times = { waitedMs: this.#nowMs - this.#waitsSinceMs, cacheMs };
     const why = this.#founding.obstacle?.why ?? 'agreeing';
-    // The first reason is told at once. Later ones must last: a healing partition shows several for
-    // a moment, and their advice to force voters would be wrong.
-    if (this.#waits?.why !== why)
-      this.#waits = { why, sinceMs: this.#waits === null ? -Infinity : this.#nowMs };
-    if (this.#nowMs >= this.#waits.sinceMs + leaseMs)
-      events.warn('replicas-wait', { ...wait, why });
+    this.#notices.tell(why, wait, { ...times, leaseMs: longestLeaseMs(this.#replicas) });
   }
 
-  #onVoters(): void {
+  #warnOfShortage(): void {
+    const { events, settings } = this.#driver;
+    const isShort = this.#state === 'ready' && this.#replicas.length < settings.replicas!.min;
+    this.#shortSinceMs = isShort ? Math.min(this.#shortSinceMs, this.#nowMs) : Infinity;
+    const { shortage } = this;
+    if (shortage === null) events.clearWarning('too-few-replicas');
+    else events.warn('too-few-replicas', shortage);
+  }
+
+  #watchEpoch(): void {
     const { election, events } = this.#driver;
     const { epoch, voters } = election.configuration;
     const wasWorking = this.#state === 'ready' || this.#state === 'young';
     if (epoch > this.#epoch && wasWorking)
       events.warn('clusters-united', { voters: voters.join(', ') });
+    if (epoch > this.#epoch) this.#waitsSinceMs = this.#nowMs;
     this.#epoch = epoch;
-    this.#steppedMs = this.#nowMs;
   }
 
   get #ceilingMs(): number {

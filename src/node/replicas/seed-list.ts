@@ -11,6 +11,8 @@ export interface SeedAnswer {
   readonly failed: readonly string[];
   /** What went wrong with the first of them. */
   readonly reason?: string | undefined;
+  /** No cache can have been in the way. */
+  readonly isFresh?: boolean;
   /** Further addresses at which to look for members. */
   readonly others: readonly Address[];
 }
@@ -19,12 +21,14 @@ export interface SeedAnswer {
 export type LookUp = (done: (answer: SeedAnswer) => void, family: 4 | 6) => void;
 
 /** The time between two look-ups while nobody asks for one. */
-const CALM_MS = 10_000;
+const IDLE_MS = 10_000;
+/** CoreDNS keeps an answer for 30 s, and a cache on the node for 5 s more. */
+const DNS_CACHE_MS = 35_000;
 
 /** Keeps a replica's seeds up to date. They decide who is admitted, and when a cluster may begin. */
 export class SeedList {
-  /** Gets each answer, without the addresses of the other IP version. */
-  onAnswer: (answer: SeedAnswer) => void = () => {};
+  /** Gets each answer, without the other IP version, and when it was asked for. */
+  onAnswer: (answer: SeedAnswer, askedMs: number) => void = () => {};
   readonly #driver: NodeDriver;
   readonly #lookUp: LookUp;
   #listed: readonly Address[];
@@ -32,6 +36,7 @@ export class SeedList {
   #searched: readonly Address[];
   /** When the last look-up ended; Infinity while one runs. */
   #answeredMs = -Infinity;
+  #isFresh = false;
   #dueMs = Infinity;
   #cancel = (): void => {};
 
@@ -41,7 +46,12 @@ export class SeedList {
     this.#lookUp = lookUp;
     this.#listed = first;
     this.#searched = first;
-    this.#askAt(this.#nowMs + CALM_MS);
+    this.#askAt(this.#nowMs + IDLE_MS);
+  }
+
+  /** How old the last answer can be. */
+  get cacheMs(): number {
+    return this.#driver.settings.replicas!.seedsCacheMs ?? (this.#isFresh ? 0 : DNS_CACHE_MS);
   }
 
   lists(address: Address): boolean {
@@ -59,21 +69,24 @@ export class SeedList {
     this.#cancel();
     this.#dueMs = atMs;
     this.#cancel = this.#driver.setTimer(atMs - this.#nowMs, () => {
+      const askedMs = this.#nowMs;
       this.#answeredMs = Infinity;
       this.#dueMs = Infinity;
       this.#lookUp((answer) => {
-        if (!this.#driver.isClosed) this.#driver.run(() => this.#take(answer));
+        if (!this.#driver.isClosed) this.#driver.run(() => this.#take(answer, askedMs));
       }, this.#family);
     });
   }
 
-  #take(answer: SeedAnswer): void {
+  #take(answer: SeedAnswer, askedMs: number): void {
     this.#answeredMs = this.#nowMs;
-    this.#askAt(this.#nowMs + CALM_MS);
+    this.#askAt(this.#nowMs + IDLE_MS);
     this.#listed = answer.listed;
+    this.#isFresh = answer.isFresh === true;
     this.#search([...answer.listed, ...answer.others], answer.failed);
     const family = this.#family;
-    this.onAnswer({ ...answer, listed: answer.listed.filter((one) => familyOf(one) === family) });
+    const listed = answer.listed.filter((one) => familyOf(one) === family);
+    this.onAnswer({ ...answer, listed }, askedMs);
   }
 
   /** A new search ends the requests under way, so answers that differ only in members start none. */

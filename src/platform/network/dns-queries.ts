@@ -10,6 +10,8 @@ export interface Found<T> {
   readonly records: readonly T[];
   /** The first part of the look-up that failed. With one, records may be missing or wrong. */
   readonly failure: string | null;
+  /** The records come from the hosts file, so no cache can have been in the way. */
+  readonly isFresh?: boolean;
 }
 
 export interface Service {

@@ -70,7 +70,7 @@ export class SystemNames implements NameService {
 
   async addresses(host: string, isTarget: boolean, family?: 4 | 6): Promise<Found<string>> {
     const listed = listedIn(await this.#read('hosts'), host);
-    if (listed.length > 0) return { records: listed, failure: null };
+    if (listed.length > 0) return { records: listed, failure: null, isFresh: true };
     const sources = sourcesIn(await this.#read('nsswitch.conf'));
     const name = isTarget ? host.replace(/\.?$/, '.') : host;
     if (needsNoServer(host, sources)) return fromSystem(host, await this.#askSystem(name), family);

@@ -52,6 +52,8 @@ export class Seeds {
   readonly #running = new Map<string, Promise<string | null>>();
   /** Why the last look-up of a name failed, in whole or in part. That is logged once. */
   readonly #failures = new Map<string, string>();
+  /** Whether the last answer for a name has passed no cache. */
+  readonly #isFresh = new Map<string, boolean>();
   /** The IP version of a replica. It ignores addresses of the other one, so they may be missing. */
   #family: 4 | 6 | undefined;
   #found: readonly Address[] = [];
@@ -126,7 +128,8 @@ export class Seeds {
     const listed = found.slice(own === undefined ? 0 : 1).flat();
     const others = this.addresses.filter((address) => !listed.includes(address));
     const [reason] = this.#failures.values();
-    return { listed, failed: [...this.#failures.keys()], reason, others };
+    const isFresh = this.#given.every((seed) => this.#isFresh.get(seed) ?? numeric(seed) !== null);
+    return { listed, failed: [...this.#failures.keys()], reason, isFresh, others };
   }
 
   /** Passes new addresses to the node until it is closed. */
@@ -181,7 +184,8 @@ export class Seeds {
     if (running === undefined) {
       const isService = seed.startsWith('_');
       running = (isService ? this.#addressesOfService(seed) : this.#addressesOf(seed))
-        .then(({ records, failure }) => {
+        .then(({ records, failure, isFresh = false }) => {
+          this.#isFresh.set(seed, isFresh);
           // The half of an answer that is missing may be the one that this node can use.
           const families = new Set(records.map(familyOf));
           const earlier = failure === null ? [] : (this.#resolved.get(seed) ?? []);

@@ -54,6 +54,7 @@ const OF_VOTERS: readonly WarningCode[] = [
   'state-of-other-name',
   'state-outdated',
   'state-restored',
+  'too-few-replicas',
   'values-in-doubt',
   'vote-not-moved',
 ];
