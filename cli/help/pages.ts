@@ -69,7 +69,7 @@ export const PAGES: Readonly<Record<string, HelpPage>> = {
     ],
     details: [
       'With --control, the agent reads commands from standard input, one per line: resign [ELECTION], handover ELECTION NODE, campaign ELECTION, cordon [REASON], cordon-strict [REASON], uncordon [REASON], leave, members, leader [ELECTION], explain [ELECTION|NODE], voters [...], keys reload, metrics, tag K=V, priority N, schedule run|cancel|pause|resume NAME.',
-      'With --http, everybody who can reach the port can GET /members, /leader?election=, /explain?about= and /health as JSON, /metrics for Prometheus, and a live page at /ui. GET /leading/NAME answers 200 while the agent or one of its clients leads NAME, and 503 otherwise.',
+      'With --http, everybody who can reach the port can GET /members, /leader?election=, /explain?about=, /health and /live as JSON, /metrics for Prometheus, and a live page at /ui. GET /leading/NAME answers 200 while the agent or one of its clients leads NAME, and 503 otherwise.',
       "Programs in any language take leases through the agent's Unix socket: POST /v1/leases. So do `bellwether lock` and `bellwether exec --agent`. An agent that is asked to end first waits for them to stop, for as long as each may drain.",
     ],
   },

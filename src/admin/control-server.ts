@@ -86,6 +86,10 @@ const VIEWS: Readonly<
     const health = node.health();
     return [health.ready ? 200 : 503, health];
   },
+  '/live': ({ node }) => {
+    const { live } = node.health();
+    return [live ? 200 : 503, { live }];
+  },
 };
 
 /** Every path that an agent answers, apart from the page's own data. */

@@ -87,6 +87,19 @@ describe.concurrent('serveAdmin', () => {
     },
   );
 
+  it.for([{}, { maxBlockMs: 60_000 }])(
+    'answers /live without a quorum, until a node of %j closes',
+    async (more, { expect }) => {
+      const node = await open({ voters: ['a', 'b', 'c'], ...more });
+      const { http } = await serveAdmin(node, { socket: socketPath(), http: '127.0.0.1:0' });
+      expect((await get(http, '/health')).status).toBe(503);
+      const { status, text } = await get(http, '/live');
+      expect([status, JSON.parse(text)]).toEqual([200, { live: true }]);
+      await node.close();
+      expect((await get(http, '/live')).status).toBe(0);
+    },
+  );
+
   it('leaves the umask, the signals and the warnings of the start to the service', async ({
     expect,
   }) => {
