@@ -31,6 +31,7 @@ spec:
       containers:
         - name: agent
           image: bellwether
+          # No seedsListAll: DNS drops the pods of a deleted node, which may only be cut off.
           env:
             - { name: BELLWETHER_CLUSTER, value: app }
             - { name: BELLWETHER_MIN_REPLICAS, value: '3' }
@@ -43,11 +44,14 @@ spec:
           ports:
             - { name: gossip, protocol: UDP, containerPort: 7946 }
             - { name: http, protocol: TCP, containerPort: 7947 }
+          # Not /health: after a release that crashes, the first pod of the fix finds no quorum,
+          # and the rollout would wait for it for ever.
           readinessProbe:
-            httpGet: { path: /health, port: http }
+            httpGet: { path: /live, port: http }
+            initialDelaySeconds: 35 # as seedsCacheMs, or a drain evicts faster than votes move
             periodSeconds: 2
-          livenessProbe: # not /health: a replica without a quorum would be restarted in vain
-            httpGet: { path: /members, port: http }
+          livenessProbe:
+            httpGet: { path: /live, port: http }
             timeoutSeconds: 5
           resources:
             requests: { cpu: 50m, memory: 96Mi }
@@ -69,4 +73,5 @@ kind: PodDisruptionBudget
 metadata: { name: app }
 spec:
   maxUnavailable: 1
+  unhealthyPodEvictionPolicy: AlwaysAllow # or pods that crash would block a drain
   selector: { matchLabels: { app: app } }

@@ -16,7 +16,7 @@ metadata: { name: bellwether }
 spec:
   serviceName: bellwether
   replicas: 3
-  podManagementPolicy: Parallel # the first pod is not ready until it reaches the second
+  podManagementPolicy: Parallel # or a pod that crashes would hold up the others, and its fix
   selector: { matchLabels: { app: bellwether } }
   template:
     metadata: { labels: { app: bellwether } }
@@ -40,11 +40,14 @@ spec:
           ports:
             - { name: gossip, protocol: UDP, containerPort: 7946 }
             - { name: http, protocol: TCP, containerPort: 7947 }
+          # Not /health: after a release that crashes, the first pod of the fix finds no quorum,
+          # and the rollout would wait for it for ever.
           readinessProbe:
-            httpGet: { path: /health, port: http }
+            httpGet: { path: /live, port: http }
+            initialDelaySeconds: 35 # time to join and catch up before the next voter stops
             periodSeconds: 2
-          livenessProbe: # not /health: a node without a majority would be restarted in vain
-            httpGet: { path: /members, port: http }
+          livenessProbe:
+            httpGet: { path: /live, port: http }
             timeoutSeconds: 5
           resources:
             requests: { cpu: 50m, memory: 96Mi }
@@ -66,4 +69,5 @@ kind: PodDisruptionBudget
 metadata: { name: bellwether }
 spec:
   maxUnavailable: 1 # while machines are drained, two of the three voters stay
+  unhealthyPodEvictionPolicy: AlwaysAllow # or pods that crash would block a drain
   selector: { matchLabels: { app: bellwether } }

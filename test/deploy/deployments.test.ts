@@ -52,6 +52,25 @@ describe.each(replicaDeployments())('$file', (deployment) => {
   });
 });
 
+describe.each(['kubernetes.yaml', 'kubernetes.replicas.yaml'])('%s', (file) => {
+  const [, workload, budget] = parseAllDocuments(readDeployFile(file)).map((one) => one.toJS());
+  const [{ readinessProbe, livenessProbe, env }] = workload.spec.template.spec.containers;
+
+  it('lets a rollout and a drain go on without a quorum', () => {
+    expect([readinessProbe.httpGet.path, livenessProbe.httpGet.path]).toEqual(['/live', '/live']);
+    expect(budget.spec.unhealthyPodEvictionPolicy).toBe('AlwaysAllow');
+  });
+
+  it('stops the next pod only when every DNS cache lists the last new one', () => {
+    expect(readinessProbe.initialDelaySeconds).toBeGreaterThanOrEqual(35);
+    expect(budget.spec.maxUnavailable).toBe(1);
+  });
+
+  it('does not take a pod for dead because DNS has dropped it', () => {
+    expect(env.map(({ name }) => name)).not.toContain('BELLWETHER_SEEDS_LIST_ALL');
+  });
+});
+
 it('the deployments open the ports on which agents listen', async () => {
   const ports = [];
   for (const deployment of DEPLOYMENTS) {
