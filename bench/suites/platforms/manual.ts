@@ -1,0 +1,35 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { ROOT } from '../../support/results.ts';
+
+/** The one block of code on a page of docs/ that has `mark` in its text or behind its fence. */
+export function blockOf(page: string, mark: string): string {
+  const text = readFileSync(join(ROOT, 'docs', page), 'utf8');
+  const blocks = [...text.matchAll(/^```.*\n([^]*?)^```$/gm)].filter(([all]) => all.includes(mark));
+  if (blocks.length !== 1) throw new Error(`${page} has ${blocks.length} blocks with "${mark}"`);
+  return blocks[0]![1]!;
+}
+
+/** What the suite takes from the manual, so that it runs what a reader would. */
+export const MANUAL = {
+  installDeb: blockOf('guides/deploying.md', '# 1. Install the package.'),
+  execUnit: blockOf('guides/other-languages.md', 'enable --now bellwether-exec@mail'),
+  execDropIn: blockOf('guides/deploying.md', 'ExecStart=bellwether exec'),
+  tryAgents: blockOf('guides/deploying.md', 'docker build -t bellwether'),
+  deployReplicas: blockOf('guides/replicas.md', '--no-recreate'),
+  installShop: blockOf('getting-started.md', 'mkdir shop'),
+  startShop: blockOf('getting-started.md', 'docker compose up --build'),
+  shopFiles: {
+    'server.mjs': blockOf('getting-started.md', '```js server.mjs'),
+    'cluster.mjs': blockOf('getting-started.md', '```js cluster.mjs'),
+    Dockerfile: blockOf('getting-started.md', '```dockerfile'),
+    'compose.yaml': blockOf('getting-started.md', '```yaml'),
+  },
+};
+
+/** The line of a block that has `mark`. */
+export function lineOf(block: string, mark: string): string {
+  const line = block.split('\n').find((one) => one.includes(mark));
+  if (line === undefined) throw new Error(`"${mark}" is not in this block:\n${block}`);
+  return line;
+}
