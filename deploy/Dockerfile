@@ -1,13 +1,17 @@
 # One image for all nodes. Build it in the folder above: docker build -t bellwether -f deploy/Dockerfile .
 FROM node:24-slim AS build
 WORKDIR /build
+COPY package.json package-lock.json ./
+RUN npm ci --no-audit --no-fund --ignore-scripts
 COPY . .
-RUN npm ci --no-audit --no-fund --ignore-scripts && npm run build
+# Only the project's own tests use these folders.
+RUN npm run build && rm -r dist/mutants dist/sim dist/src dist/test
 
 FROM node:24-slim
 RUN apt-get update && apt-get install -y --no-install-recommends tini && rm -rf /var/lib/apt/lists/*
 WORKDIR /opt/bellwether
 COPY --from=build /build/package.json ./
+COPY --from=build /build/LICENSE ./
 COPY --from=build /build/dist ./dist
 COPY --from=build /build/sim/scenarios ./sim/scenarios
 COPY --from=build /build/sim/bugs ./sim/bugs
@@ -15,7 +19,8 @@ COPY --from=build /build/sim/scenario.schema.json ./sim/
 RUN chmod +x dist/cli/main.js && ln -s /opt/bellwether/dist/cli/main.js /usr/local/bin/bellwether
 USER node
 EXPOSE 7946/udp 7947/tcp
-HEALTHCHECK --interval=10s --timeout=5s --start-period=10s CMD ["bellwether", "health"]
+# Behind a DNS cache, replicas may need 75 s to begin a cluster.
+HEALTHCHECK --interval=10s --timeout=5s --start-period=90s CMD ["bellwether", "health"]
 # tini collects the processes that the program of `exec` leaves behind, which Node.js cannot. It passes
 # signals on. With -s, it also works below the init of `docker run --init`.
 ENTRYPOINT ["tini", "-s", "--", "bellwether"]
