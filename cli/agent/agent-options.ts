@@ -11,6 +11,7 @@ import { pathProblem } from '../../src/admin/sockets.ts';
 import { type FlagsOf, addFlags, readFlags } from '../common/flag-table.ts';
 import { DEPRECATED_FLAGS, DEPRECATED_HEADING } from '../deprecated.ts';
 import { LEAD_FLAGS, NODE_FLAGS, flagOf } from './option-flags.ts';
+import { checkVoterList } from './voter-list.ts';
 
 /** The flags as commander read them: text, not yet checked. */
 export interface AgentFlags extends FlagsOf<
@@ -104,6 +105,7 @@ export async function planAgent(flags: AgentFlags, extra: NodeOptions = {}): Pro
     if (!(error instanceof BellwetherError)) throw error;
     problems.push(...(error.details['problems'] as readonly string[]));
   }
+  problems.unshift(...(await checkVoterList(options, settings)));
   const whyNotLeading = settings === null ? null : whyNotLeadingOf(settings);
   if (whyNotLeading !== null && Array.isArray(flags.election))
     problems.push(`${whyNotLeading}, so leave out --election`);

@@ -1,7 +1,8 @@
 import { Command, type Option } from 'commander';
 import { nearest } from '../../src/options/describe.ts';
 import { bare } from '../../src/platform/input/typed-text.ts';
-import { readFlagValues, takesPath } from './flag-values.ts';
+import { checkComment, describeComment } from './env-comments.ts';
+import { readFlagValues, takesPath, warn } from './flag-values.ts';
 import { UsageError, writeNow } from './output.ts';
 
 const PREFIX = 'BELLWETHER_';
@@ -33,6 +34,7 @@ export class ConfigurableCommand extends Command {
     this.hook('preAction', () => {
       this.#correct();
       readFlagValues(this);
+      this.#warnOfCommandComment();
       if (warnsOfUnknown) this.#warnOfUnknown();
     });
   }
@@ -57,7 +59,9 @@ export class ConfigurableCommand extends Command {
       const key = option.attributeName();
       const text = process.env[option.envVar!]!.trim();
       const canBeOff = this.options.some(({ long }) => long === `--no-${option.name()}`);
-      if (option.isBoolean()) {
+      const comment = checkComment(option, process.env[option.envVar!]!);
+      if (comment !== null) problems.push(comment);
+      else if (option.isBoolean()) {
         const isOn = SWITCH.get(bare(text).toLowerCase());
         if (isOn === undefined)
           problems.push(`${option.envVar} must be true or false; it is "${text}"`);
@@ -71,6 +75,12 @@ export class ConfigurableCommand extends Command {
         this.setOptionValueWithSource(key, listOf(option, text), 'env');
     }
     if (problems.length > 0) throw new UsageError(problems);
+  }
+
+  /** bellwether-exec@.service makes the words of `COMMAND` the program's arguments. */
+  #warnOfCommandComment(): void {
+    const cause = describeComment('COMMAND', process.env['COMMAND'] ?? '');
+    if (cause !== null && this.args.includes('#')) warn(`${cause}; the program gets these words`);
   }
 
   /** Only a warning, because one file may hold the variables of several commands. */

@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -11,6 +11,9 @@ import { healthCommand } from '../../cli/client/client.ts';
 import { readFlagValues } from '../../cli/common/flag-values.ts';
 import { readWords } from '../../cli/common/words.ts';
 import { execCommand } from '../../cli/exec/exec.ts';
+import { silentLogger } from '../../src/common/logger.ts';
+import { foundedBy } from '../../src/startup/init-cluster.ts';
+import { StateDirectory } from '../../src/platform/storage/state-directory.ts';
 import { checkOptions } from '../../src/options/validate.ts';
 
 // Only the parsers run here: no node is opened, and nothing is sent to these addresses.
@@ -202,6 +205,77 @@ describe('variables as people save them', () => {
     } finally {
       server.close();
     }
+  });
+});
+
+describe('comments and lists in a file of variables', () => {
+  it.each([
+    ['VOTERS', 'n1,n2,n3 # checked'],
+    ['VOTERS', 'n1,n2,n3# checked'],
+    ['VOTERS', 'n1,n2,n3#checked'],
+    ['VOTERS', 'n1,n2,n3\t#n4'],
+    ['VOTERS', 'n1,n2,n3 // the the voters'],
+    ['VOTERS', '# none yet'],
+    ['STATE_DIR', '~/state # see /etc/fstab'],
+    ['STATE_DIR', '~/state ; kept'],
+    ['LEASE_SOCKET', '~/leases.sock #mine'],
+    ['JOIN', 'n1,n2 # seeds'],
+    ['ELECTION', 'a,b # both'],
+    ['LEASE_MS', '3000 # slow'],
+    ['JSON', 'true # for the log'],
+  ])('refuses the comment in %s=%s', async (name, value) => {
+    await expect(plan([], { [name]: value })).rejects.toThrow(/comment.* a line of/);
+  });
+
+  it.each(['n1;n2;n3', 'n1; n2', 'n1|n2', '[n1,n2,n3]', '["n1", "n2"]', '(n1 n2)', '- n1 - n2'])(
+    'refuses the voters %s, and makes no state directory',
+    async (VOTERS) => {
+      await expect(plan([], { VOTERS, STATE_DIR: '~/state' })).rejects.toThrow('only the names');
+      expect(readdirSync(folder)).toEqual([]);
+    },
+  );
+
+  it.each([
+    { VOTERS: 'web#1,web#2,web#3' },
+    { VOTERS: 'app[1],app[2]' },
+    { VOTERS: 'a;1,b;2', NAME: 'a;1' },
+    { VOTERS: 'a', ELECTION: '#general' },
+    { STATE_DIR: '~/disk #2/state' },
+  ])('takes %j', async (variables) => {
+    mkdirSync(join(folder, 'disk #2'));
+    await plan([], variables);
+    expect(printed).toEqual([]);
+  });
+
+  it('keeps a directory that exists, and a tag, with a warning', async () => {
+    const stateDir = join(folder, 'state # kept');
+    mkdirSync(stateDir);
+    const { options } = await plan([], { STATE_DIR: stateDir, TAG: 'rack=row #4' });
+    expect(options).toMatchObject({ stateDir, tags: { rack: 'row #4' } });
+    expect(printed.join()).toMatch(/"# kept".*"#4"/s);
+  });
+
+  it('leaves a check to its shell, and warns of a comment behind COMMAND', async () => {
+    vi.stubEnv('COMMAND', 'true # mail');
+    const command = await parse(['--', 'true', '#', 'mail'], { CHECK: 'true # ok' }, execCommand);
+    expect(command.opts()['check']).toBe('true # ok');
+    expect(printed).toEqual([expect.stringContaining('COMMAND has the comment "# mail"')]);
+  });
+
+  it('takes odd voters only if the state has that very list, and changes no file', async () => {
+    const own = { cluster: 'default', name: 'n1' };
+    const directory = await StateDirectory.open(folder, own, silentLogger);
+    await directory.read({ founded: null, wallMs: 0 });
+    const { records, ...fields } = { ...foundedBy('n1', 7), founding: '#,checked,n1,n2,n3' };
+    await new Promise((done) => directory.write({ fields, records }, done));
+    await directory.close();
+    const files = () => readdirSync(folder).map((name) => readFileSync(join(folder, name), 'hex'));
+    const before = files();
+    const start = (VOTERS: string) => plan([], { NAME: 'n1', STATE_DIR: folder, VOTERS });
+    expect((await start('n1,n2,n3 # checked')).options.voters).toHaveLength(5);
+    expect(printed.join()).toContain('The state directory has this list');
+    await expect(start('n1,n2,n3 # again')).rejects.toThrow('"# again"');
+    expect(files()).toEqual(before);
   });
 });
 

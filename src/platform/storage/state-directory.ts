@@ -141,6 +141,11 @@ export class StateDirectory {
     });
   }
 
+  /** Reads the state without changing a file. @throws BellwetherError `ERR_STATE` */
+  peek(start: Start): Promise<PersistentState | null> {
+    return this.#enqueue(() => this.#readState(start));
+  }
+
   write(change: StateChange, done: (failure: string | null) => void): void {
     const outcome =
       this.#closing === null

@@ -1,0 +1,64 @@
+import { existsSync } from 'node:fs';
+import { silentLogger } from '../../src/common/logger.ts';
+import type { PersistentState } from '../../src/election/persistence.ts';
+import { describeVoters } from '../../src/election/reconfiguration/configuration.ts';
+import type { NodeOptions, NodeSettings } from '../../src/options/options.ts';
+import { describeComment } from '../common/env-comments.ts';
+import { warn } from '../common/flag-values.ts';
+
+/** Names may have any printable character, so only these shapes count as slips. */
+const SLIPS: readonly (readonly [shape: RegExp, cause: string])[] = [
+  [/[;|]/, 'only commas and spaces separate names'],
+  [/^["']?[[({].*[\])}]["']?$/, 'the brackets would be part of the names'],
+  [/^[^#]* [^#]*#[^#]*$|^#[^#]*$/, 'a comment needs a line of its own'],
+  [/(^| )[-\\+&]( |$)/, 'each word would be a voter'],
+];
+
+function slipIn(voters: readonly string[], name: string | undefined): string | null {
+  // Whoever calls a node so means such names.
+  if (name !== undefined && voters.includes(name) && /[#;|]|^[[({]/.test(name)) return null;
+  const text = voters.join(' ');
+  const comment = describeComment('--voters', text);
+  if (comment !== null) return comment;
+  const cause = SLIPS.find(([shape]) => shape.test(text))?.[1];
+  return cause === undefined ? null : `--voters is "${voters.join()}", but ${cause}`;
+}
+
+/** Changes no file. */
+async function storedIn(stateDir: string, settings: NodeSettings): Promise<PersistentState | null> {
+  if (!existsSync(stateDir)) return null;
+  const { StateDirectory } = await import('../../src/platform/storage/state-directory.ts');
+  const directory = await StateDirectory.open(stateDir, settings, silentLogger);
+  try {
+    return await directory.peek({ founded: settings.election.founded, wallMs: Date.now() });
+  } finally {
+    await directory.close();
+  }
+}
+
+/**
+ * Finds a comment or another language's list that would silently become voters. A cluster that has
+ * stored such voters must still start.
+ *
+ * @param settings Null if the options are wrong anyway.
+ * @returns The problems.
+ */
+export async function checkVoterList(
+  { voters, name, stateDir }: NodeOptions,
+  settings: NodeSettings | null,
+): Promise<string[]> {
+  const slip = Array.isArray(voters) ? slipIn(voters, name) : null;
+  if (slip === null) return [];
+  const stored = settings && stateDir !== undefined ? await storedIn(stateDir, settings) : null;
+  const lists = stored && [
+    stored.founding,
+    stored.givenVoters,
+    describeVoters(stored.configuration.voters),
+  ];
+  if (!lists?.includes(describeVoters(settings?.election.founded?.voters ?? [])))
+    return [`${slip}; write only the names, such as n1,n2,n3`];
+  warn(
+    `${slip}. The state directory has this list, so it counts; \`bellwether voters\` shows and changes the voters`,
+  );
+  return [];
+}
