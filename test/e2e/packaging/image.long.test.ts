@@ -19,7 +19,8 @@ it(
       for (const path of ignored.slice(1).map((line) => line.slice('!'.length)))
         cpSync(join(ROOT, path), join(folder, path), { recursive: true });
       symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
-      execFileSync('npm', ['run', 'build'], { cwd: folder, stdio: 'pipe' });
+      const build = /^RUN (npm run build.*)$/m.exec(readDeployFile('Dockerfile'))![1]!;
+      execFileSync('sh', ['-c', build], { cwd: folder, stdio: 'pipe' });
       expect(existsSync(join(folder, 'dist/cli/main.js'))).toBe(true);
 
       const image = join(folder, 'image');
@@ -31,6 +32,8 @@ it(
           cwd: image,
           encoding: 'utf8',
         });
+      const has = (path: string): boolean => existsSync(join(image, path));
+      expect(['LICENSE', 'dist/mutants', 'dist/test'].filter(has)).toEqual(['LICENSE']);
       const listed = sim('list', '--all');
       for (const name of scenarioNames()) expect(listed).toContain(name);
       expect(sim('list', '--schema')).toContain('"$schema"');
