@@ -5,6 +5,7 @@ import { dirname, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import type { Architecture } from './downloads.ts';
 import { EXECUTABLE, LICENCES } from './executable.ts';
+import { manPage } from './man-page.ts';
 
 const DEBIAN_NAMES = { x64: 'amd64', arm64: 'arm64' } as const;
 const DOC = 'usr/share/doc/bellwether';
@@ -13,12 +14,17 @@ const DOC = 'usr/share/doc/bellwether';
 const withFullPaths = (unit: string): string =>
   unit.replace(/^(Exec\w+=[-+!]*)bellwether\b/gm, '$1/usr/bin/bellwether');
 
+/** Not from the executable, which may be for another architecture. */
+const builtHelp = (args: readonly string[]): string =>
+  execFileSync(process.execPath, ['dist/cli/main.js', ...args], { encoding: 'utf8', env: {} });
+
 /** The files of the package, by path. */
 function contents(): Map<string, Buffer> {
   const files = new Map<string, Buffer>([
     ['usr/bin/bellwether', readFileSync(EXECUTABLE)],
     [`${DOC}/copyright`, readFileSync(LICENCES)],
     [`${DOC}/changelog.gz`, gzipSync(readFileSync('CHANGELOG.md'))],
+    ['usr/share/man/man1/bellwether.1.gz', gzipSync(manPage(builtHelp))],
   ]);
   for (const name of readdirSync('deploy/systemd')) {
     const text = withFullPaths(readFileSync(`deploy/systemd/${name}`, 'utf8'));
