@@ -44,6 +44,10 @@ describe.each(replicaDeployments())('$file', (deployment) => {
     const { spec } = deployment.deployment ?? {};
     expect(options).toMatchObject({ minReplicas: app?.deploy.replicas ?? spec.replicas });
     expect(options.seeds).toEqual([commonName]);
+    // Only Docker's DNS is both complete and without a cache.
+    expect([options.seedsListAll, options.seedsCacheMs]).toEqual(
+      app ? [true, 0] : [undefined, undefined],
+    );
     const graceS = app?.stop_grace_period ?? spec.template.spec.terminationGracePeriodSeconds;
     expect(Number.parseInt(graceS)).toBeGreaterThanOrEqual((5 * settings.election.leaseUs) / 1e6);
     if (service === undefined) return;
