@@ -17,20 +17,21 @@ const OTHER_LEADER = /^BUG: (only the leader has the record|the node leads that 
 describe('a membership view that lies does not break safety', () => {
   const { view } = ElectionWorld.prototype;
   afterEach(() => void vi.restoreAllMocks());
-  it.each(scripts.map(({ id, run }) => [id, run] as const))('in the script %s', (_, run) => {
-    for (let seed = 1; seed <= 4; seed += 1) {
-      const lies = vi.spyOn(ElectionWorld.prototype, 'view').mockImplementation(function (
-        this: ElectionWorld,
-      ) {
-        return new Map(lie(seed, lies.mock.calls.length, this.nowUs, view.call(this)));
-      });
-      try {
-        run();
-      } catch (error) {
-        const isExpected = error instanceof Error && OTHER_LEADER.test(error.message);
-        if (!isExpected) throw new Error(`with the lies of seed ${seed}`, { cause: error });
-      }
-      lies.mockRestore();
-    }
-  });
+  for (const seed of [1, 2, 3, 4])
+    it.each(scripts.map(({ id, run }) => [id, run] as const))(
+      `in the script %s, with the lies of seed ${seed}`,
+      { tags: seed === 1 ? [] : ['release'] },
+      (_, run) => {
+        const lies = vi.spyOn(ElectionWorld.prototype, 'view').mockImplementation(function (
+          this: ElectionWorld,
+        ) {
+          return new Map(lie(seed, lies.mock.calls.length, this.nowUs, view.call(this)));
+        });
+        try {
+          run();
+        } catch (error) {
+          if (!(error instanceof Error && OTHER_LEADER.test(error.message))) throw error;
+        }
+      },
+    );
 });

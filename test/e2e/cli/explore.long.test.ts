@@ -46,14 +46,18 @@ describe('sim explore', { timeout: 120_000 }, () => {
     expect(lines).toContainEqual(expect.objectContaining({ start, isAll: true }));
   });
 
-  it('may take states for one that differ only in how many datagrams there were', () => {
-    const script = join(import.meta.dirname, '../fixtures/renumbering.mjs');
-    const { steps, differences } = JSON.parse(
-      execFileSync(process.execPath, [script], { encoding: 'utf8' }),
-    ) as { steps: number; differences: number };
-    expect(steps).toBeGreaterThan(1_000);
-    expect(differences).toBe(0);
-  });
+  it(
+    'may take states for one that differ only in how many datagrams there were',
+    { tags: 'release' },
+    () => {
+      const script = join(import.meta.dirname, '../fixtures/renumbering.mjs');
+      const { steps, differences } = JSON.parse(
+        execFileSync(process.execPath, [script], { encoding: 'utf8' }),
+      ) as { steps: number; differences: number };
+      expect(steps).toBeGreaterThan(1_000);
+      expect(differences).toBe(0);
+    },
+  );
 
   it.each([
     ['serves-at-once', 'one-voter-decides', 2, 'safety.S1'],

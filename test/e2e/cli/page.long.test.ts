@@ -142,7 +142,7 @@ describe.skipIf(lacksBrowser)('in a browser', { timeout: 120_000 }, () => {
       await shows(card(page, 'Run it again')).toContain(`sim run '${fileOf('$&.json')}'`);
     });
 
-    it('stays usable with 100 nodes', async () => {
+    it('stays usable with 100 nodes', { tags: 'release' }, async () => {
       const scenario = {
         nodes: Array.from({ length: 100 }, () => ({})),
         steps: [{ at: '5s', do: 'partition', sides: [['leader', 'n50'], 'rest'], for: '4s' }],
@@ -157,7 +157,7 @@ describe.skipIf(lacksBrowser)('in a browser', { timeout: 120_000 }, () => {
       await shows(card(page, 'Who sees whom')).toMatch(/n1, n2 and 98 more: 100 alive; leader: n/);
     });
 
-    it('stays usable with 1,000 terms', async () => {
+    it('stays usable with 1,000 terms', { tags: 'release' }, async () => {
       const scenario = {
         nodes: 3,
         steps: [{ at: '3s', every: '30ms', do: 'handover', node: 'leader' }],
@@ -212,7 +212,7 @@ describe.skipIf(lacksBrowser)('in a browser', { timeout: 120_000 }, () => {
       await expect.poll(() => marks.count()).toBe(0);
     });
 
-    it('stays usable with 1,000 elections', async () => {
+    it('stays usable with 1,000 elections', { tags: 'release' }, async () => {
       const page = await browser.open(
         await simulated(`resources: {},
           scenario: { nodes: 3, duration: '8s', steps: [{ at: '5s', do: 'crash', node: 'leader' }] },
@@ -328,7 +328,7 @@ describe.skipIf(lacksBrowser)('in a browser', { timeout: 120_000 }, () => {
       await shows(page.locator('main')).toContain('even-split');
     });
 
-    it('gives the golden traces the same hashes as Node.js does', async () => {
+    it('gives the golden traces the same hashes as Node.js does', { tags: 'release' }, async () => {
       const golden = JSON.parse(
         readFileSync(join(ROOT, 'test/golden/traces.json'), 'utf8'),
       ) as object;

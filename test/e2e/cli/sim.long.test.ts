@@ -27,7 +27,7 @@ describe('sim', { timeout: 120_000 }, () => {
     expect(stdout).toContain('PASS');
   });
 
-  it('gives the same report with any number of workers', async () => {
+  it('gives the same report with any number of workers', { tags: 'release' }, async () => {
     const report = async (jobs: string) =>
       verdictOf(
         (await run('sim', 'swarm', '--seeds', '1..12', ...SHORT, '--jobs', jobs, '--json')).stdout,
