@@ -3,6 +3,7 @@ import { type Command, CommanderError } from 'commander';
 import { BellwetherError } from '../src/common/errors.ts';
 import { readOwnFile } from '../src/platform/installation.ts';
 import { programFor } from './commands.ts';
+import { showHelp } from './help/help.ts';
 import { ConfigurableCommand } from './common/environment.ts';
 import { runAsChild, wouldIgnoreSignals } from './common/first-process.ts';
 import { readFlagValues } from './common/flag-values.ts';
@@ -33,6 +34,7 @@ async function main(): Promise<number> {
     if (!(chosen instanceof ConfigurableCommand)) readFlagValues(chosen);
   });
   const [asked] = words;
+  if (asked === 'help') showHelp(program, words.slice(1), typed.includes('--help-all'));
   const command = program.commands.find((one) => one.name() === asked);
   const isFirst = command !== undefined && typed[0]!.trimEnd() === asked;
   const args = isFirst ? [asked, ...(await readWords(command, typed.slice(1)))] : typed;

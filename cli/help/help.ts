@@ -1,3 +1,4 @@
+import type { EventEmitter } from 'node:events';
 import { type Command, Help, Option } from 'commander';
 import { type HelpPage, PAGES } from './pages.ts';
 
@@ -25,6 +26,16 @@ export function addHelp(command: Command, words: readonly string[]): void {
         command.help();
       });
   for (const sub of command.commands) addHelp(sub, words);
+}
+
+/** Answers `help WORDS`, unless they name no command. Commander would read only the first word. */
+export function showHelp(program: Command, words: readonly string[], isFull: boolean): void {
+  let command = program;
+  for (const word of words)
+    command = command.commands.find((sub) => sub.name() === word) ?? command;
+  if (command === program) return;
+  if (isFull) (command as Command & EventEmitter).emit('option:help-all');
+  command.help();
 }
 
 function format(command: Command, help: Help, isFull: boolean): string {

@@ -319,6 +319,9 @@ describe('the command line', () => {
     expect((await run('fly')).code).toBe(2);
     for (const args of [['--help'], ['agent', '--help'], ['demo', '--help'], ['--version']])
       expect((await run(...args)).code).toBe(0);
+    expect(await run('help', 'sim', 'run', '--help-all')).toEqual(
+      await run('sim', 'run', '--help-all'),
+    );
     const help = await run('help', 'leader');
     expect(help).toEqual(await run('leader', '--help'));
     expect(help.stdout).toContain('--http');
