@@ -1,4 +1,4 @@
-/** What the help of a command says beside its arguments and flags. */
+/** The parts of a command's help beside its arguments and flags. */
 export interface HelpPage {
   /** Lines for a shell. A comment has its own line, because zsh would pass it on as arguments. */
   readonly examples: readonly string[];

@@ -8,7 +8,7 @@ export const moduleOf = (file: string): string => ownPath(`dist/${file.replace(/
 
 const mutantWorker = (program: string): string => moduleOf(`mutants/${program}.js`);
 
-/** What the workers in `dist/mutants` can plant and run. The build writes it beside them. */
+/** The mutants and scripts of the workers in `dist/mutants`. The build writes it beside them. */
 export interface Catalogue {
   readonly mutants: readonly Mutant[];
   readonly directed: readonly { readonly id: string; readonly says: string }[];

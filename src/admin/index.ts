@@ -103,7 +103,7 @@ export async function serveAdmin(
   }
 }
 
-/** What commands act on in a user's service, whose own code decides what it leads and when it ends. */
+/** The target of commands in a service, whose own code decides what it leads and when it ends. */
 function controlledService(node: ClusterNode): Controlled & Lending {
   const agentNode = agentNodeOf(node);
   const { jobs } = agentNode;

@@ -10,7 +10,7 @@ import { SPARE_TAG } from './reserved-tags.ts';
 /** What replicas give as their first voters, so that they and fixed voters stay apart (member.J3). */
 export const REPLICAS_FOUNDING = '#replicas minReplicas';
 /**
- * What they tell a node before 0.5 that they refuse, which prints it as the cluster's voters and
+ * The text for a refused node before 0.5, which prints it as the cluster's voters and
  * would take `#` for the mark of `init`. It is as long, because lengths break ties (member.J3).
  */
 export const REPLICAS_IN_WORDS = 'none, it has replicas';

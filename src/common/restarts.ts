@@ -6,7 +6,7 @@ export const QUICK_MS = 45_000;
 /** So many short lives are a restart loop, even if each process has left in good order. */
 export const SHORT_LIVES = 5;
 
-/** What the processes of one member have in common. A replica gets a new name with each start. */
+/** The name that all processes of one member share. A replica gets a new name with each start. */
 export function lineageOf({ name, address }: Pick<Member, 'name' | 'address'>): string {
   const given = givenName(name);
   return given === name ? name : `${given} ${address}`;

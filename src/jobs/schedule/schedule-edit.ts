@@ -25,7 +25,7 @@ export function editedUpToMs(record: ScheduleRecord, times: DueTimes, nowMs: num
   return Math.max(nowMs, record.upToMs);
 }
 
-/** What the former expression owed at `nowMs`, and the new one does not take over after `upToMs`. */
+/** Runs that the former expression owed at `nowMs`, and the new one leaves out after `upToMs`. */
 export function droppedByEdit(
   record: ScheduleRecord,
   times: DueTimes,

@@ -356,7 +356,7 @@ export function stepAtEnd(
   const { record, controls, nowMs, guarantee } = situation;
   const reports = outcome === 'stopped' ? [] : [reportOf(run, null, outcome)];
   if (outcome === 'done') {
-    // Whoever has asked for this due time meanwhile could not know that it would be done.
+    // A caller that asked for this due time meanwhile could not know that it would be done.
     const isServed = guarantee === 'at-most-once' && controls.rerunMs === run.dueMs;
     const open = isServed ? settled({ dueMs: run.dueMs, isRerun: true }) : null;
     return save(record, { open, successMs: nowMs }, reports);

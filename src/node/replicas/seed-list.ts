@@ -9,7 +9,7 @@ export interface SeedAnswer {
   readonly listed: readonly Address[];
   /** The names that could not be looked up in full. With any, `listed` may lack running replicas. */
   readonly failed: readonly string[];
-  /** What went wrong with the first of them. */
+  /** The error of the first of them. */
   readonly reason?: string | undefined;
   /** No cache can have been in the way. */
   readonly isFresh?: boolean;

@@ -19,7 +19,7 @@ export interface NameService {
   cancel?(): void;
 }
 
-/** What look-ups need of the operating system. */
+/** The parts of the operating system that look-ups use. */
 export interface System {
   /** The folder of `hosts`, `resolv.conf` and `nsswitch.conf`. */
   readonly etc: string;

@@ -1,6 +1,6 @@
 import { isIP } from 'node:net';
 
-/** What resolv.conf(5) and the environment say. */
+/** The settings from resolv.conf(5) and the environment. */
 export interface ResolverSettings {
   readonly servers: readonly string[];
   /** Without dots at their ends, so the root is empty. */
