@@ -13,7 +13,7 @@ export const LEAVE_BUGS: readonly Mutant[] = [
     replace: 'driver.election.leave(driver.runtime.now(), 0);',
   },
   {
-    id: 'leave-untold',
+    id: 'leave-without-goodbye',
     bug: 'a node closes without telling the members',
     scenario: 'graceful-leave',
     file: LOCAL_NODE,
