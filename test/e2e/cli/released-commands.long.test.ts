@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { askAgentAt } from '../../../src/admin/ask-agent.ts';
-import { MAIN, Started, endAll, socketOf } from '../../support/processes.ts';
+import { MAIN, Started, addressOf, endAll, socketOf } from '../../support/processes.ts';
 import { frozen, releaseFolder, tagsOf, unpackCommands } from '../../support/releases.ts';
 
 const RELEASES = ['0.3', '0.4', '0.5'];
@@ -109,7 +109,7 @@ it.each(RELEASES)('an agent of %s that a replica refuses names the cause', async
     return new Started(['agent', '--json', ...own, ...flags], [], main);
   };
   const replica = agent('app', ['--min-replicas', '1'], MAIN);
-  const { address } = await replica.line('started');
+  const address = await addressOf(replica);
   const former = unpackCommands(release, releaseFolder());
   const old = agent('n1', ['--voters', 'n1,n2,n3', '--join', address], former);
   await expect.poll(() => old.stderr, SOON).toMatch(/(has|consists of) replicas/);
