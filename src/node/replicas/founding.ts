@@ -61,9 +61,11 @@ export class Founding {
     const others = members.filter((one) => isRunning(one) && readReplicaTag(one.tags) === null);
     const group = { list: this.#ended.list, replicas, others };
     const obstacle = this.#amongMembers(replicas) ?? this.#inAnswer(group);
-    if (obstacle !== null) this.#calm = null;
+    // A failed look-up says no more than a slow one, and few name servers never fail for a calm.
+    const isOnlyUnanswered = obstacle?.why === 'no-answer' && this.#silentSeeds(group).length === 0;
+    if (obstacle !== null && !isOnlyUnanswered) this.#calm = null;
     else if (this.#calm?.holdsFor(group, this.#answer?.listed ?? []) !== true)
-      this.#calm = new Calm(group, this.#nowMs);
+      this.#calm = isOnlyUnanswered ? null : new Calm(group, this.#nowMs);
     this.#obstacle = obstacle ?? this.#unlisted(replicas) ?? this.#inCalm(replicas);
     return group;
   }
@@ -105,13 +107,17 @@ export class Founding {
   }
 
   /** Whatever runs at a listed address and is no member may belong to a cluster that works. */
-  #inAnswer({ replicas, others }: Founders): Obstacle | null {
+  #silentSeeds({ replicas, others }: Founders): string[] {
+    const members = new Set([...replicas, ...others].map(({ address }) => address));
+    return (this.#answer?.listed ?? []).filter((address) => !members.has(address));
+  }
+
+  #inAnswer(group: Founders): Obstacle | null {
     if (this.#seeds === null) return null;
     if (this.#answer === null) return { why: 'agreeing' };
-    const { listed, failed, reason } = this.#answer;
+    const { failed, reason } = this.#answer;
     if (failed.length > 0) return { why: 'no-answer', about: failed.join(', '), reason };
-    const members = new Set([...replicas, ...others].map(({ address }) => address));
-    const silent = listed.filter((address) => !members.has(address));
+    const silent = this.#silentSeeds(group);
     return silent.length === 0 ? null : { why: 'silent-seed', about: silent.sort().join(', ') };
   }
 
