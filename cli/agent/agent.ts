@@ -17,7 +17,7 @@ import { DRAIN_DEFAULT_MS, DRAIN_MAX_MS, LeaseBroker } from '../../src/admin/lea
 import { openEndpoints } from './endpoints.ts';
 import { ConfigurableCommand } from '../common/environment.ts';
 import { loggerOf } from './logger.ts';
-import { humanLine, isRoutine, onRefusal, writeEvents } from './event-lines.ts';
+import { humanLine, isRoutine, onRefusal, writeEvents, writeReplicaWait } from './event-lines.ts';
 import { createUdpTransport } from '../../src/platform/network/udp-socket.ts';
 import {
   Exit,
@@ -98,6 +98,7 @@ export async function startAgent(
     (settings) =>
       openNode(settings, plan.options, transportOf, (opening) => writeEvents(opening, write)),
   );
+  writeReplicaWait(local, write);
   const agentNode = agentNodeOf(node);
   const stand = (election: string): void => {
     const job = (lease: Lease): Promise<void> => {

@@ -3,6 +3,7 @@ import { VERSION } from '../../src/common/version.ts';
 import { onEachEvent } from '../../src/node/events/text.ts';
 import { entryOf } from '../../src/admin/line.ts';
 import type { ClusterNode } from '../../src/cluster-node.ts';
+import type { NodePort } from '../../src/node/port.ts';
 import { type Line, lineOf, printable } from '../common/output.ts';
 
 /** Writes every event of a node as a line, at the moment when it happens. */
@@ -19,6 +20,19 @@ export function writeEvents(node: ClusterNode, write: (line: Line) => void): voi
     );
   });
   node.on('elect', (facts) => write(lineOf(node.name, 'elect', { ...facts })));
+}
+
+const WAIT_LINE_MS = 5_000;
+
+/** No event tells what a replica waits for, and behind DNS its first start takes a while. */
+export function writeReplicaWait(port: NodePort, write: (line: Line) => void, said?: string): void {
+  if (port.settings.replicas === undefined) return;
+  port.setTimer(WAIT_LINE_MS, () => {
+    const waitsFor = port.voters().replicasWait?.waitsFor;
+    if (waitsFor !== undefined && waitsFor !== said)
+      write(lineOf(port.settings.name, 'replica', { waitsFor }));
+    writeReplicaWait(port, write, waitsFor);
+  });
 }
 
 /** Calls `listener` if the cluster refuses the running node: for its name, or for its voters. */

@@ -10,7 +10,7 @@ import { ConfigurableCommand } from '../common/environment.ts';
 import { addFlags, longFlag } from '../common/flag-table.ts';
 import { loggerOf } from '../agent/logger.ts';
 import { ControlServer } from '../../src/admin/control-server.ts';
-import { onRefusal, writeEvents } from '../agent/event-lines.ts';
+import { onRefusal, writeEvents, writeReplicaWait } from '../agent/event-lines.ts';
 import { createUdpTransport } from '../../src/platform/network/udp-socket.ts';
 import { type Line, UsageError, lineOf, neverWaitForReaders } from '../common/output.ts';
 import { codeOfSignal, exitOnStopSignal } from '../common/stop-signals.ts';
@@ -118,6 +118,7 @@ async function runExec(command: readonly string[], flags: AllFlags): Promise<num
     throw error;
   });
 
+  writeReplicaWait(local, write);
   const agentNode = agentNodeOf(node);
   dropped = (lines) => local.events.warn('log-dropped', { lines });
 

@@ -69,6 +69,8 @@ function ownSentence(line: Line): string {
       return `${line.node} runs the program ${text('guarantee')} at '${text('cron')}' in ${text('timeZone')}, next at ${text('next')}`;
     case 'elect':
       return `${line.node} is ${line['next'] === true ? 'now' : 'no longer'} the next leader of '${text('election')}'`;
+    case 'replica':
+      return `${line.node} waits for ${text('waitsFor')}`;
     case 'http':
       return `${line.node} answers HTTP at ${text('address')}`;
     case 'socket':

@@ -30,12 +30,15 @@ const NO_OTHERS = 'no other replica runs anywhere';
 const NETWORK = 'look at the network between the replicas, which must carry UDP both ways';
 
 const OBSTACLES = {
-  agreeing: { waitsFor: () => 'the replicas to agree on their first voters', advice: NETWORK },
+  agreeing: {
+    waitsFor: () => 'the replicas to agree on their first voters',
+    advice: `the oldest replica decides, so read in its log what it waits for, or ${NETWORK}`,
+  },
   cache: {
     waitsFor: (left) =>
       `cached answers of DNS to expire, which could hide a running cluster: ${left} left (seedsCacheMs)`,
     advice:
-      'the replicas then begin by themselves; if the wait starts over again and again, stop the replica that keeps restarting',
+      'the replicas then begin by themselves; if the wait starts over again and again, stop the replica that keeps restarting, or repair a link that is slow or loses datagrams',
   },
   voters: {
     waitsFor: () => 'the voters to answer',

@@ -1,5 +1,6 @@
 import { ms } from '../common/clocks.ts';
 import { isControls } from '../common/controls-name.ts';
+import { replicasOf } from '../common/replicas.ts';
 import type { Campaigns } from '../leadership/campaigns.ts';
 import type { QuorumEvent } from '../node/events/types.ts';
 import type { NodePort } from '../node/port.ts';
@@ -29,6 +30,8 @@ export class QuorumWatch {
   }
 
   warn(election: string, others = 0): void {
+    // Before their first cluster, replicas say themselves what they wait for.
+    if (this.#port.voters().total === 0 && replicasOf(this.#port.members()).length > 0) return;
     const missing = this.#loss?.missing.join(', ') ?? '';
     this.#port.events.warn('no-quorum', { election, others, missing });
   }

@@ -34,7 +34,7 @@ import type { LeaderInfo } from './elections/leader-info.ts';
 import type { NewsHandler, NodePort, Successor, VoterClocks } from './port.ts';
 import { type Owner, Owners } from './elections/owners.ts';
 import { type Found, Records } from './elections/records.ts';
-import { type Health, healthOf, metricsOf } from './diagnostics/health.ts';
+import { type Health, healthOf, metricsOf, whySiblingWaits } from './diagnostics/health.ts';
 import { type Survey, Surveyor } from './elections/survey.ts';
 import { GoneVoters } from './replicas/gone-voters.ts';
 import { LocalReplica, type ReplicaSearch, keepInMemory } from './replicas/replica.ts';
@@ -656,7 +656,10 @@ export class LocalNode implements NodePort {
   }
 
   health(): Health {
-    const health = healthOf(this.driver, this.#replica?.whyNotReady ?? null);
+    const health = healthOf(
+      this.driver,
+      this.#replica?.whyNotReady ?? whySiblingWaits(this.driver),
+    );
     const reason = this.#blockWatch?.reason ?? null;
     if (reason === null) return health;
     const ready = health.ready && this.#blockWatch?.isHung !== true;

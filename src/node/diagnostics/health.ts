@@ -52,6 +52,14 @@ function diskReasons({ election, runtime, settings }: NodeDriver): readonly stri
   return reasons;
 }
 
+/** With `multiProcess`, any process of a replica may get the orchestrator's probe. */
+export function whySiblingWaits(driver: NodeDriver): string | null {
+  if (driver.settings.machineNode?.replicas === undefined || !driver.isOpen) return null;
+  return driver.election.configuration.voters.length > 0
+    ? null
+    : 'this replica is in no cluster yet; the process that has its port says what it waits for';
+}
+
 /** @param ofReplica Why this node is not ready as a replica. */
 export function healthOf(driver: NodeDriver, ofReplica: string | null = null): Health {
   const reasons: string[] = [];
