@@ -38,7 +38,7 @@ const OBSTACLES = {
     waitsFor: (left) =>
       `cached answers of DNS to expire, which could hide a running cluster: ${left} left (seedsCacheMs)`,
     advice:
-      'the replicas then begin by themselves; if the wait starts over again and again, stop the replica that keeps restarting, or repair a link that is slow or loses datagrams',
+      'the replicas then begin by themselves; if the wait starts over again and again, stop the replica that keeps restarting',
   },
   voters: {
     waitsFor: () => 'the voters to answer',

@@ -14,6 +14,12 @@ interface Founders extends Group<Member> {
   readonly replicas: readonly Replica[];
 }
 
+/** A suspicion does not end the calm, or a lossy link would never allow one: an ack settles it. */
+function suspectAmong(replicas: readonly Replica[]): Obstacle | null {
+  const suspect = replicas.find(({ state }) => state !== 'alive');
+  return suspect === undefined ? null : { why: 'member', about: suspect.name };
+}
+
 /**
  * Gives replicas that have no working voters their first ones (replica.F1). This is the one step
  * that could make two leaders, so it waits wherever it cannot tell.
@@ -62,11 +68,15 @@ export class Founding {
     const group = { list: this.#ended.list, replicas, others };
     const obstacle = this.#amongMembers(replicas) ?? this.#inAnswer(group);
     // A failed look-up says no more than a slow one, and few name servers never fail for a calm.
-    const isOnlyUnanswered = obstacle?.why === 'no-answer' && this.#silentSeeds(group).length === 0;
+    const isOnlyUnanswered =
+      obstacle?.why === 'no-answer' &&
+      this.#seeds?.isDown !== true &&
+      this.#silentSeeds(group).length === 0;
     if (obstacle !== null && !isOnlyUnanswered) this.#calm = null;
     else if (this.#calm?.holdsFor(group, this.#answer?.listed ?? []) !== true)
       this.#calm = isOnlyUnanswered ? null : new Calm(group, this.#nowMs);
-    this.#obstacle = obstacle ?? this.#unlisted(replicas) ?? this.#inCalm(replicas);
+    this.#obstacle =
+      obstacle ?? suspectAmong(replicas) ?? this.#unlisted(replicas) ?? this.#inCalm(replicas);
     return group;
   }
 
@@ -98,8 +108,8 @@ export class Founding {
       return { why: 'silent-voters', about: silent.join(', ') };
     }
     const { list } = this.#ended;
-    const isSure = ({ is, state, list: its }: Replica): boolean =>
-      state === 'alive' && its === list && (is === 'new' || (is === 'waiting' && seedsListAll));
+    const isSure = ({ is, list: its }: Replica): boolean =>
+      its === list && (is === 'new' || (is === 'waiting' && seedsListAll));
     const unsure = replicas.find((one) => !isSure(one));
     if (unsure !== undefined) return { why: 'member', about: unsure.name };
     if (replicas.length < min) return { why: 'too-few', about: `${replicas.length} of ${min}` };
@@ -158,6 +168,8 @@ export class Founding {
     this.#confirm([...replicas, ...othersAt(group, this.#answer?.listed ?? [])], (areCurrent) => {
       calm.isConfirming = false;
       this.#judge();
+      // That stranger may be a later replica, which has taken this one's ack as its consent.
+      if ((this.#seeds?.strangerMs ?? -Infinity) >= askedMs) return;
       if (areCurrent && this.#calm === calm && runtime.now().leaderUs < untilUs)
         this.#found(replicas);
     });

@@ -1,5 +1,6 @@
 import type { Address } from '../../common/address.ts';
 import { ms } from '../../common/clocks.ts';
+import { isRunning } from '../../common/member.ts';
 import {
   type ReplicasShortage,
   type ReplicasWait,
@@ -16,6 +17,7 @@ import {
 } from '../../common/replicas.ts';
 import { VOTERS } from '../../election/reconfiguration/configuration.ts';
 import { ceilingUs } from '../../election/settings.ts';
+import { Kind } from '../../membership/wire/messages.ts';
 import type { NodeDriver } from '../driver.ts';
 import { EndedVoters, hasMajority } from './ended-voters.ts';
 import { Founding } from './founding.ts';
@@ -89,10 +91,13 @@ export class LocalReplica {
     this.#steering = new Steering(driver, this.#ended);
     driver.tags.voters = this.#tags(NO_HASH);
     // On the local network, all that have the cluster's name and key belong together.
-    if (!isDiscovering) {
-      const strangers = new Strangers(driver, application, list);
-      driver.admits = (message, from) => strangers.admit(message, from);
-    }
+    const strangers = isDiscovering ? null : new Strangers(driver, application, list);
+    driver.admits = (message, from) => {
+      const isProbe = message.kind === Kind.ping && message.target === driver.settings.name;
+      if (isProbe && list !== null && !isRunning(driver.membership.members.get(message.from)))
+        list.strangerMs = this.#nowMs;
+      return strangers?.admit(message, from) ?? true;
+    };
     driver.dispatch.onVotesAtStake = () => this.#checkIn(0);
     driver.events.on('voters', () => void (this.#steppedMs = this.#nowMs));
     const stopMs = Math.ceil(HANDOVER_LEASES) * this.#ceilingMs;

@@ -29,6 +29,8 @@ const DNS_CACHE_MS = 35_000;
 export class SeedList {
   /** Gets each answer, without the other IP version, and when it was asked for. */
   onAnswer: (answer: SeedAnswer, askedMs: number) => void = () => {};
+  /** When a node that is no running member last probed this one. */
+  strangerMs = -Infinity;
   readonly #driver: NodeDriver;
   readonly #lookUp: LookUp;
   #listed: readonly Address[];
@@ -37,6 +39,8 @@ export class SeedList {
   /** When the last look-up ended; Infinity while one runs. */
   #answeredMs = -Infinity;
   #isFresh = false;
+  /** When the first of the failures in a row came. */
+  #failsSinceMs = Infinity;
   #dueMs = Infinity;
   #cancel = (): void => {};
 
@@ -52,6 +56,11 @@ export class SeedList {
   /** How old the last answer can be. */
   get cacheMs(): number {
     return this.#driver.settings.replicas!.seedsCacheMs ?? (this.#isFresh ? 0 : DNS_CACHE_MS);
+  }
+
+  /** Whether all look-ups have failed for a lease. */
+  get isDown(): boolean {
+    return this.#nowMs >= this.#failsSinceMs + ms(this.#driver.settings.election.leaseUs);
   }
 
   lists(address: Address): boolean {
@@ -82,6 +91,8 @@ export class SeedList {
     this.#answeredMs = this.#nowMs;
     this.#askAt(this.#nowMs + IDLE_MS);
     this.#listed = answer.listed;
+    this.#failsSinceMs =
+      answer.failed.length > 0 ? Math.min(this.#failsSinceMs, this.#nowMs) : Infinity;
     this.#isFresh = answer.isFresh === true;
     this.#search([...answer.listed, ...answer.others], answer.failed);
     const family = this.#family;

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { silentLogger } from '../../../src/common/logger.ts';
+import { Kind } from '../../../src/membership/wire/messages.ts';
 import { Seeds } from '../../../src/platform/network/seeds.ts';
 import { Replicas } from '../../support/replicas.ts';
 
@@ -95,4 +96,40 @@ it('a wait that starts over for ever ends in a warning', async () => {
   expect(app.warnings).toContainEqual(
     expect.objectContaining({ by: 'a', details: expect.objectContaining({ why: 'cache' }) }),
   );
+});
+
+it('a suspicion that is refuted does not start the wait again', async () => {
+  const app = new Replicas({ minReplicas: 2, seedsCacheMs: 15_000 });
+  for (const name of 'ab') app.up(name);
+  await app.pass(10_000);
+  app.cutOff('b');
+  await app.when('a suspicion', () => app.node('a').members.some((m) => m.state === 'suspect'));
+  await app.pass(200);
+  app.cutOff('');
+  expect(await app.when('a leader', () => app.leaders.length === 1)).toBeLessThan(12_000);
+});
+
+it('an outage of DNS does', async () => {
+  const app = new Replicas({ minReplicas: 1, seedsCacheMs: 10_000 });
+  const { listed } = app;
+  app.up('a');
+  await app.pass(8_000);
+  app.listed = () => null;
+  await app.pass(3_000);
+  app.listed = listed;
+  expect(await app.when('a leader', () => app.leaders.length === 1)).toBeGreaterThan(12_000);
+});
+
+it('no answer decides if a stranger has probed the replica during its look-up', async () => {
+  const app = new Replicas({ minReplicas: 1 });
+  const { listed } = app;
+  const probe = { kind: Kind.ping, from: 'stranger', target: app.up('a').name };
+  app.listed = (asker) => {
+    app.machine('a').local.driver.admits(probe, '10.0.0.9:7946');
+    return listed(asker);
+  };
+  await app.pass(8_000);
+  expect(app.leaders).toEqual([]);
+  app.listed = listed;
+  await app.when('a leader', () => app.leaders.length === 1, 4_000);
 });
