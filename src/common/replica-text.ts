@@ -15,9 +15,6 @@ export interface ReplicasWait {
   readonly advice: string;
 }
 
-/** Fewer replicas run than a new cluster would need. */
-export type ReplicasShortage = { readonly running: number; readonly minReplicas: number };
-
 interface Text {
   readonly waitsFor: (about: string) => string;
   /** What to try first. */

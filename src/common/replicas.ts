@@ -60,7 +60,10 @@ export interface ReplicaTag {
   readonly is: ReplicaState;
   /** Stands for the names among its seeds. */
   readonly application: string;
-  /** Without a quorum, this stands for the list of voters that it knows. Otherwise `NO_HASH`. */
+  /**
+   * Without a quorum, this stands for the list of voters that it knows. Otherwise it is `NO_HASH`,
+   * or a `shortageMark`.
+   */
   readonly list: string;
   /** The longest lease that it grants. */
   readonly ceilingMs: number;
@@ -95,6 +98,18 @@ export function replicasOf(members: Iterable<Member>): readonly Replica[] {
     if (tag !== null) replicas.push({ ...member, ...tag });
   }
   return replicas.sort((a, b) => byStart(a.name, b.name));
+}
+
+/** Fewer replicas run than a new cluster would need. */
+export type ReplicasShortage = { readonly running: number; readonly minReplicas: number };
+
+/** A ready replica shows this when a shortage has lasted, so that `status` can tell anywhere. */
+export const shortageMark = (minReplicas: number): string => digits(minReplicas, 4);
+
+export function shortageOf(replicas: readonly Replica[]): ReplicasShortage | null {
+  const marks = replicas.filter(({ is }) => is === 'ready').map(({ list }) => parseInt(list, 36));
+  const minReplicas = Math.max(0, ...marks);
+  return replicas.length < minReplicas ? { running: replicas.length, minReplicas } : null;
 }
 
 /** For so long, a member leaves it to replicas to say why there are no voters yet. */

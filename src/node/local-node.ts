@@ -616,10 +616,8 @@ export class LocalNode implements NodePort {
   // ── voters ──
 
   voters(): VotersView {
-    const { view } = this.#voters;
-    const { wait, shortage } = this.#replica ?? {};
-    if (wait) return { ...view, replicasWait: wait };
-    return shortage ? { ...view, replicasShortage: shortage } : view;
+    const replicasWait = this.#replica?.wait ?? null;
+    return replicasWait === null ? this.#voters.view : { ...this.#voters.view, replicasWait };
   }
 
   longestLeaseMs(): number {

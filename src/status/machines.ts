@@ -1,6 +1,6 @@
 import { type Member, isRunning } from '../common/member.ts';
-import { type ReplicasShortage, type ReplicasWait, describeWait } from '../common/replica-text.ts';
-import { replicasOf } from '../common/replicas.ts';
+import { type ReplicasWait, describeWait } from '../common/replica-text.ts';
+import { replicasOf, shortageOf } from '../common/replicas.ts';
 import { commandLine } from '../common/shell.ts';
 import { adviceOnVoter, formatVoter, isReplaceable } from '../common/voter-text.ts';
 import { age } from '../common/words.ts';
@@ -19,7 +19,6 @@ export interface MachineFacts extends Pick<
   /** The voters that are known to have no state directory. With them, the list cannot change. */
   readonly diskless: readonly string[];
   readonly replicasWait?: ReplicasWait | undefined;
-  readonly replicasShortage?: ReplicasShortage | undefined;
   /** The wall clocks of the voters and of this node, by name. */
   readonly clocks: ReadonlyMap<string, number>;
 }
@@ -39,8 +38,9 @@ export function conditionsOfMachines(facts: MachineFacts): CurrentWarning[] {
 }
 
 function* ofQuorum(facts: MachineFacts): Iterable<CurrentWarning> {
-  const { quorum, isComplete, replicasShortage } = facts;
-  if (replicasShortage !== undefined) yield fromTable('too-few-replicas', replicasShortage);
+  const { quorum, isComplete } = facts;
+  const shortage = shortageOf(replicasOf(facts.known));
+  if (shortage !== null) yield fromTable('too-few-replicas', shortage);
   const isDown = quorum === null || quorum.reachable < quorum.needed;
   if (isDown && replicasOf(facts.known).length > 0) {
     const voters = facts.voters.map(({ name }) => name);

@@ -124,7 +124,6 @@ export class StatusReporter {
           diskless,
           clocks,
           replicasWait: port.voters().replicasWait,
-          replicasShortage: port.voters().replicasShortage,
         }),
         ...ofServices.conditions,
         ...ofJobs.conditions,

@@ -1,4 +1,4 @@
-import type { ReplicasShortage } from '../replica-text.ts';
+import type { ReplicasShortage } from '../replicas.ts';
 import { duration } from '../words.ts';
 import { EACH_MINUTE, warning } from './kind.ts';
 

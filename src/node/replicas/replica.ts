@@ -1,11 +1,7 @@
 import type { Address } from '../../common/address.ts';
 import { ms } from '../../common/clocks.ts';
 import { isRunning } from '../../common/member.ts';
-import {
-  type ReplicasShortage,
-  type ReplicasWait,
-  describeWait,
-} from '../../common/replica-text.ts';
+import { type ReplicasWait, describeWait } from '../../common/replica-text.ts';
 import {
   HANDOVER_LEASES,
   NO_HASH,
@@ -14,6 +10,8 @@ import {
   longestLeaseMs,
   replicaTags,
   replicasOf,
+  shortageMark,
+  shortageOf,
 } from '../../common/replicas.ts';
 import { VOTERS } from '../../election/reconfiguration/configuration.ts';
 import { ceilingUs } from '../../election/settings.ts';
@@ -111,12 +109,6 @@ export class LocalReplica {
     const obstacle = this.#founding.obstacle ?? { why: 'agreeing' };
     const { voters } = election.configuration;
     return describeWait(obstacle, this.#replicas, voters, settings.replicas!.votersWanted);
-  }
-
-  /** Null unless a working cluster has stayed too small to begin again. */
-  get shortage(): ReplicasShortage | null {
-    if (this.#nowMs < this.#shortSinceMs + SHORTAGE_MS) return null;
-    return { running: this.#replicas.length, minReplicas: this.#driver.settings.replicas!.min };
   }
 
   /** How old an answer for the seeds can be. */
@@ -219,7 +211,9 @@ export class LocalReplica {
     if (this.#stopsSinceMs !== Infinity) this.#state = 'stopping';
     else if (quorum.isHeld) this.#state = isYoung ? 'young' : 'ready';
     else this.#state = this.#ended.isListOver ? 'new' : 'waiting';
-    const tags = this.#tags(quorum.isHeld ? NO_HASH : this.#ended.list);
+    const isShort = this.#nowMs >= this.#shortSinceMs + SHORTAGE_MS;
+    const mark = isShort ? shortageMark(driver.settings.replicas!.min) : NO_HASH;
+    const tags = this.#tags(quorum.isHeld ? mark : this.#ended.list);
     if (JSON.stringify(tags) !== JSON.stringify(driver.tags.voters))
       driver.changeTags((all) => void (all.voters = tags));
   }
@@ -242,7 +236,7 @@ export class LocalReplica {
     const { events, settings } = this.#driver;
     const isShort = this.#state === 'ready' && this.#replicas.length < settings.replicas!.min;
     this.#shortSinceMs = isShort ? Math.min(this.#shortSinceMs, this.#nowMs) : Infinity;
-    const { shortage } = this;
+    const shortage = shortageOf(this.#replicas);
     if (shortage === null) events.clearWarning('too-few-replicas');
     else events.warn('too-few-replicas', shortage);
   }

@@ -15,7 +15,7 @@ import type { NodeDriver } from '../driver.ts';
 import { votersWithoutStateDir } from '../tags.ts';
 import { votersEvent } from '../events/events.ts';
 import type { VotersEvent } from '../events/types.ts';
-import type { ReplicasShortage, ReplicasWait } from '../../common/replica-text.ts';
+import type { ReplicasWait } from '../../common/replica-text.ts';
 import { type VoterStatus, missingVoters } from './states.ts';
 
 const NO_VOTERS = 'there are no voters yet; create the cluster with `bellwether init`';
@@ -35,8 +35,6 @@ export interface VotersView extends VotersEvent {
   readonly missing?: readonly VoterStatus[];
   /** Only on a replica without a quorum: why no cluster begins, and what helps. */
   readonly replicasWait?: ReplicasWait;
-  /** Only on a replica that warns `too-few-replicas`. */
-  readonly replicasShortage?: ReplicasShortage;
 }
 
 /** The voters before and after a change. */

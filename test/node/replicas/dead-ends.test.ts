@@ -56,12 +56,13 @@ describe('replicas need no operator', () => {
 
 it('a cluster that stays below minReplicas warns until the advice is followed', async () => {
   const app = new Replicas({ minReplicas: 2 });
-  const shown = async () => (await app.until(app.node('a').status(), 5_000)).warnings;
+  const shown = async () => (await app.until(app.node('x').status(), 5_000)).warnings;
   const warning = expect.objectContaining({
     code: 'too-few-replicas',
     message: expect.stringContaining('start 1 more'),
   });
   await app.ready('a b');
+  app.observe('x');
   await app.down('b');
   await app.pass(55_000);
   expect(app.codes).not.toContain('too-few-replicas');
