@@ -1,11 +1,12 @@
 import { ms } from '../common/clocks.ts';
 import { hash32 } from '../common/hash.ts';
 import { isRunning } from '../common/member.ts';
-import { FIRST_VOTERS_MS, replicasOf } from '../common/replicas.ts';
+import { FIRST_VOTERS_MS } from '../common/replicas.ts';
 import { JOBS_TAG } from '../common/reserved-tags.ts';
 import type { Warn } from '../common/warnings.ts';
 import type { NodePort } from '../node/port.ts';
 import { type JobProblem, digestIn, encodeJobsTag, problemsIn } from './jobs-tag.ts';
+import { awaitsFirstCluster } from './quorum-watch.ts';
 import { decodeRecord, surveySchedules } from './schedule/schedule-record.ts';
 import type { Pending, ScheduleStatus } from './schedule/schedule.ts';
 import { roughNowMs } from './schedule/voters-time.ts';
@@ -64,7 +65,7 @@ export class JobWatch {
   readonly #byName = new Map<string, Set<Notes>>();
   readonly #distributions = new Set<WatchedDistribution>();
   #isTicking = false;
-  #beginLeftMs = FIRST_VOTERS_MS;
+  #beginLeftMs: number;
   #problems: readonly JobProblem[] = [];
   #tag: string | null = null;
   /** The sum of a hash of each schedule's name and expression. */
@@ -75,6 +76,7 @@ export class JobWatch {
 
   constructor(port: NodePort) {
     this.#port = port;
+    this.#beginLeftMs = FIRST_VOTERS_MS + 2 * (port.settings.replicas?.seedsCacheMs ?? 0);
     port.events.on('leader', ({ election, leader }) => {
       for (const notes of this.#byName.get(election) ?? []) notes.leader = leader;
     });
@@ -171,9 +173,8 @@ export class JobWatch {
 
   /** Before their first cluster, replicas wait for DNS caches, and owe no run. */
   #mayReplicasBegin(): boolean {
-    const port = this.#port;
     if (this.#beginLeftMs <= 0) return false;
-    const mayBegin = port.voters().total === 0 && replicasOf(port.members()).length > 0;
+    const mayBegin = awaitsFirstCluster(this.#port);
     this.#beginLeftMs = mayBegin ? this.#beginLeftMs - TICK_MS : 0;
     return mayBegin;
   }

@@ -5,6 +5,10 @@ import type { Campaigns } from '../leadership/campaigns.ts';
 import type { QuorumEvent } from '../node/events/types.ts';
 import type { NodePort } from '../node/port.ts';
 
+/** Before their first cluster, replicas say themselves what they wait for. */
+export const awaitsFirstCluster = (port: NodePort): boolean =>
+  port.voters().total === 0 && replicasOf(port.members()).length > 0;
+
 /** Warns a node that waits for a name without a quorum. It would wait in silence, maybe for ever. */
 export class QuorumWatch {
   readonly #port: NodePort;
@@ -30,8 +34,7 @@ export class QuorumWatch {
   }
 
   warn(election: string, others = 0): void {
-    // Before their first cluster, replicas say themselves what they wait for.
-    if (this.#port.voters().total === 0 && replicasOf(this.#port.members()).length > 0) return;
+    if (awaitsFirstCluster(this.#port)) return;
     const missing = this.#loss?.missing.join(', ') ?? '';
     this.#port.events.warn('no-quorum', { election, others, missing });
   }

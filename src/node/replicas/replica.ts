@@ -78,7 +78,7 @@ export class LocalReplica {
     gone: GoneVoters,
   ) {
     const { lookUp, isDiscovering } = search;
-    const { application } = driver.settings.replicas!;
+    const { application, seedsCacheMs = 0 } = driver.settings.replicas!;
     const list = lookUp === null ? null : new SeedList(driver, lookUp, seeds);
     this.#driver = driver;
     this.#seeds = list;
@@ -98,6 +98,11 @@ export class LocalReplica {
     };
     driver.dispatch.onVotesAtStake = () => this.#checkIn(0);
     driver.events.on('voters', () => void (this.#steppedMs = this.#nowMs));
+    if (seedsCacheMs > 0 && seedsCacheMs < 1_000)
+      driver.events.argumentWarning(
+        'seedsCacheMs',
+        `seedsCacheMs is ${seedsCacheMs}, but DNS caches count in seconds; for ${seedsCacheMs} s, give ${seedsCacheMs * 1_000}`,
+      );
     const stopMs = Math.ceil(HANDOVER_LEASES) * this.#ceilingMs;
     if (stopMs > DOCKER_GRACE_MS) driver.events.warn('slow-stop', { stopMs });
   }

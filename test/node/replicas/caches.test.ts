@@ -133,3 +133,10 @@ it('no answer decides if a stranger has probed the replica during its look-up', 
   app.listed = listed;
   await app.when('a leader', () => app.leaders.length === 1, 4_000);
 });
+
+it('a cache time that looks like seconds gets a warning', async () => {
+  const lines: string[] = [];
+  const logger = { ...silentLogger, warn: (_: object, text: string) => void lines.push(text) };
+  await new Replicas({ minReplicas: 1, seedsCacheMs: 30, logger }).ready('a');
+  expect(lines.join()).toContain('for 30 s, give 30000');
+});
