@@ -10,8 +10,9 @@ import { HTTP_PORT, pathOf, warn } from '../common/flag-values.ts';
 import { UsageError, printable } from '../common/output.ts';
 import { endpointOf } from '../../src/admin/named-pipes.ts';
 import { type LocalAgent, localAgents, siblingSockets } from '../../src/admin/sockets.ts';
-import { choose, named } from './choose-agent.ts';
+import { checkOwner, choose, named } from './choose-agent.ts';
 import { askAgentAt, isObject } from '../../src/admin/ask-agent.ts';
+import { untrustedOwner } from '../../src/admin/socket-owner.ts';
 
 const TIMEOUT_MS = 5_000;
 /**
@@ -28,6 +29,12 @@ export interface ClientFlags {
   readonly socket?: string;
   readonly http?: string;
   readonly json?: boolean;
+}
+
+/** Which agent a command wants. */
+interface Wanted extends ClientFlags {
+  /** The answer lets a program start or a machine stop, so not every user's agent will do. */
+  readonly needsTrust?: boolean;
 }
 
 /**
@@ -87,15 +94,16 @@ export class AgentClient {
    * @throws UsageError if there is no such agent or more than one, or if this user may not ask it.
    */
   static async find(
-    flags: ClientFlags,
+    flags: Wanted,
     waitMs = STARTING_MS,
     isExact = false,
   ): Promise<AgentClient> {
-    const { name } = flags;
+    const { name, needsTrust = false } = flags;
+    const isFit = ({ path }: LocalAgent): boolean => !needsTrust || untrustedOwner(path) === null;
     const given = await AgentClient.#atGiven(flags);
     const look = async (): Promise<AgentClient | null> => {
-      if (given !== null) return given.#orSibling(isExact);
-      const agents = await localAgents();
+      if (given !== null) return given.#orSibling(isExact, needsTrust);
+      const agents = (await localAgents()).filter(isFit);
       return named(agents, name, isExact).length === 0 ? null : among(agents);
     };
     const among = (agents: readonly LocalAgent[]): AgentClient => {
@@ -108,15 +116,20 @@ export class AgentClient {
       if (found !== null) return found;
       await sleep(LOOK_AGAIN_MS);
     }
-    return given ?? among(await localAgents());
+    if (given !== null) return given;
+    const agents = await localAgents();
+    const meant = named(agents, name, isExact);
+    if (!meant.some(isFit)) for (const { path } of meant) checkOwner(path);
+    return among(agents.filter(isFit));
   }
 
   /** The client of whichever process listens for this address; null if none does. */
-  async #orSibling(isExact: boolean): Promise<AgentClient | null> {
+  async #orSibling(isExact: boolean, needsTrust: boolean): Promise<AgentClient | null> {
+    const isFit = (path: string): boolean => !needsTrust || untrustedOwner(path, this.#at) === null;
     const isAlone = isExact || this.#at.startsWith('http://');
     const [at, ...siblings] = [
       ...((await this.#isRefused()) ? [] : [this.#at]),
-      ...(isAlone ? [] : await siblingSockets(this.#at)),
+      ...(isAlone ? [] : (await siblingSockets(this.#at)).filter(isFit)),
     ];
     return at === undefined ? null : new AgentClient(at, this.#noAnswer, siblings);
   }

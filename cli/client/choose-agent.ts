@@ -4,6 +4,7 @@ import { givenName } from '../../src/common/replicas.ts';
 import { flagWith } from '../../src/common/shell.ts';
 import { areSiblings } from '../../src/common/siblings.ts';
 import { UsageError } from '../common/output.ts';
+import { untrustedOwner } from '../../src/admin/socket-owner.ts';
 
 const IN_SERVICE = "call serveAdmin from 'bellwether/admin' in your service";
 
@@ -81,4 +82,13 @@ export function choose(
   throw new UsageError([
     `this user runs no agent here; if another user does, try it with sudo. Otherwise start one with \`bellwether agent\`, or ${IN_SERVICE}`,
   ]);
+}
+
+/** @throws UsageError if root must not rely on the agent at this socket. */
+export function checkOwner(path: string): void {
+  const owner = untrustedOwner(path);
+  if (owner !== null)
+    throw new UsageError([
+      `the agent at ${path} belongs to ${owner}, so root does not rely on it; start this machine's own agent, or name this one with ${flagWith('--socket', path)}`,
+    ]);
 }

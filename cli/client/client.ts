@@ -43,7 +43,7 @@ export function leaderCommand(): Command {
       'default: the one for which the agent is a candidate; needed if there are several',
     )
     .action(async (election: string | undefined, flags: ClientFlags & { readonly here?: true }) => {
-      const agent = await AgentClient.find(flags);
+      const agent = await AgentClient.find({ ...flags, needsTrust: flags.here === true });
       const ask = (): Promise<LeaderAnswer> =>
         agent.view(`/leader${queryOf('election', election)}`, isLeader);
       const timeout = AbortSignal.timeout(FIRST_ANSWER_MS);

@@ -23,7 +23,7 @@ export function cordonCommand(): Command {
     .option('--reason <TEXT>', 'shown by `bellwether status` until the machine is uncordoned')
     .option('--strict', `exit code ${NEEDED} if work stays here, or the quorum needs this machine`)
     .action(async (flags: CordonFlags) => {
-      const agent = await AgentClient.find(flags);
+      const agent = await AgentClient.find({ ...flags, needsTrust: flags.strict === true });
       const waiting = setTimeout(
         () => print('waiting for jobs and scheduled runs to end; Ctrl-C leaves the cordon on', 2),
         SAY_WAITING_MS,

@@ -51,8 +51,8 @@ export function statusCommand(): Command {
     });
 }
 
-async function askAgent(flags: ClientFlags, limit: number | undefined): Promise<ClusterStatus> {
-  const agent = await AgentClient.find(flags);
+async function askAgent(flags: StatusFlags, limit: number | undefined): Promise<ClusterStatus> {
+  const agent = await AgentClient.find({ ...flags, needsTrust: flags.strict === true });
   const query = limit === undefined ? '' : `?limit=${limit === Infinity ? 'all' : limit}`;
   const untilMs = performance.now() + STARTING_MS;
   for (;;) {

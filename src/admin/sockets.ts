@@ -20,7 +20,7 @@ import { givenName } from '../common/replicas.ts';
 import { HAS_PIPES, createPipe, endpointOf, pipeDirectory, removePipe } from './named-pipes.ts';
 
 /** For agents of root, and of services with `RuntimeDirectory=bellwether` in their systemd unit. */
-const SYSTEM_DIRECTORY = process.platform === 'darwin' ? '/var/run/bellwether' : '/run/bellwether';
+export const SYSTEM_DIRECTORY = process.platform === 'darwin' ? '/var/run/bellwether' : '/run/bellwether';
 /** For other agents: `/tmp/bellwether-UID`. Not /run/user, which is deleted at logout. */
 const TMP = '/tmp';
 const USER_PREFIX = 'bellwether-';
@@ -253,7 +253,8 @@ export async function localAgents(): Promise<readonly LocalAgent[]> {
 function agentDirectories(): readonly string[] {
   if (HAS_PIPES) return [pipeDirectory()];
   const ofUsers = filesIn(TMP).filter((file) => file.startsWith(USER_PREFIX));
-  // Another user could have made a directory that looks like an agent's. Only root trusts those.
+  // Another user could have made a directory that looks like an agent's. Only root looks there,
+  // and asks `untrustedOwner` before it relies on an answer.
   const directories = ofUsers
     .map((file) => join(TMP, file))
     .filter((directory) => userId() === 0 || isOwn(directory));

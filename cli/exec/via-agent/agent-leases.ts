@@ -17,6 +17,8 @@ import {
   isObject,
 } from '../../../src/admin/ask-agent.ts';
 import { isIdleLeader } from '../idle-leader.ts';
+import { untrustedOwner } from '../../../src/admin/socket-owner.ts';
+import { checkOwner } from '../../client/choose-agent.ts';
 
 /** The pause before an agent that has gone or is ending is asked again. */
 const RETRY_MS = 200;
@@ -39,16 +41,19 @@ export class AgentLeases {
   refreshEveryMs = Infinity;
   /** Further fields of each request for a grant. */
   grantOptions: { drainMs?: number; lock?: boolean; schedule?: boolean } = {};
+  /** If not, root has named the socket. */
+  readonly #wasTrusted: boolean;
 
   private constructor(socket: string, facts: AgentFacts, write: (line: Line) => void) {
     this.socket = socket;
+    this.#wasTrusted = untrustedOwner(socket) === null;
     this.facts = facts;
     this.write = write;
   }
 
   /** @throws UsageError if no agent answers. */
   static async find(flags: ClientFlags, write: (line: Line) => void): Promise<AgentLeases> {
-    const agent = await AgentClient.find(flags);
+    const agent = await AgentClient.find({ ...flags, needsTrust: true });
     const areFacts = (body: unknown): boolean => isObject(body) && 'stopMs' in body;
     return new AgentLeases(agent.at, await agent.view('/v1/agent', areFacts), write);
   }
@@ -64,6 +69,8 @@ export class AgentLeases {
     let said: string | null = null;
     this.hasSeenHolder = false;
     while (!signal.aborted) {
+      // While the agent was down, another user may have taken its place in /tmp.
+      if (this.#wasTrusted) checkOwner(this.socket);
       // A short wait tells who holds the name. Only a long one keeps the place in the line.
       const mostMs = said === null ? 0 : WAIT_MAX_MS;
       const waitMs = Math.ceil(Math.max(0, Math.min(mostMs, untilMs - monoMs())));
