@@ -81,6 +81,7 @@ export {
   fenceHeaders,
   fencedTransaction,
 } from './fencing/fencing.ts';
+export { type SqliteDatabase, sqliteClient } from './fencing/sqlite.ts';
 export type { Fence, PooledSqlClient, SqlClient, SqlPool } from './fencing/fencing.ts';
 
 /** A member of the cluster. */

@@ -15,6 +15,7 @@ it('the package exports exactly these values, so that nobody adds one by acciden
     'fenceHeaders',
     'fencedTransaction',
     'initCluster',
+    'sqliteClient',
   ]);
   expect(Object.keys(simulator).sort()).toEqual([
     'CALM_APPLICATION',

@@ -55,6 +55,10 @@ const END_EARLIER = `SELECT pg_terminate_backend(pid) AS ended FROM (
 /** Connections that answer as `pg` does, but to a database that refused `ANNOUNCE`. */
 const withoutAnnouncement = new WeakSet<SqlClient>();
 
+/** Whether `raiseTerm` has found that something else than `pg` only imitates its answers. */
+export const isImitation = (client: SqlClient): boolean =>
+  withoutAnnouncement.has(client) && !('connectionParameters' in client);
+
 /**
  * Raises the remembered term, which locks its row. This must come first in its transaction, because
  * it may roll back and begin again.
@@ -69,7 +73,7 @@ export async function raiseTerm(
   isPostgres: boolean,
 ): Promise<boolean> {
   const raise = async (text: string, ...more: unknown[]): Promise<boolean> =>
-    (await client.query(text, [name, term, ...more])).rowCount === 1;
+    (await client.query(text, [name, term, ...more]))?.rowCount === 1;
   const keys = [keyOf(name), term];
   const mostMs = longestWaitMs(client);
   for (;;) {

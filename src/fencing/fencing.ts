@@ -2,7 +2,7 @@ import { BellwetherError } from '../common/errors.ts';
 import * as is from '../options/arguments.ts';
 import * as rules from '../options/method-rules.ts';
 import { optionsError } from '../options/election-options.ts';
-import { raiseTerm } from './fence-row.ts';
+import { isImitation, raiseTerm } from './fence-row.ts';
 import {
   type PooledSqlClient,
   type SqlClient,
@@ -15,6 +15,8 @@ import {
   surviveErrors,
 } from './sql-client.ts';
 import { Turn } from './turn.ts';
+import { connectionOf, guardTransaction } from './transaction-guard.ts';
+import { messageOf } from '../common/guard.ts';
 
 export type { PooledSqlClient, SqlClient, SqlPool };
 
@@ -97,7 +99,7 @@ export const FENCE_TABLE =
  * If the term were checked before the transaction, or without the lock, a stopped process could
  * still write after the later leader.
  *
- * The SQL is PostgreSQL's (9.5 and later). SQLite understands it, too. In PostgreSQL, a former
+ * The SQL is PostgreSQL's (9.5 and later). For SQLite, see `sqliteClient`. In PostgreSQL, a former
  * leader's transaction that keeps this one waiting for 3 s is ended.
  *
  * @param database One connection, or a Pool of `pg`, from which one is taken. Calls on one
@@ -139,7 +141,7 @@ export async function fencedTransaction<T>(
       'fencedTransaction was given a pool, so its callback must take the connection and write there: (client) => client.query(…); queries of the pool are not fenced',
     );
   const pooled = isPool(database) ? await database.connect() : null;
-  const client = pooled ?? (database as SqlClient);
+  const client = pooled ?? connectionOf(database as SqlClient);
   const turn = new Turn(client, name, term, Reflect.get(fence, 'signal'));
   // Outside the `try`, whose rollback would end the transaction of another call.
   await turn.take().catch((error: unknown) => {
@@ -156,13 +158,13 @@ export async function fencedTransaction<T>(
     // Only `pg` and its like name the command.
     isPostgres = (await client.query('BEGIN'))?.command === 'BEGIN';
     hasBegun = true;
-    if (!(await raiseTerm(client, name, term, isPostgres))) {
-      const { rows } = await client.query('SELECT term FROM bellwether_fence WHERE name = $1', [
-        name,
-      ]);
-      throw stale({ name, term }, Number(rows[0]?.['term'] ?? 0));
-    }
-    const result = await turn.run(() => work(client as never), pooled !== null);
+    await passFence(client, { name, term }, isPostgres);
+    const run = (given: SqlClient): Promise<T> => work(given as never);
+    // PostgreSQL itself refuses all that follows a failed statement.
+    const result = await turn.run(
+      () => (isPostgres && !isImitation(client) ? run(client) : guardTransaction(client, run)),
+      pooled !== null,
+    );
     // If a statement has failed and `work` went on, PostgreSQL reports no error at COMMIT, but
     // rolls back.
     if ((await client.query('COMMIT')).command === 'ROLLBACK')
@@ -182,6 +184,29 @@ export async function fencedTransaction<T>(
     if (!isBroken) stopListening();
     pooled?.release(isBroken || !hasBegun);
   }
+}
+
+/** What the drivers of SQLite say if `$1` was bound by its position, or not at all. */
+const UNBOUND = /index out of range|parameter|NOT NULL constraint failed: bellwether_fence/i;
+
+const faultyAdapter = (problem: string): BellwetherError =>
+  optionsError(
+    `the adapter that fencedTransaction was given ${problem}; for SQLite, pass sqliteClient(database)`,
+  );
+
+/** @throws BellwetherError `ERR_STALE_TERM` only if the database shows a higher term. */
+async function passFence(client: SqlClient, fence: Fence, isPostgres: boolean): Promise<void> {
+  const { name, term } = fence;
+  try {
+    if (await raiseTerm(client, name, term, isPostgres)) return;
+  } catch (error) {
+    if ((isPostgres && !isImitation(client)) || !UNBOUND.test(messageOf(error))) throw error;
+    throw faultyAdapter(`does not bind its values to $1 and $2 (${messageOf(error)})`);
+  }
+  const found = await client.query('SELECT term FROM bellwether_fence WHERE name = $1', [name]);
+  const seen = Number(found?.rows?.[0]?.['term']);
+  if (seen > term) throw stale(fence, seen);
+  throw faultyAdapter('must return the number of changed rows as rowCount, and objects as rows');
 }
 
 /** The name of the request header that carries the election's name and term. */

@@ -15,6 +15,7 @@ declare const vi: typeof import('vitest').vi;
 declare const createTestCluster: typeof import('bellwether/testing').createTestCluster;
 declare const voters: string[], seeds: string[], meters: string[], sheets: string[];
 declare module '@nestjs/common';
+declare module 'node:sqlite';
 ${[
   'createNode',
   'initCluster',

@@ -1,0 +1,22 @@
+#!/usr/bin/env bash
+# Installs into build/peers what only tests of a release need: NestJS and both drivers of SQLite.
+# They are no devDependencies, because `npm ci` must stay quick and need no compiler.
+set -euo pipefail
+cd "$(dirname "$0")/.."
+mkdir -p build/peers
+cp .ci/peers/package*.json build/peers
+cd build/peers
+npm ci --no-audit --no-fund --ignore-scripts
+# With optimisation, SQLite takes minutes to compile.
+CFLAGS=-O0 CXXFLAGS=-O0 npm run --silent --prefix node_modules/better-sqlite3 build-release >/dev/null
+
+rm -rf runtime
+if node -e 'new (require("node:sqlite").DatabaseSync)(":memory:").isTransaction.valueOf()' 2>/dev/null; then
+  mkdir -p runtime/bin
+  ln -s "$(command -v node)" runtime/bin/node
+elif command -v micromamba >/dev/null; then
+  micromamba create --quiet --yes --prefix "$PWD/runtime" --channel conda-forge 'nodejs=24'
+else
+  echo 'node:sqlite needs Node.js 22.16 or later; run this with one, or install micromamba'
+  exit 1
+fi

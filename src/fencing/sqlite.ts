@@ -1,0 +1,63 @@
+import { optionsError } from '../options/election-options.ts';
+import { type SqlClient, sharedByCopies } from './sql-client.ts';
+import { IS_FENCED, transactionEnded } from './transaction-guard.ts';
+
+/** A `DatabaseSync` of `node:sqlite`, or a `Database` of better-sqlite3. */
+export interface SqliteDatabase {
+  prepare(text: string): unknown;
+  readonly isTransaction?: boolean;
+  readonly inTransaction?: boolean;
+}
+
+interface Statement {
+  /** Only in better-sqlite3, whose `columns` throws if there are none. */
+  readonly reader?: boolean;
+  /** Only in `node:sqlite`: the text of the first statement. It ignores the others. */
+  readonly sourceSQL?: string;
+  columns(): readonly unknown[];
+  all(...values: readonly unknown[]): Record<string, unknown>[];
+  run(...values: readonly unknown[]): { readonly changes: number | bigint };
+}
+
+const QUOTES_AND_COMMENTS = /'[^']*'|"[^"]*"|`[^`]*`|\[[^\]]*\]|--.*|\/\*[^]*?\*\//g;
+const codeIn = (text: string): string => text.replace(QUOTES_AND_COMMENTS, ' ');
+
+/**
+ * Adapts a SQLite database for `fencedTransaction`. Statements take their values as `$1`, `$2` or
+ * as `?`. Each call for one database returns the same client, so that its transactions take turns.
+ *
+ * @throws BellwetherError `ERR_OPTIONS`
+ */
+export function sqliteClient(database: SqliteDatabase): SqlClient {
+  const isOpen = (): boolean | undefined => database.isTransaction ?? database.inTransaction;
+  if (typeof database?.prepare !== 'function' || isOpen() === undefined)
+    throw optionsError(
+      'sqliteClient takes a Database of better-sqlite3, or a DatabaseSync of node:sqlite from Node.js 22.16 or 24 on',
+    );
+  const client = {
+    [IS_FENCED]: false,
+    async query(text: string, values: readonly unknown[] = []): ReturnType<SqlClient['query']> {
+      if (client[IS_FENCED] && isOpen() !== true) throw transactionEnded();
+      const statement = database.prepare(text) as Statement;
+      if (/[^\s;]/.test(codeIn(text.slice((statement.sourceSQL ?? text).length))))
+        throw optionsError('the text has more than one statement; send each by itself');
+      const bound = bind(text, values);
+      if (!(statement.reader ?? statement.columns().length > 0))
+        return { rows: [], rowCount: Number(statement.run(...bound).changes) };
+      const rows = statement.all(...bound);
+      return { rows, rowCount: rows.length };
+    },
+  };
+  const clients = sharedByCopies('sqlite', () => new WeakMap<SqliteDatabase, SqlClient>());
+  if (!clients.has(database)) clients.set(database, client);
+  return clients.get(database)!;
+}
+
+/** To SQLite, `$1` is a name and no position. */
+function bind(text: string, values: readonly unknown[]): readonly unknown[] {
+  const names = codeIn(text).match(/(?<=(?<![\w$])\$)\d+\b/g);
+  if (names === null) return values;
+  const missing = names.find((name) => !(Number(name) - 1 in values));
+  if (missing !== undefined) throw optionsError(`the statement has no value for $${missing}`);
+  return [Object.fromEntries(names.map((name) => [name, values[Number(name) - 1]]))];
+}

@@ -1,0 +1,25 @@
+import { spawnSync } from 'node:child_process';
+import { expect, it } from 'vitest';
+import { SCRIPTS, read } from '../../support/manual.ts';
+import { NODE_WITH_SQLITE, needPeers, project } from '../../support/peers.ts';
+
+const { text } = SCRIPTS.find(
+  ({ page, label }) => page === 'docs/guides/fencing.md' && label === 'sqlite.mjs',
+);
+
+it.for([
+  ['node:sqlite', '{ DatabaseSync }', NODE_WITH_SQLITE],
+  ['better-sqlite3', 'DatabaseSync', process.execPath],
+])('the fence holds on %s', { tags: 'release' }, ([driver, name, node], { skip }) => {
+  needPeers(skip);
+  const withDriver = (source) =>
+    source.replace("{ DatabaseSync } from 'node:sqlite'", `${name} from '${driver}'`);
+  const cwd = project({
+    'recipe.mjs': withDriver(text),
+    'checks.mjs': withDriver(read('test/e2e/fixtures/sqlite.mjs')),
+  });
+  const args = ['--test-reporter=tap', 'checks.mjs'];
+  const { status, stdout, stderr } = spawnSync(node, args, { cwd, timeout: 25_000 });
+  expect(status, String(stdout) + String(stderr)).toBe(0);
+  expect(String(stdout)).toMatch(/^# pass [1-9]\d$/m);
+});
