@@ -8,7 +8,8 @@ cp .ci/peers/package*.json build/peers
 cd build/peers
 npm ci --no-audit --no-fund --ignore-scripts
 # With optimisation, SQLite takes minutes to compile.
-CFLAGS=-O0 CXXFLAGS=-O0 npm run --silent --prefix node_modules/better-sqlite3 build-release >/dev/null
+CFLAGS='-O0 -w' CXXFLAGS='-O0 -w' \
+  npm run --silent --prefix node_modules/better-sqlite3 build-release >/dev/null
 
 rm -rf runtime
 if node -e 'new (require("node:sqlite").DatabaseSync)(":memory:").isTransaction.valueOf()' 2>/dev/null; then

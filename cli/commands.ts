@@ -83,6 +83,10 @@ const TASKS: Readonly<Record<string, Commands>> = {
       'make a running agent hand its leadership over to another node',
       async () => (await import('./client/client.ts')).handoverCommand(),
     ],
+    forget: [
+      'stop reporting a job that has crashed and is no longer wanted',
+      async () => (await import('./client/client.ts')).forgetCommand(),
+    ],
     leave: [
       'make a running agent resign, leave the cluster and end',
       async () => (await import('./client/client.ts')).leaveCommand(),

@@ -288,6 +288,26 @@ paths:
                   warnings: { type: array, items: { type: object } }
         '400': { $ref: '#/components/responses/Invalid' }
         '413': { $ref: '#/components/responses/TooLarge' }
+  /v1/jobs:
+    post:
+      operationId: reportJob
+      summary: Report a job that should run somewhere, as `exec --agent` does once a second
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [client, name, state]
+              additionalProperties: false
+              properties:
+                client: { $ref: '#/components/schemas/Name' }
+                name: { $ref: '#/components/schemas/Name' }
+                state: { type: string, enum: [candidate, crashed, stopped] }
+      responses:
+        '204': { description: A candidate that is silent for three seconds counts as crashed. }
+        '400': { $ref: '#/components/responses/Invalid' }
+        '413': { $ref: '#/components/responses/TooLarge' }
   /v1/services:
     post:
       operationId: reportService

@@ -93,11 +93,7 @@ export class AgentClient {
    * @param isExact The user must say which of these processes is meant.
    * @throws UsageError if there is no such agent or more than one, or if this user may not ask it.
    */
-  static async find(
-    flags: Wanted,
-    waitMs = STARTING_MS,
-    isExact = false,
-  ): Promise<AgentClient> {
+  static async find(flags: Wanted, waitMs = STARTING_MS, isExact = false): Promise<AgentClient> {
     const { name, needsTrust = false } = flags;
     const isFit = ({ path }: LocalAgent): boolean => !needsTrust || untrustedOwner(path) === null;
     const given = await AgentClient.#atGiven(flags);

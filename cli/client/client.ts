@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Command } from 'commander';
-import { IDLE_TAG } from '../../src/common/reserved-tags.ts';
+import { IDLE_TAG, ROSTER_TAG } from '../../src/common/reserved-tags.ts';
 import type { VotersEvent } from '../../src/node/events/types.ts';
 import type { Health } from '../../src/node/diagnostics/health.ts';
 import type { VotersChanged, VotersView } from '../../src/node/voters/admin.ts';
@@ -165,6 +165,15 @@ export function handoverCommand(): Command {
     });
 }
 
+export function forgetCommand(): Command {
+  return clientCommand('forget')
+    .argument('<JOB>', 'a job that `status` reports as crashed')
+    .action(async (job: string, flags: ClientFlags) => {
+      const agent = await AgentClient.find(flags);
+      printAnswer(await agent.command(`forget ${job}`), flags);
+    });
+}
+
 export function explainCommand(): Command {
   return clientCommand('explain', { reads: true })
     .argument('[ABOUT]', 'an election or a node; default: the agent itself')
@@ -219,8 +228,8 @@ const isLeader = (body: unknown): boolean =>
 
 function table(members: readonly MemberLine[]): readonly string[] {
   const rowOf = ({ name, state, address, tags }: MemberLine): string[] => {
-    // Every agent has this tag, and it is meant only for `exec`.
-    const shown = Object.entries(tags).filter(([key]) => key !== IDLE_TAG);
+    // Most nodes have these tags, which are meant only for other nodes.
+    const shown = Object.entries(tags).filter(([key]) => key !== IDLE_TAG && key !== ROSTER_TAG);
     const pairs = shown.map(([key, value]) => `${key}=${value}`);
     return [name, state, address, pairs.join(' ')];
   };

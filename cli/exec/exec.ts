@@ -23,6 +23,7 @@ import { Service } from './service.ts';
 import { EXEC_FLAGS, type ExecFlags, planExec } from './exec-flags.ts';
 import { GuardedCommand } from './guard/guarded-command.ts';
 import { execThroughAgent } from './via-agent/through-agent.ts';
+import { CRASHED, REMOVED } from '../../src/jobs/roster/roster.ts';
 
 /** The flags that have a meaning with `--agent`. All others set up a node. */
 const WITH_AGENT = [
@@ -166,6 +167,8 @@ async function runExec(command: readonly string[], flags: AllFlags): Promise<num
       for (const status of node.schedules) write(scheduleLine(node.name, status));
       await running;
     }
+    if (program.hasCrashed) agentNode.jobs.roster.ended(election, CRASHED);
+    else if (program.ended?.by === null) agentNode.jobs.roster.ended(election, REMOVED);
   } finally {
     await node.close();
     guarded.close();

@@ -64,6 +64,11 @@ export class Program<L extends ProgramLease> {
     return ended?.code ?? (this.#stoppedBy === null ? Exit.failed : codeOfSignal(this.#stoppedBy));
   }
 
+  /** Whether the last run has failed although nobody has asked for the end. */
+  get hasCrashed(): boolean {
+    return this.#ended !== null && this.#stoppedBy === null && this.exitCode !== Exit.ok;
+  }
+
   /** A schedule has no last run, so a signal is its normal end. */
   get exitCodeOfSchedule(): number {
     return this.#ended === null && this.#stoppedBy !== null ? Exit.ok : this.exitCode;

@@ -68,7 +68,7 @@ export const PAGES: Readonly<Record<string, HelpPage>> = {
       'SIGTERM, SIGINT or SIGHUP: resign, leave, exit 0; a second one exits at once.',
     ],
     details: [
-      'With --control, the agent reads commands from standard input, one per line: resign [ELECTION], handover ELECTION NODE, campaign ELECTION, cordon [REASON], cordon-strict [REASON], uncordon [REASON], leave, members, leader [ELECTION], explain [ELECTION|NODE], voters [...], keys reload, metrics, tag K=V, priority N, schedule run|cancel|pause|resume NAME.',
+      'With --control, the agent reads commands from standard input, one per line: resign [ELECTION], handover ELECTION NODE, forget JOB, campaign ELECTION, cordon [REASON], cordon-strict [REASON], uncordon [REASON], leave, members, leader [ELECTION], explain [ELECTION|NODE], voters [...], keys reload, metrics, tag K=V, priority N, schedule run|cancel|pause|resume NAME.',
       'With --http, everybody who can reach the port can GET /members, /leader?election=, /explain?about=, /health and /live as JSON, /metrics for Prometheus, and a live page at /ui. GET /leading/NAME answers 200 while the agent or one of its clients leads NAME, and 503 otherwise.',
       "Programs in any language take leases through the agent's Unix socket: POST /v1/leases. So do `bellwether lock` and `bellwether exec --agent`. An agent that is asked to end first waits for them to stop, for as long as each may drain.",
     ],
@@ -197,6 +197,10 @@ export const PAGES: Readonly<Record<string, HelpPage>> = {
   'bellwether handover': {
     examples: ['bellwether handover worker n2'],
     notes: ['Run it on the machine that leads.'],
+  },
+  'bellwether forget': {
+    examples: ['bellwether forget worker'],
+    notes: ['Run it on any one machine. It ends the alert, and deletes no saved value.'],
   },
   'bellwether leave': {
     examples: ['bellwether leave'],

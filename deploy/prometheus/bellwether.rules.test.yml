@@ -43,7 +43,7 @@ tests:
               summary: Nobody leads 'leader'
               description: >-
                 The job of 'leader' has not run anywhere for a minute.
-                Run `bellwether leader leader --http HOST:7947`, with any node as HOST: it says why.
+                Run `bellwether status --http HOST:7947`, with any node as HOST: it says why.
               runbook: docs/guides/monitoring.md#bellwethernoleader
       - { alertname: BellwetherNoLeader, eval_time: 8m }
 
@@ -68,7 +68,7 @@ tests:
               summary: Nobody leads 'leader'
               description: >-
                 The job of 'leader' has not run anywhere for a minute.
-                Run `bellwether leader leader --http HOST:7947`, with any node as HOST: it says why.
+                Run `bellwether status --http HOST:7947`, with any node as HOST: it says why.
               runbook: docs/guides/monitoring.md#bellwethernoleader
 
   - name: an election that has ended raises no alert

@@ -24,10 +24,16 @@ groups:
             Only the leader's expression runs. A deploy has stopped half way, or two jobs have one name.
           runbook: docs/guides/monitoring.md#bellwetherschedulesdiffer
 
-      # The second half finds elections whose candidates are all down.
+      # The second part finds jobs whose candidates have crashed. A node that is cut off takes all others for
+      # crashed, so it counts only if no node is ready. The third part is for a cluster that is down altogether.
       - alert: BellwetherNoLeader
         expr: >-
           max by (job, election) (bellwether_is_leader) == 0
+          or
+          max by (job, election) (
+            bellwether_job_abandoned
+            unless on (job, instance) (bellwether_ready == 0 and on (job) bellwether_ready == 1)
+          )
           or
           (max by (job, election) (max_over_time(bellwether_is_leader[1d])) and on (job) max by (job) (up) == 0)
         for: 1m
@@ -37,7 +43,7 @@ groups:
           summary: Nobody leads '{{ $labels.election }}'
           description: >-
             The job of '{{ $labels.election }}' has not run anywhere for a minute.
-            Run `bellwether leader {{ $labels.election }} --http HOST:7947`, with any node as HOST: it says why.
+            Run `bellwether status --http HOST:7947`, with any node as HOST: it says why.
           runbook: docs/guides/monitoring.md#bellwethernoleader
 
       - alert: BellwetherTwoLeaders

@@ -10,6 +10,7 @@ import type { Viewed } from './control.ts';
 import { DRAIN_MAX_MS, type LeaseBroker } from './lease-broker.ts';
 import { type Reply, notAllowed } from './reply.ts';
 import { SERVICE_REPORT } from './service-board.ts';
+import { JOB_REPORT } from './client-jobs.ts';
 
 /** The longest wait of a grant or a watch. */
 export const WAIT_MAX_MS = 3_600_000;
@@ -139,6 +140,14 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
     takes: REPORT,
     needs: Object.keys(REPORT),
     run: ({ leases }, { fields }) => [200, leases.schedules.take(fields)],
+  }),
+  'POST /v1/jobs': typed({
+    takes: JOB_REPORT,
+    needs: Object.keys(JOB_REPORT),
+    run: ({ leases }, { fields }) => {
+      leases.clientJobs.take(fields);
+      return [204];
+    },
   }),
   'POST /v1/services': typed({
     takes: SERVICE_REPORT,

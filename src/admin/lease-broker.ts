@@ -10,6 +10,7 @@ import type { NodePort } from '../node/port.ts';
 import type { AgentNode } from './agent-node.ts';
 import { ClientSchedules } from './client-schedules.ts';
 import { ServiceBoard } from './service-board.ts';
+import { ClientJobs } from './client-jobs.ts';
 
 /** The longest drain that a client may ask for. */
 export const DRAIN_MAX_MS = 86_400_000;
@@ -67,6 +68,7 @@ interface ClientLease {
  */
 export class LeaseBroker {
   readonly schedules: ClientSchedules;
+  readonly clientJobs: ClientJobs;
   readonly services: ServiceBoard;
   readonly #port: NodePort;
   readonly #jobs: Jobs;
@@ -78,6 +80,7 @@ export class LeaseBroker {
     this.#port = port;
     this.#jobs = jobs;
     this.schedules = new ClientSchedules({ port, jobs });
+    this.clientJobs = new ClientJobs({ port, jobs });
     this.services = new ServiceBoard(port);
     // The node's timers stop with it, so nothing would expire.
     node.on('closed', () => this.#clientLeases.forEach((_, id) => this.#free(id, 'shutdown')));

@@ -20,7 +20,8 @@ import { givenName } from '../common/replicas.ts';
 import { HAS_PIPES, createPipe, endpointOf, pipeDirectory, removePipe } from './named-pipes.ts';
 
 /** For agents of root, and of services with `RuntimeDirectory=bellwether` in their systemd unit. */
-export const SYSTEM_DIRECTORY = process.platform === 'darwin' ? '/var/run/bellwether' : '/run/bellwether';
+export const SYSTEM_DIRECTORY =
+  process.platform === 'darwin' ? '/var/run/bellwether' : '/run/bellwether';
 /** For other agents: `/tmp/bellwether-UID`. Not /run/user, which is deleted at logout. */
 const TMP = '/tmp';
 const USER_PREFIX = 'bellwether-';

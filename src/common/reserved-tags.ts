@@ -17,6 +17,8 @@ export const CORDON_TAG = '~cordon';
 export const KEPT_TAG = '~kept';
 /** A digest of the node's schedules, and what is wrong with its jobs: see `jobs/jobs-tag.ts`. */
 export const JOBS_TAG = '~jobs';
+/** The jobs for which the node is a candidate: see `jobs/roster/roster.ts`. */
+export const ROSTER_TAG = '~roster';
 /** The addresses and failing checks of `exec`: see `services-tag.ts`. */
 export const SERVICES_TAG = '~services';
 /** `leader:NAME` → the term, a space, and the leader's payload. */

@@ -5,6 +5,8 @@ import { givenName } from './replicas.ts';
 export const QUICK_MS = 45_000;
 /** So many short lives are a restart loop, even if each process has left in good order. */
 export const SHORT_LIVES = 5;
+/** After so many crashes in a row, a job does not count as running between two of them. */
+export const CRASH_LOOP = 3;
 
 /** The name that all processes of one member share. A replica gets a new name with each start. */
 export function lineageOf({ name, address }: Pick<Member, 'name' | 'address'>): string {

@@ -39,7 +39,7 @@ export interface WatchedSchedule {
   readonly warn?: Warn;
 }
 
-export interface WatchedDistribution {
+export interface ProblemSource {
   problems(): readonly JobProblem[];
 }
 
@@ -63,7 +63,7 @@ export class JobWatch {
   readonly #port: NodePort;
   readonly #schedules = new Map<WatchedSchedule, Notes>();
   readonly #byName = new Map<string, Set<Notes>>();
-  readonly #distributions = new Set<WatchedDistribution>();
+  readonly #sources = new Set<ProblemSource>();
   #isTicking = false;
   #beginLeftMs: number;
   #problems: readonly JobProblem[] = [];
@@ -89,6 +89,13 @@ export class JobWatch {
   /** All of them, also those for which the tag has no room. */
   get problems(): readonly JobProblem[] {
     return this.#problems;
+  }
+
+  /** The jobs whose last candidate has crashed, as this node or another running one has found. */
+  get abandoned(): ReadonlySet<string> {
+    const running = this.#port.members().filter(isRunning);
+    const all = [...this.#problems, ...running.flatMap(({ tags }) => problemsIn(tags[JOBS_TAG]))];
+    return new Set(all.filter(({ kind }) => kind === 'abandoned').map(({ name }) => name));
   }
 
   has(schedule: string): boolean {
@@ -138,10 +145,10 @@ export class JobWatch {
   }
 
   /** @returns A function that ends the watch. */
-  addDistribution(distribution: WatchedDistribution): () => void {
-    this.#distributions.add(distribution);
+  addSource(source: ProblemSource): () => void {
+    this.#sources.add(source);
     this.#tickSoon();
-    return () => void this.#distributions.delete(distribution);
+    return () => void this.#sources.delete(source);
   }
 
   #tickSoon(): void {
@@ -151,7 +158,7 @@ export class JobWatch {
       this.#isTicking = false;
       if (this.#port.closing.signal.aborted) return;
       this.#tick();
-      if (this.#schedules.size + this.#distributions.size > 0) this.#tickSoon();
+      if (this.#schedules.size + this.#sources.size > 0) this.#tickSoon();
     });
   }
 
@@ -161,7 +168,7 @@ export class JobWatch {
       if (!this.#mayReplicasBegin()) this.#checkOverdue();
       this.#checkExpressions(digest);
     }
-    const problems = [...this.#distributions].flatMap((one) => one.problems());
+    const problems = [...this.#sources].flatMap((one) => one.problems());
     for (const [{ name }, { leader, isOverdue, differs }] of this.#schedules) {
       if (differs) problems.push({ kind: 'differs', name, count: 1 });
       if (isOverdue && leader === null) problems.push({ kind: 'leaderless', name, count: 1 });

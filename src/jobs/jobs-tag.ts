@@ -7,15 +7,24 @@
  * - `unserved`: it is not healthy, and no other node holds items of this distribution.
  * - `crashing`: it holds back `item` of this distribution, which has crashed `count` processes.
  * - `watch`: processes of this distribution keep dying, and all nodes should watch their items.
+ * - `abandoned`: this job's last candidate has crashed `count` times, lately on the node `item`.
  */
 export interface JobProblem {
-  readonly kind: 'differs' | 'leaderless' | 'failing' | 'unserved' | 'crashing' | 'watch';
+  readonly kind: (typeof KINDS)[number];
   readonly name: string;
   readonly count: number;
   readonly item?: string;
 }
 
-const KINDS = ['differs', 'leaderless', 'failing', 'unserved', 'crashing', 'watch'] as const;
+const KINDS = [
+  'differs',
+  'leaderless',
+  'failing',
+  'unserved',
+  'crashing',
+  'watch',
+  'abandoned',
+] as const;
 /** Tags have 512 bytes in all. Problems beyond this length show when the first are solved. */
 const TAG_CHARS = 160;
 const ITEM_CHARS = 80;
@@ -59,7 +68,7 @@ export function problemsIn(tag: string | undefined): JobProblem[] {
     const [, letter, count, name] = /^([a-z])(\d{1,6}):([\x21-\x7e]{1,160})$/.exec(word) ?? [];
     const kind = KINDS.find((one) => one[0] === letter);
     if (kind === undefined) return [];
-    const subject = kind === 'crashing' ? itemIn(name!) : { name: name! };
+    const subject = kind === 'crashing' || kind === 'abandoned' ? itemIn(name!) : { name: name! };
     return subject === null ? [] : [{ kind, count: Number(count), ...subject }];
   });
 }

@@ -45,6 +45,8 @@ import {
   type ScheduleStatus,
 } from './schedule/schedule.ts';
 import { type LockOptions, Locks } from './locks/locks.ts';
+import { AbandonedJobs } from './roster/abandoned-jobs.ts';
+import { Roster } from './roster/roster.ts';
 
 const TIMEOUT_MAX_MS = 24 * 86_400_000;
 const RETRIES_MAX = 1_000_000;
@@ -76,6 +78,7 @@ const LOCK: Schema<LockOptions> = { waitMs: millis(), signal };
  */
 export class Jobs {
   readonly watch: JobWatch;
+  readonly roster: Roster;
   readonly quorum: QuorumWatch;
   readonly calls: ScheduleCalls;
   readonly controls: ControlsWriter;
@@ -93,6 +96,8 @@ export class Jobs {
     this.quorum = new QuorumWatch(port, campaigns);
     this.#locks = new Locks(port, campaigns, this.quorum);
     this.watch = new JobWatch(port);
+    this.roster = new Roster(port);
+    new AbandonedJobs(port, this.watch);
     this.controls = new ControlsWriter(port, this.#locks);
     this.calls = new ScheduleCalls(port, this.watch, this.controls);
     port.events.on('leader', ({ election, leader }) =>
@@ -166,7 +171,7 @@ export class Jobs {
     this.#schedules.set(name, schedule);
     const stopWatching = this.watch.addSchedule(schedule);
     try {
-      await schedule.run(job);
+      await this.roster.during(name, () => schedule.run(job));
     } finally {
       stopWatching();
       this.#schedules.delete(name);
@@ -247,9 +252,9 @@ export class Jobs {
     checkCandidacy(this.#port.settings, name, {});
     const run = async (): Promise<void> => {
       this.#distributions.set(name, distribution);
-      const stopWatching = this.watch.addDistribution(distribution);
+      const stopWatching = this.watch.addSource(distribution);
       try {
-        await distribution.run();
+        await this.roster.during(name, () => distribution.run());
       } finally {
         stopWatching();
         this.#distributions.delete(name);

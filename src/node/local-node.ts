@@ -433,6 +433,10 @@ export class LocalNode implements NodePort {
     if (!this.isClosed) this.driver.changeTags((tags) => void (tags.services = text));
   }
 
+  setRosterTag(text: string | null): void {
+    if (!this.isClosed) this.driver.changeTags((tags) => void (tags.roster = text));
+  }
+
   wantEvent(event: 'jeopardy' | 'elect'): void {
     if (this.#wantedEvents.has(event)) return;
     this.#wantedEvents.add(event);

@@ -72,6 +72,8 @@ export const COMMANDS = {
   setJobsTag: call<(text: string | null) => void>(),
   /** The same for the tag of `exec`. */
   setServicesTag: call<(text: string | null) => void>(),
+  /** The same for the names of its jobs. */
+  setRosterTag: call<(text: string | null) => void>(),
   /** A job of this tenure has ignored its timeout. With `onOverrun: 'exit'`, the process ends. */
   reportStuck: call<(name: string, term: number) => void>(),
   beginClosing: call<() => void>(),

@@ -3,6 +3,7 @@ import type { Member, Tags } from '../common/member.ts';
 import {
   JOBS_TAG,
   PAYLOAD_TAG,
+  ROSTER_TAG,
   SERVICES_TAG,
   SHARE_TAG,
   SPARE_TAG,
@@ -63,6 +64,8 @@ export class NodeTags {
   jobs: string | null = null;
   /** The same for `SERVICES_TAG`. */
   services: string | null = null;
+  /** The same for `ROSTER_TAG`. */
+  roster: string | null = null;
   /** The forms of a cordon, the longest first. It may use the room of keys that the node lacks. */
   cordon: readonly Tags[] = [];
   readonly #payloads = new Map<string, string>();
@@ -86,7 +89,8 @@ export class NodeTags {
       tagsBytesWithReserved({ ...tags, ...hint }) <= TAGS_MAX_BYTES ? { ...tags, ...hint } : tags;
     const jobs = this.jobs === null ? {} : { [JOBS_TAG]: this.jobs };
     const services = this.services === null ? {} : { [SERVICES_TAG]: this.services };
-    return [jobs, services, this.hints].reduce(withHint, needed);
+    const roster = this.roster === null ? {} : { [ROSTER_TAG]: this.roster };
+    return [jobs, services, this.hints, roster].reduce(withHint, needed);
   }
 
   /**

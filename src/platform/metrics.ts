@@ -51,8 +51,16 @@ export function registerMetrics(node: ClusterNode, registry: Registry | MetricsR
   const { jobs } = internalsOf(node);
   const hasSeries = (name: string): boolean =>
     jobs.watch.has(name) || (!jobs.isItem(name) && !jobs.isLock(name));
-  const elections = (): ClusterNode['elections'] =>
-    node.elections.filter(({ name }) => hasSeries(name));
+  const elections = (): ClusterNode['elections'] => {
+    const all = new Map(node.elections.map((election) => [election.name, election]));
+    const own = [...all.values()].filter(({ name }) => hasSeries(name));
+    const ownNames = new Set([...own, ...node.distributions].map(({ name }) => name));
+    // If the leader's agent has no series, a 0 here would say that nobody leads.
+    const ofClients = jobs.roster.names
+      .filter((name) => !ownNames.has(name) && !jobs.roster.isLedUnlisted(name))
+      .map((name) => all.get(name) ?? { name, remainingMs: null });
+    return [...own, ...ofClients];
+  };
 
   gauge({
     name: 'bellwether_ready',
@@ -248,6 +256,13 @@ function registerJobMetrics(node: ClusterNode, gauge: Define, counter: Define): 
       for (const { name: election, outcomes } of schedules())
         for (const [outcome, count] of Object.entries(outcomes)) set({ election, outcome }, count);
     },
+  });
+  gauge({
+    name: 'bellwether_job_abandoned',
+    aggregator: 'max',
+    help: 'Is 1 for each job whose last candidate has crashed, or keeps crashing.',
+    labelNames: ['election'],
+    read: (set) => watch.abandoned.forEach((election) => set({ election }, 1)),
   });
   gauge({
     name: 'bellwether_distribution_items',

@@ -40,6 +40,7 @@ const OBSTACLES: readonly string[] = [
   'records-full',
   'names-limit',
   'run-stuck',
+  'job-abandoned',
   'lock-nested',
   'items-unserved',
   'items-failed',

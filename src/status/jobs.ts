@@ -8,6 +8,7 @@ import type {
 } from './cluster-status.ts';
 import { condition, fromTable } from './conditions.ts';
 import { type ScheduleContext, canRerun, hasFailed, listedOf, schedulesOf } from './schedules.ts';
+import { CRASH_LOOP } from '../common/restarts.ts';
 
 /** How many conditions of one kind are spelt out. */
 const CONDITIONS_MAX = 10;
@@ -37,6 +38,9 @@ export function jobsReport(survey: Survey, context: ScheduleContext): JobsReport
     count,
   }));
   const crashing = ofKind('crashing');
+  const abandoned = [...new Map(ofKind('abandoned').map((one) => [one.name, one])).values()].filter(
+    ({ name, count }) => count >= CRASH_LOOP || !survey.elections.get(name)?.leader,
+  );
   const most = new Map<string, number>();
   for (const { name, count } of [...ofKind('failing'), ...unserved])
     most.set(name, Math.max(count, most.get(name) ?? 0));
@@ -55,6 +59,9 @@ export function jobsReport(survey: Survey, context: ScheduleContext): JobsReport
     jobs,
     total: all.length,
     conditions: [
+      ...first(abandoned, ({ name, item = '', count }) =>
+        fromTable('job-abandoned', { election: name, member: item, crashes: count }),
+      ),
       ...first(overdue, ofOverdue),
       ...first(leaderless, ofLeaderless),
       ...first(differing, ofDiffering),
@@ -67,14 +74,18 @@ export function jobsReport(survey: Survey, context: ScheduleContext): JobsReport
       ),
       ...first(failed, ofFailed),
     ],
-    remarks: remarksOn(jobs),
+    remarks: remarksOn(jobs, abandoned.length),
   };
 }
 
-function remarksOn({ overdue, failed, paused, differing, failingItems }: JobCounts): string[] {
+function remarksOn(
+  { overdue, failed, paused, differing, failingItems }: JobCounts,
+  abandoned: number,
+): string[] {
   const say = (count: number, one: string, many: string): string[] =>
     count === 0 ? [] : [`${count} ${count === 1 ? one : many}`];
   return [
+    ...say(abandoned, 'job has crashed', 'jobs have crashed'),
     ...say(overdue, 'schedule is overdue', 'schedules are overdue'),
     ...say(failed, "schedule's last run did not succeed", "schedules' last runs did not succeed"),
     ...say(differing, 'schedule differs between nodes', 'schedules differ between nodes'),

@@ -25,6 +25,7 @@ import type { SchedulePlan } from '../scheduled-command.ts';
 import { Service } from '../service.ts';
 import type { ServicePlan } from '../exec-flags.ts';
 import { GuardedCommand, refuseOnWindows } from '../guard/guarded-command.ts';
+import { reportJob } from './job-reports.ts';
 
 /** What `lock` and `exec --agent` both take. */
 export const DRAIN_FLAG = {
@@ -103,12 +104,15 @@ export async function execThroughAgent(
   return withAgent(wanted, async (leases, program) => {
     if (process.pid === 1) leases.warn('no-init', {});
     const service = serviceOf(servicePlan, leases, program);
-    if (plan === null) {
-      await leases.serve(election, (lease) => service.serve(lease), program.over.signal);
-      return program.exitCode;
+    const reportEnd = reportJob(leases.ask, election);
+    try {
+      if (plan !== null) await runOnAgentSchedule(leases, election, plan, program);
+      else await leases.serve(election, (lease) => service.serve(lease), program.over.signal);
+    } finally {
+      // Only an error ends the wait before the program is over.
+      await reportEnd(program.hasCrashed || !program.over.signal.aborted);
     }
-    await runOnAgentSchedule(leases, election, plan, program);
-    return program.exitCodeOfSchedule;
+    return plan === null ? program.exitCode : program.exitCodeOfSchedule;
   });
 }
 

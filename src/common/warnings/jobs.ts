@@ -1,3 +1,5 @@
+import { CRASH_LOOP } from '../restarts.ts';
+import { commandLine } from '../shell.ts';
 import { duration } from '../words.ts';
 import { warning } from './kind.ts';
 
@@ -20,6 +22,14 @@ export const JOBS = {
     message: ({ election, retryMs, due, message }) =>
       `the job of '${election}' threw "${message}"; ${due === undefined ? `next try in ${duration(retryMs ?? 0)}` : `the run due at ${due} is ${retryMs === undefined ? 'not repeated' : `tried again in ${duration(retryMs)}`}`}`,
     advice: 'the log of that node has the stack',
+  }),
+  /** The [last candidate of a job has crashed](../guides/monitoring.md#a-job-that-runs-nowhere). */
+  'job-abandoned': warning<{ election: string; member: string; crashes: number }>({
+    message: ({ election, member, crashes }) =>
+      `'${election}' ${crashes < CRASH_LOOP ? `runs nowhere: its last candidate, on ${member}, has crashed or is cut off` : `keeps crashing, most recently on ${member}`}; read the log there and start it again, or run \`${commandLine('bellwether forget', [election])}\` if it is no longer wanted`,
+    lasts: 'while-true',
+    repeat: 'until-cleared',
+    per: ['election'],
   }),
   /** A job still runs after its lease has ended. Make it honour `signal`. */
   'job-outlives-lease': warning<{ election: string; term: number }>({

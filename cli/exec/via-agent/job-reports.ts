@@ -1,0 +1,23 @@
+import { randomUUID } from 'node:crypto';
+import type { AskAgent } from '../../../src/admin/ask-agent.ts';
+import type { JobReport } from '../../../src/admin/client-jobs.ts';
+
+const REPORT_MS = 1_000;
+
+/**
+ * Tells the agent that this job should run somewhere. One of 0.5 or earlier answers 404.
+ *
+ * @returns Sends the last report, and never rejects.
+ */
+export function reportJob(ask: AskAgent, name: string): (hasCrashed: boolean) => Promise<void> {
+  const client = randomUUID(); // containers have the same process ids
+  const send = (state: JobReport['state']): Promise<unknown> =>
+    ask('POST', '/v1/jobs', AbortSignal.timeout(REPORT_MS), { client, name, state });
+  let last = send('candidate');
+  const timer = setInterval(() => (last = send('candidate')), REPORT_MS).unref();
+  return async (hasCrashed) => {
+    clearInterval(timer);
+    await last; // it must not overtake this one
+    await send(hasCrashed ? 'crashed' : 'stopped');
+  };
+}

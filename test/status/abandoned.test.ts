@@ -1,0 +1,136 @@
+import { expect, it } from 'vitest';
+import { ClientJobs } from '../../src/admin/client-jobs.ts';
+import { COMMANDS } from '../../src/admin/control.ts';
+import { internalsOf } from '../../src/internals.ts';
+import { noteException } from '../../src/jobs/distribute/crashes/exceptions.ts';
+import { aborted, startCluster } from '../jobs/cluster.ts';
+
+const lead = (node, options?) => node.lead('mail', ({ signal }) => aborted(signal), options);
+const GONE = /^'mail' runs nowhere: its last candidate, on \w+, has crashed/;
+
+/** The voters are witnesses, and only the workers run `job`. */
+async function site(job = lead, workers = ['w']) {
+  const cluster = await startCluster();
+  cluster.program = job;
+  for (const name of workers) cluster.boot(name);
+  await cluster.run(3_000);
+  cluster.program = () => {};
+  const said = async (afterMs = 12_000, on = 'a') => {
+    await cluster.run(afterMs);
+    const { warnings } = await cluster.until(cluster.node(on).status(), 10_000);
+    return warnings
+      .flatMap(({ code, message }) => (code === 'job-abandoned' ? message : []))
+      .join();
+  };
+  return { cluster, said };
+}
+
+it.each([
+  ['lead', lead],
+  ['schedule', (node) => node.schedule('mail', '@daily', () => {})],
+  ['distribute', (node) => node.distribute('mail', ['x'], (_, { signal }) => aborted(signal))],
+])(
+  'a job of %s is missed from the death of its last candidate until it is back',
+  async (_, job) => {
+    const { cluster, said } = await site(job, ['v', 'w']);
+    cluster.kill('v');
+    expect(await said()).toBe('');
+    cluster.kill('w');
+    expect(await said()).toMatch(GONE);
+    const late = cluster.boot('late');
+    expect(await said(40_000, 'late')).toMatch(GONE);
+    expect(cluster.warned('job-abandoned')).toHaveLength(3);
+    void job(late);
+    expect(await said(3_000)).toBe('');
+  },
+);
+
+it.each(['close', 'signal'])(
+  'a job that is ended by %s is not, even after a crash',
+  async (how) => {
+    const stop = new AbortController();
+    const { cluster, said } = await site((node) => lead(node, { signal: stop.signal }), ['v', 'w']);
+    cluster.kill('v');
+    await cluster.run(8_000);
+    if (how === 'signal') stop.abort();
+    else void cluster.node('w').close();
+    expect(await said()).toBe('');
+  },
+);
+
+it('a witness reports it also without a quorum', async () => {
+  const { cluster, said } = await site(lead, []);
+  for (const name of ['b', 'c']) void lead(cluster.node(name));
+  await cluster.run(2_000);
+  for (const name of ['b', 'c']) cluster.kill(name);
+  expect(await said(40_000)).toMatch(GONE);
+});
+
+it('a lock is no job', async () => {
+  const { cluster, said } = await site((node) =>
+    node.withLock('mail', () => new Promise(() => {})),
+  );
+  cluster.kill('w');
+  expect(await said()).toBe('');
+});
+
+it('a deploy may kill the process and drop the job', async () => {
+  const { cluster, said } = await site();
+  await cluster.restart('w');
+  expect(await said(25_000)).toBe('');
+});
+
+it('a leader that lists no jobs, as in 0.5, raises no alarm', async () => {
+  const { cluster, said } = await site();
+  void cluster.node('b').campaign('mail');
+  cluster.kill('w');
+  expect(await said()).toBe('');
+  expect(cluster.warned('job-abandoned')).toEqual([]);
+});
+
+it('a voter that was cut off leaves no alarm behind', async () => {
+  const { cluster, said } = await site();
+  cluster.isolate('a');
+  await cluster.run(40_000);
+  cluster.heal();
+  expect(await said(30_000)).toBe('');
+  expect(cluster.warned('job-abandoned')).toEqual([]);
+});
+
+it('a close after an uncaught exception is a crash, which any node can forget', async () => {
+  const { cluster, said } = await site();
+  noteException(internalsOf(cluster.node('w')).port);
+  void cluster.node('w').close();
+  expect(await said()).toMatch(GONE);
+  const node = cluster.node('c');
+  const forget = (name) => COMMANDS['forget'].run({ node, ...internalsOf(node) }, [name]);
+  expect(() => forget('mial')).toThrow("no job 'mial'");
+  forget('mail');
+  expect(await said(3_000)).toBe('');
+});
+
+it('a job that rejects has crashed', async () => {
+  const { cluster, said } = await site(lead, []);
+  const job = cluster
+    .node('b')
+    .lead('mail', () => Promise.reject(new Error('no')), { onError: 'throw' });
+  await expect(cluster.until(job, 5_000)).rejects.toThrow('no');
+  expect(await said()).toMatch(GONE);
+});
+
+it("an agent's client stays reported between its crashes, and is missed when silent", async () => {
+  const { cluster, said } = await site(lead, []);
+  const jobs = new ClientJobs(internalsOf(cluster.node('b')));
+  const report = async (...states) => {
+    for (const state of states) {
+      jobs.take({ client: '1', name: 'mail', state });
+      await cluster.run(2_000);
+    }
+    return said(0);
+  };
+  for (let i = 0; i < 3; i += 1) await report('candidate', 'crashed');
+  expect(await report('candidate', 'candidate')).toContain('keeps crashing, most recently on b');
+  expect(await report(...Array(5).fill('candidate'))).toBe('');
+  expect(await said()).toMatch(GONE);
+  expect(await report('stopped')).toBe('');
+});
