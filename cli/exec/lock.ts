@@ -10,6 +10,7 @@ import {
   DRAIN_FLAG,
   withAgent,
 } from './via-agent/through-agent.ts';
+import { hasTerminal, isInForeground, whyNoRelay } from './guard/terminal.ts';
 
 /** EX_TEMPFAIL of sysexits.h, and the code after it. Programs rarely use these. */
 const NOT_ACQUIRED = 75;
@@ -54,17 +55,24 @@ async function runLock(
     (action !== 'started' && (by !== null || error !== undefined));
   return withAgent({ command, election, flags, isShown }, async (leases, program) => {
     leases.grantOptions.lock = true;
+    const { guarded } = program;
+    const isAtTerminal = hasTerminal();
+    const obstacle = isAtTerminal ? whyNoRelay() : null;
+    process.on('SIGWINCH', () => guarded.signalRelay('SIGWINCH'));
     const { signal } = program.over;
     const untilMs = monoMs() + waitMs;
     for (;;) {
       const lease = await leases.acquire(election, signal, untilMs);
       if (lease === null) return signal.aborted ? program.exitCode : NOT_ACQUIRED;
+      guarded.withTerminal = isAtTerminal && obstacle === null && isInForeground();
       const { outcome, isLost } = await leases.hold(lease, signal, async () => {
         const ending = await program.run(lease);
         return { outcome: ending, isLost: program.wasInterrupted(lease, ending) };
       });
       if (!isLost) {
         program.finish(outcome);
+        if (program.hasCrashed && isAtTerminal && !guarded.withTerminal)
+          leases.warn('no-terminal', { cause: obstacle ?? 'lock runs in the background' });
         return program.exitCode;
       }
       // The guard starts no command under a lease that is about to end.

@@ -45,6 +45,10 @@ export class Program<L extends ProgramLease> {
       this.#stoppedBy ??= signal;
       this.over.abort();
     });
+    guarded.onLeftovers = (): void => {
+      const { node, election, write } = settings;
+      write(lineOf(node, 'warning', { code: 'leftovers-stopped', details: { election } }));
+    };
     void guarded.lost.then((outcome) => {
       this.#say('ended', outcome);
       this.finish(outcome);

@@ -152,7 +152,7 @@ export class CommandProcesses {
  * Ignores a process that has ended, or that now belongs to another user. `isAlive` still notices
  * when the latter ends.
  */
-function signal(pid: number, name: NodeJS.Signals): void {
+export function signal(pid: number, name: NodeJS.Signals): void {
   try {
     process.kill(pid, name);
   } catch (error) {

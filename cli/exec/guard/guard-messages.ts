@@ -19,6 +19,7 @@ export type ToGuard =
       readonly env: Readonly<Record<string, string>>;
       /** Overrides the option, because the agent may have restarted with other timings. */
       readonly stopBeforeMs?: number | undefined;
+      readonly withTerminal?: boolean;
     }
   /**
    * The answer to `ask-lease`. The lease lasts for `leftMs` from `askedMs`, a time on the guard's
@@ -39,7 +40,10 @@ export type ToGuard =
 
 export type FromGuard =
   | { readonly type: 'ask-lease'; readonly askedMs: number }
-  | { readonly type: 'started'; readonly pid: number }
+  /** `relay` is the process that connects the command's terminal to the user's. */
+  | { readonly type: 'started'; readonly pid: number; readonly relay?: number | undefined }
+  /** The command has ended by itself, and the processes that it has left are being stopped. */
+  | { readonly type: 'leftovers' }
   /**
    * The command has opened another session. Once the process that opened it has ended, exec could
    * not find it by itself.

@@ -10,6 +10,8 @@ import { monoMs } from '../../common/output.ts';
 import { type HeldAddress, cleanUpAddress } from '../address/removal.ts';
 import { CommandProcesses } from './command-processes.ts';
 import { type Ending, type GuardOptions, type ToGuard, onMessage, send } from './guard-messages.ts';
+import { TerminalCommand } from './terminal.ts';
+import { messageOf } from '../../../src/common/guard.ts';
 
 /**
  * The process between `exec` and its command. It makes sure that no command runs past the lease if
@@ -53,6 +55,7 @@ let leaseEndMs = -Infinity;
 let isOrphaned = false;
 
 let processes: CommandProcesses | null = null;
+let terminal: TerminalCommand | null = null;
 /** Datagrams that release the leases; null before exec has joined the cluster. */
 let releaseDatagrams: ReleaseDatagrams | null = null;
 let address: HeldAddress | null = null;
@@ -77,10 +80,10 @@ onMessage(exec, (message: ToGuard) => {
     case 'start':
       toStart = message.env;
       options = { ...options, stopBeforeMs: message.stopBeforeMs ?? options.stopBeforeMs };
-      return askLease();
+      return message.withTerminal === true ? openTerminal(message.env) : askLease();
     case 'lease':
       leaseEndMs = message.askedMs + message.leftMs;
-      if (toStart !== null) start(toStart);
+      if (toStart !== null && terminal?.pid !== null) start(toStart);
       return;
     case 'release-datagrams':
       releaseDatagrams = message.releaseDatagrams;
@@ -108,6 +111,20 @@ function askLease(): void {
   send(exec, { type: 'ask-lease', askedMs: nowMs() });
 }
 
+function openTerminal(env: Readonly<Record<string, string>>): void {
+  const fail = (cause: unknown): void => {
+    if (toStart !== env) return; // the command has begun, or is no longer wanted
+    toStart = terminal = null;
+    send(exec, { type: 'failed', error: `no terminal could be made: ${messageOf(cause)}` });
+  };
+  try {
+    terminal = new TerminalCommand(options.command, { ...process.env, ...env }, askLease);
+    terminal.relay.on('error', fail).on('exit', () => fail('script has ended'));
+  } catch (error) {
+    fail(error);
+  }
+}
+
 function start(env: Readonly<Record<string, string>>): void {
   toStart = null;
   drainEndMs = Infinity;
@@ -118,11 +135,13 @@ function start(env: Readonly<Record<string, string>>): void {
     return finish({ code: null, signal: null, by: 'deadline' });
   let child: ChildProcess;
   try {
-    child = spawn(file!, args, {
-      stdio: ['inherit', 'inherit', 'inherit'],
-      env: { ...process.env, ...env },
-      detached: true,
-    });
+    child =
+      terminal?.relay ??
+      spawn(file!, args, {
+        stdio: ['inherit', 'inherit', 'inherit'],
+        env: { ...process.env, ...env },
+        detached: true,
+      });
   } catch (error) {
     // `spawn` reports some failures by an event, and throws others (no such directory, arguments
     // too long, empty name).
@@ -135,11 +154,16 @@ function start(env: Readonly<Record<string, string>>): void {
     if (child.pid === undefined) send(exec, { type: 'failed', error: error.message });
   });
   if (child.pid === undefined) return;
-  send(exec, { type: 'started', pid: child.pid });
-  processes = new CommandProcesses(child.pid, (id) => send(exec, { type: 'session', id }));
+  const pid = terminal?.pid ?? child.pid;
+  send(exec, { type: 'started', pid, relay: terminal?.relay.pid });
+  terminal?.begin();
+  processes = new CommandProcesses(pid, (id) => send(exec, { type: 'session', id }));
   child.on('exit', (code, signal) => {
     ending = { code, signal, by: stoppedBy };
-    if (processes?.isAlive() === true) askToEnd(); // other processes of the command still run
+    if (processes?.isAlive() === true) {
+      if (stoppedBy === null) send(exec, { type: 'leftovers' });
+      askToEnd();
+    }
     check();
   });
   check();
@@ -159,6 +183,8 @@ function check(): void {
   }
   if (now >= killMs) processes.kill();
   else if (drainEndMs < Infinity) processes.askOrphans(now >= killMs - options.stopBeforeMs / 2);
+  // It stops itself when the command is stopped, as happens just before a kill.
+  if (drainEndMs < Infinity) terminal?.relay.kill('SIGCONT');
   if (!isOrphaned) askLease();
   const nextMs = [stopMs, killMs].filter((at) => at > now).map((at) => at - now);
   // Ask more often near the deadline, or a stale answer could stop a command with a renewed lease.
@@ -190,6 +216,8 @@ function askToEnd(): void {
 }
 
 function finish(how: Ending): void {
+  terminal?.close();
+  terminal = null;
   processes = null;
   if (isOrphaned) return end();
   send(exec, { type: 'ended', ...how });

@@ -5,7 +5,12 @@ import type { ReleaseDatagrams } from '../../../src/startup/services/companion.t
 import { withoutSettings } from '../../common/environment.ts';
 import { UsageError } from '../../common/output.ts';
 import type { HeldAddress } from '../address/removal.ts';
-import { CommandProcesses, findByEnvironment, killChildrenOf } from './command-processes.ts';
+import {
+  CommandProcesses,
+  findByEnvironment,
+  killChildrenOf,
+  signal,
+} from './command-processes.ts';
 import {
   type Ending,
   type FromGuard,
@@ -54,6 +59,10 @@ interface RunningCommand {
 export class GuardedCommand {
   /** Resolves if the guard ends while no command runs: none could be started any more. */
   readonly lost: Promise<CommandEnding>;
+  /** Whether the next run gets a terminal of its own. */
+  withTerminal = false;
+  onLeftovers = (): void => {};
+  #relay: number | undefined;
   readonly #guard: ChildProcess;
   readonly #socket: Socket;
   #processes: CommandProcesses | null = null;
@@ -103,7 +112,7 @@ export class GuardedCommand {
   ): Promise<CommandEnding> {
     return new Promise((resolve) => {
       this.#run = { env, leftMs, onStarted, resolve };
-      this.#send({ type: 'start', env, stopBeforeMs });
+      this.#send({ type: 'start', env, stopBeforeMs, withTerminal: this.withTerminal });
       this.#watchLease();
       if (this.#isGuardLost) this.#end(GUARD_LOST);
     });
@@ -118,6 +127,11 @@ export class GuardedCommand {
 
   kill(): void {
     this.#send({ type: 'kill' });
+  }
+
+  /** The relay of the command's terminal is in another session, and gets no signal from ours. */
+  signalRelay(name: 'SIGWINCH' | 'SIGCONT'): void {
+    if (this.#relay !== undefined) signal(this.#relay, name);
   }
 
   /** Gives the guard the datagrams that release the leases if exec is killed. */
@@ -154,7 +168,10 @@ export class GuardedCommand {
             leftMs: Math.max(0, this.#run.leftMs()),
           });
         return;
+      case 'leftovers':
+        return this.onLeftovers();
       case 'started':
+        this.#relay = message.relay;
         this.#processes = new CommandProcesses(message.pid);
         this.#run?.onStarted(message.pid);
         if (this.#isOverdue) this.#killOverdue();
@@ -214,6 +231,7 @@ export class GuardedCommand {
       processes.kill(); // again and again, because the command may start others meanwhile
       await new Promise((resolve) => setTimeout(resolve, CHECK_GONE_MS));
     }
+    this.signalRelay('SIGCONT'); // so that it restores the user's terminal
     this.#end(GUARD_LOST);
   }
 
@@ -221,6 +239,7 @@ export class GuardedCommand {
     clearTimeout(this.#backstop);
     this.#isOverdue = false;
     this.#processes = null;
+    this.#relay = undefined;
     this.#run?.resolve(outcome);
     this.#run = null;
   }

@@ -15,6 +15,16 @@ export const COMMAND_LINE = {
       'use `docker run --init`, `shareProcessNamespace: true` in a pod, or tini as the entry point',
     lasts: 'until-restart',
   }),
+  /** The program of `exec` or `lock` has ended, and what it has left running is stopped. */
+  'leftovers-stopped': warning<{ election: string }>({
+    message: ({ election }) =>
+      `the program has left processes running, which are stopped because nothing may outlast '${election}'; let it wait for them, or start a server through a service manager`,
+  }),
+  /** A command has failed, and `lock` could not give it a [terminal](exec.md#the-terminal). */
+  'no-terminal': warning<{ cause: string }>({
+    message: ({ cause }) =>
+      `the command had no terminal on which to ask for a password, because ${cause}; if it needs one, run lock in the foreground, and put pipes and redirections inside: lock NAME -- sh -c 'a | b'`,
+  }),
   /** A [check](exec.md#checks) of `exec` has failed. It is repeated each minute while that lasts. */
   'check-failed': warning<{ election: string; flag: string; problem: string }>({
     message: ({ election, flag, problem }) => `${flag} of '${election}' fails: ${problem}`,
