@@ -82,6 +82,7 @@ export interface Concern {
 }
 
 const UNLISTED: ReadonlyMap<string, string> = new Map([
+  ['job-abandoned', 'crashed'],
   ['schedule-overdue', 'overdue'],
   ['items-unserved', 'unserved'],
 ]);
