@@ -1,4 +1,5 @@
 import type { Server } from 'node:net';
+import { realTime } from '../platform/real-time.ts';
 
 /**
  * Node.js accepts one connection in each turn of the event loop. A refresh on a new connection
@@ -10,10 +11,10 @@ export function watchAcceptQueue(server: Server): () => boolean {
   let inARow = 0;
   const check = (before: number): void => {
     if (inARow === before) inARow = 0;
-    else setImmediate(check, inARow);
+    else realTime.setImmediate(check, inARow);
   };
   server.on('connection', () => {
-    if (inARow === 0) setImmediate(check, 0);
+    if (inARow === 0) realTime.setImmediate(check, 0);
     inARow += 1;
   });
   return () => inARow > 1;

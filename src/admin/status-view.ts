@@ -1,6 +1,7 @@
 import type { ClusterNode } from '../cluster-node.ts';
 import { optionsError } from '../options/election-options.ts';
 import type { ClusterStatus } from '../status/cluster-status.ts';
+import { realTime } from '../platform/real-time.ts';
 
 /** After a report that took some time, no other begins for this many times as long. */
 const REST_FACTOR = 4;
@@ -30,13 +31,13 @@ export function statusOf(node: ClusterNode, query: URLSearchParams): Promise<Clu
   let tookMs = 0;
   const report = queue.free.then(async () => {
     queue.waiting.delete(limit);
-    const beganMs = performance.now();
+    const beganMs = realTime.monotonicMs();
     const status = await node.status(limit === undefined ? {} : { limit });
-    tookMs = performance.now() - beganMs;
+    tookMs = realTime.monotonicMs() - beganMs;
     return status;
   });
   const rest = (): Promise<void> =>
-    new Promise((done) => setTimeout(done, Math.min(REST_FACTOR * tookMs, 1_000)).unref());
+    new Promise((done) => realTime.setTimeout(done, Math.min(REST_FACTOR * tookMs, 1_000)).unref());
   queue.waiting.set(limit, report);
   queue.free = report.then(rest, rest);
   return report;

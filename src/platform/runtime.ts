@@ -3,6 +3,7 @@ import { createRandom } from '../common/random.ts';
 import type { Runtime } from '../common/runtime.ts';
 import { LeaderClock } from '../common/leader-clock.ts';
 import { uptimeUs } from './process/uptime.ts';
+import { realTime } from './real-time.ts';
 
 /** The longest delay that `setTimeout` accepts. Later deadlines take several timeouts. */
 const SLEEP_MAX_MS = 2 ** 31 - 1;
@@ -29,7 +30,7 @@ function ownClocks(): Clocks {
   return {
     elapsedUs: monotonicUs,
     now: () => {
-      const wallMs = Date.now();
+      const wallMs = realTime.wallMs();
       const hostUptimeUs = uptimeUs();
       const elapsedUs = monotonicUs(); // read this clock last, as `LeaderClock.read` requires
       const leaderUs = leaderClock.read(elapsedUs, wallMs * 1000, hostUptimeUs);
@@ -40,7 +41,7 @@ function ownClocks(): Clocks {
 
 /** Reads CLOCK_MONOTONIC, which stands still while the host is suspended. */
 function monotonicUs(): number {
-  return Math.floor(performance.now() * 1000);
+  return Math.floor(realTime.monotonicMs() * 1000);
 }
 
 /**
@@ -58,12 +59,12 @@ function createTimer(elapsedUs: () => number): Runtime['wakeAt'] {
   let wake = (): void => {};
 
   const disarm = (): void => {
-    if (timeout !== null) clearTimeout(timeout);
+    if (timeout !== null) realTime.clearTimeout(timeout);
     timeout = null;
   };
   const arm = (): void => {
     armedUs = dueUs;
-    timeout = setTimeout(
+    timeout = realTime.setTimeout(
       onTimeout,
       Math.min(Math.max(0, Math.ceil((dueUs - elapsedUs()) / 1000)), SLEEP_MAX_MS),
     );
@@ -75,7 +76,7 @@ function createTimer(elapsedUs: () => number): Runtime['wakeAt'] {
   // wake.
   const fire = (): void => {
     timeout = null;
-    draining = setImmediate(() => {
+    draining = realTime.setImmediate(() => {
       draining = null;
       if (dueUs === Infinity) return;
       if (elapsedUs() >= dueUs) wake();
@@ -91,7 +92,7 @@ function createTimer(elapsedUs: () => number): Runtime['wakeAt'] {
       fire(); // a timeout would take a millisecond
     } else if (dueUs === Infinity) {
       disarm();
-      if (draining !== null) clearImmediate(draining);
+      if (draining !== null) realTime.clearImmediate(draining);
       draining = null;
     } else if (draining === null && (timeout === null || dueUs < armedUs)) {
       disarm();

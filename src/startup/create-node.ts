@@ -24,6 +24,7 @@ import { createRuntime } from '../platform/runtime.ts';
 import { printWarnings } from './print-warnings.ts';
 import { monitorExceptions } from './services/exception-monitor.ts';
 import type { NodeParts } from './start-node.ts';
+import { findRealTime, realTime } from '../platform/real-time.ts';
 
 /**
  * Opens a node and joins the cluster over UDP.
@@ -46,6 +47,7 @@ import type { NodeParts } from './start-node.ts';
  * ```
  */
 export async function createNode(options: NodeOptions = {}): Promise<ClusterNode> {
+  findRealTime();
   const settings = await checkedSettings(options);
   return startOnFreePort(settings, options, (chosen) => openInItsThread(chosen, options));
 }
@@ -88,7 +90,7 @@ export async function checkedSettings(
   const name =
     settings.replicas === undefined
       ? settings.name
-      : replicaName(settings.name, Date.now(), drawBoot());
+      : replicaName(settings.name, realTime.wallMs(), drawBoot());
   return { ...settings, name, machine, zone, ignoredOptions: ignored };
 }
 
@@ -146,6 +148,7 @@ async function forApplication(
       printDeprecations(node);
       printWarnings(node, printLine);
     }
+    if (realTime.isFaked) port.events.warn('fake-timers', {});
     // Each job adds a listener, and Node 20 warns of a leak above ten.
     setMaxListeners(0, port.closing.signal);
     return node;

@@ -19,6 +19,7 @@ const MISTAKES: readonly string[] = [
   'state-dir-missing',
   'doubtful-argument',
   'no-thread',
+  'fake-timers',
   'too-few-replicas',
   'slow-stop',
   'no-socket',

@@ -5,6 +5,7 @@ import { createRandom } from '../common/random.ts';
 import type { Runtime } from '../common/runtime.ts';
 import { LocalNode, noWire } from '../node/local-node.ts';
 import { settingsOf } from '../options/options.ts';
+import { realTime } from '../platform/real-time.ts';
 
 const NAME = 'rehearsal';
 const ADDRESS = '127.0.0.1:1';
@@ -21,12 +22,14 @@ let isDone = false;
 export function rehearseOnce(node: ClusterNode): void {
   const stop = node.on('leader', () => {
     stop();
-    const timer = setTimeout(() => {
-      if (isDone) return;
-      isDone = true;
-      rehearse().catch(() => {}); // a failure only leaves the first handover slower
-    }, AFTER_MS).unref();
-    node.on('closed', () => clearTimeout(timer));
+    const timer = realTime
+      .setTimeout(() => {
+        if (isDone) return;
+        isDone = true;
+        rehearse().catch(() => {}); // a failure only leaves the first handover slower
+      }, AFTER_MS)
+      .unref();
+    node.on('closed', () => realTime.clearTimeout(timer));
   });
 }
 
@@ -51,7 +54,7 @@ export async function rehearse(runtime = skippingRuntime()): Promise<number> {
  * the process alive.
  */
 export function skippingRuntime(later = inNextTurn): Runtime {
-  const startMs = Date.now();
+  const startMs = realTime.wallMs();
   let nowUs = 0;
   let due = { atUs: Infinity, wake: (): void => {} };
   let isArmed = false;
@@ -74,4 +77,4 @@ export function skippingRuntime(later = inNextTurn): Runtime {
   };
 }
 
-const inNextTurn = (step: () => void): void => void setTimeout(step).unref();
+const inNextTurn = (step: () => void): void => void realTime.setTimeout(step).unref();

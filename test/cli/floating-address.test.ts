@@ -2,6 +2,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { FloatingAddress } from '../../cli/exec/address/floating-address.ts';
 import { untilAborted } from '../../src/waiting.ts';
 import { FLOATING, FakeInterface, OWN_MAC } from '../support/fake-interface.ts';
+import { fakeAllTimers } from '../support/fake-time.ts';
 
 const FORMER = '02:00:00:00:00:02';
 const STRANGER = '02:00:00:00:00:99';
@@ -12,7 +13,7 @@ const CRASHED = { saved: 'held 7', releasedTerm: null, isSeen: true };
 const RESTARTED = { saved: 'free 7', releasedTerm: null, isSeen: false };
 const FIRST = { saved: null, releasedTerm: null, isSeen: false };
 
-beforeEach(() => void vi.useFakeTimers({ now: 0 }));
+beforeEach(() => void fakeAllTimers({ now: 0 }));
 afterEach(() => void vi.useRealTimers());
 
 const run = (ms: number) => vi.advanceTimersByTimeAsync(ms);

@@ -2,6 +2,7 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { FORMER_LEADER_WAIT_MS as WAIT_MS } from '../../src/fencing/fence-row.ts';
 import { fencedTransaction } from '../../src/fencing/fencing.ts';
+import { fakeAllTimers } from '../support/fake-time.ts';
 
 /** Like SQLite, it refuses a BEGIN inside a transaction. `log` leaves out the fence's own SQL. */
 function connection() {
@@ -41,7 +42,7 @@ async function secondCopy() {
   return copy;
 }
 
-beforeEach(() => void vi.useFakeTimers());
+beforeEach(() => void fakeAllTimers());
 afterEach(() => {
   vi.useRealTimers();
   vi.restoreAllMocks();

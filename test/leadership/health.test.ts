@@ -3,6 +3,7 @@ import { AgentHealth } from '../../cli/exec/via-agent/agent-health.ts';
 import { internalsOf } from '../../src/internals.ts';
 import { untilAborted } from '../../src/waiting.ts';
 import { startCluster } from '../jobs/cluster.ts';
+import { fakeAllTimers } from '../support/fake-time.ts';
 
 /*
  * `answers` are those of `isHealthy`. Under each is what the node does after it: B bids, L leads,
@@ -90,7 +91,7 @@ async function inCluster(start, other, { state, isHealthy }) {
 }
 
 async function throughAgent(other, { state, isHealthy }) {
-  vi.useFakeTimers();
+  fakeAllTimers();
   const over = new AbortController();
   const health = new AgentHealth(
     { isHealthy: async () => isHealthy() },

@@ -9,6 +9,7 @@ import { type NameService, Seeds } from '../../src/platform/network/seeds.ts';
 import { clusterTag, writeEnvelope } from '../../src/transport/envelope.ts';
 import { TestMachines } from '../support/machines.ts';
 import type { LocalNode } from '../../src/node/local-node.ts';
+import { fakeAllTimers } from '../support/fake-time.ts';
 
 const names = ['a', 'b', 'c', 'd', 'e', 'f'];
 let world: TestMachines;
@@ -149,7 +150,7 @@ describe('seeds', () => {
     return { joined, node };
   };
   beforeEach(() => {
-    vi.useFakeTimers();
+    fakeAllTimers();
     meanings.clear();
     services.clear();
   });

@@ -9,6 +9,7 @@ import { Events } from '../../src/node/events/events.ts';
 import { createNode } from '../../src/startup/create-node.ts';
 import { NodeTags } from '../../src/node/tags.ts';
 import { type KeyedNode, Keys, withoutKeys } from '../../src/platform/storage/keys.ts';
+import { fakeAllTimers } from '../support/fake-time.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'keys-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -88,7 +89,7 @@ describe('the keys of a node', () => {
   });
 
   it('follow a change of a file that has been the same for long', async () => {
-    vi.useFakeTimers({ toFake: ['setInterval', 'Date'], now: Date.now() + 60_000 });
+    fakeAllTimers({ toFake: ['setInterval', 'Date'], now: Date.now() + 60_000 });
     try {
       const file = join(folder, 'followed.key');
       writeFileSync(file, keygen(), { mode: 0o600 });

@@ -4,9 +4,10 @@ import { Zones } from '../../src/transport/zones.ts';
 import { localOf } from '../support/local-node.ts';
 import { threeVoters, voters } from '../support/machines.ts';
 import { settleMicrotasks } from '../support/promises.ts';
+import { fakeAllTimers } from '../support/fake-time.ts';
 
 it('the companion can release a first lease before its job begins, and gets no repeats', async () => {
-  vi.useFakeTimers({ toFake: ['setInterval'] }); // no renewal time passes for the companion
+  fakeAllTimers({ toFake: ['setInterval'] }); // no renewal time passes for the companion
   onTestFinished(() => void vi.useRealTimers());
   const { world } = await threeVoters();
   const { node } = world.start('d', { voters });

@@ -42,6 +42,12 @@ export const TIME = {
       `this process was late three times within a minute, by up to ${duration(lateMs)}; above ${duration(allowedMs)} a leader may learn too late that its lease has ended; give the process more CPU or the event loop less work at a time, set maxBlockMs, or ${adviceOnPreset(fitting)}`,
     repeat: EACH_MINUTE,
   }),
+  /** A real node was loaded and started under [fake timers](../guides/testing.md#fake-timers). */
+  'fake-timers': warning<Record<string, never>>({
+    message: () =>
+      'the timers were already faked when bellwether was loaded, so this node may hang; import it before you fake them, or use createTestCluster',
+    lasts: 'until-restart',
+  }),
   /** The preset `fast` runs without its thread, so a long garbage collection can cost a lease. */
   'no-thread': warning<{ problem: string; pauseMs: number }>({
     message: ({ problem, pauseMs }) =>

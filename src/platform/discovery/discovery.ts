@@ -11,6 +11,7 @@ import { type Announcement, announcementReader, encodeAnnouncement } from './ann
 import { type LocalNetworks, localNetworks } from './local-networks.ts';
 import { type MulticastGroup, MulticastSocket, multicastGroups } from './multicast-socket.ts';
 import { PacedStep } from './paced-step.ts';
+import { realTime } from '../real-time.ts';
 
 /** How often to check for new networks, and whether it is time for a question. */
 const CHECK_MS = 1_000;
@@ -93,12 +94,12 @@ export class Discovery {
     let timer: NodeJS.Timeout | undefined;
     const check = async (): Promise<void> => {
       await this.#check().catch(() => {}); // on some systems, listing the interfaces can fail
-      if (!this.#isClosed) timer = setTimeout(() => void check(), CHECK_MS).unref();
+      if (!this.#isClosed) timer = realTime.setTimeout(() => void check(), CHECK_MS).unref();
     };
     void check();
     this.#node.events.on('closed', () => {
       this.#isClosed = true;
-      clearTimeout(timer);
+      realTime.clearTimeout(timer);
       this.#answer.cancel();
       this.#try.cancel();
       this.#closeSockets();

@@ -1,3 +1,5 @@
+import { realTime } from '../real-time.ts';
+
 /** A step that runs at most once per `everyMs`, however often it is requested. */
 export class PacedStep {
   readonly #step: () => void;
@@ -15,18 +17,20 @@ export class PacedStep {
    * step is already waiting to run.
    */
   request(delayMs: number): void {
-    this.#timer ??= setTimeout(
-      () => {
-        this.#timer = null;
-        this.#ranMs = performance.now();
-        this.#step();
-      },
-      Math.max(delayMs, this.#ranMs + this.#everyMs - performance.now()),
-    ).unref();
+    this.#timer ??= realTime
+      .setTimeout(
+        () => {
+          this.#timer = null;
+          this.#ranMs = realTime.monotonicMs();
+          this.#step();
+        },
+        Math.max(delayMs, this.#ranMs + this.#everyMs - realTime.monotonicMs()),
+      )
+      .unref();
   }
 
   cancel(): void {
-    if (this.#timer !== null) clearTimeout(this.#timer);
+    if (this.#timer !== null) realTime.clearTimeout(this.#timer);
     this.#timer = null;
   }
 }

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { Stop } from '../../waiting.ts';
 import { type Found, type Service, dns, queryAddresses, queryServices } from './dns-queries.ts';
 import { type ResolverSettings, listedIn, readResolvConf, sourcesIn } from './resolver-files.ts';
+import { realTime } from '../real-time.ts';
 
 /** The DNS look-ups that the seeds need. Each rejects if it finds nothing. */
 export interface NameService {
@@ -75,9 +76,9 @@ export class SystemNames implements NameService {
     const name = isTarget ? host.replace(/\.?$/, '.') : host;
     if (needsNoServer(host, sources)) return fromSystem(host, await this.#askSystem(name), family);
     const settings = await this.#settings();
-    const startMs = performance.now();
+    const startMs = realTime.monotonicMs();
     const found = await queryAddresses(name, settings, this.#cancelled, family);
-    const isPrompt = performance.now() - startMs < PROMPT_MS;
+    const isPrompt = realTime.monotonicMs() - startMs < PROMPT_MS;
     const mayKnowBetter =
       found.records.length === 0 ? sources !== PLAIN : !isTarget && !sources.startsWith(PLAIN);
     const records = isPrompt && mayKnowBetter ? await this.#askSystem(name).catch(() => []) : [];

@@ -17,6 +17,7 @@ import { FloatingAddresses } from './floating-addresses.ts';
 import type { Seeds } from './seeds.ts';
 import { sourceAddress } from './source-address.ts';
 import type { Zones } from '../../transport/zones.ts';
+import { realTime } from '../real-time.ts';
 
 /** How often to check whether this host's address has changed. A check takes about 0.1 ms. */
 const CHECK_MS = 1_000;
@@ -103,7 +104,7 @@ export class OwnAddress {
     const checkLater = (): void => {
       if (node.isClosed) return;
       isCalm = this.#isCalm(node);
-      timer = setTimeout(checkNow, isCalm ? CALM_CHECK_MS : CHECK_MS).unref();
+      timer = realTime.setTimeout(checkNow, isCalm ? CALM_CHECK_MS : CHECK_MS).unref();
     };
     const checkNow = (): void => {
       timer = null;
@@ -115,10 +116,10 @@ export class OwnAddress {
     };
     node.events.on('member', ({ member }) => {
       if (timer === null || !isCalm || member.state === 'alive') return;
-      clearTimeout(timer);
+      realTime.clearTimeout(timer);
       checkNow();
     });
-    node.events.on('closed', () => clearTimeout(timer ?? undefined));
+    node.events.on('closed', () => realTime.clearTimeout(timer ?? undefined));
     checkLater();
     this.#warnOfInterface(node);
   }

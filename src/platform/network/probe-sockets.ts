@@ -2,6 +2,7 @@ import { type Socket, createSocket } from 'node:dgram';
 import { type Address, familyOf, hostOf } from '../../common/address.ts';
 import { addressOf, endpointOf, numericLookup } from './udp-address.ts';
 import type { Zones } from '../../transport/zones.ts';
+import { realTime } from '../real-time.ts';
 
 /**
  * The largest number of probe sockets that are open at one time. If all are in use, a probe is not
@@ -48,11 +49,11 @@ export class ProbeSockets {
       lookup: numericLookup,
     });
     this.#open.add(socket);
-    const timer = setTimeout(() => end(), OPEN_MS);
+    const timer = realTime.setTimeout(() => end(), OPEN_MS);
     timer.unref();
     const end = (error?: unknown): void => {
       if (!this.#open.delete(socket)) return;
-      clearTimeout(timer);
+      realTime.clearTimeout(timer);
       socket.close();
       if (error != null) this.#handlers.onFailure(to, error);
     };

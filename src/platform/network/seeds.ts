@@ -17,6 +17,7 @@ import { hostTimers } from '../host-timers.ts';
 import { type PeerCache, REMEMBERED_MAX } from '../storage/peer-cache.ts';
 import type { Found } from './dns-queries.ts';
 import { type NameService, SystemNames } from './name-service.ts';
+import { realTime } from '../real-time.ts';
 
 /**
  * How often names are looked up again: every `ALONE_MS` while the node is alone, otherwise every
@@ -136,7 +137,7 @@ export class Seeds {
   follow(node: Pick<LocalNode, 'name' | 'members' | 'join' | 'events'>): void {
     if (this.#given.every((seed) => numeric(seed) !== null) && this.#remembered === null) return;
     let passedMs = 0;
-    const timer = setInterval(() => {
+    const timer = realTime.setInterval(() => {
       passedMs += ALONE_MS;
       const alone = node
         .members()
@@ -149,7 +150,7 @@ export class Seeds {
       });
     }, ALONE_MS);
     timer.unref();
-    node.events.on('closed', () => clearInterval(timer));
+    node.events.on('closed', () => realTime.clearInterval(timer));
   }
 
   /** Ends the look-ups that still wait for a name server, which would delay the exit. */

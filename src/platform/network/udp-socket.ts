@@ -11,6 +11,7 @@ import type {
   TransportInfo,
 } from '../../transport/transport.ts';
 import { Zones } from '../../transport/zones.ts';
+import { realTime } from '../real-time.ts';
 
 /**
  * The size of the receive buffer to ask the system for. A paused process keeps only the oldest
@@ -54,7 +55,8 @@ export function createUdpTransport(
    * Reports a failure later. `send` is called during a transition of the protocol, and a report at
    * once would start another transition inside it.
    */
-  const failLater = (to: Address, error: unknown): void => queueMicrotask(() => fail(to, error));
+  const failLater = (to: Address, error: unknown): void =>
+    realTime.queueMicrotask(() => fail(to, error));
   const probes = new ProbeSockets(bind, zones, {
     onDatagram: (bytes, from) => handlers?.onDatagram(bytes, from),
     onFailure: failLater,

@@ -1,5 +1,6 @@
 import { openSync, readSync } from 'node:fs';
 import { uptime } from 'node:os';
+import { realTime } from '../real-time.ts';
 
 const SECOND_US = 1_000_000;
 
@@ -63,7 +64,7 @@ export function reusing(
 
 /** The host's uptime in microseconds. It goes on while the host is suspended. */
 export const uptimeUs = reusing(
-  steadyUptime(uptimeSeconds, () => Math.floor(performance.now() * 1_000)),
-  () => performance.now(),
-  () => Date.now(),
+  steadyUptime(uptimeSeconds, () => Math.floor(realTime.monotonicMs() * 1_000)),
+  () => realTime.monotonicMs(),
+  () => realTime.wallMs(),
 );

@@ -17,6 +17,7 @@ import {
 } from '../../transport/sealing/secret.ts';
 import { readTextFile } from '../input/text-file.ts';
 import { bare, readPath } from '../input/typed-text.ts';
+import { realTime } from '../real-time.ts';
 
 /** How often the key file is checked for changes. */
 const RELOAD_MS = 5_000;
@@ -121,8 +122,8 @@ export class Keys {
       keys: this.#keys,
       sealing,
       randomBytes,
-      monotonicMs: () => performance.now(),
-      wallMs: Date.now,
+      monotonicMs: () => realTime.monotonicMs(),
+      wallMs: realTime.wallMs,
     });
     return this.#transport;
   }
@@ -136,7 +137,7 @@ export class Keys {
     if (this.#file === null) return;
     node.keys = { reload: (now) => this.reload(node, now) };
     let isReading = false; // so that a file system that hangs blocks only one thread
-    const timer = setInterval(() => {
+    const timer = realTime.setInterval(() => {
       if (isReading) return;
       isReading = true;
       this.#reloadIfChanged(node)
@@ -144,7 +145,7 @@ export class Keys {
         .finally(() => (isReading = false));
     }, RELOAD_MS);
     timer.unref();
-    node.events.on('closed', () => clearInterval(timer));
+    node.events.on('closed', () => realTime.clearInterval(timer));
   }
 
   /** Reading the file and deriving its keys costs an idle node as much as several probes. */
@@ -231,7 +232,7 @@ async function readKeys(file: string, cluster: string): Promise<readonly Cluster
 /** A text that changes with the file; null if a change might not show. */
 async function stampOf(file: string): Promise<string | null> {
   const stats = await stat(file).catch(() => null); // reading it will report the cause
-  if (stats === null || Date.now() - stats.ctimeMs < TIMESTAMP_TICK_MS) return null;
+  if (stats === null || realTime.wallMs() - stats.ctimeMs < TIMESTAMP_TICK_MS) return null;
   return [stats.dev, stats.ino, stats.size, stats.mtimeMs, stats.ctimeMs].join();
 }
 

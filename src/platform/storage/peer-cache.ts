@@ -4,6 +4,7 @@ import { isRunning } from '../../common/member.ts';
 import type { LocalNode } from '../../node/local-node.ts';
 import { type Disk, attempt, readText, replaceFile } from './disk.ts';
 import type { StateFiles } from './state-files.ts';
+import { realTime } from '../real-time.ts';
 
 /** The largest number of addresses in the file. */
 export const REMEMBERED_MAX = 64;
@@ -69,7 +70,7 @@ export class PeerCache {
     this.#node = node;
     const soon = (): void => {
       if (this.#node !== null)
-        this.#timer ??= setTimeout(() => this.#update(), WRITE_AFTER_MS).unref();
+        this.#timer ??= realTime.setTimeout(() => this.#update(), WRITE_AFTER_MS).unref();
     };
     node.events.on('joined', soon);
     node.events.on('updated', soon); // a member's address may have changed
@@ -79,7 +80,7 @@ export class PeerCache {
   /** Writes what is still due, and stops following the node. */
   close(): void {
     if (this.#timer !== null) {
-      clearTimeout(this.#timer);
+      realTime.clearTimeout(this.#timer);
       this.#update();
     }
     this.#node = null;

@@ -7,6 +7,7 @@ import type {
   Order,
   Question,
 } from '../../thread/messages.ts';
+import { realTime } from '../real-time.ts';
 
 /** One end of the connection between the two threads. */
 export interface ChannelEnd {
@@ -93,7 +94,7 @@ export class NodeEnd implements NodeChannel {
   }
 
   post(notice: Notice): void {
-    if (this.#notices.push(notice) === 1) queueMicrotask(this.flush);
+    if (this.#notices.push(notice) === 1) realTime.queueMicrotask(this.flush);
   }
 
   readonly flush = (): void => {

@@ -2,9 +2,10 @@ import { LeaderClock, leaderTimeOf } from '../../common/leader-clock.ts';
 import type { SharedMemory } from '../../thread/shared-memory.ts';
 import { uptimeUs } from '../process/uptime.ts';
 import type { Clocks } from '../runtime.ts';
+import { realTime } from '../real-time.ts';
 
 /** CLOCK_MONOTONIC. `performance.now()` may begin at another time in each thread. */
-const elapsedUs = (): number => Number(process.hrtime.bigint() / 1_000n);
+const elapsedUs = (): number => Number(realTime.monotonicNs() / 1_000n);
 
 /** The clocks of the node's thread. They tell the application what the leader's clock has learned. */
 export function nodeClocks(memory: SharedMemory): Clocks {
@@ -13,7 +14,7 @@ export function nodeClocks(memory: SharedMemory): Clocks {
   return {
     elapsedUs,
     now: () => {
-      const wallMs = Date.now();
+      const wallMs = realTime.wallMs();
       const hostUptimeUs = uptimeUs();
       const monotonicUs = elapsedUs(); // last, as `LeaderClock.read` requires
       const leaderUs = clock.read(monotonicUs, wallMs * 1_000, hostUptimeUs);
@@ -36,7 +37,7 @@ export function applicationClocks(memory: SharedMemory): Clocks {
     now: () => {
       // First: offsets from after a step back of the wall clock do not fit a reading from before.
       const offsets = memory.clockOffsets;
-      const wallMs = Date.now();
+      const wallMs = realTime.wallMs();
       const hostUptimeUs = uptimeUs();
       const monotonicUs = elapsedUs();
       const leaderUs = leaderTimeOf(offsets, monotonicUs, wallMs * 1_000, hostUptimeUs);

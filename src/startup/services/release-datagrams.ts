@@ -5,6 +5,7 @@ import type { DatagramMessageTransport } from '../../transport/message-transport
 import type { Zones } from '../../transport/zones.ts';
 import type { ReleaseDatagrams } from './companion.ts';
 import { endpointOf } from '../../platform/network/udp-address.ts';
+import { realTime } from '../../platform/real-time.ts';
 
 interface Options {
   readonly wire: DatagramMessageTransport;
@@ -43,7 +44,7 @@ export function updateReleaseDatagrams(
     const from = hostOf(bind) + zones.suffix(bind);
     keep({ pid: process.pid, timeoutMs: ms(election.leaseUs), from, datagrams });
   };
-  const timer = setInterval(() => update(), ms(election.renewUs));
+  const timer = realTime.setInterval(() => update(), ms(election.renewUs));
   timer.unref();
   // A node that was idle or has just started wins in new sessions, and its job may crash at once.
   node.events.on('elected', () => {
@@ -51,7 +52,7 @@ export function updateReleaseDatagrams(
     if (JSON.stringify(messages) !== covered) update(messages);
   });
   node.events.on('closed', () => {
-    clearInterval(timer);
+    realTime.clearInterval(timer);
     update(); // there are no sessions any more, so this passes on an empty list
   });
   update();

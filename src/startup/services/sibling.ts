@@ -9,6 +9,7 @@ import type { NodeOptions, NodeSettings } from '../../options/options.ts';
 import { hasLostPort, isPortTaken } from '../../platform/network/free-port.ts';
 import { drawBoot } from '../../platform/process/boot.ts';
 import { loadStorage } from '../open-state-directory.ts';
+import { realTime } from '../../platform/real-time.ts';
 
 type Options = Omit<NodeOptions, 'logger' | 'signal'>;
 
@@ -195,7 +196,8 @@ class Standby {
     const { onOverrun: _, releaseOnExit: __, bootstrapExpect: ___, ...options } = this.#options;
     const settings: NodeSettings = {
       ...this.#machineNode,
-      name: replicas === undefined ? name : replicaName(givenName(name), Date.now(), drawBoot()),
+      name:
+        replicas === undefined ? name : replicaName(givenName(name), realTime.wallMs(), drawBoot()),
       role: role === 'observer' ? role : 'witness',
       maxBlockMs: undefined,
     };

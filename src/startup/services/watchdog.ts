@@ -1,6 +1,7 @@
 import { isControls } from '../../common/controls-name.ts';
 import type { LocalNode } from '../../node/local-node.ts';
 import type { WatchdogThread } from './watchdog-thread.ts';
+import { realTime } from '../../platform/real-time.ts';
 
 /** Means that there is no lease. */
 const NONE = 0n;
@@ -10,7 +11,7 @@ const NONE = 0n;
  */
 const FEW = 64;
 const STUCK_EXIT_US = 50_000n;
-const monoUs = (): bigint => process.hrtime.bigint() / 1_000n;
+const monoUs = (): bigint => realTime.monotonicNs() / 1_000n;
 
 /**
  * Kills the process if a lease has run out and its job still runs. While the event loop is blocked,
@@ -40,7 +41,7 @@ export class Watchdog {
     node.driver.afterRun(() => {
       if (this.#leases.size <= FEW) this.#move();
     });
-    this.#timer = setInterval(() => this.#move(), everyMs).unref();
+    this.#timer = realTime.setInterval(() => this.#move(), everyMs).unref();
     node.events.on('elected', ({ election, term }) => {
       if (isControls(election)) return; // none of the application's code runs under that lock
       this.#leases.set(election, { term, endUs: NONE });
@@ -73,7 +74,7 @@ export class Watchdog {
   }
 
   #end(): void {
-    clearInterval(this.#timer);
+    realTime.clearInterval(this.#timer);
     Atomics.store(this.#thread.endUs, 0, NONE);
     this.#thread.stop();
   }

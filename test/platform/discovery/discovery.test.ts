@@ -17,11 +17,12 @@ import { Seeds } from '../../../src/platform/network/seeds.ts';
 import { silentLogger } from '../../../src/common/logger.ts';
 import { clusterTag } from '../../../src/transport/envelope.ts';
 import { Zones } from '../../../src/transport/zones.ts';
+import { fakeAllTimers } from '../../support/fake-time.ts';
 
 const TAG = clusterTag('test');
 const read = announcementReader(TAG);
 
-beforeEach(() => vi.useFakeTimers());
+beforeEach(() => fakeAllTimers());
 afterEach(() => vi.useRealTimers());
 
 /** A node at 127.0.0.1:7946 that looks for others. */

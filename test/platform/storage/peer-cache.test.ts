@@ -4,13 +4,14 @@ import { silentLogger } from '../../../src/common/logger.ts';
 import { REMEMBERED_MAX } from '../../../src/platform/storage/peer-cache.ts';
 import { MemoryDisk } from '../../support/memory-disk.ts';
 import { directoryOn } from './helpers.ts';
+import { fakeAllTimers } from '../../support/fake-time.ts';
 
 describe('remembered peers', () => {
   const FILE = 'shop.n1.peers';
   let disk: MemoryDisk;
   beforeEach(() => {
     disk = new MemoryDisk();
-    vi.useFakeTimers();
+    fakeAllTimers();
   });
   afterEach(() => vi.useRealTimers());
 

@@ -22,6 +22,7 @@ import {
   whole,
   write,
 } from './helpers.ts';
+import { fakeAllTimers } from '../../support/fake-time.ts';
 
 const SHUTDOWN: ShutdownState = {
   boot: 7,
@@ -279,7 +280,7 @@ describe('a disk that fails', () => {
   });
 
   it('to answer holds up close() for two seconds at most', async () => {
-    vi.useFakeTimers();
+    fakeAllTimers();
     try {
       const { disk, directory } = await inUse();
       disk.before = () => new Promise(() => {});
