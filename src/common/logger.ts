@@ -36,6 +36,8 @@ export function loggerOfConsole(
 export class GuardedLogger implements Logger {
   /** How many lines were lost because the user's logger threw or rejected. */
   failures = 0;
+  /** Chooses the asynchronous context in which the user's logger runs. */
+  inContext = (call: () => unknown): unknown => call();
   readonly #logger: Logger;
 
   private constructor(logger: Logger) {
@@ -54,7 +56,8 @@ export class GuardedLogger implements Logger {
 
   #level(level: keyof Logger): (facts: object, text: string) => void {
     const failed = (): void => void (this.failures += 1);
-    return (facts, text) => guard(() => this.#logger[level](facts, text), failed);
+    return (facts, text) =>
+      guard(() => this.inContext(() => this.#logger[level](facts, text)), failed);
   }
 }
 

@@ -1,3 +1,4 @@
+import { AsyncResource } from 'node:async_hooks';
 import { randomBytes } from 'node:crypto';
 import { createRandom } from '../common/random.ts';
 import type { Runtime } from '../common/runtime.ts';
@@ -52,6 +53,8 @@ function monotonicUs(): number {
  * the timer for ever.
  */
 function createTimer(elapsedUs: () => number): Runtime['wakeAt'] {
+  // A timer inherits the AsyncLocalStorage of whichever caller happens to set it.
+  const context = new AsyncResource('bellwether');
   let timeout: NodeJS.Timeout | null = null;
   let draining: NodeJS.Immediate | null = null;
   let dueUs = Infinity;
@@ -79,7 +82,7 @@ function createTimer(elapsedUs: () => number): Runtime['wakeAt'] {
     draining = realTime.setImmediate(() => {
       draining = null;
       if (dueUs === Infinity) return;
-      if (elapsedUs() >= dueUs) wake();
+      if (elapsedUs() >= dueUs) context.runInAsyncScope(wake);
       if (timeout === null && draining === null && dueUs !== Infinity) arm();
     });
   };

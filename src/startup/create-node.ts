@@ -1,3 +1,4 @@
+import { AsyncResource } from 'node:async_hooks';
 import { setMaxListeners } from 'node:events';
 import { hostname } from 'node:os';
 import { ClusterNode } from '../cluster-node.ts';
@@ -135,10 +136,15 @@ async function forApplication(
 ): Promise<ClusterNode> {
   const { signal, logger: given } = options;
   signal?.throwIfAborted();
+  // Any call may deliver news of others, which must not carry that caller's AsyncLocalStorage.
+  const context = new AsyncResource('bellwether');
+  const inContext = (call: () => unknown): unknown => context.runInAsyncScope(call);
   const logger = loggerOf(given);
+  logger.inContext = inContext;
   let endStart = (): void => {};
   let node!: ClusterNode;
   await start(logger, (port) => {
+    port.events.inContext = inContext;
     node = new ClusterNode(port);
     const { jobs } = internalsOf(node);
     const isItem = (election: string): boolean => jobs.isItem(election);

@@ -43,6 +43,8 @@ export class Events {
   readonly #limiter: WarningLimiter;
   /** How many times a listener has thrown or rejected. */
   failures = 0;
+  /** Chooses the asynchronous context in which listeners run. */
+  inContext = (call: () => unknown): unknown => call();
   /** How many warnings there were, by code. */
   readonly warnings: Record<string, number> = {};
   /** The kinds of doubtful arguments that were reported. */
@@ -96,7 +98,7 @@ export class Events {
       if (!isOurs) this.#ofStart = [];
       for (const warning of warnings)
         if (this.#listeners.get('warning')?.has(listener) === true)
-          this.guard('warning', () => listener(warning));
+          this.guard('warning', () => this.inContext(() => listener(warning)));
     });
   }
 
@@ -111,7 +113,7 @@ export class Events {
   emit<K extends keyof NodeEvents>(event: K, payload: NodeEvents[K]): void {
     if (isAboutControls(payload)) return;
     for (const listener of [...(this.#listeners.get(event) ?? [])] as Listener<NodeEvents[K]>[])
-      this.guard(event, () => listener(payload));
+      this.guard(event, () => this.inContext(() => listener(payload)));
   }
 
   /** Gives a warning, unless the table of warnings says that it is too soon to repeat it. */
