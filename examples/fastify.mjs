@@ -27,8 +27,9 @@ await app.listen({ port: ports[name] + 1_000 });
 
 for (const signal of ['SIGINT', 'SIGTERM'])
   process.once(signal, async () => {
-    await node.close(); // the work stops, and another machine takes over
-    await app.close(); // requests that have begun are answered
+    // Requests under way may need the node, but an open connection must not hold up the handover.
+    await Promise.race([app.close(), sleep(3_000, null, { ref: false })]);
+    await node.close();
   });
 
 void node.lead('cleanup', async ({ signal }) => {

@@ -6,6 +6,7 @@
 //   curl 127.0.0.1:5002/settings -X PUT --json '{"target": 21}'
 //
 // On real boxes, set BOXES, KEY_FILE and STATE_DIRECTORY. Whoever can reach the HTTP port may use it.
+import { setTimeout as sleep } from 'node:timers/promises';
 import { createNode } from 'bellwether';
 import Fastify from 'fastify';
 import { startService } from './service.mjs';
@@ -57,4 +58,8 @@ const service = startService(node, {
 console.log(`${name} answers at http://${host}:${port}`);
 
 for (const signal of ['SIGINT', 'SIGTERM'])
-  process.once(signal, () => node.close().then(() => app.close()));
+  process.once(signal, async () => {
+    // Requests under way may need the node, but an open connection must not hold up the handover.
+    await Promise.race([app.close(), sleep(3_000, null, { ref: false })]);
+    await node.close();
+  });

@@ -26,6 +26,7 @@ import { printWarnings } from './print-warnings.ts';
 import { monitorExceptions } from './services/exception-monitor.ts';
 import type { NodeParts } from './start-node.ts';
 import { findRealTime, realTime } from '../platform/real-time.ts';
+import { closeAfterDisconnect } from './services/close-after-disconnect.ts';
 
 /**
  * Opens a node and joins the cluster over UDP.
@@ -50,7 +51,11 @@ import { findRealTime, realTime } from '../platform/real-time.ts';
 export async function createNode(options: NodeOptions = {}): Promise<ClusterNode> {
   findRealTime();
   const settings = await checkedSettings(options);
-  return startOnFreePort(settings, options, (chosen) => openInItsThread(chosen, options));
+  const node = await startOnFreePort(settings, options, (chosen) =>
+    openInItsThread(chosen, options),
+  );
+  closeAfterDisconnect(node);
+  return node;
 }
 
 async function openInItsThread(settings: NodeSettings, options: NodeOptions): Promise<ClusterNode> {

@@ -49,7 +49,7 @@ export async function startOnFreePort<Node>(
 }
 
 /** pm2's cluster mode uses node:cluster, too. Only a process with a channel can be a worker. */
-function isClusterWorker(): boolean {
+export function isClusterWorker(): boolean {
   if (process.send === undefined) return false;
   const cluster = process.getBuiltinModule('node:cluster') as { readonly isWorker?: boolean };
   return cluster.isWorker === true;
