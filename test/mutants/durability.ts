@@ -152,6 +152,22 @@ export const DURABILITY_BUGS: readonly Mutant[] = [
     replace: '',
   },
   {
+    id: 'outsider-outranks',
+    bug: 'a newcomer keeps its old record of a name if that has the higher term (record.D9)',
+    script: 'copy-from-before-force',
+    file: 'src/election/voter/records.ts',
+    find: '&& !givesWay',
+    replace: '',
+  },
+  {
+    id: 'outsider-sent-before-force',
+    bug: 'what the voters before forced ones have sent still counts as sent (record.D9)',
+    script: 'copy-from-before-force',
+    file: LOCAL,
+    find: '|| configuration.epoch !== former.epoch',
+    replace: '',
+  },
+  {
     id: 'tombstone-missed',
     bug: 'a voter does not tell a newcomer that it has missed a tombstone (record.D9)',
     script: 'deleted-after-copy',

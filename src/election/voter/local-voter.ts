@@ -190,7 +190,8 @@ export class LocalVoter {
     durable.set({ configuration, isAdopted: false, isOutsider });
     if (isForced(configuration)) durable.set({ isRestored: false });
     this.stamps.reconfigure();
-    if (isOutsider && !wasOutsider) this.#recordSync.keepOnly([]);
+    if (isOutsider && (!wasOutsider || configuration.epoch !== former.epoch))
+      this.#recordSync.keepOnly([]);
     if (former.cluster === 0) this.generations.begin(this.generations.own, false, now);
     if (configuration.before === null) this.#recovery.begin(ceilingUs(config), now);
     if (isForced(configuration)) this.#outlastFormerVoters(longestLeaseUs, now);

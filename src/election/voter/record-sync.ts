@@ -129,7 +129,9 @@ export class RecordSync {
     if (!answer.remembers) return records.possibleLoss.markRead(answer.from);
     const isOutsider = durable.wanted.isOutsider === true;
     for (const { name, record } of answer.records) {
-      records.copy(name, record, answer);
+      const isFirst =
+        isOutsider && ![...this.#sources.values()].some(({ names }) => names.has(name));
+      records.copy(name, record, answer, isFirst);
       if (isOutsider) source.names.add(name);
     }
     pass.heardUs = now.elapsedUs;

@@ -111,10 +111,16 @@ export class Records {
     return true;
   }
 
-  /** Takes a record from another voter. */
-  copy(name: string, record: SavedRecord, answer: Received<'recalled'>): void {
+  /**
+   * Takes a record from another voter.
+   *
+   * @param isOwnVoid This node's record may be from before forced voters, whose terms can be lower.
+   *   So it gives way even if it seems later (record.D9).
+   */
+  copy(name: string, record: SavedRecord, answer: Received<'recalled'>, isOwnVoid = false): void {
     const known = this.#entries.get(name)?.latest;
-    if (known !== undefined && !isLater(record, known)) return;
+    const givesWay = isOwnVoid && known !== undefined && known.term > record.term;
+    if (known !== undefined && !isLater(record, known) && !givesWay) return;
     this.possibleLoss.copy(answer, record.term);
     this.#write(name, record);
   }

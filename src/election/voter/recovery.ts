@@ -137,7 +137,7 @@ export class Recovery {
 
   /** Asks for what this node may lack under the present list of voters. */
   ask(now: Now): void {
-    const { durable, self } = this.#options;
+    const { config, durable, records, self } = this.#options;
     const { configuration } = durable.wanted;
     const { before, voters } = configuration;
     this.#isNeeded = false;
@@ -145,6 +145,9 @@ export class Recovery {
     this.#ticket = durable.ticket;
     if (!voters.includes(self)) return this.#begin([majority(voters)], false);
     if (isForced(configuration)) {
+      // What a replica has copied as a spare must reach the others now. Later it could outrank
+      // what they have saved since, if the clocks were set back (config.F2).
+      this.#remembers ||= config.isReplica === true && records.changes > 0;
       // The lost voters may have recorded higher terms than any of the forced ones, and only one
       // of these may know the latest record (config.F1).
       this.leap(now);

@@ -290,6 +290,22 @@ export const RECORD_SCRIPTS: readonly Directed[] = [
     },
   },
   {
+    id: 'copy-from-before-force',
+    says: 'nor does a copy from before forced voters outrank what they saved under lower terms (record.D9)',
+    run: () => {
+      const world = worldWithoutLeader('dxy', DURABLE);
+      under(world, 'x', 'job', 'Monday');
+      // d copies, but the change waits for e.
+      world.election('a').changeVoters({ add: ['d', 'e'] }, world.now('a'));
+      if (storedAt(world.run(3_000), 'd') === 0) return 'd has copied nothing';
+      world.kill('a', 'b', 'c').excuseTerms().wallMs.set('y', -3_600_000);
+      world.election('y').forceVoters(['y'], world.now('y'));
+      under(world.run(8_000), 'y', 'job', 'Tuesday');
+      world.election('y').changeVoters({ add: ['d'] }, world.now('y'));
+      return expectFound(world.run(8_000), 'y', 'Tuesday');
+    },
+  },
+  {
     id: 'copy-before-step',
     says: 'a newcomer copies the records while the voters serve, so a change costs no lease (config.P11)',
     run: () => {

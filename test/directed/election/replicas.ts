@@ -1,4 +1,5 @@
 import type { Directed } from '../directed.ts';
+import { expectFound, under } from './records.ts';
 import { ElectionWorld, between, expectLeader, worldWithoutLeader } from './world.ts';
 
 /** Scripts about what the election does for replicas. */
@@ -32,6 +33,23 @@ export const REPLICA_SCRIPTS: readonly Directed[] = [
       world.run(10_000).election('b').forceVoters(['b'], world.now('b'));
       world.run(2_000).drop();
       return expectLeader(world.campaign('c').run(10_000), 'c');
+    },
+  },
+  {
+    id: 'forced-spare-shares',
+    says: 'the voters of a new cluster begin with what one of them has copied as a spare, also if their clocks are behind (config.F2)',
+    run: () => {
+      const world = new ElectionWorld([], { founded: null, isDurable: true, isReplica: true });
+      world.start('a', 'b', 'c', 'd', 'x').election('a').forceVoters(['a'], world.now('a'));
+      under(world.run(4_000), 'x', 'job', 'Monday');
+      // d copies, but the change waits for e.
+      world.election('a').changeVoters({ add: ['d', 'e'] }, world.now('a'));
+      world.run(3_000).kill('a').disks.delete('a');
+      for (const name of 'bcd') world.excuseTerms().wallMs.set(name, -3_600_000);
+      // d can answer the others, but they get to serve first.
+      world.drop(({ to, message }) => to === 'd' && message.type === 'recalled');
+      world.election('b').forceVoters(['b', 'c', 'd'], world.now('b'));
+      return expectFound(world, 'b', 'Monday?');
     },
   },
 ];

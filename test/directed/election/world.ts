@@ -289,6 +289,12 @@ export class ElectionWorld {
     return leader;
   }
 
+  /** Lets terms fall, as they may when a clock is behind. */
+  excuseTerms(): this {
+    for (const leases of this.#leases) leases.termOrderRestsOnClocks = true;
+    return this;
+  }
+
   /** The terms of all leaders so far, in order. */
   get terms(): readonly number[] {
     return this.log.flatMap((line) => / elected job (\d+)/.exec(line)?.slice(1).map(Number) ?? []);
