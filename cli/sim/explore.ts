@@ -1,6 +1,6 @@
 import { Command, Option } from 'commander';
 import type { Exploration } from '../../sim/model-checking/explore.ts';
-import { type StartName, STARTS } from '../../sim/model-checking/starts.ts';
+import { type StartName, ALL_STARTS } from '../../sim/model-checking/all-starts.ts';
 import { exploreAll } from '../../sim/runner/explorer.ts';
 import { Exit, writeLine, writeNow } from '../common/output.ts';
 import {
@@ -13,7 +13,7 @@ import {
   wholeNumber,
 } from './options.ts';
 
-const NAMES = Object.keys(STARTS) as StartName[];
+const NAMES = Object.keys(ALL_STARTS) as StartName[];
 
 interface Flags {
   readonly depth: string;
@@ -27,7 +27,7 @@ interface Flags {
 
 export function exploreCommand(): Command {
   return new Command('explore')
-    .description('try every order of events in a small cluster: three voters, two candidates')
+    .description('try every order of events among a few voters or replicas')
     .option('--depth <N>', 'steps from each start, if the budget allows', '1000')
     .option('--budget <D>', 'time for each start, such as 30s or 5min', '30s')
     .option('--mishaps <N>', 'how many things may go wrong on each path', '1')
@@ -98,5 +98,5 @@ function failure({ start, counterexample }: Exploration): string {
     const led = leaders.length === 0 ? 'nobody leads' : `leads: ${leaders.join(', ')}`;
     return `${String(i + 1).padStart(4)}. ${step} [${led}]\n${sent.map((one) => `        sent: ${one}\n`).join('')}`;
   });
-  return `FAIL (${invariant}), ${steps} steps from ${start}: ${words}\n   0. ${STARTS[start].words}\n${lines.join('')}`;
+  return `FAIL (${invariant}), ${steps} steps from ${start}: ${words}\n   0. ${ALL_STARTS[start].words}\n${lines.join('')}`;
 }

@@ -1,6 +1,10 @@
-import { type TraceLine, traceOf } from './describe.ts';
-import { begin, type StartName } from './starts.ts';
-import { type Finding, type Step, stepsFrom, take, type World } from './world.ts';
+import { ALL_STARTS, type StartName } from './all-starts.ts';
+import type { TraceLine } from './describe.ts';
+import { electionModel } from './election-model.ts';
+import { FoundingModel } from './founding/founding-model.ts';
+import type { Model } from './model.ts';
+import type { ElectionStart } from './starts.ts';
+import type { Finding } from './world.ts';
 
 export interface Bounds {
   /** How many things may go wrong on one path. */
@@ -42,37 +46,34 @@ export function explore(
   start: StartName,
   bounds: Bounds,
   goesOn: (states: number, depth: number) => boolean,
+  model = modelOf(start, bounds.mishaps),
 ): Exploration {
   const beganMs = performance.now();
-  const beginning = begin(start, bounds.mishaps);
-  const found = { start, isReached: beginning !== null, states: 0, transitions: 0, depth: 0 };
-  if (beginning === null)
+  const found = { start, isReached: model !== null, states: 0, transitions: 0, depth: 0 };
+  if (model === null)
     return { ...found, isAll: false, nodeStates: 0, seconds: 0, counterexample: null };
-  const { cores, world } = beginning;
-  const seen = new Set([keyOf(world)]);
+  const seen = new Set([model.first]);
   const keys = [...seen];
   /** For each state, the one from which it was first reached, and the index of that step. */
   const parents = [-1];
   const choices = [0];
   let counterexample: Exploration['counterexample'] = null;
 
-  const wayTo = (state: number): Step[] => {
-    const way: Step[] = [];
-    for (let at = state; parents[at]! >= 0; at = parents[at]!)
-      way.unshift(stepsFrom(cores, worldOf(keys[parents[at]!]!))[choices[at]!]!);
+  const wayTo = (state: number): number[] => {
+    const way: number[] = [];
+    for (let at = state; parents[at]! >= 0; at = parents[at]!) way.unshift(choices[at]!);
     return way;
   };
   const expand = (state: number): void => {
-    const from = worldOf(keys[state]!);
-    for (const [choice, step] of stepsFrom(cores, from).entries()) {
-      const { world: to, finding } = take(cores, from, step);
+    let choice = -1;
+    for (const { key, finding } of model.next(keys[state]!)) {
+      choice += 1;
       found.transitions += 1;
       if (finding !== null) {
-        const way = [...wayTo(state), step];
-        counterexample = { ...finding, steps: way.length, trace: traceOf(cores, world, way) };
+        const way = [...wayTo(state), choice];
+        counterexample = { ...finding, steps: way.length, trace: model.trace(way) };
         return;
       }
-      const key = keyOf(to);
       if (seen.has(key)) continue;
       seen.add(key);
       keys.push(key);
@@ -106,20 +107,15 @@ export function explore(
     ...found,
     states: keys.length,
     isAll,
-    nodeStates: cores.states,
+    nodeStates: model.nodeStates,
     seconds,
     counterexample,
   };
 }
 
-/** The key contains the whole state, so different states never have the same one. */
-const keyOf = ({ nodes, sent, late, led, saved, mishaps, stuck, ticksLeft }: World): string =>
-  `${nodes.join()};${sent.join()};${late.join()};${led},${saved},${mishaps},${stuck},${ticksLeft}`;
-
-function worldOf(key: string): World {
-  const [nodes, sent, late, rest] = key
-    .split(';')
-    .map((part) => (part === '' ? [] : part.split(',').map(Number)));
-  const [led, saved, mishaps, stuck, ticksLeft] = rest as [number, number, number, number, number];
-  return { nodes: nodes!, sent: sent!, late: late!, led, saved, mishaps, stuck, ticksLeft };
+function modelOf(name: StartName, mishaps: number): Model | null {
+  const start = ALL_STARTS[name];
+  return 'actors' in start
+    ? new FoundingModel(start, mishaps)
+    : electionModel(name as ElectionStart, mishaps);
 }

@@ -166,10 +166,10 @@ export const STARTS = {
 /** With a planted bug, the first step of a change may never come. */
 const ROUNDS_MAX = 20;
 
-export type StartName = keyof typeof STARTS;
+export type ElectionStart = keyof typeof STARTS;
 
 /** @returns Null if something bad happens on the way to the start, as it may with a planted bug. */
-export function begin(name: StartName, mishaps: number): { cores: Cores; world: World } | null {
+export function begin(name: ElectionStart, mishaps: number): { cores: Cores; world: World } | null {
   const { way, ...options }: Start = STARTS[name];
   const cores = new Cores({
     isDurable: false,

@@ -1,5 +1,5 @@
 import type { Bounds, Exploration } from '../model-checking/explore.ts';
-import type { StartName } from '../model-checking/starts.ts';
+import type { StartName } from '../model-checking/all-starts.ts';
 import type { Mutant } from './mutant.ts';
 import { startThread } from './threads.ts';
 

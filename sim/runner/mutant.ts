@@ -1,3 +1,5 @@
+import type { StartName } from '../model-checking/all-starts.ts';
+
 /** The kind of run that the `seed` of a mutant belongs to. */
 export const SHORT_RUN = { nodes: 3, timing: 'loopback', chaosUs: 12_000_000 } as const;
 
@@ -13,6 +15,8 @@ export interface Mutant {
   readonly script?: string;
   /** The same for a scenario. */
   readonly scenario?: string;
+  /** The same for a start of the model checker. */
+  readonly start?: StartName;
   /** `jobs`: only runs whose nodes use `schedule`, `distribute` and `withLock` can find it. `replicas` alike. */
   readonly workload?: 'jobs' | 'replicas';
   /** A seed of `SHORT_RUN` that finds it. It is tried first, because a whole run takes longer. */

@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import type { Plan } from '../plan/plan.ts';
 import { type Mutant, SHORT_RUN, applyMutant } from './mutant.ts';
+import { exploreAll } from './explorer.ts';
 import { readScenario } from './files.ts';
 import { type Task, runTasks, seedTasks } from './pool.ts';
 import type { RunSummary } from './summary.ts';
@@ -81,8 +82,20 @@ export function isMisfit({ verdict, words }: Pick<RunSummary, 'verdict' | 'words
   return verdict === 'internal' || isBrokenCode.test(words ?? '');
 }
 
+async function byModel(mutant: Mutant): Promise<Score | null> {
+  const { id, bug, file, start } = mutant;
+  if (start === undefined) return null;
+  const bounds = { mishaps: 1, depth: Infinity, budgetMs: 300_000 };
+  const [exploration] = await exploreAll([start], bounds, mutant, 1, () => true);
+  const found = exploration!.counterexample;
+  if (found === null) return null;
+  return { id, bug, file, killer: `model (${found.invariant})`, seeds: [], words: found.words };
+}
+
 async function scoreOne(mutant: Mutant, options: ScoreOptions): Promise<Score> {
   const { budget, sweeps } = options;
+  const explored = await byModel(mutant);
+  if (explored !== null) return explored;
   const seeds: number[] = [];
   let first: RunSummary | null = null;
   for (let sweep = 0; sweep < sweeps; sweep += 1) {

@@ -13,7 +13,7 @@ const LEFT_OUT = {
   [CONSTANT]: `
     #options #config #self #host Candidacies.#notify Candidacies.#atOnce Counter.#own
     Digests.#configuration IdlePolling.#renewUs MessageSender.#configuration Records.#valuesMax
-    StepLimit.#step Voter.#namesMax`,
+    StepLimit.#step Voter.#namesMax Founding.#settings Founding.#isSolitary`,
   [CACHE]: `
     Candidacies.#idleByAge Candidacy.#seenEndings Digests.#known Election.#nextDeadlineUs
     Generations.#acceptedBy Generations.#listed Leases.#nextUs Link.#hasStates Link.#isIdle
@@ -29,7 +29,8 @@ const LEFT_OUT = {
     LocalVoter.#wasServing Quorum.#wasHeld Records.#evictedWarnUs Records.#fullWarnUs
     Sessions.#ended Sessions.#rates Sessions.#restoredWarnUs VoterLists.#mismatchUs`,
   'it times an event; #graceUs, which decides, is taken from a value just set': 'Quorum.#sinceUs',
-  'each step writes it before it reads it': 'Election.#now Quorum.#ends',
+  'each step writes it before it reads it': 'Election.#now Quorum.#ends Founding.#obstacle',
+  'the model stands in for it': 'Founding.#driver Founding.#ended Founding.#seeds',
   'only schedules read the wall clocks of voters': 'Session.#sleptUs Session.#wallAheadMs',
   'it has an effect only with over a hundred names, and the model has two': `
     Candidacies.#review Link.#backlogWindow Link.#halvedAtSeq Voter.#sweeps`,
@@ -78,7 +79,7 @@ function problemsOf({ name, path, isReadonly, isSaved, isRestored }) {
   return isUntrue ? [`${path} is not ${why}`] : [];
 }
 
-const fields = ['src/common', 'src/election', 'sim/model-checking']
+const fields = ['src/common', 'src/election', 'src/node/replicas', 'sim/model-checking']
   .flatMap(filesBelow)
   .map((path) => readFileSync(join(ROOT, path), 'utf8'))
   .filter((text) => text.includes('snapshot'))

@@ -1,5 +1,6 @@
 import type { Address } from '../../common/address.ts';
 import type { Member } from '../../common/member.ts';
+import type { Snapshot } from '../../election/snapshot.ts';
 
 type Process = Pick<Member, 'name' | 'boot' | 'address'>;
 
@@ -22,7 +23,7 @@ const keyOf = ({ list, replicas }: Group): string => [list, ...replicas.map(idOf
  */
 export class Calm {
   /** The addresses in the answers so far. */
-  readonly listed = new Set<Address>();
+  listed = new Set<Address>();
   isConfirming = false;
   readonly #sinceMs: number;
   readonly #key: string;
@@ -47,6 +48,23 @@ export class Calm {
    */
   endMs(cacheMs: number, marginMs: number): number {
     return this.#sinceMs + cacheMs + marginMs;
+  }
+
+  /** @internal See `Snapshot`. */
+  snapshot() {
+    return {
+      listed: this.listed,
+      isConfirming: this.isConfirming,
+      sinceMs: this.#sinceMs,
+      key: this.#key,
+      others: this.#others,
+    };
+  }
+
+  /** @internal */
+  restore(snapshot: Snapshot<Calm>): void {
+    this.listed = snapshot.listed;
+    this.isConfirming = snapshot.isConfirming;
   }
 }
 

@@ -3,6 +3,7 @@ import { machinesOf } from '../../common/machines.ts';
 import { type Member, isRunning } from '../../common/member.ts';
 import type { Obstacle } from '../../common/replica-text.ts';
 import { type Replica, longestLeaseMs, readReplicaTag, replicasOf } from '../../common/replicas.ts';
+import type { Snapshot } from '../../election/snapshot.ts';
 import type { ReplicaSettings } from '../../options/options.ts';
 import type { NodeDriver } from '../driver.ts';
 import { chooseVoters } from '../voters/spread.ts';
@@ -219,5 +220,16 @@ export class Founding {
   /** Monotonic, because a jump of the clock must not end the calm. */
   get #nowMs(): number {
     return ms(this.#driver.runtime.elapsedUs());
+  }
+
+  /** @internal See `Snapshot`. */
+  snapshot() {
+    return { answer: this.#answer, calm: this.#calm };
+  }
+
+  /** @internal */
+  restore(snapshot: Snapshot<Founding>): void {
+    this.#answer = snapshot.answer;
+    this.#calm = snapshot.calm;
   }
 }

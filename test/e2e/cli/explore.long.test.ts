@@ -1,6 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { ALL_STARTS } from '../../../sim/model-checking/all-starts.ts';
 import { STARTS } from '../../../sim/model-checking/starts.ts';
 import { run } from '../../support/processes.ts';
 
@@ -27,12 +28,12 @@ async function explore(
 }
 
 describe('sim explore', { timeout: 120_000 }, () => {
-  it('finds no broken invariant in the election core, from any start', async () => {
+  it('finds no broken invariant from any start', async () => {
     const { code, lines, verdict } = await explore('--depth', '3');
     expect(code).toBe(0);
     expect(verdict).toMatchObject({ verdict: 'pass', counterexample: null });
     expect(verdict.states).toBeGreaterThan(1_000);
-    for (const start of Object.keys(STARTS))
+    for (const start of Object.keys(ALL_STARTS))
       expect(lines).toContainEqual(expect.objectContaining({ start, depth: 3 }));
   });
 
@@ -68,6 +69,7 @@ describe('sim explore', { timeout: 120_000 }, () => {
     ['term-kept', 'one-voter-decides', 3, 'safety.S3'],
     ['standing-steps-at-once', 'standing-lease', 4, 'safety.S1'],
     ['epoch-without-clock', 'clusters-unite', 3, 'safety.S3'],
+    ['calm-ignores-cache', 'replica-restarts', 7, 'safety.S1'],
   ])(
     'finds the shortest way to a broken invariant with the planted bug %s',
     { tags: 'release' },
