@@ -64,6 +64,7 @@ export const INVARIANTS = {
   'live.L12': 'a lock or a save still waited long after the last fault',
   'live.L13': 'voters with lost state or other settings did not recover, although all of them ran',
   'live.L14': 'a rolling deploy without faults stalled, was too slow, or began a new cluster',
+  'live.L15': 'replicas with `seedsListAll` had no leader in time, although the platform was calm',
   'resource.R1': 'a process sent something after its end',
   'resource.R3': 'a received message made a node throw an error',
   'resource.R4': 'nothing went wrong, and still nodes sent more than their timers explain',

@@ -28,6 +28,8 @@ export const Domain = {
   lease: 42,
   degraded: 60,
   dns: 90,
+  dnsCache: 91,
+  lookUp: 92,
 } as const;
 export type Domain = (typeof Domain)[keyof typeof Domain];
 

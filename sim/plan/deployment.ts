@@ -1,6 +1,7 @@
 import { Dice } from '../kernel/keyed-random.ts';
-import { HALF, MS, Part } from './features.ts';
-import type { Plan, ReplicasPlan, Step } from './plan.ts';
+import { HALF, Part } from './features.ts';
+import { NO_NOISE, type Plan, type ReplicasPlan, type Step } from './plan.ts';
+import { platformSteps } from './platform-steps.ts';
 import { timingOf } from './timings.ts';
 
 /** Faults that need a fixed name or a state directory. */
@@ -14,38 +15,25 @@ export function withReplicas(base: Omit<Plan, 'endUs'>): Omit<Plan, 'endUs'> {
   const dice = new Dice(base.seed, Part.replicas);
   const { leaseUs } = timingOf(base).election;
   const hosts = base.nodes.length;
-  const count = dice.between(Math.min(2, hosts), Math.max(Math.min(2, hosts), hosts - 1));
+  const isOutgrown = dice.chance(200_000);
+  const count = isOutgrown
+    ? dice.between(1, Math.max(1, hosts >> 1))
+    : dice.between(Math.min(2, hosts), Math.max(Math.min(2, hosts), hosts - 1));
+  const min = Math.min(count, dice.pick([1, 2, 3, 3]));
+  const seedsListAll = dice.chance(HALF);
+  const hasCaches = isOutgrown || dice.chance(HALF);
   const replicas: ReplicasPlan = {
-    min: Math.min(count, dice.pick([1, 2, 3, 3])),
+    min,
     count,
-    seedsListAll: dice.chance(HALF),
-    dns: dice.pick(['exact', 'exact', 'cached', 'partial'] as const),
+    seedsListAll,
+    dns: hasCaches ? 'exact' : dice.pick(['exact', 'cached', 'partial'] as const),
+    // With `lan`, the longest is the default of `seedsCacheMs`.
+    ...(hasCaches && { cacheUs: dice.pick(isOutgrown ? [12, 17.5] : [4, 8, 17.5]) * leaseUs }),
+    ...(dice.chance(HALF / 2) && { lookUpUs: dice.pick([1, 3, 6]) * leaseUs }),
   };
-  const at = (): number => dice.between(4 * leaseUs, Math.max(4 * leaseUs, base.calmUs - 1));
-  const some = (most: number, stepOf: () => Step | Step[]): Step[] =>
-    Array.from({ length: dice.between(0, most) }, stepOf).flat();
-  const crashLoop = (): Step[] => {
-    const [fromUs, node, everyUs] = [
-      at(),
-      dice.between(0, hosts - 1),
-      dice.between(leaseUs / 2, 3 * leaseUs),
-    ];
-    const downUs = dice.between(MS, everyUs / 2 - (everyUs % 2) / 2);
-    return Array.from({ length: dice.between(2, 6) }, (_, i) => ({
-      atUs: fromUs + i * everyUs,
-      do: 'restart',
-      node,
-      downUs,
-      newAddress: false,
-    }));
-  };
-  const own = [
-    ...some(3, () => ({ atUs: at(), do: 'deploy', surge: dice.pick([0, 1, 1, hosts]) })),
-    ...some(3, () => ({ atUs: at(), do: 'scale', to: dice.between(1, hosts) })),
-    ...some(1, crashLoop),
-  ];
+  const own = platformSteps(base, replicas, isOutgrown);
   // With all faults of a plan, few deploys would get far.
-  const share = dice.pick([0, 250_000, 1_000_000]);
+  const share = dice.pick([0, 250_000, isOutgrown ? 0 : 1_000_000]);
   const faults = base.steps.filter((step) => !OF_FIXED_VOTERS.test(step.do) && dice.chance(share));
   // All replicas but one restart at new addresses. To that one it looks like a partition, so it
   // waits for an operator.
@@ -72,13 +60,21 @@ export function withReplicas(base: Omit<Plan, 'endUs'>): Omit<Plan, 'endUs'> {
   return {
     ...kept,
     replicas,
+    ...(share === 0 && { noise: NO_NOISE, lyingView: false }),
     saves: true,
     nodes: base.nodes.map(
       ({ witness: _, hasNoStateDir: __, hasWrongAddress: ___, ...node }) => node,
     ),
-    steps: [...faults, ...own, ...moved]
+    steps: [...faults, ...own.steps, ...moved]
       .filter(({ atUs }) => atUs < base.calmUs)
       .sort((a, b) => a.atUs - b.atUs),
-    features: [...base.features, 'replicas', `dns-${replicas.dns}`],
+    features: [
+      ...base.features,
+      'replicas',
+      `dns-${replicas.dns}`,
+      ...(hasCaches ? ['dns-caches'] : []),
+      ...(replicas.lookUpUs === undefined ? [] : ['slow-look-ups']),
+      ...own.features,
+    ],
   };
 }

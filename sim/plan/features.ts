@@ -35,6 +35,7 @@ export const Part = {
   saves: 81,
   replacesVoters: 82,
   replicas: 90,
+  platform: 91,
   jobs: 100,
   jobPressures: 101,
   maintenance: 150,

@@ -108,6 +108,8 @@ export type Step = { readonly atUs: number; readonly when?: Trigger } & (
   | { readonly do: 'deploy'; readonly surge: number }
   /** Starts or stops replicas until so many run. */
   | { readonly do: 'scale'; readonly to: number }
+  /** Stops the replica on a node, if there is one, and starts an observer at its address. */
+  | { readonly do: 'observe'; readonly node: Target }
   /** Ends all cuts. */
   | { readonly do: 'heal' }
   | { readonly do: 'drift'; readonly node: Target; readonly ratePpm: number }
@@ -194,6 +196,10 @@ export interface ReplicasPlan {
    * those that the asker reaches. Only the last one breaks the condition of safety.
    */
   readonly dns: 'exact' | 'cached' | 'partial' | 'reachable';
+  /** Each host keeps an answer for up to so long, which the replicas have as `seedsCacheMs`. */
+  readonly cacheUs?: number;
+  /** During the chaos, some look-ups take up to so long. */
+  readonly lookUpUs?: number;
 }
 
 export interface NodePlan {

@@ -95,6 +95,9 @@ export function convergenceUs(plan: Plan): { readonly viewUs: number; readonly l
     8 * m.gossipTickUs +
     m.safetyNetUs;
   const leaderUs = 25 * m.probePeriodUs + 8 * longestLeaseUs(plan);
+  if (plan.replicas === undefined) return { viewUs, leaderUs };
+  const { cacheUs = 0, lookUpUs = 0 } = plan.replicas;
+  const metUs = viewUs + lookUpUs + cacheUs;
   // Replicas begin a cluster only when their views are complete, or when an operator has waited.
-  return { viewUs, leaderUs: plan.replicas === undefined ? leaderUs : viewUs + leaderUs };
+  return { viewUs: metUs, leaderUs: metUs + cacheUs + leaderUs };
 }

@@ -1,6 +1,6 @@
 import { seconds } from '../invariants/invariants.ts';
 import { missingLeaders } from '../invariants/liveness.ts';
-import { convergenceUs, longestLeaseUs } from '../plan/timings.ts';
+import { convergenceUs, longestLeaseUs, timingOf } from '../plan/timings.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import { until } from './phases.ts';
@@ -8,8 +8,12 @@ import { until } from './phases.ts';
 /** So many leases a replica may take to be replaced: it starts, gets ready, and another stops. */
 const REPLACED_LEASES = 10;
 
+/** What the guarantees promise, and the default of `seedsCacheMs` for which they do. */
+const BACK_WITHIN_US = 90_000_000;
+const USUAL_CACHE_US = 35_000_000;
+
 const runningIn = ({ machines }: World): Machine[] =>
-  machines.filter(({ process }) => process !== null);
+  machines.filter(({ hasReplica }) => hasReplica);
 
 /**
  * Acts as an operator who reads the advice of replicas that wait for silent voters, and follows it
@@ -31,12 +35,50 @@ export function followAdvice(world: World): void {
   );
 }
 
+/**
+ * From now on, replicas with `seedsListAll` must have a leader within 90 s of the last start or end
+ * of a process (live.L15). That is for the default times, and scales with the slowest of the plan's.
+ */
+export function watchComeback(world: World): void {
+  const { plan, machines } = world;
+  if (plan.replicas?.seedsListAll !== true) return;
+  const [own, usual] = [timingOf(plan), timingOf({ timing: 'lan' })];
+  const scale = Math.max(
+    longestLeaseUs(plan) / usual.election.leaseUs,
+    own.membership.probePeriodUs / usual.membership.probePeriodUs,
+    own.membership.pauseToleranceUs / usual.membership.pauseToleranceUs,
+    (plan.replicas.cacheUs ?? 0) / USUAL_CACHE_US,
+  );
+  const withinUs = scale * BACK_WITHIN_US;
+  const ledUs = new Map(plan.elections.map((name) => [name, world.nowUs]));
+  const check = (): void => {
+    for (const name of plan.elections) if (world.leaderOf(name)) ledUs.set(name, world.nowUs);
+    const stirredUs = machines.map(({ process, downSinceUs }) => process?.startedUs ?? downSinceUs);
+    const sinceUs = Math.max(Math.min(...ledUs.values()), ...stirredUs);
+    world.observer.violations.check(
+      'live.L15',
+      world.nowUs <= sinceUs + withinUs,
+      world.nowUs,
+      () => {
+        const waits = runningIn(world).map(
+          ({ name, process }) =>
+            `${name} waits for ${process!.node.replicasWait?.waitsFor ?? 'nothing'}`,
+        );
+        return `no leader after a calm of ${seconds(withinUs)}: ${waits.join('; ')}`;
+      },
+    );
+    world.after(own.election.renewUs, check);
+  };
+  check();
+}
+
 /** Without faults, a rolling deploy stops each replica in time, and begins no cluster (live.L14). */
 export function checkDeploy(world: World): void {
   const { plan, marks, machines } = world;
   const orchestrator = world.orchestrator!;
   const leaseUs = longestLeaseUs(plan);
-  const withinUs = (machines.length + 1) * REPLACED_LEASES * leaseUs;
+  const withinUs =
+    (machines.length + 1) * REPLACED_LEASES * leaseUs + 2 * (plan.replicas!.cacheUs ?? 0);
   const unsettled = (): string[] => [
     ...(orchestrator.isBusy ? ['the deploy goes on'] : []),
     ...runningIn(world).flatMap(({ name, process }) =>

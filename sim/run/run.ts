@@ -11,7 +11,7 @@ import { checkFastClock, checkLeftOutDirectory, checkShorterLease } from './oper
 import { checkOtherVoters } from './other-voters.ts';
 import { checkCore, checkDisaster, checkShortPause, checkSteady } from './phases.ts';
 import { auditRecords, checkLocksEnd, checkSickDisks } from './record-phases.ts';
-import { checkDeploy, followAdvice } from './replica-phases.ts';
+import { checkDeploy, followAdvice, watchComeback } from './replica-phases.ts';
 import type { Convergence, RunResult } from './run-result.ts';
 import { type MessagePath, messagePathOf, throughCodec } from './transports.ts';
 import { failoversOf, longestMsOf } from '../timeline/failovers.ts';
@@ -59,6 +59,7 @@ export function runPlan(plan: Plan, options: RunOptions = {}): RunResult {
   world.run(plan.calmUs - 1, broken);
   observer.finish(world.machines, world.nowUs); // now, while some members are suspected or failed
   world.run(plan.calmUs, broken);
+  watchComeback(world);
   const { views, leaders } = converge(world, plan, broken);
   if ((plan.parts ?? []).length > 0 && views.us !== null)
     world.run(plan.calmUs + partUs(plan) + PARTS_MARGIN_US, broken);

@@ -48,7 +48,8 @@ export async function shrinkPlan(
     const before = JSON.stringify(best);
     await fewerSteps(() => best, tryPlan);
     for (const simpler of simplifications(best)) await tryPlan(simpler(best));
-    for (let nodes = best.nodes.length - 1; nodes >= best.voters && nodes >= 1; nodes -= 1)
+    const fewest = Math.max(best.voters, best.replicas?.count ?? 1, best.replicas?.min ?? 1);
+    for (let nodes = best.nodes.length - 1; nodes >= fewest; nodes -= 1)
       if (!(await tryPlan(withNodes(best, nodes)))) break;
     await shorter(() => best, tryPlan);
     changed = JSON.stringify(best) !== before;
@@ -106,6 +107,8 @@ function simplifications(plan: Plan): ((plan: Plan) => Plan)[] {
     ({ queues: _, ...p }) => p,
     ({ records: _, ...p }) => p,
     withFewerRecords,
+    (p) => (p.replicas?.lookUpUs ? { ...p, replicas: { ...p.replicas, lookUpUs: 0 } } : p),
+    (p) => (p.replicas?.cacheUs ? { ...p, replicas: { ...p.replicas, cacheUs: 0 } } : p),
     ({ saves: _, ...p }) => p,
     ({ replacesVoters: _, ...p }) => p,
     (p) => ({ ...p, nodes: p.nodes.map(({ hasWrongAddress: _, ...node }) => node) }),

@@ -97,6 +97,15 @@ export const FEATURE_FIELDS: Table<File, Plan> = [
   ['otherVoters', 'otherVoters', IF_TRUE],
 ];
 
+export const REPLICA_FIELDS: Table<File['replicas'], Plan['replicas']> = [
+  ['min', 'min', SAME],
+  ['count', 'count', SAME],
+  ['seedsListAll', 'seedsListAll', SAME],
+  ['dns', 'dns', SAME],
+  ['cache', 'cacheUs', US],
+  ['lookUp', 'lookUpUs', US],
+];
+
 export const NODE_FIELDS: Table<v.InferOutput<typeof node>, NodePlan> = [
   ['rate', 'ratePpm', PPM],
   ['wall', 'wallMs', MS],

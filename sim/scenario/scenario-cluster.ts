@@ -3,6 +3,7 @@ import { BellwetherError } from '../../src/common/errors.ts';
 import { checkOptions } from '../../src/options/validate.ts';
 import { OF_FIXED_VOTERS } from '../plan/deployment.ts';
 import { type Plan, type ReplicasPlan, TUNING, type Tuning } from '../plan/plan.ts';
+import { REPLICA_FIELDS, toPlan } from './fields.ts';
 import type { node, scenarioSchema } from './scenario-schema.ts';
 
 /* What a scenario says of its cluster in the words of `createNode`: options and roles. */
@@ -48,8 +49,9 @@ export function defaultVoters(nodes: Nodes): number {
 
 /** @returns Undefined if the nodes are no replicas. */
 export function replicasOf({ replicas, steps }: Parsed, nodes: number): ReplicasPlan | undefined {
-  if (replicas !== undefined) return { ...replicas, count: replicas.count ?? replicas.min };
-  if (!steps.some((step) => step.do === 'deploy' || step.do === 'scale')) return undefined;
+  if (replicas !== undefined)
+    return { count: replicas.min, ...toPlan(REPLICA_FIELDS, replicas) } as ReplicasPlan;
+  if (!steps.some((step) => ['deploy', 'scale', 'observe'].includes(step.do))) return undefined;
   const min = Math.min(3, nodes);
   return { min, count: min, seedsListAll: false, dns: 'exact' };
 }

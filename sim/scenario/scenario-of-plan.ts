@@ -5,6 +5,7 @@ import {
   JOB_FIELDS,
   NETWORK_FIELDS,
   NODE_FIELDS,
+  REPLICA_FIELDS,
   STEP_FIELDS,
   ppmText,
   targetText,
@@ -115,7 +116,9 @@ export function scenarioOfPlan(plan: Plan, name: string, question: string): Scen
     ...plan.tuning,
     seed: plan.seed,
     voters: plan.voters,
-    ...(plan.replicas === undefined ? {} : { replicas: { ...plan.replicas } }),
+    ...(plan.replicas === undefined
+      ? {}
+      : { replicas: toFile(REPLICA_FIELDS, plan.replicas) as NonNullable<Scenario['replicas']> }),
     elections: [...plan.elections] as Scenario['elections'] & [],
     ...(plan.parts === undefined ? {} : { parts: [...plan.parts] as Scenario['parts'] & [] }),
     nodes: plan.nodes.map((one) => toFile(NODE_FIELDS, one)),

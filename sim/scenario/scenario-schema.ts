@@ -138,6 +138,13 @@ export const scenarioSchema = v.pipe(
             ),
             'exact',
           ),
+          cache: v.optional(
+            described(
+              duration,
+              'each node keeps an answer for up to so long, which the replicas have as `seedsCacheMs`; default: no time',
+            ),
+          ),
+          lookUp: v.optional(described(duration, 'one look-up in four takes up to so long')),
         }),
         'the nodes are hosts on which replicas come and go, and `voters` (default: 3) is their `votersWanted`',
       ),

@@ -377,6 +377,12 @@ const replicaSteps = [
     { to: described(atLeast(0), 'at most as many as there are nodes') },
     { to: 1 },
   ),
+  stepOf(
+    'observe',
+    'Stops the replica on a node, if there is one, and starts an observer at its address. DNS does not list it, and it is killed when a new replica finds no free node. Implies `replicas`, with a `min` of 3.',
+    { node },
+    { node: 'n4' },
+  ),
 ] as const;
 
 export const step = noList(

@@ -31,7 +31,12 @@ export function coldStartMs(plan: Plan): number {
   const { election, membership } = timingOf(plan);
   // Replicas first watch each other for one lease, and ask for their seeds once more (replica.F1).
   const agreeUs = plan.replicas === undefined ? 0 : longestLeaseUs(plan) + 2 * election.renewUs;
-  return ms(2 * membership.probePeriodUs + agreeUs + longestLeaseUs(plan) + election.leaseUs);
+  // An old answer can hide them from each other, and then they wait out the caches (replica.F3).
+  const { cacheUs = 0, lookUpUs = 0 } = plan.replicas ?? {};
+  const dnsUs = 2 * cacheUs + 4 * lookUpUs;
+  return ms(
+    2 * membership.probePeriodUs + agreeUs + dnsUs + longestLeaseUs(plan) + election.leaseUs,
+  );
 }
 
 /** When the plan has started a quorum and a candidate. Before that there is no cluster yet. */

@@ -85,6 +85,8 @@ export class Faults {
         return this.#slow(machine, step.forUs, step.eachUs);
       case 'leave':
         return this.#leave(machine, step.downUs);
+      case 'observe':
+        return this.#world.orchestrator?.observe(machine);
       case 'priority':
         if (machine.process === null || machine.state !== 'running') return;
         marks.hit('priority-change');

@@ -68,8 +68,10 @@ export class Machine {
   successorOf: string | null = null;
   /** Numbers the containers of replicas here. A restart keeps the container, and so its name. */
   container = 1;
-  /** The name of the present or last process, if that is a replica. */
+  /** The name of the present or last process, if that is a replica or its observer. */
   replica: string | null = null;
+  /** Whether the container here only watches the replicas. DNS does not list it. */
+  isObserver = false;
   /** The voters that an operator wrongly gave the next processes here, with no state directory. */
   ownVoters: readonly string[] | null = null;
   /** Whether an operator starts the next processes here without their state directory. */
@@ -109,6 +111,15 @@ export class Machine {
     return this.replica ?? this.successorOf ?? this.name;
   }
 
+  /** Only in a world of replicas. */
+  get hasReplica(): boolean {
+    return this.process !== null && !this.isObserver;
+  }
+
+  get mayLead(): boolean {
+    return this.plan.witness !== true && !this.isObserver;
+  }
+
   get knowsVoters(): boolean {
     // A process gets its node only after its first look-up.
     return (this.process?.node?.election.configuration.voters.length ?? 0) > 0;
@@ -124,6 +135,7 @@ export class Machine {
       ...electionConfigOf(plan, this.boots),
       ...this.#mixedTimes(plan),
       ...(this.leaseUs !== null && { leaseUs: this.leaseUs }),
+      ...(this.isObserver && { isReplica: false, isDurable: false }),
       persistent: this.disk.read(),
       shutdown: this.handedOn,
     };

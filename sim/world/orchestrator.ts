@@ -82,6 +82,15 @@ export class Orchestrator {
     poll();
   }
 
+  /** Stops what runs on the machine, and starts an observer at its address. */
+  observe(machine: Machine): void {
+    const world = this.#world;
+    if (machine.process !== null) return this.stop(machine, () => this.observe(machine));
+    world.marks.hit('observer');
+    world.tell('observe', machine, `${machine.name} gets an observer`);
+    this.#create(machine, true);
+  }
+
   #roll(): void {
     const world = this.#world;
     const old = this.#staying.filter(({ process }) => this.#outdated.has(process!));
@@ -104,11 +113,19 @@ export class Orchestrator {
     const world = this.#world;
     const free = world.machines.filter(({ process }) => process === null);
     free.sort((a, b) => a.downSinceUs - b.downSinceUs);
+    // Observers must not keep the replicas from running.
+    free.push(...world.machines.filter(({ process, isObserver }) => process && isObserver));
     for (const machine of free.slice(0, Math.max(0, count - this.#staying.length))) {
-      if (machine.boots > 0) world.marks.hit('address-reused');
-      machine.container = machine.boots + 1;
-      world.start(machine, false);
+      world.crash(machine);
+      this.#create(machine, false);
     }
+  }
+
+  #create(machine: Machine, isObserver: boolean): void {
+    if (machine.boots > 0) this.#world.marks.hit('address-reused');
+    machine.container = machine.boots + 1;
+    machine.isObserver = isObserver;
+    this.#world.start(machine, false);
   }
 
   get #isAnyStopping(): boolean {
@@ -118,7 +135,7 @@ export class Orchestrator {
   /** The oldest first. */
   get #staying(): Machine[] {
     return this.#world.machines
-      .filter(({ process }) => process !== null && !this.#stopping.has(process))
+      .filter(({ process, hasReplica }) => hasReplica && !this.#stopping.has(process!))
       .sort((a, b) => a.process!.startedUs - b.process!.startedUs);
   }
 }

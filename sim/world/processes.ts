@@ -1,3 +1,4 @@
+import type { Address } from '../../src/common/address.ts';
 import { ms } from '../../src/common/clocks.ts';
 import type { Member } from '../../src/common/member.ts';
 import { createRandom } from '../../src/common/random.ts';
@@ -22,8 +23,8 @@ import type { Stage } from './stage.ts';
 import type { Traffic } from './traffic.ts';
 import type { Transitions } from './transitions.ts';
 
-/** How long the name server takes. */
-const LOOK_UP_US = 2_000;
+/** An observer looks up its seeds again after so many probe periods. */
+const FOLLOW_PERIODS = 10;
 
 interface Options {
   readonly stage: Stage;
@@ -61,6 +62,7 @@ export class Processes {
   /** Starts a new instance on a machine without a process. */
   start(machine: Machine, newAddress: boolean): void {
     if (machine.process !== null || machine.isGone) return;
+    this.#names.fillCaches();
     if (newAddress) this.#traffic.addresses.takeNextPort(machine);
     machine.boots += 1;
     if (this.#stage.plan.earlierGrantUs !== undefined && machine.boots === 2 && !this.#stage.isCalm)
@@ -69,7 +71,8 @@ export class Processes {
     const process = this.#newProcess(machine);
     if (this.#stage.plan.replicas !== undefined) {
       const { wallMs } = process.clock.peek(this.#stage.nowUs);
-      machine.replica = replicaName(`${machine.name}-${machine.container}`, wallMs, process.boot);
+      const given = `${machine.name}-${machine.container}`;
+      machine.replica = machine.isObserver ? given : replicaName(given, wallMs, process.boot);
     }
     machine.process = process;
     machine.become('running');
@@ -215,25 +218,47 @@ export class Processes {
     const { replicas, voters, ownSeeds } = this.#stage.plan;
     if (replicas === undefined)
       return { seeds: this.#traffic.addresses.seedsFor(machine, ownSeeds === true) };
-    const { min, seedsListAll } = replicas;
-    const settings = { min, seedsListAll, votersWanted: voters, application: shortHash('app') };
+    const seeds = this.#names.answer(machine);
+    if (machine.isObserver) {
+      this.#followSeeds(machine, process, seeds);
+      return { seeds };
+    }
+    const { min, seedsListAll, cacheUs = 0 } = replicas;
+    const settings = {
+      min,
+      seedsListAll,
+      seedsCacheMs: ms(cacheUs),
+      votersWanted: voters,
+      application: shortHash('app'),
+    };
     const lookUp: LookUp = (done) => {
-      const answer = { listed: this.#names.answer(machine), failed: [], isFresh: true, others: [] };
-      this.#stage.after(LOOK_UP_US, () => {
+      const answer = { listed: this.#names.answer(machine), failed: [], others: [] };
+      this.#stage.after(this.#names.delayUs(machine), () => {
         const tell = (): void => this.#transitions.enter(machine, () => done(answer));
         if (machine.process !== process) return;
         if (machine.state === 'running') tell();
         else process.deferred.push(tell);
       });
     };
-    return { seeds: this.#names.answer(machine), replicas: { settings, lookUp } };
+    return { seeds, replicas: { settings, lookUp } };
+  }
+
+  /** Passes on each answer that differs from the one before, as `Seeds.follow` does. */
+  #followSeeds(machine: Machine, process: Process, before: readonly Address[]): void {
+    const { probePeriodUs } = membershipConfigOf(this.#stage.plan);
+    this.#transitions.later(machine, process, FOLLOW_PERIODS * probePeriodUs, () => {
+      if (process.isLeaving) return;
+      const seeds = this.#names.answer(machine);
+      if (seeds.join() !== before.join()) process.node.join(seeds);
+      this.#followSeeds(machine, process, seeds);
+    });
   }
 
   /** Lets a new node join, and bid in the plan's elections. */
   #begin(machine: Machine, process: Process): void {
     const { plan } = this.#stage;
     this.#transitions.enter(machine, () => process.node.begin());
-    if (machine.plan.witness === true) {
+    if (!machine.mayLead) {
       for (const election of plan.elections)
         this.#transitions.enter(machine, () => process.node.watch(election));
       return;

@@ -50,7 +50,7 @@ export class RecordUsers {
 
   started(machine: Machine, process: Process): void {
     this.#users.set(process, { locks: new Map(), waits: new Map() });
-    if (this.#names.length > 0 && machine.plan.witness !== true) this.#work(machine, process);
+    if (this.#names.length > 0 && machine.mayLead) this.#work(machine, process);
   }
 
   /** @returns Whether the change is about a lock, and so of no interest to the rest. */

@@ -1,25 +1,19 @@
 import type { Mutant, TestedMutant } from '../../sim/runner/mutant.ts';
+import { CALM_BUGS } from './calm.ts';
 
 const FOUNDING = 'src/node/replicas/founding.ts';
 const ENDED = 'src/node/replicas/ended-voters.ts';
 const REPLICA = 'src/node/replicas/replica.ts';
 const STEERING = 'src/node/replicas/steering.ts';
 const FOUNDING_TESTS = 'test/node/replicas/founding.test.ts';
+const DEAD_END_TESTS = 'test/node/replicas/dead-ends.test.ts';
 const STEERING_TESTS = 'test/node/replicas/steering.test.ts';
 
 const BUGS: readonly Omit<Mutant, 'workload'>[] = [
   {
-    id: 'replica-name-returns',
-    bug: 'a restarted replica has the name of its predecessor (replica.N1)',
-    seed: 2,
-    file: 'src/common/replicas.ts',
-    find: '${digits(Math.max(0, Math.floor(wallMs / 1_000)), 6)}${digits(random, 6)}',
-    replace: '${digits(0, 12)}',
-  },
-  {
     id: 'replica-founds-beside-seed',
     bug: 'replicas begin a cluster although a listed address is silent (replica.F1)',
-    seed: 13,
+    start: 'two-names',
     file: FOUNDING,
     find: 'silent.length === 0 ? null : { why:',
     replace: 'true ? null : { why:',
@@ -36,6 +30,7 @@ const BUGS: readonly Omit<Mutant, 'workload'>[] = [
 
 export const REPLICA_BUGS: readonly Mutant[] = [
   ...BUGS.map((bug): Mutant => ({ ...bug, workload: 'replicas' })),
+  ...CALM_BUGS,
   {
     id: 'standing-steps-at-once',
     bug: 'a node that keeps the right to change the voters waits before no step (config.P13)',
@@ -43,6 +38,14 @@ export const REPLICA_BUGS: readonly Mutant[] = [
     file: 'src/election/reconfiguration/voter-change.ts',
     find: 'next === null ? renewUs : this.#leasesUs',
     replace: 'next === null ? renewUs : this.#isStanding ? 0 : this.#leasesUs',
+  },
+  {
+    id: 'forced-spare-withholds',
+    bug: 'a forced replica keeps to itself what it has copied as a spare (config.F2)',
+    script: 'forced-spare-shares',
+    file: 'src/election/voter/recovery.ts',
+    find: 'records.changes > 0',
+    replace: 'false',
   },
   {
     id: 'epoch-without-clock',
@@ -54,8 +57,19 @@ export const REPLICA_BUGS: readonly Mutant[] = [
   },
 ];
 
-/** These need an order of events, or a second application, that the swarm does not draw. */
+/** The swarm seldom draws what these need, or its operator makes up for them. */
 export const TESTED_REPLICA_BUGS: readonly TestedMutant[] = [
+  {
+    id: 'replica-name-returns',
+    bug: 'a restarted replica has the name of its predecessor (replica.N1)',
+    file: 'src/common/replicas.ts',
+    find: '${digits(Math.max(0, Math.floor(wallMs / 1_000)), 6)}${digits(random, 6)}',
+    replace: '${digits(0, 12)}',
+    test: [
+      'test/sim/replicas.test.ts',
+      'a voter that restarts in place is not taken for one that has lost its state',
+    ],
+  },
   {
     id: 'replica-founds-unconfirmed',
     bug: 'the founder relies on tags that may be out of date (replica.F1)',
@@ -73,6 +87,44 @@ export const TESTED_REPLICA_BUGS: readonly TestedMutant[] = [
     test: [
       FOUNDING_TESTS,
       'when most voters are silent, also after the last witness of that has gone',
+    ],
+  },
+  {
+    id: 'replica-restart-by-clock',
+    bug: 'only a namesake with a later time in its name proves the end of a voter (replica.F2)',
+    file: ENDED,
+    find: 'voter !== name &&',
+    replace: 'voter < name &&',
+    test: [DEAD_END_TESTS, 'when most crash and restart in place after the clocks were set back'],
+  },
+  {
+    id: 'replica-ends-untold',
+    bug: 'a member passes on its list, but not which of its voters are gone (replica.F4)',
+    file: 'src/node/replicas/gone-voters.ts',
+    find: 'membership.remind(address, update)',
+    replace: 'void address',
+    test: [DEAD_END_TESTS, 'when all have stopped long ago beside an observer'],
+  },
+  {
+    id: 'replica-ignores-prober',
+    bug: 'a slow look-up decides although the replica has answered a stranger meanwhile (replica.F1)',
+    file: REPLICA,
+    find: 'list.strangerMs = this.#nowMs;',
+    replace: 'list.strangerMs = -Infinity;',
+    test: [
+      'test/node/replicas/caches.test.ts',
+      'no answer decides if a stranger has probed the replica during its look-up',
+    ],
+  },
+  {
+    id: 'replica-shortage-silent',
+    bug: 'a cluster that could not begin again does not warn',
+    file: REPLICA,
+    find: "else events.warn('too-few-replicas', shortage);",
+    replace: '',
+    test: [
+      DEAD_END_TESTS,
+      'a cluster that stays below minReplicas warns until the advice is followed',
     ],
   },
   {

@@ -40,6 +40,7 @@ describe('the example of each step', () => {
     heal: [{ at: '1s', do: 'partition', sides: ['n5'] }],
     start: [{ at: '1s', do: 'crash', node: 'n2' }],
     deploy: [{ at: '1s', do: 'scale', to: 3 }],
+    observe: [{ at: '1s', do: 'scale', to: 3 }],
     scale: [{ at: '1s', do: 'scale', to: 3 }],
   };
   /** Runs the steps 8 times as fast as written, to keep this test short. */

@@ -1,3 +1,4 @@
+import assert from 'node:assert';
 import { ReplicaMachines } from '../../sim/testing/replica-machines.ts';
 import { givenName } from '../../src/common/replicas.ts';
 import { silentLogger } from '../../src/common/logger.ts';
@@ -42,7 +43,7 @@ export class Replicas extends ReplicaMachines {
   async when(what: string, isMet: () => boolean, withinMs = 30_000) {
     const fromUs = this.nowUs;
     if ((await this.find(() => isMet() || null, withinMs)) === null)
-      throw new Error(`not within ${withinMs} ms: ${what}`);
+      assert.fail(`not within ${withinMs} ms: ${what}`);
     return (this.nowUs - fromUs) / 1_000;
   }
 
