@@ -37,6 +37,8 @@ export function describeChange(change: ElectionChange | MembershipChange): strin
       return `holds ${change.after.name} ${change.after.state}, incarnation ${change.after.incarnation} (${change.before?.state ?? 'new'})`;
     case 'present-voters':
       return `finds that its voters ${change.ours} are the present ones of an older cluster`;
+    case 'founded-twice':
+      return `cannot unite with ${change.by}: their cluster was founded anew with ${change.voters}`;
     case 'forgotten':
       return `forgets ${change.member.name}`;
     case 'self':

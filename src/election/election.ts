@@ -99,6 +99,7 @@ export class Election {
     this.#lists = new VoterLists({
       ...shared,
       self: self.name,
+      founding: () => host.founding?.() ?? '',
       durable,
       voter,
       sessions,
@@ -462,9 +463,10 @@ export class Election {
     return true;
   }
 
-  /** Whether this node has neither voted nor reached a quorum. Only then may it call `disown`. */
-  get isBlank(): boolean {
-    return this.#voter.isBlank;
+  /** Call this when a part of this cluster's past is in one that it cannot join (member.J6). */
+  doubtPast(now: Now): void {
+    this.#voter.doubtPast(now);
+    this.#wake();
   }
 
   /** Call this when the given voters turn out to be the present ones of an older cluster. */

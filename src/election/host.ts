@@ -127,4 +127,6 @@ export interface ElectionHost {
   notify(change: ElectionChange): void;
   /** Begins a write to the state directory. Report its end with `Election.persisted`. */
   persist(change: StateChange): void;
+  /** What the cluster that has admitted this node was created with; see `describeFounding`. */
+  founding?(): string;
 }

@@ -45,6 +45,16 @@ export type MembershipChange =
   /** The voters that this node was given, `ours`, are the present ones of the cluster it has met. */
   | { readonly type: 'present-voters'; readonly ours: string }
   /**
+   * The first voters of one cluster are the present ones of the other, but the two cannot unite
+   * (member.J6). `isLater`: this node's cluster is the one that was founded with them.
+   */
+  | {
+      readonly type: 'founded-twice';
+      readonly by: string;
+      readonly voters: string;
+      readonly isLater: boolean;
+    }
+  /**
    * Another instance uses this node's name. `gaveUp`: the other instance keeps the name, and this
    * node only answers pings from now on, with a nack.
    */
@@ -67,6 +77,6 @@ export interface MembershipHost {
    */
   probe(to: Address, message: MembershipMessage): void;
   notify(change: MembershipChange): void;
-  /** Whether the node has neither voted nor reached a quorum under the voters that it was given. */
-  isBlank?(): boolean;
+  /** Whether the node knows of no change of the voters that its cluster was created with. */
+  hasFirstVoters?(): boolean;
 }

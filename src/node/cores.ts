@@ -4,7 +4,7 @@ import { REPLICAS_FOUNDING } from '../common/replicas.ts';
 import type { Runtime } from '../common/runtime.ts';
 import type { StateChange } from '../election/persistence.ts';
 import { Election } from '../election/election.ts';
-import { describeFounding } from '../election/reconfiguration/configuration.ts';
+import { describeFounding, isAsGiven } from '../election/reconfiguration/configuration.ts';
 import type { ElectionChange } from '../election/host.ts';
 import type { MembershipChange } from '../membership/host.ts';
 import { Membership } from '../membership/membership.ts';
@@ -61,7 +61,7 @@ export function createCores(
       send: (to, message) => wire.send(message, to),
       probe: (to, message) => wire.probe(message, to),
       notify: (change) => handlers.onMembership(change),
-      isBlank: (): boolean => election.isBlank,
+      hasFirstVoters: (): boolean => isAsGiven(election.configuration),
     },
     now.elapsedUs,
   );
@@ -79,6 +79,7 @@ export function createCores(
         handlers.persist({ fields: hasLearned ? { ...fields, founding } : fields, records });
       },
       notify: (change) => handlers.onElection(change),
+      founding: (): string => membership.founding,
     },
     now,
   );

@@ -141,6 +141,9 @@ export class Dispatch {
         cores.election.disown(change.ours, now);
         this.#wasVoter = false;
         return this.#logger.debug({}, 'the given voters are the present ones of the cluster');
+      case 'founded-twice':
+        if (change.isLater) cores.election.doubtPast(now);
+        return this.#events.warn('founded-twice', { member: change.by, voters: change.voters });
       case 'rival':
         if (change.gaveUp) cores.election.retire(now);
         return this.#events.emit('name-conflict', {

@@ -29,6 +29,7 @@ const MISTAKES: readonly string[] = [
 /** Some work stays undone although the voters answer. No healthy cluster gives these. */
 const OBSTACLES: readonly string[] = [
   'foreign-voters',
+  'founded-twice',
   'clusters-united',
   'replicas-wait',
   'vote-not-moved',

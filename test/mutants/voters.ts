@@ -547,7 +547,7 @@ export const VOTER_BUGS: readonly Mutant[] = [
     bug: 'a lease ends when the voters change (config.L1)',
     script: 'leader-replaced-as-voter',
     file: LISTS,
-    find: 'candidacies.leases.pinDeadlines();',
-    replace: '',
+    find: 'candidacies.leases.pinDeadlines(); if',
+    replace: 'if',
   },
 ];

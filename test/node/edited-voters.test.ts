@@ -1,6 +1,7 @@
 import { beforeEach, describe, expect, it } from 'vitest';
+import { fitsFounding, namedVoters } from '../../src/election/reconfiguration/configuration.ts';
 import { TestMachines } from '../support/machines.ts';
-import { stateOf, tolerate } from '../support/promises.ts';
+import { tolerate } from '../support/promises.ts';
 
 const ABC = ['a', 'b', 'c'];
 let world: TestMachines;
@@ -112,21 +113,99 @@ describe('a new node with the present voters as its list', () => {
     expect(await valueAt('e')).toBe('Monday');
   });
 
-  it('is refused if it has voted under that list, and the cluster stays', async () => {
-    for (const name of ['b', 'c']) {
-      world.kill(name);
-      world.disks.delete(name);
-    }
-    world.link = (from, to) => from !== 'a' && to !== 'a';
-    for (const name of ['b', 'c']) start(name, { voters: ABC }, [4, 5].map(addressOf));
-    await world.run(1_000);
-    await valueAt('b');
-    for (const name of ['b', 'c']) world.kill(name);
-    world.link = () => true;
-    const { opened } = start('b', { voters: ABC });
-    await world.run(3_000);
-    expect(await stateOf(opened)).toBe('rejected ERR_VOTERS_DIFFER');
-    expect(world.node('a').isClosed).toBe(false);
+  const LATER = [4, 5, 6, 7, 8, 9, 10].map(addressOf);
+  const unready = () =>
+    world.all.filter(({ node }) => !node.health().ready).map(({ label }) => label);
+  const inspect = (name: string, lock: string) =>
+    world.until(
+      world.node(name).withLock(lock, (lease) => lease.inspectSaved()),
+      10_000,
+    );
+
+  it.each(['xyzabc', 'xyabcz', 'axybzc'])(
+    'joins when the machines boot in the order %s',
+    async (order) => {
+      for (const name of ABC) world.kill(name);
+      for (const name of order) {
+        const options = name === 'z' ? {} : { voters: ABC };
+        start(name, { ...options, ...('xy'.includes(name) && { stateDir: undefined }) }, [
+          addressOf(4),
+        ]);
+        await world.run(1_500);
+      }
+      expect(unready()).toEqual([]);
+      expect(await inspect('y', 'job')).toMatchObject({ value: 'Monday', mayBeLost: false });
+      expect(alarmsOf(...order.split(''))).toEqual([]);
+      expect(world.disks.get('z')).toMatchObject({ founding: 'a' });
+    },
+  );
+
+  describe('that has founded the cluster anew with another one', () => {
+    beforeEach(async () => {
+      for (const name of ABC) world.kill(name);
+      for (const name of ['b', 'c']) {
+        world.disks.delete(name);
+        start(name, { voters: ABC }, LATER);
+      }
+      await world.run(1_000);
+      await world.until(
+        world.node('b').withLock('new', (lease) => lease.save('Friday')),
+        5_000,
+      );
+    });
+
+    it.each(['runs', 'restarts'])(
+      'unites with the intact voter while it %s, and flags the values of both',
+      async (how) => {
+        if (how === 'restarts')
+          for (const name of ['b', 'c']) {
+            await world.until(world.node(name).close(), 5_000);
+            world.kill(name);
+          }
+        for (const name of how === 'runs' ? ['a'] : ABC) start(name, { voters: ABC }, LATER);
+        await world.run(5_000);
+        expect(unready()).toEqual([]);
+        expect(await inspect('b', 'job')).toMatchObject({ value: 'Monday', mayBeLost: true });
+        expect(await inspect('a', 'new')).toMatchObject({ value: 'Friday', mayBeLost: true });
+        expect(world.log('b').join()).toContain('values-in-doubt');
+        expect(alarmsOf(...ABC)).toEqual([]);
+      },
+    );
+
+    it('elects nobody beside a leader that has not heard of the old cluster', async () => {
+      const first = await world.until(world.node('c').campaign('one'), 5_000);
+      world.link = (from, to) => from !== 'c' && to !== 'c';
+      const { node, opened } = start('a', { voters: ABC }, LATER);
+      await world.until(opened, 2_000);
+      const next = node.campaign('one');
+      // `leader` throws if there are two.
+      expect(await world.find(() => world.leader('one') === 'a' || null, 10_000)).toBe(true);
+      expect((await next).term).toBeGreaterThan(first.term);
+    });
+
+    it('stays apart once it has changed its voters, flags its values, and gives advice that works', async () => {
+      start('d', {}, LATER);
+      await world.run(1_000);
+      await world.until(world.node('b').changeVoters({ replace: { a: 'd' } }), 10_000);
+      start('a', { voters: ABC }, LATER);
+      await world.run(3_000);
+      expect(unready()).toEqual(['a']);
+      expect(await inspect('b', 'job')).toMatchObject({ mayBeLost: true });
+      for (const name of ['a', 'b']) {
+        const { warnings } = await world.until(world.node(name).status(), 5_000);
+        expect(warnings.map(({ code }) => code)).toContain('founded-twice');
+      }
+      await world.until(
+        world.node('b').withLock('job', (lease) => lease.save('checked')),
+        5_000,
+      );
+      await world.run(6_000);
+      world.kill('a');
+      world.disks.delete('a');
+      start('a', {}, LATER);
+      await world.run(2_000);
+      expect(await inspect('a', 'job')).toMatchObject({ value: 'checked', mayBeLost: false });
+    });
   });
 
   it('is refused if one name is wrong, and is told what to write', async () => {
@@ -135,3 +214,15 @@ describe('a new node with the present voters as its list', () => {
     await expect(opened).rejects.toThrow('Start this node with the voters a, or with a state');
   });
 });
+
+it.each([
+  ['a,b,c', [true, false]],
+  ['a', [false, true]],
+  ['', [true, true]],
+])(
+  'a node that has joined under the first voters %j takes only their configuration',
+  (founding, fits) => {
+    const changed = { ...namedVoters(['a']), term: 7, voters: ABC };
+    expect([namedVoters(ABC), changed].map((one) => fitsFounding(one, founding))).toEqual(fits);
+  },
+);

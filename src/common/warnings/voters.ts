@@ -139,6 +139,17 @@ export const VOTERS = {
     repeat: EACH_MINUTE,
   }),
   /**
+   * Voters with empty disks have founded the cluster anew and changed its voters, so it
+   * [cannot unite](../guides/voters.md#if-new-nodes-start-first) with the old one.
+   */
+  'founded-twice': warning<{ member: string; voters: string }>({
+    message: ({ member, voters }) =>
+      `this node and ${member} cannot work together: nodes with empty disks have founded the cluster anew with the voters ${voters}, and have changed them since; it lacks the values saved before, and flags its own mayBeLost`,
+    advice:
+      'keep the side on which `bellwether status` shows a quorum. Stop all nodes of the other, empty their state directories, and start them without a list of voters. Then check the work that depends on saved values',
+    repeat: EACH_MINUTE,
+  }),
+  /**
    * The state directory cannot be written (`cause`). Leases continue, but this voter confirms no
    * saves or voter changes and may refuse new leaders. It recovers when the disk does.
    */

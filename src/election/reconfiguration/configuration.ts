@@ -40,6 +40,21 @@ export function namedVoters(names: readonly string[]): Configuration {
   return { cluster, epoch: 0, term: 0, version: 0, voters, before: null };
 }
 
+/** Whether these are given voters that nobody has changed or begun to change. */
+export const isAsGiven = ({ cluster, epoch, term, voters }: Configuration): boolean =>
+  epoch + term === 0 && cluster === namedVoters(voters).cluster;
+
+/**
+ * Tells two clusters with the same voters apart, of which only one was founded with them. Their
+ * members mix while they unite (member.J5).
+ *
+ * @param founding See `describeFounding`.
+ */
+export function fitsFounding({ cluster, voters }: Configuration, founding: string): boolean {
+  if (founding === '' || founding.startsWith(`#${cluster.toString(36)} `)) return true;
+  return (cluster === namedVoters(voters).cluster) === (founding === describeVoters(voters));
+}
+
 export function isNewer(a: VoterList, b: VoterList): boolean {
   if (a.epoch !== b.epoch) return a.epoch > b.epoch;
   return a.term > b.term || (a.term === b.term && a.version > b.version);

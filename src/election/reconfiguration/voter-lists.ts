@@ -1,5 +1,4 @@
 import type { Address } from '../../common/address.ts';
-import { assert } from '../../common/assert.ts';
 import { type Now, since2025Ms } from '../../common/clocks.ts';
 import type { Random } from '../../common/random.ts';
 import type { DetailsOf } from '../../common/warnings.ts';
@@ -12,7 +11,7 @@ import type { Sessions } from '../session/sessions.ts';
 import { ceilingUs, type ElectionConfig } from '../settings.ts';
 import type { DurableState } from '../voter/durable-state.ts';
 import type { LocalVoter } from '../voter/local-voter.ts';
-import { type Configuration, isNewer, namedVoters, VOTERS } from './configuration.ts';
+import { type Configuration, fitsFounding, isAsGiven, isNewer, VOTERS } from './configuration.ts';
 import { VoterChanger } from './voter-change.ts';
 import { VoterSearch } from './voter-search.ts';
 import type { Snapshot } from '../snapshot.ts';
@@ -32,6 +31,7 @@ function amongReplicas({ epoch }: Configuration, now: Now): { cluster: number; e
 interface Options {
   readonly config: ElectionConfig;
   readonly self: string;
+  readonly founding: () => string;
   readonly random: Random;
   readonly sender: MessageSender;
   readonly durable: DurableState;
@@ -110,11 +110,14 @@ export class VoterLists {
 
   /** Goes on as a node without a list, which learns the voters from the others (member.J5). */
   disown(givenVoters: string, now: Now): void {
-    const { durable, sessions, voter } = this.#options;
-    assert(voter.isBlank, 'BUG: a node with a past cannot leave its cluster');
-    this.#disowned = this.#configuration.cluster;
+    const { candidacies, durable, sessions, voter } = this.#options;
+    if (!isAsGiven(this.#configuration)) return; // it has learned them in the same step
+    this.#disowned = this.#configuration.cluster || null;
+    // Leases run out, and none of them may change the voters of the other cluster.
+    candidacies.leases.pinDeadlines();
+    this.change.abandon();
     durable.set({ founding: '', givenVoters });
-    voter.install(namedVoters([]), 0, now);
+    voter.disown(now);
     sessions.reconfigure([]);
   }
 
@@ -126,8 +129,12 @@ export class VoterLists {
     const own = this.#configuration;
     // Another new node with the same list has not met the real cluster yet.
     if (cluster === this.#disowned) return;
-    if (own.cluster !== 0 && cluster !== 0 && cluster !== own.cluster)
-      return this.#warnOfMismatch('cluster', message, now);
+    if (own.cluster === 0 && cluster !== 0 && !fitsFounding(theirs, this.#options.founding()))
+      return;
+    if (own.cluster !== 0 && cluster !== 0 && cluster !== own.cluster) {
+      const areUniting = voters.join() === own.voters.join() && [own, theirs].some(isAsGiven);
+      return areUniting ? undefined : this.#warnOfMismatch('cluster', message, now);
+    }
     const leaseUs = message.leaseMs * 1_000;
     const isOtherLease = leaseUs !== config.leaseUs;
     // That node may have granted this one's lease before it restarted, so it must hear of it. Only

@@ -12,7 +12,12 @@ import {
 } from '../messages.ts';
 import type { ShutdownState } from '../persistence.ts';
 import type { MessageSender } from '../message-sender.ts';
-import { type Configuration, isForced, VOTERS_MAX } from '../reconfiguration/configuration.ts';
+import {
+  type Configuration,
+  isForced,
+  namedVoters,
+  VOTERS_MAX,
+} from '../reconfiguration/configuration.ts';
 import { ceilingUs, type ElectionConfig } from '../settings.ts';
 import { RecordSync } from './record-sync.ts';
 import type { DurableState } from './durable-state.ts';
@@ -143,7 +148,9 @@ export class LocalVoter {
 
   start(now: Now): void {
     const { config, durable, learn } = this.#options;
-    const { shutdown, persistent, leaseUs } = config;
+    const { persistent, leaseUs } = config;
+    // Its holds and terms are those of a cluster that this voter may have given up as it joined.
+    const shutdown = this.#configuration.cluster === 0 ? null : config.shutdown;
     this.#isActive = true;
     learn(durable.stored.starts);
     this.stamps.start();
@@ -199,6 +206,30 @@ export class LocalVoter {
     this.#recovery.ask(now);
   }
 
+  /**
+   * Gives up the list, to vote in another cluster as one that has lost its state there. It keeps its
+   * terms and records, and waits until the leases that it has granted are over (member.J5).
+   */
+  disown(now: Now): void {
+    if (this.#options.durable.wanted.isUnused !== true) this.#doubtAll(now);
+    this.#recovery.forget();
+    this.install(namedVoters([]), 0, now);
+  }
+
+  /** One doubt covers all that was saved before this cluster began (member.J6). */
+  doubtPast(now: Now): void {
+    if (this.mayVote && this.#records.lostUpTo <= NO_VALUE) this.#doubtAll(now);
+  }
+
+  /** A quorum has served without values that were saved before (record.D12). */
+  #doubtAll(now: Now): void {
+    const { self, warn } = this.#options;
+    if (!this.#configuration.voters.includes(self.name)) return;
+    this.#recovery.leap(now);
+    this.#noteLoss(this.#voter.highest);
+    warn('values-in-doubt', { voter: self.name });
+  }
+
   /** The other forced voters may know less, and hear of it when they ask this one (config.F1). */
   #outlastFormerVoters(leaseUs: number, now: Now): void {
     this.#recovery.doubtLeases();
@@ -215,12 +246,6 @@ export class LocalVoter {
   }
 
   // ── whether it serves ──
-
-  /** This node has never served as a voter or reached a quorum, not in an earlier process either. */
-  get isBlank(): boolean {
-    const { isUnused, isAdopted, highest } = this.#options.durable.wanted;
-    return isUnused === true && !isAdopted && highest === 0;
-  }
 
   get mayVote(): boolean {
     if (!this.#isActive) return false;

@@ -281,7 +281,8 @@ export class SyncClient {
     )
       return this.#wait(pull);
     this.#end(pull, 'refused');
-    if (theirs.ageMs > 0) this.#listener.onOtherVoters(pull, theirs.voters, verdict === 'leave');
+    if (theirs.ageMs > 0 && verdict !== 'apart')
+      this.#listener.onOtherVoters(pull, theirs.voters, verdict === 'leave');
   }
 
   advance(): void {

@@ -54,8 +54,9 @@ export class SyncServer {
     if (!wellFormed) return this.#ctx.count('sync.malformed');
     const theirs = clusterOf(request);
     const isValid = this.#tokens.valid(request.token, from, nowUs);
-    const mayAdopt = this.#firstVoters.mayAdopt(theirs);
-    if (mayAdopt && isValid) this.#firstVoters.adopt(theirs);
+    // Only a sender that has proved its address may change this node's cluster.
+    const mayAdopt =
+      this.#firstVoters.continues(theirs) && (!isValid || this.#firstVoters.adopt(theirs));
     const isForeign = !mayAdopt && this.#firstVoters.differFrom(theirs);
     // A cluster that has only guessed this address says nothing about where this node belongs.
     const mustAsk = isForeign && !request.isGuess && this.#firstVoters.mustAsk(theirs);

@@ -22,6 +22,7 @@ export interface Founding {
 }
 
 interface OtherCluster extends Founding {
+  readonly from: string;
   /** The sender is the only running member. */
   readonly isAlone: boolean;
 }
@@ -30,13 +31,14 @@ interface OtherCluster extends Founding {
 export function clusterOf(message: SyncRequest | SyncReply): OtherCluster {
   const { from, boot, incarnation, digest, voters, ageMs, presentHash } = message;
   const isAlone = digest === memberHash({ name: from, boot, incarnation });
-  return { voters: voters ?? '', ageMs, presentHash, isAlone };
+  return { voters: voters ?? '', ageMs, presentHash, from, isAlone };
 }
 
 /** What a node does when it meets a cluster with other first voters. */
 export type Verdict =
   | 'ask-again' // this node has taken over the other cluster's voters, and may join it
   | 'wait' // the other node is still joining, too, but has precedence
+  | 'apart' // one cluster was founded twice, which this class has reported
   | 'leave' // the other cluster is older
   | 'stay'; // this node's cluster is older, both have existed for long, or they met by chance
 
@@ -47,7 +49,7 @@ const namesIn = (voters: string): readonly string[] => voters.split(/[, ]/);
  * Keeps clusters with different first voters apart (member.J3). Majorities of two different lists
  * may have no voter in common, so two leaders would be possible. The older cluster stays, and a
  * node that has just started leaves. Nodes without voters of their own learn the list and pass it
- * on. So does a new node that was given the voters that are in force now (member.J5).
+ * on. So does a node that was given the voters that are in force now (member.J5).
  *
  * This class only compares the lists, as text.
  */
@@ -89,25 +91,31 @@ export class FirstVoters {
     this.#present = voters;
   }
 
-  /**
-   * Whether this node was given the voters that are in force in the other cluster, and can still
-   * give up the cluster that it took them for: it has no past there, and no member to lead astray.
-   */
-  mayAdopt(theirs: Founding): boolean {
-    const { host, lifecycle, table } = this.#ctx;
-    if (this.#configured === '' || !this.differFrom(theirs)) return false;
-    const isAlone = lifecycle === 'joining' || table.active.length === 0;
-    return theirs.presentHash === hash32(this.#configured) && isAlone && host.isBlank?.() === true;
+  /** Whether this node's cluster began with the voters that are in force in the other one. */
+  continues(theirs: Founding): boolean {
+    return this.differFrom(theirs) && theirs.presentHash === hash32(this.#voters);
   }
 
-  /** Goes on as a node that was given the first voters of that cluster. See `mayAdopt`. */
-  adopt({ voters }: Founding): void {
-    const ours = this.#configured;
-    this.#configured = voters;
+  /**
+   * Joins a cluster that this one `continues`. That is safe while both have the same voters, because
+   * their majorities then overlap (member.J5).
+   *
+   * @returns False if this one has changed its voters since.
+   */
+  adopt({ voters, from: by }: OtherCluster): boolean {
+    const { host } = this.#ctx;
+    const ours = this.#voters;
+    if (host.hasFirstVoters?.() !== true) {
+      host.notify({ type: 'founded-twice', by, voters: ours, isLater: true });
+      return false;
+    }
+    if (this.#configured !== '') this.#configured = voters;
+    this.#present = ours; // so the members of this node follow it
     this.#foundedUs = this.#ctx.nowUs;
     this.#refusedByAgeMs = 0;
     this.#take(voters, false);
-    this.#ctx.host.notify({ type: 'present-voters', ours });
+    host.notify({ type: 'present-voters', ours });
+    return true;
   }
 
   /** Whether the other node's cluster was created with other voters. */
@@ -178,13 +186,18 @@ export class FirstVoters {
   }
 
   judge(theirs: OtherCluster, origin: SeedOrigin = 'given'): Verdict {
-    if (this.mayAdopt(theirs)) this.adopt(theirs);
+    if (this.continues(theirs) && !this.adopt(theirs)) return 'apart';
     if (!this.differFrom(theirs) || this.#mayFollow(theirs)) {
       if (this.#voters !== theirs.voters) {
         this.#foundedUs = this.#ctx.nowUs;
         this.#take(theirs.voters, theirs.ageMs === 0);
       }
       return 'ask-again';
+    }
+    if (theirs.voters === this.#present && theirs.presentHash !== 0) {
+      const { from: by, voters } = theirs;
+      this.#ctx.host.notify({ type: 'founded-twice', by, voters, isLater: false });
+      return 'apart';
     }
     if (!this.#yieldsTo(theirs) || !this.#isMeant(theirs, origin)) return 'stay';
     if (theirs.ageMs === 0) return 'wait';

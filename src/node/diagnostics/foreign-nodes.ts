@@ -18,6 +18,7 @@ const UNREADABLE = {
 const OF_SETTINGS: readonly string[] = [
   ...Object.values(UNREADABLE),
   'foreign-voters',
+  'founded-twice',
   'config-mismatch',
 ];
 

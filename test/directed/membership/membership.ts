@@ -53,14 +53,14 @@ export const MEMBERSHIP_SCRIPTS: readonly Directed[] = [
   },
   {
     id: 'present-voters',
-    says: 'a node that was given the present voters joins, unless it has a past under that list (member.J5)',
+    says: 'a node that was given the present voters joins, unless it has changed that list since (member.J5)',
     run: () => {
       const cluster = new Cluster();
       const first = cluster.start('n1', [], { firstVoters: 'n1' });
       first.core.setPresentVoters('n1,n2,n3');
       cluster.run(2_000);
       const blank = cluster.start('n2', [first.address], { firstVoters: 'n1,n2,n3' });
-      cluster.start('n3', [first.address], { firstVoters: 'n1,n2,n3' }).isBlank = false;
+      cluster.start('n3', [first.address], { firstVoters: 'n1,n2,n3' }).hasFirstVoters = false;
       cluster.run(5_000);
       if (first.state('n3') !== undefined) return 'n1 has admitted n3';
       return blank.joined && blank.core.founding === 'n1' ? null : 'n2 has not joined';
@@ -74,7 +74,7 @@ export const MEMBERSHIP_SCRIPTS: readonly Directed[] = [
       const [blank, used] = ['n2', 'n3'].map((name) =>
         cluster.start(name, [], { firstVoters: 'n1,n2,n3' }),
       ) as [Process, Process];
-      used.isBlank = false;
+      used.hasFirstVoters = false;
       cluster.run(5_000);
       const first = cluster.start('n1', [used.address], { firstVoters: 'n1' });
       first.core.setPresentVoters('n1,n2,n3');

@@ -63,8 +63,8 @@ export class Process implements Sleeper {
   latenessUs = 0;
   readonly #cluster: Cluster;
 
-  /** Whether its election has no past (member.J5). */
-  isBlank = true;
+  /** Whether its election knows of no change of the voters (member.J5). */
+  hasFirstVoters = true;
 
   constructor(
     cluster: Cluster,
@@ -84,7 +84,7 @@ export class Process implements Sleeper {
     const host = {
       send: (to: string, message: MembershipMessage): void => cluster.send(this, to, message),
       probe: (to: string, message: MembershipMessage): void => cluster.probe(this, to, message),
-      isBlank: (): boolean => this.isBlank,
+      hasFirstVoters: (): boolean => this.hasFirstVoters,
       notify: (change: MembershipChange): void => {
         this.changes.push({ atUs: cluster.nowUs, change });
         cluster.changed = true;
