@@ -43,8 +43,13 @@ export class Cordoning {
   #isOn = false;
   /** The elections that have nowhere to go; null while work moves. */
   #kept: readonly string[] | null = null;
-  /** Those that were found last, and since when nothing else is left. */
-  #left: { readonly names: string; readonly sinceMs: number } | null = null;
+  /** The elections to wait for. Later ones do not count, because they may never stop coming. */
+  #awaited = new Set<string>();
+  /** Until then, a lease is awaited too: its bid may be older than the call. */
+  #awaitsNewUntilMs = 0;
+  /** When an awaited lease last came or moved. */
+  #movedMs = 0;
+  #wereKept = new Set<string>();
   #reported = new Set<string>();
   #cancelCheck = (): void => {};
 
@@ -94,28 +99,36 @@ export class Cordoning {
   #checkAnew(): void {
     this.#cancelCheck();
     this.#kept = null;
-    this.#left = null;
-    if (this.#isOn) this.#cancelCheck = this.#port.setTimer(0, () => this.#check());
+    this.#awaited.clear();
+    this.#movedMs = ms(this.#port.runtime.elapsedUs());
+    this.#awaitsNewUntilMs = this.#movedMs + this.#renewMs;
+    if (this.#isOn) this.#cancelCheck = this.#port.setTimer(0, () => this.#check(true));
   }
 
   /**
    * What is left counts only after a renewal time: the next leaders of the rest need a moment to
    * begin, and so do the voters to name a successor that has just come.
    */
-  #check(): void {
+  #check(isFirst = false): void {
     const port = this.#port;
     const nowMs = ms(port.runtime.elapsedUs());
-    const { moving, kept } = this.#placement.leases;
-    const names = kept.join(' ');
-    if (moving.length > 0) this.#left = null;
-    else if (this.#left?.names !== names) this.#left = { names, sinceMs: nowMs };
-    const isSettled = this.#left !== null && nowMs - this.#left.sinceMs >= this.#renewMs;
+    const { moving, kept: unmoved, waiting } = this.#placement.leases;
+    const held = [...moving, ...unmoved];
+    if (isFirst || nowMs < this.#awaitsNewUntilMs) for (const name of held) this.#awaited.add(name);
+    const restless = [...moving, ...unmoved.filter((name) => !this.#wereKept.has(name))];
+    if (restless.some((name) => this.#awaited.has(name))) this.#movedMs = nowMs;
+    this.#wereKept = new Set(unmoved);
+    const isSettled = nowMs - this.#movedMs >= this.#renewMs;
+    const passing = new Set(waiting.filter((name) => !this.#awaited.has(name)));
+    const kept = unmoved.filter((name) => !passing.has(name));
     // Each lease costs a question to the node's thread, so thousands are looked at less often.
-    const nextMs = (isSettled ? this.#renewMs : CHECK_MS) + moving.length + kept.length;
+    const nextMs = (isSettled ? this.#renewMs : CHECK_MS) + held.length;
     this.#cancelCheck = port.setTimer(nextMs, () => this.#check());
     this.#kept = isSettled ? kept : null;
     port.reportCordon(this.#kept);
     if (!isSettled) return;
+    // A sibling that is asked later must hear if one of these moves.
+    this.#awaited = new Set(held.filter((name) => !passing.has(name)));
     const election = kept.find((name) => !this.#reported.has(name));
     this.#reported = new Set(kept);
     if (election !== undefined)

@@ -47,16 +47,24 @@ export class Placement {
     return this.#isCordoned;
   }
 
-  /** The elections that this node still leads: those that will move, and those that cannot. */
-  get leases(): { readonly moving: readonly string[]; readonly kept: readonly string[] } {
-    const moving: string[] = [];
-    const kept: string[] = [];
+  /** The elections of all jobs, whether this node leads them or only bids. */
+  get names(): readonly string[] {
+    return [...this.jobs].map(({ name }) => name);
+  }
+
+  /**
+   * The elections that this node still leads: those that will move, and those that cannot.
+   * `waiting` are those of both kinds whose job has not begun, because a successor may come.
+   */
+  get leases(): Readonly<Record<'moving' | 'kept' | 'waiting', readonly string[]>> {
+    const [moving, kept, waiting]: [string[], string[], string[]] = [[], [], []];
     for (const job of this.jobs) {
-      const { tenure } = job;
-      if (tenure !== null)
-        (tenure.isLost || job.moveTarget() !== null ? moving : kept).push(tenure.lease.name);
+      const { tenure, name } = job;
+      if (tenure === null) continue;
+      (tenure.isLost || job.moveTarget() !== null ? moving : kept).push(name);
+      if (job.isGivingWay) waiting.push(name);
     }
-    return { moving, kept };
+    return { moving, kept, waiting };
   }
 
   refresh(): void {
@@ -122,6 +130,7 @@ export class PlacedJob {
   /** Until then this node bids only to keep the job from a cordoned one; see `rest`. */
   #restEndMs = -Infinity;
   #hasFailedInTenure = false;
+  #isGivingWay = false;
   #challenger = new Challenger();
   /** When this node next looks for a better candidate. */
   #lookMs = 0;
@@ -136,6 +145,15 @@ export class PlacedJob {
   /** Null unless this node leads, or its job still stops. */
   get tenure(): Tenure | null {
     return this.#tenure;
+  }
+
+  /** Only a job that has entered has one. */
+  get name(): string {
+    return this.#bid!.name;
+  }
+
+  get isGivingWay(): boolean {
+    return this.#isGivingWay;
   }
 
   get failures(): number {
@@ -196,12 +214,14 @@ export class PlacedJob {
     const renewMs = ms(port.settings.election.renewUs);
     const endMs = Math.max(this.#restEndMs, isCordoned ? this.#nowMs + renewMs : -Infinity);
     const over = abortsWith(signal, tenure.lease.signal);
+    this.#isGivingWay = true;
     while (endMs - this.#nowMs >= 1 && !over.signal.aborted) {
       await pause(port, Math.min(renewMs, endMs - this.#nowMs), over.signal);
       const next = over.signal.aborted ? null : this.#successor;
       if (next !== null && (this.#placement.isCordoned || next.priority > FAILED))
         tenure.resign('handover', next.name);
     }
+    this.#isGivingWay = false;
     over.end();
   }
 
