@@ -97,7 +97,7 @@ export class ClusterNode implements AsyncDisposable {
     this.#cordoning = new Cordoning(port, campaigns.placement);
     this.#status = new StatusReporter(port, this.#jobs);
     this.#deprecated = new DeprecatedBehaviour(port, campaigns);
-    attachInternals(this, { port, jobs: this.#jobs });
+    attachInternals(this, { port, jobs: this.#jobs, placement: campaigns.placement });
     port.attach((news) => this.#onNews(news));
   }
 

@@ -1,10 +1,12 @@
 import type { Jobs } from './jobs/jobs.ts';
+import type { Placement } from './leadership/placement.ts';
 import type { NodePort } from './node/port.ts';
 
 /** What the command line, the metrics and the simulator need of a node beside its public API. */
 export interface Internals {
   readonly port: NodePort;
   readonly jobs: Jobs;
+  readonly placement: Placement;
 }
 
 /**

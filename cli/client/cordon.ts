@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import { listed } from '../../src/common/words.ts';
 import { Exit, UsageError } from '../common/output.ts';
 import type { Answer } from '../../src/admin/control.ts';
-import type { CordonAnswer } from '../../src/admin/cordon-control.ts';
+import type { CordonAnswer } from '../../src/maintenance/cordon-control.ts';
 import { AgentClient, type ClientFlags, clientCommand } from './agent-client.ts';
 import { print, printAnswer } from './client.ts';
 
@@ -21,7 +21,7 @@ interface CordonFlags extends ClientFlags {
 export function cordonCommand(): Command {
   return clientCommand('cordon')
     .option('--reason <TEXT>', 'shown by `bellwether status` until the machine is uncordoned')
-    .option('--strict', `exit code ${NEEDED} if work stays here, or the quorum needs this machine`)
+    .option('--strict', `exit code ${NEEDED} unless all work goes on without this machine`)
     .action(async (flags: CordonFlags) => {
       const agent = await AgentClient.find({ ...flags, needsTrust: flags.strict === true });
       const waiting = setTimeout(

@@ -124,13 +124,13 @@ class ClientSchedule implements WatchedSchedule {
  * and placement treat them as its own.
  */
 export class ClientSchedules {
-  readonly #internals: Internals;
+  readonly #internals: Pick<Internals, 'port' | 'jobs'>;
   /** By name, client and expression. */
   readonly #clients = new Map<string, ClientSchedule>();
   /** A placed job outlasts its grants, because it remembers that the job has failed here. */
   readonly #placedJobs = new Map<string, PlacedJob>();
 
-  constructor(internals: Internals) {
+  constructor(internals: Pick<Internals, 'port' | 'jobs'>) {
     this.#internals = internals;
   }
 

@@ -8,7 +8,7 @@ import type { ClusterNode } from '../cluster-node.ts';
 import type { LeaderInfo } from '../node/elections/leader-info.ts';
 import { areSiblings } from '../common/siblings.ts';
 import { isReservedTag } from '../common/reserved-tags.ts';
-import { runCordon, runUncordon } from './cordon-control.ts';
+import { runCordon, runUncordon } from '../maintenance/cordon-control.ts';
 import { SCHEDULE_USAGE, runScheduleControl } from './schedule-control.ts';
 import { VOTERS_USAGE, VOTERS_WORDS_MAX, runVoters, usage } from './voters-control.ts';
 import type { AgentNode } from './agent-node.ts';

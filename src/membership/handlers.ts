@@ -78,6 +78,7 @@ export class Handlers {
         this.#parts.observed.record(peer, ack.reachedAt);
     } else if (
       !this.#parts.relays.onAck(ack) &&
+      !this.#parts.linkTests.onAck(ack) &&
       !this.#parts.leave.onAck(ack.seq, ack.from) &&
       !this.#parts.unverified.hasAsked(from, ack.seq)
     )

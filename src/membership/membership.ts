@@ -203,6 +203,11 @@ export class Membership {
     this.#parts.finish();
   }
 
+  /** See `LinkTests.start`. `onWorks` must not call the membership. */
+  testLink(relay: string, target: string, timeoutMs: number, onWorks: () => void): () => void {
+    return this.#parts.linkTests.start(relay, target, timeoutMs, onWorks);
+  }
+
   /** Number of other members that run. */
   get others(): number {
     return this.#ctx.table.activeCount - 1;

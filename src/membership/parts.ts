@@ -10,6 +10,7 @@ import { IncarnationLimit } from './state/incarnation-limit.ts';
 import { Join } from './lifecycle/join.ts';
 import { Lateness } from './health/lateness.ts';
 import { Leave } from './lifecycle/leave.ts';
+import { LinkTests } from './detection/link-tests.ts';
 import { Merge } from './state/merge.ts';
 import { ObservedAddress } from './addressing/observed-address.ts';
 import { Prober } from './detection/probe.ts';
@@ -42,6 +43,7 @@ export class Parts {
   readonly merge: Merge;
   readonly prober: Prober;
   readonly relays: Relays;
+  readonly linkTests: LinkTests;
   readonly detector: FailureDetector;
   readonly reconnect: Reconnect;
   readonly gossip: Gossip;
@@ -76,6 +78,7 @@ export class Parts {
     this.lateness = new Lateness(ctx, this.merge);
     this.prober = new Prober(ctx);
     this.relays = new Relays(ctx);
+    this.linkTests = new LinkTests(ctx);
     this.detector = new FailureDetector(ctx, this.prober, this.merge);
     this.refuter = new Refuter(ctx, this.merge, this.prober, () => lifecycle.stop('silenced'));
     this.gossip = new Gossip(ctx);

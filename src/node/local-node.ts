@@ -41,6 +41,7 @@ import { LocalReplica, type ReplicaSearch, keepInMemory } from './replicas/repli
 import { type Waits, untilStep } from './until-step.ts';
 import { VoterAdmin, type VotersChanged, type VotersView } from './voters/admin.ts';
 import { leaveAfterOthersDrain } from './voters/last-votes.ts';
+import { type Reach, testReach } from './voters/reach.ts';
 import { VoterReplacement } from './voters/replacement.ts';
 
 /** How long a closing leader leaves the network to the election of its successor. */
@@ -653,8 +654,12 @@ export class LocalNode implements NodePort {
     return explainNode(this.driver, about, distributions);
   }
 
-  survey(prefix: Uint8Array): Promise<Survey> {
-    return this.#surveyor.survey(prefix);
+  survey(prefix: Uint8Array, isThorough = false): Promise<Survey> {
+    return this.#surveyor.survey(prefix, isThorough);
+  }
+
+  testReach(nodes: readonly string[], voters: readonly string[]): Promise<Reach> {
+    return testReach(this.driver, nodes, voters);
   }
 
   health(): Health {

@@ -15,6 +15,7 @@ import type { Owner } from './elections/owners.ts';
 import type { Found } from './elections/records.ts';
 import type { Health } from './diagnostics/health.ts';
 import type { Survey } from './elections/survey.ts';
+import type { Reach } from './voters/reach.ts';
 import type { VotersChanged, VotersView } from './voters/admin.ts';
 
 /*
@@ -150,8 +151,10 @@ export const REQUESTS = {
     >(),
   changeVoters:
     call<(change: VotersChange, signal: AbortSignal | undefined) => Promise<VotersChanged>>(),
-  /** Asks the voters for all elections. @param prefix Selects the saved values to fetch. */
-  survey: call<(prefix: Uint8Array) => Promise<Survey>>(),
+  /** Asks the voters for all elections. See `Surveyor.survey`. */
+  survey: call<(prefix: Uint8Array, isThorough?: boolean) => Promise<Survey>>(),
+  /** Tests which of these voters, which must answer this node, each of the nodes reaches. */
+  testReach: call<(nodes: readonly string[], voters: readonly string[]) => Promise<Reach>>(),
   /** Resolves after its news, when the state is stored. @param reason Null keeps the last one. */
   setCordon: call<(isOn: boolean, reason: string | null) => Promise<void>>(),
   /** Probes a member. Null without its ack. It may never settle if the node closes meanwhile. */

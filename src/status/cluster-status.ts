@@ -12,7 +12,8 @@ export interface ClusterStatus {
   readonly at: number;
   /**
    * - `down`: this node reaches no quorum that can elect a leader.
-   * - `degraded`: there is a quorum, but a voter does not answer or cannot write.
+   * - `degraded`: there is a quorum, but a voter does not answer, cannot write, or does not reach
+   *   another voter or a leader.
    * - `ok`: neither. Warnings alone do not change this.
    */
   readonly verdict: 'ok' | 'degraded' | 'down';
@@ -74,7 +75,7 @@ export interface QuorumStatus {
   readonly needed: number;
   /** How many voters answer. */
   readonly reachable: number;
-  /** How many more machines may fail, whichever they are, before the quorum is lost. */
+  /** How many more machines may fail, whichever they are, before a voter or leader lacks a quorum. */
   readonly mayFail: number;
   /** The machines whose failure alone would end the quorum. Do not reboot these. */
   readonly critical: readonly string[];

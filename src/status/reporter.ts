@@ -14,6 +14,7 @@ import { type Schema, numeric } from '../options/arguments.ts';
 import type { ClusterStatus, MemberStatus, StatusOptions } from './cluster-status.ts';
 import { jobsReport } from './jobs.ts';
 import { allElections, leadsOf, summarise } from './elections.ts';
+import { conditionsOfLinks, surveyWithLinks } from './links.ts';
 import { conditionsOfMachines } from './machines.ts';
 import { formatQuorum, quorumStatus } from './quorum.ts';
 import { problemsOf } from './schedules.ts';
@@ -47,11 +48,13 @@ export class StatusReporter {
     const port = this.#port;
     const { limit = LIMIT } = port.check.options('status', options, OPTIONS);
     // Other saved values are the application's own, and may be secret.
-    const survey = port.isClosed
+    const found = port.isClosed
       ? null
-      : await port.survey(new TextEncoder().encode(RECORD_PREFIX));
-    if (survey === null || port.isClosed)
+      : await surveyWithLinks(port, new TextEncoder().encode(RECORD_PREFIX));
+    if (found === null || port.isClosed)
       throw new BellwetherError('ERR_CLOSED', 'the node is closed');
+    const { survey, reach } = found;
+    const ofLinks = conditionsOfLinks(survey, reach);
     const { voters, isComplete } = survey;
     const known = port.members().filter(({ name }) => !isVisitor(name));
     const all = allElections(survey, known).filter(({ name }) => !isControls(name));
@@ -69,7 +72,7 @@ export class StatusReporter {
       cordon: cordonOf(tags),
       tags: Object.fromEntries(Object.entries(tags).filter(([key]) => !isReservedTag(key))),
     }));
-    const quorum = quorumStatus(voters, machines);
+    const quorum = quorumStatus(voters, machines, reach);
     const { schedules, failingItems, jobs, total, ...ofJobs } = jobsReport(survey, {
       nowMs: this.#jobs.time().nowMs ?? port.runtime.now().wallMs,
       leaseMs: port.longestLeaseMs(),
@@ -80,7 +83,9 @@ export class StatusReporter {
     const hasCompany = known.some(
       ({ name, state }) => state === 'alive' && name !== port.settings.name,
     );
-    const isWhole = voters.every(({ state, canWrite }) => state === 'answers' && canWrite);
+    const isWhole =
+      ofLinks.length === 0 &&
+      voters.every(({ state, canWrite }) => state === 'answers' && canWrite);
     const isDown = quorum === null || quorum.reachable < quorum.needed || survey.isBlocked;
     const at = Math.floor(port.runtime.now().wallMs);
     const clocks = new Map([...port.voterClocks().readings, [port.settings.name, at]]);
@@ -125,6 +130,7 @@ export class StatusReporter {
           clocks,
           replicasWait: port.voters().replicasWait,
         }),
+        ...ofLinks,
         ...ofServices.conditions,
         ...ofJobs.conditions,
         ...this.#warnings.current(ms(port.runtime.elapsedUs()), hasCompany),

@@ -3,8 +3,9 @@ import { agentNodeOf } from '../../src/admin/agent-node.ts';
 import { runControl } from '../../src/admin/control.ts';
 import { readCordon } from '../../src/common/cordon.ts';
 import { Kind } from '../../src/membership/wire/messages.ts';
-import { untilAborted } from '../../src/waiting.ts';
+import { pause, untilAborted } from '../../src/waiting.ts';
 import { TestMachines } from '../support/machines.ts';
+import { Replicas } from '../support/replicas.ts';
 
 async function cluster(voters = ['a', 'b', 'c']) {
   const world = new TestMachines();
@@ -135,5 +136,128 @@ describe('cordon --strict', () => {
     void nodes.c.lead('job', job);
     await world.run(5_000);
     expect(await ask('console')).toMatchObject({ maySwitchOff: true, leadingBeside: [] });
+  });
+});
+
+describe('the evidence for a yes', () => {
+  const cut = (one, other) => (from, to) => from !== one || to !== other;
+  const statusOf = (world, name) => world.until(world.node(name).status(), 10_000);
+
+  it.each(['bc', 'cb'])(
+    'is missing for the only voter that both others reach (%s is cut)',
+    async ([from, to]) => {
+      const { world, ask } = await cluster();
+      world.link = cut(from, to);
+      expect(await statusOf(world, 'a')).toMatchObject({
+        verdict: 'degraded',
+        quorum: { reachable: 3, mayFail: 0, critical: ['a'] },
+        warnings: [{ code: 'link-down', message: 'b and c do not reach each other' }],
+      });
+      expect(await ask('a')).toMatchObject({
+        maySwitchOff: false,
+        isCordoned: false,
+        verdict: expect.stringContaining('b would have no quorum'),
+      });
+      world.link = () => true;
+      expect((await ask('a')).maySwitchOff).toBe(true);
+    },
+  );
+
+  it('is missing for a voter that a leader elsewhere needs', async () => {
+    const { world, start, ask } = await cluster();
+    const worker = start('w');
+    await world.run(1_000);
+    void worker.lead('job', job);
+    await world.run(1_000);
+    world.link = cut('c', 'w');
+    expect((await statusOf(world, 'a')).quorum).toMatchObject({ mayFail: 0, critical: ['a', 'b'] });
+    expect((await ask('a')).verdict).toContain('w would have no quorum');
+    await world.run(1_000);
+    expect((await ask('c')).maySwitchOff).toBe(true);
+  });
+
+  it('is missing if a voter that stays refuses the lease of a leader', async () => {
+    const { world, start, ask } = await cluster();
+    for (const name of ['b', 'c']) {
+      world.kill(name);
+      start(name, { maxLeaseMs: 3_000 });
+    }
+    const worker = start('w', { leaseMs: 3_000 });
+    await world.run(12_000);
+    void worker.lead('job', job);
+    await world.run(1_000);
+    expect((await ask('b')).verdict).toContain('it gets no vote from: a');
+  });
+
+  it.each([0, 1_500])(
+    'lets exactly one of the last two workers go, which ask %i ms apart',
+    async (apartMs) => {
+      const { world, start, send } = await cluster(['w']);
+      for (const name of ['a', 'b']) {
+        const node = start(name);
+        await world.run(1_000);
+        void node.lead('mail', (lease) =>
+          job(lease).then(() => pause(agentNodeOf(node).port, 4_000)),
+        );
+      }
+      await world.run(1_000);
+      const first = send('a', 'cordon-strict');
+      await world.run(apartMs);
+      const may = allowed(
+        await world.until(Promise.all([first, send('b', 'cordon-strict')]), 60_000),
+      );
+      expect(may.filter(Boolean)).toHaveLength(1);
+      expect(world.leader('mail')).toBe(may[0] ? 'b' : 'a');
+    },
+  );
+
+  it('is missing if the successor dies while the job stops', async () => {
+    const { world, start, send } = await cluster(['w']);
+    const [a, b] = [start('a'), start('b')];
+    await world.run(1_000);
+    void a.lead('mail', (lease) => job(lease).then(() => world.pause('b')));
+    await world.run(1_000);
+    void b.lead('mail', job);
+    await world.run(1_000);
+    expect((await world.until(send('a', 'cordon-strict'), 60_000)).verdict).toContain(
+      'no node that stays has taken mail',
+    );
+  });
+
+  it('is found while new names keep coming', async () => {
+    const { world, nodes, send } = await cluster();
+    let answer = null;
+    for (let order = 0; order < 25 && answer === null; order += 1) {
+      if (order === 5) void send('a', 'cordon-strict').then((result) => (answer = result));
+      for (const node of [nodes.a, nodes.b]) {
+        void node.lead(`order-${order}`, job);
+        await world.run(100);
+      }
+    }
+    expect(answer).toMatchObject({ maySwitchOff: true, kept: [] });
+  });
+
+  it('lets one of three replicas go', async () => {
+    const app = new Replicas();
+    await app.ready('a b c');
+    await app.pass(10_000);
+    const ask = async (name) =>
+      (await runControl(agentNodeOf(app.node(name)), 'cordon-strict')).result;
+    expect(allowed(await app.until(Promise.all(['a', 'b'].map(ask)), 60_000))).toEqual([
+      true,
+      false,
+    ]);
+  });
+
+  it('is not shaken in `status` by mere loss, or by a voter that has just died', async () => {
+    const { world } = await cluster();
+    let state = 1;
+    world.link = () => (state = (state * 48_271) % 2_147_483_647) % 100 >= 10;
+    for (let i = 0; i < 10; i += 1) expect((await statusOf(world, 'a')).quorum.mayFail).toBe(1);
+    world.link = () => true;
+    world.kill('c');
+    const { quorum, warnings } = await statusOf(world, 'a');
+    expect(quorum).toMatchObject({ reachable: 2, mayFail: 0 });
+    expect(warnings.map(({ code }) => code)).not.toContain('link-down');
   });
 });

@@ -93,6 +93,10 @@ const MAY_IMPORT: Readonly<
       'src/jobs/',
     ],
   },
+  'src/maintenance/': {
+    any: ['src/common/', 'src/waiting.ts', 'src/node/', 'src/jobs/'],
+    types: ['src/cluster-node.ts', 'src/internals.ts', 'src/leadership/', 'src/status/'],
+  },
   'src/internals.ts': { any: [], types: ['src/'] },
   'src/cluster-node.ts': {
     any: [

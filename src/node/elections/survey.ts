@@ -27,6 +27,8 @@ export interface Survey {
   readonly elections: ReadonlyMap<string, Readonly<Surveyed>>;
   /** Names with a saved value that some node follows, but none wants to lead now. */
   readonly unclaimed: ReadonlyMap<string, Readonly<Surveyed>>;
+  /** For each voter that has listed all its names: the nodes that lead with a grant of it. */
+  readonly backed: ReadonlyMap<string, ReadonlySet<string>>;
   /** Why those without a leader have none. */
   readonly reason: NoLeaderReason;
   /** A majority has listed all its names. Each leader holds a grant of one of these voters. */
@@ -44,6 +46,7 @@ interface Cursor {
   readonly firstNonce: number;
   after: string;
   state: 'asked' | 'batch-read' | 'done';
+  readonly leaders: Set<string>;
 }
 
 /** Asks the voters for all elections of the cluster. It opens no session and changes nothing. */
@@ -62,12 +65,14 @@ export class Surveyor {
    * Callers share the survey that is under way, so many of them cost the voters no more than one.
    *
    * @param prefix Only saved values that begin with these bytes are fetched.
+   * @param isThorough The survey begins after this call, and waits for more than a majority.
    */
-  survey(prefix: Uint8Array): Promise<Survey> {
-    return (this.#running ??= this.#run(prefix).finally(() => (this.#running = null)));
+  async survey(prefix: Uint8Array, isThorough: boolean): Promise<Survey> {
+    if (isThorough) while (this.#running !== null) await this.#running;
+    return (this.#running ??= this.#run(prefix, isThorough).finally(() => (this.#running = null)));
   }
 
-  async #run(prefix: Uint8Array): Promise<Survey> {
+  async #run(prefix: Uint8Array, isThorough: boolean): Promise<Survey> {
     await this.#untilVotersAreHeard();
     const driver = this.#driver;
     const { election, runtime } = driver;
@@ -78,12 +83,14 @@ export class Surveyor {
     const unclaimed = new Map<string, Surveyed>();
     const { reachable } = election.quorum.reachable(runtime.now());
     const start = { nonce: 0, firstNonce: this.#nonce + 1, after: '', state: 'asked' } as const;
-    for (const voter of reachable) if (election.canSurvey(voter)) cursors.set(voter, { ...start });
+    for (const voter of reachable)
+      if (election.canSurvey(voter)) cursors.set(voter, { ...start, leaders: new Set() });
     election.onSurveyed = (answer) => take(answer, cursors.get(answer.from), elections, unclaimed);
     const isComplete = (): boolean =>
       [...cursors.values()].filter(({ state }) => state === 'done').length >= election.needed;
     const endUs = runtime.elapsedUs() + SURVEY_MS * 1_000;
-    const isOver = (): boolean => isComplete() || driver.isClosed || runtime.elapsedUs() > endUs;
+    const isOver = (): boolean =>
+      (isComplete() && !isThorough) || driver.isClosed || runtime.elapsedUs() > endUs;
     await Promise.all(
       [...cursors].map(([voter, cursor]) => this.#list(voter, cursor, prefix, isOver)),
     );
@@ -94,10 +101,12 @@ export class Surveyor {
     const reason =
       election.quorum.obstacle(runtime.now()) ?? (isBlocked ? 'no-quorum' : 'electing');
     const hasNoVoters = election.configuration.voters.length === 0;
+    const listed = [...cursors].filter(([, { state }]) => state === 'done');
     return {
       voters: voterStates(driver),
       elections,
       unclaimed,
+      backed: new Map(listed.map(([voter, { leaders }]) => [voter, leaders])),
       reason: hasNoVoters ? 'unknown' : reason,
       isComplete: isComplete(),
       isBlocked,
@@ -176,6 +185,7 @@ function take(
     const known = names.get(name) ?? { leader: null, term: 0, candidates: 0, record: null };
     if (names.size < 2 * NAMES_MAX) names.set(name, known);
     known.candidates = Math.max(known.candidates, bids);
+    if (leader !== '' && names.has(name)) cursor.leaders.add(leader);
     if (leader !== '' && term > known.term) Object.assign(known, { leader, term });
     if (record !== null && (known.record === null || isLater(record, known.record)))
       known.record = record;

@@ -64,8 +64,9 @@ it('cordon moves a client, says whether the quorum needs the machine, and lasts'
   exec('n2');
   await expect.poll(() => has('runs-n2'), SOON).toBe(true);
   expect(has('clean-n1')).toBe(true);
-  const spare = await run('cordon', '--socket', socket('n2'));
-  expect([spare.code, spare.stdout]).toEqual([0, expect.stringContaining('may be switched off')]);
+  const last = await run('cordon', '--socket', socket('n2'));
+  expect(last.code).toBe(0);
+  expect(last.stdout).toContain('off: no node that stays has taken db');
 
   await endAll();
   await start('n1', ...state);

@@ -1,18 +1,18 @@
-import { isCordoned } from '../common/cordon.ts';
+import type { ClusterNode } from '../cluster-node.ts';
 import { isRunning } from '../common/member.ts';
 import { areSiblings } from '../common/siblings.ts';
 import { listed } from '../common/words.ts';
+import type { Internals } from '../internals.ts';
 import type { Cordoned } from '../leadership/cordoning.ts';
 import type { NodePort } from '../node/port.ts';
 import type { ClusterStatus, MemberStatus } from '../status/cluster-status.ts';
-import type { AgentNode } from './agent-node.ts';
-import { stayingVoters } from './staying-voters.ts';
+import { RebootGuard } from './reboot-guard.ts';
 
-type Cordonable = Pick<AgentNode, 'node' | 'port'>;
+type Cordonable = Pick<Internals, 'port' | 'placement'> & { readonly node: ClusterNode };
 
 /** The answer to the commands `cordon` and `cordon-strict`. */
 export interface CordonAnswer extends Cordoned {
-  /** Whether the other machines have a quorum without this one, and no other node works on it. */
+  /** Whether all work goes on without this machine; see `RebootGuard`. */
   readonly maySwitchOff: boolean;
   /** The same in a sentence, with the cause. */
   readonly verdict: string;
@@ -32,8 +32,8 @@ interface Calls {
 const callsByPort = new WeakMap<NodePort, Calls>();
 
 /**
- * @param isStrict Leaves an earlier cordon as it is. A voter that is refused lifts the cordon that
- *   it has set, because the other voters would count it as gone, and be refused too.
+ * @param isStrict Leaves an earlier cordon as it is. A node that is refused lifts the cordon that
+ *   it has set, because the other machines would count it as gone, and be refused too.
  */
 export async function runCordon(
   on: Cordonable,
@@ -42,27 +42,32 @@ export async function runCordon(
 ): Promise<CordonAnswer> {
   const { node, port } = on;
   const before = isStrict ? await node.status({ limit: 0 }) : null;
+  const guard = new RebootGuard(on);
+  // A plain cordon takes effect at once, however slow the voters are.
+  const begun = guard.begin();
+  const certain = isStrict ? await begun : null;
   const calls = callsByPort.get(port) ?? { count: 0, isOnTrial: false };
   callsByPort.set(port, calls);
   const wasCordoned = port.cordonReason() !== null;
   if (before === null) calls.isOnTrial = false;
   else if (!wasCordoned && countsForOthers(before)) {
     // No work moves for a refusal that is certain.
-    const cordoned = cordonedVoters(on, before);
-    const staying = votersElsewhere(before).filter((name) => !cordoned.includes(name));
-    const obstacle = quorumObstacle(on, before, staying);
+    const obstacle = outageOf(before) ?? certain;
     if (obstacle !== null) return { kept: [], ...verdictOf(obstacle), isCordoned: false };
     calls.isOnTrial = true;
   }
   const hasReason = words.length > 0 && !(isStrict && wasCordoned);
   calls.count += 1;
   try {
-    const { kept } = await node.cordon(hasReason ? { reason: words.join(' ') } : {});
+    const options = hasReason ? { reason: words.join(' ') } : {};
+    const [{ kept }] = await Promise.all([node.cordon(options), begun]);
     const status = await node.status({ limit: 0 });
     const leadingBeside = leadingBesideOf(status);
     const obstacle =
-      neighbourObstacle(status, leadingBeside) ?? (await askVoters(on, status, isStrict));
-    if (obstacle === null && kept.length === 0) calls.isOnTrial = false;
+      neighbourObstacle(status, leadingBeside) ??
+      outageOf(status) ??
+      (await guard.obstacle(kept, isStrict));
+    if (obstacle === null) calls.isOnTrial = false;
     return { kept, ...verdictOf(obstacle), leadingBeside, isCordoned: !calls.isOnTrial };
   } finally {
     calls.count -= 1;
@@ -118,64 +123,12 @@ function neighbourObstacle(status: ClusterStatus, leading: readonly string[]): s
   return `this cordon does not cover ${listed(names)} on the same machine; cordon or stop ${names.length === 1 ? 'that node' : 'those nodes'} too`;
 }
 
-/** The voters that would elect without this machine, if none were cordoned. */
-function votersElsewhere(status: ClusterStatus): readonly string[] {
-  const here = membersHere(status).map(({ name }) => name);
-  return status.voters
-    .filter(({ name, state, canWrite }) => state === 'answers' && canWrite && !here.includes(name))
-    .map(({ name }) => name);
-}
+const outageOf = ({ verdict, summary }: ClusterStatus): string | null =>
+  verdict === 'down' ? summary : null;
 
-const cordonedVoters = ({ node }: Cordonable, status: ClusterStatus): readonly string[] =>
-  votersElsewhere(status).filter((name) =>
-    isCordoned(node.members.find((one) => one.name === name)),
-  );
-
-/** Whether a cordon of this node would count against voters on other machines. */
+/** Whether there is another machine, whose guard a cordon of this node would hold up. */
 function countsForOthers(status: ClusterStatus): boolean {
-  const here = membersHere(status).filter(({ isVoter }) => isVoter);
-  const isCovered = ({ name }: MemberStatus): boolean =>
-    name === status.node || areSiblings(name, status.node);
-  return here.some(isCovered) && here.length < status.voters.length;
-}
-
-async function askVoters(
-  on: Cordonable,
-  status: ClusterStatus,
-  isStrict: boolean,
-): Promise<string | null> {
-  const { quorum, node, verdict, summary } = status;
-  if (quorum === null || verdict === 'down') return summary;
-  if (!membersHere(status).some(({ isVoter }) => isVoter)) return null;
-  // Of two that ask together, the later name gives way at once, and the earlier one waits for that.
-  const isFinal = (cordoned: readonly string[]): boolean =>
-    !isStrict || cordoned.length === 0 || cordoned.some((name) => name < node);
-  const staying = await stayingVoters(on.port, votersElsewhere(status), quorum.needed, isFinal);
-  if (on.port.cordonReason() === null) return 'it was uncordoned meanwhile';
-  return quorumObstacle(on, status, staying);
-}
-
-/** Why `staying` are no quorum; null if they are one. */
-function quorumObstacle(
-  on: Cordonable,
-  status: ClusterStatus,
-  staying: readonly string[],
-): string | null {
-  const { quorum, verdict, summary } = status;
-  if (quorum === null || verdict === 'down') return summary;
-  if (staying.length >= quorum.needed) return null;
-  const cordoned = cordonedVoters(on, status);
-  const others = votersElsewhere(status).filter((name) => !cordoned.includes(name));
-  // If these are too few anyway, nobody has waited for their answers.
-  const unsure =
-    others.length < quorum.needed ? [] : others.filter((name) => !staying.includes(name));
-  const readOnly = status.voters.filter(({ canWrite }) => !canWrite).map(({ name }) => name);
-  const causes = Object.entries({
-    cordoned,
-    'not confirmed in time': unsure,
-    'cannot write': readOnly,
-  })
-    .filter(([, names]) => names.length > 0)
-    .map(([cause, names]) => `; ${cause}: ${names.join(', ')}`);
-  return `the quorum needs it (${quorum.reachable} of ${quorum.total} voters answer${causes.join('')})`;
+  const here = membersHere(status).map(({ name }) => name);
+  const counted = [...status.voters, ...status.members.filter(isRunning)];
+  return counted.some(({ name }) => !here.includes(name));
 }

@@ -1,0 +1,209 @@
+import { ms } from '../common/clocks.ts';
+import { isCordoned, readCordon } from '../common/cordon.ts';
+import { machinesOf } from '../common/machines.ts';
+import { majorityOf } from '../common/majority.ts';
+import { type Member, isRunning } from '../common/member.ts';
+import type { Internals } from '../internals.ts';
+import { RECORD_PREFIX } from '../jobs/schedule/schedule-record.ts';
+import type { Survey } from '../node/elections/survey.ts';
+import { NODES_AT_ONCE } from '../node/voters/reach.ts';
+import { pause } from '../waiting.ts';
+import { StayingNodes, isGoing } from './staying-nodes.ts';
+
+const LOOK_AGAIN_MS = 100;
+/** How long to wait for evidence, at least and in leases. Each probe may be lost. */
+const WAIT_MS = 5_000;
+const WAIT_LEASES = 2;
+/** The first look only sends the probes, and one survey of many names can take all the time. */
+const LOOKS_MIN = 3;
+
+/** The cluster at one moment. */
+interface View {
+  readonly survey: Survey;
+  readonly members: ReadonlyMap<string, Member>;
+  /** The members on this machine, and those on any machine with a cordon. */
+  readonly here: ReadonlySet<string>;
+  readonly besideCordon: ReadonlySet<string>;
+  readonly votesHere: boolean;
+  readonly needed: number;
+  /** The voters of other machines that answer and can write, by whether they are going. */
+  readonly willing: readonly string[];
+  readonly going: readonly string[];
+}
+
+/**
+ * Decides once whether this machine may be switched off: only if a node that stays has taken each
+ * of its jobs, and reaches a quorum of voters that stay. If the machine votes, every other leader
+ * and at least one voter must reach such a quorum too.
+ */
+export class RebootGuard {
+  readonly #on: Pick<Internals, 'port' | 'placement'>;
+  readonly #staying: StayingNodes;
+  /** The jobs of this node, and what other nodes on this machine led before the cordon. */
+  readonly #own = new Set<string>();
+  readonly #beside = new Set<string>();
+  /** The last leader of each job. Thousands of jobs may never all have one at the same moment. */
+  readonly #takers = new Map<string, string>();
+  /** The voters that each node has been shown to reach. */
+  readonly #reach = new Map<string, ReadonlySet<string>>();
+
+  constructor(on: Pick<Internals, 'port' | 'placement'>) {
+    this.#on = on;
+    this.#staying = new StayingNodes(on.port);
+  }
+
+  /** Call this before the work moves. @returns A cause of refusal that is certain already. */
+  async begin(): Promise<string | null> {
+    const { port, placement } = this.#on;
+    for (const name of placement.names) this.#own.add(name);
+    const view = await this.#look(false);
+    for (const [name, { leader }] of view.survey.elections)
+      if (leader !== port.settings.name && view.here.has(leader ?? '')) this.#beside.add(name);
+    return view.votesHere ? quorumObstacle(view, view.willing) : null;
+  }
+
+  /**
+   * Call this when the cordon is published and the work has left. It waits a little for evidence.
+   *
+   * @returns Why the machine must stay on; null if it may go.
+   */
+  async obstacle(kept: readonly string[], isStrict: boolean): Promise<string | null> {
+    const { port, placement } = this.#on;
+    const { runtime, closing, settings } = port;
+    const nowMs = (): number => ms(runtime.elapsedUs());
+    const untilMs = nowMs() + Math.max(WAIT_MS, WAIT_LEASES * ms(settings.election.leaseUs));
+    for (const name of placement.names) this.#own.add(name);
+    for (let looks = 1; !closing.signal.aborted; looks += 1) {
+      const view = await this.#look(true);
+      const { going, willing, votesHere } = view;
+      // Of two that ask together, the later name gives way at once, and the earlier one waits.
+      const waitsForOthers =
+        isStrict && going.length > 0 && going.every((one) => one > settings.name);
+      const certain = votesHere && !waitsForOthers ? quorumObstacle(view, willing) : null;
+      if (certain !== null) return certain;
+      if (kept.length > 0) return notTaken(kept);
+      const obstacle = await this.#missingEvidence(view);
+      if (closing.signal.aborted) break;
+      if (port.cordonReason() === null) return 'it was uncordoned meanwhile';
+      if (obstacle === null || (nowMs() >= untilMs && looks >= LOOKS_MIN)) return obstacle;
+      await pause(port, LOOK_AGAIN_MS, closing.signal);
+    }
+    return 'its node is closing';
+  }
+
+  async #look(isThorough: boolean): Promise<View> {
+    const { port } = this.#on;
+    // A status report may share this survey, and needs these values.
+    const survey = await port.survey(new TextEncoder().encode(RECORD_PREFIX), isThorough);
+    const known = port.members();
+    const members = new Map(known.map((member) => [member.name, member]));
+    const machines = machinesOf(known);
+    const beside = (some: readonly { readonly name: string }[]): ReadonlySet<string> => {
+      const theirs = new Set(some.map(({ name }) => machines.get(name)));
+      return new Set([...members.keys()].filter((name) => theirs.has(machines.get(name))));
+    };
+    const here = beside([port.settings]);
+    const elsewhere = survey.voters
+      .filter(({ name, state, canWrite }) => state === 'answers' && canWrite && !here.has(name))
+      .map(({ name }) => name);
+    return {
+      survey,
+      members,
+      here,
+      besideCordon: beside(known.filter((one) => isRunning(one) && isCordoned(one))),
+      votesHere: survey.voters.some(({ name }) => here.has(name) && isRunning(members.get(name))),
+      needed: majorityOf(survey.voters.length),
+      willing: elsewhere.filter((name) => !isGoing(members.get(name))),
+      going: elsewhere.filter((name) => isGoing(members.get(name))),
+    };
+  }
+
+  async #missingEvidence(view: View): Promise<string | null> {
+    const { survey, members, here, votesHere, needed } = view;
+    const voters = view.willing.filter((name) => this.#staying.has(members.get(name)));
+    const jobs = [...new Set([...this.#own, ...this.#beside])].filter((name) =>
+      survey.elections.has(name),
+    );
+    const left = jobs.filter((name) => !this.#isTaken(name, view));
+    if (votesHere && voters.length < needed) return quorumObstacle(view, voters);
+    if (!survey.isComplete && !survey.areVotersOld) return 'too few voters have said who leads';
+    if (left.length > 0) return notTaken(left);
+
+    const names = votesHere ? [...survey.elections.keys()] : jobs;
+    const leading = names.flatMap(
+      (name) => survey.elections.get(name)!.leader ?? this.#takers.get(name) ?? [],
+    );
+    const leaders = new Set(leading.filter((name) => !here.has(name)));
+    const lacksQuorum = (node: string): boolean =>
+      voters.filter((voter) => this.#reach.get(node)?.has(voter)).length < needed;
+    const unproven = [...new Set([...leaders, ...(votesHere ? voters : [])])].filter(lacksQuorum);
+    await this.#test(unproven, voters, survey);
+    const cutOff =
+      [...leaders].find(lacksQuorum) ??
+      (votesHere && voters.every(lacksQuorum) ? voters[0] : undefined);
+    if (cutOff === undefined) return null;
+    const unreached = view.willing.filter((voter) => !this.#reach.get(cutOff)?.has(voter));
+    return `without it, ${cutOff} would have no quorum (${needed} of ${survey.voters.length} voters are needed${causesOf(view, { 'it gets no vote from': unreached })})`;
+  }
+
+  #isTaken(name: string, { survey, members, here, besideCordon }: View): boolean {
+    const leader = survey.elections.get(name)!.leader ?? this.#takers.get(name);
+    if (leader === undefined) return false;
+    this.#takers.set(name, leader);
+    const member = members.get(leader);
+    if (!here.has(leader)) return !besideCordon.has(leader) && this.#staying.has(member);
+    // Only a sibling knows which of its leases are locks, which a cordon leaves alone.
+    const cordon = readCordon(member?.tags ?? {});
+    const isIdle = cordon?.isOn === true && !cordon.isMoving && cordon.kept.length === 0;
+    return isIdle && !this.#own.has(name);
+  }
+
+  async #test(
+    nodes: readonly string[],
+    voters: readonly string[],
+    { backed }: Survey,
+  ): Promise<void> {
+    const { port } = this.#on;
+    for (let at = 0; at < nodes.length && !port.isClosed; at += NODES_AT_ONCE)
+      for (const [node, reached] of await port.testReach(
+        nodes.slice(at, at + NODES_AT_ONCE),
+        voters,
+      )) {
+        // A voter that a leader reaches may still refuse it, as for a lease above its ceiling.
+        const leads = [...backed.values()].some((leaders) => leaders.has(node));
+        const granting = reached.filter(
+          (voter) => !leads || backed.get(voter)?.has(node) !== false,
+        );
+        this.#reach.set(node, new Set(granting));
+      }
+  }
+}
+
+const notTaken = ([first, ...more]: readonly string[]): string =>
+  `no node that stays has taken ${first}${more.length > 0 ? ` and ${more.length} more` : ''}`;
+
+/** Why `staying` are no quorum; null if they are one. */
+function quorumObstacle(view: View, staying: readonly string[]): string | null {
+  const { survey, needed, willing } = view;
+  if (staying.length >= needed) return null;
+  // If these are too few anyway, nobody has waited for their answers.
+  const unsure = willing.length < needed ? [] : willing.filter((name) => !staying.includes(name));
+  const answering = survey.voters.filter(({ state }) => state === 'answers').length;
+  return `the quorum needs it (${answering} of ${survey.voters.length} voters answer${causesOf(view, { 'not confirmed in time': unsure })})`;
+}
+
+/** Which voters do not count, and why. */
+function causesOf(
+  { survey, going, members }: View,
+  more: Record<string, readonly string[]>,
+): string {
+  return Object.entries({
+    cordoned: going.filter((name) => isCordoned(members.get(name))),
+    stopping: going.filter((name) => !isCordoned(members.get(name))),
+    ...more,
+    'cannot write': survey.voters.filter(({ canWrite }) => !canWrite).map(({ name }) => name),
+  })
+    .filter(([, names]) => names.length > 0)
+    .map(([cause, names]) => `; ${cause}: ${names.join(', ')}`)
+    .join('');
+}

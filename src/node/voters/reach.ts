@@ -1,0 +1,47 @@
+import { ms } from '../../common/clocks.ts';
+import type { NodeDriver } from '../driver.ts';
+import { untilStep } from '../until-step.ts';
+
+/** By node: the voters that it has just been shown to reach. A voter reaches itself. */
+export type Reach = ReadonlyMap<string, readonly string[]>;
+
+/** A test takes four datagrams, and mere loss must not look like a broken link. */
+const TRIES = 10;
+/** Each of its two round trips has two renewal times, as a voter has, but within these bounds. */
+const WAIT_MIN_MS = 1_000;
+const WAIT_MAX_MS = 3_000;
+/** With all their tries, so many nodes take a part of a relay's `OPEN_RELAYS_MAX` only. */
+export const NODES_AT_ONCE = 16;
+
+/**
+ * Tests the links between `nodes` and `voters`. It takes two round trips if all of them work.
+ *
+ * @param voters They answer this node, so they serve as the relays.
+ */
+export async function testReach(
+  driver: NodeDriver,
+  nodes: readonly string[],
+  voters: readonly string[],
+): Promise<Reach> {
+  const { name: self, election } = driver.settings;
+  const waitMs = Math.ceil(Math.min(Math.max(4 * ms(election.renewUs), WAIT_MIN_MS), WAIT_MAX_MS));
+  const reach = new Map(nodes.map((node) => [node, new Set(node === self ? voters : [node])]));
+  for (const voter of voters) reach.get(voter)?.add(self);
+  const untested = (): (readonly [string, string])[] =>
+    [...reach].flatMap(([node, reached]) =>
+      voters.filter((voter) => !reached.has(voter)).map((voter) => [node, voter] as const),
+    );
+  const ends: (() => void)[] = [];
+  const test = (node: string, voter: string): (() => void) =>
+    driver.membership.testLink(voter, node, waitMs, () => {
+      reach.get(node)!.add(voter);
+      reach.get(voter)?.add(node);
+    });
+  const isDone = (): boolean => untested().length === 0;
+  for (let tries = 0; tries < TRIES && !isDone() && !driver.isClosed; tries += 1) {
+    driver.run(() => ends.push(...untested().map(([node, voter]) => test(node, voter))));
+    await untilStep(driver, isDone, waitMs / TRIES);
+  }
+  for (const end of ends) end();
+  return new Map(nodes.map((node) => [node, voters.filter((one) => reach.get(node)!.has(one))]));
+}
