@@ -46,6 +46,7 @@ export const INVARIANTS = {
   'jobs.C1': 'a cordoned node kept or began work that another node could do',
   'jobs.C2': 'an election had no steady leader while nodes were cordoned',
   'jobs.C3': 'a cordon told a scheduled run in progress to stop',
+  'jobs.C4': 'a job stopped when machines were switched off that `cordon --strict` had let go',
   'jobs.G1': 'a job lost its lease while it drained, because voters were stopped with it',
   'jobs.G2': 'a voter that the quorum did not need waited for a drain',
   'jobs.J7': 'a regular run began after its schedule was paused',

@@ -9,6 +9,7 @@ import { timingOf } from '../plan/timings.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import { sleepIn } from './program-world.ts';
+import { rehearseReboots } from './reboots.ts';
 
 /** The jobs of the rehearsals. They never fail, so nothing but maintenance moves them. */
 const WORKER = 'worker';
@@ -67,9 +68,13 @@ export class Maintenance {
     const machines = [...this.#nodes.keys()].filter(({ process }) => process !== null);
     const pass = (leases: number): Promise<void> => runUntil(world.nowUs + leases * this.#leaseUs);
     const isWhole = (): boolean => machines.every((machine) => this.#reachesAll(machine));
-    const which = this.#dice.pick(['none', 'cordon', 'stop', 'stop'] as const);
-    if (which === 'none' || machines.length < 2 || !isWhole()) return;
-    await (which === 'cordon' ? this.#cordon(machines, pass) : this.#stop(machines, pass));
+    const which = this.#dice.pick(['reboot', 'cordon', 'stop', 'stop'] as const);
+    if (machines.length < 2 || !isWhole()) return;
+    if (which === 'stop') return this.#stop(machines, pass);
+    const nodes = new Map(machines.map((machine) => [machine, this.#nodes.get(machine)!.node]));
+    if (which === 'cordon') await this.#cordon(machines, pass);
+    for (const node of nodes.values()) void node.uncordon();
+    await rehearseReboots(world, nodes, pass);
   }
 
   #reachesAll(machine: Machine): boolean {
@@ -119,11 +124,12 @@ export class Maintenance {
     const working = new Set<Machine>();
     let running: Machine | null = null;
     let isSettled = false;
+    let isOver = false;
     let tenures = 0;
     const begins = (machine: Machine, what: string): void =>
       violations.check(
         'jobs.C1',
-        !isSettled || willing === 0 || !cordoned.includes(machine),
+        !isSettled || isOver || willing === 0 || !cordoned.includes(machine),
         world.nowUs,
         () => `${machine.name} began '${what}' although it is cordoned`,
       );
@@ -143,10 +149,10 @@ export class Maintenance {
         await this.#sleep(machine, this.#leaseUs);
         running = null;
         const words = (): string => `a run on ${machine.name} was told to stop`;
-        violations.check('jobs.C3', !signal.aborted, world.nowUs, words);
+        violations.check('jobs.C3', isOver || !signal.aborted, world.nowUs, words);
       };
       node.on('elected', ({ election }) => {
-        if (election !== WORKER && election !== ROUNDS) return;
+        if (isOver || (election !== WORKER && election !== ROUNDS)) return;
         const words = (): string => `'${election}' is handed back and forth`;
         violations.check('jobs.C2', (tenures += 1) <= TENURES_MAX, world.nowUs, words);
       });
@@ -186,6 +192,7 @@ export class Maintenance {
     // The next leader shows how the cordoned nodes bid.
     if (willing > 1 && leader !== undefined) stops.get(leader)!.abort();
     await pass(2);
+    isOver = true;
     world.marks.hit(willing === 0 ? 'all-cordoned' : 'cordon-rehearsed');
   }
 

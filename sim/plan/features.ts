@@ -39,6 +39,8 @@ export const Part = {
   jobs: 100,
   jobPressures: 101,
   maintenance: 150,
+  reboots: 151,
+  editedLists: 152,
   diskLatency: 200,
   records: 201,
   queues: 202,

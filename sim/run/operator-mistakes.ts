@@ -132,7 +132,7 @@ function restart(world: World, machine: Machine): void {
 }
 
 /** Waits until all voters serve and all elections have a leader (live.L13). */
-function recovers(world: World, moreUs = 0): boolean {
+export function recovers(world: World, moreUs = 0): boolean {
   const { viewUs, leaderUs } = convergenceUs(world.plan);
   const boundUs = viewUs + leaderUs + moreUs;
   const missing = until(world, boundUs, () => [

@@ -2,6 +2,7 @@ import { excuseFor } from '../invariants/excuses.ts';
 import { missingLeaders, missingViews } from '../invariants/liveness.ts';
 import { Observer } from '../invariants/observer.ts';
 import { Trace, type TraceLevel } from '../kernel/trace.ts';
+import { checkEditedLists } from './edited-lists.ts';
 import { gapsOf, missedStart } from './gaps.ts';
 import { measure } from './measures.ts';
 import { type Plan, isScenario } from '../plan/plan.ts';
@@ -84,6 +85,9 @@ export function runPlan(plan: Plan, options: RunOptions = {}): RunResult {
       if (!broken()) checkLostDisks(world);
       if (!broken()) checkCore(world, observer);
       if (!broken() && world.marks.of('core-alone') === 0) checkDisaster(world, observer);
+      // The faults of these two never end.
+      const isWhole = world.marks.of('core-alone') + world.marks.of('disaster') === 0;
+      if (!broken() && isWhole && !isScenario(plan)) checkEditedLists(world);
     }
     if (!broken()) auditRecords(world);
   }

@@ -1,4 +1,5 @@
 import type { StartName } from '../model-checking/all-starts.ts';
+import type { Wanted } from '../plan/generate.ts';
 
 /** The kind of run that the `seed` of a mutant belongs to. */
 export const SHORT_RUN = { nodes: 3, timing: 'loopback', chaosUs: 12_000_000 } as const;
@@ -21,6 +22,8 @@ export interface Mutant {
   readonly workload?: 'jobs' | 'replicas';
   /** A seed of `SHORT_RUN` that finds it. It is tried first, because a whole run takes longer. */
   readonly seed?: number;
+  /** The size of that run, if the bug needs nodes without a vote. */
+  readonly nodes?: number;
   readonly file: string;
   /**
    * The code to replace, without type annotations. It must match exactly once; white space does not
@@ -29,6 +32,11 @@ export interface Mutant {
   readonly find: string;
   readonly replace: string;
 }
+
+export const shortRunOf = ({ nodes = SHORT_RUN.nodes }: Pick<Mutant, 'nodes'>): Wanted => ({
+  ...SHORT_RUN,
+  nodes,
+});
 
 /** A planted bug in code that the simulator does not run. Its `find` is TypeScript as written. */
 export interface TestedMutant extends Pick<Mutant, 'id' | 'bug' | 'file' | 'find' | 'replace'> {

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import type { Plan } from '../plan/plan.ts';
-import { type Mutant, SHORT_RUN, applyMutant } from './mutant.ts';
 import { exploreAll } from './explorer.ts';
+import { type Mutant, applyMutant, shortRunOf } from './mutant.ts';
 import { readScenario } from './files.ts';
 import { type Task, runTasks, seedTasks } from './pool.ts';
 import type { RunSummary } from './summary.ts';
@@ -152,7 +152,7 @@ async function scoreOne(mutant: Mutant, options: ScoreOptions): Promise<Score> {
     const own = mutant.script === undefined ? null : await byScript({ id: mutant.script });
     if (own !== null) return own;
     if (mutant.seed !== undefined) {
-      const short = await search(seedTasks(mutant.seed, mutant.seed, SHORT_RUN, 0, true));
+      const short = await search(seedTasks(mutant.seed, mutant.seed, shortRunOf(mutant), 0, true));
       if (short !== undefined)
         return found(short, `short run (${short.invariant ?? short.verdict})`);
     }

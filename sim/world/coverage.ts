@@ -48,6 +48,8 @@ const NAMES = [
   'shorter-lease-rolled',
   'terms-from-fast-clock',
   'state-dir-left-out',
+  'lists-edited',
+  'founded-anew',
   'leave',
   'loss-undetectable',
   'lost-blocked',
@@ -106,6 +108,8 @@ const NAMES = [
   'cordon',
   'cordon-rehearsed',
   'all-cordoned',
+  'reboot-allowed',
+  'reboot-refused',
   'stop-together',
   'stop-with-quorum',
 ] as const;

@@ -74,6 +74,8 @@ export class Machine {
   isObserver = false;
   /** The voters that an operator wrongly gave the next processes here, with no state directory. */
   ownVoters: readonly string[] | null = null;
+  /** The list of the next processes here, if an operator has brought it up to date. */
+  editedVoters: readonly string[] | null = null;
   /** Whether an operator starts the next processes here without their state directory. */
   isStateDirLeftOut = false;
   /** The lease of the next processes here, if it is not the plan's. */
@@ -136,6 +138,7 @@ export class Machine {
       ...this.#mixedTimes(plan),
       ...(this.leaseUs !== null && { leaseUs: this.leaseUs }),
       ...(this.isObserver && { isReplica: false, isDurable: false }),
+      ...(this.editedVoters !== null && { founded: namedVoters(this.editedVoters) }),
       persistent: this.disk.read(),
       shutdown: this.handedOn,
     };

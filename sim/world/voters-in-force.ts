@@ -22,9 +22,11 @@ export class VotersInForce {
     return new Map(
       this.#machines
         .filter(({ isGone }) => !isGone)
-        .map(({ name, replica, process, disk }) => [
+        .map(({ name, replica, process, disk, editedVoters }) => [
           replica ?? name,
-          process?.node.election.configuration ?? disk.fields?.configuration ?? this.#first,
+          process?.node.election.configuration ??
+            disk.fields?.configuration ??
+            (editedVoters === null ? this.#first : namedVoters(editedVoters)),
         ]),
     );
   }

@@ -1,6 +1,7 @@
 import type { Mutant } from '../../sim/runner/mutant.ts';
 
 const PLACEMENT = 'src/leadership/placement.ts';
+const GUARD = 'src/maintenance/reboot-guard.ts';
 const LAST_VOTES = 'src/node/voters/last-votes.ts';
 
 const BUGS: readonly Omit<Mutant, 'workload'>[] = [
@@ -83,6 +84,23 @@ const BUGS: readonly Omit<Mutant, 'workload'>[] = [
     file: 'src/leadership/cordoning.ts',
     find: 'this.#kept !== null &&',
     replace: '',
+  },
+  {
+    id: 'yes-without-links',
+    bug: 'a machine may go although those that stay do not reach each other',
+    seed: 6,
+    file: GUARD,
+    find: 'if (cutOff === undefined) return null;',
+    replace: 'return null;',
+  },
+  {
+    id: 'yes-without-taker',
+    bug: 'a machine may go because it holds nothing, although no node that stays has its jobs',
+    seed: 6,
+    nodes: 5,
+    file: GUARD,
+    find: '!this.#isTaken(name, view)',
+    replace: 'false',
   },
 ];
 

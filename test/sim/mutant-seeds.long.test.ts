@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { runJobs } from '../../sim/jobs/run-jobs.ts';
 import { MUTANTS } from '../mutants/index.ts';
-import { SHORT_RUN } from '../../sim/runner/mutant.ts';
+import { SHORT_RUN, shortRunOf } from '../../sim/runner/mutant.ts';
 import { planOf } from '../../sim/plan/generate.ts';
 import { runPlan } from '../../sim/run/run.ts';
 
@@ -23,4 +23,12 @@ it.each(seedsOf('replicas'))(
 
 it.each(seedsOf())('the short run of seed %i passes without a planted bug', (seed) =>
   expect(runPlan(planOf(seed, SHORT_RUN)).verdict).toBe('pass'),
+);
+
+it.each(MUTANTS.filter(({ nodes }) => nodes !== undefined))(
+  'the larger run of $id passes without it',
+  async (mutant) => {
+    const plan = planOf(mutant.seed!, shortRunOf(mutant));
+    expect((mutant.workload === 'jobs' ? await runJobs(plan) : runPlan(plan)).verdict).toBe('pass');
+  },
 );
