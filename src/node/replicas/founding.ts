@@ -206,7 +206,9 @@ export class Founding {
     const others = all.filter((name) => !kept.includes(name));
     const most = Math.min(all.length, this.#settings.votersWanted);
     const count = most % 2 === 1 ? most : most - 1;
-    const added = chooseVoters(kept, others, count - kept.length, machinesOf(members));
+    // If the kept ones could still elect under their list, each new majority must overlap theirs.
+    const room = hasMajority(election.configuration.voters, replicas) ? 0 : count - kept.length;
+    const added = chooseVoters(kept, others, room, machinesOf(members));
     const voters = [...kept, ...added].sort();
     this.#calm = null;
     logger.info(

@@ -28,6 +28,7 @@ describe('replicas need no operator', () => {
     else app.kill('a');
     // The second observer inherits the list, and has never met its voter.
     app.observe('y');
+    app.machine('y').local.settings.membership.retentionUs = 60_000_000; // in place of a day
     await app.pass(20_000);
     await app.down('x');
     await app.pass(620_000);
@@ -51,6 +52,8 @@ describe('replicas need no operator', () => {
     for (const name of voting) app.up(name);
     await worksAgain(app);
     expect(app.tenures.at(-1)!.found).toBe(saved);
+    // The survivor is a majority of its list, so no majority of newcomers may begin without it.
+    expect(app.node(voting[0]!).voters.voters).toHaveLength(1);
   });
 });
 
