@@ -7,6 +7,7 @@ import { report } from '../support/results.ts';
 import { docker } from './platforms/docker.ts';
 import { Guest } from './platforms/guest.ts';
 import { CACHE, requirePrograms, say } from './platforms/host.ts';
+import { kubernetes } from './platforms/kubernetes.ts';
 import type { Part } from './platforms/part.ts';
 import { startQemu } from './platforms/qemu.ts';
 import { COLUMNS, Steps } from './platforms/steps.ts';
@@ -23,7 +24,7 @@ import { systemd } from './platforms/systemd.ts';
  * --keep        Leaves the guest running. The next run with --keep uses it again.
  * --run SCRIPT  Only runs a script in the part's running guest. `poweroff` ends the guest.
  */
-const PARTS: readonly Part[] = [systemd, docker];
+const PARTS: readonly Part[] = [systemd, docker, kubernetes];
 
 const folderOf = ({ name }: Part): string => join(CACHE, `running-${name}`);
 

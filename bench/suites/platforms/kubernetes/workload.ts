@@ -1,0 +1,127 @@
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { parseAllDocuments } from 'yaml';
+import { ROOT } from '../../../support/results.ts';
+import type { Guest } from '../guest.ts';
+import { quoted } from '../host.ts';
+import { askPods } from './cluster.ts';
+import { type Release, imageOf } from './images.ts';
+import { MIN_READY_S, PROBE_S, PROGRESS_S, SEEDS_CACHE_S } from './times.ts';
+
+export interface Pod {
+  readonly metadata: { readonly name: string; readonly uid: string; deletionTimestamp?: string };
+  readonly spec: { readonly containers: readonly { readonly image: string }[] };
+  readonly status: {
+    readonly podIP?: string;
+    readonly containerStatuses?: readonly {
+      readonly containerID?: string;
+      readonly ready: boolean;
+      readonly restartCount: number;
+    }[];
+  };
+}
+
+/** What an operator does with one of our manifests: a Service, the pods' controller and a budget. */
+export class Workload {
+  readonly kind: string;
+  readonly name: string;
+  readonly #service: string;
+  readonly #guest: Guest;
+  readonly #text: string;
+
+  constructor(guest: Guest, file: string) {
+    this.#guest = guest;
+    this.#text = readFileSync(join(ROOT, file), 'utf8');
+    const [service, controller] = parseAllDocuments(this.#text);
+    this.kind = controller!.get('kind') as string;
+    this.name = controller!.getIn(['metadata', 'name']) as string;
+    this.#service = service!.getIn(['metadata', 'name']) as string;
+  }
+
+  /** Applies the manifest, with no other changes than these, and waits for the rollout. */
+  async rollOut(release: Release): Promise<void> {
+    const documents = parseAllDocuments(this.#text);
+    const controller = documents[1]!;
+    const container = ['spec', 'template', 'spec', 'containers', 0];
+    controller.setIn([...container, 'image'], imageOf(release));
+    const setVariable = (name: string, value: string): void =>
+      controller.addIn([...container, 'env'], { name, value });
+    setVariable('BELLWETHER_PRESET', 'edge');
+    const probe = [...container, 'readinessProbe'];
+    controller.setIn([...probe, 'periodSeconds'], PROBE_S);
+    if (controller.hasIn([...probe, 'initialDelaySeconds']))
+      controller.setIn([...probe, 'initialDelaySeconds'], SEEDS_CACHE_S);
+    if (this.kind === 'Deployment') {
+      setVariable('BELLWETHER_SEEDS_CACHE_MS', String(SEEDS_CACHE_S * 1_000));
+      controller.setIn(['spec', 'minReadySeconds'], MIN_READY_S);
+      controller.setIn(['spec', 'progressDeadlineSeconds'], PROGRESS_S);
+    }
+    const text = quoted(documents.map(String).join(''));
+    await this.#guest.run(`kubectl apply --server-side --force-conflicts -f - <<< ${text}`);
+    await this.#guest.run(`kubectl rollout status ${this.kind}/${this.name}`);
+    await this.settled();
+  }
+
+  async scale(count: number): Promise<void> {
+    await this.#guest.run(`kubectl scale ${this.kind}/${this.name} --replicas ${count}`);
+    await this.settled(count);
+  }
+
+  /** Waits until there are only `count` pods, which are ready. */
+  async settled(count = 3): Promise<void> {
+    const isReady = ({ metadata, status }: Pod): boolean =>
+      metadata.deletionTimestamp === undefined && status.containerStatuses?.[0]?.ready === true;
+    await this.#until(
+      `${count} ready pods`,
+      (pods) => pods.length === count && pods.every(isReady),
+    );
+  }
+
+  async pods(): Promise<readonly Pod[]> {
+    const list = await this.#guest.run(`${askPods(`?labelSelector=app=${this.name}`)} --fail`);
+    return (JSON.parse(list) as { items: Pod[] }).items;
+  }
+
+  /** Signals process 1 of the pod's container. */
+  async signal({ status }: Pod, signal: 'KILL' | 'STOP' | 'CONT'): Promise<void> {
+    const id = status.containerStatuses![0]!.containerID!.replace('containerd://', '');
+    await this.#guest.run(`ctr --namespace k8s.io tasks kill --signal SIG${signal} ${id}`);
+  }
+
+  /** Sets off the fault of the release `faulty` in every pod. */
+  async crash(): Promise<void> {
+    for (const pod of await this.pods()) {
+      const volumes = `/var/lib/kubelet/pods/${pod.metadata.uid}/volumes`;
+      await this.#guest.run(`touch ${volumes}/kubernetes.io~empty-dir/tmp/crash`);
+      await this.signal(pod, 'KILL');
+    }
+    const isCrashing = ({ status }: Pod): boolean =>
+      status.containerStatuses!.every(({ ready, restartCount }) => !ready && restartCount > 0);
+    await this.#until('a crash loop', (pods) => pods.every(isCrashing));
+  }
+
+  /** Asks for an eviction, as `kubectl drain` does. @returns Whether the budget allows it. */
+  async evict({ metadata: { name } }: Pod, deleteOptions: object = {}): Promise<boolean> {
+    const body = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name }, deleteOptions };
+    const answer = await this.#guest.run(
+      `${askPods(`/${name}/eviction`)} --json ${quoted(JSON.stringify(body))}`,
+    );
+    const { code } = JSON.parse(answer) as { code: number };
+    assert(code === 201 || code === 429, answer);
+    return code === 201;
+  }
+
+  /** The addresses that CoreDNS gives for the Service. */
+  async listed(): Promise<readonly string[]> {
+    const name = `${this.#service}.default.svc.cluster.local`;
+    return (await this.#guest.run(`dig +short @192.0.2.1 ${name}`)).split('\n');
+  }
+
+  async #until(what: string, test: (pods: readonly Pod[]) => boolean): Promise<void> {
+    for (let tries = 0; !test(await this.pods()); tries += 1) {
+      assert(tries < 50, `waited in vain for ${what}`);
+      await this.#guest.run('sleep 3');
+    }
+  }
+}
