@@ -8,6 +8,7 @@ import { DNS_CACHE_S } from './times.ts';
 
 export const VERSIONS = { Kubernetes: '1.34.3', CoreDNS: '1.8.4' };
 
+const PODS = 'https://127.0.0.1:6443/api/v1/namespaces/default/pods';
 const PROGRAMS = 'kube-apiserver kube-controller-manager kube-scheduler kubelet kubectl coredns';
 
 /** Starts the cluster and gives it a key, unless a kept guest has it already. */
@@ -24,5 +25,4 @@ export async function startCluster(guest: Guest): Promise<void> {
 }
 
 /** A command that asks the API about pods, and starts far more quickly than kubectl. */
-export const askPods = (rest: string): string =>
-  `curl --config .kube/curl ${quoted(`https://127.0.0.1:6443/api/v1/namespaces/default/pods${rest}`)}`;
+export const askPods = (rest: string): string => `curl --config .kube/curl ${quoted(PODS + rest)}`;
