@@ -97,6 +97,29 @@ it('a voter that was cut off leaves no alarm behind', async () => {
   expect(cluster.warned('job-abandoned')).toEqual([]);
 });
 
+it('a voter that was cut off does not take a leave that it has missed for a crash', async () => {
+  const { cluster, said } = await site();
+  cluster.isolate('a');
+  void cluster.node('w').close();
+  expect(await said(90_000)).toMatch(GONE);
+  cluster.heal();
+  expect(await said(30_000)).toBe('');
+  expect(cluster.node('a').members.find(({ name }) => name === 'w').state).toBe('failed');
+});
+
+it.each(['are cut off', 'restart'])(
+  'a crash stays reported if the other voters %s',
+  async (how) => {
+    const { cluster, said } = await site();
+    cluster.link = (from, to) => from === to;
+    cluster.kill('w');
+    await cluster.run(40_000);
+    cluster.heal();
+    if (how === 'restart') for (const name of ['b', 'c']) await cluster.restart(name);
+    expect(await said(30_000)).toMatch(GONE);
+  },
+);
+
 it('a close after an uncaught exception is a crash, which any node can forget', async () => {
   const { cluster, said } = await site();
   noteException(internalsOf(cluster.node('w')).port);

@@ -1,10 +1,11 @@
 import { ms } from '../../common/clocks.ts';
+import { majorityOf } from '../../common/majority.ts';
 import { type Member, isRunning } from '../../common/member.ts';
-import { ROSTER_TAG, SHARE_TAG } from '../../common/reserved-tags.ts';
+import { JOBS_TAG, ROSTER_TAG, SHARE_TAG } from '../../common/reserved-tags.ts';
 import { CRASH_LOOP, lineageOf } from '../../common/restarts.ts';
 import type { NodePort } from '../../node/port.ts';
 import type { JobWatch } from '../job-watch.ts';
-import type { JobProblem } from '../jobs-tag.ts';
+import { type JobProblem, problemsIn } from '../jobs-tag.ts';
 import { surveySchedules } from '../schedule/schedule-record.ts';
 import { CANDIDATE, CRASHED, REMOVED, rosterOf } from './roster.ts';
 
@@ -21,6 +22,8 @@ interface Crash {
   readonly isDeath: boolean;
   /** How many crashes in a row have left no candidate. */
   readonly count: number;
+  /** The voters of that moment, if this node had no quorum and may have missed a leave. */
+  readonly witnesses: readonly Member[];
   /** The voters know of no leader that the tags do not show. */
   isConfirmed: boolean;
   wellSinceMs: number | null;
@@ -72,7 +75,9 @@ export class AbandonedJobs {
     if (!this.#crashes.has(name) && this.#crashes.size >= JOBS_MAX) return;
     const { count: before = 0, isConfirmed = false } = this.#crashes.get(name) ?? {};
     const count = Math.min(999_999, before + (this.#hasCandidate(name) ? 0 : 1));
-    this.#crashes.set(name, { member, isDeath, count, isConfirmed, wellSinceMs: null });
+    const voters = isDeath && !this.#port.hasQuorum() ? this.#port.voters().voters : [];
+    const witnesses = this.#port.members().filter((one) => voters.includes(one.name));
+    this.#crashes.set(name, { member, isDeath, count, witnesses, isConfirmed, wellSinceMs: null });
     this.#stopWatching ??= this.#watch.addSource(this);
   }
 
@@ -90,6 +95,16 @@ export class AbandonedJobs {
     return false;
   }
 
+  /** Whether a majority of the voters has run all the time, and does not miss the job. */
+  #isDenied(job: string, { witnesses }: Crash, running: readonly Member[]): boolean {
+    const misses = ({ tags }: Member): boolean =>
+      problemsIn(tags[JOBS_TAG]).some(({ kind, name }) => kind === 'abandoned' && name === job);
+    const denying = running.filter(
+      (now) => witnesses.some((then) => isSame(then, now)) && !misses(now),
+    );
+    return denying.length >= majorityOf(this.#port.voters().voters.length);
+  }
+
   /** The watch calls this once a second. */
   problems(): readonly JobProblem[] {
     const port = this.#port;
@@ -105,7 +120,8 @@ export class AbandonedJobs {
         this.#hasCandidate(name) || running.some(({ tags }) => SHARE_TAG + name in tags);
       // A deploy that kills the process may have removed the job.
       const isBack = crash.isDeath && lineages.has(lineageOf(crash.member));
-      crash.wellSinceMs = isServed || isBack ? (crash.wellSinceMs ?? nowMs) : null;
+      const isWell = isServed || isBack || this.#isDenied(name, crash, running);
+      crash.wellSinceMs = isWell ? (crash.wellSinceMs ?? nowMs) : null;
       if (nowMs - (crash.wellSinceMs ?? nowMs) >= STEADY_MS) this.#forget(name);
       else if (!isJudge && crash.member.name !== self) crash.isConfirmed = false;
       else if (!isServed || crash.count >= CRASH_LOOP) suspects.set(name, crash);
