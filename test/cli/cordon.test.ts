@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { createTestCluster } from '../../sim/testing/index.ts';
 import { agentNodeOf } from '../../src/admin/agent-node.ts';
 import { runControl } from '../../src/admin/control.ts';
 import { readCordon } from '../../src/common/cordon.ts';
@@ -235,6 +236,17 @@ describe('the evidence for a yes', () => {
       }
     }
     expect(answer).toMatchObject({ maySwitchOff: true, kept: [] });
+  });
+
+  it('is found on links whose round trip takes most of a renewal time', async () => {
+    const sites = createTestCluster({ voters: ['a', 'b', 'c'], preset: 'wan' });
+    for (const [name, peer] of ['ab', 'bc', 'ca']) sites.degrade(name, { peer, delay: 800 });
+    await sites.advance('30s');
+    const a = sites.node('a');
+    expect((await sites.until(a.status())).verdict).toBe('ok');
+    const { result } = await sites.until(runControl(agentNodeOf(a), 'cordon-strict'));
+    expect(result.maySwitchOff).toBe(true);
+    await sites.close();
   });
 
   it('lets one of three replicas go', async () => {

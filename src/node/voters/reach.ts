@@ -9,7 +9,7 @@ export type Reach = ReadonlyMap<string, readonly string[]>;
 const TRIES = 10;
 /** Each of its two round trips has two renewal times, as a voter has, but within these bounds. */
 const WAIT_MIN_MS = 1_000;
-const WAIT_MAX_MS = 3_000;
+const WAIT_MAX_MS = 8_000;
 /** With all their tries, so many nodes take a part of a relay's `OPEN_RELAYS_MAX` only. */
 export const NODES_AT_ONCE = 16;
 
