@@ -154,6 +154,15 @@ describe('a new node with the present voters as its list', () => {
       );
     });
 
+    it('works on, with flagged values, beside an old node whose list it cannot use', async () => {
+      await inspect('b', 'job');
+      start('a', { driftPpm: 30_000 }, LATER);
+      await world.run(5_000);
+      world.kill('a');
+      expect(await inspect('b', 'job')).toMatchObject({ mayBeLost: true });
+      expect(alarmsOf('b').join()).toContain('mismatch');
+    });
+
     it.each(['runs', 'restarts'])(
       'unites with the intact voter while it %s, and flags the values of both',
       async (how) => {

@@ -11,7 +11,14 @@ import type { Sessions } from '../session/sessions.ts';
 import { ceilingUs, type ElectionConfig } from '../settings.ts';
 import type { DurableState } from '../voter/durable-state.ts';
 import type { LocalVoter } from '../voter/local-voter.ts';
-import { type Configuration, fitsFounding, isAsGiven, isNewer, VOTERS } from './configuration.ts';
+import {
+  type Configuration,
+  describeVoters,
+  fitsFounding,
+  isAsGiven,
+  isNewer,
+  VOTERS,
+} from './configuration.ts';
 import { VoterChanger } from './voter-change.ts';
 import { VoterSearch } from './voter-search.ts';
 import type { Snapshot } from '../snapshot.ts';
@@ -110,8 +117,15 @@ export class VoterLists {
 
   /** Goes on as a node without a list, which learns the voters from the others (member.J5). */
   disown(givenVoters: string, now: Now): void {
-    const { candidacies, durable, sessions, voter } = this.#options;
+    const { durable, voter } = this.#options;
     if (!isAsGiven(this.#configuration)) return; // it has learned them in the same step
+    // A cluster that works keeps its list until the other one arrives, which may never happen.
+    if (durable.wanted.isUnused !== true && this.#configuration.cluster !== 0) voter.doubtPast(now);
+    else this.#giveUpList(givenVoters, now);
+  }
+
+  #giveUpList(givenVoters: string, now: Now): void {
+    const { candidacies, durable, sessions, voter } = this.#options;
     this.#disowned = this.#configuration.cluster || null;
     // Leases run out, and none of them may change the voters of the other cluster.
     candidacies.leases.pinDeadlines();
@@ -129,18 +143,27 @@ export class VoterLists {
     const own = this.#configuration;
     // Another new node with the same list has not met the real cluster yet.
     if (cluster === this.#disowned) return;
-    if (own.cluster === 0 && cluster !== 0 && !fitsFounding(theirs, this.#options.founding()))
-      return;
-    if (own.cluster !== 0 && cluster !== 0 && cluster !== own.cluster) {
-      const areUniting = voters.join() === own.voters.join() && [own, theirs].some(isAsGiven);
-      return areUniting ? undefined : this.#warnOfMismatch('cluster', message, now);
-    }
+    const founding = this.#options.founding();
+    if (own.cluster === 0 && cluster !== 0 && !fitsFounding(theirs, founding)) return;
     const leaseUs = message.leaseMs * 1_000;
     const isOtherLease = leaseUs !== config.leaseUs;
+    const isFit = driftPpm === config.driftPpm && (!isOtherLease || message.maxLeaseMs > 0);
+    if (own.cluster !== 0 && cluster !== 0 && cluster !== own.cluster) {
+      const isAwaited =
+        isAsGiven(own) && !fitsFounding(own, founding) && fitsFounding(theirs, founding);
+      if (isAwaited && isFit) {
+        this.#giveUpList(describeVoters(own.voters), now);
+        return this.onVoters(from, message, now);
+      }
+      const areUniting = voters.join() === own.voters.join() && [own, theirs].some(isAsGiven);
+      if (!areUniting) this.#warnOfMismatch('cluster', message, now);
+      else if (!isFit) this.#warnOfUnfit(message, now);
+      else if (isAsGiven(theirs) && !isReply) sender.sendVoters(from, true);
+      return;
+    }
     // That node may have granted this one's lease before it restarted, so it must hear of it. Only
     // the side with the longer lease answers a reply, so the exchange ends (restart.R10).
     const isAboveCeiling = config.leaseUs > Math.max(leaseUs, message.maxLeaseMs * 1_000);
-    const isFit = driftPpm === config.driftPpm && (!isOtherLease || message.maxLeaseMs > 0);
     const isAhead = own.cluster !== 0 && (cluster === 0 || isNewer(own, theirs));
     if (isFit && cluster !== 0 && (own.cluster === 0 || isNewer(theirs, own)))
       this.#install(theirs, now);
@@ -148,8 +171,7 @@ export class VoterLists {
       voter.waitOut(message.from, leaseUs, now);
     if (isAboveCeiling || (isFit && (isAhead || (isOtherLease && !isReply))))
       sender.sendVoters(from, isFit);
-    if (!isFit)
-      return this.#warnOfMismatch(driftPpm === config.driftPpm ? 'release' : 'drift', message, now);
+    if (!isFit) return this.#warnOfUnfit(message, now);
     if (!isOtherLease) return;
     const wasUnread = sender.digests.learn(leaseUs) || !isReply;
     if (wasUnread && sender.agreesWith(message)) sessions.greet(message.from);
@@ -199,6 +221,11 @@ export class VoterLists {
     this.#isSettled = false;
     sessions.quorum.begin(now);
     notify({ type: 'voters', configuration, settled: false });
+  }
+
+  #warnOfUnfit(message: Received<'voters'>, now: Now): void {
+    const isSameDrift = message.driftPpm === this.#options.config.driftPpm;
+    this.#warnOfMismatch(isSameDrift ? 'release' : 'drift', message, now);
   }
 
   #warnOfMismatch(
