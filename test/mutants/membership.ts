@@ -58,8 +58,8 @@ export const MEMBERSHIP_BUGS: readonly Mutant[] = [
     seed: 26,
     nodes: 4,
     file: 'src/election/reconfiguration/voter-lists.ts',
-    find: '!isAsGiven(this.#configuration)',
-    replace: 'durable.wanted.isUnused !== true',
+    find: 'isAwaited && isFit',
+    replace: 'false',
   },
   {
     id: 'disowned-list-returns',
