@@ -17,6 +17,7 @@ const GLYPHS: Readonly<Record<string, string>> = {
   '`': '\\(ga',
   '~': '\\(ti',
   '^': '\\(ha',
+  '…': '...',
 };
 
 const unicode = (sign: string): string =>

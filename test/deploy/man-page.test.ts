@@ -7,7 +7,7 @@ const HELP = `Examples:
 
 Options:
   --name <NAME>  one name,
-                 or more…
+                 or 2 × more…
 `;
 
 it('the man page has the help of each command, with nothing that roff would change', () => {
@@ -24,6 +24,6 @@ Usage: ${name} \-\-help\-all
 .TP
 \fB\-\-name <NAME>\fR
 one name,
-or more\[u2026]
+or 2 \[u00D7] more...
 `);
 });
