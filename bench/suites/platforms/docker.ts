@@ -18,23 +18,24 @@ export const docker: Part = {
   name: 'docker',
   title: 'On Docker Engine and Compose',
   method:
-    'The Dockerfiles and Compose files of `deploy/` and of the tutorial run unchanged, with their ' +
-    'own timings. Only `node:24-slim` is a stand-in: Debian with Node.js 24, and with offline ' +
-    'sources for npm and apt. Each agent gets the job through `docker exec` and `exec --agent`. ' +
-    "The tutorial's job is its poller, which prints only every 5 s. The DNS steps ask 127.0.0.11, " +
-    'with dnsmasq as the upstream server.',
+    'The Dockerfiles and Compose files of `deploy/` and of the tutorial run with their own ' +
+    'timings, except that the replicas get fewer health checks. `node:24-slim` is a stand-in: ' +
+    'Debian with Node.js 24, and with offline sources for npm and apt. `docker exec` gives each ' +
+    'agent a job that uses the lease API, and whose saved value must outlast scaling and the ' +
+    "deploy. The tutorial's job is its poller, which prints only every 5 s. The DNS steps ask " +
+    '127.0.0.11, with dnsmasq as the upstream server.',
   async run(guest, steps) {
     say('starting Docker, and importing the base image');
     await guest.run(START);
     await importBaseImage(guest);
     steps.onFailure(`docker ps --all; tail -n 20 jobs.log
       for id in $(docker ps --all --quiet); do echo "== $id"; docker logs --tail 25 $id; done`);
-    await checkDns(guest, steps);
     const names = await onHost('git ls-tree --name-only HEAD', ROOT);
     await guest.copy(ROOT, names.split('\n'), '/root/clone');
+    await runTutorial(guest, steps);
     await runFixedAgents(guest, steps);
     await runReplicas(guest, steps);
-    await runTutorial(guest, steps);
+    await checkDns(guest, steps);
     return {
       'Docker Engine': await guest.run(`docker version --format '{{.Server.Version}}'`),
       Compose: await guest.run('docker compose version --short'),

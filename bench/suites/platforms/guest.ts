@@ -51,7 +51,7 @@ export class Guest {
   /** Waits until the last command of `condition` succeeds. */
   async until(what: string, condition: string, limitS = LIMIT_S): Promise<void> {
     const script = `until said=$(exec 2>&1; ${condition}\n); do
-      ((SECONDS < ${limitS})) || { echo "$said"; exit 1; }; sleep 1; done`;
+      ((SECONDS < ${limitS})) || { echo "$said"; exit 1; }; sleep 2; done`;
     await this.run(script, limitS + 60).catch((error: Error) => {
       throw new Error(`waited in vain for ${what}: ${error.message}`);
     });

@@ -44,7 +44,7 @@ export class Steps {
     return this.#work.last.holder;
   }
 
-  /** Waits until one holder has worked for two leases from now, which it cannot without a quorum. */
+  /** Waits until one holder has worked for two leases from now, which takes a quorum. */
   async working(limitS = 180): Promise<void> {
     const fromS = await this.#nowS();
     await this.#guest.run(`sleep ${2 * this.#leaseS}`);

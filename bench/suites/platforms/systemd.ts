@@ -20,21 +20,23 @@ const adviceIn = (output: string): string =>
 /** Leaves nothing of an earlier cluster, and gives the peers this release. */
 async function beginWith(release: 'old' | 'new', guest: Guest, steps: Steps): Promise<void> {
   await guest.run(`systemctl stop n2 n3; dpkg --purge bellwether
-    rm -rf state /var/lib/bellwether ${DROP_INS}
-    ln -sf ${release}/bellwether peer
+    rm -rf cursor state /var/lib/bellwether ${DROP_INS}
+    systemctl reset-failed; ln -sf ${release}/bellwether peer
     (umask 077; ./peer keygen > cluster.key); cp cluster.key agent.env ${release}
-    ${JOURNAL} > /dev/null`);
+    ${JOURNAL} --lines 1 > /dev/null`);
   steps.watch(JOURNAL, LEASE_S);
 }
 
 const allVote = (guest: Guest): Promise<void> =>
-  guest.until('three voters', `bellwether status | grep '3 of 3 voters answer'`, 90);
+  guest.until('three voters', `curl -sS 127.0.0.1:7947/status | grep '3 of 3 voters answer'`, 90);
 
 /** Shows that n1's units can do the work, and leaves it there for the next fault. */
 async function moveWorkHere(guest: Guest, steps: Steps): Promise<void> {
   await allVote(guest);
-  await guest.run('systemctl stop n2');
   await steps.working();
+  if ((await steps.holder()) === 'n1') return;
+  await guest.run('systemctl stop n2');
+  await guest.until('work on n1', `journalctl --lines 3 | grep ': work .* n1 '`, 60);
   await guest.run('systemctl start n2');
   await allVote(guest);
   assert.equal(await steps.holder(), 'n1');
@@ -68,7 +70,6 @@ async function install(guest: Guest, steps: Steps): Promise<void> {
     ])
       await steps.step(`\`kill -9\` of ${what} of \`${unit}\``, async () => {
         await guest.run(kill!);
-        await steps.working();
         await moveWorkHere(guest, steps);
       });
   await steps.step("`exec` in place of the agent, by the guide's drop-in", async () => {
@@ -94,9 +95,12 @@ async function upgrade(guest: Guest, steps: Steps): Promise<void> {
     assert.equal(await guest.run(pids), before, 'the upgrade has restarted a unit');
     await guest.run(adviceIn(output));
     for (const unit of UNITS) await guest.run(`cmp /proc/${pidOf(unit)}/exe new/bellwether`);
-    await steps.working();
-    await guest.run('ln -sf new/bellwether peer; systemctl restart n3');
-    await moveWorkHere(guest, steps);
+    await guest.run('ln -sf new/bellwether peer');
+    for (const peer of ['n2', 'n3']) {
+      await steps.working();
+      await allVote(guest);
+      await guest.run(`systemctl restart ${peer}`);
+    }
   });
   await steps.step('Reboot, of all three at once', async () => {
     await guest.reboot();
@@ -108,8 +112,7 @@ async function remove(guest: Guest, steps: Steps): Promise<void> {
   const hasLeft = async (): Promise<void> => {
     assert.equal(await guest.run(`systemctl list-units --no-legend 'bellwether*'`), '');
     await guest.run('ls /var/lib/bellwether/*.journal; test ! -e /usr/bin/bellwether');
-    await steps.working();
-    assert.equal(await steps.holder(), 'n2');
+    assert.equal(await guest.run('pgrep --full "job[.]sh n1" || true'), '');
   };
   await steps.step('Remove', async () => {
     await guest.run('apt-get remove --yes bellwether; ls /etc/bellwether/{cluster.key,agent.env}');
@@ -131,9 +134,9 @@ export const systemd: Part = {
   title: 'On systemd',
   method:
     'The guest is the voter n1. It installs the `.deb` by the commands of the guides, with the ' +
-    'sample `agent.env` and the default timings. The other voters are network namespaces that run ' +
-    'the executable: n2 competes for the job, and n3 is a witness. After each fault, n2 stops for ' +
-    "a moment, so that n1's units must take the work back.",
+    'sample `agent.env` and the default timings. The other voters are network namespaces that ' +
+    'run the executable: n2 competes for the job, and n3 is a witness. If a fault moves the ' +
+    "work to n2, that stops for a moment, so that n1's units must take it back.",
   async run(guest, steps) {
     const here = join(ROOT, 'bench/suites/platforms');
     await copyPackages(guest);

@@ -7,6 +7,17 @@ const LEASE_S = 2;
 const KEY = 'export BELLWETHER_KEY=$(cat /root/key)';
 const UP = 'docker compose up --detach --wait';
 
+const ALL_VOTE = `
+  curl -sS --max-time 5 $(docker network inspect bellwether-replicas_default \
+    --format '{{range .Containers}}{{.IPv4Address}} {{end}}' | sed 's|/[0-9]*|:7947/voters|g') \
+    > voters &&
+  ! grep -v '"settled":true.*"total":3' voters && ! grep '"missing"' voters`;
+
+/** Each health check starts Node.js, which takes the emulator several seconds. */
+const CHECK_RARELY = `
+  { echo FROM bellwether; grep ^HEALTHCHECK clone/deploy/Dockerfile; } |
+    sed 's/--interval=[^ ]*/--interval=10m --start-interval=8s/' | docker build --tag bellwether -`;
+
 async function watchJobs(guest: Guest, steps: Steps): Promise<void> {
   await guest.run(': > work.log');
   steps.watch('cat work.log', LEASE_S);
@@ -51,8 +62,9 @@ export async function runReplicas(guest: Guest, steps: Steps): Promise<void> {
       if (count >= 3) await guest.until('three voters', ALL_VOTE, 90);
       assert.equal((await running()).length, count);
     });
-  const epoch = async (): Promise<string> => /"epoch": ?(\d+)/.exec(await run(ask('voters')))![1]!;
+  const saved = (): Promise<string> => guest.run('tac work.log | grep -m 1 ^saved');
 
+  await guest.run(CHECK_RARELY);
   await watchJobs(guest, steps);
   await step('`up`', UP, 3);
   await step('kill the holder', `docker kill ${await steps.holder()}`, 2);
@@ -63,22 +75,13 @@ export async function runReplicas(guest: Guest, steps: Steps): Promise<void> {
   await step('kill two, and start new ones', `${remove}; ${UP}`, 3);
   await step('`restart`', 'docker compose restart', 3);
 
-  const before = await epoch();
+  const before = await saved();
   await step('scale up to five', `${UP} --scale app=5`, 5);
   await step('scale down to three', `${UP} --scale app=3`, 3);
   const old = await running();
   await step("the guide's deploy", MANUAL.deployReplicas, 3);
   assert.ok(!(await running()).some((id) => old.includes(id)), 'an old container still runs');
   await step('scale down to one', `${UP} --scale app=1`, 1);
-  assert.equal(await epoch(), before, 'scaling or the deploy has begun a new cluster');
+  assert.equal(await saved(), before, 'scaling or the deploy has lost the saved value');
   await run('docker compose down');
 }
-
-/** Asks each running container. */
-const ask = (route: string): string => `
-  for address in $(docker network inspect bellwether-replicas_default \
-    --format '{{range .Containers}}{{.IPv4Address}} {{end}}')
-  do curl -sS --fail-with-body "http://\${address%/*}:7947/${route}" || exit; done`;
-
-const ALL_VOTE = `${ask('health')}
-  docker exec $(docker ps --quiet | head -n 1) bellwether status | grep '3 of 3 voters answer'`;

@@ -21,7 +21,8 @@ export async function packBaseImage(): Promise<string> {
     for name in npm npx; do ln -s ../lib/npm/bin/$name-cli.js root/usr/local/bin/$name; done
     cp -a cache root/root/.npm
     # The cache knows each package by its address.
-    printf 'offline=true\\naudit=false\\nregistry=%s\\n' "$(npm config get registry)" > root/root/.npmrc
+    printf 'offline=true\\naudit=false\\nregistry=%s\\n' "$(npm config get registry)" \
+      > root/root/.npmrc
     tar -cf base.tar -C root .
     rm -r ours shop root`;
   const lock = readFileSync(join(ROOT, 'package-lock.json'), 'utf8');

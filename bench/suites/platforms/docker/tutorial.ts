@@ -20,7 +20,7 @@ const POLLS = String.raw`awk -F '"' '
     printf "work %d.%s %.12s %s\n", mktime(time[1]), time[2], path[6], term
   }' ${LOGS}`;
 
-/** Follows the tutorial on the host, as far as it needs Node.js. @returns The folder above `shop`. */
+/** Does the tutorial's first steps on the host. @returns The folder above `shop`. */
 async function makeShop(): Promise<string> {
   const folder = temporaryFolder();
   const { installShop, startShop, shopFiles } = MANUAL;
