@@ -5,7 +5,7 @@ const [name, keyFile] = process.argv.slice(2) as [string, string];
 const say = (event: string, facts: object = {}): void =>
   console.log(JSON.stringify({ event, ...facts }));
 
-const node = await createNode({ name, keyFile, minReplicas: 3, seeds: ['app'] });
+const node = await createNode({ name, keyFile, minReplicas: 3, seeds: ['app'], seedsCacheMs: 0 });
 process.once('SIGTERM', () => void node.close().then(() => process.exit(0)));
 const probe = setInterval(() => {
   if (!node.health().ready) return;
