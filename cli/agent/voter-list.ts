@@ -15,7 +15,7 @@ const SLIPS: readonly (readonly [shape: RegExp, cause: string])[] = [
 ];
 
 function slipIn(voters: readonly string[], name: string | undefined): string | null {
-  // Whoever calls a node so means such names.
+  // If the node's own name has such a sign, the list is meant.
   if (name !== undefined && voters.includes(name) && /[#;|]|^[[({]/.test(name)) return null;
   const text = voters.join(' ');
   const comment = describeComment('--voters', text);

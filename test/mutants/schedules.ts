@@ -78,14 +78,6 @@ const BUGS: readonly Omit<Mutant, 'workload'>[] = [
     replace: 'reachedBy(1, times)',
   },
   {
-    id: 'run-doubt-is-no-floor',
-    bug: 'under at-most-once, a leader discards a doubtful record and goes by a slow clock',
-    seed: 902,
-    file: STEPS,
-    find: 'beginInDoubt(record, settings.times, time.latestMs ?? nowMs)',
-    replace: 'beginInDoubt(record && { ...record, upToMs: 0 }, settings.times, nowMs)',
-  },
-  {
     id: 'run-ignores-pause',
     bug: 'a leader goes by the controls that it read first',
     seed: 51,
@@ -142,6 +134,17 @@ const MODEL = 'test/model/schedules.test.ts';
 
 /** Bugs that the ledger of due times and requests must find. */
 export const TESTED_SCHEDULE_BUGS: readonly TestedMutant[] = [
+  {
+    id: 'run-doubt-is-no-floor',
+    bug: 'under at-most-once, a leader discards a doubtful record and goes by a slow clock',
+    file: STEPS,
+    find: 'beginInDoubt(record, settings.times, time.latestMs ?? nowMs)',
+    replace: 'beginInDoubt(record && { ...record, upToMs: 0 }, settings.times, nowMs)',
+    test: [
+      'test/jobs/controls.test.ts',
+      'at-most-once begins no time twice after a doubtful record and with one slow clock',
+    ],
+  },
   {
     id: 'run-dropped-in-pause',
     bug: 'a pause drops a run that a deploy has interrupted',
