@@ -18,7 +18,7 @@ import { systemd } from './platforms/systemd.ts';
  *
  * `npm run bench -- platforms [systemd] [docker] [kubernetes]` runs these parts, or all. It needs
  * root on Debian for x64, but neither KVM nor an image registry, and the guest has no network.
- * What it downloads and builds stays in ~/.cache/bellwether-platforms, which you may delete.
+ * Its downloads and builds stay in ~/.cache/bellwether-platforms, which you may delete.
  * DEBIAN_MIRROR names another mirror. `--save` saves each part that passes.
  *
  * --keep        Leaves the guest running. The next run with --keep uses it again.

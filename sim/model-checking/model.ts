@@ -1,7 +1,7 @@
 import type { TraceLine } from './describe.ts';
 import type { Finding } from './world.ts';
 
-/** What the search walks through. A key contains a whole state, so no two states share one. */
+/** The state space of the search. A key contains a whole state, so no two states share one. */
 export interface Model {
   readonly first: string;
   /** The number of different states of single nodes so far. */

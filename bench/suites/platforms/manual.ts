@@ -10,7 +10,7 @@ export function blockOf(page: string, mark: string): string {
   return blocks[0]![1]!;
 }
 
-/** What the suite takes from the manual, so that it runs what a reader would. */
+/** Commands and files from the manual, so that the suite runs the same ones as a reader. */
 export const MANUAL = {
   installDeb: blockOf('guides/deploying.md', '# 1. Install the package.'),
   execUnit: blockOf('guides/other-languages.md', 'enable --now bellwether-exec@mail'),

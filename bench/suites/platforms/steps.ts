@@ -37,7 +37,7 @@ export class Steps {
     this.#diagnosis = script;
   }
 
-  /** Who worked last. */
+  /** The holder that worked last. */
   async holder(): Promise<string> {
     this.#work.add(await this.#guest.run(this.#lines));
     if (this.#work.last === undefined) throw new Error('nobody has worked yet');

@@ -8,7 +8,7 @@ export interface Beat {
 const isSameTenure = (a: Beat, b: Beat): boolean => a.holder === b.holder && a.term === b.term;
 const describe = ({ atS, holder, term }: Beat): string => `${holder} in term ${term} at ${atS}`;
 
-/** What the job itself has printed. What nodes say about each other proves nothing. */
+/** The job's own output. The nodes' reports about each other prove nothing. */
 export class Work {
   readonly #seen = new Set<string>();
   readonly #beats: Beat[] = [];

@@ -16,7 +16,7 @@ export interface Options {
   readonly seedsListAll: boolean;
 }
 
-/** What a replica takes for true. All sets are of actors. */
+/** A replica's view of the cluster. All sets are of actors. */
 export interface View {
   /** The number of its list of voters; 0: none. */
   readonly list: number;

@@ -41,7 +41,7 @@ function cached<Key, Value>(cache: Map<Key, Value>, key: Key, make: () => Value)
 }
 
 /**
- * What a replica hears concerns no other process until it begins a cluster. So a state of the model
+ * A replica's inputs concern no other process until it begins a cluster. So a state of the model
  * has a mind for each replica: the set of all memories that it could have by now. That is the subset
  * construction, and spares the search their product. Minds are numbered, and 0 is a new process's.
  */

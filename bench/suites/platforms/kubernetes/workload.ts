@@ -22,7 +22,7 @@ export interface Pod {
   };
 }
 
-/** What an operator does with one of our manifests: a Service, a controller and a budget. */
+/** An operator's actions on one of our manifests: a Service, a controller and a budget. */
 export class Workload {
   readonly kind: string;
   readonly name: string;
