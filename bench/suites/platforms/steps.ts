@@ -67,7 +67,7 @@ export class Steps {
     });
   }
 
-  /** A step in which no job runs. */
+  /** A step without figures. */
   check(label: string, action: Action): Promise<void> {
     return this.#record(label, async () => [(await action()) || 'passed', null, null]);
   }

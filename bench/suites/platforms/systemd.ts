@@ -102,9 +102,11 @@ async function upgrade(guest: Guest, steps: Steps): Promise<void> {
       await guest.run(`systemctl restart ${peer}`);
     }
   });
-  await steps.step('Reboot, of all three at once', async () => {
+  // The guest's clock catches up with the host's at a reboot, so it cannot measure this pause.
+  await steps.check('Reboot, of all three at once', async () => {
     await guest.reboot();
     await moveWorkHere(guest, steps);
+    await steps.working();
   });
 }
 
