@@ -1,5 +1,6 @@
 import { age } from '../words.ts';
 import { warning } from './kind.ts';
+import { shortText } from '../short-text.ts';
 
 /** Items */
 export const ITEMS = {
@@ -39,7 +40,7 @@ export const ITEMS = {
   /** The function that lists a distribution's items failed. The last list stays in use. */
   'items-failed': warning<{ distribution: string; message: string }>({
     message: ({ distribution, message }) =>
-      `the items of '${distribution}' could not be listed, so the last list stays: ${message}`,
+      `the items of '${distribution}' could not be listed, so the last list stays: ${shortText(message)}`,
     advice: 'correct the function that lists the items',
     repeat: 'until-cleared',
     per: ['distribution'],

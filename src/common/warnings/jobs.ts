@@ -2,6 +2,7 @@ import { CRASH_LOOP } from '../restarts.ts';
 import { commandLine } from '../shell.ts';
 import { duration } from '../words.ts';
 import { warning } from './kind.ts';
+import { shortText } from '../short-text.ts';
 
 /** The command line and scenario files say the same of their deprecated names. */
 export const withoutEffect = (names: string): string =>
@@ -20,7 +21,7 @@ export const JOBS = {
     attempt?: number;
   }>({
     message: ({ election, retryMs, due, message }) =>
-      `the job of '${election}' threw "${message}"; ${due === undefined ? `next try in ${duration(retryMs ?? 0)}` : `the run due at ${due} is ${retryMs === undefined ? 'not repeated' : `tried again in ${duration(retryMs)}`}`}`,
+      `the job of '${election}' threw "${shortText(message)}"; ${due === undefined ? `next try in ${duration(retryMs ?? 0)}` : `the run due at ${due} is ${retryMs === undefined ? 'not repeated' : `tried again in ${duration(retryMs)}`}`}`,
     advice: 'the log of that node has the stack',
   }),
   /** The [last candidate of a job has crashed](../guides/monitoring.md#a-job-that-runs-nowhere). */
