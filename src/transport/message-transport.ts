@@ -16,8 +16,14 @@ import { decodeMembership, encodeMembership } from '../membership/wire/codec.ts'
 import type { MembershipMessage } from '../membership/wire/messages.ts';
 import { ENVELOPE_BYTES, clusterTag, readEnvelope, writeEnvelope } from './envelope.ts';
 import type { SendFailure, Transport, TransportInfo } from './transport.ts';
+import {
+  HISTORY_KIND,
+  type HistoryMessage,
+  decodeHistory,
+  encodeHistory,
+} from '../history/messages.ts';
 
-export type Message = MembershipMessage | ElectionMessage;
+export type Message = MembershipMessage | ElectionMessage | HistoryMessage;
 
 export interface MessageHandlers {
   /** A decoded and checked message. */
@@ -136,7 +142,8 @@ export class DatagramMessageTransport implements MessageTransport {
       const plain: unknown = unpackr.unpack(datagram.subarray(ENVELOPE_BYTES));
       const fields = readList(restoreMarks(plain, marked), 64, 'message');
       const kind = readWhole(fields[0], 256, 'kind');
-      message = kind === ELECTION_KIND ? decodeElection(fields) : decodeMembership(fields);
+      if (kind === HISTORY_KIND) message = decodeHistory(fields);
+      else message = kind === ELECTION_KIND ? decodeElection(fields) : decodeMembership(fields);
     } catch (error) {
       return this.#drop(
         error instanceof Malformed ? `malformed.${error.field}` : 'undecodable',
@@ -166,6 +173,7 @@ export function datagramOf(message: Message, tag: number): Uint8Array {
 }
 
 function encode(message: Message): unknown[] {
+  if (message.kind === HISTORY_KIND) return encodeHistory(message);
   return message.kind === ELECTION_KIND
     ? encodeElection(message as ElectionMessage)
     : encodeMembership(message as MembershipMessage);

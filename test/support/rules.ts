@@ -11,6 +11,7 @@ const GUARDED = [
   'src/common/',
   'src/membership/',
   'src/election/',
+  'src/history/',
   'sim/kernel/',
   'sim/world/',
   'sim/invariants/',
@@ -44,14 +45,21 @@ const MAY_IMPORT: Readonly<
   'src/common/': { any: [] },
   'src/membership/': { any: ['src/common/'] },
   'src/election/': { any: ['src/common/'] },
+  'src/history/': { any: ['src/common/'], types: ['src/election/', 'src/node/events/types.ts'] },
   'src/transport/': {
-    any: ['src/common/', 'src/membership/wire/codec.ts', 'src/election/messages.ts'],
+    any: [
+      'src/common/',
+      'src/history/messages.ts',
+      'src/membership/wire/codec.ts',
+      'src/election/messages.ts',
+    ],
     types: ['src/membership/wire/messages.ts'],
   },
   'src/waiting.ts': { any: [] },
   'src/options/': { any: ['src/common/', 'src/membership/', 'src/election/', 'src/deprecated/'] },
   'src/node/': {
     any: [
+      'src/history/',
       'src/common/',
       'src/waiting.ts',
       'src/deprecated/',
@@ -71,7 +79,7 @@ const MAY_IMPORT: Readonly<
       'src/transport/',
       'src/options/',
     ],
-    types: ['src/node/port.ts'],
+    types: ['src/node/port.ts', 'src/history/'],
   },
   'src/fencing/': {
     any: ['src/common/', 'src/waiting.ts', 'src/options/', 'src/platform/host-timers.ts'],
@@ -80,11 +88,19 @@ const MAY_IMPORT: Readonly<
     any: ['src/common/', 'src/waiting.ts', 'src/election/', 'src/options/', 'src/node/'],
   },
   'src/jobs/': {
-    any: ['src/common/', 'src/waiting.ts', 'src/election/', 'src/options/', 'src/leadership/'],
+    any: [
+      'src/history/',
+      'src/common/',
+      'src/waiting.ts',
+      'src/election/',
+      'src/options/',
+      'src/leadership/',
+    ],
     types: ['src/node/'],
   },
   'src/status/': {
     any: [
+      'src/history/',
       'src/common/',
       'src/waiting.ts',
       'src/election/',
@@ -102,6 +118,7 @@ const MAY_IMPORT: Readonly<
     any: [
       'src/internals.ts',
       'src/status/',
+      'src/history/',
       'src/jobs/',
       'src/common/',
       'src/waiting.ts',
@@ -122,6 +139,7 @@ const MAY_IMPORT: Readonly<
       'src/transport/',
       'src/election/reconfiguration/configuration.ts',
       'src/election/messages.ts',
+      'src/history/note.ts',
       'src/internals.ts',
     ],
     types: ['src/'],

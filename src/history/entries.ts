@@ -1,0 +1,91 @@
+import type { LostReason } from '../election/host.ts';
+import type { RunEvent } from '../node/events/types.ts';
+
+export interface HistoryOptions {
+  /** An election, a schedule or a distribution. Default: all, and what concerns the members. */
+  readonly name?: string;
+  /** A date, Unix milliseconds, a time with its zone, or how long ago, such as `'12h'`. */
+  readonly since?: Date | number | string;
+  /** Keeps so many of the newest entries, but at most 2,000. Default: 100. */
+  readonly limit?: number;
+  readonly signal?: AbortSignal;
+}
+
+export interface History {
+  /** The oldest first. Within an election, the terms decide and not the clocks. */
+  readonly entries: readonly HistoryEntry[];
+  /** The members that did not answer, also those whose release keeps no history. */
+  readonly missing: readonly string[];
+}
+
+/**
+ * Why a leader stopped. Beside the reasons of the event `lost`:
+ *
+ * - `failed`: it stopped answering, and has not said why.
+ * - `cordon`: its node was cordoned.
+ * - `routine`: a schedule moved between two runs, to spread the load or to follow a priority.
+ * - `job-failed`: it gave way because its job had thrown.
+ * - `exited`: the program under `exec` ended by itself.
+ * - `client-failed`: the program that had the lease from an agent stopped refreshing it.
+ * - `unknown`: no member that answered knows.
+ */
+export type ChangeReason =
+  | LostReason
+  | 'failed'
+  | 'cordon'
+  | 'routine'
+  | 'job-failed'
+  | 'exited'
+  | 'client-failed'
+  | 'unknown';
+
+interface Entry<Kind> {
+  /** By the clock of the node that noted it. For a run, this is its end. */
+  readonly at: Date;
+  readonly kind: Kind;
+  readonly node: string;
+  /** What happened to `node`. For people; may change between versions. */
+  readonly text: string;
+}
+
+export interface RunEntry extends Entry<'run'>, Omit<RunEvent, 'election' | 'through'> {
+  readonly name: string;
+  /** More than 1 if the entry also stands for equal runs just before it. */
+  readonly count: number;
+}
+
+/** `node` began to lead. */
+export interface LeaderEntry extends Entry<'leader'> {
+  readonly name: string;
+  readonly term: number;
+  /** Null if no earlier leader is known. */
+  readonly previous: string | null;
+  /** Why `previous` stopped. */
+  readonly reason: ChangeReason | null;
+  readonly leaderlessMs: number | null;
+}
+
+/** `node` stopped leading, and no successor is known. */
+export interface LostEntry extends Entry<'lost'> {
+  readonly name: string;
+  readonly term: number;
+  readonly reason: ChangeReason;
+}
+
+/** A program under `exec` ended. With `--schedule`, the entry of its run says that instead. */
+export interface ExitEntry extends Entry<'exit'> {
+  readonly name: string;
+  readonly term: number;
+  readonly exitCode: number | null;
+  readonly signal: string | null;
+}
+
+/** `docs/guides/history.md` lists the reasons of each kind. Later releases may add kinds. */
+export interface OtherEntry extends Entry<
+  'member' | 'quorum' | 'voters' | 'cordon' | 'pause' | 'share' | 'warning'
+> {
+  readonly name: string | null;
+  readonly reason: string | null;
+}
+
+export type HistoryEntry = RunEntry | LeaderEntry | LostEntry | ExitEntry | OtherEntry;

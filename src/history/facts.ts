@@ -1,0 +1,34 @@
+import { shortText } from '../common/short-text.ts';
+import { formatWarning, warningKind } from '../common/warnings.ts';
+import { isName } from '../common/wire/read-fields.ts';
+import type { NodeEvents, RunEvent } from '../node/events/types.ts';
+import type { Facts } from './note.ts';
+
+export function factsOfRun(run: RunEvent): Facts {
+  return {
+    kind: 'run',
+    name: run.election,
+    term: run.term,
+    reason: run.reason ?? '',
+    detail: run.error ?? (run.through ? `so was each through ${run.through.toISOString()}` : ''),
+    spanMs: run.durationMs,
+    outcome: run.outcome,
+    dueMs: run.due.getTime(),
+    attempt: run.attempt,
+    isManual: run.manual,
+  };
+}
+
+const nameOf = (value: unknown): string => (isName(value) ? value : '');
+const NOTED_ANYWAY = ['run-skipped', 'no-quorum', 'voter-missing'];
+
+/** @returns Null if another note says the same, or the warning is about the set-up. */
+export function factsOfWarning({ code: reason, details }: NodeEvents['warning']): Facts | null {
+  if (NOTED_ANYWAY.includes(reason) || (reason === 'job-failed' && 'due' in details)) return null;
+  if (reason === 'doubtful-argument' || warningKind(reason)?.lasts === 'until-restart') return null;
+  const { election, distribution = election, peer, member = peer } = details;
+  const facts = { kind: 'warning', name: nameOf(distribution), reason } as const;
+  return reason === 'job-failed'
+    ? { ...facts, outcome: 'failed', detail: shortText(String(details['message'])) }
+    : { ...facts, outcome: nameOf(member), detail: shortText(formatWarning(reason, details)) };
+}

@@ -1,0 +1,112 @@
+import type { Findings } from './findings.ts';
+import { groups } from './lists.ts';
+import { type Note, WITNESS_CUT_OFF, canRepeat, memberKey, rowOf, tenureKey } from './note.ts';
+
+/** Nodes that say the same within this time speak of one event. */
+const SAME_EVENT_MS = 10_000;
+
+/** A note that becomes an entry, with what other notes add to it. */
+export interface Told {
+  readonly note: Note;
+  /** Further nodes that said the same. */
+  readonly others: string[];
+  /** How many equal notes it stands for, and how long before it they began. */
+  readonly count: number;
+  readonly rowMs: number;
+}
+
+/**
+ * The notes that were found, the oldest first. Each change of leader has its reason.
+ *
+ * @param answered The boot of each member that has answered.
+ */
+export function inOrder({ notes, sinceMs }: Findings, answered: Map<string, number>): Note[] {
+  const believed = [...notes.values()].filter((note) => {
+    if (note.atMs < sinceMs && note.kind !== 'lost') return false;
+    // A witness may hear of a leader late. That process would have told if it had begun by then.
+    if (note.kind === 'leader') return note.isOwn || answered.get(note.node) !== note.id;
+    // To a node that is cut off, all others seem to fail. Its lost quorum says that better.
+    if (note.kind !== 'member') return true;
+    return notes.get(memberKey(note, 'returned'))?.outcome !== WITNESS_CUT_OFF;
+  });
+  // Pages have the newest first, also within a millisecond.
+  believed.reverse().sort((a, b) => a.atMs - b.atMs);
+  const elections = groups(believed.filter(isOfTenure), ({ name }) => name);
+  const byTerm = elections.map((ofOne) =>
+    withReasons(
+      ofOne.sort((a, b) => a.term - b.term || stageOf(a) - stageOf(b)),
+      notes,
+    ).filter(({ atMs }) => atMs >= sinceMs),
+  );
+  // An election keeps the places that the clocks give it, and fills them in the order of its terms.
+  const places = byTerm.flatMap((ofOne) =>
+    ofOne
+      .map(({ atMs }) => atMs)
+      .sort((a, b) => a - b)
+      .map((atMs, i) => ({ atMs, note: ofOne[i]! })),
+  );
+  return believed
+    .filter((note) => !isOfTenure(note))
+    .map((note) => ({ atMs: note.atMs, note }))
+    .concat(places)
+    .sort((a, b) => a.atMs - b.atMs)
+    .map(({ note }) => note);
+}
+
+const isOfTenure = ({ name, term }: Note): boolean => name !== '' && term > 0;
+const stageOf = ({ kind }: Note): number => (kind === 'leader' ? 0 : kind === 'lost' ? 2 : 1);
+
+/** Joins the end of each tenure with the start of the next. @param ofOne In the order of terms. */
+function withReasons(ofOne: readonly Note[], all: ReadonlyMap<string, Note>): Note[] {
+  const joined = new Set<Note | undefined>();
+  const amended = ofOne.map((note, i) => {
+    if (note.kind !== 'leader') return note;
+    // The voters forget a leader when they restart, or when nobody bids.
+    const before = ofOne[i - 1];
+    const leader =
+      before !== undefined && before.term > note.previousTerm
+        ? { ...note, previous: before.node, previousTerm: before.term, reason: '', detail: '' }
+        : note;
+    const lost = all.get(tenureKey('lost', note.name, leader.previousTerm));
+    if (lost === undefined) return leader;
+    joined.add(lost);
+    const byClocks = lost.isOwn && note.atMs >= lost.atMs ? note.atMs - lost.atMs : null;
+    return { ...leader, reason: lost.reason, detail: lost.detail, spanMs: note.spanMs ?? byClocks };
+  });
+  // That a leader's node seems to have failed does not prove that its lease has ended.
+  return amended.filter((note) => note.kind !== 'lost' || (note.isOwn && !joined.has(note)));
+}
+
+/** Gives each event one line. */
+export function tell(notes: readonly Note[]): Told[] {
+  const told: Told[] = [];
+  const lastOfRow = new Map<string, Note>();
+  const lastAlike = new Map<string, Told>();
+  let voters = '';
+  for (const note of notes) {
+    const { kind, node } = note;
+    if (kind === 'voters' && note.detail === voters) continue;
+    if (kind === 'voters') voters = note.detail;
+    const before = note.repeats > 0 ? lastOfRow.get(rowOf(note)) : undefined;
+    if (canRepeat(note)) lastOfRow.set(rowOf(note), note);
+    const count = note.repeats - (before?.repeats ?? -1);
+    const one = { note, others: [], count, rowMs: note.rowMs - (before?.rowMs ?? 0) };
+    if (kind === 'quorum' || kind === 'warning') {
+      const words = `${note.name} ${note.reason} ${note.detail}`;
+      const alike = lastAlike.get(words);
+      if (alike !== undefined && isSameEvent(note, alike)) {
+        alike.others.push(node);
+        continue;
+      }
+      lastAlike.set(words, one);
+    }
+    told.push(one);
+  }
+  return told;
+}
+
+const isSameEvent = ({ atMs, node, outcome }: Note, { note, others }: Told): boolean =>
+  outcome !== 'failed' && // a job throws on one node at a time
+  atMs - note.atMs < SAME_EVENT_MS &&
+  node !== note.node &&
+  !others.includes(node);

@@ -1,0 +1,91 @@
+import { isShortText } from '../common/short-text.ts';
+import { MessageTable, type ValuesOf, field } from '../common/wire/message-table.ts';
+import { Malformed } from '../common/wire/read-fields.ts';
+import { stringBytes } from '../common/wire/wire-size.ts';
+import * as wire from '../common/wire/wire-types.ts';
+import type { HistoryEntry } from './entries.ts';
+
+/** Later than any note. It is also the limit of `Date`. */
+export const END_OF_TIME = 8.64e15;
+
+export const whole = wire.below('number', END_OF_TIME + 1);
+const word = wire.optional(wire.optionalName, '');
+const number = wire.optional(whole, 0);
+const text: wire.WireType<string> = {
+  label: 'text',
+  write: (value) => value,
+  read: (plain, name) => {
+    if (!isShortText(plain)) throw new Malformed(name);
+    return plain;
+  },
+  bytesOf: stringBytes,
+};
+
+/** Datagrams and the history file both have this form, so fields may only be appended. */
+export const NOTE = new MessageTable('One thing that a node did or saw.', {
+  atMs: field(whole, 'the wall clock of the node that noted it'),
+  kind: field(wire.name, 'the kind of its entry; an unknown one is kept and not shown'),
+  node: field(wire.name, 'the node that it is about'),
+  isOwn: field(wire.flag, 'that node noted it itself'),
+  id: field(whole, 'for a member or a leader its boot; otherwise a serial number'),
+  name: field(word, 'the election, schedule or distribution'),
+  term: field(number, 'for a member its incarnation'),
+  reason: field(word, 'as in its entry'),
+  detail: field(wire.optional(text, ''), 'an error or another text, of at most 200 characters'),
+  spanMs: field(wire.optional(wire.orNull(whole), null), 'how long it lasted, or nobody led'),
+  previous: field(word, 'the former leader'),
+  previousTerm: field(number, 'its term'),
+  outcome: field(word, 'of a run; a program’s exit code or signal; the member in a warning'),
+  dueMs: field(number, 'the due time of a run'),
+  attempt: field(number, 'the attempt of a run'),
+  isManual: field(wire.optional(wire.flag, false), 'the run was asked for'),
+  repeats: field(number, 'how many equal notes came before it in a row'),
+  rowMs: field(number, 'how long before it that row began'),
+});
+
+/** A note never changes. Several nodes may have notes of one event. */
+export type Note = ValuesOf<typeof NOTE.fields>;
+
+/** What a node has to say. The rest of a note has defaults. */
+export type Facts = Partial<Note> & { readonly kind: HistoryEntry['kind'] };
+
+/** The `outcome` of a member's return, if the witness itself had no quorum meanwhile. */
+export const WITNESS_CUT_OFF = 'cut-off';
+
+export const tenureKey = (kind: 'leader' | 'lost', name: string, term: number): string =>
+  `${kind} ${name} ${term}`;
+
+export const memberKey = ({ node, id, term }: Note, reason: string): string =>
+  `member ${node} ${id} ${term} ${reason === 'crashed' ? 'stopped' : reason}`;
+
+/** The same for all notes of one event. */
+export function keyOf(note: Note): string {
+  const { kind, name, term, reason } = note;
+  if (kind === 'leader' || kind === 'lost') return tenureKey(kind, name, term);
+  if (kind === 'member') return memberKey(note, reason);
+  if (kind === 'voters') return `voters ${term} ${note.id}`;
+  if (note.outcome === 'interrupted' && reason === '')
+    return `run ${name} ${term} ${note.dueMs} ${note.attempt}`;
+  return `${note.node} ${note.atMs} ${note.id}`;
+}
+
+/** Whether equal notes of this kind form rows. */
+export const canRepeat = ({ kind }: Note): boolean => kind === 'run' || kind === 'warning';
+
+/** The same for all notes of a row. */
+export const rowOf = ({ node, name, outcome, reason, atMs, rowMs }: Note): string =>
+  `${node} ${name} ${outcome} ${reason} ${atMs - rowMs}`;
+
+/** Whether `note` tells an event better than `other`. Of two equally good ones, the first does. */
+export function isBetter(note: Note, other: Note): boolean {
+  return (weightOf(note) - weightOf(other) || other.atMs - note.atMs) > 0;
+}
+
+/** The election knows only that a lease was given up. The job may know why. */
+export const isVague = (reason: string): boolean => reason === 'released' || reason === 'handover';
+
+function weightOf({ isOwn, reason, outcome }: Note): number {
+  // A crash is only inferred, from a shutdown that nobody saw.
+  if (reason === 'crashed' || outcome === WITNESS_CUT_OFF) return 0;
+  return !isOwn ? 1 : isVague(reason) ? 2 : 3;
+}

@@ -1,0 +1,194 @@
+import { groups, inTurns } from './lists.ts';
+import { type Body, pageRoom } from './messages.ts';
+import { type Note, canRepeat, isBetter, keyOf, rowOf } from './note.ts';
+
+/** The most that all notes may cost, and what is left of that when room has been made. */
+export const COST_MAX = 900_000;
+const COST_AFTER_SWEEP = 750_000;
+/** Of a row of equal notes, so many of the last are kept. Each says how many came before it. */
+export const ROW_KEPT = 20;
+/** Equal notes that are further apart than this form no row, so a nightly job has a line a night. */
+const ROW_GAP_MS = 1_800_000;
+/** Names that nobody uses any more must not keep their room for ever. A monthly job still does. */
+const STALE_MS = 35 * 86_400_000;
+/** Why a leader stopped is noted a drain before the entry of its successor, which needs it. */
+const REASON_AHEAD_MS = 600_000;
+
+/** At least the note's bytes on the heap, and twice those in the file. */
+const costOf = ({ kind, node, name, reason, previous, outcome, detail }: Note): number =>
+  600 +
+  4 * (kind.length + node.length + name.length + reason.length + previous.length + outcome.length) +
+  6 * detail.length;
+
+interface Kept {
+  readonly note: Note;
+  readonly key: string;
+  /** Counts from 1, in the order in which the notes have come here. */
+  readonly serial: number;
+  readonly row: Row | null;
+}
+
+interface Row {
+  readonly key: string;
+  /** The latest last. */
+  kept: Kept[];
+}
+
+const isFolded = (one: Kept): boolean => one.row !== null && one.row.kept.at(-1) !== one;
+const subjectOf = ({ kind, name, reason, outcome }: Note): string =>
+  kind === 'run' ? name : `${name} ${reason} ${outcome}`;
+
+/** The notes that one node keeps, its own and copies, in bounded memory. */
+export class Notebook {
+  /** Called when a note was added. */
+  onAdded = (): void => {};
+  /** By time, and then by serial. */
+  readonly #sorted: Kept[] = [];
+  readonly #byKey = new Map<string, Kept>();
+  readonly #rows = new Map<string, Row>();
+  /** This process's last note of each subject that can repeat. */
+  readonly #lastOwn = new Map<string, Note>();
+  #serial = 0;
+  #cost = 0;
+
+  /** Rises with each note. */
+  get serial(): number {
+    return this.#serial;
+  }
+
+  /** The notes that have come after that serial and are still kept, the oldest first. */
+  after(serial: number): Note[] {
+    return this.#sorted.filter((one) => one.serial > serial).map(({ note }) => note);
+  }
+
+  get(key: string): Note | undefined {
+    return this.#byKey.get(key)?.note;
+  }
+
+  findLast(isIt: (note: Note) => boolean): Note | undefined {
+    return this.#sorted.findLast(({ note }) => isIt(note))?.note;
+  }
+
+  /** Adds a new note of this process. @returns It as it is kept; null if a better one is. */
+  write(fresh: Note): Note | null {
+    let note = fresh;
+    if (canRepeat(note)) {
+      const last = this.#lastOwn.get(subjectOf(note));
+      if (last !== undefined && continues(note, last))
+        note = { ...note, repeats: last.repeats + 1, rowMs: last.rowMs + note.atMs - last.atMs };
+    }
+    if (!this.add(note)) return null;
+    if (canRepeat(note)) this.#lastOwn.set(subjectOf(note), note);
+    return note;
+  }
+
+  /** @returns False if the event has a note that is as good. */
+  add(note: Note): boolean {
+    const key = keyOf(note);
+    const known = this.#byKey.get(key);
+    if (known !== undefined && !isBetter(note, known.note)) return false;
+    if (known !== undefined) this.#remove(known);
+    if (this.#cost + costOf(note) > COST_MAX) this.#makeRoom(note.atMs);
+    const row = canRepeat(note) ? this.#rowFor(rowOf(note)) : null;
+    const one = { note, key, serial: (this.#serial += 1), row };
+    this.#sorted.splice(this.#placeOf(note.atMs, one.serial), 0, one);
+    this.#byKey.set(key, one);
+    this.#cost += costOf(note);
+    if (row !== null) {
+      const place = row.kept.findLastIndex((other) => other.note.repeats <= note.repeats) + 1;
+      row.kept = row.kept.toSpliced(place, 0, one); // `splice` would reserve room for 16 more
+      if (row.kept.length > ROW_KEPT) this.#remove(row.kept[0]!);
+    }
+    this.onAdded();
+    return true;
+  }
+
+  /** Without a name, the last note of each row stands for all of it. */
+  page(ask: Body<'ask'>, packetBudget: number): Omit<Body<'page'>, 'type' | 'isKnown'> {
+    const { name, only, sinceMs } = ask;
+    const fits = pageRoom(packetBudget);
+    const notes: Note[] = [];
+    for (let i = this.#placeOf(ask.beforeMs, ask.beforeSerial) - 1; i >= 0; i -= 1) {
+      const one = this.#sorted[i]!;
+      const { note } = one;
+      if (note.atMs < sinceMs - REASON_AHEAD_MS) break;
+      if (note.atMs < sinceMs && note.kind !== 'lost') continue;
+      if (name === '' ? isFolded(one) : note.name !== name) continue;
+      if (only !== '' && note.kind !== only) continue;
+      if (!fits(note)) return { notes, beforeMs: note.atMs, beforeSerial: one.serial + 1 };
+      notes.push(note);
+    }
+    return { notes, beforeMs: 0, beforeSerial: 0 };
+  }
+
+  /** All notes, beginning with those that would be dropped last. */
+  rarestFirst(nowMs: number): Note[] {
+    return this.#ranked(nowMs).map(({ note }) => note);
+  }
+
+  /**
+   * The rare outlives the frequent: each sort of note gets the same room, and within a sort each
+   * name does. So a flood pushes out only its own older notes.
+   */
+  #ranked(nowMs: number): Kept[] {
+    const newestFirst = this.#sorted.toReversed();
+    const isStale = ({ note }: Kept): boolean => note.atMs < nowMs - STALE_MS;
+    const sorts = groups(
+      newestFirst.filter((one) => !isStale(one)),
+      sortOf,
+    );
+    const byName = sorts.map((sort) => inTurns(groups(sort, ({ note }) => note.name || note.node)));
+    return inTurns(byName).concat(newestFirst.filter(isStale));
+  }
+
+  #makeRoom(nowMs: number): void {
+    const ranked = this.#ranked(nowMs);
+    while (this.#cost > COST_AFTER_SWEEP) this.#remove(ranked.pop()!);
+  }
+
+  #remove(one: Kept): void {
+    const { note, row } = one;
+    this.#sorted.splice(this.#placeOf(note.atMs, one.serial), 1);
+    this.#byKey.delete(one.key);
+    this.#cost -= costOf(note);
+    if (row === null) return;
+    row.kept.splice(row.kept.indexOf(one), 1);
+    if (row.kept.length === 0) this.#rows.delete(row.key);
+    if (this.#lastOwn.get(subjectOf(note)) === note) this.#lastOwn.delete(subjectOf(note));
+  }
+
+  #rowFor(key: string): Row {
+    const row = this.#rows.get(key) ?? { key, kept: [] };
+    this.#rows.set(key, row);
+    return row;
+  }
+
+  /** How many notes come before this time and serial. */
+  #placeOf(atMs: number, serial: number): number {
+    let low = 0;
+    for (let high = this.#sorted.length; low < high;) {
+      const middle = (low + high) >> 1;
+      const one = this.#sorted[middle]!;
+      if ((one.note.atMs - atMs || one.serial - serial) < 0) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+}
+
+const continues = (note: Note, last: Note): boolean =>
+  note.atMs >= last.atMs &&
+  note.atMs - last.atMs < ROW_GAP_MS &&
+  note.term === last.term &&
+  note.outcome === last.outcome &&
+  note.reason === last.reason &&
+  note.attempt === last.attempt &&
+  note.isManual === last.isManual &&
+  // The text of a warning has figures that change. Only an error makes a difference.
+  (note.detail === last.detail || note.outcome !== 'failed');
+
+function sortOf(one: Kept): string {
+  const { kind, outcome, reason } = one.note;
+  if (isFolded(one)) return '';
+  return kind === 'run' ? outcome : `${kind} ${reason}`;
+}

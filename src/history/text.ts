@@ -1,0 +1,165 @@
+import { age, duration, listed } from '../common/words.ts';
+import type { ChangeReason, HistoryEntry } from './entries.ts';
+import type { Told } from './merge.ts';
+import type { Note } from './note.ts';
+
+/** Each fits after "which" and after "it". */
+const STOPPED: Readonly<Record<ChangeReason, string>> = {
+  failed: 'stopped answering',
+  'no-quorum': 'could not reach a quorum',
+  suspended: 'was frozen or blocked until its lease had ended',
+  blocked: 'blocked its event loop for longer than maxBlockMs',
+  violation: 'learned of a higher term',
+  unhealthy: 'failed its health check',
+  'job-failed': 'gave way because its job had failed',
+  exited: 'gave way because its program had ended',
+  'client-failed': 'heard no more from the program that held the lease',
+  shutdown: 'was shut down',
+  cordon: 'was cordoned',
+  routine: 'passed the schedule on between two runs, as a routine move',
+  preempted: 'made room for a higher priority',
+  handover: 'handed over',
+  released: 'gave up the lease',
+  unknown: 'stopped for a reason that no member knows',
+};
+
+const SKIPPED: Readonly<Record<string, string>> = {
+  superseded: 'a later run was due by then, or the expression had changed',
+  'too-late': 'it could not begin within maxLateMs',
+  'at-most-once': 'it may have begun before, and the guarantee is at-most-once',
+  'given-up': 'three attempts ended with the loss of their node',
+  paused: 'the schedule was paused',
+  cancelled: 'it was cancelled',
+};
+
+/** A run that began later than this after its due time names that time. */
+const ON_TIME_MS = 5_000;
+const OTHERS_NAMED = 3;
+
+/** A note of a later release may have any word. */
+const lookUp = <T>(table: Readonly<Record<string, T>>, word: string): T | undefined =>
+  Object.hasOwn(table, word) ? table[word] : undefined;
+
+function span(ms: number): string {
+  if (ms < 60_000) return duration(ms);
+  const [s, min] = [Math.floor(ms / 1_000), Math.floor(ms / 60_000)];
+  if (min < 60) return `${min} min ${s % 60} s`;
+  return min < 2_880 ? `${Math.floor(min / 60)} h ${min % 60} min` : age(ms);
+}
+
+const after = ({ spanMs }: Note): string => (spanMs === null ? '' : ` after ${span(spanMs)}`);
+const aside = (text: string): string => (text === '' ? '' : ` (${text})`);
+const because = (text: string): string => (text === '' ? '' : `: ${text}`);
+const stopped = ({ reason, detail }: Note): string =>
+  (lookUp(STOPPED, reason || 'unknown') ?? `stopped as ${reason}`) + aside(detail);
+
+function ofRun(note: Note): string {
+  const { outcome, reason, attempt, dueMs, spanMs } = note;
+  const isOnTime = spanMs !== null && Math.abs(note.atMs - spanMs - dueMs) < ON_TIME_MS;
+  const which = [
+    ...(note.isManual ? ['manual'] : []),
+    ...(attempt > 1 ? [`attempt ${attempt}`] : []),
+    ...(isOnTime ? [] : [`due ${new Date(dueMs).toISOString().replace('.000', '')}`]),
+  ].join(', ');
+  if (outcome === 'skipped')
+    return `run skipped${aside(which)}: ${lookUp(SKIPPED, reason) ?? reason}${aside(note.detail)}`;
+  const what = reason === 'cancelled' ? reason : outcome;
+  const ofLoss = spanMs === null ? 'its leader was lost before it ended' : 'the lease was ending';
+  const why = note.detail || (what === 'interrupted' ? ofLoss : '');
+  return `run ${what}${after(note)}${aside(which)}${because(why)}`;
+}
+
+function ofLeader(note: Note): string {
+  const { node, previous, spanMs } = note;
+  if (previous === '') return 'leads';
+  const who = previous === node ? 'again after it' : `after ${previous}, which`;
+  const gap = spanMs === null ? '' : `; no leader for ${span(spanMs)}`;
+  return `leads ${who} ${stopped(note)}${gap}`;
+}
+
+function ofMember(note: Note): string {
+  switch (note.reason) {
+    case 'started':
+      return `started${aside(note.detail)}`;
+    case 'stopped':
+      return 'was shut down';
+    case 'failed':
+      return `failed: no answer${note.spanMs === null ? '' : ` for ${span(note.spanMs)}`}`;
+    case 'returned':
+      return `answers again${after(note)}, without a restart`;
+    case 'crashed':
+      return 'had ended without a shutdown: a crash, a kill or a power cut';
+    case 'frozen':
+      return `did not run for ${span(note.spanMs ?? 0)}: the process was frozen, or its event loop blocked`;
+    default:
+      return note.reason;
+  }
+}
+
+const exitCodeOf = ({ outcome }: Note): number | null =>
+  /^\d+$/.test(outcome) ? Number(outcome) : null;
+
+function ofExit(note: Note): string {
+  if (note.outcome === '') return `program could not be started${because(note.detail)}`;
+  const how = exitCodeOf(note) === null ? note.outcome : `exit code ${note.outcome}`;
+  return `program ended with ${how}${after(note)}${aside(note.detail)}`;
+}
+
+const TEXTS: Readonly<Record<HistoryEntry['kind'], (note: Note) => string>> = {
+  run: ofRun,
+  leader: ofLeader,
+  lost: (note) => `stopped leading: it ${stopped(note)}`,
+  exit: ofExit,
+  member: ofMember,
+  quorum: (note) =>
+    note.reason === 'lost'
+      ? `has no quorum${because(note.detail && `no answer from ${note.detail}`)}`
+      : `reaches a quorum${after(note)}`,
+  voters: ({ detail }) => `saw the voters change to ${detail}`,
+  cordon: ({ reason, detail }) => `was ${reason}${aside(detail)}`,
+  pause: ({ reason, spanMs, detail }) =>
+    `${reason} the schedule${spanMs === null ? '' : ` for ${span(spanMs)}`}${aside(detail)}`,
+  share: ({ detail }) => detail,
+  warning: ({ reason, detail }) =>
+    reason === 'job-failed' ? `job failed: ${detail}` : `warned of ${reason}: ${detail}`,
+};
+
+function sentenceOf({ note, others, count, rowMs }: Told): string | null {
+  const text = lookUp(TEXTS, note.kind)?.(note);
+  if (text === undefined) return null;
+  const who = others.length > OTHERS_NAMED ? `${others.length} more nodes` : listed(others);
+  const row = count > 1 ? `; the last of ${count} in ${age(rowMs)}` : '';
+  return `${text}${row}${who && `; the same on ${who}`}`;
+}
+
+/** @returns Null for a kind of a later release. */
+export function entryOf(told: Told): HistoryEntry | null {
+  const text = sentenceOf(told);
+  if (text === null) return null;
+  const { atMs, kind, node, name } = told.note;
+  const entry = { at: new Date(atMs), kind, node, name: name || null, text };
+  return Object.assign(entry, fieldsOf(told)) as HistoryEntry;
+}
+
+function fieldsOf({ note, count }: Told): object {
+  const { term, outcome, attempt, spanMs, previous } = note;
+  const reason = note.reason || null;
+  switch (note.kind) {
+    case 'run': {
+      const [due, manual] = [new Date(note.dueMs), note.isManual];
+      const error = outcome === 'failed' ? note.detail : null;
+      return { term, due, attempt, manual, outcome, reason, durationMs: spanMs, error, count };
+    }
+    case 'leader':
+      if (previous === '') return { term, previous: null, reason: null, leaderlessMs: null };
+      return { term, previous, reason: reason ?? 'unknown', leaderlessMs: spanMs };
+    case 'lost':
+      return { term, reason };
+    case 'exit': {
+      const exitCode = exitCodeOf(note);
+      return { term, exitCode, signal: exitCode === null ? outcome || null : null };
+    }
+    default:
+      return { reason };
+  }
+}
