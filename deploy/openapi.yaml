@@ -308,6 +308,34 @@ paths:
         '204': { description: A candidate that is silent for three seconds counts as crashed. }
         '400': { $ref: '#/components/responses/Invalid' }
         '413': { $ref: '#/components/responses/TooLarge' }
+  /v1/history:
+    post:
+      operationId: addToHistory
+      summary: Add a run, an exit, a warning or why a lease ends to the history, as `exec --agent` does
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [kind, name]
+              additionalProperties: false
+              properties:
+                kind: { type: string, enum: [run, exit, lost, warning] }
+                name: { type: string, maxLength: 64 }
+                term: { type: integer, minimum: 0 }
+                reason: { type: string, maxLength: 64 }
+                detail: { type: string, description: An error. Its first line is kept. }
+                spanMs: { type: [integer, 'null'], minimum: 0, description: How long it ran. }
+                outcome:
+                  { type: string, maxLength: 64, description: Also an exit code or a signal. }
+                dueMs: { type: integer, minimum: 0 }
+                attempt: { type: integer, minimum: 0 }
+                isManual: { type: boolean }
+      responses:
+        '204': { description: It is noted with the agent's name and time. }
+        '400': { $ref: '#/components/responses/Invalid' }
+        '413': { $ref: '#/components/responses/TooLarge' }
   /v1/services:
     post:
       operationId: reportService

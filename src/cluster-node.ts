@@ -38,6 +38,8 @@ import { type VotersChange, checkWeights, currentChange } from './deprecated/vot
 import { handoverMsOf } from './common/replicas.ts';
 import { waitFor } from './waiting.ts';
 import type { VotersChanged, VotersView } from './node/voters/admin.ts';
+import type { History, HistoryOptions } from './history/entries.ts';
+import { historyOf } from './status/history.ts';
 
 const CLOSE_OPTIONS = { timeoutMs: is.millis() };
 const SIGNAL_OPTION = { signal: is.signal };
@@ -438,7 +440,11 @@ export class ClusterNode implements AsyncDisposable {
     options = this.#port.check.options('campaign', options, CAMPAIGN_OPTIONS);
     const candidate = checkCandidacy(this.#port.settings, name, options);
     this.#deprecated.onCampaign(options);
-    return (await this.#campaigns.campaign(name, candidate, options.signal)).lease;
+    const stopTracking = (): void => this.#port.trackLeaders(name, false);
+    this.#port.trackLeaders(name, true);
+    const tenure = this.#campaigns.campaign(name, candidate, options.signal);
+    tenure.then(({ ended }) => ended).then(stopTracking, stopTracking);
+    return (await tenure).lease;
   }
 
   /**
@@ -644,6 +650,22 @@ export class ClusterNode implements AsyncDisposable {
    */
   status(options: StatusOptions = {}): Promise<ClusterStatus> {
     return this.#status.status(options);
+  }
+
+  /**
+   * What has happened: runs, changes of leaders with their reasons, and members that came and went.
+   * It asks all members, and needs no quorum.
+   *
+   * @throws BellwetherError `ERR_OPTIONS`, also for a name that no member knows; `ERR_CLOSED`; the
+   * reason of `options.signal`.
+   * @example
+   * ```ts
+   * const { entries } = await node.history({ since: '12h' });
+   * for (const entry of entries) console.log(entry.at, entry.name, entry.node, entry.text);
+   * ```
+   */
+  history(options?: HistoryOptions): Promise<History> {
+    return historyOf(this.#port, options);
   }
 
   /** Returns the state of this node for health checks. */

@@ -20,6 +20,8 @@ export type { Health } from './node/diagnostics/health.ts';
 /** What `status` returns. */
 export type * from './status/cluster-status.ts';
 export type { VoterStatus } from './node/voters/states.ts';
+/** What `history` takes and returns. */
+export type * from './history/entries.ts';
 /** What a leader holds. */
 export type { Cordoned, CordonOptions } from './leadership/cordoning.ts';
 export type { Lease } from './leadership/lease.ts';

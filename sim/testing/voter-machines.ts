@@ -19,6 +19,7 @@ import { Disk } from '../world/disk.ts';
 import type { Machine, MachineSetup } from './machine.ts';
 import { Machines } from './machines.ts';
 import { internalsOf } from '../../src/internals.ts';
+import type { Notebook } from '../../src/history/notebook.ts';
 
 /** Fixed, so that the same node leads first in every run of a test. */
 const SEED = 1;
@@ -33,6 +34,7 @@ export class VoterMachines extends Machines {
   /** What each node has in its state directory. */
   readonly #disks = new Map<string, Disk>();
   readonly #cordons = new Map<string, CordonState>();
+  readonly #notebooks = new Map<string, Notebook>();
   /** The wall clock when the cluster's time began, and how far it was moved since. */
   readonly #startMs: number;
   #movedMs = 0;
@@ -114,6 +116,7 @@ export class VoterMachines extends Machines {
     logEvents(machine.node, this.#logger, (name) => jobs.isItem(name));
     this.join(machine);
     if (hasDisk) machine.local.cordon.keepIn(this.#cordonStoreOf(name, disk));
+    if (hasDisk) this.#restoreHistory(machine);
     return machine;
   }
 
@@ -163,6 +166,12 @@ export class VoterMachines extends Machines {
       });
     this.#disks.set(name, disk);
     return disk;
+  }
+
+  #restoreHistory({ label, local: { history } }: Machine): void {
+    for (const note of this.#notebooks.get(label)?.after(0) ?? []) history.book.add(note);
+    history.onRestored();
+    this.#notebooks.set(label, history.book);
   }
 
   #cordonStoreOf(name: string, disk: Disk): CordonStore {

@@ -9,6 +9,7 @@ import { Pacer } from '../leadership/pacer.ts';
 import { onAbort, pause } from '../waiting.ts';
 import { watchAcceptQueue } from './accept-queue.ts';
 import { type Controlled, type Viewed, leaderOf, membersOf, runControl } from './control.ts';
+import { historyView } from './history-view.ts';
 import { keepSocket } from './keep-socket.ts';
 import { LEADING, leadingView } from './leading-view.ts';
 import { type Lending, OPERATIONS, answerLease, isLeasePath } from './lease-api.ts';
@@ -76,6 +77,7 @@ const VIEWS: Readonly<
     return [200, leader];
   },
   '/status': async ({ node }, query) => [200, await statusOf(node, query)],
+  '/history': async ({ node }, query) => [200, await historyView(node, query)],
   '/voters': ({ node }) => [200, node.voters],
   '/explain': ({ node }, query) => [200, node.explain(query.get('about') ?? undefined)],
   '/metrics': async (_on, _query, shared) => {

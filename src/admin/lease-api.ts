@@ -11,6 +11,7 @@ import { DRAIN_MAX_MS, type LeaseBroker } from './lease-broker.ts';
 import { type Reply, notAllowed } from './reply.ts';
 import { SERVICE_REPORT } from './service-board.ts';
 import { JOB_REPORT } from './client-jobs.ts';
+import { CLIENT_FACTS, type ClientFacts } from './client-notes.ts';
 
 /** The longest wait of a grant or a watch. */
 export const WAIT_MAX_MS = 3_600_000;
@@ -146,6 +147,14 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
     needs: Object.keys(JOB_REPORT),
     run: ({ leases }, { fields }) => {
       leases.clientJobs.take(fields);
+      return [204];
+    },
+  }),
+  'POST /v1/history': typed<ClientFacts>({
+    takes: CLIENT_FACTS,
+    needs: ['kind', 'name'],
+    run: ({ port }, { fields }) => {
+      port.note(fields);
       return [204];
     },
   }),

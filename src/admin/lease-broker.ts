@@ -11,6 +11,7 @@ import type { AgentNode } from './agent-node.ts';
 import { ClientSchedules } from './client-schedules.ts';
 import { ServiceBoard } from './service-board.ts';
 import { ClientJobs } from './client-jobs.ts';
+import type { PlacedJob } from '../leadership/placement.ts';
 
 /** The longest drain that a client may ask for. */
 export const DRAIN_MAX_MS = 86_400_000;
@@ -44,6 +45,8 @@ export interface Refreshed {
 /** A lease that a client has, from the grant until the name is free. */
 interface ClientLease {
   readonly lease: Lease;
+  /** Null for a lock. */
+  readonly placed: PlacedJob | null;
   /** Aborts when the client must stop. The reason is a word. */
   readonly lost: AbortController;
   /** Aborts when the client is asked to stop and may still refresh. The reason is a word. */
@@ -98,17 +101,18 @@ export class LeaseBroker {
     hangUp: AbortSignal,
     { isLock = false, isSchedule = false, drainMs = 0 }: GrantOptions = {},
   ): Promise<Granted> {
-    const placed = isSchedule ? this.schedules.placedJobOf(name) : this.#jobs.place('lead');
+    const job = isSchedule ? this.schedules.placedJobOf(name) : this.#jobs.place('lead');
+    const placed = isLock ? null : job;
     const waiting = abortsWith(hangUp, this.#closing.signal);
     return new Promise((resolve, reject) => {
       const lend = (lease: Lease): Promise<void> =>
         new Promise((release) => {
           const id = this.#nextId();
-          this.#open(id, lease, release, freed, drainMs);
+          this.#open(id, { lease, placed, release, freed }, drainMs);
           resolve({ id, name, term: lease.term });
         });
       const freed: Promise<void> = this.#jobs
-        .withLock(name, lend, { waitMs, signal: waiting.signal }, isLock ? null : placed)
+        .withLock(name, lend, { waitMs, signal: waiting.signal }, placed)
         .catch(reject)
         .finally(() => waiting.end());
     });
@@ -132,6 +136,7 @@ export class LeaseBroker {
   /** Resolves when the name is free. */
   async revoke(id: string): Promise<void> {
     const clientLease = this.#clientLeases.get(id);
+    if (clientLease?.placed?.moveTarget()) clientLease.placed.noteMove();
     this.#free(id, 'released');
     await clientLease?.freed;
   }
@@ -195,13 +200,12 @@ export class LeaseBroker {
 
   #open(
     id: string,
-    lease: Lease,
-    release: () => void,
-    freed: Promise<void>,
+    { lease, placed, release, freed }: Pick<ClientLease, 'lease' | 'placed' | 'release' | 'freed'>,
     drainMs: number,
   ): void {
     const clientLease: ClientLease = {
       lease,
+      placed,
       lost: new AbortController(),
       asked: new AbortController(),
       drainEndMs: Infinity,
@@ -232,7 +236,10 @@ export class LeaseBroker {
   #expireLater(id: string, clientLease: ClientLease): void {
     const leaseMs = ms(this.#port.settings.election.leaseUs);
     clientLease.cancelExpiry();
-    clientLease.cancelExpiry = this.#port.setTimer(leaseMs, () => this.#free(id, 'expired'));
+    clientLease.cancelExpiry = this.#port.setTimer(leaseMs, () => {
+      clientLease.placed?.noteEnd('client-failed');
+      this.#free(id, 'expired');
+    });
   }
 
   #free(id: string, reason: string): void {

@@ -47,6 +47,8 @@ import {
 import { type LockOptions, Locks } from './locks/locks.ts';
 import { AbandonedJobs } from './roster/abandoned-jobs.ts';
 import { Roster } from './roster/roster.ts';
+import { factsOfRun, factsOfWarning } from '../history/facts.ts';
+import type { NodeEvents } from '../node/events/types.ts';
 
 const TIMEOUT_MAX_MS = 24 * 86_400_000;
 const RETRIES_MAX = 1_000_000;
@@ -103,6 +105,16 @@ export class Jobs {
     port.events.on('leader', ({ election, leader }) =>
       this.#schedules.get(election)?.onLeader(leader !== null, leader === port.settings.name),
     );
+    port.events.on('warning', (warning) => this.#noteWarning(warning), true);
+  }
+
+  /** Only this side of the port sees all warnings, and knows which names are items and locks. */
+  #noteWarning(warning: NodeEvents['warning']): void {
+    const election = String(warning.details['election'] ?? '');
+    if (this.isItem(election)) return;
+    if (this.isLock(election) && !this.roster.names.includes(election)) return;
+    const facts = factsOfWarning(warning);
+    if (facts !== null) this.#port.note(facts);
   }
 
   get schedules(): readonly ScheduleStatus[] {
@@ -213,6 +225,7 @@ export class Jobs {
       reportRun: (event) => {
         // The schedule goes on, so another jump of the voters' time is news again.
         events.clearWarning('clock-wrong', { election: event.election });
+        port.note(factsOfRun(event));
         events.emit('run', event);
       },
       onWorkEnded: ({ name, term }) => port.setJobRunning(name, term, false),
@@ -253,10 +266,12 @@ export class Jobs {
     const run = async (): Promise<void> => {
       this.#distributions.set(name, distribution);
       const stopWatching = this.watch.addSource(distribution);
+      this.#port.trackLeaders(name, true); // so that the history knows the name from the start
       try {
         await this.roster.during(name, () => distribution.run());
       } finally {
         stopWatching();
+        this.#port.trackLeaders(name, false);
         this.#distributions.delete(name);
       }
     };

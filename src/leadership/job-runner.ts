@@ -49,6 +49,8 @@ interface RunOverrides {
   /** Paces the stop that `signal` asks for, because thousands of calls may share one signal. */
   readonly stops?: Pacer | undefined;
   readonly retries?: Retries | undefined;
+  /** Called before the lease is given up because the job has thrown. */
+  readonly onGiveUp?: ((error: unknown) => void) | undefined;
   /** Waits before a node that has resigned after a failure becomes a candidate again. */
   readonly rest?: ((forMs: number, over: StopSignal) => Promise<void>) | undefined;
 }
@@ -107,7 +109,13 @@ export function runJob<L extends JobLease>(
   job: (lease: L) => unknown,
   { signal, onError = 'retry' }: Stoppable<JobOptions>,
   campaign: (over: StopSignal) => Promise<JobTenure<L> | null>,
-  { pacer, stops, retries, rest = (forMs, over) => pause(port, forMs, over) }: RunOverrides = {},
+  {
+    pacer,
+    stops,
+    retries,
+    onGiveUp,
+    rest = (forMs, over) => pause(port, forMs, over),
+  }: RunOverrides = {},
 ): Promise<void> {
   const over = new Stop();
   const stop = (): void => over.abort();
@@ -161,6 +169,7 @@ export function runJob<L extends JobLease>(
             );
           break;
         }
+        if (onError !== 'retry') onGiveUp?.(error);
         if (onError === 'throw') throw error;
         const retryMs = failed(startedMs);
         port.events.jobFailed({ election, token, retryMs }, error);

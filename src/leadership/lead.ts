@@ -17,6 +17,7 @@ import type { Lease, Tenure } from './lease.ts';
 import { priorityOf } from './rank.ts';
 import { STEP_DOWN_OPTIONS, type StepDownOptions, StepDownPolicy } from './step-down-policy.ts';
 import { type StopSignal, pause } from '../waiting.ts';
+import { shortError } from '../common/short-text.ts';
 
 /**
  * The work of a leader. It runs until it is done or `lease.signal` aborts. When it returns while
@@ -51,6 +52,10 @@ export interface LeadOverrides {
   readonly retries?: Retries;
 }
 
+/** Locks and single items would flood it. */
+const isInHistory = ({ placed, retries }: LeadOverrides): boolean =>
+  placed !== null && retries === undefined;
+
 /** Implements `ClusterNode.lead`. The caller has checked the name and the options. */
 export async function lead(
   port: NodePort,
@@ -64,6 +69,7 @@ export async function lead(
   const free = campaigns.reserve(name, candidate);
   const { placed = new PlacedJob(campaigns.placement, 'lead') } = overrides;
   const leave = placed?.enter(name, candidate);
+  if (isInHistory(overrides)) port.trackLeaders(name, true);
   try {
     const turn = campaigns.pacer.turn();
     if (turn !== null) {
@@ -72,6 +78,7 @@ export async function lead(
     }
     await leadReserved(port, campaigns, name, job, candidate, options, { ...overrides, placed });
   } finally {
+    if (isInHistory(overrides)) port.trackLeaders(name, false);
     leave?.();
     free();
   }
@@ -146,6 +153,9 @@ function leadReserved(
     // two locks share the signal that arrives here.
     stops: placed?.kind === 'lead' ? campaigns.stops : undefined,
     retries,
+    onGiveUp: isInHistory(overrides)
+      ? (error) => placed!.noteEnd('job-failed', shortError(error))
+      : undefined,
     rest: placed ? (forMs, over) => placed.rest(forMs, over) : undefined,
   });
 }

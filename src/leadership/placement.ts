@@ -10,6 +10,7 @@ import { Challenger } from './challenger.ts';
 import type { Tenure } from './lease.ts';
 import { inSlices } from './pacer.ts';
 import { FAILED, LAST, rankOf } from './rank.ts';
+import type { ChangeReason } from '../history/entries.ts';
 
 /** How often a cordoned node looks for successors, and how many leases it hands over each time. */
 const MOVE_EVERY_MS = 100;
@@ -256,8 +257,22 @@ export class PlacedJob {
   /** @returns Whether this node has begun to hand the lease over. */
   moveIfDue(): boolean {
     const to = this.moveTarget();
+    if (to !== null) this.noteMove();
     if (to !== null) this.#tenure?.resign('handover', to);
     return to !== null;
+  }
+
+  /** Tells the history why the lease goes to `moveTarget`. The node knows of a cordon itself. */
+  noteMove(): void {
+    if (!this.#placement.isCordoned)
+      this.noteEnd(this.#hasFailedInTenure ? 'job-failed' : 'routine');
+  }
+
+  /** Tells the history why this node is about to give up the lease. */
+  noteEnd(reason: ChangeReason, detail = ''): void {
+    if (this.#tenure?.isLost !== false) return;
+    const { name, term } = this.#tenure.lease;
+    this.#placement.port.note({ kind: 'lost', name, term, reason, detail });
   }
 
   get #nowMs(): number {

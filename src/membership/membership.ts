@@ -105,6 +105,11 @@ export class Membership {
     return this.#parts.firstVoters.voters;
   }
 
+  /** Whether this node has joined, and has not yet left. */
+  get isMember(): boolean {
+    return this.#ctx.isMember;
+  }
+
   get selfState(): SelfState {
     return this.#parts.self.state;
   }

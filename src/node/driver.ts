@@ -30,6 +30,7 @@ import { SlowHostWatch } from './diagnostics/slow-host-watch.ts';
 import { NodeTags } from './tags.ts';
 import { Timers } from './timers.ts';
 import { isVisitor } from '../common/visitors.ts';
+import { HISTORY_KIND, type HistoryMessage } from '../history/messages.ts';
 
 /**
  * Runs the protocol cores of one node. Every datagram, every call of the application and the one
@@ -53,6 +54,10 @@ export class NodeDriver {
   originOf = (_address: Address): SeedOrigin => 'given';
   /** Decides which messages are read at all; null: every one. */
   admits: ((message: Message, from: Address) => boolean) | null = null;
+  /** Gets the messages of the history, which no core reads. */
+  onHistory = (_message: HistoryMessage, _from: Address): void => {};
+  /** Called when the timer is more than a lease late. */
+  onFrozen = (_forMs: number): void => {};
   /** How many messages have arrived. The wire also counts unreadable ones, if it counts at all. */
   received = 0;
   /** Pass these to `wire.open`. */
@@ -171,10 +176,13 @@ export class NodeDriver {
       const nowUs = runtime.elapsedUs();
       this.dispatch.overruns.turnedUs = nowUs;
       this.received += 1;
-      if (message.kind !== ELECTION_KIND)
+      if (message.kind !== ELECTION_KIND && message.kind !== HISTORY_KIND)
         return membership.receive(from, message as MembershipMessage, nowUs);
       const bytes = (): number => datagramOf(message, 0).length;
-      const read = (): void => election.receive(from, message as ElectionMessage, runtime.now());
+      const read = (): void =>
+        message.kind === HISTORY_KIND
+          ? this.onHistory(message, from)
+          : election.receive(from, message as ElectionMessage, runtime.now());
       membership.receiveOther(from, message, bytes, read, nowUs);
     });
   }
@@ -187,6 +195,7 @@ export class NodeDriver {
       const lateUs = Math.max(this.#lateUs, elapsedUs - this.#wakeAtUs);
       this.#lateUs = 0;
       this.#wakeAtUs = elapsedUs;
+      if (lateUs > this.settings.election.leaseUs) this.onFrozen(ms(lateUs));
       this.#slowHost.record(lateUs, elapsedUs, election, (voter) =>
         voter === this.settings.name ? 0 : membership.roundTripUs(voter),
       );

@@ -43,6 +43,9 @@ import { VoterAdmin, type VotersChanged, type VotersView } from './voters/admin.
 import { leaveAfterOthersDrain } from './voters/last-votes.ts';
 import { type Reach, testReach } from './voters/reach.ts';
 import { VoterReplacement } from './voters/replacement.ts';
+import type { Facts } from '../history/note.ts';
+import type { Answer, Inquiry } from './history/inquiries.ts';
+import { NodeHistory } from './history/node-history.ts';
 
 /** How long a closing leader leaves the network to the election of its successor. */
 const HANDOVER_MS = 20;
@@ -93,6 +96,7 @@ export class LocalNode implements NodePort {
   /** Reads the key file again. Null if this node has no key. */
   keys: { reload(now: boolean): Promise<void> } | null = null;
   readonly cordon: Cordon;
+  readonly history: NodeHistory;
   /** Set by the watchdog of `onOverrun: 'exit'`. */
   onStuck = (): void => {};
   /** Set this before a node with `minReplicas` begins. */
@@ -141,6 +145,7 @@ export class LocalNode implements NodePort {
     this.#voters = new VoterAdmin(driver);
     this.#surveyor = new Surveyor(driver);
     this.#drains = new Drains(driver);
+    this.history = new NodeHistory(driver);
     this.cordon = new Cordon(driver, (isOn) => {
       this.#onNews?.({ type: 'cordon', isOn });
       return this.#onNews !== null;
@@ -300,8 +305,10 @@ export class LocalNode implements NodePort {
     // The news that this node leaves would keep the voters and its successor busy.
     const waitMs = this.#hasReleasedToClose ? Math.min(HANDOVER_MS, timeoutMs / 2) : 0;
     if (waitMs > 0) yield { mostMs: waitMs };
+    const untilHistoryIsKept = this.history.beginLeaving();
     if (this.#replica !== null) yield* this.#handOnVote(this.#replica);
     yield* leaveAfterOthersDrain(driver, () => this.closingLeftMs);
+    yield* untilHistoryIsKept(this.closingLeftMs);
     if (driver.isClosed) return;
     // From here on, the election answers no message.
     const state = driver.election.leave(driver.runtime.now());
@@ -326,6 +333,7 @@ export class LocalNode implements NodePort {
     if (!this.driver.stop()) return false;
     this.#records.end();
     this.#owners.end();
+    this.history.end();
     this.#onNews?.({ type: 'halted' });
     return true;
   }
@@ -402,6 +410,8 @@ export class LocalNode implements NodePort {
   }
 
   setCordon(isOn: boolean, reason: string | null): Promise<void> {
+    if (isOn !== (this.cordonReason() !== null))
+      this.note({ kind: 'cordon', reason: isOn ? 'cordoned' : 'uncordoned', detail: reason ?? '' });
     return this.cordon.set(isOn, reason);
   }
 
@@ -646,6 +656,20 @@ export class LocalNode implements NodePort {
 
   forceVoters(voters: readonly string[]): VotersChanged {
     return this.#voters.force(voters);
+  }
+
+  // ── history ──
+
+  note(facts: Facts): void {
+    this.history.note(facts);
+  }
+
+  trackLeaders(name: string, isTracked: boolean): void {
+    this.history.leaders.track(name, isTracked);
+  }
+
+  askHistory(inquiry: Inquiry, signal: AbortSignal | undefined): Promise<Answer> {
+    return this.history.inquiries.ask(inquiry, signal);
   }
 
   // ── state ──

@@ -17,6 +17,8 @@ import type { Health } from './diagnostics/health.ts';
 import type { Survey } from './elections/survey.ts';
 import type { Reach } from './voters/reach.ts';
 import type { VotersChanged, VotersView } from './voters/admin.ts';
+import type { Facts } from '../history/note.ts';
+import type { Answer, Inquiry } from './history/inquiries.ts';
 
 /*
  * The boundary between the application and the node. On the application's side is all that calls
@@ -77,6 +79,10 @@ export const COMMANDS = {
   setRosterTag: call<(text: string | null) => void>(),
   /** A job of this tenure has ignored its timeout. With `onOverrun: 'exit'`, the process ends. */
   reportStuck: call<(name: string, term: number) => void>(),
+  /** Adds to the history. */
+  note: call<(facts: Facts) => void>(),
+  /** The history has the leaders of a name until each `true` was followed by a `false`. */
+  trackLeaders: call<(name: string, isTracked: boolean) => void>(),
   beginClosing: call<() => void>(),
 };
 export type NodeCommands = typeof COMMANDS;
@@ -153,6 +159,8 @@ export const REQUESTS = {
     call<(change: VotersChange, signal: AbortSignal | undefined) => Promise<VotersChanged>>(),
   /** Asks the voters for all elections. See `Surveyor.survey`. */
   survey: call<(prefix: Uint8Array, isThorough?: boolean) => Promise<Survey>>(),
+  /** Asks the members for their history. */
+  askHistory: call<(inquiry: Inquiry, signal: AbortSignal | undefined) => Promise<Answer>>(),
   /** Tests which of these voters, which must answer this node, each of the nodes reaches. */
   testReach: call<(nodes: readonly string[], voters: readonly string[]) => Promise<Reach>>(),
   /** Resolves after its news, when the state is stored. @param reason Null keeps the last one. */

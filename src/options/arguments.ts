@@ -73,6 +73,10 @@ export const signal = rule((value) => {
   return typeof aborted === 'boolean' && typeof addEventListener === 'function';
 }, 'must be an AbortSignal');
 
+/** A date of another realm is one, too, so this does not use `instanceof`. */
+export const isDate = (value: unknown): boolean =>
+  Object.prototype.toString.call(value) === '[object Date]';
+
 export const whole = (least: number, most: number): Rule =>
   rule(
     (value) => Number.isInteger(value) && (value as number) >= least && (value as number) <= most,

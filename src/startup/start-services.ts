@@ -38,6 +38,8 @@ export async function startServices(
     if (options.stateDir !== undefined) {
       const files = stateFilesOf(resolve(options.stateDir), settings.cluster, settings.name);
       node.cordon.keepIn(await openCordonFile(systemDisk, files, node.runtime.now().wallMs));
+      await directory?.history.load(node.history.book);
+      node.history.onRestored();
     }
     if (options.bootstrapExpect !== undefined) await assertFounded(node.driver);
     if (options.onOverrun === 'exit') {
@@ -51,6 +53,7 @@ export async function startServices(
   }
   if (node.isClosed) return; // it was refused meanwhile, and the rest would never end
   directory?.peers.follow(node);
+  directory?.history.follow(node.history.book);
   void directory?.noteStart(node.runtime.now().wallMs).then((loop) => {
     if (loop !== null) events.warn('member-flapping', { member: settings.name, ...loop });
   });

@@ -124,6 +124,9 @@ export interface ClusterSchedule {
     readonly outcome: RunOutcome;
     /** Present if `runSchedule` asked for the run. */
     readonly manual?: true;
+    /** Where it ran and what it threw, for the first ten schedules whose last run was not done. */
+    readonly node?: string;
+    readonly error?: string;
   } | null;
   readonly lastSuccess: number | null;
   /** The next attempt of a run that has failed, and when it begins. */

@@ -9,6 +9,7 @@ import type {
 import { condition, fromTable } from './conditions.ts';
 import { type ScheduleContext, canRerun, hasFailed, listedOf, schedulesOf } from './schedules.ts';
 import { CRASH_LOOP } from '../common/restarts.ts';
+import type { RunEntry } from '../history/entries.ts';
 
 /** How many conditions of one kind are spelt out. */
 const CONDITIONS_MAX = 10;
@@ -21,8 +22,14 @@ export interface JobsReport extends Pick<ClusterStatus, 'schedules' | 'failingIt
   readonly remarks: readonly string[];
 }
 
-export function jobsReport(survey: Survey, context: ScheduleContext): JobsReport {
-  const all = schedulesOf(survey, context);
+type LastRunOf = (schedule: ClusterSchedule) => Promise<RunEntry | undefined>;
+
+export async function jobsReport(
+  survey: Survey,
+  context: ScheduleContext,
+  lastRunOf: LastRunOf,
+): Promise<JobsReport> {
+  const all = await withLastRuns(schedulesOf(survey, context), lastRunOf);
   const ofKind = (kind: string) => context.problems.filter((problem) => problem.kind === kind);
   const overdue = all.filter((one) => one.overdue !== null);
   const differing = all.filter(({ differsOn }) => differsOn.length > 0);
@@ -78,6 +85,21 @@ export function jobsReport(survey: Survey, context: ScheduleContext): JobsReport
   };
 }
 
+/** The record of a schedule has only the outcome. The history knows the node and the error. */
+async function withLastRuns(
+  all: readonly ClusterSchedule[],
+  lastRunOf: LastRunOf,
+): Promise<ClusterSchedule[]> {
+  const failed = all.filter(hasFailed).slice(0, CONDITIONS_MAX);
+  const runs = await Promise.all(failed.map(lastRunOf));
+  return all.map((one) => {
+    const run = runs[failed.indexOf(one)];
+    if (run === undefined) return one;
+    const { node, error } = run;
+    return { ...one, last: { ...one.last!, node, ...(error !== null && { error }) } };
+  });
+}
+
 function remarksOn(
   { overdue, failed, paused, differing, failingItems }: JobCounts,
   abandoned: number,
@@ -120,10 +142,16 @@ function ofFailed(schedule: ClusterSchedule): CurrentWarning {
   const again = canRerun(schedule)
     ? `\`${commandLine(`bellwether schedule run --due ${due}`, [name])}\` runs it again`
     : `\`${run}\` starts a new run`;
+  const { node, error } = last!;
+  const where = `${node === undefined ? '' : ` on ${node}`}${error === undefined ? '' : `: ${error}`}`;
+  const look =
+    node === undefined
+      ? 'read the log of the node that ran it'
+      : `\`${commandLine('bellwether history', [name])}\` shows what happened`;
   return {
     code: 'run-not-done',
-    message: `the last run of '${name}', due at ${due}, ${last!.outcome === 'failed' ? '' : 'was '}${last!.outcome}`,
-    advice: `read the log of the node that ran it; ${again}`,
+    message: `the last run of '${name}', due at ${due}, ${last!.outcome === 'failed' ? '' : 'was '}${last!.outcome}${where}`,
+    advice: `${look}; ${again}`,
     at: null,
   };
 }

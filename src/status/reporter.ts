@@ -12,6 +12,7 @@ import type { NodePort } from '../node/port.ts';
 import { votersWithoutStateDir } from '../node/tags.ts';
 import { type Schema, numeric } from '../options/arguments.ts';
 import type { ClusterStatus, MemberStatus, StatusOptions } from './cluster-status.ts';
+import { lastRunOf } from './history.ts';
 import { jobsReport } from './jobs.ts';
 import { allElections, leadsOf, summarise } from './elections.ts';
 import { conditionsOfLinks, surveyWithLinks } from './links.ts';
@@ -73,12 +74,14 @@ export class StatusReporter {
       tags: Object.fromEntries(Object.entries(tags).filter(([key]) => !isReservedTag(key))),
     }));
     const quorum = quorumStatus(voters, machines, reach);
-    const { schedules, failingItems, jobs, total, ...ofJobs } = jobsReport(survey, {
+    const context = {
       nowMs: this.#jobs.time().nowMs ?? port.runtime.now().wallMs,
       leaseMs: port.longestLeaseMs(),
       problems: problemsOf(known, port.settings.name, this.#jobs.watch.problems),
       limit,
-    });
+    };
+    const report = await jobsReport(survey, context, (schedule) => lastRunOf(port, schedule));
+    const { schedules, failingItems, jobs, total, ...ofJobs } = report;
     const ofServices = servicesReport(survey, known);
     const hasCompany = known.some(
       ({ name, state }) => state === 'alive' && name !== port.settings.name,

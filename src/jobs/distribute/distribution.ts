@@ -346,6 +346,8 @@ export class Distribution {
     const { listed } = this.#bids;
     const ofAll = this.#isOver ? '' : ` of ${listed}`;
     const node = this.#port.settings.name;
+    const detail = `holds ${held}${ofAll} items; it held ${before}`;
+    this.#port.note({ kind: 'share', name: this.#name, detail });
     this.#port.logger.info(
       { node, distribution: this.#name, held, before, listed },
       `${node} holds ${held}${ofAll} items of '${this.#name}'; it held ${before}`,

@@ -2,7 +2,7 @@ import { isRunning } from '../../common/member.ts';
 import { versionNumber } from '../../common/version.ts';
 import { CONTROLS_SINCE } from '../../leadership/placement.ts';
 import type { NodePort } from '../../node/port.ts';
-import { type Schema, numeric, rule } from '../../options/arguments.ts';
+import { type Schema, numeric, rule, isDate } from '../../options/arguments.ts';
 import { checkElectionName, optionsError, strictly } from '../../options/election-options.ts';
 import type { JobWatch } from '../job-watch.ts';
 import { ControlCall, type Found } from './control-call.ts';
@@ -41,10 +41,6 @@ const PAUSE: Schema<PauseOptions> = {
     'must be more than 0 ms, and at most 100 years',
   ),
 };
-
-/** A date of another realm is one, too, so this does not use `instanceof`. */
-const isDate = (value: unknown): boolean =>
-  Object.prototype.toString.call(value) === '[object Date]';
 
 const RUN: Schema<RunScheduleOptions> = {
   due: rule<Date>((due) => isDate(due) && !Number.isNaN(due.getTime()), 'must be a valid Date'),
@@ -97,6 +93,8 @@ export class ScheduleCalls {
         reason: reason ?? null,
       },
     }));
+    const spanMs = forMs === Infinity ? null : forMs;
+    this.#port.note({ kind: 'pause', name, reason: 'paused', detail: reason ?? '', spanMs });
     const members = this.#port
       .members()
       .filter((one) => isRunning(one) && versionNumber(one.version ?? '0') < CONTROLS_SINCE);
@@ -109,9 +107,13 @@ export class ScheduleCalls {
 
   async resume(name: string): Promise<void> {
     checkElectionName(name);
-    await this.#change(name, ({ pause: before }, nowMs) =>
-      isActive(before, nowMs) ? { pause: { ...before, untilMs: nowMs, isResumed: true } } : {},
-    );
+    let wasPaused = false as boolean;
+    await this.#change(name, ({ pause: before }, nowMs) => {
+      if (!isActive(before, nowMs)) return {};
+      wasPaused = true;
+      return { pause: { ...before, untilMs: nowMs, isResumed: true } };
+    });
+    if (wasPaused) this.#port.note({ kind: 'pause', name, reason: 'resumed' });
   }
 
   #change(name: string, change: Change): Promise<boolean> {

@@ -1,3 +1,4 @@
+import { shortError } from '../../common/short-text.ts';
 import type { RunEvent } from '../../node/events/types.ts';
 import { abortsWith, onAbort, waitFor } from '../../waiting.ts';
 import { ControlsKeeper } from './controls-keeper.ts';
@@ -53,6 +54,8 @@ export class ScheduleRunner<L extends ScheduleLease> {
   /** The name held the text of another job. */
   #wasForeign = false;
   #running: OpenRun | null = null;
+  /** What the reports add, from the start of a job until its end is saved. */
+  #job: { readonly sinceMs: number; error: string | null } | null = null;
   /** See `manualMsAfter`. */
   #manualMs = 0;
   /** Called when the controls have been read. It ends a wait, or may cancel the job at work. */
@@ -146,6 +149,7 @@ export class ScheduleRunner<L extends ScheduleLease> {
     const settings = this.#settings;
     const { dueMs, failures = 0 } = run;
     const logFailure = (error: unknown): void => {
+      this.#job!.error = shortError(error);
       const { name: election, token } = this.#lease;
       const facts = { election, token, due: new Date(dueMs).toISOString() };
       const retryMs = retryDelayMs(failures + 1, settings);
@@ -166,6 +170,7 @@ export class ScheduleRunner<L extends ScheduleLease> {
       cancel.abort();
     };
     const sinceMs = this.#host.elapsedMs();
+    this.#job = { sinceMs, error: null };
     const attempt = runAttempt(this.#host, this.#lease, {
       dueMs,
       timeoutMs: settings.timeoutMs,
@@ -193,6 +198,7 @@ export class ScheduleRunner<L extends ScheduleLease> {
       const known = { ...settings, record: this.#record!, controls: this.#controls.latest, nowMs };
       await this.#save(stepAtEnd(known, ended, ending.outcome));
     } finally {
+      this.#job = null;
       if ('error' in ending && (ending.outcome === 'failed' || hasTimedOut))
         await settings.onFailure(this.#placed, ending.error);
     }
@@ -225,7 +231,10 @@ export class ScheduleRunner<L extends ScheduleLease> {
         ...(through && { through: through.toISOString() }),
       });
     }
-    const event = { election, term, due, attempt, manual, outcome, reason };
+    const job = outcome === 'skipped' ? null : this.#job;
+    const durationMs = job && Math.round(this.#host.elapsedMs() - job.sinceMs);
+    const error = job?.error ?? null;
+    const event = { election, term, due, attempt, manual, outcome, reason, durationMs, error };
     this.#settings.report({ ...event, ...(through && { through }) });
   }
 

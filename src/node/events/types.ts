@@ -170,6 +170,10 @@ export interface RunEvent {
    * `cancelled` after `cancelRun`. Otherwise null.
    */
   readonly reason: SkipReason | 'timeout' | null;
+  /** For how long the job ran. Null if it was skipped, or its node was lost during the run. */
+  readonly durationMs: number | null;
+  /** With `failed`, the first line of the error, in at most 200 characters. Otherwise null. */
+  readonly error: string | null;
 }
 
 /** The events of a node, and what their listeners get. */

@@ -66,10 +66,14 @@ export async function writeAll(file: OpenFile, bytes: Buffer, at: number): Promi
 }
 
 /** Reads a file from `at` to its end. The event loop runs between the chunks. */
-export async function* chunksOf(file: OpenFile, at = 0): AsyncGenerator<Buffer> {
+export async function* chunksOf(
+  file: OpenFile,
+  at = 0,
+  bytes = CHUNK_BYTES,
+): AsyncGenerator<Buffer> {
   for (let position = at; ;) {
-    const chunk = Buffer.allocUnsafe(CHUNK_BYTES);
-    const { bytesRead } = await file.read(chunk, 0, CHUNK_BYTES, position);
+    const chunk = Buffer.allocUnsafe(bytes);
+    const { bytesRead } = await file.read(chunk, 0, bytes, position);
     if (bytesRead === 0) return;
     position += bytesRead;
     yield chunk.subarray(0, bytesRead);

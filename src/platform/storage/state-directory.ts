@@ -15,6 +15,7 @@ import {
   unlessMissing,
 } from './disk.ts';
 import { type Start, stateOfFormat1, stateOfFormat2 } from './earlier-formats.ts';
+import { HistoryFile } from './history-file.ts';
 import { Damaged, FORMAT, NewerFormat, type Part } from './journal-lines.ts';
 import { Journal, SecondWriter, isEmpty } from './journal.ts';
 import { PeerCache } from './peer-cache.ts';
@@ -49,6 +50,7 @@ export class StateDirectory {
   /** Files in the directory with the states of other nodes, or of this one in another cluster. */
   readonly othersFiles: readonly string[];
   readonly peers: PeerCache;
+  readonly history: HistoryFile;
   readonly #name: string;
   readonly #files: StateFiles;
   readonly #disk: Disk;
@@ -108,6 +110,7 @@ export class StateDirectory {
     this.#logger = logger;
     this.#journal = new Journal(disk, files.journal);
     this.peers = new PeerCache(disk, files, logger, (operation) => this.#enqueue(operation));
+    this.history = new HistoryFile(disk, files.history, logger, (write) => this.#enqueue(write));
   }
 
   /** The files that tie this node to its cluster. Other nodes may share the directory. */
@@ -192,6 +195,7 @@ export class StateDirectory {
   close(): Promise<void> {
     return (this.#closing ??= waitFor(hostTimers, { timeoutMs: CLOSE_WAIT_MS }, (closed) => {
       this.peers.close();
+      this.history.close();
       void this.#enqueue(async () => {
         await attempt(this.#journal.seal());
         await this.#journal.close();

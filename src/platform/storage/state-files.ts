@@ -14,6 +14,7 @@ export interface StateFiles {
   readonly peers: string;
   /** The node's last quick starts in a row. */
   readonly starts: string;
+  readonly history: string;
   /** Exists while the node is cordoned. */
   readonly cordon: string;
   /** Names the last process that had `releaseOnExit`. */
@@ -51,6 +52,7 @@ export function stateFilesOf(directory: string, cluster: string, name: string): 
     shutdown: `${stem}.shutdown`,
     peers: `${stem}.peers`,
     starts: `${stem}.starts`,
+    history: `${stem}.history`,
     cordon: `${stem}.cordon`,
     process: `${stem}.process`,
     equalVotes: `${stem}.equal-votes`,

@@ -1,0 +1,113 @@
+import type { Address } from '../../common/address.ts';
+import { ms } from '../../common/clocks.ts';
+import { type Member, isRunning } from '../../common/member.ts';
+import { RateLimit } from '../../common/rate-limit.ts';
+import { versionNumber } from '../../common/version.ts';
+import { isVisitor } from '../../common/visitors.ts';
+import {
+  type Body,
+  HISTORY_KIND,
+  type HistoryBody,
+  type HistoryMessage,
+} from '../../history/messages.ts';
+import type { NodeDriver } from '../driver.ts';
+
+/** An earlier release would count these messages as malformed. */
+const HISTORY_SINCE = versionNumber('0.6.0');
+const TRIES = 5;
+const BACKOFF = 1.5;
+/** Whatever the members ask, it takes only a small part of this node's time. */
+const ANSWERS_PER_SECOND = 1_000;
+
+interface Answers {
+  readonly ask: Body<'page'>;
+  readonly keep: Body<'kept'>;
+}
+
+export type Server = { readonly [T in keyof Answers]: (request: Body<T>) => Answers[T] };
+
+interface Pending {
+  readonly member: string;
+  readonly type: Answers[keyof Answers]['type'];
+  readonly end: (answer: HistoryBody | null) => void;
+}
+
+/** The requests and answers of the history. One datagram answers one, and it may be repeated. */
+export class Exchange {
+  readonly #driver: NodeDriver;
+  readonly #server: Server;
+  readonly #pending = new Map<number, Pending>();
+  readonly #rate = new RateLimit(ANSWERS_PER_SECOND);
+  #request: number;
+
+  constructor(driver: NodeDriver, server: Server) {
+    this.#driver = driver;
+    this.#server = server;
+    this.#request = driver.runtime.boot; // an answer to the last process must not fit
+    driver.onHistory = (message, from) => this.#receive(message, from);
+  }
+
+  /** The other running members that keep a history: the voters first, and then the youngest. */
+  get peers(): Member[] {
+    const { members, settings, election } = this.#driver;
+    const votes = ({ name }: Member): number =>
+      Number(election.configuration.voters.includes(name));
+    return members
+      .filter((one) => one.name !== settings.name && isRunning(one) && !isVisitor(one.name))
+      .filter(({ version }) => versionNumber(version ?? '0') >= HISTORY_SINCE)
+      .sort((a, b) => votes(b) - votes(a) || b.incarnation - a.incarnation);
+  }
+
+  /** @param done Gets null if the member does not answer, or this node stops. */
+  request<T extends keyof Answers>(
+    { name, address }: Member,
+    body: Body<T> & { readonly type: T },
+    done: (answer: Answers[T] | null) => void,
+    tries = TRIES,
+  ): void {
+    const driver = this.#driver;
+    if (driver.isClosed) return done(null);
+    const request = (this.#request = (this.#request + 1) >>> 0);
+    let cancelTimer = (): void => {};
+    const end = (answer: HistoryBody | null): void => {
+      cancelTimer();
+      this.#pending.delete(request);
+      done(answer as Answers[T] | null);
+    };
+    const send = (left: number, waitMs: number): void => {
+      if (left === 0) return end(null);
+      this.#send(body as HistoryBody, request, address);
+      cancelTimer = driver.setTimer(waitMs, () => send(left - 1, BACKOFF * waitMs));
+    };
+    this.#pending.set(request, { member: name, type: body.type === 'ask' ? 'page' : 'kept', end });
+    const roundTripUs = driver.membership.roundTripUs(name) ?? 0;
+    send(tries, ms(driver.settings.membership.directTimeoutMaxUs / 2 + roundTripUs));
+  }
+
+  /** Call this when the node has stopped, because its timers have. */
+  end(): void {
+    for (const { end } of this.#pending.values()) end(null);
+  }
+
+  #receive(message: HistoryMessage, from: Address): void {
+    const { membership, runtime, settings } = this.#driver;
+    if (message.type === 'page' || message.type === 'kept') {
+      const pending = this.#pending.get(message.request);
+      if (pending?.member === message.from && pending.type === message.type) pending.end(message);
+      return;
+    }
+    if (message.from === settings.name || !membership.members.has(message.from)) return;
+    if (!this.#rate.allow(runtime.elapsedUs())) return;
+    if (message.type === 'keep') this.#send(this.#server.keep(message), message.request, from);
+    // A page is longer than its request, and only a member verifies addresses (member.J2).
+    else if (membership.isMember) this.#send(this.#server.ask(message), message.request, from);
+  }
+
+  #send(body: HistoryBody, request: number, to: Address): void {
+    const { wire, settings, runtime } = this.#driver;
+    wire.send(
+      { ...body, kind: HISTORY_KIND, from: settings.name, boot: runtime.boot, request },
+      to,
+    );
+  }
+}

@@ -1,0 +1,136 @@
+import { BellwetherError } from '../../common/errors.ts';
+import type { Member } from '../../common/member.ts';
+import { isVisitor } from '../../common/visitors.ts';
+import { byName } from '../../common/words.ts';
+import type { History, HistoryEntry } from '../../history/entries.ts';
+import { Findings, type Question } from '../../history/findings.ts';
+import { inOrder, tell } from '../../history/merge.ts';
+import type { Body } from '../../history/messages.ts';
+import { END_OF_TIME } from '../../history/note.ts';
+import { entryOf } from '../../history/text.ts';
+import { waitFor } from '../../waiting.ts';
+import type { NodeDriver } from '../driver.ts';
+import { untilStep } from '../until-step.ts';
+import type { Exchange, Server } from './exchange.ts';
+
+/** So many pages are on their way, for all questions together. More could delay a renewal. */
+const PAGES_AT_ONCE = 8;
+const WITHIN_MS = 20_000;
+/** So many entries are put into words in one turn of the event loop. */
+const SLICE = 200;
+
+export interface Inquiry extends Question {
+  readonly only?: HistoryEntry['kind'];
+  /** Asks only so many other members, the voters first. */
+  readonly members?: number;
+  /** Members that have not finished by then are missing. */
+  readonly withinMs?: number;
+}
+
+export interface Answer extends History {
+  /** Whether any member that answered knows the name. */
+  readonly isKnown: boolean;
+}
+
+/** Asks all members for their notes, and merges them. */
+export class Inquiries {
+  readonly #driver: NodeDriver;
+  readonly #exchange: Exchange;
+  readonly #ownPage: Server['ask'];
+  /** Requests that wait for their turn. */
+  readonly #waiting: (() => void)[] = [];
+  #onTheirWay = 0;
+  /** Settles when the last merge has ended. They take turns, as each needs the CPU. */
+  #merged: Promise<unknown> = Promise.resolve();
+
+  constructor(driver: NodeDriver, exchange: Exchange, ownPage: Server['ask']) {
+    this.#driver = driver;
+    this.#exchange = exchange;
+    this.#ownPage = ownPage;
+  }
+
+  /** @throws BellwetherError `ERR_CLOSED`; the reason of `signal`. */
+  async ask(inquiry: Inquiry, signal: AbortSignal | undefined): Promise<Answer> {
+    const driver = this.#driver;
+    const { name, only = '', limit, members, withinMs = WITHIN_MS } = inquiry;
+    const findings = new Findings(inquiry);
+    const answered = new Map<string, number>();
+    let [isKnown, isOver] = [false, false];
+    const read = async (member: Member): Promise<void> => {
+      let [beforeMs, beforeSerial] = [END_OF_TIME, 1];
+      while (beforeSerial > 0) {
+        const ask = { type: 'ask', name, only, beforeMs, beforeSerial } as const;
+        const page = await this.#inTurn(async () =>
+          isOver ? null : this.#page(member, { ...ask, sinceMs: findings.sinceMs }),
+        );
+        if (page === null || isOver) return;
+        for (const note of page.notes) findings.add(note);
+        isKnown ||= page.isKnown;
+        ({ beforeMs, beforeSerial } = page);
+      }
+      answered.set(member.name, member.boot);
+    };
+    const asked = [driver.membership.self, ...this.#exchange.peers.slice(0, members)];
+    await waitFor(driver, { signal, timeoutMs: withinMs }, (done, fail) => {
+      Promise.all(asked.map(read)).then(() => done(), fail);
+    });
+    isOver = true;
+    signal?.throwIfAborted();
+    const missing = this.#expected.filter((one) => !answered.has(one));
+    const merging = this.#merged.then(() => this.#merge(findings, answered, limit));
+    this.#merged = Promise.allSettled([merging]).then(() => {});
+    const entries = await merging;
+    signal?.throwIfAborted();
+    if (driver.isClosed) throw new BellwetherError('ERR_CLOSED', 'the node is closed');
+    return { entries, missing, isKnown };
+  }
+
+  async #merge(
+    findings: Findings,
+    answered: Map<string, number>,
+    limit: number,
+  ): Promise<HistoryEntry[]> {
+    await this.#nextTurn();
+    const notes = inOrder(findings, answered);
+    await this.#nextTurn();
+    const entries: HistoryEntry[] = [];
+    for (const [i, told] of tell(notes).slice(-limit).entries()) {
+      if (i % SLICE === 0) await this.#nextTurn();
+      const entry = entryOf(told);
+      if (entry !== null) entries.push(entry);
+    }
+    return entries;
+  }
+
+  /** A member that has left has handed on its notes. */
+  get #expected(): string[] {
+    const { members } = this.#driver.membership;
+    return [...new Set([...members.keys(), ...this.#driver.election.configuration.voters])]
+      .filter((name) => !isVisitor(name) && members.get(name)?.state !== 'left')
+      .sort(byName);
+  }
+
+  async #page(member: Member, ask: Body<'ask'>): Promise<Body<'page'> | null> {
+    if (member.name !== this.#driver.settings.name)
+      return new Promise((done) => this.#exchange.request<'ask'>(member, ask, done));
+    await this.#nextTurn();
+    return this.#driver.isClosed ? null : this.#ownPage(ask);
+  }
+
+  /** Also resolves if the node stops, which a plain timer would not. */
+  #nextTurn(): Promise<unknown> {
+    return untilStep(this.#driver, () => false, 1);
+  }
+
+  async #inTurn<T>(work: () => Promise<T>): Promise<T> {
+    if (this.#onTheirWay < PAGES_AT_ONCE) this.#onTheirWay += 1;
+    else await new Promise<void>((begin) => this.#waiting.push(begin));
+    try {
+      return await work();
+    } finally {
+      const next = this.#waiting.shift();
+      if (next === undefined) this.#onTheirWay -= 1;
+      else next();
+    }
+  }
+}

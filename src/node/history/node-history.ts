@@ -1,0 +1,128 @@
+import { RateLimit } from '../../common/rate-limit.ts';
+import { shortText } from '../../common/short-text.ts';
+import { isVisitor } from '../../common/visitors.ts';
+import type { Body } from '../../history/messages.ts';
+import { END_OF_TIME, type Facts, type Note, memberKey, tenureKey } from '../../history/note.ts';
+import { Notebook } from '../../history/notebook.ts';
+import type { NodeDriver } from '../driver.ts';
+import type { Waits } from '../until-step.ts';
+import { Copies } from './copies.ts';
+import { Exchange } from './exchange.ts';
+import { Inquiries } from './inquiries.ts';
+import { LeaderNotes } from './leader-notes.ts';
+import { MemberNotes } from './member-notes.ts';
+
+/** When thousands of leases move at once, the rest would only take time and push these out. */
+const CHANGES_PER_SECOND = 256;
+
+const wholeOf = (value: number): number =>
+  Math.min(Math.max(0, Math.round(value)), END_OF_TIME - 1);
+
+/**
+ * A node's part in the history: it notes what it does and sees, and answers the members. It only
+ * listens to the protocols, and nothing that they do depends on it.
+ */
+export class NodeHistory {
+  readonly book = new Notebook();
+  readonly leaders: LeaderNotes;
+  readonly inquiries: Inquiries;
+  readonly #driver: NodeDriver;
+  readonly #exchange: Exchange;
+  readonly #copies: Copies;
+  readonly #members: MemberNotes;
+
+  constructor(driver: NodeDriver) {
+    this.#driver = driver;
+    const ask = (request: Body<'ask'>): Body<'page'> => this.#page(request);
+    this.#exchange = new Exchange(driver, { ask, keep: (request) => this.#keep(request) });
+    this.#copies = new Copies(driver, this.#exchange);
+    this.inquiries = new Inquiries(driver, this.#exchange, ask);
+    const changes = new RateLimit(CHANGES_PER_SECOND);
+    this.leaders = new LeaderNotes(driver, this.book, (facts) => {
+      if (changes.allow(driver.runtime.elapsedUs())) this.note(facts());
+    });
+    this.#members = new MemberNotes(
+      driver,
+      (facts) => void this.#write(facts),
+      (member, reason) => this.leaders.onMemberEnded(member, reason),
+    );
+  }
+
+  /** Notes something that other members cannot see, so the voters get a copy. */
+  note(facts: Facts): void {
+    const note = this.#write(this.leaders.placeRun(facts));
+    if (note !== null && (note.isOwn || note.kind === 'run') && this.#driver.isOpen)
+      this.#copies.toVoters(note);
+  }
+
+  /** Call this when the notes of earlier processes are in the book. The last may have crashed. */
+  onRestored(): void {
+    const { settings, runtime } = this.#driver;
+    const notes = this.book.after(0);
+    const starts = notes.filter((one) => one.reason === 'started' && one.node === settings.name);
+    const last = starts.findLast(({ id }) => id !== runtime.boot);
+    if (last === undefined || !last.isOwn) return;
+    if (this.book.get(memberKey(last, 'stopped'))?.reason === 'stopped') return;
+    const atMs = starts.find(({ id }) => id === runtime.boot)?.atMs ?? runtime.now().wallMs;
+    this.#write({ kind: 'member', id: last.id, reason: 'crashed', atMs: atMs - 1 });
+    const leaders = notes.filter(({ kind }) => kind === 'leader');
+    for (const { name, term, id } of new Map(leaders.map((one) => [one.name, one])).values())
+      if (id === last.id && this.book.get(tenureKey('lost', name, term)) === undefined)
+        this.#write({ kind: 'lost', name, term, reason: 'failed', isOwn: false });
+  }
+
+  /** Begins to hand the notes to a member that stays. @returns See `Copies.toHeir`. */
+  beginLeaving(): (leftMs: number) => Waits {
+    this.#members.noteStop();
+    // A node without jobs has seen only what the others have seen too.
+    const hasNews = this.book.findLast(({ name }) => name !== '') !== undefined;
+    const { wallMs } = this.#driver.runtime.now();
+    return this.#copies.toHeir(hasNews ? this.book.rarestFirst(wallMs) : []);
+  }
+
+  end(): void {
+    this.#exchange.end();
+  }
+
+  #write(facts: Facts): Note | null {
+    const { settings, runtime, isClosed } = this.#driver;
+    // A visitor may pause a schedule. What it sees during its short stay is no news.
+    if (isClosed || (isVisitor(settings.name) && facts.kind !== 'pause')) return null;
+    const { node = settings.name, detail = '', spanMs = null } = facts;
+    return this.book.write({
+      atMs: wholeOf(facts.atMs ?? Math.floor(runtime.now().wallMs)),
+      kind: facts.kind,
+      node,
+      isOwn: facts.isOwn ?? node === settings.name,
+      id: facts.id ?? this.book.serial,
+      name: facts.name ?? '',
+      term: facts.term ?? 0,
+      reason: facts.reason ?? '',
+      detail: detail && shortText(detail),
+      spanMs: spanMs && wholeOf(spanMs),
+      previous: facts.previous ?? '',
+      previousTerm: facts.previousTerm ?? 0,
+      outcome: facts.outcome ?? '',
+      dueMs: wholeOf(facts.dueMs ?? 0),
+      attempt: facts.attempt ?? 0,
+      isManual: facts.isManual ?? false,
+      repeats: 0,
+      rowMs: 0,
+    });
+  }
+
+  #page(ask: Body<'ask'>): Body<'page'> {
+    const { name } = ask;
+    const page = this.book.page(ask, this.#driver.settings.membership.packetBudget);
+    const isKnown =
+      name === '' ||
+      this.leaders.has(name) ||
+      this.book.findLast((note) => note.name === name) !== undefined;
+    return { type: 'page', ...page, isKnown };
+  }
+
+  #keep({ notes }: Body<'keep'>): Body<'kept'> {
+    for (const note of notes) this.book.add(note);
+    return { type: 'kept', isStaying: !this.#driver.closing.signal.aborted };
+  }
+}

@@ -1,0 +1,241 @@
+import { describe, expect, it } from 'vitest';
+import { createTestCluster } from '../../sim/testing/index.ts';
+import { silentLogger } from '../../src/common/logger.ts';
+import { untilAborted } from '../../src/waiting.ts';
+import { IS_THREADED, threeVoters, voters } from '../support/machines.ts';
+
+const work = ({ signal }) => untilAborted(signal);
+const poller = (node) => void node.lead('poller', work);
+const fail = () => Promise.reject(new Error('no route to pg://app:hunter2@db\n  at connect'));
+const nightly = (job, options?) => (node) =>
+  void node.schedule('backup', '0 2 * * *', job, options);
+
+/** A cluster that has run `app` on each node until ten seconds before 02:00. */
+async function running(app, options: object = { voters, stateDir: 'state' }) {
+  const cluster = createTestCluster({
+    now: '2026-03-02T01:59:30Z',
+    logger: silentLogger,
+    ...(IS_THREADED && { maxBlockMs: 5_000 }),
+    ...options,
+  });
+  cluster.nodes.forEach(app);
+  await cluster.advance('20s');
+  const ask = (asked?, node = cluster.nodes[0]) => cluster.until(node.history(asked));
+  const of = async (kind, asked?) => (await ask(asked)).entries.filter((one) => one.kind === kind);
+  return { cluster, ask, of };
+}
+
+describe('a change of leader', () => {
+  const partition = async (cluster, name) => {
+    cluster.disconnect(name);
+    await cluster.advance('30s');
+    cluster.reconnect(name);
+  };
+
+  it.each([
+    ['cordon', (cluster, name) => cluster.until(cluster.node(name).cordon())],
+    ['shutdown', (cluster, name) => cluster.until(cluster.node(name).close())],
+    ['failed', (cluster, name) => cluster.kill(name)],
+    ['no-quorum', partition],
+    [IS_THREADED ? 'blocked' : 'suspended', (cluster, name) => cluster.block(name, '10s')],
+    ['released', (cluster, name) => cluster.node(name).leaseOf('poller').resign()],
+    ['handover', (cluster, name) => cluster.until(cluster.node(name).leaseOf('poller').handover())],
+  ])('has the reason %s on every node, in one entry', async (reason, act) => {
+    const { cluster, ask } = await running(poller);
+    const previous = await cluster.leader('poller');
+    await act(cluster, previous);
+    await cluster.advance('30s');
+    const next = { node: await cluster.leader('poller'), leaderlessMs: expect.any(Number) };
+    for (const node of cluster.nodes)
+      expect(await ask({ name: 'poller' }, node)).toMatchObject({
+        entries: [
+          { kind: 'leader', node: previous, previous: null, reason: null },
+          { kind: 'leader', previous, reason, ...next },
+        ],
+        missing: reason === 'failed' ? [previous] : [],
+      });
+  });
+
+  it('blames a partition only on the node that was cut off', async () => {
+    const { cluster, ask } = await running(poller);
+    const since = cluster.now;
+    await partition(cluster, 'b');
+    await cluster.advance('30s');
+    const told = (await ask({ since })).entries
+      .filter(({ kind }) => kind === 'member' || kind === 'quorum')
+      .map(({ node, reason }) => `${node} ${reason}`);
+    expect(told.sort()).toEqual(['b failed', 'b lost', 'b reached', 'b returned']);
+  });
+
+  it('is explained after a power cut of all machines', async () => {
+    const { cluster, of } = await running(poller);
+    const previous = await cluster.leader('poller');
+    for (const name of voters) cluster.kill(name);
+    for (const name of voters) poller(await cluster.restart(name));
+    await cluster.advance('10s');
+    expect((await of('leader'))[1]).toMatchObject({ previous, reason: 'failed' });
+    const crashed = (await of('member')).filter(({ reason }) => reason === 'crashed');
+    expect(crashed.map(({ node }) => node)).toEqual(voters);
+  });
+
+  it('is known also if the leader dies at once, and is no news to a node that joins', async () => {
+    const { cluster, of } = await running(() => {}, { voters });
+    cluster.nodes.forEach(poller);
+    const first = await cluster.leader('poller');
+    await cluster.advance('20ms');
+    cluster.kill(first);
+    await cluster.advance('10s');
+    const since = cluster.now;
+    poller(await cluster.restart(first));
+    await cluster.advance('10s');
+    expect(await of('leader')).toMatchObject([{ node: first }, { previous: first }]);
+    expect(await of('leader', { since })).toEqual([]);
+  });
+
+  it('names the error for which a job gave way', async () => {
+    const { of } = await running((node) => void node.lead('poller', fail, { onError: 'resign' }));
+    const text = expect.stringContaining('no route to pg://app:***@db');
+    expect((await of('leader'))[1]).toMatchObject({ reason: 'job-failed', text });
+  });
+
+  it('tells a routine move of a schedule from one after a failure', async () => {
+    const { cluster, of } = await running((node) => node.name === 'a' && nightly(fail)(node));
+    nightly(fail, { priority: -1 })(cluster.node('b'));
+    await cluster.advance('60s');
+    const reasons = (await of('leader')).map(({ reason }) => reason);
+    expect(reasons.slice(0, 2)).toEqual([null, 'job-failed']);
+    nightly(fail, { priority: 2 })(cluster.node('c'));
+    await cluster.advance('20s');
+    expect((await of('leader')).at(-1)).toMatchObject({ node: 'c', reason: 'routine' });
+  });
+
+  it('shows a leader that stops without a successor', async () => {
+    const { cluster, ask } = await running(() => {});
+    await (await cluster.until(cluster.node('b').campaign('solo'))).release();
+    expect((await ask({ name: 'solo' })).entries).toMatchObject([
+      { kind: 'leader', node: 'b' },
+      { kind: 'lost', node: 'b', reason: 'released' },
+    ]);
+  });
+});
+
+describe('a run', () => {
+  it('has its node and error in the event, the history and the status, also if that dies', async () => {
+    const { cluster, of } = await running(nightly(fail));
+    const node = await cluster.leader('backup');
+    const event = await cluster.until(new Promise((done) => cluster.node(node).on('run', done)));
+    await cluster.advance('20ms');
+    cluster.kill(node);
+    await cluster.advance('10s');
+    const run = { outcome: 'failed', error: 'no route to pg://app:***@db', durationMs: 0 };
+    expect(event).toMatchObject(run);
+    expect(await of('run')).toMatchObject([{ ...run, node, due: new Date('2026-03-02T02:00Z') }]);
+    const { warnings } = await cluster.until(cluster.nodes[0].status());
+    expect(warnings.find(({ code }) => code === 'run-not-done').message).toContain(
+      `failed on ${node}: ${run.error}`,
+    );
+  });
+
+  it('has its duration if it times out', async () => {
+    const { cluster, of } = await running(nightly(work, { timeoutMs: 7_000 }));
+    await cluster.advance('20s');
+    expect(await of('run')).toMatchObject([{ reason: 'timeout', durationMs: 7_000 }]);
+  });
+
+  it.each(['kill', 'disconnect'])('is interrupted once, on its own node, by %s', async (fault) => {
+    const job = (run) => run.attempt === 1 && work(run).then(fail);
+    const { cluster, of } = await running(nightly(job));
+    await cluster.advance('15s');
+    const node = await cluster.leader('backup');
+    cluster[fault](node);
+    await cluster.advance('10s');
+    if (fault === 'disconnect') cluster.reconnect(node);
+    await cluster.advance('20s');
+    expect(await of('run')).toMatchObject([
+      { node, outcome: 'interrupted', attempt: 1 },
+      { outcome: 'done', attempt: 2, error: null },
+    ]);
+  });
+
+  it('outlives a deploy of replicas', async () => {
+    let count = 0;
+    const app = (node) => void node.schedule('tick', '0-4 0 2 * * *', () => (count += 1));
+    const { cluster, ask } = await running(app, { minReplicas: 3, seedsCacheMs: 0 });
+    await cluster.advance('20s');
+    for (const [i, old] of cluster.nodes.entries()) {
+      app(await cluster.restart(`new-${i}`));
+      await cluster.until(old.close());
+    }
+    const { entries, missing } = await ask({ name: 'tick' });
+    expect([count, entries.filter(({ kind }) => kind === 'run').length]).toEqual([5, 5]);
+    expect(missing).toEqual([]);
+  });
+});
+
+it('notes pauses, cordons, voters and shares, but no locks or items', async () => {
+  const { cluster, ask } = await running(nightly(() => {}));
+  const [since, a] = [cluster.now, cluster.node('a')];
+  await cluster.until(a.pauseSchedule('backup', { reason: 'migration' }));
+  for (let i = 0; i < 2; i += 1) await cluster.until(a.resumeSchedule('backup'));
+  await cluster.until(a.withLock('order', () => {}));
+  void a.distribute('tenants', ['x', 'y'], (_, lease) => work(lease));
+  await cluster.advance('10s');
+  await cluster.until(a.changeVoters({ remove: ['c'] }));
+  await cluster.until(cluster.node('c').cordon({ reason: 'new disk' }));
+  const { entries } = await ask({ since });
+  const isOfBackup = ({ name, kind }) => name === 'backup' && kind !== 'pause';
+  expect(entries.filter((one) => !isOfBackup(one)).map(({ text }) => text)).toEqual([
+    'paused the schedule (migration)',
+    'resumed the schedule',
+    'holds 2 of 2 items; it held 0',
+    'saw the voters change to a and b',
+    'was cordoned (new disk)',
+  ]);
+});
+
+it('notes nothing while a healthy cluster is idle', async () => {
+  const { cluster, ask } = await running(poller);
+  await cluster.advance('2min');
+  expect((await ask({ since: '2min' })).entries).toEqual([]);
+  expect((await ask()).entries.map(({ kind }) => kind).join()).toBe('member,member,member,leader');
+});
+
+it('reads many pages through the codec, for many callers at once', async () => {
+  const { world, a, b } = await threeVoters();
+  for (let i = 0; i < 150; i += 1) void b.lead(`job-${i}`, work);
+  await world.run(2_000);
+  const limits = [undefined, Infinity, ...Array.from({ length: 10 }, (_, i) => i + 1)];
+  const answers = await world.until(
+    Promise.all(limits.map((limit) => a.history({ limit }))),
+    5_000,
+  );
+  expect(answers.map(({ entries }) => entries.length)).toEqual([100, 153, ...limits.slice(2)]);
+  expect(a.metrics()['wire.dropped']).toBe(0);
+});
+
+it('answers without a quorum, and ends when its signal aborts or its node closes', async () => {
+  const { cluster, ask } = await running(poller);
+  cluster.disconnect('a');
+  const stop = new AbortController();
+  const stopped = ask({ signal: stop.signal });
+  stop.abort(new Error('enough'));
+  await expect(stopped).rejects.toThrow('enough');
+  const closed = cluster.node('b').history();
+  cluster.kill('b');
+  await expect(cluster.until(closed)).rejects.toMatchObject({ code: 'ERR_CLOSED' });
+  expect(await ask({ name: 'poller' })).toMatchObject({ entries: [{}], missing: ['b', 'c'] });
+});
+
+it('refuses bad input with its cause', async () => {
+  const { ask } = await running(poller);
+  for (const [options, cause] of [
+    [{ name: 'poler' }, /'poler' \(did you mean poller\?\)/],
+    [{ name: 'two words' }, /name must be/],
+    [{ since: 'yesterday' }, /since must be how long ago/],
+    [{ since: '2030-01-01T00:00Z' }, /a past time/],
+    [{ since: new Date(NaN) }, /since must be/],
+    [{ limit: 0 }, /limit must be/],
+    [{ election: 'poller' }, /no option election/],
+  ])
+    await expect(ask(options)).rejects.toThrow(cause);
+});
