@@ -45,6 +45,10 @@ const TASKS: Readonly<Record<string, Commands>> = {
       'show the whole cluster, and how many more machines may fail',
       async () => (await import('./status/status.ts')).statusCommand(),
     ],
+    history: [
+      'show past runs, failures and why leaders changed',
+      async () => (await import('./status/history.ts')).historyCommand(),
+    ],
     members: [
       'list the members, as a running agent sees them',
       async () => (await import('./client/client.ts')).membersCommand(),

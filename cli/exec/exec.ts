@@ -131,6 +131,8 @@ async function runExec(command: readonly string[], flags: AllFlags): Promise<num
     drainMs: ms(drainTimeoutUs),
     keptMs: () => local.remainingMs(election),
     write,
+    note: (facts) => local.note(facts),
+    term: () => local.termOf(election),
   });
   const { over } = program;
   const board = new ServiceBoard(local);

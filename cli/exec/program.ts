@@ -5,6 +5,7 @@ import { humanLine } from '../agent/event-lines.ts';
 import { Exit, type Line, lineOf, monoMs, writeNow } from '../common/output.ts';
 import { type StopSignal, codeOfSignal, onStopSignal } from '../common/stop-signals.ts';
 import type { GuardedCommand, CommandEnding } from './guard/guarded-command.ts';
+import type { Facts } from '../../src/history/note.ts';
 
 /** The exit code of a shell for that. */
 export const NOT_FOUND = 127;
@@ -23,6 +24,10 @@ export interface ProgramSettings<L> {
   /** The time to stop that comes with a lease. Default: that of the guard. */
   readonly stopMs?: (lease: L) => number;
   readonly write: (line: Line) => void;
+  /** Adds to the history. */
+  readonly note: (facts: Facts) => void;
+  /** The term of the lease that this process has; 0 without one. */
+  readonly term: () => number;
 }
 
 /** The program of `exec` or `lock`: its runs under leases, the stop signals and the exit code. */
@@ -43,7 +48,7 @@ export class Program<L extends ProgramLease> {
       if (this.#stoppedBy !== null) guarded.kill();
       else if (this.#isRunning) this.#say('stopping', { signal, drainMs: settings.drainMs });
       this.#stoppedBy ??= signal;
-      this.over.abort();
+      this.#end('shutdown');
     });
     guarded.onLeftovers = (): void => {
       const { node, election, write } = settings;
@@ -134,6 +139,14 @@ export class Program<L extends ProgramLease> {
   /** Makes this run the last one. */
   finish(outcome: CommandEnding): void {
     this.#ended = outcome;
+    this.#end('exited');
+  }
+
+  /** The node would see only that the lease is given up. */
+  #end(reason: 'shutdown' | 'exited'): void {
+    const { election: name, note } = this.settings;
+    const term = this.over.signal.aborted ? 0 : this.settings.term();
+    if (term > 0) note({ kind: 'lost', name, term, reason });
     this.over.abort();
   }
 

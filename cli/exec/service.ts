@@ -14,6 +14,7 @@ import {
 import { Check } from './check.ts';
 import type { Program, ProgramLease } from './program.ts';
 import type { ServicePlan } from './exec-flags.ts';
+import { factsOfExit } from './exit-facts.ts';
 
 /** The third failure in a row hands over. If a fourth follows, nobody could take over. */
 const FAILURES_TO_RESTART = 4;
@@ -101,6 +102,9 @@ export class Service<L extends ProgramLease & AddressLease> {
       const run = { signal, startedMs: monoMs(), failures: 0 };
       this.#run = run;
       const outcome = await program.run(lease);
+      const { election, note } = program.settings;
+      const exit = factsOfExit(election, lease.term, outcome, monoMs() - run.startedMs);
+      if (exit !== null) note(exit);
       const isRestart = run.failures >= FAILURES_TO_RESTART && outcome.by === 'asked';
       if (!isRestart || signal.aborted) {
         program.settle(lease, outcome);

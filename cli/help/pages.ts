@@ -27,7 +27,7 @@ const VISIT_FLAGS = {
 
 export const PAGES: Readonly<Record<string, HelpPage>> = {
   bellwether: {
-    examples: ['bellwether demo', 'bellwether sim run crash-leader'],
+    examples: ['bellwether demo'],
     common: {},
   },
   'bellwether demo': {
@@ -69,7 +69,7 @@ export const PAGES: Readonly<Record<string, HelpPage>> = {
     ],
     details: [
       'With --control, the agent reads commands from standard input, one per line: resign [ELECTION], handover ELECTION NODE, forget JOB, campaign ELECTION, cordon [REASON], cordon-strict [REASON], uncordon [REASON], leave, members, leader [ELECTION], explain [ELECTION|NODE], voters [...], keys reload, metrics, tag K=V, priority N, schedule run|cancel|pause|resume NAME.',
-      'With --http, everybody who can reach the port can GET /members, /leader?election=, /explain?about=, /health and /live as JSON, /metrics for Prometheus, and a live page at /ui. GET /leading/NAME answers 200 while the agent or one of its clients leads NAME, and 503 otherwise.',
+      'With --http, everybody who can reach the port can GET /history, /members, /leader?election=, /explain?about=, /health and /live as JSON, /metrics for Prometheus, and a live page at /ui. GET /leading/NAME answers 200 while the agent or one of its clients leads NAME, and 503 otherwise.',
       "Programs in any language take leases through the agent's Unix socket: POST /v1/leases. So do `bellwether lock` and `bellwether exec --agent`. An agent that is asked to end first waits for them to stop, for as long as each may drain.",
     ],
   },
@@ -136,6 +136,24 @@ export const PAGES: Readonly<Record<string, HelpPage>> = {
     notes: [
       'Shows members, voters, how many more machines may fail, elections, schedules and warnings.',
       'Exit code 0 if all voters answer, 3 if a quorum does but not all, 1 without a quorum, 2 if nobody could be asked.',
+    ],
+  },
+  'bellwether history': {
+    examples: [
+      'bellwether history --since 12h',
+      'bellwether history invoices --json',
+      '# needs no agent anywhere',
+      'bellwether history --join app-1 --key-file cluster.key',
+    ],
+    common: {
+      '--since': 'how long ago, such as 12h, or a time with its zone',
+      '--limit': 'show this many of the newest entries',
+      '--http': 'ask the agent with this --http, on any machine',
+      ...VISIT_FLAGS,
+    },
+    notes: [
+      'Asks all members, and needs no quorum. Times are in UTC. Locks and single items have no entries.',
+      'Exit code 0, also if some members did not answer; 2 if nobody could be asked or nobody knows the name.',
     ],
   },
   'bellwether members': {

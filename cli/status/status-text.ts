@@ -131,4 +131,5 @@ function warningLines({ warnings, node }: ClusterStatus): string[] {
   ]);
 }
 
-const timeOf = (unixMs: number): string => new Date(unixMs).toISOString().replace(/\.\d+/, '');
+export const timeOf = (unixMs: number): string =>
+  new Date(unixMs).toISOString().replace(/\.\d+/, '');

@@ -1,5 +1,5 @@
 import type { Tags } from '../../../src/common/member.ts';
-import type { DetailsOf, WarningCode } from '../../../src/common/warnings.ts';
+import type { Details, DetailsOf, WarningCode } from '../../../src/common/warnings.ts';
 import { type Unavailable, formatUnavailable } from '../../../src/jobs/locks/wait-limit.ts';
 import { hostTimers } from '../../../src/platform/host-timers.ts';
 import { abortsWith, onAbort, pause } from '../../../src/waiting.ts';
@@ -19,6 +19,8 @@ import {
 import { isIdleLeader } from '../idle-leader.ts';
 import { untrustedOwner } from '../../../src/admin/socket-owner.ts';
 import { checkOwner } from '../../client/choose-agent.ts';
+import { factsOfWarning } from '../../../src/history/facts.ts';
+import type { AgentNotes } from './agent-notes.ts';
 
 /** The pause before an agent that has gone or is ending is asked again. */
 const RETRY_MS = 200;
@@ -35,6 +37,10 @@ export class AgentLeases {
   readonly write: (line: Line) => void;
   /** If set, `serve` takes and keeps a lease only while this machine is healthy. */
   health: AgentHealth | null = null;
+  /** Null for a lock, which has no history. */
+  notes: AgentNotes | null = null;
+  /** The term of the lease that `hold` has; 0 without one. */
+  term = 0;
   /** Whether another holder had the name during the last wait for it. */
   hasSeenHolder = false;
   /** The longest time between two refreshes. */
@@ -94,15 +100,19 @@ export class AgentLeases {
   /** Runs `job`, and revokes the lease when it has ended. `signal` tells it to stop. */
   async hold<T>(lease: AgentLease, signal: AbortSignal, job: () => T): Promise<Awaited<T>> {
     const stopResigning = onAbort(signal, lease.resign);
+    this.term = lease.term;
     onAbort(lease.signal, () => {
       const { name, lostReason } = lease;
       if (lostReason === 'released') return;
+      if (lostReason === 'unhealthy')
+        this.notes?.add({ kind: 'lost', name, term: lease.term, reason: lostReason });
       const why = LOST[lostReason!] ?? lostReason;
       this.#say('lost', name, `lost '${name}': ${why} (term ${lease.term})`);
     });
     try {
       return await job();
     } finally {
+      this.term = 0;
       stopResigning();
       await lease.revoke();
     }
@@ -124,6 +134,7 @@ export class AgentLeases {
 
   warn<C extends WarningCode>(code: C, details: DetailsOf<C>): void {
     this.write(lineOf(this.facts.name, 'warning', { code, details }));
+    this.notes?.add(factsOfWarning({ code, details: details as Details }));
   }
 
   /** A frozen agent never answers, so the wait is limited here too. */

@@ -9,6 +9,7 @@ import type { AgentLeases } from './agent-leases.ts';
 import { AgentPlacedJob } from './agent-placed-job.ts';
 import type { Program } from '../program.ts';
 import { type SchedulePlan, runDue, scheduleLine, stuckAfterMs } from '../scheduled-command.ts';
+import { factsOfRun } from '../../../src/history/facts.ts';
 
 /** How often the leader reads the voters' time. */
 const TIME_EVERY_MS = 1_000;
@@ -76,7 +77,10 @@ export async function runOnAgentSchedule(
     warn: (code, details) => leases.warn(code, details),
     jobFailed: (details, error) =>
       leases.warn('job-failed', { ...details, message: (error as Error).message }),
-    reportRun: (event) => leases.write(lineOf(node, 'run', event)),
+    reportRun: (event) => {
+      leases.write(lineOf(node, 'run', event));
+      leases.notes?.add(factsOfRun(event));
+    },
   };
   const schedule = new Schedule(host, election, cron, { ...options, signal });
   leases.write(scheduleLine(node, schedule.status));

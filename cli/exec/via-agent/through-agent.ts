@@ -26,6 +26,7 @@ import { Service } from '../service.ts';
 import type { ServicePlan } from '../exec-flags.ts';
 import { GuardedCommand, refuseOnWindows } from '../guard/guarded-command.ts';
 import { reportJob } from './job-reports.ts';
+import { AgentNotes } from './agent-notes.ts';
 
 /** What `lock` and `exec --agent` both take. */
 export const DRAIN_FLAG = {
@@ -78,6 +79,8 @@ export async function withAgent(
     keptMs: (lease) => lease.keptMs(),
     stopMs: (lease) => lease.stopMs,
     write,
+    note: (facts) => leases.notes?.add(facts),
+    term: () => leases.term,
   });
   try {
     return await use(leases, program);
@@ -102,6 +105,7 @@ export async function execThroughAgent(
   const { command, election } = wanted;
   if (servicePlan.hasProgram && isMissing(command)) return NOT_FOUND;
   return withAgent(wanted, async (leases, program) => {
+    leases.notes = new AgentNotes(leases.ask);
     if (process.pid === 1) leases.warn('no-init', {});
     const service = serviceOf(servicePlan, leases, program);
     const reportEnd = reportJob(leases.ask, election);
@@ -111,6 +115,7 @@ export async function execThroughAgent(
     } finally {
       // Only an error ends the wait before the program is over.
       await reportEnd(program.hasCrashed || !program.over.signal.aborted);
+      await leases.notes.sent;
     }
     return plan === null ? program.exitCode : program.exitCodeOfSchedule;
   });
