@@ -3,7 +3,8 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { NodeOptions } from '../../src/index.ts';
-import type { Answer, Order, Orders } from './ordered-node.ts';
+import type { Answer, AnyOrders, Order } from './obey.ts';
+import type { Orders as NodeOrders } from './ordered-node.ts';
 import { writeKeyFile } from './scratch.ts';
 
 const PROGRAM = fileURLToPath(new URL('ordered-node.js', import.meta.url));
@@ -11,15 +12,20 @@ const TIMEOUT_MS = 90_000;
 const VOTERS = ['n1', 'n2', 'n3'];
 
 /** A node in a process of its own. */
-export class NodeProcess {
+export class NodeProcess<Orders extends AnyOrders = NodeOrders> {
   readonly name: string;
   readonly child: ChildProcess;
   readonly #waiting = new Map<number, (answer: Answer) => void>();
   #orders = 0;
 
-  constructor(name: string, options: NodeOptions, execArgv: string[]) {
+  constructor(
+    name: string,
+    options: NodeOptions,
+    execArgv: string[],
+    [program, ...args]: string[] = [PROGRAM],
+  ) {
     this.name = name;
-    this.child = fork(PROGRAM, [JSON.stringify(options)], { execArgv });
+    this.child = fork(program!, [JSON.stringify(options), ...args], { execArgv });
     this.child.on('message', (answer: Answer) => this.#waiting.get(answer.id)?.(answer));
     this.child.on('exit', () => {
       for (const [id, settle] of this.#waiting) settle({ id, error: 'its process has ended' });
@@ -27,7 +33,7 @@ export class NodeProcess {
   }
 
   /** @throws Error if the order fails, or takes too long. */
-  ask<Name extends keyof Orders>(
+  ask<Name extends keyof Orders & string>(
     name: Name,
     ...args: Parameters<Orders[Name]>
   ): Promise<Awaited<ReturnType<Orders[Name]>>> {

@@ -1,6 +1,7 @@
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { type Lease, type NodeOptions, type VotersChange, createNode } from '../../src/index.ts';
 import { sleep } from './agents.ts';
+import { obey } from './obey.ts';
 
 // The program of a `NodeProcess`: one node, which does what its parent orders.
 const RESOLUTION_MS = 5;
@@ -46,25 +47,4 @@ const orders = {
 };
 
 export type Orders = typeof orders;
-export interface Order {
-  readonly id: number;
-  readonly name: keyof Orders;
-  readonly args: readonly unknown[];
-}
-export interface Answer {
-  readonly id: number;
-  readonly value?: unknown;
-  readonly error?: string;
-}
-
-async function answer({ id, name, args }: Order): Promise<Answer> {
-  try {
-    return { id, value: await Reflect.apply(orders[name], orders, args) };
-  } catch (error) {
-    return { id, error: String(error) };
-  }
-}
-
-process.on('message', (order: Order) => void answer(order).then((it) => process.send!(it)));
-// An exit, unlike a kill, writes the profile of `--cpu-prof`.
-process.on('disconnect', () => process.exit());
+obey(orders);
