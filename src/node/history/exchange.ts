@@ -61,7 +61,7 @@ export class Exchange {
   /** @param done Gets null if the member does not answer, or this node stops. */
   request<T extends keyof Answers>(
     { name, address }: Member,
-    body: Body<T> & { readonly type: T },
+    body: HistoryBody & { readonly type: T },
     done: (answer: Answers[T] | null) => void,
     tries = TRIES,
   ): void {
@@ -76,7 +76,7 @@ export class Exchange {
     };
     const send = (left: number, waitMs: number): void => {
       if (left === 0) return end(null);
-      this.#send(body as HistoryBody, request, address);
+      this.#send(body, request, address);
       cancelTimer = driver.setTimer(waitMs, () => send(left - 1, BACKOFF * waitMs));
     };
     this.#pending.set(request, { member: name, type: body.type === 'ask' ? 'page' : 'kept', end });

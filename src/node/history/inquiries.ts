@@ -112,7 +112,7 @@ export class Inquiries {
 
   async #page(member: Member, ask: Body<'ask'>): Promise<Body<'page'> | null> {
     if (member.name !== this.#driver.settings.name)
-      return new Promise((done) => this.#exchange.request<'ask'>(member, ask, done));
+      return new Promise((done) => this.#exchange.request(member, ask, done));
     await this.#nextTurn();
     return this.#driver.isClosed ? null : this.#ownPage(ask);
   }
