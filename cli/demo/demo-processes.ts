@@ -57,7 +57,7 @@ export class DemoProcesses {
       name: `n${i + 1}`,
       address: `127.0.0.1:${port}`,
       child: null,
-      state: 'dead',
+      state: 'starting',
       isCut: false,
       status: null,
       leads: null,

@@ -1,6 +1,6 @@
 import { stripVTControlCharacters } from 'node:util';
-import { describe, expect, it } from 'vitest';
-import type { DemoProcess } from '../../cli/demo/demo-processes.ts';
+import { describe, expect, it, vi } from 'vitest';
+import { type DemoProcess, DemoProcesses } from '../../cli/demo/demo-processes.ts';
 import { type Scene, draw } from '../../cli/demo/screen.ts';
 
 /** `count` nodes. The third one leads, with most of its lease left, and the last one is dead. */
@@ -97,4 +97,10 @@ describe('the screen of the demo', () => {
     expect(shown(50).length).toBe(7);
     expect(shown(10).length).toBe(2);
   });
+});
+
+it('the first frame, which is drawn before any process exists, shows all as starting', () => {
+  const { all } = new DemoProcesses([10_001, 10_002, 10_003], {}, null, vi.fn(), vi.fn());
+  const text = linesOf({ ...scene(3, 100, 30), nodes: all }).join('\n');
+  expect(text.match(/starting|dead/g)).toEqual(['starting', 'starting', 'starting']);
 });
