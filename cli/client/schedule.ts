@@ -70,7 +70,7 @@ function dueOf(text: string): Date {
 }
 
 function durationMs(text: string): number {
-  const us = parseDurationUs(text.trim().replace(/(?<=\d)m$/, 'min'));
+  const us = parseDurationUs(text.trim());
   if (us === null || us < 1_000)
     throw new InvalidArgumentError('It must be a time with a unit, such as 30s, 90min, 2h or 1d.');
   return Math.round(us / 1_000);

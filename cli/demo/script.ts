@@ -18,7 +18,7 @@ export const DAYS_MAX = 24;
 export const LONGEST_MS = DAYS_MAX * 86_400_000;
 
 const STEP =
-  /^(?<verb>[a-z]+)(?:\s+(?<target>[A-Za-z0-9_.-]+))?\s+@\s*(?<at>[0-9.]+(?:ms|s)?)(?:\s+for\s+(?<for>[0-9.]+(?:ms|s)?))?$/;
+  /^(?<verb>[a-z]+)(?:\s+(?<target>[A-Za-z0-9_.-]+))?\s+@\s*(?<at>[0-9.]+[a-z]*)(?:\s+for\s+(?<for>[0-9.]+[a-z]*))?$/;
 
 /**
  * Reads `kill leader @4s; pause leader @8s for 3s; resign leader @13s`.
@@ -46,7 +46,7 @@ export function parseScript(text: string): { steps: Step[]; problems: string[] }
     if (verb === undefined)
       problems.push(`"${part}": no such verb; there are: ${VERBS.join(', ')}`);
     else if (atMs === null || (found['for'] !== undefined && forMs === null))
-      problems.push(`"${part}": a time is a number with s or ms, such as 4s or 250ms`);
+      problems.push(`"${part}": a time is a number with a unit, such as 250ms, 4s or 2m`);
     else if (atMs + (forMs ?? 0) > LONGEST_MS)
       problems.push(`"${part}": it must be over after ${DAYS_MAX} days`);
     else if (verb !== 'heal' && target === null)

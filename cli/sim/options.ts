@@ -8,7 +8,6 @@ import type { Mutant } from '../../sim/runner/mutant.ts';
 import { readCatalogue } from '../../sim/runner/threads.ts';
 import type { SweepReport } from '../../sim/runner/summary.ts';
 import { NODES_DRAWN, type Wanted } from '../../sim/plan/generate.ts';
-import { ambiguityOf } from '../../sim/scenario/schema-parts.ts';
 import { Exit, rewriteLine, writeNow } from '../common/output.ts';
 import { SAME_REQUEST_MS } from '../common/stop-signals.ts';
 
@@ -148,8 +147,6 @@ export function writeText(path: string, text: string): void {
 export function timeUs(text: string | undefined, flag = '--time'): number | undefined {
   if (text === undefined) return undefined;
   const us = parseDurationUs(text, 's');
-  const ambiguity = ambiguityOf(text);
-  if (ambiguity !== null) throw new SimUsage(`${flag}: ${ambiguity}`);
   if (us === null || us < 1_000_000 || us > 3_600_000_000)
     throw new SimUsage(`${flag} must be from 1s to 60min; it is "${text}"`);
   return us;

@@ -1,8 +1,9 @@
 import * as v from 'valibot';
+import { DURATION_PATTERN } from '../../src/common/duration.ts';
 
 /* The building blocks of the scenario schema, and its error messages. */
 
-const DURATION = /^([0-9]+(?:\.[0-9]+)?)(us|ms|s|min|h)$/;
+const DURATION = new RegExp(`^${DURATION_PATTERN}$`);
 const RATIO = /^([0-9]+(?:\.[0-9]+)?)(%|ppm)$/;
 
 /** Types for which valibot has another name than readers expect. */
@@ -88,12 +89,6 @@ export const described = <const Schema extends v.GenericSchema>(
   description: string,
 ) => v.pipe(schema, v.description(description));
 
-/** `1m` is a minute to some and a millisecond to others. @returns Null for any other text. */
-export const ambiguityOf = (text: string): string | null =>
-  /^[+-]?[0-9.]{1,20}m$/.test(text)
-    ? `${text} is ambiguous; write ${text}in for minutes or ${text}s for milliseconds`
-    : null;
-
 export const matching = (pattern: RegExp, message: string) =>
   v.pipe(v.string(), v.regex(pattern, message));
 /** A bare number lacks its unit, so it gets the message that shows one. */
@@ -101,13 +96,10 @@ const withUnit = (message: string) =>
   v.string((issue) => (typeof issue.input === 'number' ? message : messageOf(issue)));
 const SHARE = 'must be a share, such as 5% or 300ppm';
 const timeLike = (pattern: RegExp, message: string) =>
-  v.pipe(
-    withUnit(message),
-    v.regex(pattern, ({ input }) => ambiguityOf(input) ?? message),
-  );
+  v.pipe(withUnit(message), v.regex(pattern, message));
 export const duration = described(
   timeLike(DURATION, 'must be a duration with its unit, such as 250ms or 20s'),
-  'a duration: a number with us, ms, s, min or h',
+  'a duration: a number with us, ms, s, m, min, h or d',
 );
 export const ratio = described(
   v.pipe(withUnit(SHARE), v.regex(RATIO, SHARE)),
@@ -121,7 +113,7 @@ export const target = described(
   'a node, by its name or its role',
 );
 export const signedMs = timeLike(
-  /^[+-]?[0-9]+(?:\.[0-9]+)?(us|ms|s|min|h)$/,
+  new RegExp(`^[+-]?${DURATION_PATTERN}$`),
   'must be a duration with its unit, and a sign where it goes back, such as -1h',
 );
 export const signedPpm = matching(

@@ -1,2 +1,2 @@
-/** Milliseconds, or a number with a unit: `'500ms'`, `'5s'`, `'10min'`, `'1h'`, `'7d'`. */
-export type Duration = number | `${number}${'ms' | 's' | 'min' | 'h' | 'd'}`;
+/** Milliseconds, or a number with a unit: `'500ms'`, `'5s'`, `'10m'`, `'10min'`, `'1h'`, `'7d'`. */
+export type Duration = number | `${number}${'us' | 'ms' | 's' | 'm' | 'min' | 'h' | 'd'}`;

@@ -59,10 +59,8 @@ describe('the cluster of a scenario', () => {
     [{ nodes: [{ role: 'observer' }, {}] }, 'nodes.0.role: an observer does not vote'],
     [{ nodes: [{}, { role: 'witness' }], voters: 1 }, 'nodes.1.role: a witness votes'],
     [{ nodes: [{ role: 'witness' }] }, 'none is a candidate'],
-    [
-      { duration: '1m' },
-      'duration: 1m is ambiguous; write 1min for minutes or 1ms for milliseconds',
-    ],
+    [{ duration: '1w' }, 'duration: must be a duration with its unit'],
+    [{ duration: '2d' }, 'duration: must be at most 24h'],
     [{ name: 'two\nlines' }, 'name: must be one line'],
     [{ steps: [{ do: 'cut', sides: ['leader', 'leader'] }] }, 'leader is named twice'],
     [{ steps: [{ do: 'cut-links', links: [['follower', 'follower']] }] }, 'the same node at both'],
