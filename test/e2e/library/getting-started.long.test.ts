@@ -4,6 +4,7 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import { promisify } from 'node:util';
 import { type TestContext, it, vi } from 'vitest';
 import { parse } from 'yaml';
 import { type Host, Lan, needsHosts } from '../../support/hosts.ts';
@@ -104,6 +105,12 @@ async function setUp(context: TestContext, count: number) {
     hosts,
     key: key.trim(),
     stop,
+    emptyDisk: (host: Host) => rmSync(join(root, host.name, 'state'), { recursive: true }),
+    /** Runs a command of the page once. @throws If it fails. */
+    enter: (line: string, { host, hostname }: Service) =>
+      promisify(execFile)(
+        ...shell(host, hostname, line.replace('npx bellwether', `node '${MAIN}'`)),
+      ),
     start(host: Host, command: string, hostname = host.name): Service {
       const child = spawn(...shell(host, hostname, `exec env ${command}`));
       const printed: string[] = [];
@@ -162,8 +169,8 @@ it.concurrent('the tutorial runs on a laptop', { timeout: 120_000 }, async (cont
   await vi.waitFor(() => mustHave(second.printed, 'polling'), PATIENCE);
 });
 
-it.concurrent('the tutorial runs on three machines', { timeout: 120_000 }, async (context) => {
-  const { hosts, start, poller, logs, types } = await setUp(context, 3);
+it.concurrent('the tutorial runs on three machines', { timeout: 180_000 }, async (context) => {
+  const { hosts, start, stop, emptyDisk, enter, poller, logs, types } = await setUp(context, 3);
   for (const host of hosts) host.writeHostsFile(hosts.map((one) => `${one.address} ${one.name}`));
   const services = hosts.map((host) => start(host, startOf('Run it on three machines')));
   await logs('Run it on three machines');
@@ -181,6 +188,18 @@ it.concurrent('the tutorial runs on three machines', { timeout: 120_000 }, async
   await types('Take a machine out for maintenance', cordoned);
   await vi.waitFor(() => context.expect(poller()).toBeOneOf(services), PATIENCE);
   context.expect(poller()).not.toBe(cordoned);
+
+  await stop(services[2], 'SIGKILL');
+  emptyDisk(hosts[2]);
+  const [remove, , add] = blocksOf('Replace a machine', 'sh');
+  await enter(remove.text, services[0]);
+  const fresh = start(hosts[2], startOf('Replace a machine'));
+  await vi.waitFor(() => mustHave(fresh.printed, 'app-3 is a member of the cluster'), PATIENCE);
+  await enter(add.text, services[0]);
+  await types('Run it on three machines', fresh);
+  context
+    .expect([...services, fresh].flatMap(({ printed }) => printed).join('\n'))
+    .not.toMatch(/state directory|too few voters remember/);
 });
 
 it.concurrent('the tutorial runs on three replicas', { timeout: 120_000 }, async (context) => {
