@@ -30,8 +30,8 @@ function usage(): string {
     '',
     ...names.map((suite) => `  ${suite.padEnd(width)}${summaryOf(suite)}`),
     '',
-    '--save writes the tables to bench/results, and generates docs/benchmarks.md from them.',
-    'npm run bench -- page only generates that page.',
+    '--save writes the tables to bench/results, and generates the pages of benchmarks from them.',
+    'npm run bench -- page only generates those pages.',
   ].join('\n');
 }
 

@@ -1,3 +1,4 @@
+import { posix } from 'node:path';
 import type { Result } from '../support/results.ts';
 import {
   type Row,
@@ -11,6 +12,7 @@ import {
 import { chartOf } from './chart.ts';
 
 export const PAGE = 'docs/benchmarks.md';
+export const DETAILS = 'docs/internals/benchmarks.md';
 export const CHARTS = 'docs/charts';
 
 /** As GitHub makes it from a heading. */
@@ -26,11 +28,35 @@ function sourceOf({ command, commit, hardware, busyPercent, versions }: Result):
   return `<sub>\`${command}\` · commit ${commit} · ${names.join(', ')} · ${machine}</sub>`;
 }
 
-function sectionOf(table: Table, result: Result): string {
-  const image = `![${table.title}: bars of the table below](charts/${anchorOf(table.title)}.svg)`;
+const linkFrom = (page: string, target: string): string =>
+  posix.relative(posix.dirname(page), target);
+
+/** A suite links to a table by its anchor alone, because it does not know which page has it. */
+function withLinksTo(text: string, otherText: string, otherPath: string): string {
+  const anchors = otherText.match(/(?<=^### ).*/gm)?.map(anchorOf) ?? [];
+  return text.replace(/\]\(#([^)]+)\)/g, (link, anchor: string) =>
+    anchors.includes(anchor) ? `](${otherPath}#${anchor})` : link,
+  );
+}
+
+const isBesideRelease = ({ columns }: Table): boolean =>
+  columns.some((column) => column.startsWith('Release '));
+
+/** A method says what was measured, and may go on with a list of each system's settings. */
+const partsOf = ({ method }: Table): string[] => method.split(/\n\n(?=- )/);
+
+function settingsOf(table: Table): string {
+  const [, ...settings] = partsOf(table);
+  return settings.length === 0 ? '' : [`### ${table.title}: settings`, ...settings].join('\n\n');
+}
+
+function sectionOf(table: Table, page: string): string {
+  const anchor = anchorOf(table.title);
+  const image = `![${table.title}: bars of the table below](${linkFrom(page, CHARTS)}/${anchor}.svg)`;
   const chart = chartOf(table) === null ? [] : [image];
-  const parts = [`### ${table.title}`, table.method, ...chart, markdownOf(table), sourceOf(result)];
-  return parts.join('\n\n');
+  const link = ` See [each system's settings](#${anchor}-settings).`;
+  const method = `${partsOf(table)[0]}${settingsOf(table) === '' ? '' : link}`;
+  return [`### ${table.title}`, method, ...chart, markdownOf(table)].join('\n\n');
 }
 
 /** The comparisons in which a peer's figure is better than that of the first column. */
@@ -53,31 +79,48 @@ function lossesOf({ title, columns, rows }: Table): Row[] {
 }
 
 /**
- * The page and its charts, by their paths in the repository.
+ * Both pages and their charts, by their paths in the repository.
  *
- * @param template `{{NAME}}` stands for a result's tables, and `{{losses}}` for the rows that we
- *   lose. `{{others}}` gets the results that the template does not name. A suite without a result
- *   has no table.
+ * In a template, `{{NAME}}` stands for a result's tables, and `{{others}}` for the results that
+ * neither template names. A suite without a result has no table. `{{losses}}` gathers the rows that
+ * we lose, `{{settings}}` each system's settings, and `{{releases}}` the tables that compare with
+ * an earlier release.
+ *
+ * @param template For the page of users.
+ * @param details For the page of contributors.
  */
 export function filesOf(
   template: string,
   results: ReadonlyMap<string, Result>,
+  details = '',
 ): Map<string, string> {
   const placeholder = /\{\{([\w-]+)\}\}/g;
-  const placed = [...template.matchAll(placeholder)].map(([, name]) => name!);
+  const placed = [...(template + details).matchAll(placeholder)].map(([, name]) => name!);
   const others = [...results.keys()].filter((name) => !placed.includes(name));
-  const tables = [...placed, ...others].flatMap((name) => results.get(name)?.tables ?? []);
-  const sectionsOf = (name: string): string => {
-    const result = results.get(name);
-    if (result === undefined) return '';
-    return result.tables.map((table) => sectionOf(table, result)).join('\n\n');
+  const names = [...placed, ...others];
+  const tablesOf = (name: string): readonly Table[] => results.get(name)?.tables ?? [];
+  const tables = names.flatMap(tablesOf);
+  const losses = tables.flatMap(lossesOf);
+  const blocksOf = (key: string, page: string): string[] => {
+    if (key === 'settings') return tables.map(settingsOf);
+    if (key === 'losses')
+      return [markdownOf({ columns: ['Row', 'Bellwether', 'Better'], rows: losses })];
+    const isReleases = key === 'releases';
+    return (isReleases ? names : key === 'others' ? others : [key]).flatMap((name) => {
+      const shown = tablesOf(name).filter((table) => isBesideRelease(table) === isReleases);
+      if (shown.length === 0) return [];
+      return [...shown.map((table) => sectionOf(table, page)), sourceOf(results.get(name)!)];
+    });
   };
-  const page = template.replace(placeholder, (_, name: string) => {
-    if (name === 'others') return others.map(sectionsOf).join('\n\n');
-    if (name !== 'losses') return sectionsOf(name);
-    return markdownOf({ columns: ['Row', 'Bellwether', 'Better'], rows: tables.flatMap(lossesOf) });
-  });
-  const files = new Map([[PAGE, page.replace(/\n{3,}/g, '\n\n')]]);
+  const fill = (page: string, text: string): string =>
+    text
+      .replace(placeholder, (_, key: string) => blocksOf(key, page).join('\n\n'))
+      .replace(/\n{3,}/g, '\n\n');
+  const [first, second] = [fill(PAGE, template), fill(DETAILS, details)];
+  const files = new Map([
+    [PAGE, withLinksTo(first, second, linkFrom(PAGE, DETAILS))],
+    [DETAILS, withLinksTo(second, first, linkFrom(DETAILS, PAGE))],
+  ]);
   for (const table of tables) {
     const chart = chartOf(table);
     if (chart !== null) files.set(`${CHARTS}/${anchorOf(table.title)}.svg`, chart);

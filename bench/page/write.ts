@@ -10,7 +10,8 @@ export function currentFiles(): Map<string, string> {
     basename(file, '.json'),
     JSON.parse(readFileSync(join(RESULTS, file), 'utf8')) as Result,
   ]);
-  return filesOf(readFileSync(join(ROOT, 'bench/page/template.md'), 'utf8'), new Map(results));
+  const template = (name: string): string => readFileSync(join(ROOT, 'bench/page', name), 'utf8');
+  return filesOf(template('template.md'), new Map(results), template('details.md'));
 }
 
 export function writePage(): void {

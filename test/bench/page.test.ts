@@ -1,7 +1,7 @@
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { CHARTS, PAGE, filesOf } from '../../bench/page/page.ts';
+import { CHARTS, DETAILS, PAGE, filesOf } from '../../bench/page/page.ts';
 import { currentFiles } from '../../bench/page/write.ts';
 import { ROOT } from '../../bench/support/results.ts';
 import { median, summary } from '../../bench/support/statistics.ts';
@@ -19,7 +19,7 @@ function generate(template, rows) {
 describe('the page of benchmarks', () => {
   it('is what the committed results give: run `npm run bench -- page` otherwise', () => {
     const charts = readdirSync(join(ROOT, CHARTS)).map((name) => `${CHARTS}/${name}`);
-    const committed = [PAGE, ...charts].map((path) => [
+    const committed = [PAGE, DETAILS, ...charts].map((path) => [
       path,
       readFileSync(join(ROOT, path), 'utf8'),
     ]);
@@ -46,6 +46,28 @@ describe('the page of benchmarks', () => {
     expect(page).toContain('### A race\n\nHow it ran.');
     expect(page).toContain('| lap | 5 ms | 6 ms | **4 ms** | – |');
     expect(page).toContain('`run it` · commit abc · one 1.2 · a box, 7 % busy');
+  });
+
+  it('puts settings, earlier releases and further suites on the second page, with links', () => {
+    const rows = [{ label: 'lap', cells: ms(5, 4), better: 'lower', chart: true }];
+    const table = (title, peer, method = '') => ({
+      title,
+      method,
+      columns: ['Bellwether', peer],
+      rows,
+    });
+    const resultOf = (command, ...tables) => [command, { command, versions: {}, tables }];
+    const results = new Map([
+      resultOf('race', table('Race', 'one', 'Laps.\n\n- Tyres.'), table('Then', 'Release 0.1')),
+      resultOf('walk', table('Walk', 'one')),
+    ]);
+    const files = filesOf('{{losses}}\n{{race}}', results, '{{settings}}{{others}}\n{{releases}}');
+    const outline = (path) => files.get(path).match(/(?<=^### ).*|(?<=<sub>`)\w+|Laps|Tyres/gm);
+    expect(outline(PAGE)).toEqual(['Race', 'Laps', 'race']);
+    expect(outline(DETAILS)).toEqual(['Race: settings', 'Tyres', 'Walk', 'walk', 'Then', 'race']);
+    expect(files.get(PAGE)).toContain('(internals/benchmarks.md#race-settings)');
+    expect(files.get(PAGE)).toContain('| [Walk](internals/benchmarks.md#walk) | lap |');
+    expect(files.get(DETAILS)).toContain('(../charts/walk.svg)');
   });
 
   it('leaves out a suite that has no result', () => {

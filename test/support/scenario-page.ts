@@ -15,10 +15,20 @@ export interface Schema {
 }
 
 const TIMING = ['at', 'after', 'every', 'until'];
+const FIELDS_HEAD = ['| field | default | meaning |', '|---|---|---|'];
 
 /** Switches for the project's own tests, and second spellings. Users need none of them. */
-const OWN_FIELD =
-  /^\| `(lyingView|otherVoters|ownSeeds|handOn|disaster|order|queues|records|earlierLease|mixedLeases|maxBlock|replacesVoters|previousLeaseMs|nodes\[\]\.(uptimeTick|witness))[`.]/;
+const OWN_FIELDS = [
+  'lyingView|otherVoters|ownSeeds|handOn|disaster|order|queues|records|earlierLease|mixedLeases',
+  'maxBlock|replacesVoters|previousLeaseMs|crashDrainMs|source|jobs|parts|saves|marks',
+  'nodes\\[\\]\\.(uptimeTick|witness|wallTick|wallDrifts|wrongAddress|noStateDir)',
+  'replicas\\.lookUp|network\\.(offset|damage|lateTimers)',
+];
+const OWN_FIELD = new RegExp(`^\\| \`(${OWN_FIELDS.join('|')})[\`.]`);
+const OWN_STEPS = ['kill', 'tag', 'overlap', 'observe'];
+
+/** The steps with values whose form a table cannot show. */
+const WITH_EXAMPLE = ['partition', 'cut-links', 'degrade', 'drift', 'wall', 'voters'];
 
 /** The table of the project's own fields, or of all others. */
 function fieldsTable(schema: Schema, isOwn: boolean): string {
@@ -28,9 +38,13 @@ function fieldsTable(schema: Schema, isOwn: boolean): string {
     .join('\n');
 }
 
-/** Fills in the generated section of `docs/internals/simulator.md`. */
+/** Fills in the generated sections of `docs/internals/simulator.md`. */
 export const ownFieldsPage = (page: string, schema: Schema): string =>
-  withSection(page, 'fields', fieldsTable(schema, true));
+  withSection(
+    withSection(page, 'fields', fieldsTable(schema, true)),
+    'steps',
+    stepTables(schema, true),
+  );
 
 export function stepsIn(schema: Schema): readonly Schema[] {
   const { oneOf, anyOf } = schema.properties!['steps']!.items!;
@@ -42,7 +56,8 @@ export function scenarioPage(page: string, schema: Schema): string {
   const steps = stepsIn(schema);
   const sections = {
     timing: table(steps[0]!, (name) => TIMING.includes(name)),
-    steps: steps.map(stepSection).join('\n\n'),
+    steps: stepTables(schema, false),
+    examples: examplesOf(steps.filter((step) => WITH_EXAMPLE.includes(nameOf(step)))),
     fields: fieldsTable(schema, false),
   };
   return Object.entries(sections).reduce(
@@ -51,26 +66,49 @@ export function scenarioPage(page: string, schema: Schema): string {
   );
 }
 
-function stepSection(step: Schema): string {
-  const isOwn = (name: string): boolean => name !== 'do' && !TIMING.includes(name);
-  const examples = step.examples!.map((example) =>
-    JSON.stringify(example)
+const nameOf = (step: Schema): string => String(step.properties!['do']!.const);
+const isArgument = (name: string): boolean => name !== 'do' && !TIMING.includes(name);
+
+function examplesOf(steps: readonly Schema[]): string {
+  const lines = steps.map((step) =>
+    JSON.stringify(step.examples![0])
       .replace(/([:,])/g, '$1 ')
       .replaceAll('{', '{ ')
       .replaceAll('}', ' }'),
   );
-  return [
-    `### ${String(step.properties!['do']!.const)}`,
-    step.description,
-    ['```json', ...examples, '```'].join('\n'),
-    ...(Object.keys(step.properties!).some(isOwn) ? [table(step, isOwn)] : []),
-  ].join('\n\n');
+  return ['```json', ...lines, '```'].join('\n');
+}
+
+/** The project's own steps or all others, and then their fields. */
+function stepTables(schema: Schema, isOwn: boolean): string {
+  const steps = stepsIn(schema).filter((step) => OWN_STEPS.includes(nameOf(step)) === isOwn);
+  const stepRows = steps.map((step) => {
+    const fields = Object.keys(step.properties!)
+      .filter(isArgument)
+      .map((name) => (step.required!.includes(name) ? `**\`${name}\`**` : `\`${name}\``));
+    return `| \`${nameOf(step)}\` | ${fields.join(', ')} | ${step.description} |`;
+  });
+  const head = ['| `do` | fields (required in bold) | effect |', '|---|---|---|'];
+  return [...head, ...stepRows, '', ...FIELDS_HEAD, ...sharedRows(steps)].join('\n');
+}
+
+/** One row for each meaning of a field. If a field has several, each names its steps. */
+function sharedRows(steps: readonly Schema[]): string[] {
+  const users = new Map<string, string[]>();
+  for (const step of steps)
+    for (const row of rows(step, '', isArgument))
+      users.set(row, [...(users.get(row) ?? []), `\`${nameOf(step)}\``]);
+  const fieldOf = (row: string): string => row.split('`')[1]!;
+  const all = [...users.keys()].sort((a, b) => fieldOf(a).localeCompare(fieldOf(b), 'en'));
+  return all.map((row) =>
+    all.some((other) => other !== row && fieldOf(other) === fieldOf(row))
+      ? row.replace('` |', `\` of ${users.get(row)!.join(', ')} |`)
+      : row,
+  );
 }
 
 function table(schema: Schema, isShown: (name: string) => boolean): string {
-  return ['| field | default | meaning |', '|---|---|---|', ...rows(schema, '', isShown)].join(
-    '\n',
-  );
+  return [...FIELDS_HEAD, ...rows(schema, '', isShown)].join('\n');
 }
 
 function rows(schema: Schema, above: string, isShown: (name: string) => boolean): string[] {

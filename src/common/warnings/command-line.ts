@@ -7,7 +7,7 @@ export const COMMAND_LINE = {
     message: ({ message }) => message,
     advice: 'install the program, or correct its path and rights',
   }),
-  /** `exec` is process 1 of a container, where it cannot collect the processes that a program leaves. */
+  /** `exec` is process 1 of a container. */
   'no-init': warning<Record<string, never>>({
     message: () =>
       'exec is process 1 and no init, so each process that outlives its parent stays as a zombie',
@@ -47,10 +47,7 @@ export const COMMAND_LINE = {
     repeat: EACH_MINUTE,
     per: ['problem'],
   }),
-  /**
-   * An agent leads the election that `exec` waits for, so the program runs nowhere. Give `exec` its
-   * own `--election`, or the agent `--no-election`.
-   */
+  /** An agent leads the election that `exec` waits for, so the program runs nowhere. */
   'idle-leader': warning<{ election: string; leader: string }>({
     message: ({ election, leader }) =>
       `the agent ${leader} leads '${election}' and runs no program, so this one runs nowhere; give exec an --election of its own, or start the agent with --no-election`,
@@ -68,7 +65,7 @@ export const COMMAND_LINE = {
       `the port ${address} belongs to another program, or to a process of this service that is busy; this process takes it when it is free`,
     advice: 'if another program has the port, give serveAdmin another address',
   }),
-  /** The file of an agent's socket was deleted. The agent creates it again, or says why it cannot. */
+  /** The file of an agent's socket was deleted. */
   'socket-removed': warning<{ path: string; problem: string }>({
     message: ({ path, problem }) =>
       `the socket ${path} was removed, ${problem === '' ? 'and has been created again' : `so commands and leases cannot reach this agent: ${problem}`}`,

@@ -36,7 +36,7 @@ export const ITEMS = {
     repeat: 'until-cleared',
     per: ['distribution'],
   }),
-  /** The function that lists a distribution's items failed. The last list stays in use. */
+  /** The function that lists a distribution's items failed. */
   'items-failed': warning<{ distribution: string; message: string }>({
     message: ({ distribution, message }) =>
       `the items of '${distribution}' could not be listed, so the last list stays: ${message}`,

@@ -31,15 +31,13 @@ export const JOBS = {
     repeat: 'until-cleared',
     per: ['election'],
   }),
-  /** A job still runs after its lease has ended. Make it honour `signal`. */
+  /** A job still runs after its lease has ended. */
   'job-outlives-lease': warning<{ election: string; term: number }>({
     message: ({ election, term }) =>
       `the job of '${election}' still runs although its lease has ended (term ${term})`,
     advice: 'make the job stop when the signal of its lease aborts',
   }),
-  /**
-   * The node closed while your code held a lease, so the next leader must wait for it to expire.
-   */
+  /** The node closed while your code held a lease. */
   'lease-not-released': warning<{ election: string; term: number }>({
     message: ({ election }) =>
       `this node closed while the lease of '${election}' was still held; no other node can lead until the lease has run out`,
@@ -57,10 +55,7 @@ export const JOBS = {
       `this node leads '${election}' although it is not healthy, because no other node can take over`,
     advice: 'repair this node, or start another candidate',
   }),
-  /**
-   * A scheduled run was [skipped](../guides/schedules.md#check-that-it-ran). Check whether you must
-   * do its work yourself.
-   */
+  /** A scheduled run was [skipped](guarantees.md#schedules). */
   'run-skipped': warning<{
     election: string;
     due: string;

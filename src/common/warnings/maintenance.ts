@@ -12,7 +12,7 @@ export const MAINTENANCE = {
     advice: 'start a candidate on a node that is not cordoned',
     lasts: 'while-true',
   }),
-  /** `cordon` or `uncordon` could not write the state directory, so a restart undoes the call. */
+  /** `cordon` or `uncordon` could not write the state directory. */
   'cordon-not-stored': warning<{ isCordoned: boolean; cause: string }>({
     message: ({ isCordoned, cause }) =>
       `the state directory cannot be written (${cause}), so after a restart this node ${isCordoned ? 'may no longer be cordoned' : 'may be cordoned again'}`,
@@ -20,7 +20,7 @@ export const MAINTENANCE = {
   }),
   /**
    * A voter has closed while jobs on other nodes still needed its vote to
-   * [finish their drain](../guides/production.md#what-can-cut-a-drain-short).
+   * [finish their drain](../guides/troubleshooting.md#a-drain-is-cut-short).
    */
   'drain-cut-short': warning<{ election: string; member: string }>({
     message: ({ election, member }) =>

@@ -19,8 +19,8 @@ export const NETWORK = {
     lasts: 'while-alone',
   }),
   /**
-   * Multicast discovery failed at `step`. For `open`, another program holds port 5353 exclusively.
-   * For `join`, check `net.ipv4.igmp_max_memberships`. For `send`, check the firewall.
+   * Multicast discovery failed at the `step` `open`, `join` or `send`. For `join`, check
+   * `net.ipv4.igmp_max_memberships`.
    */
   'discovery-unavailable': warning<{ step: string; error: string }>({
     message: ({ step, error }) =>
@@ -39,7 +39,7 @@ export const NETWORK = {
     advice: 'check the name of the interface in `advertise`',
     repeat: 'until-cleared',
   }),
-  /** A member answers at another address than it advertises. Correct its `advertise`. */
+  /** A member answers at another address than it advertises. */
   'address-mismatch': warning<{ member: string; claimed: string; reached: string }>({
     message: ({ member, claimed, reached }) =>
       `${member} tells others the address ${claimed}, but is reached at ${reached}; correct the address that it advertises`,
@@ -50,7 +50,7 @@ export const NETWORK = {
       `${member} at ${address} answers other members, but no datagrams get through ${broken}`,
     advice: 'look for a firewall between the two machines',
   }),
-  /** A cluster with another name sends to this node. Check the seeds. */
+  /** A cluster with another name sends to this node. */
   'foreign-cluster': warning<{ from: string }>({
     message: ({ from }) =>
       `${from} sends datagrams of another cluster; check the seeds there and here`,

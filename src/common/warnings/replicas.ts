@@ -5,9 +5,8 @@ import { EACH_MINUTE, warning } from './kind.ts';
 /** Replicas */
 export const REPLICAS = {
   /**
-   * [Replicas](../guides/replicas.md#when-replicas-wait) have had no quorum for 10 s, or five leases
-   * if that is longer, and begin no cluster by themselves. A wait that `seedsCacheMs` explains does
-   * not count.
+   * [Replicas](../guides/troubleshooting.md#when-replicas-wait) have had no quorum for 10 s, or
+   * five leases if that is longer. A wait that `seedsCacheMs` explains does not count.
    */
   'replicas-wait': warning<{ why: string; waitsFor: string; advice: string }>({
     message: ({ waitsFor, advice }) =>
@@ -37,7 +36,7 @@ export const REPLICAS = {
       'unless an operator has forced these voters, make the seeds list every running replica; check the work of both leaders',
     lasts: 'until-restart',
   }),
-  /** For a minute, fewer than `minReplicas` have run. They work, but could not begin again. */
+  /** For a minute, fewer than `minReplicas` have run. */
   'too-few-replicas': warning<ReplicasShortage>({
     message: ({ running, minReplicas }) =>
       `minReplicas is ${minReplicas}, but only ${running} ${running === 1 ? 'runs' : 'run'}, so no work would resume after a lost quorum or a restart of all; start ${minReplicas - running} more, or roll out minReplicas: ${running}`,

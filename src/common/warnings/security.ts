@@ -33,7 +33,7 @@ export const SECURITY = {
       `this node accepts datagrams that are not encrypted, because sealing is '${sealing}'; strangers can take over the cluster until every node uses 'require'`,
     lasts: 'until-restart',
   }),
-  /** The key file cannot be reloaded. The node keeps its current keys. */
+  /** The key file cannot be reloaded. */
   'key-file': warning<{ problem: string }>({
     message: ({ problem }) =>
       `the key file could not be read again, so this node keeps its present keys: ${problem}`,

@@ -36,7 +36,7 @@ export const TIME = {
     advice: 'set the clock, and enable a time service such as systemd-timesyncd',
     lasts: 'while-true',
   }),
-  /** The process was late three times in a minute. Reduce its load, set `maxBlockMs`, or [change](../guides/tuning.md#change-the-lease) to `preset`, which bears it. */
+  /** The process was late three times in a minute. `preset` is one that bears it. */
   'slow-host': warning<{ times: number; lateMs: number; allowedMs: number } & Fitting>({
     message: ({ lateMs, allowedMs, ...fitting }) =>
       `this process was late three times within a minute, by up to ${duration(lateMs)}; above ${duration(allowedMs)} a leader may learn too late that its lease has ended; give the process more CPU or the event loop less work at a time, set maxBlockMs, or ${adviceOnPreset(fitting)}`,
@@ -48,7 +48,7 @@ export const TIME = {
       'the timers were already faked when bellwether was loaded, so this node may hang; import it before you fake them, or use createTestCluster',
     lasts: 'until-restart',
   }),
-  /** The preset `fast` runs without its thread, so a long garbage collection can cost a lease. */
+  /** The preset `fast` runs without its thread. */
   'no-thread': warning<{ problem: string; pauseMs: number }>({
     message: ({ problem, pauseMs }) =>
       `the node runs in the application's thread, because its own does not start (${problem}); a block of the event loop or a garbage collection of more than ${duration(pauseMs)} can cost a lease`,
@@ -61,10 +61,7 @@ export const TIME = {
       `the event loop was blocked for longer than maxBlockMs (${duration(maxBlockMs)}), so this node gave up its leases and was no candidate until the loop turned again`,
     advice: 'look for the hang, or raise maxBlockMs',
   }),
-  /**
-   * `count` events were dropped while the event loop was blocked. Read `members` and `leader()`
-   * again.
-   */
+  /** `count` events were dropped while the event loop was blocked. */
   'events-dropped': warning<{ count: number }>({
     message: ({ count }) =>
       `${count} events and log lines were dropped while the event loop was blocked; read the present state from the node`,

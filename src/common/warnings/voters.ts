@@ -140,7 +140,7 @@ export const VOTERS = {
   }),
   /**
    * Voters with empty disks have founded the cluster anew and changed its voters, so it
-   * [cannot unite](../guides/voters.md#if-new-nodes-start-first) with the old one.
+   * [cannot unite](voters.md#if-new-nodes-start-first) with the old one.
    */
   'founded-twice': warning<{ member: string; voters: string }>({
     message: ({ member, voters }) =>
@@ -159,27 +159,20 @@ export const VOTERS = {
     lasts: 'while-true',
   }),
   /**
-   * This voter's state directory was emptied or replaced, as `peer` can prove. It catches up by
-   * itself. See [maintenance](../guides/maintenance.md#replace-a-disk).
+   * This voter's state directory was [emptied](voters.md#after-an-empty-disk), as `peer` can prove.
    */
   'state-lost': warning<{ peer: string }>({
     message: ({ peer }) =>
       `the state directory of this voter was emptied: ${peer} knows an earlier one; the voter copies the saved values from the others, and flags those that it cannot be sure of`,
     advice: 'if nobody has replaced its disk, put the state directory where it outlasts a restart',
   }),
-  /**
-   * This voter's state directory is an [older copy](../guides/maintenance.md#after-a-restore). It
-   * does not vote until it has caught up.
-   */
+  /** This voter's state directory is an [older copy](voters.md#after-a-restore). */
   'state-restored': warning<{ peer: string }>({
     message: ({ peer }) =>
       `the state directory of this voter was restored from a backup or an image: ${peer} knows a later start or write of it; the voter does not vote until it has caught up with the others`,
     advice: 'leave the state directory out of backups',
   }),
-  /**
-   * This voter runs without `stateDir`, but `peer` knows that it had one. It forgets what it
-   * confirms at its next restart.
-   */
+  /** This voter runs without `stateDir`, but `peer` knows that it had one. */
   'state-dir-missing': warning<{ peer: string }>({
     message: ({ peer }) =>
       `this voter runs without a state directory, but ${peer} knows that it had one; it forgets terms and saved values at its next restart`,
@@ -188,8 +181,8 @@ export const VOTERS = {
     lasts: 'until-restart',
   }),
   /**
-   * This voter has [voted without its state directory](../guides/maintenance.md#after-a-start-without-the-state-directory)
-   * in between. It catches up by itself.
+   * This voter has [voted without its
+   * directory](voters.md#after-a-start-without-the-state-directory).
    */
   'state-outdated': warning<{ peer: string }>({
     message: ({ peer }) =>
@@ -206,8 +199,7 @@ export const VOTERS = {
       }`,
   }),
   /**
-   * Voters have served before they learned that they had lost state. All older values are
-   * [flagged](guarantees.md#lost-and-restored-disks), and every leader steps down once.
+   * Voters have served before they [learned that they had lost state](voters.md#after-a-restore).
    */
   'values-in-doubt': warning<{ voter: string }>({
     message: ({ voter }) =>
@@ -251,10 +243,7 @@ export const VOTERS = {
     message: ({ election, limit }) =>
       `this voter keeps ${limit} saved values, so it has evicted the oldest unused one, that of '${election}'; delete values that are no longer needed`,
   }),
-  /**
-   * The voter keeps too many deletions for an absent voter, and refuses new names. Restore or
-   * replace the absent one.
-   */
+  /** The voter keeps too many deletions for an absent voter, and refuses new names. */
   'records-full': warning<{ limit: number }>({
     message: ({ limit }) =>
       `this voter keeps ${limit} saved values and deletions, and takes none for further names; deletions stay until every voter has seen them, so bring back or replace the voter that is away`,
