@@ -128,7 +128,7 @@ function sentenceOf({ note, others, count, rowMs }: Told): string | null {
   const text = lookUp(TEXTS, note.kind)?.(note);
   if (text === undefined) return null;
   const who = others.length > OTHERS_NAMED ? `${others.length} more nodes` : listed(others);
-  const row = count > 1 ? `; the last of ${count} in ${age(rowMs)}` : '';
+  const row = count > 1 ? `; the last of ${count} in ${span(rowMs)}` : '';
   return `${text}${row}${who && `; the same on ${who}`}`;
 }
 

@@ -60,11 +60,15 @@ export async function lastRunOf(
   port: NodePort,
   { name, last }: ClusterSchedule,
 ): Promise<RunEntry | undefined> {
-  const quick = { members: STATUS_MEMBERS, withinMs: ms(port.settings.election.renewUs) };
-  const inquiry = { name, only: 'run', sinceMs: 0, limit: STATUS_RUNS, ...quick } as const;
-  const { entries } = await port.askHistory(inquiry, undefined);
-  return (entries as readonly RunEntry[]).findLast(
-    ({ due, attempt, outcome }) =>
-      due.getTime() === last?.due && attempt === last.attempt && outcome === last.outcome,
-  );
+  const withinMs = ms(port.settings.election.renewUs);
+  const ask = async (members: number): Promise<RunEntry | undefined> => {
+    const inquiry = { name, only: 'run', sinceMs: 0, limit: STATUS_RUNS } as const;
+    const { entries } = await port.askHistory({ ...inquiry, members, withinMs }, undefined);
+    return (entries as readonly RunEntry[]).findLast(
+      ({ due, attempt, outcome }) =>
+        due.getTime() === last?.due && attempt === last.attempt && outcome === last.outcome,
+    );
+  };
+  // An open page asks every two seconds. Only a manual run can be mistaken for an earlier one.
+  return (last?.manual === true ? undefined : await ask(0)) ?? ask(STATUS_MEMBERS);
 }

@@ -14,6 +14,11 @@ const WAITING_MAX = 128;
 /** A node that stops has so many pages on their way, for as long as its goodbye may take. */
 const PAGES_AT_ONCE = 8;
 const GOSSIP_TICKS = 5;
+const ROW_EVERY_MS = 300_000;
+
+/** Of a row of equal notes, the voters get the first, and then one every few minutes. */
+const isMilestone = ({ repeats, rowMs }: Note): boolean =>
+  repeats === 0 || rowMs % ROW_EVERY_MS < rowMs / repeats;
 
 /** Hands notes to other members, so that they outlive this node. Nothing depends on their arrival. */
 export class Copies {
@@ -29,10 +34,9 @@ export class Copies {
     this.#exchange = exchange;
   }
 
-  /** Of a row, the voters get only the first note, unless they are failures. */
   toVoters(note: Note): void {
     const isFailure = note.outcome === 'failed' || note.reason === 'job-failed';
-    if (!isFailure && note.repeats > 0) return;
+    if (!isFailure && !isMilestone(note)) return;
     const waiting = isFailure ? this.#failures : this.#others;
     if (waiting.length < WAITING_MAX) waiting.push(note);
     this.#flush();
