@@ -15,7 +15,7 @@ import {
   surviveErrors,
 } from './sql-client.ts';
 import { Turn } from './turn.ts';
-import { connectionOf, guardTransaction } from './transaction-guard.ts';
+import { connectionOf, guardTransaction, transactionEnded } from './transaction-guard.ts';
 import { messageOf } from '../common/guard.ts';
 
 export type { PooledSqlClient, SqlClient, SqlPool };
@@ -140,9 +140,29 @@ export async function fencedTransaction<T>(
     throw optionsError(
       'fencedTransaction was given a pool, so its callback must take the connection and write there: (client) => client.query(…); queries of the pool are not fenced',
     );
+  const checked = { name, term, signal: Reflect.get(fence, 'signal') as unknown };
+  const outcome: Promise<T> = transact(database, checked, work, async (...statement) => {
+    await outcome.catch((cause: unknown) => Promise.reject(transactionEnded(cause)));
+    const send = (client: SqlClient): ReturnType<SqlClient['query']> => client.query(...statement);
+    return fencedTransaction(database as SqlClient, checked, send).catch((error: unknown) => {
+      // The callback of a later call has sent it, and that call's fence covers it.
+      const isNested = error instanceof BellwetherError && error.code === 'ERR_BUSY';
+      if (isNested && !isPool(database)) return send(connectionOf(database));
+      throw error;
+    });
+  });
+  return outcome;
+}
+
+async function transact<T>(
+  database: SqlClient | SqlPool,
+  { name, term, signal }: Fence & { readonly signal: unknown },
+  work: (client: never) => Promise<T>,
+  sendLate: SqlClient['query'],
+): Promise<T> {
   const pooled = isPool(database) ? await database.connect() : null;
   const client = pooled ?? connectionOf(database as SqlClient);
-  const turn = new Turn(client, name, term, Reflect.get(fence, 'signal'));
+  const turn = new Turn(client, name, term, signal);
   // Outside the `try`, whose rollback would end the transaction of another call.
   await turn.take().catch((error: unknown) => {
     turn.end();
@@ -160,9 +180,11 @@ export async function fencedTransaction<T>(
     hasBegun = true;
     await passFence(client, { name, term }, isPostgres);
     const run = (given: SqlClient): Promise<T> => work(given as never);
+    const again = { passFence: () => passFence(client, { name, term }, false), sendLate };
     // PostgreSQL itself refuses all that follows a failed statement.
     const result = await turn.run(
-      () => (isPostgres && !isImitation(client) ? run(client) : guardTransaction(client, run)),
+      () =>
+        isPostgres && !isImitation(client) ? run(client) : guardTransaction(client, run, again),
       pooled !== null,
     );
     // If a statement has failed and `work` went on, PostgreSQL reports no error at COMMIT, but

@@ -1,6 +1,6 @@
 import { optionsError } from '../options/election-options.ts';
 import { type SqlClient, sharedByCopies } from './sql-client.ts';
-import { IS_FENCED, transactionEnded } from './transaction-guard.ts';
+import { IS_FENCED, codeIn, transactionEnded } from './transaction-guard.ts';
 
 /** A `DatabaseSync` of `node:sqlite`, or a `Database` of better-sqlite3. */
 export interface SqliteDatabase {
@@ -18,9 +18,6 @@ interface Statement {
   all(...values: readonly unknown[]): Record<string, unknown>[];
   run(...values: readonly unknown[]): { readonly changes: number | bigint };
 }
-
-const QUOTES_AND_COMMENTS = /'[^']*'|"[^"]*"|`[^`]*`|\[[^\]]*\]|--.*|\/\*[^]*?\*\//g;
-const codeIn = (text: string): string => text.replace(QUOTES_AND_COMMENTS, ' ');
 
 /**
  * Adapts a SQLite database for `fencedTransaction`. Statements take their values as `$1`, `$2` or

@@ -16,23 +16,54 @@ export const transactionEnded = (cause?: unknown): Error =>
     { cause },
   );
 
+const QUOTES_AND_COMMENTS = /'[^']*'|"[^"]*"|`[^`]*`|\[[^\]]*\]|--.*|\/\*[^]*?\*\//g;
+export const codeIn = (text: string): string => text.replace(QUOTES_AND_COMMENTS, ' ');
+
+const BEGINS = /^\s*(BEGIN|START)\b/i;
+const ENDS = /^\s*(COMMIT|END|ABORT|ROLLBACK(?![^;]*\bTO\b))\b/i;
+const READS = /^\s*SELECT\b/i;
+
+/** An adapter may also take the `{ text }` of `pg`. */
+const matches = (kind: RegExp, text: unknown): boolean =>
+  kind.test(codeIn(String((Object(text) as { readonly text?: unknown }).text ?? text)));
+
+/** Programs for earlier releases send statements outside the transaction. These fence them. */
+export interface Refencing {
+  /** Passes the fence in a transaction that `work` has begun. */
+  readonly passFence: () => Promise<void>;
+  /** Sends a statement that comes after `work` has returned. */
+  readonly sendLate: SqlClient['query'];
+}
+
 /**
- * Runs `work` with a client that stops when the transaction does. SQLite rolls back by itself after
- * some errors, and would then commit each further statement at once, without the fence.
+ * Runs `work` with a client that sends no write outside a fenced transaction. SQLite rolls back by
+ * itself after some errors, and would then commit each further statement at once.
  *
  * @throws Error if the transaction has ended, also if `work` has ignored that.
  */
 export async function guardTransaction<T>(
   client: SqlClient,
   work: (client: SqlClient) => Promise<T>,
+  { passFence, sendLate }: Refencing,
 ): Promise<T> {
   let ended = null as Error | null;
+  let isEndedByWork = false;
+  let hasReturned = false;
   let last: Promise<unknown> = Promise.resolve();
-  // One at a time, or a statement could follow a failure that is not known yet.
+  const send: SqlClient['query'] = async (...statement) => {
+    if (isEndedByWork && !matches(BEGINS, statement[0]))
+      ended ??= transactionEnded('the callback has sent its own COMMIT or ROLLBACK');
+    if (ended !== null) throw ended;
+    const result = await client.query(...statement);
+    if (isEndedByWork) await passFence().catch((error: Error) => Promise.reject((ended = error)));
+    isEndedByWork = matches(ENDS, statement[0]);
+    return result;
+  };
   const query: SqlClient['query'] = async (...statement) => {
-    const result = last.then(() =>
-      ended === null ? client.query(...statement) : Promise.reject(ended),
-    );
+    if (hasReturned)
+      return matches(READS, statement[0]) ? client.query(...statement) : sendLate(...statement);
+    // One at a time, or a statement could follow a failure that is not known yet.
+    const result = last.then(() => send(...statement));
     last = result.catch(async (error: unknown) => {
       if (ended === null && !(await isInTransaction(client))) ended = transactionEnded(error);
     });
@@ -42,6 +73,7 @@ export async function guardTransaction<T>(
   if (IS_FENCED in client) client[IS_FENCED] = true;
   try {
     const result = await work(withQuery(client, query));
+    hasReturned = true;
     await last;
     if (ended !== null) throw ended;
     return result;

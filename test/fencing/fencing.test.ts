@@ -154,6 +154,39 @@ describe('a fenced transaction', () => {
     expect(asked).toEqual(['BEGIN']);
   });
 
+  const JOB = { name: 'job', term: 5 };
+  const sending = (texts) => (client) => Promise.allSettled(texts.map((one) => client.query(one)));
+
+  it('gives a write that comes after its end a fenced transaction of its own', async () => {
+    const { client, asked } = database(5);
+    const kept = await fencedTransaction(client, JOB, async (given) => given);
+    await kept.query('UPDATE');
+    expect(asked.join(' ')).toBe('BEGIN INSERT COMMIT BEGIN INSERT UPDATE COMMIT');
+  });
+
+  it.each(['COMMIT', '-- undo\nrollback'])('sends nothing after its work sent %j', async (end) => {
+    const { client, asked } = database(5);
+    const work = sending([end, 'UPDATE']);
+    await expect(fencedTransaction(client, JOB, work)).rejects.toThrow('its own COMMIT');
+    expect(asked).not.toContain('UPDATE');
+  });
+
+  it('passes the fence again if its work begins anew, but not after a savepoint', async () => {
+    const { client, asked } = database(5);
+    await fencedTransaction(client, JOB, sending(['ROLLBACK TO s', 'COMMIT', 'BEGIN', 'UPDATE']));
+    expect(asked.join(' ')).toBe('BEGIN INSERT ROLLBACK COMMIT BEGIN INSERT UPDATE COMMIT');
+  });
+
+  it('rejects if a later leader has written before its work begins anew', async () => {
+    const [before, after] = [database(5), database(6)];
+    const query = (...all) =>
+      (before.asked.includes('COMMIT') ? after : before).client.query(...all);
+    await expect(
+      fencedTransaction({ query }, JOB, sending(['COMMIT', 'BEGIN', 'UPDATE'])),
+    ).rejects.toMatchObject({ code: 'ERR_STALE_TERM' });
+    expect(after.asked.join(' ')).toBe('BEGIN INSERT SELECT ROLLBACK');
+  });
+
   /** Answers like `pg`, but each statement in `failing` fails once. */
   const flaky = (failing: string[], message: string, more = {}) => {
     const { client, asked } = database(1);
