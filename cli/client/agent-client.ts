@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { BellwetherError, type ErrorCode } from '../../src/common/errors.ts';
 import { flagWith } from '../../src/common/shell.ts';
+import { VERSION } from '../../src/common/version.ts';
 import { bare } from '../../src/platform/input/typed-text.ts';
 import type { Answer } from '../../src/admin/control.ts';
 import { HTTP_PORT, pathOf, warn } from '../common/flag-values.ts';
@@ -69,6 +70,15 @@ function refusePort(): never {
 
 const isAnswer = (body: unknown): boolean =>
   isObject(body) && (body['ok'] === false || (body['ok'] === true && 'result' in body));
+
+const NO_SUCH_COMMAND = 'no such command';
+
+export const lacksCommand = ({ ok, message }: Answer): boolean =>
+  !ok && String(message).startsWith(NO_SUCH_COMMAND);
+
+/** An agent answers an unknown path with its views. If they have this one, the address is wrong. */
+const lacksView = (path: string, message: string): boolean =>
+  message.startsWith('there are /') && !message.split(/,? /).includes(path.split('?')[0]!);
 
 /** A running agent, reached through its Unix socket or its port. */
 export class AgentClient {
@@ -208,8 +218,18 @@ export class AgentClient {
   }
 
   /** Runs a line as the agent's standard input would. @throws As `view`. */
-  command(line: string, timeoutMs = 0): Promise<Answer> {
-    return this.#ask('/command', isAnswer, { command: line }, TIMEOUT_MS + timeoutMs);
+  async command(line: string, timeoutMs = 0): Promise<Answer> {
+    const body = { command: line };
+    const answer = await this.#ask<Answer>('/command', isAnswer, body, TIMEOUT_MS + timeoutMs);
+    return lacksCommand(answer) ? { ...answer, message: this.#tooOld } : answer;
+  }
+
+  /** No release removes a command or a view, so an agent that lacks one is older. */
+  get #tooOld(): string {
+    return (
+      `${NO_SUCH_COMMAND} in the agent at ${this.#at}, which is older than this command line ` +
+      `(${VERSION}); upgrade and restart that agent or service, or ask one that is upgraded`
+    );
   }
 
   /** Runs a command in the process that leads. If none does, this is the answer of the first. */
@@ -258,6 +278,7 @@ export class AgentClient {
       throw new UsageError([
         `the program that answers at ${this.#at} is not an agent of Bellwether`,
       ]);
+    if (status === 404 && lacksView(path, body['message'])) throw new UsageError([this.#tooOld]);
     const message = `the agent at ${this.#at} says: ${printable(body['message'])}`;
     const { code } = body;
     if (typeof code !== 'string' || code === 'ERR_OPTIONS') throw new UsageError([message]);

@@ -3,7 +3,7 @@ import { listed } from '../../src/common/words.ts';
 import { Exit, UsageError } from '../common/output.ts';
 import type { Answer } from '../../src/admin/control.ts';
 import type { CordonAnswer } from '../../src/maintenance/cordon-control.ts';
-import { AgentClient, type ClientFlags, clientCommand } from './agent-client.ts';
+import { AgentClient, type ClientFlags, clientCommand, lacksCommand } from './agent-client.ts';
 import { print, printAnswer } from './client.ts';
 
 /** A scheduled run may take hours. This is about the longest time that a timer can have. */
@@ -42,7 +42,7 @@ async function askToCordon(
 ): Promise<Answer> {
   if (strict !== true) return agent.command(`cordon ${reason}`, WAIT_MS);
   const answer = await agent.command(`cordon-strict ${reason}`, WAIT_MS);
-  if (answer.ok || !String(answer['message']).startsWith('no such command')) return answer;
+  if (!lacksCommand(answer)) return answer;
   // An agent of 0.4 runs until the restart after an upgrade. It counts on cordoned voters, and says so.
   const old = await agent.command(`cordon ${reason}`, WAIT_MS);
   const result = old['result'] as CordonAnswer | undefined;

@@ -41,6 +41,22 @@ it.each(['name', 'socket', 'http'] as const)(
   },
 );
 
+it('an agent that lacks a command or a view is called older, with advice', async () => {
+  const socket = defaultSocket(`older-${process.pid}`, 'default');
+  const server = createServer(({ method }, response) => {
+    const [status, message] =
+      method === 'POST' ? [409, 'no such command; there are: leave'] : [404, 'there are /health'];
+    response.writeHead(status).end(JSON.stringify({ ok: false, message }));
+  });
+  onTestFinished(() => void server.close());
+  await listenAt(server, socket);
+  const agent = await AgentClient.find({ socket });
+  const older = /is older than .* upgrade and restart/;
+  expect((await agent.command('forget mail')).message).toMatch(older);
+  await expect(agent.view('/status?limit=1', isObject)).rejects.toThrow(older);
+  await expect(agent.view('/health?a', isObject)).rejects.toThrow('says: there are');
+});
+
 it('a try to listen leaves no listener behind, whether it fails or not', async () => {
   const server = createServer();
   onTestFinished(() => void server.close());
