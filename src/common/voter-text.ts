@@ -32,3 +32,9 @@ export const adviceOnVoter = ({ name, cause }: VoterFacts, canReplace: boolean):
   cause === null
     ? `start a node with that name${canReplace ? `, or run \`${commandLine('bellwether voters replace', [name, 'NEW'])}\`` : ''}`
     : 'correct the name of that node, or stop all nodes and correct their list of voters';
+
+/** A node without a list cannot tell whether others have given theirs up (member.J5). */
+export const NO_VOTERS_ADVICE =
+  'name them with `voters` on every node, or create the cluster with `bellwether init`; ' +
+  'nodes that have `voters` already wait for one that has the state of their cluster: start it, ' +
+  'or if it is gone for good, stop all nodes before you start any again';

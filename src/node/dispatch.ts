@@ -63,6 +63,8 @@ export class Dispatch {
   screen: LeaderScreen | null = null;
   /** Called when something has changed that bears on who should vote. */
   onVotesAtStake: (() => void) | null = null;
+  /** Called when this node may have given up its list of voters (member.J5). */
+  onDisowned: (() => void) | null = null;
   /** Tenures that the application was told of: election → term. */
   readonly announced = new Map<string, number>();
   readonly leaders = new LeaderObservers();
@@ -139,6 +141,7 @@ export class Dispatch {
       }
       case 'present-voters':
         cores.election.disown(change.ours, now);
+        this.onDisowned?.();
         this.#wasVoter = false;
         return this.#logger.debug({}, 'the given voters are the present ones of the cluster');
       case 'founded-twice':

@@ -2,7 +2,12 @@ import { type Member, isRunning } from '../common/member.ts';
 import { type ReplicasWait, describeWait } from '../common/replica-text.ts';
 import { replicasOf, shortageOf } from '../common/replicas.ts';
 import { commandLine } from '../common/shell.ts';
-import { adviceOnVoter, formatVoter, isReplaceable } from '../common/voter-text.ts';
+import {
+  adviceOnVoter,
+  formatVoter,
+  isReplaceable,
+  NO_VOTERS_ADVICE,
+} from '../common/voter-text.ts';
 import { age } from '../common/words.ts';
 import { quorumOnOneMachine } from '../node/diagnostics/crowded-machine.ts';
 import { unsetClocks } from '../node/diagnostics/unset-clock.ts';
@@ -46,11 +51,7 @@ function* ofQuorum(facts: MachineFacts): Iterable<CurrentWarning> {
     const voters = facts.voters.map(({ name }) => name);
     yield waitOfReplicas(facts.known, voters, facts.replicasWait);
   } else if (quorum === null)
-    yield condition(
-      'no-voters',
-      'no voters are known, so nobody can lead',
-      'name them with `voters` on every node, or create the cluster with `bellwether init`',
-    );
+    yield condition('no-voters', 'no voters are known, so nobody can lead', NO_VOTERS_ADVICE);
   else if (quorum.reachable < quorum.needed)
     yield condition('no-quorum', 'too few voters answer to elect anybody', wayOut(facts));
   else if (!isComplete)

@@ -140,6 +140,29 @@ describe('a new node with the present voters as its list', () => {
     },
   );
 
+  it.each(['start it', 'stop all nodes before you start any again'])(
+    'waits for an old node that it has only just met, and advises: %s',
+    async (advice) => {
+      for (const name of ABC) world.kill(name);
+      for (const name of ['b', 'c']) world.disks.delete(name);
+      start('b', { voters: ABC }, LATER);
+      await world.run(25_000);
+      world.node('b').campaign('job').catch(tolerate('ERR_CLOSED'));
+      start('a', {}, LATER);
+      await world.find(() => world.node('b').voters.total === 0 || null, 5_000);
+      world.kill('a');
+      start('c', { voters: ABC }, LATER);
+      await world.run(25_000);
+      const { warnings } = await world.until(world.node('c').status(), 5_000);
+      expect(warnings.find(({ code }) => code === 'no-voters').advice).toContain(advice);
+      expect(world.log('b').join()).toContain('no-voters');
+      if (advice !== 'start it') for (const name of ['b', 'c']) world.kill(name);
+      for (const name of advice === 'start it' ? 'a' : 'bc') start(name, { voters: ABC }, LATER);
+      await world.run(5_000);
+      expect(unready()).toEqual([]);
+    },
+  );
+
   describe('that has founded the cluster anew with another one', () => {
     beforeEach(async () => {
       for (const name of ABC) world.kill(name);
@@ -192,7 +215,7 @@ describe('a new node with the present voters as its list', () => {
       expect((await next).term).toBeGreaterThan(first.term);
     });
 
-    it('stays apart once it has changed its voters, flags its values, and gives advice that works', async () => {
+    it('stays apart after a change of voters, with flagged values and sound advice', async () => {
       start('d', {}, LATER);
       await world.run(1_000);
       await world.until(world.node('b').changeVoters({ replace: { a: 'd' } }), 10_000);

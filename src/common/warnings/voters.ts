@@ -1,5 +1,5 @@
 import { commandLine, flagWith } from '../shell.ts';
-import { type VoterFacts, adviceOnVoter, formatVoter } from '../voter-text.ts';
+import { NO_VOTERS_ADVICE, type VoterFacts, adviceOnVoter, formatVoter } from '../voter-text.ts';
 import { duration } from '../words.ts';
 import { EACH_MINUTE, warning } from './kind.ts';
 
@@ -10,7 +10,7 @@ export const VOTERS = {
     message: ({ othersFiles }) =>
       `this node knows no voters, so nobody can lead; ${
         othersFiles === ''
-          ? 'name them with `voters` on every node, or create the cluster with `bellwether init`'
+          ? NO_VOTERS_ADVICE
           : `its state directory has only files for another name or cluster: ${othersFiles}`
       }`,
     lasts: 'while-true',

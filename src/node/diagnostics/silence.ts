@@ -24,7 +24,10 @@ export function warnOfNoVoters(
 ): void {
   driver.setTimer(2 * WARN_AFTER_MS, () => {
     const { names, configuration } = driver.election;
-    if (configuration.voters.length > 0) return;
+    if (configuration.voters.length > 0) {
+      driver.dispatch.onDisowned = (): void => warnOfNoVoters(driver, othersFiles);
+      return;
+    }
     const mayBegin = waitedMs < FIRST_VOTERS_MS && replicasOf(driver.members).length > 0;
     // The application may ask for its first election at any time.
     if ([...names].length === 0 || mayBegin)
