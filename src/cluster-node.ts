@@ -421,7 +421,7 @@ export class ClusterNode implements AsyncDisposable {
     const candidate = checkCandidacy(this.#port.settings, name, options);
     this.#deprecated.onCampaign(options);
     const run = (): Promise<void> =>
-      this.#jobs.roster.during(name, () =>
+      this.#jobs.roster.during(name, options.signal, () =>
         lead(this.#port, this.#campaigns, name, job, candidate, options),
       );
     return this.#campaigns.turns.take(name, options.signal, () => busy(name), run);

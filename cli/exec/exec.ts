@@ -161,12 +161,15 @@ async function runExec(command: readonly string[], flags: AllFlags): Promise<num
       write(lineOf(node.name, 'http', { address: await server.openPort(plan.http) }));
     }
     const lead = { ...plan.lead, ...service.health, signal: over.signal };
+    // A crash of the program aborts that signal too, and must not look like the job's removal.
+    const leaveRoster = agentNode.jobs.roster.enter(election);
     if (schedule === null) await node.lead(election, (lease) => service.serve(lease), lead);
     else {
       const running = runOnSchedule(agentNode, election, schedule, lead, program);
       for (const status of node.schedules) write(scheduleLine(node.name, status));
       await running;
     }
+    leaveRoster();
     if (program.hasCrashed) agentNode.jobs.roster.ended(election, CRASHED);
     else if (program.ended?.by === null) agentNode.jobs.roster.ended(election, REMOVED);
   } finally {

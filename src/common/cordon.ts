@@ -4,6 +4,9 @@ import { CORDON_TAG, KEPT_TAG } from './reserved-tags.ts';
 /** The longest reason for a cordon, in characters. */
 export const REASON_MAX = 200;
 
+/** A job that runs for this long without throwing counts as working. */
+export const TRIAL_MS = 2_000;
+
 /** The latest call of `cordon` or `uncordon` on a machine. */
 export interface CordonState {
   readonly isOn: boolean;

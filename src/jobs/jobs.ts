@@ -96,7 +96,7 @@ export class Jobs {
     this.quorum = new QuorumWatch(port, campaigns);
     this.#locks = new Locks(port, campaigns, this.quorum);
     this.watch = new JobWatch(port);
-    this.roster = new Roster(port);
+    this.roster = new Roster(port, campaigns.placement.failing);
     new AbandonedJobs(port, this.watch);
     this.controls = new ControlsWriter(port, this.#locks);
     this.calls = new ScheduleCalls(port, this.watch, this.controls);
@@ -153,7 +153,7 @@ export class Jobs {
       name,
       options.signal,
       () => (this.#schedules.has(name) ? busy('schedule', name) : busyElection(name)),
-      () => this.#runSchedule(schedule, run, hasHealth),
+      () => this.#runSchedule(schedule, run, hasHealth, options.signal),
     );
   }
 
@@ -161,6 +161,7 @@ export class Jobs {
     schedule: Schedule<Lease>,
     job: (run: Run, lease: Lease) => unknown,
     hasHealth: boolean,
+    over: AbortSignal | undefined,
   ): Promise<void> {
     const port = this.#port;
     const { name } = schedule;
@@ -171,7 +172,7 @@ export class Jobs {
     this.#schedules.set(name, schedule);
     const stopWatching = this.watch.addSchedule(schedule);
     try {
-      await this.roster.during(name, () => schedule.run(job));
+      await this.roster.during(name, over, () => schedule.run(job));
     } finally {
       stopWatching();
       this.#schedules.delete(name);
@@ -254,7 +255,7 @@ export class Jobs {
       this.#distributions.set(name, distribution);
       const stopWatching = this.watch.addSource(distribution);
       try {
-        await this.roster.during(name, () => distribution.run());
+        await this.roster.during(name, options.signal, () => distribution.run());
       } finally {
         stopWatching();
         this.#distributions.delete(name);

@@ -3,6 +3,7 @@ import { ms } from '../common/clocks.ts';
 import type { BellwetherError } from '../common/errors.ts';
 import type { NodePort } from '../node/port.ts';
 import { Stop, type StopSignal, onAbort, pause, waitFor } from '../waiting.ts';
+import type { FailingJobs } from './failing-jobs.ts';
 import type { Pacer } from './pacer.ts';
 
 export interface JobOptions {
@@ -49,6 +50,7 @@ interface RunOverrides {
   /** Paces the stop that `signal` asks for, because thousands of calls may share one signal. */
   readonly stops?: Pacer | undefined;
   readonly retries?: Retries | undefined;
+  readonly failing?: FailingJobs | undefined;
   /** Waits before a node that has resigned after a failure becomes a candidate again. */
   readonly rest?: ((forMs: number, over: StopSignal) => Promise<void>) | undefined;
 }
@@ -107,7 +109,13 @@ export function runJob<L extends JobLease>(
   job: (lease: L) => unknown,
   { signal, onError = 'retry' }: Stoppable<JobOptions>,
   campaign: (over: StopSignal) => Promise<JobTenure<L> | null>,
-  { pacer, stops, retries, rest = (forMs, over) => pause(port, forMs, over) }: RunOverrides = {},
+  {
+    pacer,
+    stops,
+    retries,
+    failing,
+    rest = (forMs, over) => pause(port, forMs, over),
+  }: RunOverrides = {},
 ): Promise<void> {
   const over = new Stop();
   const stop = (): void => over.abort();
@@ -146,12 +154,14 @@ export function runJob<L extends JobLease>(
     while (lease.held && !isEnding()) {
       port.beat();
       startedMs = nowMs();
+      const cancelTrial = failing?.beginTrial(election);
       try {
         await job(lease);
         // With `maxBlockMs`, an item's `resign` shows only a moment after its job has returned.
         if (retries === undefined) worked();
         await jobReturned();
       } catch (error) {
+        cancelTrial?.();
         if (lease.signal.aborted) {
           // A job that was told to stop usually ends by throwing the reason of its signal.
           if (error !== lease.signal.reason)
@@ -163,6 +173,7 @@ export function runJob<L extends JobLease>(
         }
         if (onError === 'throw') throw error;
         const retryMs = failed(startedMs);
+        failing?.add(election);
         port.events.jobFailed({ election, token, retryMs }, error);
         const resigns = onError === 'resign' || failures >= (retries?.resignAfter ?? Infinity);
         retries?.onFailures(failures, resigns ? retryMs : 0);

@@ -146,6 +146,7 @@ function leadReserved(
     // two locks share the signal that arrives here.
     stops: placed?.kind === 'lead' ? campaigns.stops : undefined,
     retries,
+    failing: placed ? campaigns.placement.failing : undefined,
     rest: placed ? (forMs, over) => placed.rest(forMs, over) : undefined,
   });
 }

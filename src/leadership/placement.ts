@@ -7,6 +7,7 @@ import type { NodePort, Successor } from '../node/port.ts';
 import type { CandidateOptions } from '../options/election-options.ts';
 import { type StopSignal, abortsWith, pause, waitFor } from '../waiting.ts';
 import { Challenger } from './challenger.ts';
+import { FailingJobs } from './failing-jobs.ts';
 import type { Tenure } from './lease.ts';
 import { inSlices } from './pacer.ts';
 import { FAILED, LAST, rankOf } from './rank.ts';
@@ -29,6 +30,7 @@ export class Placement {
   readonly port: NodePort;
   /** The jobs that bid or lead. */
   readonly jobs = new Set<PlacedJob>();
+  readonly failing: FailingJobs;
   readonly #listeners = new Set<() => void>();
   /** The callers of `untilOtherIsCordoned`. */
   readonly #waiting = new Set<() => void>();
@@ -37,6 +39,7 @@ export class Placement {
 
   constructor(port: NodePort) {
     this.port = port;
+    this.failing = new FailingJobs(port);
     port.events.on('member', ({ member }) => {
       if (this.#isOtherCordoned(member)) for (const wake of this.#waiting) wake();
     });
@@ -172,6 +175,7 @@ export class PlacedJob {
     candidate.ceiling = this.#ceiling;
     return () => {
       this.#placement.jobs.delete(this);
+      this.#placement.failing.delete(name);
       this.#bid = null;
     };
   }

@@ -1,9 +1,10 @@
 import { ms } from '../common/clocks.ts';
-import { isCordoned, readCordon } from '../common/cordon.ts';
+import { TRIAL_MS, isCordoned, readCordon } from '../common/cordon.ts';
 import { machinesOf } from '../common/machines.ts';
 import { majorityOf } from '../common/majority.ts';
 import { type Member, isRunning } from '../common/member.ts';
 import type { Internals } from '../internals.ts';
+import { failsOn } from '../jobs/roster/roster.ts';
 import { RECORD_PREFIX } from '../jobs/schedule/schedule-record.ts';
 import type { Survey } from '../node/elections/survey.ts';
 import { NODES_AT_ONCE } from '../node/voters/reach.ts';
@@ -34,14 +35,17 @@ interface View {
 /**
  * Decides once whether this machine may be switched off: only if a node that stays has taken each
  * of its jobs, and reaches a quorum of voters that stay. If the machine votes, every other leader
- * and at least one voter must reach such a quorum too.
+ * and at least one voter must reach such a quorum too. All that must still hold after a trial, in
+ * which the jobs run on their successors and the voters test their disks.
  */
 export class RebootGuard {
   readonly #on: Pick<Internals, 'port' | 'placement'>;
-  readonly #staying: StayingNodes;
+  #staying: StayingNodes;
   /** The jobs of this node, and what other nodes on this machine led before the cordon. */
   readonly #own = new Set<string>();
   readonly #beside = new Set<string>();
+  /** Jobs that fail on this node too lose nothing when it goes. */
+  readonly #failingHere: ReadonlySet<string>;
   /** The last leader of each job. Thousands of jobs may never all have one at the same moment. */
   readonly #takers = new Map<string, string>();
   /** The voters that each node has been shown to reach. */
@@ -50,6 +54,7 @@ export class RebootGuard {
   constructor(on: Pick<Internals, 'port' | 'placement'>) {
     this.#on = on;
     this.#staying = new StayingNodes(on.port);
+    this.#failingHere = new Set(on.placement.failing.names);
   }
 
   /** Call this before the work moves. @returns A cause of refusal that is certain already. */
@@ -69,10 +74,20 @@ export class RebootGuard {
    */
   async obstacle(kept: readonly string[], isStrict: boolean): Promise<string | null> {
     const { port, placement } = this.#on;
+    for (const name of placement.names) this.#own.add(name);
+    const obstacle = await this.#awaitEvidence(kept, isStrict);
+    if (obstacle !== null) return obstacle;
+    await pause(port, TRIAL_MS, port.closing.signal);
+    // Only a new probe shows that a node's tags are those from after the trial.
+    this.#staying = new StayingNodes(port);
+    return this.#awaitEvidence(kept, isStrict);
+  }
+
+  async #awaitEvidence(kept: readonly string[], isStrict: boolean): Promise<string | null> {
+    const { port } = this.#on;
     const { runtime, closing, settings } = port;
     const nowMs = (): number => ms(runtime.elapsedUs());
     const untilMs = nowMs() + Math.max(WAIT_MS, WAIT_LEASES * ms(settings.election.leaseUs));
-    for (const name of placement.names) this.#own.add(name);
     for (let looks = 1; !closing.signal.aborted; looks += 1) {
       const view = await this.#look(true);
       const { going, willing, votesHere } = view;
@@ -128,6 +143,11 @@ export class RebootGuard {
     if (votesHere && voters.length < needed) return quorumObstacle(view, voters);
     if (!survey.isComplete && !survey.areVotersOld) return 'too few voters have said who leads';
     if (left.length > 0) return notTaken(left);
+    for (const name of jobs) {
+      const taker = this.#takers.get(name)!;
+      if (failsOn(members.get(taker), name) && !this.#failingHere.has(name))
+        return `${name} fails on ${taker}; the log there says why`;
+    }
 
     const names = votesHere ? [...survey.elections.keys()] : jobs;
     const leading = names.flatMap(

@@ -8,10 +8,11 @@ import { pause, untilAborted } from '../../src/waiting.ts';
 import { TestMachines } from '../support/machines.ts';
 import { Replicas } from '../support/replicas.ts';
 
-async function cluster(voters = ['a', 'b', 'c']) {
+async function cluster(voters = ['a', 'b', 'c'], hasDisks = false) {
   const world = new TestMachines();
   const start = (name, options = {}) =>
-    world.start(name, { voters, preset: 'lan', ...options }).node;
+    world.start(name, { voters, preset: 'lan', ...(hasDisks && { stateDir: name }), ...options })
+      .node;
   const nodes = Object.fromEntries(voters.map((name) => [name, start(name, { machine: name })]));
   await world.run(5_000);
   const send = async (name, line) => (await runControl(agentNodeOf(world.node(name)), line)).result;
@@ -223,6 +224,61 @@ describe('the evidence for a yes', () => {
     expect((await world.until(send('a', 'cordon-strict'), 60_000)).verdict).toContain(
       'no node that stays has taken mail',
     );
+  });
+
+  const KINDS = {
+    lead: (node, run) => node.lead('mail', run),
+    resign: (node, run) => node.lead('mail', run, { onError: 'resign' }),
+    item: (node, run) => node.distribute('mail', ['x'], (_, lease) => run(lease)),
+  };
+
+  /** `a` has the job, and `b` stands by. It throws on the nodes in `broken`. */
+  async function failing(kind, broken, afterMs = 0) {
+    const all = await cluster();
+    for (const node of [all.nodes.a, all.nodes.b]) {
+      void KINDS[kind](node, async (lease) => {
+        if (!broken.includes(node.name)) return job(lease);
+        await pause(agentNodeOf(node).port, afterMs);
+        throw new Error('no database');
+      });
+      await all.world.run(15_000);
+    }
+    return all;
+  }
+
+  it.each([
+    ['lead', 0],
+    ['lead', 1_800],
+    ['resign', 0],
+    ['item', 300],
+  ])('is missing while the successor throws (%s, after %i ms)', async (kind, afterMs) => {
+    const broken = ['b'];
+    const { world, ask } = await failing(kind, broken, afterMs);
+    for (let tries = 0; tries < 2; tries += 1)
+      expect(await ask('a')).toMatchObject({
+        maySwitchOff: false,
+        isCordoned: false,
+        verdict: expect.stringMatching(/mail\S* fails on b/),
+      });
+    broken.pop();
+    await world.run(60_000);
+    expect((await ask('a')).maySwitchOff).toBe(true);
+  });
+
+  it.each(Object.keys(KINDS))('is not needed for a job that fails here too (%s)', async (kind) => {
+    const { ask } = await failing(kind, ['a', 'b']);
+    expect((await ask('a')).verdict).toContain('may be switched off');
+  });
+
+  it.each(['uncordon', 'cordon'])('is missing if a disk fills up after %s', async (line) => {
+    const { world, ask } = await cluster(undefined, true);
+    await ask('a', line);
+    await world.run(5_000);
+    world.fullDisks.add('b');
+    expect((await ask('a')).verdict).toContain('cannot write: b');
+    world.fullDisks.clear();
+    await world.run(3_000);
+    expect((await ask('a')).maySwitchOff).toBe(true);
   });
 
   it('is found while new names keep coming', async () => {

@@ -58,6 +58,41 @@ it.each(['close', 'signal'])(
   },
 );
 
+it('a job that kills its process as soon as it starts is missed', async () => {
+  const { cluster, said } = await site(() => {});
+  void cluster.node('w').lead('mail', () => cluster.kill('w'));
+  expect(await said()).toMatch(GONE);
+});
+
+it.each([20, 3_000])(
+  'one that is aborted after %i ms, just before the exit, is not',
+  async (ms) => {
+    const { cluster, said } = await site();
+    cluster.kill('w');
+    const node = cluster.boot('v');
+    expect(await said()).toMatch(GONE);
+    const stop = new AbortController();
+    void node.lead('mail', () => new Promise(() => {}), { signal: stop.signal });
+    await cluster.run(ms);
+    stop.abort();
+    await cluster.run(1);
+    cluster.kill('v');
+    expect(await said()).toBe('');
+  },
+);
+
+it('a stream of short jobs changes the tag four times a second, after a burst', async () => {
+  const { cluster } = await site(() => {});
+  const node = cluster.node('w');
+  const { incarnation } = node.self;
+  for (let i = 0; i < 100; i += 1) {
+    const leave = internalsOf(node).jobs.roster.enter(`order-${i}`);
+    await cluster.run(20);
+    leave();
+  }
+  expect(node.self.incarnation - incarnation).toBeLessThanOrEqual(8 + 2 * 4);
+});
+
 it('a witness reports it also without a quorum', async () => {
   const { cluster, said } = await site(lead, []);
   for (const name of ['b', 'c']) void lead(cluster.node(name));
@@ -130,6 +165,15 @@ it('a close after an uncaught exception is a crash, which any node can forget', 
   expect(() => forget('mial')).toThrow("no job 'mial'");
   forget('mail');
   expect(await said(3_000)).toBe('');
+});
+
+it('so is one whose handler aborts the job first', async () => {
+  const stop = new AbortController();
+  const { cluster, said } = await site((node) => lead(node, { signal: stop.signal }));
+  noteException(internalsOf(cluster.node('w')).port);
+  stop.abort();
+  void cluster.node('w').close();
+  expect(await said()).toMatch(GONE);
 });
 
 it('a job that rejects has crashed', async () => {

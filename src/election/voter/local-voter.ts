@@ -1,5 +1,6 @@
 import type { Address } from '../../common/address.ts';
 import type { Now } from '../../common/clocks.ts';
+import { isCordoned } from '../../common/cordon.ts';
 import type { Random } from '../../common/random.ts';
 import type { ElectionChange, Warn } from '../host.ts';
 import {
@@ -349,7 +350,9 @@ export class LocalVoter {
 
   survey(from: Address, question: Received<'survey'>, now: Now): void {
     if (!this.isServing(now)) return;
-    const { config, sender } = this.#options;
+    const { config, durable, sender } = this.#options;
+    // That node's machine may be switched off on the strength of this voter's disk (restart.R7).
+    if (question.after === '' && isCordoned(sender.members.get(question.from))) durable.probe();
     const { nameStates } = this.#voter;
     for (const part of surveyedParts(question, nameStates, this.#records, config.packetBudget))
       sender.send(from, part);
