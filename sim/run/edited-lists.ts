@@ -16,8 +16,8 @@ import { recovers } from './operator-mistakes.ts';
 import { until } from './phases.ts';
 
 /**
- * The voters are changed, every machine gets the new list, and all lose their power. Any of them but
- * one voter comes back with an empty disk, in any order and at any pace. They must become one cluster
+ * The voters are changed, every machine gets the new list, and all lose their power. All but one
+ * voter may come back with empty disks, in any order and at any pace. They must become one cluster
  * (live.L13) with one leader at a time, which finds the last value or is told (member.J5).
  */
 export function checkEditedLists(world: World): void {
@@ -65,7 +65,7 @@ export function checkEditedLists(world: World): void {
   if (recovers(world)) readAgain(world);
 }
 
-/** Adds, removes or replaces a voter. @returns Whether all know it, and it is not the first list. */
+/** Adds, removes or replaces a voter. @returns Whether all know the list, and it is a new one. */
 function changeVoters(world: World, dice: Dice): boolean {
   const { plan, machines } = world;
   const { voters } = world.voters();

@@ -37,7 +37,7 @@ export function followAdvice(world: World): void {
 
 /**
  * From now on, replicas with `seedsListAll` must have a leader within 90 s of the last start or end
- * of a process (live.L15). That is for the default times, and scales with the slowest of the plan's.
+ * of a process (live.L15). That is for the default times, and scales with the plan's slowest.
  */
 export function watchComeback(world: World): void {
   const { plan, machines } = world;

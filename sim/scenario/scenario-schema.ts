@@ -141,7 +141,8 @@ export const scenarioSchema = v.pipe(
           cache: v.optional(
             described(
               duration,
-              'each node keeps an answer for up to so long, which the replicas have as `seedsCacheMs`; default: no time',
+              'each node keeps an answer for up to so long, ' +
+                'which the replicas have as `seedsCacheMs`; default: no time',
             ),
           ),
           lookUp: v.optional(described(duration, 'one look-up in four takes up to so long')),

@@ -379,7 +379,9 @@ const replicaSteps = [
   ),
   stepOf(
     'observe',
-    'Stops the replica on a node, if there is one, and starts an observer at its address. DNS does not list it, and it is killed when a new replica finds no free node. Implies `replicas`, with a `min` of 3.',
+    'Stops the replica on a node, if there is one, and starts an observer at its address. ' +
+      'DNS does not list it, and it is killed when a new replica finds no free node. ' +
+      'Implies `replicas`, with a `min` of 3.',
     { node },
     { node: 'n4' },
   ),

@@ -29,7 +29,9 @@ export const MEMBERSHIP_BUGS: readonly Mutant[] = [
   },
   {
     id: 'used-node-adopts',
-    bug: 'a node that has changed its first list joins a cluster in which that list is the present one (member.J5)',
+    bug:
+      'a node that has changed its first list joins a cluster ' +
+      'in which that list is the present one (member.J5)',
     script: 'present-voters',
     file: 'src/membership/lifecycle/first-voters.ts',
     find: 'host.hasFirstVoters?.() !== true',
@@ -54,7 +56,7 @@ export const MEMBERSHIP_BUGS: readonly Mutant[] = [
   },
   {
     id: 'adopts-only-unused',
-    bug: 'voters that have founded their cluster anew go on without the intact voter and its values (member.J5)',
+    bug: 'voters that founded their cluster anew go on without the intact voter (member.J5)',
     seed: 26,
     nodes: 4,
     file: 'src/election/reconfiguration/voter-lists.ts',

@@ -107,7 +107,7 @@ export const TESTED_REPLICA_BUGS: readonly TestedMutant[] = [
   },
   {
     id: 'replica-ignores-prober',
-    bug: 'a slow look-up decides although the replica has answered a stranger meanwhile (replica.F1)',
+    bug: 'a slow look-up decides although the replica has since answered a stranger (replica.F1)',
     file: REPLICA,
     find: 'list.strangerMs = this.#nowMs;',
     replace: 'list.strangerMs = -Infinity;',

@@ -25,7 +25,9 @@ it('one does behind a cache if the calm lasts only a lease, as in 0.5', SLOW, ()
   });
   const { counterexample } = search('replica-restarts', 1, BOLDEST, { founders: ['c'] });
   expect(counterexample.trace.at(-1)).toMatchObject({
-    step: 'c begins a cluster with the voters c: its members are c, and a look-up gave the addresses 1',
+    step:
+      'c begins a cluster with the voters c: ' +
+      'its members are c, and a look-up gave the addresses 1',
     leaders: ['one elected by b', 'one elected by c'],
   });
 });

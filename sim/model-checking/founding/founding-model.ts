@@ -211,7 +211,9 @@ export class FoundingModel implements Model {
   }
 
   #describe(actor: number, { voters, members, answer }: Decision): string {
-    const begins = `${this.#names(bit(actor))} begins a cluster with the voters ${this.#names(voters)}: its members are ${this.#names(members)}`;
+    const begins =
+      `${this.#names(bit(actor))} begins a cluster with the voters ${this.#names(voters)}: ` +
+      `its members are ${this.#names(members)}`;
     if (answer === null) return begins;
     if (answer.addresses === null) return `${begins}, and a look-up failed`;
     const lookUp = answer.took === 0 ? 'a look-up' : 'a slow look-up';

@@ -42,7 +42,7 @@ function cached<Key, Value>(cache: Map<Key, Value>, key: Key, make: () => Value)
 
 /**
  * A replica's inputs concern no other process until it begins a cluster. So a state of the model
- * has a mind for each replica: the set of all memories that it could have by now. That is the subset
+ * has a mind for each replica: all the memories that it could have by now. That is the subset
  * construction, and spares the search their product. Minds are numbered, and 0 is a new process's.
  */
 export class Minds {

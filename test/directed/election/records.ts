@@ -291,7 +291,9 @@ export const RECORD_SCRIPTS: readonly Directed[] = [
   },
   {
     id: 'copy-from-before-force',
-    says: 'nor does a copy from before forced voters outrank what they saved under lower terms (record.D9)',
+    says:
+      'nor does a copy from before forced voters outrank ' +
+      'what they saved under lower terms (record.D9)',
     run: () => {
       const world = worldWithoutLeader('dxy', DURABLE);
       under(world, 'x', 'job', 'Monday');

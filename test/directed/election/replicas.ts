@@ -37,7 +37,9 @@ export const REPLICA_SCRIPTS: readonly Directed[] = [
   },
   {
     id: 'forced-spare-shares',
-    says: 'the voters of a new cluster begin with what one of them has copied as a spare, also if their clocks are behind (config.F2)',
+    says:
+      'the voters of a new cluster begin with what one of them has copied as a spare, ' +
+      'also if their clocks are behind (config.F2)',
     run: () => {
       const world = new ElectionWorld([], { founded: null, isDurable: true, isReplica: true });
       world.start('a', 'b', 'c', 'd', 'x').election('a').forceVoters(['a'], world.now('a'));

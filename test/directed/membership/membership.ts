@@ -53,7 +53,7 @@ export const MEMBERSHIP_SCRIPTS: readonly Directed[] = [
   },
   {
     id: 'present-voters',
-    says: 'a node that was given the present voters joins, unless it has changed that list since (member.J5)',
+    says: 'a node that was given the present voters joins, unless it has changed them (member.J5)',
     run: () => {
       const cluster = new Cluster();
       const first = cluster.start('n1', [], { firstVoters: 'n1' });

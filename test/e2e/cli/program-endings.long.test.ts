@@ -16,7 +16,7 @@ beforeAll(async () => {
 });
 afterAll(endAll);
 
-it('status and the metrics show the programs that have crashed, until they are forgotten', async () => {
+it('status and the metrics show crashed programs until they are forgotten', async () => {
   const exec = (name) => ['exec', '--agent', '--socket', socket, '--election', name, '--'];
   const metrics = async () => (await fetch(`http://${http}/metrics`)).text();
   const crashed = async () => new Set((await metrics()).match(/(?<=abandoned\{election=")\w+/g));
@@ -63,7 +63,8 @@ describe.skipIf(process.platform !== 'linux' || !existsSync('/usr/bin/script'))(
   () => {
     function lock(script, rest = '') {
       const cwd = project({ 'run.sh': script });
-      const line = `before=$(stty -g); "$NODE" "$MAIN" lock tty --socket ${socket} -- sh run.sh ${rest}
+      const line = `before=$(stty -g)
+        "$NODE" "$MAIN" lock tty --socket ${socket} -- sh run.sh ${rest}
       code=$?; until [ "$(stty -g)" = "$before" ]; do sleep 0.1; done; echo "restored $code."`;
       const env = { ...process.env, SHELL: '/bin/sh', NODE: process.execPath, MAIN };
       const child = spawn('script', ['--quiet', '--command', line, '/dev/null'], { cwd, env });

@@ -13,7 +13,7 @@ describe.each([{}, { maxBlockMs: 60_000 }])('a real node with %j', (options) => 
     return node;
   }
 
-  it("keeps a request's context out of its events and its log, but not out of its lock", async () => {
+  it("keeps a request's context in its lock, and out of events and the log", async () => {
     const context = new AsyncLocalStorage();
     const seen = new Set();
     const note = (where) => () => void seen.add(`${where} ${String(context.getStore())}`);

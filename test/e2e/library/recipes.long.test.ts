@@ -104,7 +104,8 @@ it.each([true, false])(
       import cluster from 'node:cluster';
       cluster.setupPrimary({ exec: 'worker.mjs', args: ['${NAME}'] });
       const old = cluster.fork({ RELEASE: 'old' }).on('exit', (code) => console.log('exit', code));
-      process.on('SIGHUP', () => cluster.fork({ RELEASE: 'new' }).on('message', () => old.disconnect()));`,
+      process.on('SIGHUP', () =>
+        cluster.fork({ RELEASE: 'new' }).on('message', () => old.disconnect()));`,
     });
     await says('working old');
     child.kill('SIGHUP');
