@@ -1,9 +1,9 @@
 import { randomInt } from 'node:crypto';
 import { basename, dirname, join } from 'node:path';
-import { setImmediate } from 'node:timers/promises';
 import { readList } from '../../common/wire/read-fields.ts';
 import type { SavedRecord } from '../../election/messages.ts';
 import type { PersistentState, StateChange, StateFields } from '../../election/persistence.ts';
+import { realTime } from '../real-time.ts';
 import {
   type Disk,
   type OpenFile,
@@ -329,7 +329,7 @@ async function inSlices<T>(items: Iterable<T>, take: (item: T) => void): Promise
   for (const item of items) {
     take(item);
     count += 1;
-    if (count % SLICE === 0) await setImmediate();
+    if (count % SLICE === 0) await new Promise((next) => realTime.setImmediate(next));
   }
 }
 
