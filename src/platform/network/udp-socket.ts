@@ -11,6 +11,8 @@ import type {
   TransportInfo,
 } from '../../transport/transport.ts';
 import { Zones } from '../../transport/zones.ts';
+import { waitFor } from '../../waiting.ts';
+import { hostTimers } from '../host-timers.ts';
 import { realTime } from '../real-time.ts';
 
 /**
@@ -18,6 +20,8 @@ import { realTime } from '../real-time.ts';
  * datagrams that fit. The system's default fits 256 small ones.
  */
 export const RECEIVE_BUFFER_BYTES = 2 * 1024 * 1024;
+/** Node.js closes a socket at once, but says so by `process.nextTick`, which Sinon fakes. */
+const CLOSE_MS = 200;
 
 export interface UdpOptions {
   /** Where to listen; port 0 lets the system choose. */
@@ -142,7 +146,8 @@ export function createUdpTransport(
       const closing = socket;
       socket = null;
       handlers = null;
-      if (closing !== null) await new Promise<void>((resolve) => closing.close(() => resolve()));
+      if (closing === null) return;
+      await waitFor(hostTimers, { timeoutMs: CLOSE_MS }, (done) => void closing.close(done));
     },
   };
 }

@@ -66,3 +66,14 @@ it.each([
     expect(String(stdout)).toMatch(new RegExp(`^(bellwether: )?${said}`));
   },
 );
+
+it('a node closes while process.nextTick is faked', () => {
+  const program = `
+    const { createNode } = await import('bellwether');
+    const node = await createNode(${JSON.stringify(ALONE)});
+    process.nextTick = () => {};
+    await node.close();
+    process.exit(7);`;
+  const args = ['--input-type=module', '--eval', program];
+  expect(spawnSync(process.execPath, args, { cwd: ROOT, timeout: 20_000 }).status).toBe(7);
+});
