@@ -27,6 +27,7 @@ await app.listen({ port: ports[name] + 1_000 });
 
 for (const signal of ['SIGINT', 'SIGTERM'])
   process.once(signal, async () => {
+    app.server.keepAliveTimeout = 1; // or a connection stays open for 72 s after its last answer
     // Requests under way may need the node, but an open connection must not hold up the handover.
     await Promise.race([app.close(), sleep(3_000, null, { ref: false })]);
     await node.close();

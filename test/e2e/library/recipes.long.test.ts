@@ -37,7 +37,7 @@ const ROUTES = `
   await node.withLock('ready', () => {});
   app.get('/pay', (_, reply) => {
     const pay = () => node.withLock('order', () => 'paid').catch(String);
-    const answer = async () => void reply.header('connection', 'close').send(await pay());
+    const answer = async () => void reply.send(await pay());
     process.once('SIGTERM', () => setTimeout(answer, 200));
     console.log('paying');
   });
