@@ -11,12 +11,16 @@ const SLIPS: readonly (readonly [shape: RegExp, cause: string])[] = [
   [/[;|]/, 'only commas and spaces separate names'],
   [/^["']?[[({].*[\])}]["']?$/, 'the brackets would be part of the names'],
   [/^[^#]* [^#]*#[^#]*$|^#[^#]*$/, 'a comment needs a line of its own'],
-  [/(^| )[-\\+&]( |$)/, 'each word would be a voter'],
+  [/(^| )([-\\+&]+|and|\(.*\)|BELLWETHER_\w+=\S*)( |$)/, 'each word would be a voter'],
+  [
+    /(^| )\$\w|\$[{(]|\{[^}]*( |\.\.)[^}]*\}|\[\d+[-:]\d+\]/,
+    'no variable or range is expanded here',
+  ],
 ];
 
 function slipIn(voters: readonly string[], name: string | undefined): string | null {
   // If the node's own name has such a sign, the list is meant.
-  if (name !== undefined && voters.includes(name) && /[#;|]|^[[({]/.test(name)) return null;
+  if (name !== undefined && voters.includes(name) && /[#;|$]|^[[({]|^and$/.test(name)) return null;
   const text = voters.join(' ');
   const comment = describeComment('--voters', text);
   if (comment !== null) return comment;

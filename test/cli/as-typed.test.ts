@@ -227,13 +227,27 @@ describe('comments and lists in a file of variables', () => {
     await expect(plan([], { [name]: value })).rejects.toThrow(/comment.* a line of/);
   });
 
-  it.each(['n1;n2;n3', 'n1; n2', 'n1|n2', '[n1,n2,n3]', '["n1", "n2"]', '(n1 n2)', '- n1 - n2'])(
-    'refuses the voters %s, and makes no state directory',
-    async (VOTERS) => {
-      await expect(plan([], { VOTERS, STATE_DIR: '~/state' })).rejects.toThrow('only the names');
-      expect(readdirSync(folder)).toEqual([]);
-    },
-  );
+  it.each([
+    'n1;n2;n3',
+    'n1; n2',
+    'n1|n2',
+    '[n1,n2,n3]',
+    '["n1", "n2"]',
+    '(n1 n2)',
+    '- n1 - n2',
+    'n1, n2 and n3',
+    'n1,n2,n3 (prod)',
+    'n1,n2,n3 -- prod',
+    'n1 BELLWETHER_JOIN=n1',
+    '${NODES}',
+    '$A,$B',
+    'n{1..3}',
+    'n{1,2,3}',
+    'n[1-3]',
+  ])('refuses the voters %s, and makes no state directory', async (VOTERS) => {
+    await expect(plan([], { VOTERS, STATE_DIR: '~/state' })).rejects.toThrow('only the names');
+    expect(readdirSync(folder)).toEqual([]);
+  });
 
   it.each([
     { VOTERS: 'web#1,web#2,web#3' },
