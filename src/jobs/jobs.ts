@@ -98,7 +98,7 @@ export class Jobs {
     this.quorum = new QuorumWatch(port, campaigns);
     this.#locks = new Locks(port, campaigns, this.quorum);
     this.watch = new JobWatch(port);
-    this.roster = new Roster(port);
+    this.roster = new Roster(port, campaigns.placement.failing);
     new AbandonedJobs(port, this.watch);
     this.controls = new ControlsWriter(port, this.#locks);
     this.calls = new ScheduleCalls(port, this.watch, this.controls);
@@ -165,7 +165,7 @@ export class Jobs {
       name,
       options.signal,
       () => (this.#schedules.has(name) ? busy('schedule', name) : busyElection(name)),
-      () => this.#runSchedule(schedule, run, hasHealth),
+      () => this.#runSchedule(schedule, run, hasHealth, options.signal),
     );
   }
 
@@ -173,6 +173,7 @@ export class Jobs {
     schedule: Schedule<Lease>,
     job: (run: Run, lease: Lease) => unknown,
     hasHealth: boolean,
+    over: AbortSignal | undefined,
   ): Promise<void> {
     const port = this.#port;
     const { name } = schedule;
@@ -183,7 +184,7 @@ export class Jobs {
     this.#schedules.set(name, schedule);
     const stopWatching = this.watch.addSchedule(schedule);
     try {
-      await this.roster.during(name, () => schedule.run(job));
+      await this.roster.during(name, over, () => schedule.run(job));
     } finally {
       stopWatching();
       this.#schedules.delete(name);
@@ -268,7 +269,7 @@ export class Jobs {
       const stopWatching = this.watch.addSource(distribution);
       this.#port.trackLeaders(name, true); // so that the history knows the name from the start
       try {
-        await this.roster.during(name, () => distribution.run());
+        await this.roster.during(name, options.signal, () => distribution.run());
       } finally {
         stopWatching();
         this.#port.trackLeaders(name, false);

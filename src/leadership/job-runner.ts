@@ -3,6 +3,7 @@ import { ms } from '../common/clocks.ts';
 import type { BellwetherError } from '../common/errors.ts';
 import type { NodePort } from '../node/port.ts';
 import { Stop, type StopSignal, onAbort, pause, waitFor } from '../waiting.ts';
+import type { FailingJobs } from './failing-jobs.ts';
 import type { Pacer } from './pacer.ts';
 
 export interface JobOptions {
@@ -51,6 +52,7 @@ interface RunOverrides {
   readonly retries?: Retries | undefined;
   /** Called before the lease is given up because the job has thrown. */
   readonly onGiveUp?: ((error: unknown) => void) | undefined;
+  readonly failing?: FailingJobs | undefined;
   /** Waits before a node that has resigned after a failure becomes a candidate again. */
   readonly rest?: ((forMs: number, over: StopSignal) => Promise<void>) | undefined;
 }
@@ -114,6 +116,7 @@ export function runJob<L extends JobLease>(
     stops,
     retries,
     onGiveUp,
+    failing,
     rest = (forMs, over) => pause(port, forMs, over),
   }: RunOverrides = {},
 ): Promise<void> {
@@ -154,12 +157,14 @@ export function runJob<L extends JobLease>(
     while (lease.held && !isEnding()) {
       port.beat();
       startedMs = nowMs();
+      const cancelTrial = failing?.beginTrial(election);
       try {
         await job(lease);
         // With `maxBlockMs`, an item's `resign` shows only a moment after its job has returned.
         if (retries === undefined) worked();
         await jobReturned();
       } catch (error) {
+        cancelTrial?.();
         if (lease.signal.aborted) {
           // A job that was told to stop usually ends by throwing the reason of its signal.
           if (error !== lease.signal.reason)
@@ -172,6 +177,7 @@ export function runJob<L extends JobLease>(
         if (onError !== 'retry') onGiveUp?.(error);
         if (onError === 'throw') throw error;
         const retryMs = failed(startedMs);
+        failing?.add(election);
         port.events.jobFailed({ election, token, retryMs }, error);
         const resigns = onError === 'resign' || failures >= (retries?.resignAfter ?? Infinity);
         retries?.onFailures(failures, resigns ? retryMs : 0);

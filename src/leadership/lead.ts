@@ -156,6 +156,7 @@ function leadReserved(
     onGiveUp: isInHistory(overrides)
       ? (error) => placed!.noteEnd('job-failed', shortError(error))
       : undefined,
+    failing: placed ? campaigns.placement.failing : undefined,
     rest: placed ? (forMs, over) => placed.rest(forMs, over) : undefined,
   });
 }

@@ -13,7 +13,7 @@ describe.each([{}, { maxBlockMs: 60_000 }])('a real node with %j', (options) => 
     return node;
   }
 
-  it("keeps a request's context out of its events and its log, but not out of its lock", async () => {
+  it("keeps a request's context in its lock, and out of events and the log", async () => {
     const context = new AsyncLocalStorage();
     const seen = new Set();
     const note = (where) => () => void seen.add(`${where} ${String(context.getStore())}`);
@@ -66,3 +66,14 @@ it.each([
     expect(String(stdout)).toMatch(new RegExp(`^(bellwether: )?${said}`));
   },
 );
+
+it('a node closes while process.nextTick is faked', () => {
+  const program = `
+    const { createNode } = await import('bellwether');
+    const node = await createNode(${JSON.stringify(ALONE)});
+    process.nextTick = () => {};
+    await node.close();
+    process.exit(7);`;
+  const args = ['--input-type=module', '--eval', program];
+  expect(spawnSync(process.execPath, args, { cwd: ROOT, timeout: 20_000 }).status).toBe(7);
+});

@@ -37,7 +37,7 @@ const ROUTES = `
   await node.withLock('ready', () => {});
   app.get('/pay', (_, reply) => {
     const pay = () => node.withLock('order', () => 'paid').catch(String);
-    const answer = async () => void reply.header('connection', 'close').send(await pay());
+    const answer = async () => void reply.send(await pay());
     process.once('SIGTERM', () => setTimeout(answer, 200));
     console.log('paying');
   });
@@ -104,7 +104,8 @@ it.each([true, false])(
       import cluster from 'node:cluster';
       cluster.setupPrimary({ exec: 'worker.mjs', args: ['${NAME}'] });
       const old = cluster.fork({ RELEASE: 'old' }).on('exit', (code) => console.log('exit', code));
-      process.on('SIGHUP', () => cluster.fork({ RELEASE: 'new' }).on('message', () => old.disconnect()));`,
+      process.on('SIGHUP', () =>
+        cluster.fork({ RELEASE: 'new' }).on('message', () => old.disconnect()));`,
     });
     await says('working old');
     child.kill('SIGHUP');
