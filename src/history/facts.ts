@@ -26,6 +26,8 @@ const NOTED_ANYWAY = ['run-skipped', 'no-quorum', 'voter-missing'];
 export function factsOfWarning({ code: reason, details }: NodeEvents['warning']): Facts | null {
   if (NOTED_ANYWAY.includes(reason) || (reason === 'job-failed' && 'due' in details)) return null;
   if (reason === 'doubtful-argument' || warningKind(reason)?.lasts === 'until-restart') return null;
+  // Any stranger can cause a warning about a datagram, and must not make this node write.
+  if ('from' in details) return null;
   const { election, distribution = election, peer, member = peer } = details;
   const facts = { kind: 'warning', name: nameOf(distribution), reason } as const;
   return reason === 'job-failed'

@@ -144,14 +144,14 @@ function ofFailed(schedule: ClusterSchedule): CurrentWarning {
     : `\`${run}\` starts a new run`;
   const { node, error } = last!;
   const where = `${node === undefined ? '' : ` on ${node}`}${error === undefined ? '' : `: ${error}`}`;
-  const look =
+  const advice =
     node === undefined
-      ? 'read the log of the node that ran it'
-      : `\`${commandLine('bellwether history', [name])}\` shows what happened`;
+      ? `read the log of the node that ran it; ${again}`
+      : `${again}, and \`${commandLine('bellwether history', [name])}\` shows earlier runs`;
   return {
     code: 'run-not-done',
     message: `the last run of '${name}', due at ${due}, ${last!.outcome === 'failed' ? '' : 'was '}${last!.outcome}${where}`,
-    advice: `${look}; ${again}`,
+    advice,
     at: null,
   };
 }
