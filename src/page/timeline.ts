@@ -12,7 +12,7 @@ export interface Timeline {
   readonly clock: 'run' | 'wall';
   /** The lease time. It bounds how long before its end a fault can have doomed a tenure. */
   readonly leaseMs: number;
-  /** The agent that has recorded it. It knows of a leader only while its `beliefs` say so. */
+  /** The agent that has recorded it. Where it has no tenure, the leader may just be unknown. */
   readonly seenBy?: string;
   readonly nodes: readonly TimelineNode[];
   readonly elections: readonly string[];
@@ -40,7 +40,7 @@ export interface Tenure {
   readonly fromMs: number;
   /** When it gave the name back, crashed, or its lease ran out. Null while it goes on. */
   readonly toMs: number | null;
-  /** Why it ended: a `LostReason`, or `crashed`. */
+  /** Why it ended: a `ChangeReason`, or `crashed`. */
   readonly reason?: string;
   /** When the node was told to stop, if it ran then. */
   readonly toldMs?: number;
@@ -50,6 +50,8 @@ export interface Tenure {
   readonly isSecondHand?: boolean;
   /** It is the first that the agent has heard of, and may have begun long before. */
   readonly mayBeOlder?: boolean;
+  /** The history says that nobody led between its end and the next tenure. */
+  readonly isGapKnown?: boolean;
 }
 
 /**

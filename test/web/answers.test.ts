@@ -72,13 +72,17 @@ describe('the live page', () => {
       groups: [],
       warnings: ['b', 'e'].map((name) => ({
         code: 'schedule-overdue',
-        message: `'${name}' is late`,
+        message: `'${name}' is late; start it`,
       })),
       failingItems: [{ distribution: 'meters', node: 'n2', count: 2 }],
       schedules: [
         { ...well, name: 'a', paused: { since: 0, until: null, reason: 'audit' } },
         { ...well, name: 'b', overdue: 'missed' },
-        { ...well, name: 'c', last: { due: 0, attempt: 1, outcome: 'failed' } },
+        {
+          ...well,
+          name: 'c',
+          last: { due: 0, attempt: 1, outcome: 'failed', node: 'n2', error: 'no disk' },
+        },
         { ...well, name: 'd' },
       ],
     };
@@ -86,9 +90,9 @@ describe('the live page', () => {
       concernsOf(status as never).map(({ name, label, text }) => `${name} ${label}: ${text}`),
     ).toEqual([
       expect.stringMatching(/^b overdue: no run has begun for .* 19\d\d, \d\d:\d\d:00 [A-Z]{3}/),
-      expect.stringMatching(/^c failing: the run of .* has failed$/),
+      expect.stringMatching(/^c failing: the run of .* has failed on n2: no disk$/),
       'meters failing: 2 items keep failing on n2',
-      "e overdue: 'e' is late",
+      'e overdue: is late',
       'a paused: for 10 min: audit',
     ]);
   });

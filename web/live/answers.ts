@@ -126,8 +126,10 @@ export function concernsOf(status: ClusterStatus): Concern[] {
   for (const { code, message } of status.warnings) {
     const label = UNLISTED.get(code);
     const name = /'(.+?)'/.exec(message)?.[1] ?? '';
+    // The name stands before the text, and the advice is in the list of warnings.
+    const text = message.replace(/^'.+?' |; .*/g, '');
     if (label !== undefined && !all.some((one) => one.name === name && one.label === label))
-      all.push(concern(label, name, message));
+      all.push(concern(label, name, text));
   }
   return all.sort((a, b) => Number(b.tone === 'bad') - Number(a.tone === 'bad'));
 }
@@ -149,12 +151,14 @@ export function concernsOfSchedule(schedule: ClusterSchedule, nowMs: number): Co
     const how = { failed: 'has failed', interrupted: 'was interrupted', skipped: 'was skipped' }[
       last.outcome
     ];
+    const where = last.node === undefined ? '' : ` on ${last.node}`;
+    const why = last.error === undefined ? '' : `: ${last.error}`;
     const again =
       retry === null ? '' : `; attempt ${retry.attempt} follows at ${dateText(retry.at)}`;
     add(
       last.outcome === 'failed' ? 'bad' : 'warn',
       last.outcome === 'failed' ? 'failing' : last.outcome,
-      `the run of ${dateText(last.due)} ${how}${again}`,
+      `the run of ${dateText(last.due)} ${how}${where}${why}${again}`,
     );
   }
   if (leader === null && overdue === null) add('bad', 'no leader', 'no node runs it now');

@@ -1,4 +1,6 @@
 import type { JSX } from 'preact';
+import { useMemo } from 'preact/hooks';
+import { namesText } from '../../sim/timeline/words.ts';
 import type { PageData } from '../../src/page/page-data.ts';
 import type { Timeline } from '../../src/page/timeline.ts';
 import { Shell } from '../shell/shell.tsx';
@@ -6,8 +8,10 @@ import { Badge, Banner } from '../shell/widgets.tsx';
 import { zonedText } from '../timeline/format.ts';
 import { TimelineView } from '../timeline/timeline-view.tsx';
 import { DemoControls } from './demo-controls.tsx';
+import { withPast } from './past.ts';
 import { StatusCards } from './status-cards.tsx';
 import { type Live, useLive } from './use-live.ts';
+import { usePast } from './use-past.ts';
 
 type Source = Extract<PageData, { view: 'live' }>;
 
@@ -57,13 +61,26 @@ export function LiveView({ source }: { readonly source: Source }): JSX.Element {
 }
 
 function Agent({ data, status, isLost, name }: Live & { readonly name: string }): JSX.Element {
+  const { past, hasFailed } = usePast(status);
+  const timeline = useMemo(
+    () => data && withPast(data.timeline, past?.entries ?? []),
+    [data, past],
+  );
   return (
     <>
       {status !== null && <StatusCards status={status} isStale={isLost} />}
-      {data !== null && (
+      {hasFailed && !isLost && (
+        <Banner tone="warn">The history could not be read. This page keeps trying.</Banner>
+      )}
+      {past !== null && past.missing.length > 0 && (
+        <Banner tone="plain">
+          <b>Missing from the history: {namesText(past.missing)}.</b> A member that is down, cut off
+          or older than 0.6 does not answer, so its own runs and reasons may be missing.
+        </Banner>
+      )}
+      {data !== null && timeline !== null && (
         <TimelineView
-          timeline={data.timeline}
-          title={`Timeline, as ${name} saw it`}
+          timeline={timeline}
           follow
           isSecondary
           windowMs={120_000}
@@ -82,9 +99,9 @@ function noteOf(name: string, { tenures }: Timeline, status: Live['status']): st
   const led = status === null ? 0 : status.totals.elections - status.totals.leaderless;
   const part =
     followed < led
-      ? `${name} follows ${followed} of ${led.toLocaleString('en')} elections, and knows nothing of the others’ past. `
+      ? `${name} follows ${followed} of ${led.toLocaleString('en')} elections, and knows of the others only what the history has. `
       : '';
-  return `${part}For other nodes, the times are those at which ${name} heard of a change, so a failover may have been longer than it looks here.`;
+  return `${part}Times from the history are by each member’s own clock. For items and locks, they are those at which ${name} heard of a change, so a failover may have been longer than it looks.`;
 }
 
 function Demo({ data, status, isLost }: Live): JSX.Element | null {

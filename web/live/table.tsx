@@ -7,12 +7,14 @@ interface TableProps {
   readonly head: readonly string[];
   /** What matters most comes first, because only the first are shown at once. */
   readonly rows: readonly (readonly ComponentChildren[])[];
+  /** For rows that have a state, which must move with them. */
+  readonly keys?: readonly string[];
 }
 
 const ROWS_SHOWN = 8;
 
 /** On a phone each row becomes a block, in which `data-label` names the cells. */
-export function Table({ name, head, rows }: TableProps): JSX.Element {
+export function Table({ name, head, rows, keys }: TableProps): JSX.Element {
   const [shown, toggle] = useFirst(rows, ROWS_SHOWN, name.toLowerCase());
   return (
     <>
@@ -26,8 +28,8 @@ export function Table({ name, head, rows }: TableProps): JSX.Element {
             </tr>
           </thead>
           <tbody>
-            {shown.map((row) => (
-              <tr>
+            {shown.map((row, place) => (
+              <tr key={keys?.[place]}>
                 {head.map((title, i) => (
                   <td data-label={title}>{row[i]}</td>
                 ))}

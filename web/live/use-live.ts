@@ -57,7 +57,7 @@ export async function act(action: DemoAction): Promise<string | null> {
   }
 }
 
-async function get<T>(path: string, timeoutMs: number): Promise<T | undefined> {
+export async function get<T>(path: string, timeoutMs: number): Promise<T | undefined> {
   try {
     const answer = await fetch(path, { signal: AbortSignal.timeout(timeoutMs) });
     return answer.ok ? ((await answer.json()) as T) : undefined;
@@ -67,7 +67,7 @@ async function get<T>(path: string, timeoutMs: number): Promise<T | undefined> {
 }
 
 /** Rests between two calls, and makes none while the tab is hidden. @returns What ends it. */
-function repeat(restMs: number, call: () => Promise<void>): () => void {
+export function repeat(restMs: number, call: () => Promise<void>): () => void {
   let isOver = false;
   void (async () => {
     for (let isFirst = true; ; isFirst = false) {

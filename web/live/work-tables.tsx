@@ -7,6 +7,7 @@ import type {
 import { byName, dateText } from '../shell/text.ts';
 import { Badge, Card } from '../shell/widgets.tsx';
 import { type Family, concernsOfSchedule, foldElections } from './answers.ts';
+import { OUTCOME_TONES, RunMarks } from './run-marks.tsx';
 import { Table } from './table.tsx';
 
 interface Props {
@@ -96,39 +97,34 @@ function familyRow({ name, count, leaderless, shares, listed }: Family): Compone
   ];
 }
 
-function Schedules({ status: { schedules, at } }: Props): JSX.Element {
-  const rows = schedules
+function Schedules({ status }: Props): JSX.Element {
+  const { schedules, at } = status;
+  const ranked = schedules
     .map((schedule) => ({ schedule, isWell: concernsOfSchedule(schedule, at).length === 0 }))
-    .sort((a, b) => Number(a.isWell) - Number(b.isWell) || byName(a.schedule, b.schedule))
-    .map(({ schedule }) => [
-      <b>{schedule.name}</b>,
-      schedule.leader ?? NONE,
-      schedule.cron === null ? (
-        '?'
-      ) : (
-        <>
-          <code>{schedule.cron}</code> {schedule.timeZone}
-        </>
-      ),
-      lastRunOf(schedule),
-      nextRunOf(schedule),
-    ]);
+    .sort((a, b) => Number(a.isWell) - Number(b.isWell) || byName(a.schedule, b.schedule));
+  const rows = ranked.map(({ schedule }) => [
+    <b>{schedule.name}</b>,
+    schedule.leader ?? NONE,
+    schedule.cron === null ? (
+      '?'
+    ) : (
+      <>
+        <code>{schedule.cron}</code> {schedule.timeZone}
+      </>
+    ),
+    lastRunOf(schedule),
+    nextRunOf(schedule),
+    <RunMarks schedule={schedule} status={status} />,
+  ]);
   return (
     <Table
       name="Schedules"
-      head={['Schedule', 'Leader', 'When', 'Last run', 'Next run']}
+      head={['Schedule', 'Leader', 'When', 'Last run', 'Next run', 'History']}
+      keys={ranked.map(({ schedule }) => schedule.name)}
       rows={rows}
     />
   );
 }
-
-const OUTCOMES = {
-  done: 'good',
-  running: 'plain',
-  failed: 'bad',
-  interrupted: 'warn',
-  skipped: 'warn',
-} as const;
 
 function lastRunOf({ running, last }: ClusterSchedule): ComponentChildren {
   const run = running ?? last;
@@ -137,7 +133,7 @@ function lastRunOf({ running, last }: ClusterSchedule): ComponentChildren {
   return (
     <>
       {dateText(run.due)}{' '}
-      <Badge tone={OUTCOMES[outcome]}>
+      <Badge tone={OUTCOME_TONES[outcome]}>
         {run.attempt > 1 ? `${outcome}, attempt ${run.attempt}` : outcome}
       </Badge>
     </>

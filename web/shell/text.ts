@@ -22,6 +22,11 @@ export function dateText(ms: number): string {
   return year === new Date().getFullYear() ? text : text.replace(',', ` ${year},`);
 }
 
+const DAY = new Intl.DateTimeFormat('en-GB', { day: 'numeric', month: 'short' });
+
+/** "3 May", in the browser's zone. */
+export const dayText = (ms: number): string => DAY.format(ms);
+
 /** The browser's zone at that time, such as "CEST" or "GMT-5". */
 export const zoneAt = (ms: number): string =>
   DATE.formatToParts(ms).find(({ type }) => type === 'timeZoneName')!.value;

@@ -4,6 +4,7 @@ import type { JSX } from 'preact';
 import { useMemo, useRef } from 'preact/hooks';
 import type { History } from '../../sim/timeline/failovers.ts';
 import type { Timeline } from '../../src/page/timeline.ts';
+import { dayText } from '../shell/text.ts';
 import { useWidth } from '../shell/use-width.ts';
 import { CHARACTER_PX, timeText } from './format.ts';
 import { type Scale, handleKey, useGestures, xOf } from './gestures.ts';
@@ -66,7 +67,8 @@ export function Chart({ timeline, history, viewport, summary }: ChartProps): JSX
   const pillPx = time.length * CHARACTER_PX + 12;
   const pillLeft = Math.min(x(cursorMs) - pillPx / 2, width - pillPx);
   const tickLabels = ticks.map((ms) => {
-    const text = timeText(ms, timeline.clock, (ticks[1] ?? ms + 1) - ticks[0]!);
+    const tick = timeText(ms, timeline.clock, (ticks[1] ?? ms + 1) - ticks[0]!);
+    const text = tick === '00:00:00' ? dayText(ms) : tick;
     const halfPx = (text.length * CHARACTER_PX) / 2;
     const isCovered =
       isShown(cursorMs) && Math.abs(x(ms) - pillLeft - pillPx / 2) < pillPx / 2 + halfPx;

@@ -6,6 +6,8 @@ import { compareNames } from '../shell/text.ts';
 
 interface PickerProps {
   readonly histories: readonly History[];
+  /** What to call a change of leader. */
+  readonly noun: string;
   readonly chosen: string;
   readonly onChoose: (election: string) => void;
 }
@@ -13,7 +15,7 @@ interface PickerProps {
 /** A longer list gets a search field. */
 const FEW = 15;
 
-export function ElectionPicker({ histories, chosen, onChoose }: PickerProps): JSX.Element {
+export function ElectionPicker({ histories, noun, chosen, onChoose }: PickerProps): JSX.Element {
   const [search, setSearch] = useState('');
   const matching = (text: string): History[] =>
     histories
@@ -23,7 +25,7 @@ export function ElectionPicker({ histories, chosen, onChoose }: PickerProps): JS
     () =>
       matching(search).map(({ election, failovers, overlaps }) => (
         <option value={election} key={election}>
-          {election} ({overlaps.length > 0 ? 'two leaders' : counted(failovers.length, 'failover')})
+          {election} ({overlaps.length > 0 ? 'two leaders' : counted(failovers.length, noun)})
         </option>
       )),
     [histories, search],

@@ -1,6 +1,7 @@
 import type { Failover } from '../../sim/timeline/failovers.ts';
+import type { ChangeReason } from '../../src/history/entries.ts';
 import type { Fault, Timeline } from '../../src/page/timeline.ts';
-import { zoneAt } from '../shell/text.ts';
+import { dayText, zoneAt } from '../shell/text.ts';
 
 const two = (value: number): string => String(value).padStart(2, '0');
 
@@ -21,6 +22,10 @@ export function timeText(ms: number, clock: Timeline['clock'], stepMs = 1): stri
 export const zonedText = (ms: number, clock: Timeline['clock'], stepMs = 1): string =>
   `${timeText(ms, clock, stepMs)}${clock === 'wall' ? ` ${zoneAt(ms)}` : ''}`;
 
+/** "3 May, " before a time that is not on the timeline's last day. */
+export const dayBefore = (ms: number, { clock, toMs }: Timeline): string =>
+  clock === 'run' || dayText(ms) === dayText(toMs) ? '' : `${dayText(ms)}, `;
+
 /** The average width of a character in the chart's font, with some room to spare. */
 export const CHARACTER_PX = 6.6;
 
@@ -31,7 +36,7 @@ export function fitted(widthPx: number, ...texts: readonly string[]): string {
   return whole ?? (room < 5 ? '' : `${texts.at(-1)!.slice(0, room - 1)}…`);
 }
 
-const ENDINGS: ReadonlyMap<string, string> = new Map([
+const ENDINGS: ReadonlyMap<string, string> = new Map<ChangeReason | 'crashed', string>([
   ['no-quorum', 'it lost its quorum'],
   ['released', 'it gave the lease back'],
   ['handover', 'it handed over'],
@@ -42,7 +47,26 @@ const ENDINGS: ReadonlyMap<string, string> = new Map([
   ['shutdown', 'it shut down'],
   ['violation', 'a resource had seen a higher term'],
   ['crashed', 'it crashed'],
+  ['failed', 'it stopped answering'],
+  ['cordon', 'it was cordoned'],
+  ['routine', 'a routine move between two runs'],
+  ['job-failed', 'its job failed'],
+  ['exited', 'its program ended'],
+  ['client-failed', 'its client stopped refreshing the lease'],
 ]);
+
+const PLANNED: ReadonlySet<string> = new Set<ChangeReason>([
+  'routine',
+  'cordon',
+  'shutdown',
+  'released',
+  'handover',
+  'preempted',
+]);
+
+/** Whether a change of leader was meant to happen. Null if its reason is not known. */
+export const kindOf = ({ from: { reason } }: Failover): 'planned' | 'failover' | null =>
+  reason === undefined ? null : PLANNED.has(reason) ? 'planned' : 'failover';
 
 /** "link n1–n2 is cut; link n1–n3 is cut", with at most three faults. */
 export function causesText(faults: readonly Fault[]): string {

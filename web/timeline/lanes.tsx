@@ -4,7 +4,15 @@ import type { Failover, History } from '../../sim/timeline/failovers.ts';
 import type { Fault, Tenure, Timeline } from '../../src/page/timeline.ts';
 import { lengthText } from '../../sim/timeline/words.ts';
 import { type CutSpan, cutSpans } from './cut-spans.ts';
-import { CHARACTER_PX, causesText, endingText, fitted, isUnseen, timeText } from './format.ts';
+import {
+  CHARACTER_PX,
+  causesText,
+  endingText,
+  fitted,
+  isUnseen,
+  kindOf,
+  timeText,
+} from './format.ts';
 import type { Scale } from './gestures.ts';
 import { blindSpans } from './moment.ts';
 import { Bar, type Placed, type Span, placed } from './spans.tsx';
@@ -34,7 +42,11 @@ export function HeadLanes({ timeline, history, x, ticks }: LaneProps): JSX.Eleme
   const classOf = shadesOf(history);
   const tenures = history.tenures.map((tenure) => afterOverlap(tenure, history));
   const cuts = placed(cutSpans(timeline.faults), x, toMs);
-  const failovers = placed(history.failovers.map(spanOf), x, toMs, 2);
+  // In a real cluster, most changes of leader are routine. Only trouble gets a failover's mark.
+  const isFailover = (change: Failover): boolean =>
+    timeline.seenBy === undefined ||
+    (kindOf(change) === null ? change.cause !== null : kindOf(change) === 'failover');
+  const failovers = placed(history.failovers.filter(isFailover).map(spanOf), x, toMs, 2);
   const roomAfter = (row: readonly Placed<unknown>[], i: number): number =>
     (row[i + 1]?.left ?? right) - row[i]!.left;
   return (

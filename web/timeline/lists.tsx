@@ -6,8 +6,8 @@ import type { Failover, History } from '../../sim/timeline/failovers.ts';
 import type { Note, Timeline } from '../../src/page/timeline.ts';
 import { lengthText } from '../../sim/timeline/words.ts';
 import { zoneAt } from '../shell/text.ts';
-import { Button, Card, Scrolls } from '../shell/widgets.tsx';
-import { causesText, endingText, isUnseen, timeText } from './format.ts';
+import { Badge, Button, Card, Scrolls } from '../shell/widgets.tsx';
+import { causesText, dayBefore, endingText, isUnseen, kindOf, timeText } from './format.ts';
 import type { Viewport } from './viewport.ts';
 
 const ROWS = 8;
@@ -37,7 +37,11 @@ interface ListProps {
 export function FailoverList(props: ListProps & { readonly history: History }): JSX.Element {
   const { timeline, history, viewport } = props;
   const { length } = history.failovers;
-  const [order, setOrder] = useState('Earliest first');
+  // An agent knows the reasons, and no margins.
+  const isLive = timeline.seenBy !== undefined;
+  const title = isLive ? 'Changes of leader' : 'Failovers';
+  const what = title.toLowerCase();
+  const [order, setOrder] = useState(isLive ? 'Latest first' : 'Earliest first');
   const [wantedPage, setPage] = useState(0);
   const lastPage = Math.max(0, Math.ceil(length / ROWS) - 1);
   const page = Math.min(wantedPage, lastPage);
@@ -45,29 +49,31 @@ export function FailoverList(props: ListProps & { readonly history: History }): 
   const pager = length > ROWS && (
     <>
       <select
-        aria-label="Order of failovers"
+        aria-label={`Order of ${what}`}
         value={order}
         onChange={({ currentTarget }) => {
           setOrder(currentTarget.value);
           setPage(0);
         }}
       >
-        {Object.keys(ORDERS).map((name) => (
-          <option>{name}</option>
-        ))}
+        {Object.keys(ORDERS)
+          .filter((name) => !isLive || !name.includes('margin'))
+          .map((name) => (
+            <option>{name}</option>
+          ))}
       </select>
       <span class="muted">
         {page * ROWS + 1}–{page * ROWS + rows.length} of {length.toLocaleString('en')}
       </span>
       <Button
         icon={ChevronLeft}
-        label="Previous failovers"
+        label={`Previous ${what}`}
         isDisabled={page === 0}
         onClick={() => setPage(page - 1)}
       />
       <Button
         icon={ChevronRight}
-        label="Next failovers"
+        label={`Next ${what}`}
         isDisabled={page === lastPage}
         onClick={() => setPage(page + 1)}
       />
@@ -75,12 +81,22 @@ export function FailoverList(props: ListProps & { readonly history: History }): 
   );
   if (length === 0)
     return (
-      <Card title="Failovers">
+      <Card title={title}>
         <p class="muted">No leader has followed another.</p>
       </Card>
     );
+  if (isLive)
+    return (
+      <Card title={`${title}${zoneOf(timeline)}`} actions={pager}>
+        <ol class="events">
+          {rows.map((change) => (
+            <Change {...{ change, timeline, viewport }} />
+          ))}
+        </ol>
+      </Card>
+    );
   return (
-    <Card title="Failovers" actions={pager}>
+    <Card title={title} actions={pager}>
       <Scrolls name="List of failovers">
         <table class="table failovers">
           <thead>
@@ -128,6 +144,33 @@ export function FailoverList(props: ListProps & { readonly history: History }): 
   );
 }
 
+function Change({
+  change,
+  timeline,
+  viewport,
+}: ListProps & { readonly change: Failover }): JSX.Element {
+  const { from, to, causes, lengthMs } = change;
+  const kind = kindOf(change);
+  return (
+    <li>
+      <button class="link" onClick={() => focusOn(change, viewport)}>
+        {dayBefore(to.fromMs, timeline)}
+        {timeText(to.fromMs, timeline.clock)}
+      </button>
+      <span>
+        {from.node}&nbsp;→&nbsp;{to.node}{' '}
+        {kind !== null && <Badge tone={kind === 'planned' ? 'plain' : 'warn'}>{kind}</Badge>}{' '}
+        <span class="muted">
+          {endingText(from.reason).replace(/^it(s?) /, (_, s) => `${from.node}${s && '’s'} `) ||
+            causesText(causes) ||
+            'the reason is not known'}
+          {!isUnseen(change) && `; no leader for ${lengthText(lengthMs)}`}
+        </span>
+      </span>
+    </li>
+  );
+}
+
 const EVENTS = 10;
 const byTime = bisector((note: Note) => note.atMs);
 
@@ -143,6 +186,7 @@ export function EventList({ timeline, viewport }: ListProps): JSX.Element {
         {notes.slice(first, first + EVENTS).map(({ atMs, text, flag }, i) => (
           <li key={first + i} class={first + i >= next ? 'coming' : ''}>
             <button class="link" onClick={() => viewport.point(atMs)}>
+              {dayBefore(atMs, timeline)}
               {timeText(atMs, clock)}
             </button>
             <span class={flag === 'problem' ? 'toned tone-bad' : ''}>{text}</span>

@@ -5,7 +5,7 @@ import type { Timeline } from '../../src/page/timeline.ts';
 import { lengthText, namesText } from '../../sim/timeline/words.ts';
 import type { MemberState } from '../../src/common/member.ts';
 import { Card, Scrolls, type Tone } from '../shell/widgets.tsx';
-import { zonedText } from './format.ts';
+import { dayBefore, zonedText } from './format.ts';
 import { type Moment, type View, whyNobodyLed, whyUnknown } from './moment.ts';
 
 interface MomentProps {
@@ -49,7 +49,7 @@ export function LeaderCard(props: MomentProps): JSX.Element {
     (note) => note.flag === 'problem' && note.atMs <= atMs && atMs < note.atMs + timeline.leaseMs,
   );
   return (
-    <Card title={`At ${zonedText(atMs, timeline.clock)}`}>
+    <Card title={`At ${dayBefore(atMs, timeline)}${zonedText(atMs, timeline.clock)}`}>
       <p class={`headline toned tone-${tone}`}>{headline}</p>
       <ul class="reasons">
         {problems.slice(0, 3).map(({ text }) => (
@@ -101,7 +101,12 @@ export function SightingsCard({ timeline, moment }: Omit<MomentProps, 'history'>
   const Body = names.length <= TABLE_NODES ? SightingsTable : SightingsMap;
   return (
     <Card title="Who sees whom" actions={legend}>
-      <Body names={names} rows={rows} views={moment.views} />
+      <Body
+        names={names}
+        rows={rows}
+        views={moment.views}
+        absent={timeline.seenBy === undefined ? 'not running' : 'no record of this time'}
+      />
     </Card>
   );
 }
@@ -110,11 +115,13 @@ interface SightingsProps {
   readonly names: readonly string[];
   readonly rows: readonly string[];
   readonly views: Moment['views'];
+  /** What to say of an observer that has no view. */
+  readonly absent: string;
 }
 
 const seenBy = (view: View, member: string): Seen => view.members.get(member) ?? 'unknown';
 
-function SightingsTable({ names, rows, views }: SightingsProps): JSX.Element {
+function SightingsTable({ names, rows, views, absent }: SightingsProps): JSX.Element {
   const cells = (observer: string, view: View): JSX.Element => (
     <>
       {names.map((member) => {
@@ -163,7 +170,7 @@ function SightingsTable({ names, rows, views }: SightingsProps): JSX.Element {
                 cells(observer, views.get(observer)!)
               ) : (
                 <td colSpan={names.length + 1} class="absent muted">
-                  not running
+                  {absent}
                 </td>
               )}
             </tr>

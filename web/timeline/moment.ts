@@ -78,7 +78,19 @@ export function blindSpans(timeline: Timeline, { election, tenures }: History): 
     if (open !== undefined) open.toMs = atMs;
     if (why !== null) spans.push({ fromMs: atMs, toMs: null, why });
   }
-  return spans.filter((span) => endOf(span) > span.fromMs);
+  return spans.flatMap((span) => outside(tenures, span));
+}
+
+/** The parts of a span that the history has not filled. */
+function outside(tenures: readonly Tenure[], span: Blind): Blind[] {
+  const parts: Blind[] = [];
+  let { fromMs } = span;
+  for (const [i, tenure] of tenures.entries()) {
+    if (tenure.fromMs >= endOf(span)) break;
+    parts.push({ ...span, fromMs, toMs: tenure.fromMs });
+    fromMs = Math.max(fromMs, tenure.isGapKnown === true ? tenures[i + 1]!.fromMs : endOf(tenure));
+  }
+  return [...parts, { ...span, fromMs }].filter((part) => endOf(part) > part.fromMs);
 }
 
 /** Why the leader at that moment is not known; null if it is known, or that there is none. */

@@ -45,7 +45,7 @@ export function TimelineView(props: TimelineProps): JSX.Element {
   const [chosen, choose] = useState<string | null>(null);
   const first = useMemo(() => mostTelling(histories, whole), [histories]);
   const history = histories.find(({ election }) => election === chosen) ?? first;
-  const timeline = useMemo(() => partFor(history.election, whole), [whole, history.election]);
+  const timeline = useMemo(() => partFor(history, whole), [whole, history]);
   const viewport = useViewport({
     lastMs: timeline.toMs,
     ...(follow ? following(timeline, windowMs) : overviewOf(timeline, history)),
@@ -65,7 +65,12 @@ export function TimelineView(props: TimelineProps): JSX.Element {
         <span class="muted">{history.election}</span>
       )}
       {histories.length > 1 && (
-        <ElectionPicker histories={histories} chosen={history.election} onChoose={choose} />
+        <ElectionPicker
+          histories={histories}
+          noun={whole.seenBy === undefined ? 'failover' : 'change'}
+          chosen={history.election}
+          onChoose={choose}
+        />
       )}
       {follow && !viewport.isUntouched && (
         <Button icon={ArrowRightToLine} onClick={viewport.reset}>
@@ -102,7 +107,7 @@ export function TimelineView(props: TimelineProps): JSX.Element {
         </div>
       )}
       {isFolded ? (
-        <Button onClick={() => setFolded(false)}>Show failovers and events</Button>
+        <Button onClick={() => setFolded(false)}>Show changes of leader and events</Button>
       ) : (
         <div class="columns">
           <FailoverList {...{ timeline, history, viewport }} />
@@ -113,12 +118,15 @@ export function TimelineView(props: TimelineProps): JSX.Element {
   );
 }
 
-/** Leaves out what the jobs of other elections did. */
-function partFor(election: string, timeline: Timeline): Timeline {
+/** Leaves out what the jobs of other elections did. Leaders that are long gone get a lane. */
+function partFor({ election, tenures }: History, timeline: Timeline): Timeline {
   const belongs = (one: { readonly election?: string }): boolean =>
     (one.election ?? election) === election;
+  const gone = new Set(tenures.map(({ node }) => node));
+  for (const { name } of timeline.nodes) gone.delete(name);
   return {
     ...timeline,
+    nodes: [...timeline.nodes, ...[...gone].map((name) => ({ name, isVoter: false }))],
     faults: timeline.faults.filter(belongs),
     notes: timeline.notes.filter(belongs),
   };

@@ -1,6 +1,9 @@
 import { request } from 'node:http';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { historiesOf } from '../../../sim/timeline/failovers.ts';
+import { serveAdmin } from '../../../src/admin/index.ts';
+import { silentLogger } from '../../../src/common/logger.ts';
+import { createNode } from '../../../src/index.ts';
 import { accessibilityFaults, lacksBrowser, overflows, useBrowser } from '../../support/browser.ts';
 import { Started, addressOf, agent, endAll } from '../../support/processes.ts';
 
@@ -54,10 +57,11 @@ describe.skipIf(lacksBrowser)('the live page', { timeout: 90_000 }, () => {
       .waitFor();
     // The page was opened after this failover.
     await page
-      .getByRole('region', { name: /^Failovers/ })
-      .getByText(/n1.*n2/)
+      .getByRole('region', { name: /^Changes of leader/ })
+      .getByText(/n1.*n2 failover n1 stopped answering/)
       .first()
       .waitFor();
+    await page.getByText('Missing from the history: n1.').waitFor();
     expect(await page.getByRole('button', { name: /Kill|Pause|Cut/ }).count()).toBe(0);
     expect(await accessibilityFaults(page)).toEqual([]);
     await page.setViewportSize(PHONE);
@@ -81,6 +85,57 @@ describe.skipIf(lacksBrowser)('the live page', { timeout: 90_000 }, () => {
     n3 = agent('n3', ...common, '--join', await addressOf(n2), '--http', http);
     await page.getByTestId('connection').getByText('Live').waitFor();
     expect(await page.getByText('The node n3 does not answer').count()).toBe(0);
+    // This process has not seen the failover.
+    await page.reload();
+    await page.getByRole('button', { name: 'Show changes of leader' }).click();
+    await page
+      .getByText(/n1.*n2 failover n1 stopped answering/)
+      .first()
+      .waitFor();
+  });
+
+  it('has a mark for each run, and asks for them only after a run', async () => {
+    const markup = '<img src=x onerror=alert(1)>';
+    await using node = await createNode({
+      cluster: `marks-${process.pid}`,
+      name: 'n1',
+      voters: ['n1'],
+      bind: '127.0.0.1:0',
+      logger: silentLogger,
+    });
+    let runs = 0;
+    void node.schedule('backup', '0 0 29 2 *', () => {
+      if ((runs += 1) === 1) throw new Error(markup);
+    });
+    const run = async () => {
+      const ended = new Promise((done) => node.on('run', done));
+      await vi.waitFor(() => node.runSchedule('backup'), SOON);
+      await ended;
+    };
+    const { http } = await serveAdmin(node, {
+      http: '127.0.0.1:0',
+      socket: `${browser.dir()}/n1.sock`,
+    });
+    await run();
+    const url = `http://${http}/ui`;
+    const page = await browser.open(url, { viewport: PHONE, hasTouch: true });
+    const marks = page.getByRole('radiogroup', { name: 'Last runs of backup' }).getByRole('radio');
+    const told = page.locator('.runs p').first();
+    await marks.waitFor();
+    let questions = 0;
+    page.on('request', (sent) => (questions += Number(sent.url().includes('history?name='))));
+    // These take longer than the rest between two questions.
+    for (let i = 0; i < 4; i += 1) await page.waitForResponse(/status$/);
+    expect(questions).toBe(0);
+    await run();
+    await told.getByText(/on n1: run done after \d/).waitFor();
+    expect([await marks.count(), questions]).toEqual([2, 1]);
+    await marks.first().tap();
+    await told.getByText(markup).waitFor();
+    await page.keyboard.press('ArrowRight');
+    await told.getByText('run done').waitFor();
+    expect(await overflows(page)).toBe(false);
+    expect(await accessibilityFaults(page)).toEqual([]);
   });
 
   it("of an observer has the others' elections, and says what it does not know", async () => {
@@ -146,6 +201,7 @@ describe.skipIf(lacksBrowser)('the live page', { timeout: 90_000 }, () => {
 
     await press('Kill the leader');
     const second = await leaderAfter(first);
+    await page.getByText(`${first} is killed`).waitFor();
     await press(`Restart ${first}`);
     await follows(first);
     await press(`Pause ${second}`);

@@ -1,0 +1,72 @@
+import { Check, Minus, X, Zap } from 'lucide-preact';
+import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
+import { namesText } from '../../sim/timeline/words.ts';
+import type { ClusterSchedule, ClusterStatus } from '../../src/status/cluster-status.ts';
+import { dateText } from '../shell/text.ts';
+import { type EntryOf, msOf } from './past.ts';
+import { useRuns } from './use-past.ts';
+
+type Run = EntryOf<'run'>;
+
+/** So many fit a phone, at a size that a finger can hit. */
+const MARKS = 12;
+/** A run that fails may bring a change of leader and a warning with it. */
+const ENTRIES_PER_RUN = 3;
+
+export const OUTCOME_TONES = {
+  done: 'good',
+  running: 'plain',
+  failed: 'bad',
+  interrupted: 'warn',
+  skipped: 'warn',
+} as const;
+const ICONS = { done: Check, failed: X, interrupted: Zap, skipped: Minus };
+
+const keyOf = ({ at, due, attempt, outcome }: Run): string => [at, due, attempt, outcome].join();
+const textOf = (run: Run): string => `${dateText(msOf(run))} on ${run.node}: ${run.text}`;
+
+interface Props {
+  readonly schedule: ClusterSchedule;
+  readonly status: ClusterStatus;
+}
+
+/** A schedule's last runs. They are radio buttons, so a row takes one Tab and then the arrows. */
+export function RunMarks({ schedule, status }: Props): JSX.Element {
+  const { past, hasFailed } = useRuns(schedule, status, MARKS * ENTRIES_PER_RUN);
+  const [chosen, choose] = useState('');
+  const runs = past?.entries.filter((entry) => entry.kind === 'run').slice(-MARKS) ?? [];
+  const shown = runs.find((run) => keyOf(run) === chosen) ?? runs.at(-1);
+  return (
+    <div class="runs">
+      {shown !== undefined && (
+        <>
+          <div class="marks" role="radiogroup" aria-label={`Last runs of ${schedule.name}`}>
+            {runs.map((run) => {
+              const Icon = ICONS[run.outcome] ?? Minus;
+              return (
+                <span class={`mark tone-${OUTCOME_TONES[run.outcome]}`} key={keyOf(run)}>
+                  <input
+                    type="radio"
+                    name={schedule.name}
+                    aria-label={textOf(run)}
+                    title={textOf(run)}
+                    checked={run === shown}
+                    onChange={() => choose(run === runs.at(-1) ? '' : keyOf(run))}
+                  />
+                  <Icon size={14} strokeWidth={3} aria-hidden="true" />
+                </span>
+              );
+            })}
+          </div>
+          <p>{textOf(shown)}</p>
+        </>
+      )}
+      {past !== null && shown === undefined && <p>The history has none of its runs.</p>}
+      {past !== null && past.missing.length > 0 && (
+        <p>Runs on {namesText(past.missing, 3)} may be missing.</p>
+      )}
+      {hasFailed && <p>The latest runs could not be read.</p>}
+    </div>
+  );
+}

@@ -1,0 +1,105 @@
+import { useEffect, useRef, useState } from 'preact/hooks';
+import type { ClusterSchedule, ClusterStatus } from '../../src/status/cluster-status.ts';
+import { type Past, msOf } from './past.ts';
+import { get, repeat } from './use-live.ts';
+
+/* Each question goes to all members, so the page asks only when the status shows news. */
+
+const LOOK_MS = 250;
+const REST_MS = 5_000;
+/** The node waits up to 20 s for a slow member. */
+const TIMEOUT_MS = 30_000;
+/** Another node's warning leaves no trace in the status. */
+const REFRESH_MS = 60_000;
+/** Recent entries are read again, because their reasons get better and clocks differ. */
+const OVERLAP_MS = 300_000;
+const ENTRIES_MAX = 2_000;
+
+export interface Asked {
+  /** The last answer. */
+  readonly past: Past | null;
+  readonly hasFailed: boolean;
+}
+
+/** The history of the whole cluster. After the first answer, only its end is read again. */
+export function usePast(status: ClusterStatus | null): Asked {
+  const readMs = useRef(0);
+  return useAnswer(status && newsOf(status), async (known) => {
+    const { at } = status!;
+    const sinceMs = Math.max(0, Math.min(readMs.current, at) - OVERLAP_MS);
+    let past = await ask({ limit: `${ENTRIES_MAX}`, since: new Date(sinceMs).toISOString() });
+    if (past === undefined) return undefined;
+    const { entries, missing } = past;
+    const older = known?.entries.filter((entry) => msOf(entry) < sinceMs) ?? [];
+    // A member that is back may know more of any time.
+    past = known?.missing.some((name) => !missing.includes(name))
+      ? await ask({ limit: `${ENTRIES_MAX}` })
+      : { entries: [...older, ...entries].slice(-ENTRIES_MAX), missing };
+    if (past !== undefined) readMs.current = at;
+    return past;
+  });
+}
+
+const newsOf = ({ at, verdict, members, elections, schedules, warnings }: ClusterStatus): string =>
+  JSON.stringify([
+    Math.floor(at / REFRESH_MS),
+    verdict,
+    members.map(({ name, state, cordon }) => [name, state, cordon]),
+    elections.map(({ term }) => term),
+    schedules.map(({ last, paused }) => [last?.outcome !== 'done' && runKey(last), paused]),
+    warnings.map(({ code }) => code),
+  ]);
+
+const runKey = (last: ClusterSchedule['last']): string =>
+  [last?.due, last?.attempt, last?.outcome, last?.manual].join();
+
+/** The last entries of a schedule. They are also read again when a missing member is back. */
+export function useRuns(
+  { name, last }: ClusterSchedule,
+  status: ClusterStatus,
+  limit: number,
+): Asked {
+  const missed = useRef(new Set<string>());
+  const alive = status.members.filter(({ state }) => state === 'alive').map((one) => one.name);
+  const back = alive.filter((member) => missed.current.has(member));
+  return useAnswer(last && `${runKey(last)} ${back.join()}`, async () => {
+    const past = await ask({ name, limit: `${limit}` });
+    for (const member of past?.missing ?? [])
+      if (!alive.includes(member)) missed.current.add(member);
+    return past;
+  });
+}
+
+/** One question at a time. More could take all of the browser's connections to the node. */
+let turn: Promise<unknown> = Promise.resolve();
+
+function ask(query: Record<string, string>): Promise<Past | undefined> {
+  const path = `history?${new URLSearchParams(query).toString()}`;
+  const answer = turn.then(() => get<Past>(path, TIMEOUT_MS));
+  turn = answer;
+  return answer;
+}
+
+/** Reads until it has an answer for these `news`. Null: there is nothing to ask yet. */
+function useAnswer(
+  news: string | null,
+  read: (known: Past | null) => Promise<Past | undefined>,
+): Asked {
+  const [asked, setAsked] = useState<Asked>({ past: null, hasFailed: false });
+  const latest = useRef({ news, read });
+  latest.current = { news, read };
+  useEffect(() => {
+    let past: Past | null = null;
+    let answered: string | null = null;
+    let nextMs = 0;
+    return repeat(LOOK_MS, async () => {
+      const wanted = latest.current;
+      if (wanted.news === null || wanted.news === answered || performance.now() < nextMs) return;
+      const answer = await wanted.read(past);
+      nextMs = performance.now() + REST_MS;
+      if (answer !== undefined) [past, answered] = [answer, wanted.news];
+      setAsked({ past, hasFailed: answer === undefined });
+    });
+  }, []);
+  return asked;
+}
