@@ -1,11 +1,13 @@
 import type { LiveData } from '../../src/page/live-data.ts';
-import type { Fault, Tenure } from '../../src/page/timeline.ts';
+import type { Fault, Note, Tenure } from '../../src/page/timeline.ts';
 import { namesText } from '../../sim/timeline/words.ts';
 import { type Line, monoMs } from '../common/output.ts';
+import { entryOf } from '../../src/admin/line.ts';
 import { History } from '../../src/admin/live/history.ts';
 import type { DemoProcess } from './demo-processes.ts';
 
 const ELECTION = 'leader';
+const NOTES_KEPT = 500;
 
 const DONE: Readonly<Record<string, string>> = {
   kill: 'is killed',
@@ -21,6 +23,7 @@ const DONE: Readonly<Record<string, string>> = {
 /** The demo's past. Each process reports its own tenures, and the demo knows every fault. */
 export class DemoHistory {
   readonly #history: History;
+  readonly #notes: Note[] = [];
   readonly #all: readonly DemoProcess[];
   readonly #voters: readonly string[];
   /** When the first lease of each node's last tenure ends. */
@@ -39,7 +42,7 @@ export class DemoHistory {
     if (node === 'demo') return;
     history.add(line);
     // All nodes report the same changes of members and leaders. The cursor shows those.
-    if (['elected', 'lost', 'quorum', 'warning'].includes(event)) history.tell(line);
+    if (['elected', 'lost', 'quorum', 'warning'].includes(event)) this.#tell(line);
     if (event === 'started') history.setFault(node, at, null);
     if (event === 'elected') this.#firstLeaseEndMs.set(node, at + Number(line['remainingMs']));
   }
@@ -48,10 +51,13 @@ export class DemoHistory {
     const nowMs = Date.now();
     const timeline = this.#history.timeline(nowMs, this.#voters, [ELECTION]);
     const tenures = timeline.tenures.map((tenure) => this.#bounded(tenure, nowMs));
+    const notes = this.#notes
+      .filter(({ atMs }) => atMs >= timeline.fromMs)
+      .sort((a, b) => a.atMs - b.atMs);
     return {
       version: '', // a paused leader's tenure ends without any event
       nowMs,
-      timeline: { ...timeline, tenures },
+      timeline: { ...timeline, tenures, notes },
       processes: this.#all.map(({ name, child, state, isCut, leads, status }) => ({
         name,
         pid: child?.pid ?? null,
@@ -61,6 +67,18 @@ export class DemoHistory {
         leader: status?.leader ?? null,
       })),
     };
+  }
+
+  /** Lists the line among the events, unless it is routine. */
+  #tell(line: Line): void {
+    const { level, text } = entryOf(line);
+    // A warning speaks of "this node".
+    const speaker = line.event === 'warning' ? `${line.node} warns of ` : '';
+    if (level !== 'debug') this.#note({ atMs: line.at, text: speaker + text });
+  }
+
+  #note(note: Note): void {
+    if (this.#notes.push(note) > NOTES_KEPT) this.#notes.shift();
   }
 
   /** A stopped leader cannot say that its lease has ended, so its last report counts until it can. */
@@ -76,7 +94,7 @@ export class DemoHistory {
     const history = this.#history;
     const action = String(line['action']);
     const name = typeof line['target'] === 'string' ? line['target'] : null;
-    history.note({ atMs: at, text: `${name ?? 'The network'} ${DONE[action]}` });
+    this.#note({ atMs: at, text: `${name ?? 'The network'} ${DONE[action]}` });
     // An action is reported just before it changes the processes.
     queueMicrotask(() => history.setFault('the cut', at, this.#cut()));
     if (name === null) return;

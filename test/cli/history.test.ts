@@ -28,11 +28,9 @@ describe('the history of a real cluster', () => {
       );
       history.see([at, 'n1', `pod-${i}`, 'alive']);
       history.see([at + 5, 'n1', `pod-${i}`, null]);
-      history.note({ atMs: at, text: 'something' });
     }
-    const { fromMs, tenures, sightings, beliefs, notes } = history.timeline(1e9, [], []);
+    const { fromMs, tenures, sightings, beliefs } = history.timeline(1e9, [], []);
     expect(tenures.length + sightings.length + beliefs.length).toBeLessThan(CHANGES_KEPT + 10);
-    expect(notes.length).toBeLessThanOrEqual(500);
     expect(tenures[0]).toMatchObject({ election: 'long', toMs: null });
     expect(sightings[0]).toEqual([1, 'n1', 'steady', 'alive']);
     expect(beliefs[0]).toEqual([2, 'n1', 'long', 'n1', null]);

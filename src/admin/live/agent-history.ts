@@ -13,7 +13,10 @@ import { History } from './history.ts';
 const FRESH_MS = 200;
 const FAILOVER_LEASES = 2;
 
-/** The cluster's past as one agent saw it. What it knows of other leaders is second-hand. */
+/**
+ * The leaders and members as one agent saw them, also for items and locks, which have no history.
+ * The page adds events, reasons and earlier times from `GET /history`.
+ */
 export class AgentHistory {
   readonly #on: Viewed;
   readonly #history: History;
@@ -44,12 +47,9 @@ export class AgentHistory {
     });
     const { name, instance } = node;
     const listen: Events['on'] = (event, listener) => port.events.on(event, listener, true);
-    onEachEvent({ name, instance, on: listen }, (event, facts) => {
-      if (event === 'closed' || event === 'partition') return;
-      const line = lineOf(node.name, event, facts);
-      history.add(line);
-      history.tell(line);
-    });
+    onEachEvent({ name, instance, on: listen }, (event, facts) =>
+      history.add(lineOf(name, event, facts)),
+    );
   }
 
   /** A `LiveData` as JSON. @param known The version that the page has. */

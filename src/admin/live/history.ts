@@ -1,13 +1,12 @@
-import type { Belief, Fault, Note, Sighting, Tenure, Timeline } from '../../page/timeline.ts';
+import type { Belief, Fault, Sighting, Tenure, Timeline } from '../../page/timeline.ts';
 import { byName } from '../../common/words.ts';
 import type { EventFacts } from '../../node/events/text.ts';
-import { type Line, entryOf } from '../line.ts';
+import type { Line } from '../line.ts';
 
 type Open<T> = { -readonly [K in keyof T]: T[K] };
 
 /** After this many changes, the older half is forgotten. */
 export const CHANGES_KEPT = 6_000;
-const NOTES_KEPT = 500;
 /** A node may hold tens of thousands of leases. The page could not show them anyway. */
 const OPEN_TENURES_KEPT = 500;
 
@@ -21,7 +20,6 @@ export class History {
   #faults: Open<Fault>[] = [];
   #sightings: Sighting[] = [];
   #beliefs: Belief[] = [];
-  #notes: Note[] = [];
   /** By node and election. */
   readonly #openTenures = new Map<string, Open<Tenure>>();
   readonly #openFaults = new Map<string, Open<Fault>>();
@@ -51,20 +49,6 @@ export class History {
       // A process that was paused reports its loss long after the end of its lease.
       this.end(node, election, { toMs: at + Math.min(0, remainingMs), reason });
     }
-  }
-
-  /** Lists the line among the events, unless it is routine. */
-  tell(line: Line): void {
-    const { level, text } = entryOf(line);
-    // A warning speaks of "this node".
-    const speaker = line.event === 'warning' ? `${line.node} warns of ` : '';
-    if (level !== 'debug') this.note({ atMs: line.at, text: speaker + text });
-  }
-
-  note(note: Note): void {
-    this.#notes.push(note);
-    if (this.#notes.length >= 2 * NOTES_KEPT) this.#notes = this.#notes.slice(NOTES_KEPT);
-    this.version += 1;
   }
 
   see(sighting: Sighting): void {
@@ -131,7 +115,7 @@ export class History {
       faults: this.#faults.toSorted((a, b) => a.fromMs - b.fromMs),
       sightings: this.#sightings.toSorted((a, b) => a[0] - b[0]),
       beliefs: this.#beliefs.toSorted((a, b) => a[0] - b[0]),
-      notes: this.#notes.slice(-NOTES_KEPT).sort((a, b) => a.atMs - b.atMs),
+      notes: [],
     };
   }
 
@@ -149,7 +133,6 @@ export class History {
     const lasts = ({ toMs }: Tenure | Fault): boolean => toMs === null || toMs > untilMs;
     this.#tenures = this.#tenures.filter(lasts);
     this.#faults = this.#faults.filter(lasts);
-    this.#notes = this.#notes.filter(({ atMs }) => atMs >= untilMs);
     const elections = new Set(this.#tenures.map(({ election }) => election));
     this.#sightings = compacted(
       this.#sightings,
