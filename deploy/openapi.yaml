@@ -322,18 +322,19 @@ paths:
               additionalProperties: false
               properties:
                 kind: { type: string, enum: [run, exit, lost, warning] }
+                atMs: { type: integer, format: int64, minimum: 0 }
                 name: { type: string, maxLength: 64 }
-                term: { type: integer, minimum: 0 }
+                term: { type: integer, format: int64, minimum: 0 }
                 reason: { type: string, maxLength: 64 }
                 detail: { type: string, description: An error. Its first line is kept. }
                 spanMs: { type: [integer, 'null'], minimum: 0, description: How long it ran. }
                 outcome:
                   { type: string, maxLength: 64, description: Also an exit code or a signal. }
-                dueMs: { type: integer, minimum: 0 }
+                dueMs: { type: integer, format: int64, minimum: 0 }
                 attempt: { type: integer, minimum: 0 }
                 isManual: { type: boolean }
       responses:
-        '204': { description: It is noted with the agent's name and time. }
+        '204': { description: It is noted with the agent's name. }
         '400': { $ref: '#/components/responses/Invalid' }
         '413': { $ref: '#/components/responses/TooLarge' }
   /v1/services:

@@ -1,10 +1,11 @@
 import { END_OF_TIME, type Facts } from '../history/note.ts';
 import * as is from '../options/arguments.ts';
 
-/** What `exec --agent` may add to its agent's history. The agent gives the time and the node. */
+/** What `exec --agent` may add to its agent's history. */
 export type ClientFacts = Pick<
   Facts,
   | 'kind'
+  | 'atMs'
   | 'name'
   | 'term'
   | 'reason'
@@ -21,6 +22,7 @@ const number = is.whole(0, END_OF_TIME);
 
 export const CLIENT_FACTS: is.Schema<ClientFacts> = {
   kind: is.oneOf('run', 'exit', 'lost', 'warning'),
+  atMs: number,
   name: word,
   term: number,
   reason: word,

@@ -38,13 +38,14 @@ export function inOrder({ notes, sinceMs }: Findings, answered: Map<string, numb
       notes,
     ).filter(({ atMs }) => atMs >= sinceMs),
   );
-  // An election keeps the places that the clocks give it, and fills them in the order of its terms.
-  const places = byTerm.flatMap((ofOne) =>
-    ofOne
-      .map(({ atMs }) => atMs)
-      .sort((a, b) => a - b)
-      .map((atMs, i) => ({ atMs, note: ofOne[i]! })),
-  );
+  // A note that is late, or has a fast clock, moves up to the first one that must follow it.
+  const places = byTerm.flatMap((ofOne) => {
+    let atMs = Infinity;
+    return ofOne
+      .reverse()
+      .map((note) => ({ atMs: (atMs = Math.min(atMs, note.atMs)), note }))
+      .reverse();
+  });
   return believed
     .filter((note) => !isOfTenure(note))
     .map((note) => ({ atMs: note.atMs, note }))

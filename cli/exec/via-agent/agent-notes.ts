@@ -16,6 +16,7 @@ export class AgentNotes {
   add(facts: ClientFacts | null): void {
     if (facts === null) return;
     const giveUp = AbortSignal.timeout(WITHIN_MS);
-    this.sent = this.sent.then(() => this.#ask('POST', '/v1/history', giveUp, facts));
+    const note = { ...facts, atMs: Date.now() }; // a frozen agent reads it much later
+    this.sent = this.sent.then(() => this.#ask('POST', '/v1/history', giveUp, note));
   }
 }
