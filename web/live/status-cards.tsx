@@ -8,6 +8,9 @@ import { concernsOf } from './answers.ts';
 import { Table, useFirst } from './table.tsx';
 import { PlacesCard } from './work-tables.tsx';
 
+/** These messages have a user's text, whose backticks mark nothing. */
+const QUOTE_ERRORS: readonly string[] = ['job-failed', 'run-not-done', 'items-failed'];
+
 interface Props {
   readonly status: ClusterStatus;
 }
@@ -71,7 +74,12 @@ function Warnings({ status: { warnings, node } }: Props): JSX.Element {
       <ul class="warnings">
         {shown.map(({ code, message, advice, at }) => (
           <li>
-            <Badge tone="warn">{code}</Badge> <WithCode text={sentence(message)} />
+            <Badge tone="warn">{code}</Badge>{' '}
+            {QUOTE_ERRORS.includes(code) ? (
+              sentence(message)
+            ) : (
+              <WithCode text={sentence(message)} />
+            )}
             {at !== null && <span class="muted">{` On ${node}, ${dateText(at)}.`}</span>}
             {advice !== null && (
               <p class="muted">
