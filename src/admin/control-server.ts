@@ -17,6 +17,7 @@ import type * as Metrics from './registry.ts';
 import {
   type Answerer,
   BODY_MAX,
+  JSON_TEXT,
   PAGE,
   type Reply,
   VIEW_METHODS,
@@ -77,7 +78,7 @@ const VIEWS: Readonly<
     return [200, leader];
   },
   '/status': async ({ node }, query) => [200, await statusOf(node, query)],
-  '/history': async ({ node }, query) => [200, await historyView(node, query)],
+  '/history': async ({ node }, query) => [200, await historyView(node, query), JSON_TEXT],
   '/voters': ({ node }) => [200, node.voters],
   '/explain': ({ node }, query) => [200, node.explain(query.get('about') ?? undefined)],
   '/metrics': async (_on, _query, shared) => {

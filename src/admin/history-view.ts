@@ -4,12 +4,15 @@ import { show } from '../options/describe.ts';
 import { optionsError } from '../options/election-options.ts';
 import { sharedAnswers } from './shared-answers.ts';
 import { limitOf } from './status-view.ts';
+import { realTime } from '../platform/real-time.ts';
 
 const PARAMETERS = ['name', 'since', 'limit'];
-const share = sharedAnswers<History>('other questions');
+const share = sharedAnswers<string>('other questions');
+/** So many entries are written in one turn of the event loop. Their dates make that slow. */
+const SLICE = 200;
 
-/** Answers `GET /history`. */
-export function historyView(node: ClusterNode, query: URLSearchParams): Promise<History> {
+/** The answer to `GET /history`, as JSON. */
+export function historyView(node: ClusterNode, query: URLSearchParams): Promise<string> {
   // Other views call the name `election`, and an unfiltered answer would pass for a filtered one.
   const unknown = [...query.keys()].find((key) => !PARAMETERS.includes(key));
   if (unknown !== undefined)
@@ -21,5 +24,14 @@ export function historyView(node: ClusterNode, query: URLSearchParams): Promise<
     ...(since !== null && { since: since.replace(/(:\d\d(?:\.\d+)?) (?=\d\d:\d\d$)/, '$1+') }),
     ...(limit !== undefined && { limit }),
   };
-  return share(node, String(query), () => node.history(options));
+  return share(node, String(query), () => node.history(options).then(jsonOf));
+}
+
+async function jsonOf({ entries, missing }: History): Promise<string> {
+  const parts: string[] = [];
+  for (let i = 0; i < entries.length; i += SLICE) {
+    await new Promise((next) => realTime.setTimeout(next, 1));
+    parts.push(JSON.stringify(entries.slice(i, i + SLICE)).slice(1, -1));
+  }
+  return `{"entries":[${parts.join()}],"missing":${JSON.stringify(missing)}}\n`;
 }

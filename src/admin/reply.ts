@@ -9,6 +9,9 @@ export const PAGE = '/ui';
 /** Load balancers check with any of these. HAProxy's default is OPTIONS. */
 export const VIEW_METHODS = ['GET', 'HEAD', 'OPTIONS'];
 
+/** A body that is JSON already. */
+export const JSON_TEXT = 'application/json; charset=utf-8';
+
 /** The body is sent as JSON, unless the reply gives another type. */
 export type Reply = readonly [
   status: number,

@@ -1,6 +1,6 @@
 import { MessageTable, type ValuesOf, field, nested } from '../common/wire/message-table.ts';
 import * as wire from '../common/wire/wire-types.ts';
-import { NOTE, type Note, whole } from './note.ts';
+import { NOTE, type Note, compact, whole } from './note.ts';
 
 export const HISTORY_KIND = 17;
 
@@ -8,7 +8,11 @@ export const HISTORY_KIND = 17;
 const FRAME_BYTES = 112;
 const LIST_HEAD_BYTES = 3;
 
-const notes = wire.listOf(nested(NOTE, 'note'), 256);
+const asList = nested(NOTE, 'note');
+const notes = wire.listOf(
+  { ...asList, read: (plain, name) => compact(asList.read(plain, name)) },
+  256,
+);
 
 const tables = {
   ask: new MessageTable('Asks for one page of notes, the newest first.', {

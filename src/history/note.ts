@@ -49,24 +49,49 @@ export type Note = ValuesOf<typeof NOTE.fields>;
 /** What a node has to say. The rest of a note has defaults. */
 export type Facts = Partial<Note> & { readonly kind: HistoryEntry['kind'] };
 
+/** A note that a table has read is a hash table in V8, with three times the size of this copy. */
+export const compact = (note: Note): Note => ({
+  atMs: note.atMs,
+  kind: note.kind,
+  node: note.node,
+  isOwn: note.isOwn,
+  id: note.id,
+  name: note.name,
+  term: note.term,
+  reason: note.reason,
+  detail: note.detail,
+  spanMs: note.spanMs,
+  previous: note.previous,
+  previousTerm: note.previousTerm,
+  outcome: note.outcome,
+  dueMs: note.dueMs,
+  attempt: note.attempt,
+  isManual: note.isManual,
+  repeats: note.repeats,
+  rowMs: note.rowMs,
+});
+
+/** A template would stay in memory as a tree of its parts. */
+const key = (...parts: readonly (string | number)[]): string => parts.join(' ');
+
 /** The `outcome` of a member's return, if the witness itself had no quorum meanwhile. */
 export const WITNESS_CUT_OFF = 'cut-off';
 
 export const tenureKey = (kind: 'leader' | 'lost', name: string, term: number): string =>
-  `${kind} ${name} ${term}`;
+  key(kind, name, term);
 
 export const memberKey = ({ node, id, term }: Note, reason: string): string =>
-  `member ${node} ${id} ${term} ${reason === 'crashed' ? 'stopped' : reason}`;
+  key('member', node, id, term, reason === 'crashed' ? 'stopped' : reason);
 
 /** The same for all notes of one event. */
 export function keyOf(note: Note): string {
   const { kind, name, term, reason } = note;
   if (kind === 'leader' || kind === 'lost') return tenureKey(kind, name, term);
   if (kind === 'member') return memberKey(note, reason);
-  if (kind === 'voters') return `voters ${term} ${note.id}`;
+  if (kind === 'voters') return key(kind, term, note.id, note.detail);
   if (note.outcome === 'interrupted' && reason === '')
-    return `run ${name} ${term} ${note.dueMs} ${note.attempt}`;
-  return `${note.node} ${note.atMs} ${note.id}`;
+    return key(kind, name, term, note.dueMs, note.attempt);
+  return key(note.node, note.atMs, note.id);
 }
 
 /** Whether equal notes of this kind form rows. */
@@ -74,7 +99,7 @@ export const canRepeat = ({ kind }: Note): boolean => kind === 'run' || kind ===
 
 /** The same for all notes of a row. */
 export const rowOf = ({ node, name, outcome, reason, atMs, rowMs }: Note): string =>
-  `${node} ${name} ${outcome} ${reason} ${atMs - rowMs}`;
+  key(node, name, outcome, reason, atMs - rowMs);
 
 /** Whether `note` tells an event better than `other`. Of two equally good ones, the first does. */
 export function isBetter(note: Note, other: Note): boolean {

@@ -1,10 +1,10 @@
 import { groups, inTurns } from './lists.ts';
 import { type Body, pageRoom } from './messages.ts';
-import { type Note, canRepeat, isBetter, keyOf, rowOf } from './note.ts';
+import { type Note, canRepeat, compact, isBetter, keyOf, rowOf } from './note.ts';
 
 /** The most that all notes may cost, and what is left of that when room has been made. */
 export const COST_MAX = 900_000;
-const COST_AFTER_SWEEP = 750_000;
+const COST_AFTER_SWEEP = 675_000;
 /** Of a row of equal notes, so many of the last are kept. Each says how many came before it. */
 export const ROW_KEPT = 20;
 /** Equal notes that are further apart than this form no row, so a nightly job has a line a night. */
@@ -26,6 +26,9 @@ interface Kept {
   /** Counts from 1, in the order in which the notes have come here. */
   readonly serial: number;
   readonly row: Row | null;
+  /** The group with which it shares its room, unless a later note of its row stands for it. */
+  readonly sort: string;
+  isDropped: boolean;
 }
 
 interface Row {
@@ -43,11 +46,11 @@ export class Notebook {
   /** Called when a note was added. */
   onAdded = (): void => {};
   /** By time, and then by serial. */
-  readonly #sorted: Kept[] = [];
+  #sorted: Kept[] = [];
   readonly #byKey = new Map<string, Kept>();
   readonly #rows = new Map<string, Row>();
   /** This process's last note of each subject that can repeat. */
-  readonly #lastOwn = new Map<string, Note>();
+  readonly #lastOwn = new Map<string, Kept>();
   #serial = 0;
   #cost = 0;
 
@@ -71,36 +74,42 @@ export class Notebook {
 
   /** Adds a new note of this process. @returns It as it is kept; null if a better one is. */
   write(fresh: Note): Note | null {
-    let note = fresh;
-    if (canRepeat(note)) {
-      const last = this.#lastOwn.get(subjectOf(note));
-      if (last !== undefined && continues(note, last))
-        note = { ...note, repeats: last.repeats + 1, rowMs: last.rowMs + note.atMs - last.atMs };
-    }
-    if (!this.add(note)) return null;
-    if (canRepeat(note)) this.#lastOwn.set(subjectOf(note), note);
-    return note;
+    if (!canRepeat(fresh)) return this.#add(fresh, null)?.note ?? null;
+    const subject = subjectOf(fresh);
+    const last = this.#lastOwn.get(subject);
+    const one =
+      last !== undefined && continues(fresh, last.note)
+        ? this.#add(following(fresh, last.note), last.row)
+        : this.#add(fresh, null);
+    if (one !== null && !one.isDropped) this.#lastOwn.set(subject, one);
+    return one?.note ?? null;
   }
 
-  /** @returns False if the event has a note that is as good. */
-  add(note: Note): boolean {
+  /** Adds a copy or a stored note, unless its event has one that is as good. */
+  add(note: Note): void {
+    this.#add(note, null);
+  }
+
+  #add(note: Note, knownRow: Row | null): Kept | null {
     const key = keyOf(note);
     const known = this.#byKey.get(key);
-    if (known !== undefined && !isBetter(note, known.note)) return false;
-    if (known !== undefined) this.#remove(known);
-    if (this.#cost + costOf(note) > COST_MAX) this.#makeRoom(note.atMs);
-    const row = canRepeat(note) ? this.#rowFor(rowOf(note)) : null;
-    const one = { note, key, serial: (this.#serial += 1), row };
-    this.#sorted.splice(this.#placeOf(note.atMs, one.serial), 0, one);
-    this.#byKey.set(key, one);
-    this.#cost += costOf(note);
+    if (known !== undefined && !isBetter(note, known.note)) return null;
+    const row = knownRow ?? (canRepeat(note) ? this.#rowFor(rowOf(note)) : null);
+    const serial = (this.#serial += 1);
+    const one = { note, key, serial, row, sort: sortOf(note), isDropped: false };
+    if (note.atMs >= (this.#sorted.at(-1)?.note.atMs ?? 0)) this.#sorted.push(one);
+    else this.#sorted.splice(this.#placeOf(note.atMs, serial), 0, one);
     if (row !== null) {
       const place = row.kept.findLastIndex((other) => other.note.repeats <= note.repeats) + 1;
       row.kept = row.kept.toSpliced(place, 0, one); // `splice` would reserve room for 16 more
-      if (row.kept.length > ROW_KEPT) this.#remove(row.kept[0]!);
     }
+    if (known !== undefined) this.#remove(known);
+    this.#byKey.set(key, one);
+    this.#cost += costOf(note);
+    if (row !== null && row.kept.length > ROW_KEPT) this.#remove(row.kept[0]!);
+    if (this.#cost > COST_MAX) this.#makeRoom(note.atMs);
     this.onAdded();
-    return true;
+    return one;
   }
 
   /** Without a name, the last note of each row stands for all of it. */
@@ -135,7 +144,7 @@ export class Notebook {
     const isStale = ({ note }: Kept): boolean => note.atMs < nowMs - STALE_MS;
     const sorts = groups(
       newestFirst.filter((one) => !isStale(one)),
-      sortOf,
+      (one) => (isFolded(one) ? '' : one.sort),
     );
     const byName = sorts.map((sort) => inTurns(groups(sort, ({ note }) => note.name || note.node)));
     return inTurns(byName).concat(newestFirst.filter(isStale));
@@ -143,18 +152,25 @@ export class Notebook {
 
   #makeRoom(nowMs: number): void {
     const ranked = this.#ranked(nowMs);
-    while (this.#cost > COST_AFTER_SWEEP) this.#remove(ranked.pop()!);
+    while (this.#cost > COST_AFTER_SWEEP) this.#drop(ranked.pop()!);
+    this.#sorted = this.#sorted.filter(({ isDropped }) => !isDropped);
   }
 
   #remove(one: Kept): void {
+    this.#sorted.splice(this.#placeOf(one.note.atMs, one.serial), 1);
+    this.#drop(one);
+  }
+
+  /** Leaves `#sorted` to the caller. */
+  #drop(one: Kept): void {
     const { note, row } = one;
-    this.#sorted.splice(this.#placeOf(note.atMs, one.serial), 1);
+    one.isDropped = true;
     this.#byKey.delete(one.key);
     this.#cost -= costOf(note);
     if (row === null) return;
     row.kept.splice(row.kept.indexOf(one), 1);
     if (row.kept.length === 0) this.#rows.delete(row.key);
-    if (this.#lastOwn.get(subjectOf(note)) === note) this.#lastOwn.delete(subjectOf(note));
+    if (this.#lastOwn.get(subjectOf(note)) === one) this.#lastOwn.delete(subjectOf(note));
   }
 
   #rowFor(key: string): Row {
@@ -187,8 +203,11 @@ const continues = (note: Note, last: Note): boolean =>
   // The text of a warning has figures that change. Only an error makes a difference.
   (note.detail === last.detail || note.outcome !== 'failed');
 
-function sortOf(one: Kept): string {
-  const { kind, outcome, reason } = one.note;
-  if (isFolded(one)) return '';
-  return kind === 'run' ? outcome : `${kind} ${reason}`;
-}
+const following = (note: Note, last: Note): Note =>
+  Object.assign(compact(note), {
+    repeats: last.repeats + 1,
+    rowMs: last.rowMs + note.atMs - last.atMs,
+  });
+
+const sortOf = ({ kind, outcome, reason }: Note): string =>
+  kind === 'run' ? outcome : `${kind} ${reason}`;

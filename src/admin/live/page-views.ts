@@ -1,8 +1,8 @@
 import type { IncomingMessage } from 'node:http';
 import type { Viewed } from '../control.ts';
-import { PAGE, type Reply, VIEW_METHODS, notAllowed } from '../reply.ts';
+import { JSON_TEXT, PAGE, type Reply, VIEW_METHODS, notAllowed } from '../reply.ts';
 import { AgentHistory } from './agent-history.ts';
-import { JSON_TEXT, TO_PAGE, pageReply } from './page.ts';
+import { TO_PAGE, pageReply } from './page.ts';
 
 /** The page and its timeline, which begins now. The function returns null for other paths. */
 export function pageViews(on: Viewed): (request: IncomingMessage, url: URL) => Reply | null {

@@ -15,6 +15,3 @@ export function pageReply(data: PageData): Reply {
 
 /** The page asks for its data by relative paths, so that it also works behind a proxy. */
 export const TO_PAGE: Reply = [308, '', 'text/plain', { location: '../ui' }];
-
-/** A body that is JSON already. */
-export const JSON_TEXT = 'application/json; charset=utf-8';

@@ -2,7 +2,7 @@ import { StringDecoder } from 'node:string_decoder';
 import type { Logger } from '../../common/logger.ts';
 import { parseJson } from '../../common/parse.ts';
 import { Malformed } from '../../common/wire/read-fields.ts';
-import { NOTE, type Note } from '../../history/note.ts';
+import { NOTE, type Note, compact } from '../../history/note.ts';
 import type { Notebook } from '../../history/notebook.ts';
 import { realTime } from '../real-time.ts';
 import { type Disk, attempt, chunksOf, replaceFile, unlessMissing, writeAll } from './disk.ts';
@@ -172,7 +172,7 @@ function lineOf(note: Note): string {
 function noteIn(line: string): Note | null {
   const fields = line.startsWith('[') ? parseJson(line) : null;
   try {
-    return Array.isArray(fields) ? NOTE.read(fields, 0, {}) : null;
+    return Array.isArray(fields) ? compact(NOTE.read(fields, 0, {})) : null;
   } catch (error) {
     if (error instanceof Malformed) return null;
     throw error;
