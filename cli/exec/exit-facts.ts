@@ -12,12 +12,17 @@ const ENDED_BY = {
 export function factsOfExit(
   name: string,
   term: number,
-  { code, signal, by, error }: CommandEnding,
+  { code, signal, by, error, lateMs = 0 }: CommandEnding,
   ranMs: number,
 ): Facts | null {
-  const facts = { kind: 'exit', name, term } as const;
+  const facts = { kind: 'exit', name, term, atMs: Date.now() - lateMs } as const;
   if (error !== null) return { ...facts, detail: shortText(error) };
   if (code === null && signal === null) return null;
   const why = by === null ? {} : { reason: by, detail: ENDED_BY[by] };
-  return { ...facts, ...why, outcome: signal ?? String(code), spanMs: Math.round(ranMs) };
+  return {
+    ...facts,
+    ...why,
+    outcome: signal ?? String(code),
+    spanMs: Math.max(0, Math.round(ranMs - lateMs)),
+  };
 }

@@ -115,7 +115,7 @@ export class Program<L extends ProgramLease> {
     const outcome = await this.guarded.run(env, leftMs, onStarted, stopMs?.(lease));
     this.#isRunning = false;
     signal.removeEventListener('abort', stop);
-    const { error, ...ending } = outcome;
+    const { error, lateMs: _, ...ending } = outcome;
     this.#say('ended', { term, ...ending, ...(error === null ? {} : { error }) });
     if (outcome.by === 'guard-lost') this.finish(outcome);
     return outcome;

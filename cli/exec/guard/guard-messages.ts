@@ -51,7 +51,7 @@ export type FromGuard =
   | { readonly type: 'session'; readonly id: number }
   | { readonly type: 'failed'; readonly error: string }
   /** No process of the command is left, or it was not started because the lease was ending. */
-  | ({ readonly type: 'ended' } & Ending);
+  | ({ readonly type: 'ended'; readonly wallMs: number } & Ending);
 
 export interface Ending {
   readonly code: number | null;

@@ -220,7 +220,7 @@ function finish(how: Ending): void {
   terminal = null;
   processes = null;
   if (isOrphaned) return end();
-  send(exec, { type: 'ended', ...how });
+  send(exec, { type: 'ended', wallMs: Date.now(), ...how });
 }
 
 /**

@@ -41,6 +41,8 @@ export interface CommandEnding extends Omit<Ending, 'by'> {
   readonly by: Ending['by'] | 'guard-lost';
   /** Why the command could not be started; null if it was. */
   readonly error: string | null;
+  /** How long ago it ended. The guard stops it in time also while this process is frozen. */
+  readonly lateMs?: number;
 }
 
 const GUARD_LOST: CommandEnding = { code: null, signal: 'SIGKILL', by: 'guard-lost', error: null };
@@ -185,6 +187,7 @@ export class GuardedCommand {
           code: message.code,
           signal: message.signal,
           by: message.by,
+          lateMs: Math.max(0, Date.now() - message.wallMs),
           error: null,
         });
     }

@@ -16,7 +16,7 @@ export class AgentNotes {
   add(facts: ClientFacts | null): void {
     if (facts === null) return;
     const giveUp = AbortSignal.timeout(WITHIN_MS);
-    const note = { ...facts, atMs: Date.now() }; // a frozen agent reads it much later
+    const note = { atMs: Date.now(), ...facts }; // a frozen agent reads it much later
     this.sent = this.sent.then(() => this.#ask('POST', '/v1/history', giveUp, note));
   }
 }

@@ -79,6 +79,21 @@ it('works beside 0.5, and over a rollback, a crash and a damaged file', LONG, as
   expect(entries).toContainEqual(expect.objectContaining({ node: 'a', reason: 'crashed' }));
 });
 
+it('has the true end of a program whose exec was frozen', LONG, async () => {
+  const a = agent('a');
+  const through = ['--agent', '--socket', await socketOf(a), '--election', 'worker'];
+  const exec = new Started(['exec', ...through, '--', 'sleep', '600']);
+  const find = async (wanted: string) =>
+    (await view(a, '/history?name=worker')).entries?.find(({ kind }) => kind === wanted);
+  await expect.poll(() => exec.stderr, SOON).toContain('runs the program');
+  exec.kill('SIGSTOP');
+  await expect.poll(() => find('lost'), SOON).toMatchObject({ reason: 'client-failed' });
+  const thawedMs = Date.now();
+  exec.kill('SIGCONT');
+  await expect.poll(() => find('exit'), SOON).toBeDefined();
+  expect(Date.parse((await find('exit')).at)).toBeLessThan(thawedMs);
+});
+
 it('refuses bad input with its cause', LONG, async () => {
   const a = agent('a');
   const socket = await socketOf(a);
