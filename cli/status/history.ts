@@ -75,7 +75,7 @@ export function historyLines({ entries, missing }: History, asked: Asked): strin
   const whose = missing.length === 1 ? 'its' : 'their';
   return [
     ...lines,
-    `${who} did not answer (down, cut off or older than 0.6), so ${whose} own runs may be missing.`,
+    `${who} did not answer (down, cut off, slow or older than 0.6), so ${whose} own runs may be missing.`,
   ];
 }
 

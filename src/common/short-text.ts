@@ -11,8 +11,8 @@ const COLOUR = /\x1b\[[\d;]*[a-z]/gi;
 const UNPRINTABLE =
   /[\x00-\x1f\x7f-\x9f\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069\ud800-\udfff]/gu;
 // oxlint-enable no-control-regex
-/** Up to the last `@`, because people leave `@` and `/` in a password unescaped. */
-const URL_PASSWORD = /(:\/\/[^\s:/]*):\S*@/g;
+/** Up to the last `@`, because people leave `@` and `/` in a password unescaped, or to the cut. */
+const URL_PASSWORD = /(:\/\/[^\s:/]*):(?:\S*@|\S{2000,}$)/g;
 const NAMED_PASSWORD = /(password=|pwd=)[^\s&;]+/gi;
 
 export const isShortText = (text: unknown): text is string =>
@@ -38,7 +38,16 @@ export function shortText(text: string): string {
 
 /** What was thrown, as a short text that is never empty. */
 export function shortError(error: unknown): string {
-  // When all addresses of a host refuse, Node.js throws an AggregateError without a message.
-  const inner: unknown = error instanceof AggregateError ? error.errors?.[0] : undefined;
-  return shortText(messageOf(error) || messageOf(inner ?? '')) || 'an error without a message';
+  let text = messageOf(error);
+  try {
+    const { message, errors, cause } = Object(error) as Partial<AggregateError>;
+    const { code } = Object(cause) as { readonly code?: unknown };
+    // When all addresses of a host refuse, Node.js throws an AggregateError without a message.
+    if (typeof message === 'string') text = message || messageOf(errors?.[0] ?? '');
+    // `fetch` says only that it has failed.
+    if (typeof code === 'string') text = `${shortText(text)} (${code})`;
+  } catch {
+    // A getter has thrown, so the plain text must do.
+  }
+  return shortText(text) || 'an error without a message';
 }

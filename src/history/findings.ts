@@ -1,4 +1,4 @@
-import { type Note, WITNESS_CUT_OFF, canRepeat, isBetter, keyOf, rowOf } from './note.ts';
+import { type Note, canRepeat, isBetter, keyOf, rowOf } from './note.ts';
 
 /** A question whose arguments were checked. */
 export interface Question {
@@ -9,10 +9,9 @@ export interface Question {
 }
 
 /** Whether the note is sure to become an entry of its own, whatever else is found. */
-const isCertain = ({ kind, isOwn, reason, outcome }: Note): boolean =>
-  kind === 'member'
-    ? reason !== 'failed' && outcome !== WITNESS_CUT_OFF
-    : isOwn && ['run', 'leader', 'exit', 'cordon', 'pause', 'share'].includes(kind);
+const isCertain = ({ kind, isOwn }: Note): boolean =>
+  kind === 'member' ||
+  (isOwn && ['run', 'leader', 'exit', 'cordon', 'pause', 'share'].includes(kind));
 
 /** Collects the members' answers to one question, and keeps the best note of each event. */
 export class Findings {

@@ -1,6 +1,6 @@
 import type { Findings } from './findings.ts';
 import { groups } from './lists.ts';
-import { type Note, WITNESS_CUT_OFF, canRepeat, memberKey, rowOf, tenureKey } from './note.ts';
+import { type Note, attemptKey, canRepeat, rowOf, tenureKey } from './note.ts';
 
 /** Nodes that say the same within this time speak of one event. */
 const SAME_EVENT_MS = 10_000;
@@ -21,13 +21,20 @@ export interface Told {
  * @param answered The boot of each member that has answered.
  */
 export function inOrder({ notes, sinceMs }: Findings, answered: Map<string, number>): Note[] {
-  const believed = [...notes.values()].filter((note) => {
+  const all = [...notes.values()];
+  // A node that is cut off cannot save the end of its run, so the next leader finds it unfinished.
+  const inferred = new Set(
+    all.filter(({ kind, isOwn }) => kind === 'run' && !isOwn).map(({ dueMs }) => dueMs),
+  );
+  const hasEnded = ({ outcome, dueMs }: Note): boolean =>
+    (outcome === 'done' || outcome === 'failed') && inferred.has(dueMs);
+  const ended = new Set(all.filter(hasEnded).map(attemptKey));
+  const believed = all.filter((note) => {
     if (note.atMs < sinceMs && note.kind !== 'lost') return false;
+    if (note.isOwn) return true;
     // A witness may hear of a leader late. That process would have told if it had begun by then.
-    if (note.kind === 'leader') return note.isOwn || answered.get(note.node) !== note.id;
-    // To a node that is cut off, all others seem to fail. Its lost quorum says that better.
-    if (note.kind !== 'member') return true;
-    return notes.get(memberKey(note, 'returned'))?.outcome !== WITNESS_CUT_OFF;
+    if (note.kind === 'leader') return answered.get(note.node) !== note.id;
+    return note.kind !== 'run' || !ended.has(attemptKey(note));
   });
   // Pages have the newest first, also within a millisecond.
   believed.reverse().sort((a, b) => a.atMs - b.atMs);

@@ -74,14 +74,14 @@ export const compact = (note: Note): Note => ({
 /** A template would stay in memory as a tree of its parts. */
 const key = (...parts: readonly (string | number)[]): string => parts.join(' ');
 
-/** The `outcome` of a member's return, if the witness itself had no quorum meanwhile. */
-export const WITNESS_CUT_OFF = 'cut-off';
-
 export const tenureKey = (kind: 'leader' | 'lost', name: string, term: number): string =>
   key(kind, name, term);
 
 export const memberKey = ({ node, id, term }: Note, reason: string): string =>
   key('member', node, id, term, reason === 'crashed' ? 'stopped' : reason);
+
+export const attemptKey = ({ name, term, dueMs, attempt }: Note): string =>
+  key('run', name, term, dueMs, attempt);
 
 /** The same for all notes of one event. */
 export function keyOf(note: Note): string {
@@ -89,8 +89,7 @@ export function keyOf(note: Note): string {
   if (kind === 'leader' || kind === 'lost') return tenureKey(kind, name, term);
   if (kind === 'member') return memberKey(note, reason);
   if (kind === 'voters') return key(kind, term, note.id, note.detail);
-  if (note.outcome === 'interrupted' && reason === '')
-    return key(kind, name, term, note.dueMs, note.attempt);
+  if (note.outcome === 'interrupted' && reason === '') return attemptKey(note);
   return key(note.node, note.atMs, note.id);
 }
 
@@ -109,8 +108,8 @@ export function isBetter(note: Note, other: Note): boolean {
 /** The election knows only that a lease was given up. The job may know why. */
 export const isVague = (reason: string): boolean => reason === 'released' || reason === 'handover';
 
-function weightOf({ isOwn, reason, outcome }: Note): number {
+function weightOf({ isOwn, reason }: Note): number {
   // A crash is only inferred, from a shutdown that nobody saw.
-  if (reason === 'crashed' || outcome === WITNESS_CUT_OFF) return 0;
+  if (reason === 'crashed') return 0;
   return !isOwn ? 1 : isVague(reason) ? 2 : 3;
 }

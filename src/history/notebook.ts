@@ -53,6 +53,8 @@ export class Notebook {
   readonly #lastOwn = new Map<string, Kept>();
   #serial = 0;
   #cost = 0;
+  /** The time of this process's last note. The clock in a copy may be wrong. */
+  #nowMs = 0;
 
   /** Rises with each note. */
   get serial(): number {
@@ -74,6 +76,7 @@ export class Notebook {
 
   /** Adds a new note of this process. @returns It as it is kept; null if a better one is. */
   write(fresh: Note): Note | null {
+    this.#nowMs = fresh.atMs;
     if (!canRepeat(fresh)) return this.#add(fresh, null)?.note ?? null;
     const subject = subjectOf(fresh);
     const last = this.#lastOwn.get(subject);
@@ -107,7 +110,7 @@ export class Notebook {
     this.#byKey.set(key, one);
     this.#cost += costOf(note);
     if (row !== null && row.kept.length > ROW_KEPT) this.#remove(row.kept[0]!);
-    if (this.#cost > COST_MAX) this.#makeRoom(note.atMs);
+    if (this.#cost > COST_MAX) this.#makeRoom();
     this.onAdded();
     return one;
   }
@@ -131,17 +134,17 @@ export class Notebook {
   }
 
   /** All notes, beginning with those that would be dropped last. */
-  rarestFirst(nowMs: number): Note[] {
-    return this.#ranked(nowMs).map(({ note }) => note);
+  rarestFirst(): Note[] {
+    return this.#ranked().map(({ note }) => note);
   }
 
   /**
    * The rare outlives the frequent: each sort of note gets the same room, and within a sort each
    * name does. So a flood pushes out only its own older notes.
    */
-  #ranked(nowMs: number): Kept[] {
+  #ranked(): Kept[] {
     const newestFirst = this.#sorted.toReversed();
-    const isStale = ({ note }: Kept): boolean => note.atMs < nowMs - STALE_MS;
+    const isStale = ({ note }: Kept): boolean => note.atMs < this.#nowMs - STALE_MS;
     const sorts = groups(
       newestFirst.filter((one) => !isStale(one)),
       (one) => (isFolded(one) ? '' : one.sort),
@@ -150,8 +153,8 @@ export class Notebook {
     return inTurns(byName).concat(newestFirst.filter(isStale));
   }
 
-  #makeRoom(nowMs: number): void {
-    const ranked = this.#ranked(nowMs);
+  #makeRoom(): void {
+    const ranked = this.#ranked();
     while (this.#cost > COST_AFTER_SWEEP) this.#drop(ranked.pop()!);
     this.#sorted = this.#sorted.filter(({ isDropped }) => !isDropped);
   }
@@ -195,13 +198,13 @@ export class Notebook {
 const continues = (note: Note, last: Note): boolean =>
   note.atMs >= last.atMs &&
   note.atMs - last.atMs < ROW_GAP_MS &&
-  note.term === last.term &&
+  (note.term === last.term || note.outcome === 'failed') && // a failure moves the schedule
   note.outcome === last.outcome &&
   note.reason === last.reason &&
   note.attempt === last.attempt &&
   note.isManual === last.isManual &&
   // The text of a warning has figures that change. Only an error makes a difference.
-  (note.detail === last.detail || note.outcome !== 'failed');
+  (note.outcome === 'failed' ? note.detail === last.detail : !note.detail === !last.detail);
 
 const following = (note: Note, last: Note): Note =>
   Object.assign(compact(note), {

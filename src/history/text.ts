@@ -13,7 +13,7 @@ const STOPPED: Readonly<Record<ChangeReason, string>> = {
   unhealthy: 'failed its health check',
   'job-failed': 'gave way because its job had failed',
   exited: 'gave way because its program had ended',
-  'client-failed': 'heard no more from the program that held the lease',
+  'client-failed': 'heard no more from exec, or the other client that had the lease',
   shutdown: 'was shut down',
   cordon: 'was cordoned',
   routine: 'passed the schedule on between two runs, as a routine move',
@@ -88,7 +88,7 @@ function ofMember(note: Note): string {
     case 'returned':
       return `answers again${after(note)}, without a restart`;
     case 'crashed':
-      return 'had ended without a shutdown: a crash, a kill or a power cut';
+      return 'had ended earlier, with no shutdown on record: probably a crash, a kill or a power cut';
     case 'frozen':
       return `did not run for ${span(note.spanMs ?? 0)}: the process was frozen, or its event loop blocked`;
     default:
@@ -128,7 +128,7 @@ function sentenceOf({ note, others, count, rowMs }: Told): string | null {
   const text = lookUp(TEXTS, note.kind)?.(note);
   if (text === undefined) return null;
   const who = others.length > OTHERS_NAMED ? `${others.length} more nodes` : listed(others);
-  const row = count > 1 ? `; the last of ${count} in ${span(rowMs)}` : '';
+  const row = count > 1 ? `; ${count} times in ${span(rowMs)}` : '';
   return `${text}${row}${who && `; the same on ${who}`}`;
 }
 

@@ -308,7 +308,7 @@ export class LocalNode implements NodePort {
     const untilHistoryIsKept = this.history.beginLeaving();
     if (this.#replica !== null) yield* this.#handOnVote(this.#replica);
     yield* leaveAfterOthersDrain(driver, () => this.closingLeftMs);
-    yield* untilHistoryIsKept(this.closingLeftMs);
+    yield* untilHistoryIsKept(() => this.closingLeftMs);
     if (driver.isClosed) return;
     // From here on, the election answers no message.
     const state = driver.election.leave(driver.runtime.now());

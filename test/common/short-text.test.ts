@@ -18,6 +18,10 @@ it.each([
 it('has words for whatever is thrown', () => {
   expect(shortError(new Error('x'.repeat(5_000_000)))).toHaveLength(200);
   expect(shortError(new AggregateError([new Error('connect ECONNREFUSED')]))).toMatch(/REFUSED/);
+  expect(shortError({ message: 'fetch failed', cause: { code: 'EPIPE' } })).toBe(
+    'fetch failed (EPIPE)',
+  );
+  expect(shortError(`a://u:${'p'.repeat(5_000)}@h`)).toBe('a://u:***@');
   expect(shortError(new Error())).toBe('an error without a message');
   expect(shortError(Object.create(null))).toMatch(/cannot be shown/);
 });

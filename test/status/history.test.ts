@@ -67,6 +67,23 @@ describe('a change of leader', () => {
     expect(told.sort()).toEqual(['b failed', 'b lost', 'b reached', 'b returned']);
   });
 
+  it('does not believe a node that was cut off and then rebooted', async () => {
+    const { cluster, of } = await running(poller);
+    cluster.disconnect('b');
+    await cluster.advance('30s');
+    cluster.kill('b');
+    await cluster.restart('b');
+    const failed = (await of('member')).filter(({ reason }) => reason === 'failed');
+    expect(failed).toMatchObject([{ node: 'b' }]);
+  });
+
+  it('has the time at which the lease of a frozen leader ended', async () => {
+    const { cluster, of } = await running(poller);
+    cluster.block(await cluster.leader('poller'), '60s');
+    await cluster.advance('70s');
+    expect(await of('lost', { since: '30s' })).toEqual([]);
+  });
+
   it('is explained after a power cut of all machines', async () => {
     const { cluster, of } = await running(poller);
     const previous = await cluster.leader('poller');
@@ -155,6 +172,37 @@ describe('a run', () => {
       { node, outcome: 'interrupted', attempt: 1 },
       { outcome: 'done', attempt: 2, error: null },
     ]);
+  });
+
+  it('that fails in a partition has one entry, which reaches the voters later', async () => {
+    let end;
+    const job = ({ attempt }) => attempt === 1 && new Promise((done) => (end = done)).then(fail);
+    const { cluster, of } = await running(nightly(job));
+    await cluster.advance('15s');
+    const node = await cluster.leader('backup');
+    cluster.disconnect(node);
+    end();
+    await cluster.advance('10s');
+    cluster.reconnect(node);
+    await cluster.advance('20s');
+    cluster.kill(node);
+    expect(await of('run')).toMatchObject([{ node, outcome: 'failed' }, { attempt: 2 }]);
+  });
+
+  it('that keeps failing has one line for each node', async () => {
+    const { of } = await running((node) => void node.schedule('tick', '* * * * * *', fail));
+    const runs = (await of('run')).filter(({ outcome }) => outcome === 'failed');
+    expect(runs.map(({ node }) => node).sort()).toEqual(voters);
+  });
+
+  it('is handed on over a slow link by a node without a disk', async () => {
+    const { cluster, of } = await running(() => {}, { voters });
+    const c = cluster.node('c');
+    for (let i = 0; i < 30; i += 1) void c.schedule(`tick-${i}`, '0-14 0 2 * * *', () => {});
+    await cluster.advance('30s');
+    cluster.degrade('c', { delay: '100ms' });
+    await cluster.until(c.close());
+    expect(await of('run', { name: 'tick-0' })).toHaveLength(15);
   });
 
   it('outlives a deploy of replicas', async () => {

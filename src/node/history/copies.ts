@@ -11,9 +11,10 @@ const GATHER_MS = 250;
 /** A failure goes at once, because its process may be about to end. */
 const FAILURE_PAGES_PER_SECOND = 20;
 const WAITING_MAX = 128;
-/** A node that stops has so many pages on their way, for as long as its goodbye may take. */
+/** A node that stops has so many pages on their way, and gives up after so long without one. */
 const PAGES_AT_ONCE = 8;
 const GOSSIP_TICKS = 5;
+const HEIR_TRIES = 2;
 const ROW_EVERY_MS = 300_000;
 
 /** Of a row of equal notes, the voters get the first, and then one every few minutes. */
@@ -26,19 +27,25 @@ export class Copies {
   readonly #exchange: Exchange;
   readonly #failures: Note[] = [];
   readonly #others: Note[] = [];
+  /** Notes that no voter has confirmed. Jobs often fail just when the network does. */
+  #unconfirmed: Note[] = [];
   readonly #rate = new RateLimit(FAILURE_PAGES_PER_SECOND);
   #isDue = false;
 
   constructor(driver: NodeDriver, exchange: Exchange) {
     this.#driver = driver;
     this.#exchange = exchange;
+    const sendAgain = (): void => this.toVoters(this.#unconfirmed.splice(0));
+    driver.events.on('joined', sendAgain);
+    driver.events.on('recovered', sendAgain);
   }
 
-  toVoters(note: Note): void {
-    const isFailure = note.outcome === 'failed' || note.reason === 'job-failed';
-    if (!isFailure && !isMilestone(note)) return;
-    const waiting = isFailure ? this.#failures : this.#others;
-    if (waiting.length < WAITING_MAX) waiting.push(note);
+  toVoters(notes: readonly Note[]): void {
+    for (const note of notes) {
+      const isFailure = note.outcome === 'failed' || note.reason === 'job-failed';
+      const waiting = isFailure ? this.#failures : this.#others;
+      if ((isFailure || isMilestone(note)) && waiting.length < WAITING_MAX) waiting.push(note);
+    }
     this.#flush();
   }
 
@@ -58,8 +65,13 @@ export class Copies {
   #sendPage(waiting: Note[]): void {
     const { voters } = this.#driver.election.configuration;
     const page = this.#takePage(waiting);
+    this.#unconfirmed = this.#unconfirmed.concat(page.notes).slice(-WAITING_MAX);
+    const onAnswer = (answer: Body<'kept'> | null): void => {
+      if (answer === null) return;
+      this.#unconfirmed = this.#unconfirmed.filter((note) => !page.notes.includes(note));
+    };
     for (const peer of this.#exchange.peers)
-      if (voters.includes(peer.name)) this.#exchange.request(peer, page, () => {});
+      if (voters.includes(peer.name)) this.#exchange.request(peer, page, onAnswer);
   }
 
   /**
@@ -67,9 +79,12 @@ export class Copies {
    *
    * @returns Waits for the rest of that, but for no longer than the caller has left.
    */
-  toHeir(notes: Note[]): (leftMs: number) => Waits {
+  toHeir(notes: Note[]): (leftMs: () => number) => Waits {
     const { runtime, settings } = this.#driver;
-    const endUs = runtime.elapsedUs() + GOSSIP_TICKS * settings.membership.gossipTickUs;
+    // With a state directory, the notes come back with the node, so a quick restart matters more.
+    const hasFile = settings.election.isDurable && settings.replicas === undefined;
+    const patienceUs = (hasFile ? 1 : GOSSIP_TICKS) * settings.membership.gossipTickUs;
+    let endUs = runtime.elapsedUs() + patienceUs;
     let heirs = this.#exchange.peers;
     let onTheirWay = 0;
     const sendMore = (): void => {
@@ -82,18 +97,21 @@ export class Copies {
             // Silence may be a lost datagram, so that member gets another turn.
             if (answer === null) heirs.push(heir);
             notes.unshift(...page.notes);
-          }
+          } else if (!hasFile) endUs = runtime.elapsedUs() + patienceUs;
           if (!this.#driver.isClosed) sendMore();
         };
         onTheirWay += 1;
-        this.#exchange.request(heir, page, onAnswer, 1);
+        this.#exchange.request(heir, page, onAnswer, HEIR_TRIES);
       }
     };
     sendMore();
     const isOver = (): boolean => onTheirWay === 0 || this.#exchange.peers.length === 0;
     return function* (leftMs): Waits {
-      const mostMs = Math.min(leftMs, ms(endUs - runtime.elapsedUs()));
-      if (mostMs > 0 && !isOver()) yield { until: isOver, mostMs };
+      while (!isOver()) {
+        const mostMs = Math.min(leftMs(), ms(endUs - runtime.elapsedUs()));
+        if (mostMs < 1) return;
+        yield { until: isOver, mostMs };
+      }
     };
   }
 

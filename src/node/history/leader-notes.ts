@@ -120,8 +120,10 @@ export class LeaderNotes {
     return { reason: leaderlessMs === null ? 'unknown' : 'released' };
   }
 
-  #ofLost({ election: name, term, reason, blockedMs }: LostEvent): Facts {
-    const facts = { kind: 'lost', name, term } as const;
+  #ofLost({ election: name, term, reason, blockedMs, overrunMs }: LostEvent): Facts {
+    // A frozen process learns of the end late.
+    const atMs = Math.floor(this.#driver.runtime.now().wallMs - overrunMs);
+    const facts = { kind: 'lost', name, term, atMs } as const;
     const cordon = readCordon(this.#driver.tags.cordon[0] ?? {});
     if (cordon?.isOn === true && isVague(reason))
       return { ...facts, reason: 'cordon', detail: cordon.reason };

@@ -2,7 +2,7 @@ import { ms } from '../../common/clocks.ts';
 import { type Member, isRunning } from '../../common/member.ts';
 import { isVisitor } from '../../common/visitors.ts';
 import { listed } from '../../common/words.ts';
-import { type Facts, WITNESS_CUT_OFF } from '../../history/note.ts';
+import type { Facts } from '../../history/note.ts';
 import type { NodeDriver } from '../driver.ts';
 import type { QuorumEvent, VotersEvent } from '../events/types.ts';
 
@@ -83,19 +83,21 @@ export class MemberNotes {
     if (state === 'left') {
       this.#noteOf(member, 'stopped');
       this.#onEnd(name, 'shutdown');
-    } else if (state === 'failed' && isRunning(before)) {
+    } else if (state === 'failed' && isRunning(before) && !this.#wasCutOff(seen)) {
       seen.failedIn = incarnation;
       this.#noteOf(member, 'failed', { term: incarnation, spanMs });
-      if (!this.#wasCutOff(seen)) this.#onEnd(name, 'failed');
+      this.#onEnd(name, 'failed');
     } else if (failedIn !== null) {
       seen.failedIn = null;
-      const outcome = this.#wasCutOff(seen) ? WITNESS_CUT_OFF : '';
-      this.#noteOf(member, 'returned', { term: failedIn, spanMs, outcome });
+      this.#noteOf(member, 'returned', { term: failedIn, spanMs });
     }
     seen.silentMs = state === 'alive' ? null : (silentMs ?? this.#nowMs);
   }
 
-  /** Whether this node has lacked a quorum at any time since that member fell silent. */
+  /**
+   * Whether this node has lacked a quorum since that member fell silent. To a node that is cut off
+   * all others seem to fail, so it notes only the loss of its quorum.
+   */
   #wasCutOff({ silentMs }: Seen): boolean {
     return this.#lostMs !== null || this.#reachedMs > (silentMs ?? this.#nowMs);
   }

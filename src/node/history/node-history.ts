@@ -52,7 +52,7 @@ export class NodeHistory {
   note(facts: Facts): void {
     const note = this.#write(this.leaders.placeRun(facts));
     if (note !== null && (note.isOwn || note.kind === 'run') && this.#driver.isOpen)
-      this.#copies.toVoters(note);
+      this.#copies.toVoters([note]);
   }
 
   /** Call this when the notes of earlier processes are in the book. The last may have crashed. */
@@ -72,12 +72,11 @@ export class NodeHistory {
   }
 
   /** Begins to hand the notes to a member that stays. @returns See `Copies.toHeir`. */
-  beginLeaving(): (leftMs: number) => Waits {
+  beginLeaving(): (leftMs: () => number) => Waits {
     this.#members.noteStop();
     // A node without jobs has seen only what the others have seen too.
     const hasNews = this.book.findLast(({ name }) => name !== '') !== undefined;
-    const { wallMs } = this.#driver.runtime.now();
-    return this.#copies.toHeir(hasNews ? this.book.rarestFirst(wallMs) : []);
+    return this.#copies.toHeir(hasNews ? this.book.rarestFirst() : []);
   }
 
   end(): void {
