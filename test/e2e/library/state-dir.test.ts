@@ -64,7 +64,7 @@ it('an agent protects its state from other users, and warns if they can read its
   expect(permissions(stateDir)).toBe('700');
   const files = readdirSync(stateDir);
   expect(new Set(files.map((file) => file.split('.')[2]))).toEqual(
-    new Set(['journal', 'peers', 'shutdown', 'starts', 'voter']),
+    new Set(['history', 'journal', 'peers', 'shutdown', 'starts', 'voter']),
   );
   for (const file of files) expect(permissions(join(stateDir, file)), file).toBe('600');
   chmodSync(stateDir, 0o750);
