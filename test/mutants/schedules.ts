@@ -102,14 +102,6 @@ const BUGS: readonly Omit<Mutant, 'workload'>[] = [
     replace: 'if (false)',
   },
   {
-    id: 'run-requests-go-first',
-    bug: 'manual runs always go before a regular one',
-    seed: 5,
-    file: STEPS,
-    find: 'waiting.find((one) => KINDS.indexOf(kindOf(one)) > lastTurn) ?? waiting[0]',
-    replace: 'waiting.at(-1)',
-  },
-  {
     id: 'run-stays-on-sick-node',
     bug: 'a schedule stays on a node where it always fails',
     seed: 2,
@@ -144,6 +136,14 @@ export const TESTED_SCHEDULE_BUGS: readonly TestedMutant[] = [
       'test/jobs/controls.test.ts',
       'at-most-once begins no time twice after a doubtful record and with one slow clock',
     ],
+  },
+  {
+    id: 'run-requests-go-first',
+    bug: 'manual runs always go before a regular one',
+    file: STEPS,
+    find: 'waiting.find((one) => KINDS.indexOf(kindOf(one)) > lastTurn) ?? waiting[0]',
+    replace: 'waiting.at(-1)',
+    test: ['test/jobs/control-calls.test.ts', 'on the leader let both kinds of run begin'],
   },
   {
     id: 'run-dropped-in-pause',
