@@ -111,9 +111,10 @@ export class Inquiries {
   }
 
   async #page(member: Member, ask: Body<'ask'>): Promise<Body<'page'> | null> {
+    // A quick answer would be read in the same turn of the event loop, and so would the next.
+    await this.#nextTurn();
     if (member.name !== this.#driver.settings.name)
       return new Promise((done) => this.#exchange.request(member, ask, done));
-    await this.#nextTurn();
     return this.#driver.isClosed ? null : this.#ownPage(ask);
   }
 
