@@ -12,7 +12,7 @@ export interface Exposure {
 
 /** The files of all releases, and their temporary ones. */
 const OUR_FILE =
-  /\.(?:voter|shutdown|peers|starts|process|hand-on|equal-votes|journal|cordon)(?:\.json|\.[0-9a-f]+)?(?:\.new)?$/;
+  /\.(?:voter|shutdown|peers|starts|history|process|hand-on|equal-votes|journal|cordon)(?:\.json|\.[0-9a-f]+)?(?:\.new)?$/;
 
 /**
  * Creates the directory so that only its owner can access it. An existing directory is not changed,
