@@ -21,7 +21,12 @@ async function start(files) {
   const cwd = project({ ...files, 'cluster.key': (await run('keygen')).stdout });
   const env = { ...process.env, PORT: '0' };
   const child = spawn(process.execPath, ['main.mjs'], { cwd, env });
-  onTestFinished(() => void child.kill('SIGKILL'));
+  // Its workers share its pipes, and may write to the folder until they have closed them.
+  const closed = new Promise((done) => child.once('close', done));
+  onTestFinished(async () => {
+    child.kill('SIGKILL');
+    await closed;
+  });
   let output = '';
   for (const stream of [child.stdout, child.stderr]) stream.on('data', (text) => (output += text));
   const says = async (pattern) => {
