@@ -653,7 +653,7 @@ export class ClusterNode implements AsyncDisposable {
   }
 
   /**
-   * What has happened: runs, changes of leaders with their reasons, and members that came and went.
+   * Lists past runs, changes of leaders with their reasons, and members that came and went.
    * It asks all members, and needs no quorum.
    *
    * @throws BellwetherError `ERR_OPTIONS`, also for a name that no member knows; `ERR_CLOSED`; the

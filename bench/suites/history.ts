@@ -15,7 +15,7 @@ import type { Row, Table } from '../support/table.ts';
 import type { Orders } from './history/member.ts';
 
 /**
- * What the history costs beside release 0.5, which has none, and how fast it answers.
+ * The history's cost beside release 0.5, which has none, and the speed of its answers.
  *
  * `[cost] [answer]`
  */

@@ -28,7 +28,7 @@ interface Asked {
 
 /** The agent waits for slow members for 20 s. */
 const TIMEOUT_MS = 30_000;
-/** Who names a time wants to see all of it. */
+/** The default with `--since` is higher, so that the answer covers the whole period. */
 const SINCE_LIMIT = 1_000;
 const MISSING_NAMED = 10;
 

@@ -36,7 +36,7 @@ export function shortText(text: string): string {
   return cut.split('').join('');
 }
 
-/** What was thrown, as a short text that is never empty. */
+/** Describes a thrown value in a short text that is never empty. */
 export function shortError(error: unknown): string {
   let text = messageOf(error);
   try {

@@ -44,7 +44,7 @@ interface Entry<Kind> {
   readonly at: Date;
   readonly kind: Kind;
   readonly node: string;
-  /** What happened to `node`. For people; may change between versions. */
+  /** A sentence about `node`. Its wording may change between versions. */
   readonly text: string;
 }
 

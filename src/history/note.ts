@@ -46,7 +46,7 @@ export const NOTE = new MessageTable('One thing that a node did or saw.', {
 /** A note never changes. Several nodes may have notes of one event. */
 export type Note = ValuesOf<typeof NOTE.fields>;
 
-/** What a node has to say. The rest of a note has defaults. */
+/** The fields that a caller gives for a new note. The others have defaults. */
 export type Facts = Partial<Note> & { readonly kind: HistoryEntry['kind'] };
 
 /** A note that a table has read is a hash table in V8, with three times the size of this copy. */

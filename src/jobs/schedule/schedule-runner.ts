@@ -54,7 +54,7 @@ export class ScheduleRunner<L extends ScheduleLease> {
   /** The name held the text of another job. */
   #wasForeign = false;
   #running: OpenRun | null = null;
-  /** What the reports add, from the start of a job until its end is saved. */
+  /** The running job's start and error, kept for its reports until its end is saved. */
   #job: { readonly sinceMs: number; error: string | null } | null = null;
   /** See `manualMsAfter`. */
   #manualMs = 0;

@@ -106,7 +106,7 @@ export class LeaderNotes {
     return { ...facts, previous: former.node, previousTerm: former.term, ...why };
   }
 
-  /** What this node can tell. A note of the former leader overrules it. */
+  /** Infers why a tenure ended. A note of the former leader overrules this. */
   #whyEnded(name: string, { node, term }: Tenure, leaderlessMs: number | null): Partial<Facts> {
     const { membership, settings } = this.#driver;
     const lost = this.#book.get(tenureKey('lost', name, term));
