@@ -11,19 +11,33 @@ export function machineId(text: string, source: 'named' | 'detected'): number {
   return source === 'named' ? (hash | 1) >>> 0 : (hash & ~1) >>> 0 || 2;
 }
 
-/** Members by name → their machines. A machine is called after the first of its members by name. */
+/** Members by name → their machines. A machine is called after one of its members. */
 export type Machines = ReadonlyMap<string, string>;
+
+const hasEnded = (state: Member['state'] | undefined): boolean =>
+  state === 'failed' || state === 'left';
 
 /**
  * Groups members by machine. Two members share one if they have the same id or the same IP address.
  * The address covers nodes of 0.2, which have no id, and containers behind the ports of one host.
  * It does not count if the user has named the machine, or if a member with an id has ended: its
  * address may have gone to another machine.
+ *
+ * A machine gets the name that an operator is most likely to find there: a running member goes
+ * before one that has ended, then one of `voters` before others, and then the first by name.
  */
 export function machinesOf(
   members: Iterable<Pick<Member, 'name' | 'address' | 'machine'> & Partial<Pick<Member, 'state'>>>,
+  voters: readonly string[] = [],
 ): Machines {
-  const sorted = [...members].sort((a, b) => (a.name < b.name ? -1 : 1));
+  const sorted = [...members].sort(
+    (a, b) =>
+      Number(hasEnded(a.state)) - Number(hasEnded(b.state)) ||
+      Number(voters.includes(b.name)) - Number(voters.includes(a.name)) ||
+      (a.name < b.name ? -1 : 1),
+  );
+  const places = new Map(sorted.map(({ name }, i) => [name, i]));
+  const byPlace = (a: string, b: string): number => places.get(a)! - places.get(b)!;
   const parents = new Map<string, string>();
   const rootOf = (name: string): string => {
     const parent = parents.get(name);
@@ -32,11 +46,11 @@ export function machinesOf(
   const firstWith = new Map<string | number, string>();
   for (const { name, address, machine, state } of sorted) {
     const marks: (string | number)[] = machine === undefined ? [] : [machine];
-    const hasEnded = state === 'failed' || state === 'left';
-    if (machine === undefined || (machine % 2 === 0 && !hasEnded)) marks.push(hostOf(address));
+    if (machine === undefined || (machine % 2 === 0 && !hasEnded(state)))
+      marks.push(hostOf(address));
     for (const mark of marks) {
       if (!firstWith.has(mark)) firstWith.set(mark, name);
-      const [first, second] = [rootOf(firstWith.get(mark)!), rootOf(name)].sort();
+      const [first, second] = [rootOf(firstWith.get(mark)!), rootOf(name)].sort(byPlace);
       if (first !== second) parents.set(second!, first!);
     }
   }

@@ -79,4 +79,6 @@ export interface MembershipHost {
   notify(change: MembershipChange): void;
   /** Whether the node knows of no change of the voters that its cluster was created with. */
   hasFirstVoters?(): boolean;
+  /** The voters in force. */
+  voters?(): readonly string[];
 }

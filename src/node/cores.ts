@@ -62,6 +62,7 @@ export function createCores(
       probe: (to, message) => wire.probe(message, to),
       notify: (change) => handlers.onMembership(change),
       hasFirstVoters: (): boolean => isAsGiven(election.configuration),
+      voters: (): readonly string[] => election.configuration.voters,
     },
     now.elapsedUs,
   );

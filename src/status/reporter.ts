@@ -61,7 +61,7 @@ export class StatusReporter {
     const all = allElections(survey, known).filter(({ name }) => !isControls(name));
     const leads = leadsOf(all);
     const isVoter = (name: string): boolean => voters.some((voter) => voter.name === name);
-    const machines = machinesOf(known);
+    const machines = machinesOf(known, port.voters().voters);
     const members = known.map(({ name, address, state, version = null, tags }) => ({
       name,
       address,

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { machinesOf } from '../../src/common/machines.ts';
 import type { ClusterNode } from '../../src/cluster-node.ts';
 import type { NodeOptions } from '../../src/options/options.ts';
 import { TestMachines } from '../support/machines.ts';
@@ -49,12 +50,38 @@ it('a node is ready while it reaches the voters, however many short-lived member
   for (const name of workers) world.kill(name);
   await world.run(20_000);
   for (const node of nodes) {
-    expect(node.state).toBe('minority');
+    expect(node.state).toBe('joined');
     expect(node.health()).toMatchObject({ ready: true, reasons: [] });
   }
   world.link = () => false;
   await world.run(10_000);
   expect(nodes[0]!.health().ready).toBe(false);
+});
+
+it('a node is in a minority only while it is apart from most voters', async () => {
+  const { world } = await three();
+  for (const name of ['w1', 'w2']) world.start(name, { voters });
+  await world.run(3_000);
+  const statesApart = async (...side: string[]) => {
+    world.link = (from, to) => side.includes(from) === side.includes(to);
+    await world.run(4_000);
+    return side.map((name) => world.node(name).state);
+  };
+  expect(await statesApart('a', 'w1')).toEqual(['minority', 'minority']);
+  expect(await statesApart(...voters, 'w1', 'w2')).not.toContain('minority');
+  expect(await statesApart('a', 'b')).not.toContain('minority');
+  expect(world.node('a').members.filter(({ state }) => state === 'failed')).toHaveLength(3);
+});
+
+it('a machine is named after a member that runs, and after a voter if it has one', () => {
+  const nameOf = (states) => {
+    const members = Object.keys(states).map((name) => ({ name, state: states[name] }));
+    const placed = members.map((member) => ({ ...member, address: '10.0.0.1:1', machine: 2 }));
+    return [...new Set(machinesOf(placed, ['voter']).values())];
+  };
+  expect(nameOf({ a: 'failed', b: 'left', d: 'alive', c: 'alive' })).toEqual(['c']);
+  expect(nameOf({ a: 'failed', b: 'alive', voter: 'alive' })).toEqual(['voter']);
+  expect(nameOf({ a: 'failed', voter: 'failed' })).toEqual(['voter']);
 });
 
 it('the explanation of a member says nothing about elections', async () => {

@@ -1,3 +1,5 @@
+import { majorityOf } from '../../common/majority.ts';
+import { isRunning } from '../../common/member.ts';
 import type { Context } from '../context.ts';
 import type { SelfState } from '../host.ts';
 import type { Join } from '../lifecycle/join.ts';
@@ -104,7 +106,7 @@ export class SelfMonitor {
         'isolated',
         [`the operating system cannot send to ${this.#ctx.unreachable.size} addresses of members`],
       ];
-    if (failed > running)
+    if (failed > running && !this.#isWithMostVoters())
       return [
         'minority',
         [
@@ -114,6 +116,14 @@ export class SelfMonitor {
     const unwell = this.#unwell();
     if (unwell.length > 0) return ['degraded', unwell];
     return ['joined', failed === 0 ? [] : [`${membersAre(failed)} considered failed`]];
+  }
+
+  /** Workers that were killed count as failed for a day, so their number alone shows no split. */
+  #isWithMostVoters(): boolean {
+    const { host, table } = this.#ctx;
+    const voters = host.voters?.() ?? [];
+    const running = voters.filter((name) => isRunning(table.members.get(name) ?? null));
+    return running.length >= majorityOf(voters.length);
   }
 
   #unwell(): readonly string[] {
