@@ -20,7 +20,7 @@ export interface Health extends Pick<HealthCheck, 'poll' | 'take' | 'forget' | '
 export class HealthCheck {
   readonly #election: string;
   readonly #isHealthy: () => unknown;
-  readonly #logger: Logger;
+  readonly #logger: Pick<Logger, 'warn'>;
   readonly #renewMs: number;
   readonly #timeoutMs: number;
   /**
@@ -35,7 +35,12 @@ export class HealthCheck {
   /** Called when an answer has come. */
   onAnswer = (): void => {};
 
-  constructor(election: string, isHealthy: () => unknown, times: Times, logger: Logger) {
+  constructor(
+    election: string,
+    isHealthy: () => unknown,
+    times: Times,
+    logger: Pick<Logger, 'warn'>,
+  ) {
     this.#election = election;
     this.#isHealthy = isHealthy;
     this.#logger = logger;

@@ -103,7 +103,7 @@ function leadReserved(
     overrides.health ??
     (options.isHealthy === undefined
       ? null
-      : new HealthCheck(name, options.isHealthy, { renewMs, leaseMs }, port.logger));
+      : new HealthCheck(name, options.isHealthy, { renewMs, leaseMs }, port.events.jobLog));
   const watch = health && new HealthWatch(port, health, renewMs, onUnhealthyLeader);
   const nowMs = (): number => ms(port.runtime.elapsedUs());
 

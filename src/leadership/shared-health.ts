@@ -26,7 +26,7 @@ export class SharedHealth {
     this.#port = port;
     this.#renewMs = ms(renewUs);
     const times = { renewMs: this.#renewMs, leaseMs: ms(leaseUs) };
-    this.#check = new HealthCheck(name, isHealthy, times, port.logger);
+    this.#check = new HealthCheck(name, isHealthy, times, port.events.jobLog);
   }
 
   /** The first answer, until three in a row say otherwise. */

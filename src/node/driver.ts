@@ -107,7 +107,7 @@ export class NodeDriver {
     this.logger = GuardedLogger.of(logger);
     this.#write = write;
     this.#observer = observer;
-    this.events = new Events(this.logger, runtime);
+    this.events = new Events(this.logger, runtime, this);
     this.check = new Arguments(this.events.argumentWarning);
     this.tags = new NodeTags(settings.tags);
     this.dispatch = new Dispatch(

@@ -71,7 +71,7 @@ class RemoteNode {
     this.settings = settings;
     this.runtime = runtime;
     this.logger = GuardedLogger.of(logger);
-    this.events = new Events(this.logger, runtime);
+    this.events = new Events(this.logger, runtime, this);
     this.check = new Arguments(this.events.argumentWarning);
     this.#channel = channel;
     this.#memory = memory;

@@ -324,7 +324,11 @@ describe('another cluster', () => {
   it('with the same name but other first voters causes one warning a minute, beside those about other clusters', () => {
     const told: string[] = [];
     let nowUs = 0;
-    const events = new Events(silentLogger, { elapsedUs: () => nowUs });
+    const events = new Events(
+      silentLogger,
+      { elapsedUs: () => nowUs },
+      { setTimer: () => () => {} },
+    );
     events.on('warning', ({ code, details }) =>
       told.push([code, ...Object.values(details)].join(' ')),
     );

@@ -22,7 +22,11 @@ function watch(
 ): { wake: (lateUs: number, nowUs: number) => void; told: [string, object][] } {
   const told: [string, object][] = [];
   let clockUs = 0;
-  const events = new Events(silentLogger, { elapsedUs: () => clockUs });
+  const events = new Events(
+    silentLogger,
+    { elapsedUs: () => clockUs },
+    { setTimer: () => () => {} },
+  );
   events.on('warning', ({ code, details }) => told.push([code, details]));
   const fit = new SlowHostWatch(election, (code, details) => events.warn(code, details));
   const configuration = namedVoters(roundTripsMs.map((_, i) => String(i)));

@@ -28,7 +28,7 @@ function keyed(
     warnings: [] as string[],
     ids: '',
     keys: null,
-    events: new Events(silentLogger, { elapsedUs: () => 0 }),
+    events: new Events(silentLogger, { elapsedUs: () => 0 }, { setTimer: () => () => {} }),
     driver: {
       changeTags: (change: (tags: NodeTags) => void) => {
         const tags = new NodeTags({});

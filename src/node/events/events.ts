@@ -17,6 +17,8 @@ import {
   formatWarning,
 } from '../../common/warnings.ts';
 import { WarningLimiter } from '../../common/warnings/warning-limiter.ts';
+import type { TimerSource } from '../../waiting.ts';
+import { JobLog } from './job-log.ts';
 import type {
   LostEvent,
   MemberEvent,
@@ -41,6 +43,7 @@ export class Events {
   readonly #listeners = new Map<keyof NodeEvents, Set<Listener<never>>>();
   readonly #logger: Logger;
   readonly #limiter: WarningLimiter;
+  readonly jobLog: JobLog;
   /** How many times a listener has thrown or rejected. */
   failures = 0;
   /** Chooses the asynchronous context in which listeners run. */
@@ -53,9 +56,11 @@ export class Events {
   #ofStart: Warning[] = [];
 
   /** @param logger Must not throw. */
-  constructor(logger: Logger, clock: Pick<Runtime, 'elapsedUs'>) {
+  constructor(logger: Logger, clock: Pick<Runtime, 'elapsedUs'>, timers: TimerSource) {
     this.#logger = logger;
     this.#limiter = new WarningLimiter(() => ms(clock.elapsedUs()));
+    this.jobLog = new JobLog(logger, timers);
+    this.on('closed', () => this.jobLog.flush());
   }
 
   /**
@@ -156,7 +161,7 @@ export class Events {
 
   jobFailed(facts: JobFacts, error: unknown): void {
     const details = { ...facts, message: messageOf(error) };
-    this.#logger.error(
+    this.jobLog.error(
       { ...details, err: error },
       `job-failed: ${formatWarning('job-failed', details)}`,
     );

@@ -30,7 +30,7 @@ class Looking {
   readonly sent: Announcement[] = [];
   readonly joined: (readonly string[])[] = [];
   readonly warnings: string[] = [];
-  readonly events = new Events(silentLogger, { elapsedUs: () => 0 });
+  readonly events = new Events(silentLogger, { elapsedUs: () => 0 }, { setTimer: () => () => {} });
   readonly members: { name: string; state: string; address: string }[] = [
     { name: 'me', state: 'alive', address: '127.0.0.1:7946' },
   ];
