@@ -68,7 +68,7 @@ const TASKS: Readonly<Record<string, Commands>> = {
   },
   Operate: {
     schedule: [
-      'run a schedule now, cancel its run, pause it or resume it',
+      'run a schedule now, cancel its run, pause, resume or remove it',
       async () => (await import('./client/schedule.ts')).scheduleCommand(),
     ],
     cordon: [

@@ -347,6 +347,20 @@ export class ClusterNode implements AsyncDisposable {
   }
 
   /**
+   * Deletes what the voters keep of a schedule that has ended on every node: its last run, its
+   * pause and its requests. If the name is scheduled again, it begins as a new schedule. Any node
+   * may call this, and several may at once.
+   *
+   * @returns Whether the voters had a record of the schedule.
+   * @throws BellwetherError `ERR_BUSY` if this node has the schedule, or another one still has it
+   * after ten seconds and two leases; `ERR_OPTIONS` if the name has the saved value of another kind
+   * of job; `ERR_TIMEOUT`; `ERR_VERSION` if most voters run release 0.2; `ERR_CLOSED`
+   */
+  removeSchedule(name: string): Promise<boolean> {
+    return this.#jobs.removeSchedule(name);
+  }
+
+  /**
    * Shares `items` evenly among the nodes that call this. Each item is an election, for which `job`
    * runs as under `lead`.
    *

@@ -22,7 +22,7 @@ interface ScheduleFlags extends ClientFlags, VisitFlags {
 
 export function scheduleCommand(): Command {
   return addVisitOptions(clientCommand('schedule'))
-    .addArgument(new Argument('<ACTION>').choices(['run', 'cancel', 'pause', 'resume']))
+    .addArgument(new Argument('<ACTION>').choices(['run', 'cancel', 'pause', 'resume', 'remove']))
     .argument('<NAME>', 'the name of the schedule; for exec, its --election')
     .option(
       '--due <TIME>',

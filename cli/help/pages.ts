@@ -68,7 +68,7 @@ export const PAGES: Readonly<Record<string, HelpPage>> = {
       'SIGTERM, SIGINT or SIGHUP: resign, leave, exit 0; a second one exits at once.',
     ],
     details: [
-      'With --control, the agent reads commands from standard input, one per line: resign [ELECTION], handover ELECTION NODE, forget JOB, campaign ELECTION, cordon [REASON], cordon-strict [REASON], uncordon [REASON], leave, members, leader [ELECTION], explain [ELECTION|NODE], voters [...], keys reload, metrics, tag K=V, priority N, schedule run|cancel|pause|resume NAME.',
+      'With --control, the agent reads commands from standard input, one per line: resign [ELECTION], handover ELECTION NODE, forget JOB, campaign ELECTION, cordon [REASON], cordon-strict [REASON], uncordon [REASON], leave, members, leader [ELECTION], explain [ELECTION|NODE], voters [...], keys reload, metrics, tag K=V, priority N, schedule run|cancel|pause|resume|remove NAME.',
       'With --http, everybody who can reach the port can GET /history, /members, /leader?election=, /explain?about=, /health and /live as JSON, /metrics for Prometheus, and a live page at /ui. GET /leading/NAME answers 200 while the agent or one of its clients leads NAME, and 503 otherwise.',
       "Programs in any language take leases through the agent's Unix socket: POST /v1/leases. So do `bellwether lock` and `bellwether exec --agent`. An agent that is asked to end first waits for them to stop, for as long as each may drain.",
     ],
@@ -183,6 +183,7 @@ export const PAGES: Readonly<Record<string, HelpPage>> = {
       'bellwether schedule run backup --due 2026-03-02T03:00Z',
       'bellwether schedule cancel backup',
       'bellwether schedule pause backup --reason migration --for 2h',
+      'bellwether schedule remove old-backup',
       '# needs no agent anywhere',
       'bellwether schedule resume backup --join app-1 --key-file cluster.key',
     ],
@@ -193,8 +194,8 @@ export const PAGES: Readonly<Record<string, HelpPage>> = {
       ...VISIT_FLAGS,
     },
     notes: [
-      'Controls a schedule of the library or of `exec --schedule`, whichever machine runs it. run starts one run now, also during a pause. cancel stops the run in progress or drops its retry, and succeeds also if there is none. After pause, no regular run begins until resume, and nothing is made up for.',
-      'Exit code 0 when the request is stored; 1 without a quorum, or if the leader is too old; 2 for an unknown name or a wrong --due.',
+      'Controls a schedule of the library or of `exec --schedule`, whichever machine runs it. run starts one run now, also during a pause. cancel stops the run in progress or drops its retry, and succeeds also if there is none. After pause, no regular run begins until resume, and nothing is made up for. remove deletes the record of a schedule that you have stopped on every machine, and succeeds also if there is none.',
+      'Exit code 0 when the request is stored; 1 without a quorum, if the leader is too old, or if a schedule to remove still runs; 2 for an unknown name or a wrong --due.',
     ],
   },
   'bellwether cordon': {

@@ -5,13 +5,15 @@ import { DUE_RULE, parseDue } from '../jobs/schedule/due-text.ts';
 import { optionsError } from '../options/election-options.ts';
 
 export const SCHEDULE_USAGE =
-  'schedule run NAME [due=TIME], schedule cancel|resume NAME, schedule pause NAME [for=MS] [REASON]';
+  'schedule run NAME [due=TIME], schedule cancel|resume|remove NAME, schedule pause NAME [for=MS] [REASON]';
 
 export interface ScheduleControlled {
   readonly message: string;
   readonly warnings: readonly string[];
   /** With `cancel`: whether there was a run. */
   readonly cancelled?: boolean;
+  /** With `remove`: whether there was a record. */
+  readonly removed?: boolean;
 }
 
 /** Carries out the words after `schedule`. */
@@ -22,6 +24,7 @@ export async function runScheduleControl(
   if (action === 'pause') return pauseSchedule(node, name, rest);
   if (action === 'run' && rest.length <= 1 && (rest[0]?.startsWith('due=') ?? true))
     return runSchedule(node, name, rest[0]?.slice('due='.length));
+  if (action === 'remove' && rest.length === 0) return removeSchedule(node, name);
   if (rest.length > 0 || (action !== 'cancel' && action !== 'resume'))
     throw optionsError(`usage: ${SCHEDULE_USAGE}`);
   if (action === 'resume') {
@@ -33,6 +36,14 @@ export async function runScheduleControl(
     ? `the run of '${name}' is cancelled, and is not repeated`
     : `'${name}' has no run in progress and no waiting retry`;
   return { message, warnings: [], cancelled };
+}
+
+async function removeSchedule(node: ClusterNode, name: string): Promise<ScheduleControlled> {
+  const removed = await node.removeSchedule(name);
+  const message = removed
+    ? `'${name}' is removed; if a node schedules it again, it begins as a new schedule`
+    : `the voters have no record of a schedule '${name}'`;
+  return { message, warnings: [], removed };
 }
 
 async function runSchedule(

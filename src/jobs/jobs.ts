@@ -37,6 +37,7 @@ import { DISTRIBUTION_NAME_MAX } from './items.ts';
 import { JobWatch } from './job-watch.ts';
 import { ControlsWriter } from './schedule/controls-writer.ts';
 import { ScheduleCalls } from './schedule/schedule-calls.ts';
+import { ScheduleRemoval } from './schedule/schedule-removal.ts';
 import { explainSchedule } from './schedule/schedule-text.ts';
 import {
   type Run,
@@ -167,6 +168,13 @@ export class Jobs {
       () => (this.#schedules.has(name) ? busy('schedule', name) : busyElection(name)),
       () => this.#runSchedule(schedule, run, hasHealth, options.signal),
     );
+  }
+
+  async removeSchedule(name: string): Promise<boolean> {
+    const { watch, roster } = this;
+    const { turns } = this.#campaigns;
+    const parts = { port: this.#port, locks: this.#locks, turns, watch, roster };
+    return new ScheduleRemoval(parts, name).run();
   }
 
   async #runSchedule(

@@ -158,7 +158,7 @@ export class Campaigns {
     this.#isEligible = isEligible;
     for (const campaign of [...this.#campaigns.values()]) {
       const { name, candidate } = campaign;
-      if (isControls(name)) continue;
+      if (this.#isChore(name)) continue;
       if (isEligible) {
         if (campaign.tenure === null) this.#becomeCandidate(name, candidate);
         continue;
@@ -308,9 +308,13 @@ export class Campaigns {
     });
   }
 
-  /** Any node may control a schedule. */
   #mayLead(name: string): boolean {
-    return this.#isEligible || isControls(name);
+    return this.#isEligible || this.#isChore(name);
+  }
+
+  /** Any node may control a schedule, or remove it. */
+  #isChore(name: string): boolean {
+    return isControls(name) || this.#reserved.get(name)?.isChore === true;
   }
 
   #becomeCandidate(name: string, candidate: CandidateOptions): void {

@@ -3,6 +3,7 @@ import { type TimerSource, waitFor } from '../waiting.ts';
 
 interface Turn {
   readonly signal: AbortSignal | undefined;
+  readonly isBrief: boolean;
   /** Resolves when this call and all before it have ended. */
   readonly ended: Promise<void>;
 }
@@ -22,6 +23,7 @@ export class NameTurns {
   /**
    * Calls `run`, at once if the name is free. If `signal` aborts during the wait, it is not called.
    *
+   * @param options.isBrief The call ends soon by itself, so the next one waits for it in any case.
    * @throws What `busy` returns, if the name belongs to a call that has not been aborted.
    */
   async take(
@@ -29,11 +31,12 @@ export class NameTurns {
     signal: AbortSignal | undefined,
     busy: () => BellwetherError,
     run: () => Promise<void>,
+    { isBrief = false }: { readonly isBrief?: boolean } = {},
   ): Promise<void> {
     const before = this.#latest.get(name);
-    if (before !== undefined && before.signal?.aborted !== true) throw busy();
+    if (before?.isBrief === false && before.signal?.aborted !== true) throw busy();
     let end = (): void => {};
-    const turn = { signal, ended: new Promise<void>((resolve) => (end = resolve)) };
+    const turn = { signal, isBrief, ended: new Promise<void>((resolve) => (end = resolve)) };
     const leave = (): void => {
       if (this.#latest.get(name) === turn) this.#latest.delete(name);
       end();

@@ -17,6 +17,8 @@ export interface CandidateOptions {
   readonly group: string;
   /** Default: `age`, except in the first bid of `lead`. */
   readonly ranking?: Ranking;
+  /** Only the library works under the lease, so a node that may not lead can take it too. */
+  readonly isChore?: boolean;
 }
 
 /** @throws BellwetherError `ERR_OPTIONS` */

@@ -4,9 +4,10 @@ import type { Campaigns } from '../../leadership/campaigns.ts';
 import type { PlacedJob } from '../../leadership/placement.ts';
 import { type Job, lead } from '../../leadership/lead.ts';
 import type { Lease } from '../../leadership/lease.ts';
+import { LAST } from '../../leadership/rank.ts';
 import { onAbort } from '../../waiting.ts';
 import type { NodePort } from '../../node/port.ts';
-import { checkCandidacy } from '../../options/election-options.ts';
+import { type CandidateOptions, checkCandidacy } from '../../options/election-options.ts';
 import type { QuorumWatch } from '../quorum-watch.ts';
 import { type Unavailable, limitWait, formatUnavailable } from './wait-limit.ts';
 
@@ -54,7 +55,7 @@ export class Locks {
   async withLock<T>(
     name: string,
     fn: (lease: Lease) => T,
-    { waitMs = Infinity, signal }: LockOptions,
+    { waitMs = Infinity, signal, isChore = false }: LockOptions & Pick<CandidateOptions, 'isChore'>,
     placed: PlacedJob | null = null,
   ): Promise<Awaited<T>> {
     const port = this.#port;
@@ -90,7 +91,7 @@ export class Locks {
     };
     try {
       await place.turn;
-      if (!stop.signal.aborted) await this.#lead(name, job, stop.signal, placed);
+      if (!stop.signal.aborted) await this.#lead(name, job, stop.signal, placed, isChore);
     } finally {
       endWait();
       place.leave();
@@ -100,13 +101,20 @@ export class Locks {
   }
 
   /** The bid that has waited longest goes first, except for a schedule, which is to spread. */
-  #lead(name: string, job: Job, signal: AbortSignal, placed: PlacedJob | null): Promise<void> {
+  #lead(
+    name: string,
+    job: Job,
+    signal: AbortSignal,
+    placed: PlacedJob | null,
+    isChore: boolean,
+  ): Promise<void> {
     const port = this.#port;
     const ranking = placed?.kind === 'schedule' ? 'hash' : 'age';
-    // Any node may control a schedule, also one that may not lead.
-    const candidate = isControls(name)
-      ? { priority: 0, group: '' }
-      : checkCandidacy(port.settings, name, {});
+    // Any node may control a schedule, also one that may not lead. A chore gives way to jobs.
+    const candidate =
+      isControls(name) || isChore
+        ? { priority: 0, group: '', ...(isChore && { isChore, ceiling: LAST }) }
+        : checkCandidacy(port.settings, name, {});
     return lead(
       port,
       this.#campaigns,

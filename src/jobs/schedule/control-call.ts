@@ -27,6 +27,7 @@ const RERUNS_SINCE = versionNumber('0.5.0');
 /** What the voters have about a schedule. */
 export interface Found {
   readonly leader: string | null;
+  readonly hasCandidates: boolean;
   /** Null if the schedule has not begun. */
   readonly record: ScheduleRecord | null;
   readonly controls: Controls;
@@ -46,15 +47,23 @@ export class ControlCall {
   #survey: Survey | null = null;
   /** The term of the controls lock when this call began to wait for it. */
   #lockTerm: number | undefined;
-  #mayHaveActed = false;
+  readonly #verb: string;
+  /** A change was sent to the voters. */
+  mayHaveActed = false;
 
-  constructor(port: NodePort, watch: JobWatch, name: string) {
+  constructor(port: NodePort, watch: JobWatch, name: string, verb: string = 'control') {
+    this.#verb = verb;
     this.#port = port;
     this.#watch = watch;
     this.#name = name;
     this.#over = abortsWith(port.closing.signal);
     const limitMs = controlLimitMs(ms(port.settings.election.leaseUs));
     this.#clearTimer = port.setTimer(limitMs, this.#over.abort);
+  }
+
+  /** Aborts when the time is up, or the node closes. */
+  get signal(): AbortSignal {
+    return this.#over.signal;
   }
 
   end(): void {
@@ -120,7 +129,7 @@ export class ControlCall {
       const written = await writer.write(lock, change, this.#over.signal).catch((error: Error) => {
         throw this.refusal('ERR_OPTIONS', error.message, { problems: [error.message] });
       });
-      this.#mayHaveActed ||= written === 'stored' || written === 'unknown';
+      this.mayHaveActed ||= written === 'stored' || written === 'unknown';
       if (written === 'stored' || written === 'declined') return written === 'stored';
       if (written === 'unknown') throw await this.timeout(null);
     } while (await this.rest());
@@ -146,13 +155,13 @@ export class ControlCall {
       await this.#ask({ signal, timeoutMs: ms(port.settings.election.leaseUs) });
     if (signal.aborted) return this.refusal('ERR_CLOSED', 'the node is closing');
     const [why, reason, holder = null] = this.#cause(awaited);
-    const effect = this.#mayHaveActed ? '; the call may still take effect' : '';
+    const effect = this.mayHaveActed ? '; the call may still take effect' : '';
     return this.refusal('ERR_TIMEOUT', why + effect, { reason, holder });
   }
 
   refusal(code: ErrorCode, why: string, details: ErrorDetails = {}): BellwetherError {
     const election = this.#name;
-    const message = `cannot control the schedule '${election}': ${why}`;
+    const message = `cannot ${this.#verb} the schedule '${election}': ${why}`;
     return new BellwetherError(code, message, { election, ...details });
   }
 
@@ -177,7 +186,7 @@ export class ControlCall {
     const silent = awaited ?? (isKept ? holder : null);
     if (silent !== null)
       return [`${silent} does not answer; its event loop may be blocked`, 'held', silent];
-    if (holder !== null && term !== this.#lockTerm && !this.#mayHaveActed)
+    if (holder !== null && term !== this.#lockTerm && !this.mayHaveActed)
       return [
         'other calls were ahead of it, and the network or the disks are slow',
         'held',
@@ -219,6 +228,7 @@ function foundIn({ elections, unclaimed }: Survey, name: string): Found {
   const saved = savedOf(name);
   return {
     leader,
+    hasCandidates: elections.has(name),
     record: decodeRecord(textOf(name)),
     controls: decodeControls(textOf(controlsOf(name))),
     hasControls: elections.has(controlsOf(name)),

@@ -39,6 +39,8 @@ export interface StepSettings {
   readonly guarantee: Guarantee;
   readonly maxLateMs: number;
   readonly retries: number;
+  /** This node knows of an earlier tenure. So if there is no record, it may have been removed. */
+  readonly wasLed?: boolean;
 }
 
 /** What a leader knows. */
@@ -108,6 +110,15 @@ export function nextStep(state: ScheduleState, settings: StepSettings): Step {
   if (record === null || record.hash !== settings.times.hash || mayHaveRun) {
     // By a clock that is behind, the schedule would begin in the past.
     if (!isAgreed) return wait(CHECK_MS);
+    if (
+      record === null &&
+      !mayHaveRun &&
+      settings.wasLed &&
+      settings.guarantee === 'at-most-once'
+    ) {
+      const sinceCall = begin(null, settings.times, nowMs - state.waitedMs).record;
+      return beginInDoubt(sinceCall, settings.times, time.latestMs ?? nowMs);
+    }
     return mayHaveRun
       ? beginInDoubt(record, settings.times, time.latestMs ?? nowMs)
       : begin(record, settings.times, nowMs - state.waitedMs);

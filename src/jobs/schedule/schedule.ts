@@ -123,6 +123,8 @@ export class Schedule<L extends ScheduleLease = ScheduleLease> {
   readonly #called: Moment;
   /** Since when nobody has run the schedule; null while another node leads. */
   #unled: Moment | null;
+  /** Whether another node has led since the call. */
+  #wasLed = false;
 
   /** @throws BellwetherError `ERR_OPTIONS` if the expression or zone is wrong, or never due. */
   constructor(host: ScheduleHost<L>, name: string, cron: string, options: ScheduleOptions) {
@@ -189,7 +191,8 @@ export class Schedule<L extends ScheduleLease = ScheduleLease> {
       },
     };
     const leadTenure = async (lease: L, placed: PlacedSchedule): Promise<void> => {
-      const runner = new ScheduleRunner(this.#host, lease, placed, settings);
+      const wasLed = this.#wasLed || this.#record !== null;
+      const runner = new ScheduleRunner(this.#host, lease, placed, { ...settings, wasLed });
       this.#runner = runner;
       try {
         await runner.run();
@@ -211,6 +214,7 @@ export class Schedule<L extends ScheduleLease = ScheduleLease> {
   onLeader(isKnown: boolean, isSelf = false): void {
     if (!isKnown) this.#unled ??= new Moment(this.#host);
     else if (!isSelf) this.#unled = null;
+    this.#wasLed ||= isKnown && !isSelf;
     this.#leaderlessMs = isKnown ? null : (this.#leaderlessMs ?? this.#nowMs());
   }
 

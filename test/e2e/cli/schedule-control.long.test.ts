@@ -33,6 +33,8 @@ async function twoMachines(withAgents: boolean, flags: string[], script: string)
   await expect.poll(async () => (await ask('status')).stdout, SOON).toContain('SCHEDULE');
   return {
     agents,
+    execs,
+    address: addresses[0]!,
     ask,
     /** What the program has said, each line as `MACHINE TEXT`. */
     said: () =>
@@ -105,6 +107,20 @@ describe.each([
       code: 3,
       stdout: expect.stringContaining('run-not-done'),
     });
+  });
+});
+
+it('removes a schedule whose programs were stopped', { timeout: 60_000 }, async () => {
+  const flags = ['--schedule', NEVER_TODAY];
+  const { ask, execs, address } = await twoMachines(true, flags, 'true');
+  for (const exec of execs) exec.child.kill('SIGTERM');
+  expect(await run('schedule', 'remove', 'job', '--join', address)).toMatchObject({
+    code: 0,
+    stdout: expect.stringContaining("'job' is removed"),
+  });
+  expect(await ask('schedule', 'remove', 'job')).toMatchObject({
+    code: 0,
+    stdout: expect.stringContaining('no record'),
   });
 });
 

@@ -119,5 +119,19 @@ it(
       '2020 cancelled',
       '2024 cancelled',
     ]);
+
+    // A voter of 0.5 takes part in a removal, and a rollback brings nothing back.
+    const stop = new AbortController();
+    void nodes[0]!.schedule('tenant', LEAP_DAY, job, { signal: stop.signal });
+    await nodes[0]!.runSchedule('tenant');
+    await expect.poll(() => nodes[0]!.schedules[1]?.running, SOON).toBeTruthy();
+    await nodes[0]!.pauseSchedule('tenant');
+    stop.abort();
+    expect(await nodes[1]!.removeSchedule('tenant')).toBe(true);
+    await deploy(former, former);
+    for (const name of ['tenant', '~controls/tenant']) {
+      const found = () => nodes[1]!.withLock(name, (lease) => lease.inspectSaved());
+      await expect.poll(found, SOON).toEqual({ value: null, mayBeLost: false });
+    }
   },
 );

@@ -1,0 +1,144 @@
+import { BellwetherError } from '../../common/errors.ts';
+import { type Member, isRunning } from '../../common/member.ts';
+import type { Lease } from '../../leadership/lease.ts';
+import type { NameTurns } from '../../leadership/name-turns.ts';
+import type { NodePort } from '../../node/port.ts';
+import { checkElectionName } from '../../options/election-options.ts';
+import { abortsWith } from '../../waiting.ts';
+import type { JobWatch } from '../job-watch.ts';
+import type { Locks } from '../locks/locks.ts';
+import { CANDIDATE, CRASHED, REMOVED, type Roster, rosterOf } from '../roster/roster.ts';
+import { ControlCall } from './control-call.ts';
+import { controlsOf } from './schedule-controls.ts';
+import { decodeRecord } from './schedule-record.ts';
+
+interface Parts {
+  readonly port: NodePort;
+  readonly turns: NameTurns;
+  readonly locks: Locks;
+  readonly watch: JobWatch;
+  readonly roster: Roster;
+}
+
+/** A candidate that neither leads nor has room for the schedule in its tag. */
+const UNNAMED = 'another node';
+
+/**
+ * One call of `removeSchedule`. It deletes the record and the controls under their own leases, so
+ * no leader can write beside it, and the voters see only ordinary deletions.
+ */
+export class ScheduleRemoval {
+  readonly #parts: Parts;
+  readonly #name: string;
+  readonly #call: ControlCall;
+  /** Who had the schedule at the last look. */
+  #holder: string | null;
+  #hadRecord = false;
+  #isDone = false;
+
+  constructor(parts: Parts, name: string) {
+    checkElectionName(name);
+    this.#parts = parts;
+    this.#name = name;
+    this.#holder = parts.port.settings.name;
+    this.#call = new ControlCall(parts.port, parts.watch, name, 'remove');
+  }
+
+  /** @returns Whether the voters had a record. */
+  async run(): Promise<boolean> {
+    const { port, turns } = this.#parts;
+    const call = this.#call;
+    try {
+      // This waits for a `schedule` that was aborted, and one that follows waits for this.
+      const busy = (): BellwetherError => this.#busy();
+      await turns.take(this.#name, call.signal, busy, () => this.#keepTrying(), { isBrief: true });
+      if (this.#isDone) return this.#hadRecord;
+      const isInUse = this.#holder !== null && !port.closing.signal.aborted && port.hasQuorum();
+      throw isInUse ? busy() : await call.timeout(null);
+    } finally {
+      call.end();
+    }
+  }
+
+  /** Other nodes may be stopping the schedule at this moment, so it is worth waiting for them. */
+  async #keepTrying(): Promise<void> {
+    const call = this.#call;
+    this.#holder = null;
+    do {
+      try {
+        await this.#try();
+      } catch (error) {
+        const code = error instanceof BellwetherError ? error.code : null;
+        const isLost = code === 'ERR_LEASE_LOST' || code === 'ERR_NOT_LEADER';
+        if (!isLost && !call.signal.aborted) throw error;
+      }
+    } while (!this.#isDone && (await call.rest()));
+  }
+
+  async #try(): Promise<void> {
+    const { locks } = this.#parts;
+    const { signal } = this.#call;
+    // A bid beside a running schedule would pass for a standby that can take it over.
+    const { leader, hasCandidates } = await this.#call.look();
+    this.#holder = leader ?? this.#listedBy() ?? (hasCandidates ? UNNAMED : null);
+    if (this.#holder !== null) return;
+    try {
+      await locks.withLock(this.#name, (lease) => this.#delete(lease), { signal, isChore: true });
+    } finally {
+      this.#holder ??= this.#listedBy();
+    }
+  }
+
+  async #delete(lease: Lease): Promise<void> {
+    if (this.#listedBy() !== null) return;
+    // No wait may outlast the lease, or `onOverrun` would end the process.
+    const over = abortsWith(this.#call.signal, lease.signal);
+    const { signal } = over;
+    try {
+      const text = await lease.saved({ signal });
+      if (text !== null && decodeRecord(text) === null) {
+        const why = 'its saved value belongs to another kind of job; use lease.deleteSaved()';
+        throw this.#call.refusal('ERR_OPTIONS', why, { problems: [why] });
+      }
+      this.#hadRecord ||= text !== null;
+      this.#call.mayHaveActed = true;
+      // The record goes first: without its pause, it would make a schedule that returns catch up.
+      await lease.deleteSaved({ signal });
+      if (this.#hadRecord) this.#endAlarm();
+      const deleteControls = (lock: Lease): Promise<void> => lock.deleteSaved({ signal });
+      await this.#parts.locks.withLock(controlsOf(this.#name), deleteControls, { signal });
+      this.#isDone = true;
+    } catch (error) {
+      if (!signal.aborted) throw error;
+    } finally {
+      over.end();
+    }
+  }
+
+  /** A node that is unhealthy or hung has the schedule without a bid. */
+  #listedBy(): string | null {
+    const { port, watch } = this.#parts;
+    const self = port.settings.name;
+    if (watch.has(this.#name)) return self;
+    const lists = (member: Member): boolean =>
+      member.name !== self && isRunning(member) && rosterOf(member).get(this.#name) === CANDIDATE;
+    return port.members().find(lists)?.name ?? null;
+  }
+
+  /** Only after a crash, because a thousand removals would push the running jobs out of the tag. */
+  #endAlarm(): void {
+    const { port, watch, roster } = this.#parts;
+    const hasCrashed = (member: Member): boolean => {
+      const sign = rosterOf(member).get(this.#name);
+      return sign === CRASHED || (sign === CANDIDATE && member.state === 'failed');
+    };
+    if (watch.abandoned.has(this.#name) || port.members().some(hasCrashed))
+      roster.ended(this.#name, REMOVED);
+  }
+
+  #busy(): BellwetherError {
+    const holder = this.#holder;
+    const why = `${holder} still has a job of this name; stop it on every node first (abort its signal, deploy without it, or stop its exec), and let its run end`;
+    return this.#call.refusal('ERR_BUSY', why, { holder: holder === UNNAMED ? null : holder });
+  }
+}

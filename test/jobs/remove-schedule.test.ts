@@ -1,0 +1,172 @@
+import { expect, it } from 'vitest';
+import { runScheduleControl } from '../../src/admin/schedule-control.ts';
+import { voters } from '../support/machines.ts';
+import { aborted, startCluster } from './cluster.ts';
+
+/** The schedule `job` is due every ten seconds, and has run once when this returns. */
+async function scheduled(on = voters, options = {}) {
+  const cluster = await startCluster(undefined, { stateDir: 'state' });
+  const runs: number[] = [];
+  const stops = new Map<string, AbortController>();
+  const add = (name: string) => {
+    const { signal } = stops.set(name, new AbortController()).get(name)!;
+    const job = ({ due }) => runs.push(due.getUTCSeconds());
+    void cluster.node(name).schedule('job', '*/10 * * * * *', job, { ...options, signal });
+  };
+  on.forEach(add);
+  await cluster.runUntil(12);
+  expect(runs).toEqual([10]);
+  const until = (promise) => cluster.until(promise, 30_000);
+  return {
+    cluster,
+    runs,
+    add,
+    until,
+    stop: (names = on) => names.forEach((name) => stops.get(name)!.abort()),
+    remove: (from = 'a', name = 'job') => until(cluster.node(from).removeSchedule(name)),
+    stored: () =>
+      voters
+        .flatMap((voter) => [...cluster.disks.get(voter)!.records.keys()])
+        .filter((name) => name.endsWith('job')),
+  };
+}
+
+it('leaves nothing on any disk when all nodes remove a schedule at once', async () => {
+  const { cluster, stop, until, stored } = await scheduled();
+  await until(cluster.node('a').pauseSchedule('job'));
+  await cluster.run(1_000);
+  expect(stored()).toHaveLength(6);
+  stop();
+  const calls = [...voters, 'a'].map((name) => cluster.node(name).removeSchedule('job'));
+  expect(await until(Promise.all(calls).then((all) => all.filter(Boolean)))).toHaveLength(1);
+  await cluster.run(10_000);
+  expect(stored()).toEqual([]);
+  expect(cluster.warnings).toEqual([]);
+});
+
+it.each(['at-least-once', 'at-most-once'])('lets the name begin anew, %s', async (guarantee) => {
+  const { cluster, runs, add, stop, until } = await scheduled(voters, { guarantee });
+  await until(cluster.node('a').pauseSchedule('job'));
+  stop();
+  await cluster.runUntil(25);
+  const removed = cluster.node('a').removeSchedule('job');
+  add('a');
+  await cluster.runUntil(32);
+  expect([await removed, runs]).toEqual([true, [10, 30]]);
+  expect(cluster.runEvents.map(({ outcome }) => outcome)).toEqual(['done', 'done']);
+});
+
+it('refuses while a node has the schedule, and does not disturb it', async () => {
+  const { cluster, runs, remove } = await scheduled(['b']);
+  const busy = { code: 'ERR_BUSY', details: { holder: 'b' } };
+  await expect(cluster.node('b').removeSchedule('job')).rejects.toMatchObject(busy);
+  await expect(remove()).rejects.toMatchObject(busy);
+  expect(runs).toEqual([10, 20]);
+  expect(new Set(cluster.runEvents.map(({ term }) => term)).size).toBe(1);
+});
+
+it('refuses while an unhealthy node has the schedule without a bid', async () => {
+  const { cluster, stop, remove, stored } = await scheduled(['b']);
+  void cluster.node('c').schedule('job', '*/10 * * * * *', () => {}, { isHealthy: () => false });
+  stop();
+  await cluster.run(2_000);
+  await expect(remove()).rejects.toMatchObject({ code: 'ERR_BUSY', details: { holder: 'c' } });
+  expect(stored()).toContain('job');
+});
+
+it.each(['a', 'b'])('waits on %s for a run that is ending on b', async (from) => {
+  const { cluster, remove, stored } = await scheduled();
+  const stop = new AbortController();
+  const job = ({ signal }) => aborted(signal).then(() => cluster.sleep(3_000));
+  void cluster.node('b').schedule('slow-job', '* * * * * *', job, { signal: stop.signal });
+  await cluster.run(2_000);
+  stop.abort();
+  expect(await remove(from, 'slow-job')).toBe(true);
+  await cluster.run(10_000);
+  expect(stored()).not.toContain('slow-job');
+});
+
+it("keeps another job's value, and says that an unknown name has no record", async () => {
+  const { cluster, remove, until } = await scheduled();
+  await until(cluster.node('b').withLock('import', (lease) => lease.save('row 7')));
+  await expect(remove('a', 'import')).rejects.toMatchObject({ code: 'ERR_OPTIONS' });
+  expect(await until(cluster.node('b').withLock('import', (lease) => lease.saved()))).toBe('row 7');
+  expect(await remove('a', 'jbo')).toBe(false);
+  await expect(remove('a', 'no name')).rejects.toMatchObject({ code: 'ERR_OPTIONS' });
+});
+
+it('is not undone by a voter that returns with the record', async () => {
+  const { cluster, stop, remove, stored } = await scheduled(['a']);
+  cluster.kill('c');
+  stop();
+  expect(await remove()).toBe(true);
+  await cluster.run(15_000);
+  expect(cluster.disks.get('c')!.records.get('job')!.value).not.toBeNull();
+  cluster.boot('c');
+  await cluster.run(15_000);
+  expect(stored()).toEqual([]);
+});
+
+it.each(['leader', 'standby'])('repeats no at-most-once run on a cut-off %s', async (role) => {
+  const { cluster, runs, stop, remove } = await scheduled(voters, { guarantee: 'at-most-once' });
+  const away = voters.find((name) => (name === cluster.leader('job')) === (role === 'leader'))!;
+  const others = voters.filter((name) => name !== away);
+  cluster.isolate(away);
+  await cluster.runUntil(21);
+  stop(others);
+  expect(await remove(others[0])).toBe(true);
+  cluster.heal();
+  await cluster.runUntil(32);
+  expect(runs).toEqual([10, 20, 30]);
+});
+
+it.each([0, 10_000])('ends the alarm %d ms after the last candidate has crashed', async (ms) => {
+  const { cluster, remove, until } = await scheduled(['c']);
+  const alarms = () =>
+    cluster
+      .node('b')
+      .status()
+      .then(({ warnings }) => warnings.filter(({ code }) => code === 'job-abandoned'));
+  cluster.kill('c');
+  await cluster.run(ms);
+  if (ms > 0) expect(await until(alarms())).toHaveLength(1);
+  expect(await remove()).toBe(true);
+  await cluster.run(15_000);
+  expect(await until(alarms())).toEqual([]);
+});
+
+it.each([{ role: 'observer' }, { role: 'witness' }, { leaders: 'voters' }] as const)(
+  'is a command of a node that may not lead: %j',
+  async (options) => {
+    const { cluster, stop, until } = await scheduled();
+    const node = cluster.boot('d', options);
+    stop();
+    await cluster.run(1_000);
+    const answer = await until(runScheduleControl(node, ['remove', 'job']));
+    expect(answer).toMatchObject({ removed: true });
+  },
+);
+
+it('names the cause when it cannot delete, and works when it is called again', async () => {
+  const { cluster, stop, remove, stored } = await scheduled();
+  stop();
+  cluster.isolate('a');
+  await expect(remove()).rejects.toThrow("cannot remove the schedule 'job': there is no quorum");
+  cluster.heal();
+  await cluster.run(5_000);
+  for (const name of voters) cluster.fullDisks.add(name);
+  await expect(remove()).rejects.toThrow('cannot write to their state directories');
+  cluster.fullDisks.clear();
+  expect(await remove()).toBe(true);
+  await cluster.run(10_000);
+  expect(stored()).toEqual([]);
+});
+
+it('rejects when the node closes', async () => {
+  const { cluster, remove } = await scheduled(['b']);
+  const waiting = remove();
+  void cluster.sleep(500).then(() => cluster.node('a').close());
+  await expect(waiting).rejects.toMatchObject({ code: 'ERR_CLOSED' });
+  await cluster.run(2_000);
+  await expect(remove()).rejects.toMatchObject({ code: 'ERR_CLOSED' });
+});
