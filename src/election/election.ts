@@ -491,6 +491,11 @@ export class Election {
     return this.#voter.waitsUs(now);
   }
 
+  /** How full of saved values this node's voter is. */
+  get values(): LocalVoter['values'] {
+    return this.#voter.values;
+  }
+
   get votedNames(): Iterable<NameState> {
     return this.#voter.nameStates.values();
   }

@@ -27,6 +27,7 @@ import { warnOfFlapping } from './diagnostics/flapping.ts';
 import { warnOfMissingVoters } from './diagnostics/missing-voters.ts';
 import { type SeedNames, warnOfNoVoters, warnOfSilence } from './diagnostics/silence.ts';
 import { warnOfUnsetClock } from './diagnostics/unset-clock.ts';
+import { warnOfUnusedValues } from './diagnostics/unused-values.ts';
 import { Drains } from './elections/drains.ts';
 import { FollowedNames } from './elections/followed-names.ts';
 import { watchJeopardy } from './elections/jeopardy.ts';
@@ -252,6 +253,7 @@ export class LocalNode implements NodePort {
     warnOfMissingVoters(driver);
     warnOfCrowdedMachine(driver);
     warnOfUnsetClock(driver);
+    warnOfUnusedValues(driver);
   }
 
   /** Looks for the cluster at these addresses. Call it again when seeds resolve to other ones. */

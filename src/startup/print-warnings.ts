@@ -26,7 +26,7 @@ const MISTAKES: readonly string[] = [
   'http-taken',
 ] satisfies WarningCode[];
 
-/** Some work stays undone although the voters answer. No healthy cluster gives these. */
+/** Work or data is at risk although the voters answer. No healthy cluster gives these. */
 const OBSTACLES: readonly string[] = [
   'foreign-voters',
   'founded-twice',
@@ -39,6 +39,7 @@ const OBSTACLES: readonly string[] = [
   'voter-restored',
   'longer-lease',
   'save-waits',
+  'values-pile-up',
   'records-full',
   'names-limit',
   'run-stuck',

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { runScheduleControl } from '../../src/admin/schedule-control.ts';
 import { voters } from '../support/machines.ts';
-import { aborted, startCluster } from './cluster.ts';
+import { JobCluster, aborted, startCluster } from './cluster.ts';
 
 /** The schedule `job` is due every ten seconds, and has run once when this returns. */
 async function scheduled(on = voters, options = {}) {
@@ -169,4 +169,27 @@ it('rejects when the node closes', async () => {
   await expect(waiting).rejects.toMatchObject({ code: 'ERR_CLOSED' });
   await cluster.run(2_000);
   await expect(remove()).rejects.toMatchObject({ code: 'ERR_CLOSED' });
+});
+
+it('warns of unused values at half the limit, until they are removed', async () => {
+  const cluster = new JobCluster();
+  cluster.namesMax = 20;
+  const node = cluster.boot('a', { voters: ['a'], stateDir: 'state' });
+  await cluster.run(4_000);
+  for (let i = 0; i < 10; i += 1) {
+    const stop = new AbortController();
+    void node.schedule(`tenant-${i}`, '@daily', () => {}, { signal: stop.signal });
+    await cluster.run(i < 9 ? 500 : 65_000);
+    stop.abort();
+  }
+  expect(cluster.warned('values-pile-up')).toEqual([]);
+  await cluster.run(65_000);
+  const pile = { values: 10, limit: 20, unused: 10, oldest: 'tenant-0' };
+  expect(cluster.warned('values-pile-up')).toEqual([pile]);
+  const shown = async () => (await cluster.until(node.status(), 9_000)).warnings.map((w) => w.code);
+  await cluster.run(400_000);
+  expect(await shown()).toContain('values-pile-up');
+  await cluster.until(node.removeSchedule('tenant-0'), 9_000);
+  await cluster.run(300_000);
+  expect(await shown()).not.toContain('values-pile-up');
 });

@@ -238,6 +238,16 @@ export const VOTERS = {
       'check the value and save it again; only fixed voters with state directories keep values through a full stop',
     repeat: EACH_MINUTE,
   }),
+  /**
+   * Saved values that no job uses take as many places as the voter has left.
+   * [Remove old schedules](../guides/schedules.md#remove-a-schedule), and delete other values.
+   */
+  'values-pile-up': warning<{ values: number; limit: number; unused: number; oldest: string }>({
+    message: ({ values, limit, unused, oldest }) =>
+      `this voter keeps ${values} of at most ${limit} saved values, and no running job uses ${unused} of them; at the limit it evicts the oldest of those, now that of '${oldest}'; remove schedules that are gone with \`bellwether schedule remove NAME\` or node.removeSchedule(), and delete other values with lease.deleteSaved()`,
+    // As long as `status` shows a warning.
+    repeat: { everyMs: 300_000 },
+  }),
   /** The voter is full and has evicted the oldest unused value. */
   'record-evicted': warning<{ election: string; limit: number }>({
     message: ({ election, limit }) =>

@@ -242,6 +242,10 @@ export class LocalVoter {
     return this.#voter.isSweeping;
   }
 
+  get values(): Pick<Records, 'isHalfFull' | 'pile'> {
+    return this.#records;
+  }
+
   get nameStates(): ReadonlyMap<string, NameState> {
     return this.#voter.nameStates;
   }

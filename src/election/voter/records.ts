@@ -23,6 +23,14 @@ export interface Entry {
   change: number;
 }
 
+/** Saved values whose names nobody leads or wants. `oldest` would be evicted first. */
+interface Pile {
+  readonly values: number;
+  readonly limit: number;
+  readonly unused: number;
+  readonly oldest: string;
+}
+
 interface Options {
   readonly config: ElectionConfig;
   readonly self: string;
@@ -77,6 +85,25 @@ export class Records {
 
   get hasTombstones(): boolean {
     return this.#tombstones.size > 0;
+  }
+
+  /** Below this there is no `pile`, which walks through all records. */
+  get isHalfFull(): boolean {
+    return 2 * (this.#entries.size - this.#tombstones.size) >= this.#valuesMax;
+  }
+
+  /** Null unless the unused values take at least as many places as are still free. */
+  get pile(): Pile | null {
+    const [values, limit] = [this.#entries.size - this.#tombstones.size, this.#valuesMax];
+    let unused = 0;
+    let oldest: Entry | null = null;
+    for (const entry of this.#entries.values()) {
+      if (entry.latest.value === null || this.#options.isInUse(entry.name)) continue;
+      unused += 1;
+      if (oldest === null || entry.latest.term < oldest.latest.term) oldest = entry;
+    }
+    if (oldest === null || unused < limit - values) return null;
+    return { values, limit, unused, oldest: oldest.name };
   }
 
   /** The stored record of `name`. */

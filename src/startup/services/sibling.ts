@@ -57,6 +57,7 @@ const OF_VOTERS: readonly WarningCode[] = [
   'state-restored',
   'too-few-replicas',
   'values-in-doubt',
+  'values-pile-up',
   'vote-not-moved',
 ];
 
