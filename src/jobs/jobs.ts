@@ -186,7 +186,7 @@ export class Jobs {
     const port = this.#port;
     const { name } = schedule;
     // An unhealthy node does not bid, and must still learn whether another one leads.
-    if (hasHealth) port.follow(name);
+    if (hasHealth) port.followForJob(name, true);
     const leader = port.knownLeader(name).name;
     schedule.onLeader(leader !== null, leader === port.settings.name);
     this.#schedules.set(name, schedule);
@@ -196,6 +196,7 @@ export class Jobs {
     } finally {
       stopWatching();
       this.#schedules.delete(name);
+      if (hasHealth) port.followForJob(name, false);
     }
   }
 

@@ -588,6 +588,10 @@ export class LocalNode implements NodePort {
     if (!this.isClosed) this.#followed.followBriefly(name);
   }
 
+  followForJob(name: string, hasJob: boolean): void {
+    if (!this.isClosed) this.#followed.followForJob(name, hasJob);
+  }
+
   setObserved(name: string, isObserved: boolean): void {
     this.#followed.setObserved(name, isObserved);
   }

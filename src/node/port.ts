@@ -65,6 +65,8 @@ export const COMMANDS = {
   requireHigherTerm: call<(name: string, seenTerm: number) => void>(),
   /** Asks the voters who leads `name`, until its place is needed. Each change comes as news. */
   follow: call<(name: string) => void>(),
+  /** Does the same for as long as this node has the job `name`. */
+  followForJob: call<(name: string, hasJob: boolean) => void>(),
   /** A name that is followed keeps its place while it is observed. */
   setObserved: call<(name: string, isObserved: boolean) => void>(),
   /** Some events cost work, so the node emits them only once somebody listens. */

@@ -56,6 +56,15 @@ it.each(['at-least-once', 'at-most-once'])('lets the name begin anew, %s', async
   expect(cluster.runEvents.map(({ outcome }) => outcome)).toEqual(['done', 'done']);
 });
 
+it.each([false, true])('follows an ended schedule only if it was asked to: %s', async (isAsked) => {
+  const { cluster, stop } = await scheduled(voters, { isHealthy: () => true });
+  if (isAsked) cluster.node('b').leader('job');
+  stop();
+  await cluster.run(5_000);
+  const { votedNames } = cluster.machine('a').local.driver.election;
+  expect([...votedNames].some(({ name }) => name === 'job')).toBe(isAsked);
+});
+
 it('refuses while a node has the schedule, and does not disturb it', async () => {
   const { cluster, runs, remove } = await scheduled(['b']);
   const busy = { code: 'ERR_BUSY', details: { holder: 'b' } };

@@ -6,12 +6,13 @@ export const BRIEFLY_FOLLOWED_KEPT = 4_096;
 const FOLLOW_BRIEFLY_US = 60_000_000;
 
 /**
- * The names whose leader this node follows. A name with a reader of `observe()` stays. One that was
- * only asked about gives its place to any other name that needs one.
+ * The names whose leader this node follows. A name with a reader of `observe()` or a job stays.
+ * One that was only asked about gives its place to any other name that needs one.
  */
 export class FollowedNames {
   readonly #driver: NodeDriver;
   readonly #observed = new Set<string>();
+  readonly #ofJobs = new Set<string>();
   /** When each name was asked about last, the oldest first. */
   readonly #askedUs = new Map<string, number>();
   /** Names that `locate` asks about, and that may not exist. They give way first. */
@@ -24,11 +25,11 @@ export class FollowedNames {
   }
 
   get size(): number {
-    return this.#observed.size + this.#askedUs.size + this.#lookups.size;
+    return this.#observed.size + this.#ofJobs.size + this.#askedUs.size + this.#lookups.size;
   }
 
   has(name: string): boolean {
-    return this.#observed.has(name) || this.#askedUs.has(name);
+    return this.#observed.has(name) || this.#ofJobs.has(name) || this.#askedUs.has(name);
   }
 
   /** Notes that `name` was asked about. @returns False if it is not followed. */
@@ -48,6 +49,18 @@ export class FollowedNames {
       this.#dropOld(nowUs);
       if (this.withRoom(() => driver.election.watch(name))) this.#askedUs.set(name, nowUs);
       else driver.events.warn('names-limit', { limit: driver.election.namesMax });
+    });
+  }
+
+  /** Follows `name` for just as long as this node has its job, since jobs may come and go. */
+  followForJob(name: string, hasJob: boolean): void {
+    const driver = this.#driver;
+    driver.run(() => {
+      if (hasJob) {
+        this.#lookups.delete(name);
+        if (this.withRoom(() => driver.election.watch(name))) this.#ofJobs.add(name);
+        else driver.events.warn('names-limit', { limit: driver.election.namesMax });
+      } else if (this.#ofJobs.delete(name) && !this.has(name)) this.#drop(name);
     });
   }
 
@@ -99,6 +112,7 @@ export class FollowedNames {
   #drop(name: string): void {
     this.#askedUs.delete(name);
     this.#lookups.delete(name);
+    if (this.#ofJobs.has(name)) return;
     this.#driver.election.unwatch(name);
     this.onDropped(name);
   }
