@@ -1,8 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { createTestCluster } from '../../sim/testing/index.ts';
 import type { ClusterNode } from '../../src/cluster-node.ts';
+import { NOTES } from '../../src/common/controls-name.ts';
 import { internalsOf } from '../../src/internals.ts';
 import { noteException } from '../../src/jobs/distribute/crashes/exceptions.ts';
+import { electionOf } from '../../src/jobs/items.ts';
 import { aborted } from './cluster.ts';
 
 const numbered = (prefix: string, count: number) =>
@@ -33,6 +35,7 @@ function service({
   const running = new Map<string, { node: string; sinceMs: number }>();
   const down = new Map<string, number>();
   const items = [...numbered('tenant', good), ...poisons];
+  const list = () => [...items];
   const start = (node: ClusterNode) => {
     node.on('warning', ({ code, details }) => {
       if (code === 'item-crashes') seen.blamed.add(details['item']);
@@ -40,7 +43,7 @@ function service({
       seen.restarting.add(details['member']);
       if ('item' in details) seen.hinted.add(details['item']);
     });
-    void node.distribute('tenants', items, async (item, { signal, saved }) => {
+    void node.distribute('tenants', list, async (item, { signal, saved }) => {
       const work = { node: node.name, sinceMs: now() };
       running.set(item, work);
       void saved().then((text) => seen.saved.add(text), Boolean);
@@ -122,6 +125,18 @@ describe('an item that crashes its process', () => {
     expect([...seen.restarting, ...seen.hinted, ...seen.blamed]).toEqual(['a', 'poison']);
     const { warnings } = await cluster.until(cluster.node('a').status());
     expect(warnings.map(({ message }) => message).join()).toContain(`"poison" of 'tenants' may be`);
+    await cluster.close();
+  });
+
+  it('leaves no note when it is taken off the list', async () => {
+    const { cluster, seen, run, items } = service({ voters: ['a'], good: 1 });
+    await run(120_000, () => seen.blamed.size > 0);
+    expect([...seen.blamed]).toEqual([items.pop()]);
+    await run(5_000);
+    const note = electionOf(NOTES, 'crashes tenants/poison');
+    expect(
+      await cluster.until(cluster.node('a').withLock(note, ({ saved }) => saved())),
+    ).toBeNull();
     await cluster.close();
   });
 

@@ -111,7 +111,7 @@ export class Distribution {
       !this.#crashes.isSuspected(election) && (stays || !this.#failures.isFailing(election));
     this.#share = new Share(port, publishSoon, mayOffer);
     this.#failures = new ItemFailures(port, publishSoon);
-    this.#crashes = new CrashGuard(port, campaigns, name);
+    this.#crashes = new CrashGuard(port, campaigns, name, (item) => this.#bids.list.has(item));
     this.#health = options.isHealthy ? new SharedHealth(port, name, options.isHealthy) : null;
     this.#balancer = new Balancer(port, name, this.#share, {
       publish: () => this.#publish(),

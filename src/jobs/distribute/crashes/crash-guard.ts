@@ -49,6 +49,7 @@ export class CrashGuard {
   readonly #port: NodePort;
   readonly #campaigns: Campaigns;
   readonly #name: string;
+  readonly #isListed: (item: string) => boolean;
   readonly #deaths: Deaths;
   readonly #suspects: Suspects;
   readonly #over = new AbortController();
@@ -73,7 +74,13 @@ export class CrashGuard {
   /** The quick restarts in a row before this process, and when it learnt of them. */
   #restarts = { quick: 0, atMs: 0 };
 
-  constructor(port: NodePort, campaigns: Campaigns, distribution: string) {
+  constructor(
+    port: NodePort,
+    campaigns: Campaigns,
+    distribution: string,
+    isListed: (item: string) => boolean,
+  ) {
+    this.#isListed = isListed;
     this.#port = port;
     this.#campaigns = campaigns;
     this.#name = distribution;
@@ -168,9 +175,11 @@ export class CrashGuard {
     const stopListening = onAbort(stop.signal, startJob);
     const cancelLimit = port.setTimer(READ_LEASES * this.#leaseMs, stop.abort);
     await this.#watches.get(item); // an earlier tenure may still have the note
-    await withNote(port, this.#campaigns, `crashes ${lease.name}`, stop.signal, (note) => {
+    await withNote(port, this.#campaigns, `crashes ${lease.name}`, stop.signal, async (note) => {
       cancelLimit();
-      return this.#judge({ item, lease, note, startJob });
+      await this.#judge({ item, lease, note, startJob });
+      // Nobody would ever look at this note again. A distribution that ends empties its list too.
+      if (!this.#isListed(item) && this.#stopping?.aborted !== true) await note.write(null);
     });
     cancelLimit();
     stopListening();
