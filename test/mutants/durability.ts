@@ -288,6 +288,14 @@ export const DURABILITY_BUGS: readonly Mutant[] = [
     replace: 'config.drainTimeoutUs)',
   },
   {
+    id: 'gone-frees',
+    bug: 'a `gone` frees the name before the time that the job was told (leader.L8)',
+    script: 'late-offer',
+    file: LEASES,
+    find: 'lease.pinnedEndUs = -Infinity',
+    replace: 'lease.pinnedEndUs = lease.pinnedKeptUs = -Infinity',
+  },
+  {
     id: 'names-in-one-step',
     bug: 'a node begins the leases of all names that it has won in one step (link.K11)',
     script: 'names-in-steps',

@@ -121,13 +121,12 @@ export class Leases {
     this.checkSoon();
   }
 
-  /** This node's clocks have stood still, so no earlier end counts any more. */
+  /**
+   * This node's clocks may have stood still, so no lease relies on an earlier end any more. If they
+   * have not, a job still relies on what it was told, so the names are kept (leader.L8).
+   */
   clearPinnedDeadlines(): void {
-    for (const lease of this.#leases.values()) {
-      lease.pinnedEndUs = -Infinity;
-      // A lease that has lapsed relies on no session, and its job on what it was told (leader.L8).
-      if (!lease.hasLapsed) lease.pinnedKeptUs = -Infinity;
-    }
+    for (const lease of this.#leases.values()) lease.pinnedEndUs = -Infinity;
     this.checkSoon();
   }
 

@@ -350,15 +350,15 @@ export class Sessions implements VoterSessions {
   /**
    * If the voter was started again, leases still end at the same time: the voter has waited for one
    * lease, or keeps this node's names for one. If it is the same process, it has ended a session
-   * that this node relies on. Then this node's clocks have stood still, as in a frozen guest.
+   * that this node relies on. Then this node's clocks have stood still, as in a frozen guest, or
+   * the offer came so late that it had expired.
    */
   gone({ from, id, boot }: Received<'gone'>): void {
     const session = this.#sessions.get(from); // only that voter can know that the session is gone
     if (session?.has(id) !== true) return;
     const { leases } = this.#options.candidacies();
-    const voterRestarted = session.voterBoot !== boot;
-    if (voterRestarted) leases.pinDeadlines();
-    else leases.clearPinnedDeadlines();
+    leases.pinDeadlines();
+    if (session.voterBoot === boot) leases.clearPinnedDeadlines();
     this.#giveUp(session);
   }
 

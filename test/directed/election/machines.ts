@@ -7,6 +7,7 @@ import {
   ElectionWorld,
   expectLeader,
   type Flight,
+  sent,
   worldWithoutLeader,
 } from './world.ts';
 
@@ -182,6 +183,25 @@ export const MACHINE_SCRIPTS: readonly Directed[] = [
       world.campaign('y').run(500);
       const toldMs = (world.election('x').leaseEndUs('job') - world.now('x').leaderUs) / 1_000;
       if (world.resign('x').run(Math.floor(toldMs)).terms.length > 1) return 'y leads too early';
+      return expectLeader(world.run(50), 'y');
+    },
+  },
+  {
+    id: 'late-offer',
+    says: 'the same for a leader that takes an expired offer after a voter has restarted (leader.L8)',
+    run: () => {
+      const world = new ElectionWorld(abc).start(...abc, 'y').run(3_000);
+      const offers: Flight[] = [];
+      world.drop((flight) => {
+        if (sent('cx')(flight) && flight.message.type === 'offer') offers.push(flight);
+        return offers.length > 0 && between('xc')(flight);
+      });
+      world.start('x').campaign('x').run(100).campaign('y').run(5_000);
+      world.kill('b').start('b').run(600);
+      if (world.leader !== 'x') return 'x does not lead';
+      const toldMs = (world.election('x').leaseEndUs('job') - world.now('x').leaderUs) / 1_000;
+      world.drop().send(offers[0]!); // c answers the first packet with `gone`
+      if (world.run(Math.floor(toldMs)).terms.length > 1) return 'y leads too early';
       return expectLeader(world.run(50), 'y');
     },
   },
