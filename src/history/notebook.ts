@@ -7,7 +7,7 @@ export const COST_MAX = 900_000;
 const COST_AFTER_SWEEP = 675_000;
 /** Of a row of equal notes, so many of the last are kept. Each says how many came before it. */
 export const ROW_KEPT = 20;
-/** Equal notes that are further apart than this form no row, so a nightly job has a line a night. */
+/** Equal notes further apart than this form no row, so a nightly job has a line a night. */
 const ROW_GAP_MS = 1_800_000;
 /** Names that nobody uses any more must not keep their room for ever. A monthly job still does. */
 const STALE_MS = 35 * 86_400_000;

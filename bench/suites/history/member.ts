@@ -46,7 +46,7 @@ const orders = {
       void node.schedule(`${node.name}-${i}`, cron, () => (runs += 1));
   },
   runs: (): number => runs,
-  /** Notes a night of runs, of which every other has failed. @returns The most heap that it took. */
+  /** Notes a night of runs, half of them failed. @returns The most heap that it took. */
   async fill(): Promise<number> {
     const before = heapBytes();
     let most = 0;

@@ -21,7 +21,7 @@ const ROW_EVERY_MS = 300_000;
 const isMilestone = ({ repeats, rowMs }: Note): boolean =>
   repeats === 0 || rowMs % ROW_EVERY_MS < rowMs / repeats;
 
-/** Hands notes to other members, so that they outlive this node. Nothing depends on their arrival. */
+/** Hands notes to other members, so that they outlive this node. They need not arrive. */
 export class Copies {
   readonly #driver: NodeDriver;
   readonly #exchange: Exchange;
