@@ -32,7 +32,7 @@ it('logs one stack for all jobs, and counts every failure until the close', asyn
   expect(lines).toHaveLength(3);
   await cluster.close();
   expect(stacks()).toHaveLength(1);
-  expect(lines[1].text).toMatch(/"no database".*repeated \d+ times in the last minute.* 2 more/);
+  expect(lines[1].text).toMatch(/"no database".*recurred \d+ times in the last minute.* 2 more/);
   expect(lines.reduce((sum, { repeats = 1 }) => sum + repeats, 0)).toBe(failures);
   expect(events).toBe(failures);
 });
@@ -74,4 +74,32 @@ it('sums up health checks that throw', async () => {
   void node.distribute('items', ['a'], () => {}, { isHealthy: query });
   await cluster.advance('70s');
   expect(lines).toMatchObject([{ err: { message: 'no database' } }, { jobs: 2 }]);
+});
+
+it.each([
+  ['an item', (item) => `cannot sync "${item}"`],
+  ['a port', (_, i) => `connect EADDRNOTAVAIL - Local (10.0.0.1:${30_000 + i})`],
+  ['an id', (_, i) => `request ${(0xaaa0 + i).toString(16)}-4bcd has failed`],
+])('sums up errors that differ only in %s, and hides no other', async (_, textOf) => {
+  const { cluster, node, lines, stacks } = logging();
+  let failures = 0;
+  const items = ['acme', 'big-co', 'ed@shop.test', 'north', 'south', 'east', 'west'];
+  void node.distribute('items', items, (item) => {
+    failures += 1;
+    throw new Error(failures === 20 ? 'bad row' : textOf(item, failures));
+  });
+  await cluster.advance('150s');
+  await cluster.close();
+  expect(stacks()).toHaveLength(5);
+  expect(stacks()[4].message).toBe('bad row');
+  expect(lines.filter(({ text }) => text.includes('errors like this recurred'))).toHaveLength(3);
+  expect(lines.reduce((sum, { repeats = 1 }) => sum + repeats, 0)).toBe(failures);
+});
+
+it('tells a few servers apart by their ports', async () => {
+  const { cluster, node, stacks } = logging();
+  for (const port of [5432, 6379, 9092])
+    void node.lead(`j${port}`, () => Promise.reject(new Error(`ECONNREFUSED 10.0.0.5:${port}`)));
+  await cluster.advance('10s');
+  expect(stacks()).toHaveLength(3);
 });

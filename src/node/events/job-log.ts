@@ -9,8 +9,11 @@ const ERRORS_MAX = 1_024;
 const IDENTITY_CHARS = 2_000;
 const CAUSES_MAX = 3;
 const NAMED_MAX = 3;
+/** So many errors of one shape are told apart: two ports may well be two databases. */
+const VARIANTS_MAX = 3;
 
 type Level = 'warn' | 'error';
+type Mask = (message: string) => string;
 
 interface Facts {
   readonly election: string;
@@ -20,6 +23,8 @@ interface Facts {
 /** The lines about one error that were held back since the last was written. */
 interface Repeats {
   readonly level: Level;
+  /** The key of the errors that differ from this one only in names and numbers. */
+  readonly shape: string;
   readonly elections: Set<string>;
   count: number;
   latest: { readonly facts: Facts; readonly text: string } | null;
@@ -55,11 +60,14 @@ export class JobLog {
 
   #log(level: Level, facts: Facts, text: string): void {
     const { err, ...withoutStack } = facts;
-    const key = `${level} ${'err' in facts ? identityOf(err) : text}`;
+    const identity = (mask: Mask): string => ('err' in facts ? identityOf(err, mask) : mask(text));
+    const exact = `${level} is ${identity((message) => message)}`;
+    const shape = `${level} like ${identity((message) => shapeOf(message, facts.election))}`;
+    const key = this.#repeats.has(exact) || !this.#isCrowded(shape) ? exact : shape;
     const repeats = this.#repeats.get(key);
     if (repeats === undefined) {
       if (this.#repeats.size >= ERRORS_MAX) this.#sumUp(this.#repeats.keys().next().value!);
-      this.#holdBack(key, level);
+      this.#holdBack(key, level, shape);
       return this.#logger[level](facts, text);
     }
     repeats.count += 1;
@@ -67,42 +75,58 @@ export class JobLog {
     repeats.latest = { facts: withoutStack, text };
   }
 
-  #holdBack(key: string, level: Level): void {
+  #isCrowded(shape: string): boolean {
+    if (this.#repeats.has(shape)) return true;
+    return [...this.#repeats.values()].filter((one) => one.shape === shape).length >= VARIANTS_MAX;
+  }
+
+  #holdBack(key: string, level: Level, shape: string): void {
     const cancel = this.#timers.setTimer(SUM_MS, () => {
-      if (this.#sumUp(key)) this.#holdBack(key, level);
+      if (this.#sumUp(key)) this.#holdBack(key, level, shape);
     });
-    this.#repeats.set(key, { level, elections: new Set(), count: 0, latest: null, cancel });
+    this.#repeats.set(key, { level, shape, elections: new Set(), count: 0, latest: null, cancel });
   }
 
   /** @returns Whether the error has recurred. */
   #sumUp(key: string): boolean {
-    const { level, elections, count, latest, cancel } = this.#repeats.get(key)!;
+    const { level, shape, elections, count, latest, cancel } = this.#repeats.get(key)!;
     this.#repeats.delete(key);
     cancel();
     if (latest === null) return false;
     const names = [...elections].slice(0, NAMED_MAX).map((name) => `'${name}'`);
     if (elections.size > NAMED_MAX) names.push(`${elections.size - NAMED_MAX} more`);
     const times = count === 1 ? 'once' : `${count} times`;
+    const what = key === shape ? 'errors like this' : 'this error';
     this.#logger[level](
       { ...latest.facts, repeats: count, jobs: elections.size },
-      `${latest.text} (repeated ${times} in the last minute, in ${listed(names)})`,
+      `${latest.text} (${what} recurred ${times} in the last minute, in ${listed(names)})`,
     );
     return true;
   }
+}
+
+const wordsOf = (text: string): readonly string[] => text.match(/[\p{L}\p{N}]+/gu) ?? [];
+
+/** Blanks out ports, ids and times, and the words in the name of the job or item. */
+function shapeOf(message: string, election: string): string {
+  const names = wordsOf(election);
+  const varies = (word: string): boolean => /\d/.test(word) || names.includes(word);
+  return message.replace(/\S+/g, (part) => (wordsOf(part).some(varies) ? '#' : part));
 }
 
 /**
  * The message alone would hide a second bug behind "fetch failed". The whole stack would tell equal
  * errors apart by who has awaited them.
  */
-function identityOf(error: unknown, causes: number = CAUSES_MAX): string {
-  const message = messageOf(error).slice(0, IDENTITY_CHARS);
+function identityOf(error: unknown, mask: Mask, causes: number = CAUSES_MAX): string {
+  const textOf = (part: unknown): string => messageOf(part).slice(0, IDENTITY_CHARS);
+  const message = mask(textOf(error));
   try {
     // Errors of other realms, and plain objects, have a message that `messageOf` may not show.
     const { message: own, code, stack, cause } = Object(error) as Record<string, unknown>;
     const place = /^ +at .*/m.exec(messageOf(stack))?.[0];
-    const parts = [own, code, place].map((part) => messageOf(part).slice(0, IDENTITY_CHARS));
-    if (cause !== undefined && causes > 0) parts.push(identityOf(cause, causes - 1));
+    const parts = [mask(textOf(own)), textOf(code), textOf(place)];
+    if (cause !== undefined && causes > 0) parts.push(identityOf(cause, mask, causes - 1));
     return JSON.stringify([message, ...parts]);
   } catch {
     return message; // a getter has thrown
