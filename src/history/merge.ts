@@ -39,10 +39,12 @@ export function inOrder({ notes, sinceMs }: Findings, answered: Map<string, numb
   // Pages have the newest first, also within a millisecond.
   believed.reverse().sort((a, b) => a.atMs - b.atMs);
   const elections = groups(believed.filter(isOfTenure), ({ name }) => name);
+  const removals = believed.filter(({ kind, reason }) => kind === 'pause' && reason === 'removed');
   const byTerm = elections.map((ofOne) =>
     withReasons(
       ofOne.sort((a, b) => a.term - b.term || stageOf(a) - stageOf(b)),
       notes,
+      removals.filter(({ name }) => name === ofOne[0]!.name),
     ).filter(({ atMs }) => atMs >= sinceMs),
   );
   // A note that is late, or has a fast clock, moves up to the first one that must follow it.
@@ -65,12 +67,19 @@ const isOfTenure = ({ name, term }: Note): boolean => name !== '' && term > 0;
 const stageOf = ({ kind }: Note): number => (kind === 'leader' ? 0 : kind === 'lost' ? 2 : 1);
 
 /** Joins the end of each tenure with the start of the next. @param ofOne In the order of terms. */
-function withReasons(ofOne: readonly Note[], all: ReadonlyMap<string, Note>): Note[] {
+function withReasons(
+  ofOne: readonly Note[],
+  all: ReadonlyMap<string, Note>,
+  removals: readonly Note[],
+): Note[] {
   const joined = new Set<Note | undefined>();
   const amended = ofOne.map((note, i) => {
     if (note.kind !== 'leader') return note;
-    // The voters forget a leader when they restart, or when nobody bids.
     const before = ofOne[i - 1];
+    // After a removal the schedule is a new one, and the time in between was no outage.
+    if (removals.some(({ atMs }) => (before?.atMs ?? 0) <= atMs && atMs <= note.atMs))
+      return { ...note, previous: '', previousTerm: 0 };
+    // The voters forget a leader when they restart, or when nobody bids.
     const leader =
       before !== undefined && before.term > note.previousTerm
         ? { ...note, previous: before.node, previousTerm: before.term, reason: '', detail: '' }

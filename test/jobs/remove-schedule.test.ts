@@ -202,3 +202,51 @@ it('warns of unused values at half the limit, until they are removed', async () 
   await cluster.run(300_000);
   expect(await shown()).not.toContain('values-pile-up');
 });
+
+it('shows once in the history, and the time until the name returns is no outage', async () => {
+  const { cluster, add, stop, remove, until } = await scheduled(['c']);
+  stop();
+  expect([await remove('a'), await remove('b')]).toEqual([true, false]);
+  await cluster.run(2_000);
+  add('c');
+  await cluster.run(1_000);
+  const { entries } = await until(cluster.node('b').history({ name: 'job' }));
+  expect(entries.slice(2).map(({ node, text }) => `${node} ${text}`)).toEqual([
+    'c stopped leading: it gave up the lease',
+    'a removed the schedule',
+    'c leads',
+  ]);
+});
+
+it.each([
+  [false, /^true$/],
+  [true, /a run must not await the removal/],
+])('can be called by the last run, which awaits it: %s', async (awaits, answer) => {
+  const cluster = await startCluster();
+  const [node, stop] = [cluster.node('a'), new AbortController()];
+  let said = Promise.resolve('no run');
+  const job = async () => {
+    stop.abort();
+    said = node.removeSchedule('job').then(String, String);
+    if (awaits) await said;
+  };
+  void node.schedule('job', '* * * * * *', job, { signal: stop.signal });
+  await cluster.run(20_000);
+  expect(await said).toMatch(answer);
+});
+
+it.each([
+  ['at-least-once', 'done'],
+  ['at-most-once', 'skipped'],
+] as const)('looks like a first leader that never saved: %s', async (guarantee, first) => {
+  const cluster = await startCluster(undefined, { stateDir: 'state' });
+  const add = (node) => void node.schedule('job', '*/10 * * * * *', () => {}, { guarantee });
+  await cluster.runUntil(9);
+  void cluster.node('a').campaign('job');
+  await cluster.run(300);
+  add(cluster.node('b'));
+  await cluster.run(500);
+  cluster.kill('a');
+  await cluster.runUntil(21);
+  expect(cluster.runEvents.map(({ outcome }) => outcome)).toEqual([first, 'done']);
+});

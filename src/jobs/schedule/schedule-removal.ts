@@ -52,6 +52,8 @@ export class ScheduleRemoval {
       // This waits for a `schedule` that was aborted, and one that follows waits for this.
       const busy = (): BellwetherError => this.#busy();
       await turns.take(this.#name, call.signal, busy, () => this.#keepTrying(), { isBrief: true });
+      if (this.#isDone && this.#hadRecord)
+        port.note({ kind: 'pause', name: this.#name, reason: 'removed' });
       if (this.#isDone) return this.#hadRecord;
       const isInUse = this.#holder !== null && !port.closing.signal.aborted && port.hasQuorum();
       throw isInUse ? busy() : await call.timeout(null);
@@ -139,6 +141,10 @@ export class ScheduleRemoval {
   #busy(): BellwetherError {
     const holder = this.#holder;
     const why = `${holder} still has a job of this name; stop it on every node first (abort its signal, deploy without it, or stop its exec), and let its run end`;
-    return this.#call.refusal('ERR_BUSY', why, { holder: holder === UNNAMED ? null : holder });
+    const isSelf = holder === this.#parts.port.settings.name;
+    const hint = isSelf ? '; a run must not await the removal of its own schedule' : '';
+    return this.#call.refusal('ERR_BUSY', why + hint, {
+      holder: holder === UNNAMED ? null : holder,
+    });
   }
 }

@@ -110,6 +110,9 @@ export function nextStep(state: ScheduleState, settings: StepSettings): Step {
   if (record === null || record.hash !== settings.times.hash || mayHaveRun) {
     // By a clock that is behind, the schedule would begin in the past.
     if (!isAgreed) return wait(CHECK_MS);
+    // The record may have been removed while this node was cut off, and with it the proof of what
+    // has run. A first leader that was lost before its first save looks the same. That costs a new
+    // schedule the due times of one failover, which at-most-once prefers to a second run.
     if (
       record === null &&
       !mayHaveRun &&
