@@ -177,7 +177,7 @@ export function runJob<L extends JobLease>(
         if (onError !== 'retry') onGiveUp?.(error);
         if (onError === 'throw') throw error;
         const retryMs = failed(startedMs);
-        failing?.add(election);
+        failing?.add(election, nowMs() - startedMs);
         port.events.jobFailed({ election, token, retryMs }, error);
         const resigns = onError === 'resign' || failures >= (retries?.resignAfter ?? Infinity);
         retries?.onFailures(failures, resigns ? retryMs : 0);

@@ -4,7 +4,7 @@ import { machinesOf } from '../common/machines.ts';
 import { majorityOf } from '../common/majority.ts';
 import { type Member, isRunning } from '../common/member.ts';
 import type { Internals } from '../internals.ts';
-import { failsOn } from '../jobs/roster/roster.ts';
+import { CRASHED, failsOn, rosterOf } from '../jobs/roster/roster.ts';
 import { RECORD_PREFIX } from '../jobs/schedule/schedule-record.ts';
 import type { Survey } from '../node/elections/survey.ts';
 import { NODES_AT_ONCE } from '../node/voters/reach.ts';
@@ -48,6 +48,8 @@ export class RebootGuard {
   readonly #failingHere: ReadonlySet<string>;
   /** The last leader of each job. Thousands of jobs may never all have one at the same moment. */
   readonly #takers = new Map<string, string>();
+  /** The taker on which a job has crashed since the trial began. */
+  readonly #crashedOn = new Map<string, string>();
   /** The voters that each node has been shown to reach. */
   readonly #reach = new Map<string, ReadonlySet<string>>();
 
@@ -77,10 +79,25 @@ export class RebootGuard {
     for (const name of placement.names) this.#own.add(name);
     const obstacle = await this.#awaitEvidence(kept, isStrict);
     if (obstacle !== null) return obstacle;
+    const stopWatching = this.#watchCrashes();
     await pause(port, TRIAL_MS, port.closing.signal);
     // Only a new probe shows that a node's tags are those from after the trial.
     this.#staying = new StayingNodes(port);
-    return this.#awaitEvidence(kept, isStrict);
+    return this.#awaitEvidence(kept, isStrict).finally(stopWatching);
+  }
+
+  /** A supervisor may restart a job so fast that it leads again at each look. */
+  #watchCrashes(): () => void {
+    const { port } = this.#on;
+    const boots = new Map(port.members().map(({ name, boot }) => [name, boot]));
+    const takers = [...this.#takers];
+    return port.events.on('member', ({ member }) => {
+      const roster = rosterOf(member);
+      const hasRestarted = member.boot !== boots.get(member.name);
+      for (const [name, taker] of takers)
+        if (taker === member.name && (hasRestarted || roster.get(name) === CRASHED))
+          this.#crashedOn.set(name, taker);
+    });
   }
 
   async #awaitEvidence(kept: readonly string[], isStrict: boolean): Promise<string | null> {
@@ -145,7 +162,8 @@ export class RebootGuard {
     if (left.length > 0) return notTaken(left);
     for (const name of jobs) {
       const taker = this.#takers.get(name)!;
-      if (failsOn(members.get(taker), name) && !this.#failingHere.has(name))
+      const fails = failsOn(members.get(taker), name) || this.#crashedOn.get(name) === taker;
+      if (fails && !this.#failingHere.has(name))
         return `${name} fails on ${taker}; the log there says why`;
     }
 

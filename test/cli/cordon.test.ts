@@ -265,6 +265,45 @@ describe('the evidence for a yes', () => {
     expect((await ask('a')).maySwitchOff).toBe(true);
   });
 
+  it('stays missing while the successor waits for the same timeout again', async () => {
+    const broken = ['b'];
+    const { world, ask } = await failing('lead', broken, 10_000);
+    await ask('a', 'cordon');
+    await world.run(11_000);
+    expect((await ask('a')).verdict).toContain('mail fails on b');
+    broken.pop();
+    await world.run(20_000);
+    expect((await ask('a')).maySwitchOff).toBe(true);
+  });
+
+  it.each(['process', 'job'])(
+    'is missing while a crashed %s is restarted at once',
+    async (what) => {
+      const { world, nodes, start, ask } = await cluster();
+      void nodes.a.lead('mail', job);
+      await world.run(1_000);
+      let isBroken = true;
+      const sleep = (ms) => pause(agentNodeOf(nodes.c).port, ms);
+      const supervise = async (node) => {
+        const crash = async (lease) => {
+          await sleep(700);
+          if (!isBroken) return job(lease);
+          if (what === 'job') throw new Error('no database');
+          world.kill('w');
+          void supervise(start('w'));
+        };
+        await sleep(300);
+        await node.lead('mail', crash, { onError: 'throw' }).catch(() => supervise(node));
+      };
+      void supervise(start('w'));
+      await world.run(3_000);
+      expect((await ask('a')).maySwitchOff).toBe(false);
+      isBroken = false;
+      await world.run(5_000);
+      expect((await ask('a')).maySwitchOff).toBe(true);
+    },
+  );
+
   it.each(Object.keys(KINDS))('is not needed for a job that fails here too (%s)', async (kind) => {
     const { ask } = await failing(kind, ['a', 'b']);
     expect((await ask('a')).verdict).toContain('may be switched off');
