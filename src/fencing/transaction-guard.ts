@@ -21,6 +21,8 @@ export const codeIn = (text: string): string => text.replace(QUOTES_AND_COMMENTS
 
 const BEGINS = /^\s*(BEGIN|START)\b/i;
 const ENDS = /^\s*(COMMIT|END|ABORT|ROLLBACK(?![^;]*\bTO\b))\b/i;
+/** Without `END`, which also closes the body of a trigger. */
+const ENDS_SCRIPT = /;\s*(COMMIT|ROLLBACK)(\s+TRANSACTION)?[\s;]*$/i;
 const READS = /^\s*SELECT\b/i;
 
 /** An adapter may also take the `{ text }` of `pg`. */
@@ -56,7 +58,7 @@ export async function guardTransaction<T>(
     if (ended !== null) throw ended;
     const result = await client.query(...statement);
     if (isEndedByWork) await passFence().catch((error: Error) => Promise.reject((ended = error)));
-    isEndedByWork = matches(ENDS, statement[0]);
+    isEndedByWork = matches(ENDS, statement[0]) || matches(ENDS_SCRIPT, statement[0]);
     return result;
   };
   const query: SqlClient['query'] = async (...statement) => {

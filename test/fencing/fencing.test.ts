@@ -171,6 +171,14 @@ describe('a fenced transaction', () => {
     expect(asked).not.toContain('UPDATE');
   });
 
+  it('takes a COMMIT at the end of a script for an end, but not the END of a trigger', async () => {
+    const { client, asked } = database(5);
+    const trigger = 'CREATE TRIGGER t AFTER DELETE ON a BEGIN DELETE FROM b; END;';
+    const work = sending([trigger, 'DELETE FROM a; COMMIT;', 'UPDATE']);
+    await expect(fencedTransaction(client, JOB, work)).rejects.toThrow('its own COMMIT');
+    expect(asked.join(' ')).toBe('BEGIN INSERT CREATE DELETE ROLLBACK');
+  });
+
   it('passes the fence again if its work begins anew, but not after a savepoint', async () => {
     const { client, asked } = database(5);
     await fencedTransaction(client, JOB, sending(['ROLLBACK TO s', 'COMMIT', 'BEGIN', 'UPDATE']));
