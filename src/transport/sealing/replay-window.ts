@@ -21,8 +21,7 @@ export class ReplayWindow {
   take(number: number): boolean {
     if (this.isSpent(number)) return false;
     if (number > this.#highest) {
-      const steps = Math.min(WINDOW, number - this.#highest);
-      for (let step = 1; step <= steps; step += 1) this.#clear((this.#highest + step) % WINDOW);
+      this.#clear(Math.max(this.#highest + 1, number + 1 - WINDOW), number + 1);
       this.#highest = number;
     }
     const at = number % WINDOW;
@@ -30,7 +29,13 @@ export class ReplayWindow {
     return true;
   }
 
-  #clear(at: number): void {
-    this.#taken[at >>> 5]! &= ~(1 << (at & 31));
+  /** A word at a time: in a large cluster, hundreds of numbers go to others in between. */
+  #clear(from: number, end: number): void {
+    for (let number = from; number < end;) {
+      const at = number % WINDOW;
+      const bits = Math.min(32 - (at & 31), end - number);
+      this.#taken[at >>> 5]! &= ~((-1 >>> (32 - bits)) << (at & 31));
+      number += bits;
+    }
   }
 }
