@@ -11,6 +11,13 @@ import {
   SealedTransport,
 } from '../../src/transport/sealing/sealed-transport.ts';
 import { clusterKey, readSecrets } from '../../src/transport/sealing/secret.ts';
+import {
+  FLOOD_PER_SECOND,
+  STRANGERS_MAX,
+  STRANGER_SHARE,
+  Strangers,
+  TURN_MS,
+} from '../../src/transport/sealing/strangers.ts';
 import type { Transport } from '../../src/transport/transport.ts';
 
 const key = (byte: number, cluster = 'default') =>
@@ -338,7 +345,7 @@ describe('sealed datagrams', () => {
     forOthers[22]! ^= 1; // a number that has not been used
     lan.monotonicMs += 1_000;
     lan.wallMs += 1_000;
-    for (let i = 0; i < 9_000; i += 1) await lan.inject(forOthers, B);
+    for (let i = 1; i <= 9_000; i += 1) await lan.inject(forOthers, B, `10.0.0.66:${i}`);
     // The first 1,000 are decrypted, and one in eight of the others.
     expect(b.transport.counters['dropped.forged']).toBe(2_000);
   });
@@ -419,7 +426,116 @@ describe('sealed datagrams', () => {
   });
 });
 
+describe('in a flood', () => {
+  const C = '10.0.0.3:1';
+
+  /** `a` has talked to `b`, which then gets forged datagrams from another address. */
+  async function flooded(options: Partial<SealedOptions> = {}) {
+    const lan = new Lan();
+    const [a, b] = [await lan.node(A), await lan.node(B, options)];
+    a.send('first', B);
+    await lan.settle();
+    const forged = lan.sent.at(-1)!.bytes.slice();
+    forged[26]! ^= 1;
+    const flood = async (count: number) => {
+      for (let i = 0; i < count; i += 1) await lan.inject(forged, B);
+    };
+    await flood(FLOOD_PER_SECOND + 100);
+    b.received.length = 0;
+    return { lan, a, b, flood };
+  }
+
+  async function talk(lan: Lan, node: Awaited<ReturnType<Lan['node']>>) {
+    for (let i = 0; i < 20; i += 1) {
+      node.send(`${i}`, B);
+      await lan.settle();
+    }
+  }
+
+  it("only a stranger's share is decrypted, and the rest is counted", async () => {
+    const { lan, b, flood } = await flooded();
+    const before = b.transport.counters;
+    lan.monotonicMs += TURN_MS;
+    await flood(50);
+    expect(b.transport.counters).toEqual({
+      ...before,
+      'dropped.forged': before['dropped.forged']! + STRANGER_SHARE,
+      'dropped.flood': before['dropped.flood']! + 50 - STRANGER_SHARE,
+    });
+  });
+
+  it('nothing is lost of a member, a new one or one that has restarted', async () => {
+    const { lan, a, b } = await flooded();
+    await talk(lan, a);
+    await talk(lan, await lan.node(C));
+    await a.transport.close();
+    await talk(lan, await lan.node(A));
+    expect(b.received.length).toBe(60);
+  });
+
+  it('a member is heard at a new address', async () => {
+    const { lan, a, b } = await flooded();
+    for (let i = 0; i < 20; i += 1) await lan.inject(a.transport.prepare(datagram('x'), B), B, C);
+    expect(b.received.length).toBe(20);
+  });
+
+  it('the keys can be changed', async () => {
+    const { lan, a, b } = await flooded();
+    for (const keys of [[key(1), key(2)], [key(2), key(1)], [key(2)]]) {
+      for (const node of [a, b]) {
+        node.transport.setKeys(keys);
+        await talk(lan, a);
+      }
+    }
+    expect(b.received.length).toBe(120);
+  });
+
+  it('a node with a wrong key or none is reported', async () => {
+    const { lan, b } = await flooded();
+    await talk(lan, await lan.node(C, { keys: [key(2)] }));
+    await talk(lan, await lan.node('10.0.0.4:1', { sealing: 'accept' }));
+    expect(new Set(b.unreadable)).toEqual(new Set(['unknown-key', 'plain']));
+  });
+
+  it('plain datagrams arrive where they are allowed', async () => {
+    const { lan, b } = await flooded({ sealing: 'send' });
+    await talk(lan, await lan.node(C, { sealing: 'accept' }));
+    expect(b.received.length).toBe(20);
+  });
+
+  const admitted = (strangers: Strangers, count: number, nowMs: number, isForUs = false) =>
+    Array.from({ length: count }).filter(() => strangers.admits(A, isForUs, nowMs)).length;
+
+  it('strangers are rationed until a second has been calm', () => {
+    const strangers = new Strangers();
+    expect(admitted(strangers, 2_000, 0)).toBe(FLOOD_PER_SECOND + STRANGER_SHARE);
+    expect(admitted(strangers, 10, 0, true)).toBe(STRANGER_SHARE);
+    expect(admitted(strangers, 2_000, 1_000)).toBe(STRANGER_SHARE);
+    expect(admitted(strangers, 500, 2_000)).toBe(STRANGER_SHARE);
+    expect(admitted(strangers, 500, 3_000)).toBe(500);
+  });
+
+  it('from more addresses than are counted, a further one is not shut out', () => {
+    const strangers = new Strangers();
+    for (let i = 0; i < FLOOD_PER_SECOND + STRANGERS_MAX; i += 1)
+      strangers.admits(`10.0.0.66:${i}`, false, 0);
+    expect(admitted(strangers, 10, 0)).toBe(10);
+  });
+});
+
 describe('the replay window', () => {
+  it.each([2, 31, 32, 33, 100, WINDOW - 1, WINDOW])(
+    'frees just what a step of %i skips',
+    (step) => {
+      const window = new ReplayWindow();
+      const last = WINDOW + 7;
+      for (let number = 0; number <= last; number += 1) window.take(number);
+      window.take(last + step);
+      const all = Array.from({ length: last + step + 1 }, (_, number) => number);
+      expect(all.filter((number) => !window.isSpent(number))).toEqual(all.slice(last + 1, -1));
+    },
+  );
+
   test.prop([fc.array(fc.integer({ min: 0, max: 3 * WINDOW }), { maxLength: 300 })])(
     'accepts each number once, unless it is too old',
     (numbers) => {

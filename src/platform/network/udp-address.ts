@@ -7,6 +7,8 @@ import type { Zones } from '../../transport/zones.ts';
  */
 const CACHE_MAX = 8_192;
 const parsed = new Map<string, Address | null>();
+/** The last conversion. In a burst from one sender, it saves building and hashing a string. */
+const last = { address: '', port: 0, result: null as Address | null };
 const endpoints = [4, 6].map(() => new Map<Address, Endpoint>());
 
 /** A host as Node's sockets expect it, and a port. */
@@ -25,6 +27,7 @@ export function addressOf({
   readonly family: string;
   readonly port: number;
 }): Address | null {
+  if (port === last.port && address === last.address) return last.result;
   const text = family === 'IPv6' ? `[${address.split('%')[0]}]:${port}` : `${address}:${port}`;
   let known = parsed.get(text);
   if (known === undefined) {
@@ -32,6 +35,9 @@ export function addressOf({
     if (parsed.size >= CACHE_MAX) parsed.clear();
     parsed.set(text, known);
   }
+  last.address = address;
+  last.port = port;
+  last.result = known;
   return known;
 }
 

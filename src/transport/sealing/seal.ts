@@ -93,6 +93,16 @@ export function seal(
   return sealed;
 }
 
+/** The header's `to`, without the cost of its other fields; 0 if the datagram is too short. */
+export function receiverOf(sealed: Uint8Array): number {
+  return sealed.length < SEAL_BYTES ? 0 : u32At(sealed, 18);
+}
+
+/** The short id of the header's `session`. */
+export function senderOf(sealed: Uint8Array): number {
+  return u32At(sealed, 6) || 1;
+}
+
 /** @returns Null if it is not a sealed datagram of a known version. */
 export function readHeader(sealed: Uint8Array): Header | null {
   if (sealed.length < SEAL_BYTES || sealed[0] !== SEALED_MAGIC || sealed[1]! >> 4 !== VERSION)
@@ -101,7 +111,7 @@ export function readHeader(sealed: Uint8Array): Header | null {
     type: sealed[1]! & 0x0f,
     check: u32At(sealed, 2),
     session: sealed.subarray(6, 18),
-    to: u32At(sealed, 18),
+    to: receiverOf(sealed),
     number: u48At(sealed, 22),
   };
 }

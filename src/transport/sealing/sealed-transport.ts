@@ -14,11 +14,14 @@ import {
   Type,
   open,
   readHeader,
+  receiverOf,
   seal,
+  senderOf,
   sessionKey,
   shortId,
 } from './seal.ts';
 import { type ClusterKey, isSameKey } from './secret.ts';
+import { Strangers } from './strangers.ts';
 
 /** Sessions whose numbers are remembered. Only holders of a key can start one. */
 const SESSIONS_MAX = 8_192;
@@ -62,12 +65,15 @@ export class SealedTransport implements Transport {
   readonly #options: SealedOptions;
   readonly #counters: Record<string, number> = {};
   readonly #peers = new Peers();
+  readonly #strangers = new Strangers();
   /** By check and session id. */
   readonly #sessions = new Map<string, KnownSession>();
   #keys: readonly ClusterKey[];
   #session: Uint8Array;
   #sessionKey: SessionKey;
   #number = 0;
+  /** Dropped in a flood. A field is cheaper than a counter with a name. */
+  #unread = 0;
   #wallAheadMs: number;
   #strays = { second: 0, count: 0 };
   #handlers: TransportHandlers | null = null;
@@ -82,7 +88,7 @@ export class SealedTransport implements Transport {
   }
 
   get counters(): Readonly<Record<string, number>> {
-    return this.#counters;
+    return { ...this.#counters, ...(this.#unread > 0 && { 'dropped.flood': this.#unread }) };
   }
 
   /** Replaces the keys. Datagrams that were sealed with a removed key are no longer accepted. */
@@ -98,7 +104,10 @@ export class SealedTransport implements Transport {
     this.#handlers = handlers;
     return this.#inner.open({
       ...handlers,
-      onDatagram: (bytes, from) => this.#receive(bytes, from),
+      onDatagram: (bytes, from) => {
+        if (this.#admits(bytes, from)) this.#receive(bytes, from);
+        else this.#unread += 1;
+      },
     });
   }
 
@@ -156,6 +165,14 @@ export class SealedTransport implements Transport {
     this.#sessions.clear();
     this.#peers.forgetSent();
     this.#count('sessions');
+  }
+
+  /** Rations strangers. Members that may send plain datagrams cannot be told from them. */
+  #admits(bytes: Uint8Array, from: Address): boolean {
+    if (bytes[0] === MAGIC && this.#options.sealing !== 'require') return true;
+    const isForUs = receiverOf(bytes) === shortId(this.#session);
+    if (isForUs && senderOf(bytes) === this.#peers.sessionAt(from)) return true;
+    return this.#strangers.admits(from, isForUs, this.#options.monotonicMs());
   }
 
   /** The cheapest checks come first. Nothing is stored before the tag is checked. */
