@@ -12,6 +12,12 @@ export function memoryMb(pid: number): number {
   return Number(kb) / 1_024;
 }
 
+/** The most resident memory that the process has had. */
+export function peakMemoryMb(pid: number): number {
+  const [, kb] = /VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))!;
+  return Number(kb) / 1_024;
+}
+
 /** The private dirty memory of the process, in MB. */
 export function privateMb(pid: number): number {
   const [, kb] = /Private_Dirty:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8'))!;

@@ -9,26 +9,21 @@ import type { Transport } from '../../../src/transport/transport.ts';
 /** Sees datagrams as they are on the network. */
 export interface Taps {
   onSend?(datagram: Uint8Array, to: Address): void;
-  onArrival?(datagram: Uint8Array, from: Address): void;
-  /**
-   * Called when the node accepts a datagram. Without a key it accepts all of them here, and leaves
-   * the decision to its decoder.
-   */
   onAccepted?(datagram: Uint8Array, from: Address): void;
 }
 
 /**
- * Opens a node, and shows what it sends, what arrives, and what it accepts.
+ * Opens a node, and shows what it sends and what it accepts.
  *
- * @param key 32 random bytes; null: datagrams are not sealed.
+ * @param key 32 random bytes.
  */
 export async function openTapped(
   options: NodeOptions,
-  key: Uint8Array | null,
+  key: Uint8Array,
   taps: Taps,
 ): Promise<ClusterNode> {
   const settings = await checkedSettings(options);
-  const keys = key === null ? null : await Keys.find({ keys: [key] }, settings.cluster);
+  const keys = await Keys.find({ keys: [key] }, settings.cluster);
   let arriving: Uint8Array = new Uint8Array();
   const onNetwork = (udp: Transport): Transport => ({
     open: (handlers) =>
@@ -36,7 +31,6 @@ export async function openTapped(
         ...handlers,
         onDatagram: (bytes, from) => {
           arriving = bytes;
-          taps.onArrival?.(bytes, from);
           handlers.onDatagram(bytes, from);
         },
       }),
@@ -68,7 +62,7 @@ export async function openTapped(
   });
   const { node } = await openNode(settings, options, () => {
     const udp = onNetwork(createUdpTransport(settings));
-    return accepting(keys === null ? udp : keys.seal(udp, 'require'));
+    return accepting(keys!.seal(udp, 'require'));
   });
   return node;
 }
