@@ -1,18 +1,20 @@
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { countOf } from '../support/arguments.ts';
-import { report } from '../support/results.ts';
+import { unpackRelease } from '../support/release.ts';
+import { ROOT, report } from '../support/results.ts';
 import type { Row, Table } from '../support/table.ts';
 import { type Load, rowsOf } from './voter-load/load.ts';
-import { NODES_PER_PROCESS, RealCluster } from './voter-load/real.ts';
+import { NODES_PER_PROCESS, RealCluster, type RealLoad } from './voter-load/real.ts';
 import { REPLAYS, simulate } from './voter-load/simulated.ts';
 import { type Crowd, titleOf } from './voter-load/workload.ts';
 
 /**
  * CPU, memory and traffic of a voter with up to 1,000 candidates, and the leases that they lose.
  *
- * `[--candidates 30,300] [--seconds 600]` runs real nodes, which needs root. On two slow cores,
- * 300 nodes saturate the CPU and the cluster never forms. Use `--candidates 30,150` there.
+ * `[--candidates 30,300] [--seconds 600] [--probe-period-ms 60000]` runs real nodes, and the last
+ * size also with 0.5. That needs root, and 300 nodes need two cores to themselves.
  * `--simulated [--candidates 30,300,1000] [--seconds 60]` runs them in virtual time.
  */
 const { values } = parseArgs({
@@ -20,6 +22,7 @@ const { values } = parseArgs({
     simulated: { type: 'boolean', default: false },
     candidates: { type: 'string' },
     seconds: { type: 'string' },
+    'probe-period-ms': { type: 'string', default: '60000' },
   },
 });
 const { simulated } = values;
@@ -27,6 +30,11 @@ const sizes = (values.candidates ?? (simulated ? '30,300,1000' : '30,300'))
   .split(',')
   .map((size) => countOf('--candidates', size));
 const seconds = countOf('--seconds', values.seconds ?? (simulated ? '60' : '600'));
+/**
+ * The gossip about a join saturates a few cores for seconds. A probe in that time can end in a
+ * suspicion, which all nodes gossip about in turn, so with frequent probes it never ends.
+ */
+const probePeriodMs = countOf('--probe-period-ms', values['probe-period-ms']);
 const WARM_UP_SECONDS = 20;
 
 const crowds: readonly Crowd[] = [
@@ -34,36 +42,59 @@ const crowds: readonly Crowd[] = [
   { size: sizes[0]!, areCandidates: false },
   ...sizes.map((size) => ({ size, areCandidates: true })),
 ];
+const last = crowds.at(-1)!;
 
 /** What each node adds to the first column, which has the voters alone. */
 function perNode(loads: readonly Load[], label: string, of: keyof Load, unit: string): Row {
   const cellOf = ({ size }: Crowd, i: number): Row['cells'][number] =>
     size === 0 ? null : { value: (loads[i]![of] - loads[0]![of]) / size, unit };
-  return { label, cells: crowds.map(cellOf) };
+  return { label, cells: [...crowds, last].map(cellOf) };
 }
 
-async function measureReal(): Promise<Table> {
-  const clusters = crowds.map((crowd) => new RealCluster(crowd));
+async function runTogether(some: readonly Crowd[], library: string): Promise<RealLoad[]> {
+  const clusters = some.map((crowd) => new RealCluster(crowd, library, probePeriodMs));
   for (const cluster of clusters) await cluster.start();
   await sleep(WARM_UP_SECONDS * 1_000);
   const meters = clusters.map((cluster) => cluster.meter());
   await sleep(seconds * 1_000);
   const loads = meters.map((read) => read());
   for (const cluster of clusters) cluster.stop();
+  return loads;
+}
+
+async function measureReal(): Promise<Table> {
+  const [ours, release] = [join(ROOT, 'dist/index.js'), unpackRelease('0.5')];
+  const loads = [
+    ...(await runTogether(crowds.slice(0, -1), ours)),
+    ...(await runTogether([last], ours)),
+    ...(await runTogether([last], release)),
+  ];
+  const row = (label: string, of: keyof RealLoad, unit = ''): Row => ({
+    label,
+    cells: loads.map((load) => ({ value: load[of], unit })),
+  });
   const method =
-    'Three voters with state directories and a key, each a process on a host of its own, with the ' +
-    'default lease of 2 s, renewed every 0.5 s. The membership has the times of the preset `wan`, ' +
-    'because hundreds of nodes share the CPU. Each candidate competes for one common name and leads one of its own. ' +
-    `Idle members take part in no election. Up to ${NODES_PER_PROCESS} of these nodes share a ` +
-    'process and a host, each with its own socket. All clusters run at once. The figures are ' +
-    `means of the three voters over ${seconds} s, after ${WARM_UP_SECONDS} s of warm-up. CPU is ` +
+    'Three voters with state directories and a key, each a process on a host of its own, with ' +
+    'the default lease of 2 s, renewed every 0.5 s. Because hundreds of nodes share the CPU, the ' +
+    `membership has the preset \`wan\` and probes only every ${probePeriodMs / 1_000} s. Each ` +
+    'candidate competes for one common name and leads one of its own. Idle members take part in ' +
+    `no election. Up to ${NODES_PER_PROCESS} of these nodes share a process and a host, each ` +
+    "with its own socket. The last two clusters each run alone. A voter's figures are " +
+    `means of the three over ${seconds} s, after ${WARM_UP_SECONDS} s of warm-up. CPU is ` +
     "a share of one core. Traffic is the kernel's count of IP packets, with their headers.";
   const rows = [
     ...rowsOf(loads, 'Resident memory'),
+    row('Members suspected', 'suspected'),
+    row('Peak memory of a voter', 'peakMemory', 'MB'),
+    row('Peak memory of all processes', 'peakMemoryOfAll', 'MB'),
+    row('CPU of all processes', 'cpuOfAll', '%'),
+    row('Time to start all nodes', 'startMs', 'ms'),
+    row('Leases lost during start and warm-up', 'lostBefore'),
     perNode(loads, 'CPU added by each node', 'cpu', '%'),
     perNode(loads, 'Packets added by each node', 'packets', '/s'),
   ];
-  return { title: 'Load of a voter', method, columns: crowds.map(titleOf), rows };
+  const columns = [...crowds.map(titleOf), `${last.size} with 0.5`];
+  return { title: 'Load of a voter', method, columns, rows };
 }
 
 async function measureSimulated(): Promise<Table> {

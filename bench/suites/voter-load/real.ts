@@ -1,12 +1,11 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import type { NodeOptions } from '../../../src/index.ts';
 import { placesOn } from '../../adapters/places.ts';
 import type { Place } from '../../adapters/system.ts';
 import { Network } from '../../support/network.ts';
-import { cpuMs, hostTraffic, memoryMb } from '../../support/process-figures.ts';
+import { cpuMs, hostTraffic, memoryMb, peakMemoryMb } from '../../support/process-figures.ts';
 import { Program, waitFor } from '../../support/processes.ts';
-import { mean } from '../../support/statistics.ts';
+import { mean, sum } from '../../support/statistics.ts';
 import type { Load } from './load.ts';
 import { type Crowd, TIMES, VOTERS, leasesOf } from './workload.ts';
 
@@ -15,45 +14,61 @@ export const NODES_PER_PROCESS = 50;
 const PROGRAM = fileURLToPath(new URL('crowd.js', import.meta.url));
 const TIMEOUT_MS = 180_000;
 
+/** What only real processes show. Memory is in megabytes, and CPU in percent of one core. */
+export interface RealLoad extends Load {
+  readonly peakMemory: number;
+  readonly peakMemoryOfAll: number;
+  readonly cpuOfAll: number;
+  /** How often the first voter heard that a member is suspected or has failed. */
+  readonly suspected: number;
+  readonly startMs: number;
+  readonly lostBefore: number;
+}
+
 /** Three voters and a crowd, as processes on hosts of their own. */
 export class RealCluster {
   readonly #crowd: Crowd;
+  readonly #library: string;
+  readonly #probePeriodMs: number;
   readonly #programs: Program[] = [];
   readonly #counts = new Map<string, number>();
+  #startMs = 0;
 
-  constructor(crowd: Crowd) {
+  constructor(crowd: Crowd, library: string, probePeriodMs: number) {
     this.#crowd = crowd;
+    this.#library = library;
+    this.#probePeriodMs = probePeriodMs;
   }
 
   async start(): Promise<void> {
     const { size, areCandidates } = this.#crowd;
+    const fromMs = performance.now();
     const network = new Network(VOTERS.length + Math.ceil(size / NODES_PER_PROCESS));
     const places = placesOn(network, VOTERS.length);
     for (const place of places.slice(0, VOTERS.length)) {
       const voter = { ...optionsOf(place, 0), name: place.host.name, stateDir: place.folder };
-      this.#run(place, [voter]);
+      this.#run(place, [voter], false);
     }
     await this.#untilCalm();
     for (const [index, place] of places.slice(VOTERS.length).entries()) {
       const length = Math.min(NODES_PER_PROCESS, size - index * NODES_PER_PROCESS);
       const nodes = Array.from({ length }, (_, i) => optionsOf(place, i));
-      this.#run(place, nodes);
+      this.#run(place, nodes, areCandidates);
       await this.#untilCalm();
     }
-    for (const program of areCandidates ? this.#programs.slice(VOTERS.length) : []) {
-      program.kill('SIGUSR2');
-      await sleep(1_000);
-    }
     await this.#until('all lead', () => this.#held === leasesOf(this.#crowd));
+    this.#startMs = performance.now() - fromMs;
   }
 
   /** @returns A function that gives the mean load of a voter since this call. */
-  meter(): () => Load {
-    const pids = this.#programs.slice(0, VOTERS.length).map(({ pid }) => pid);
-    const read = (): Record<'cpuMs' | 'packets' | 'bytesSent', number> => {
+  meter(): () => RealLoad {
+    const all = this.#programs.map(({ pid }) => pid);
+    const pids = all.slice(0, VOTERS.length);
+    const read = (): Record<'cpuMs' | 'allMs' | 'packets' | 'bytesSent', number> => {
       const traffic = pids.map(hostTraffic);
       return {
         cpuMs: mean(pids.map(cpuMs)),
+        allMs: sum(all.map(cpuMs)),
         packets: mean(traffic.map((it) => it.packetsSent + it.packetsReceived)),
         bytesSent: mean(traffic.map((it) => it.bytesSent)),
       };
@@ -61,6 +76,7 @@ export class RealCluster {
     const fromMs = performance.now();
     const before = read();
     const lostBefore = this.#count('lost');
+    const suspectedBefore = this.#count('suspected');
     return () => {
       const seconds = (performance.now() - fromMs) / 1_000;
       const after = read();
@@ -73,6 +89,12 @@ export class RealCluster {
         bytesSent: (after.bytesSent - before.bytesSent) / seconds,
         held: this.#held,
         lost: this.#count('lost') - lostBefore,
+        peakMemory: mean(pids.map(peakMemoryMb)),
+        peakMemoryOfAll: sum(all.map(peakMemoryMb)),
+        cpuOfAll: (after.allMs - before.allMs) / seconds / 10,
+        suspected: this.#count('suspected') - suspectedBefore,
+        startMs: this.#startMs,
+        lostBefore,
       };
     };
   }
@@ -89,8 +111,15 @@ export class RealCluster {
     return this.#counts.get(line) ?? 0;
   }
 
-  #run({ host }: Place, nodes: readonly NodeOptions[]): void {
-    const command = [process.execPath, PROGRAM, JSON.stringify(nodes)];
+  #run({ host }: Place, nodes: readonly NodeOptions[], areCandidates: boolean): void {
+    const options = nodes.map((node) => ({ ...node, probePeriodMs: this.#probePeriodMs }));
+    const command = [
+      process.execPath,
+      PROGRAM,
+      JSON.stringify(options),
+      this.#library,
+      String(areCandidates),
+    ];
     const count = (line: string): void => void this.#counts.set(line, this.#count(line) + 1);
     this.#programs.push(new Program(command, host, count));
   }
