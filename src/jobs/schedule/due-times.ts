@@ -1,4 +1,4 @@
-import { Cron } from 'croner';
+import { Cron, type CronOptions } from 'croner';
 import { hash32 } from '../../common/hash.ts';
 import { optionsError } from '../../options/election-options.ts';
 import { adviceFor, isZoneAbbreviation, otherMeaningOf } from './cron-dialects.ts';
@@ -25,7 +25,7 @@ export class DueTimes {
     const [dayOfMonth = '', , dayOfWeek = ''] = fields.slice(-3);
     const rewritten = fields.length === 1 ? { fields, isNewSyntax: false } : rewriteFields(fields);
     try {
-      this.#cron = new Cron(rewritten.fields.join(' '), {
+      this.#cron = sharedCron(rewritten.fields.join(' '), {
         ...zoneOf(timeZone),
         fixedTimeRule: 'no-wildcard',
         // As in a crontab, one of the two days is enough only if neither begins with a star.
@@ -93,6 +93,18 @@ export function dueTimesOf(expression: string, timeZone: string, nowMs: number):
   if (times.next(nowMs) === Infinity)
     throw wrong(expression, 'it is never due', adviceFor(fieldsOf(expression)));
   return times;
+}
+
+const SHARED_MAX = 16;
+const shared = new Map<string, Cron>();
+
+/** A parsed expression takes 80 kB, and thousands of schedules often have the same one. */
+function sharedCron(pattern: string, options: CronOptions): Cron {
+  const key = JSON.stringify([pattern, options]);
+  const cron = shared.get(key) ?? new Cron(pattern, options);
+  shared.set(key, cron);
+  if (shared.size > SHARED_MAX) shared.delete(shared.keys().next().value!);
+  return cron;
 }
 
 function fieldsOf(expression: string): readonly string[] {
