@@ -164,7 +164,8 @@ export function abortsWith(...signals: readonly (StopSignal | undefined)[]): {
   });
   return {
     signal: own.signal,
-    abort: () => own.abort(),
+    // Node.js would make an exception with a stack trace even if the signal has aborted.
+    abort: () => (own.signal.aborted ? undefined : own.abort()),
     end: () => {
       for (const stop of stops) stop();
     },

@@ -34,12 +34,16 @@ export const notAllowed = (methods: readonly string[], body: object): Reply => [
   { allow: methods.join(', ') },
 ];
 
+/** Making a signal takes as long as a refresh, so the requests of a connection share one. */
+const hangUps = new WeakMap<object, AbortController>();
+
 export async function respond(
   request: IncomingMessage,
   response: ServerResponse,
   answer: Answerer,
 ): Promise<void> {
-  const hangUp = new AbortController();
+  const hangUp = hangUps.get(request.socket) ?? new AbortController();
+  hangUps.set(request.socket, hangUp);
   response.once('close', () => response.writableEnded || hangUp.abort());
   let reply: Reply;
   try {

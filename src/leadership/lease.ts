@@ -287,8 +287,8 @@ export function createTenure(
     resign,
     finish,
     jobReturned: (): Promise<void> => {
+      if (tenure.isJobRunning) port.setJobRunning(name, term, false);
       tenure.isJobRunning = false;
-      port.setJobRunning(name, term, false);
       return tenure.isLost ? Promise.resolve() : new Promise((resolve) => (onLost = resolve));
     },
     isJobRunning: true,

@@ -262,7 +262,7 @@ export class Dispatch {
     const blocked = blockedMs > 0 ? { blockedMs } : {};
     this.onNews?.({ type: 'lost', name, term, loss: { reason, overrunMs, ...blocked } });
     const event = lostEvent(change, this.#runtime.now().leaderUs, overrunMs);
-    this.#events.emit('lost', { ...event, ...blocked });
+    this.#events.emit('lost', Object.assign(event, blocked));
   }
 
   /** Tells the application that the node cannot bid for one more name. */
