@@ -99,7 +99,8 @@ export class ClusterNode implements AsyncDisposable {
     this.#cordoning = new Cordoning(port, campaigns.placement);
     this.#status = new StatusReporter(port, this.#jobs);
     this.#deprecated = new DeprecatedBehaviour(port, campaigns);
-    attachInternals(this, { port, jobs: this.#jobs, placement: campaigns.placement });
+    const { pacer, placement } = campaigns;
+    attachInternals(this, { port, jobs: this.#jobs, pacer, placement });
     port.attach((news) => this.#onNews(news));
   }
 
@@ -456,7 +457,8 @@ export class ClusterNode implements AsyncDisposable {
     this.#deprecated.onCampaign(options);
     const stopTracking = (): void => this.#port.trackLeaders(name, false);
     this.#port.trackLeaders(name, true);
-    const tenure = this.#campaigns.campaign(name, candidate, options.signal);
+    const lane = this.#campaigns.pacer.laneOfCampaign();
+    const tenure = this.#campaigns.campaign(name, candidate, options.signal, lane);
     tenure.then(({ ended }) => ended).then(stopTracking, stopTracking);
     return (await tenure).lease;
   }

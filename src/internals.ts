@@ -1,4 +1,5 @@
 import type { Jobs } from './jobs/jobs.ts';
+import type { Pacer } from './leadership/pacer.ts';
 import type { Placement } from './leadership/placement.ts';
 import type { NodePort } from './node/port.ts';
 
@@ -6,6 +7,7 @@ import type { NodePort } from './node/port.ts';
 export interface Internals {
   readonly port: NodePort;
   readonly jobs: Jobs;
+  readonly pacer: Pacer;
   readonly placement: Placement;
 }
 

@@ -5,7 +5,6 @@ import type { Registry } from 'prom-client';
 import { type Address, hostOf, parseAddress, portOf } from '../common/address.ts';
 import { BellwetherError } from '../common/errors.ts';
 import { parseJson } from '../common/parse.ts';
-import { Pacer } from '../leadership/pacer.ts';
 import { onAbort, pause } from '../waiting.ts';
 import { watchAcceptQueue } from './accept-queue.ts';
 import { type Controlled, type Viewed, leaderOf, membersOf, runControl } from './control.ts';
@@ -48,10 +47,9 @@ const VIEWED_MAX = 64;
 /** How often a process tries the port that a sibling has. */
 const STANDBY_MS = 200;
 
-/** How many clients begin to wait in one turn of the event loop, so that renewals come between. */
-const GRANTS_AT_ONCE = 16;
+/** At the port, these wait behind all other work. Health checks and metrics do not. */
+const REPORTS = ['/status', '/history', '/explain'];
 
-const LEASES = '/v1/leases';
 const COMMAND = '/command';
 /** The system limits who can open a Unix socket, so a client may take its time there. */
 const TRUSTED: ServerOptions = { headersTimeout: 0, requestTimeout: 0 };
@@ -149,8 +147,8 @@ export class ControlServer {
     const ofPage = pageViews(this.#on);
     const server = this.#serve(
       limits,
-      (request, url) =>
-        refusal(request, url) ?? ofPage(request, url) ?? this.#machineView(request, url),
+      (request, url, hangUp) =>
+        refusal(request, url) ?? ofPage(request, url) ?? this.#machineView(request, url, hangUp),
     );
     // Node answers all requests of one packet without a break. With thousands of them, a leader
     // would lose its lease meanwhile.
@@ -238,7 +236,7 @@ export class ControlServer {
   }
 
   #serveLeases(on: Lending, answerCommand: Answerer): Server {
-    return this.#serve(TRUSTED, async (request, url, hangUp) => {
+    const server = this.#serve(TRUSTED, async (request, url, hangUp) => {
       if (url.pathname === COMMAND) return answerCommand(request, url, hangUp);
       if (url.pathname.startsWith(`${PROCESS}/`)) return this.#processView(url);
       if (!isLeasePath(url.pathname)) return this.#view(request, url);
@@ -247,6 +245,8 @@ export class ControlServer {
         return [413, { code: 'ERR_OPTIONS', message: `a body is at most ${BODY_MAX} bytes` }];
       return answerLease(on, { method: request.method!, url, body, hangUp });
     });
+    on.pacer.yieldToRenewals(watchAcceptQueue(server));
+    return server;
   }
 
   close(): void {
@@ -258,15 +258,10 @@ export class ControlServer {
   }
 
   #serve(options: ServerOptions, answer: Answerer): Server {
-    const server = createServer(options, (request, response) => {
-      const turn = request.method === 'POST' && request.url === LEASES ? grants.turn() : null;
-      if (turn === null) void respond(request, response, answer);
-      else
-        void turn.then(() =>
-          request.socket.destroyed ? undefined : respond(request, response, answer),
-        );
-    });
-    const grants = new Pacer(this.#on.port, GRANTS_AT_ONCE, watchAcceptQueue(server));
+    const server = createServer(
+      options,
+      (request, response) => void respond(request, response, answer),
+    );
     // A connection that cannot be accepted fails for its client, and must not end the agent.
     server.on('error', () => {});
     server.unref(); // the endpoints alone must not keep the process running
@@ -275,9 +270,11 @@ export class ControlServer {
   }
 
   /** At the port, a view includes the siblings that share it. */
-  async #machineView(request: IncomingMessage, url: URL): Promise<Reply> {
+  async #machineView(request: IncomingMessage, url: URL, hangUp: AbortSignal): Promise<Reply> {
     const siblings = this.#sharedPort;
     const { pathname } = url;
+    if (REPORTS.includes(pathname)) await this.#on.pacer.turn('stranger', hangUp);
+    hangUp.throwIfAborted();
     if (siblings === null || !VIEW_METHODS.includes(request.method!))
       return this.#view(request, url);
     const { name, cluster } = this.#on.port.settings;

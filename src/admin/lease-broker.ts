@@ -5,9 +5,10 @@ import type { Jobs } from '../jobs/jobs.ts';
 import { VOLUNTARY } from '../jobs/locks/locks.ts';
 import type { SavedText } from '../leadership/lease-record.ts';
 import { type Lease, noSuccessor } from '../leadership/lease.ts';
-import { abortsWith, onAbort, pause } from '../waiting.ts';
+import { Stop, abortsWith, onAbort, pause } from '../waiting.ts';
 import type { NodePort } from '../node/port.ts';
 import type { AgentNode } from './agent-node.ts';
+import { Arrivals } from './arrivals.ts';
 import { ClientSchedules } from './client-schedules.ts';
 import { ServiceBoard } from './service-board.ts';
 import { ClientJobs } from './client-jobs.ts';
@@ -48,9 +49,9 @@ interface ClientLease {
   /** Null for a lock. */
   readonly placed: PlacedJob | null;
   /** Aborts when the client must stop. The reason is a word. */
-  readonly lost: AbortController;
+  readonly lost: Stop;
   /** Aborts when the client is asked to stop and may still refresh. The reason is a word. */
-  readonly asked: AbortController;
+  readonly asked: Stop;
   /** When its drain is over, on the monotonic clock. */
   drainEndMs: number;
   /** Lets the node release the lease. */
@@ -75,11 +76,13 @@ export class LeaseBroker {
   readonly services: ServiceBoard;
   readonly #port: NodePort;
   readonly #jobs: Jobs;
+  readonly #arrivals: Arrivals;
   readonly #clientLeases = new Map<string, ClientLease>();
   readonly #nextId = hyperid({ urlSafe: true });
   readonly #closing = new AbortController();
 
-  constructor({ node, port, jobs }: AgentNode) {
+  constructor({ node, port, jobs, pacer }: AgentNode) {
+    this.#arrivals = new Arrivals(pacer);
     this.#port = port;
     this.#jobs = jobs;
     this.schedules = new ClientSchedules({ port, jobs });
@@ -95,12 +98,14 @@ export class LeaseBroker {
    * @param hangUp Ends the wait. It has no effect after the grant.
    * @throws What `withLock` throws.
    */
-  grant(
+  async grant(
     name: string,
     waitMs: number,
     hangUp: AbortSignal,
     { isLock = false, isSchedule = false, drainMs = 0 }: GrantOptions = {},
   ): Promise<Granted> {
+    const turn = this.#arrivals.turn(name, waitMs);
+    if (turn !== null) await turn;
     const job = isSchedule ? this.schedules.placedJobOf(name) : this.#jobs.place('lead');
     const placed = isLock ? null : job;
     const waiting = abortsWith(hangUp, this.#closing.signal);
@@ -112,7 +117,7 @@ export class LeaseBroker {
           resolve({ id, name, term: lease.term });
         });
       const freed: Promise<void> = this.#jobs
-        .withLock(name, lend, { waitMs, signal: waiting.signal }, placed)
+        .withLock(name, lend, { waitMs, signal: waiting.signal }, placed, { lane: null })
         .catch(reject)
         .finally(() => waiting.end());
     });
@@ -124,9 +129,9 @@ export class LeaseBroker {
     const stopMs = ms(this.#port.settings.election.stopBeforeUs);
     // This reads the clock, and so reports a loss that is due.
     const heldMs = lease.remainingMs();
-    const isDraining = asked.signal.aborted && this.#port.termOf(lease.name) === lease.term;
+    const isDraining = asked.aborted && this.#port.termOf(lease.name) === lease.term;
     const validMs = Math.floor((isDraining ? this.#port.remainingMs(lease.name) : heldMs) - stopMs);
-    if (this.#nowMs >= clientLease.drainEndMs) clientLease.lost.abort(asked.signal.reason);
+    if (this.#nowMs >= clientLease.drainEndMs) clientLease.lost.abort(asked.reason);
     if (validMs < 0) clientLease.lost.abort('no-quorum');
     throwIfLost(clientLease);
     this.#expireLater(id, clientLease);
@@ -160,7 +165,7 @@ export class LeaseBroker {
   isSteppingDown(name: string): boolean {
     return [...this.#clientLeases.values()].some(
       ({ lease, lost, isSteppingDown }) =>
-        lease.name === name && (isSteppingDown || lost.signal.aborted || lease.signal.aborted),
+        lease.name === name && (isSteppingDown || lost.aborted || lease.signal.aborted),
     );
   }
 
@@ -172,7 +177,7 @@ export class LeaseBroker {
   /** Throws as soon as the lease is lost. Resolves after the wait, or when the client should stop. */
   async watch(id: string, waitMs: number, hangUp: AbortSignal): Promise<Pick<Refreshed, 'stop'>> {
     const clientLease = this.#find(id);
-    const over = abortsWith(hangUp, clientLease.lost.signal, clientLease.asked.signal);
+    const over = abortsWith(hangUp, clientLease.lost, clientLease.asked);
     await pause(this.#port, waitMs, over.signal);
     over.end();
     throwIfLost(clientLease);
@@ -206,8 +211,8 @@ export class LeaseBroker {
     const clientLease: ClientLease = {
       lease,
       placed,
-      lost: new AbortController(),
-      asked: new AbortController(),
+      lost: new Stop(),
+      asked: new Stop(),
       drainEndMs: Infinity,
       release,
       freed,
@@ -269,11 +274,11 @@ export class LeaseBroker {
   }
 }
 
-const stopOf = ({ asked: { signal } }: ClientLease): Pick<Refreshed, 'stop'> =>
-  signal.aborted ? { stop: String(signal.reason) } : {};
+const stopOf = ({ asked }: ClientLease): Pick<Refreshed, 'stop'> =>
+  asked.aborted ? { stop: String(asked.reason) } : {};
 
 function throwIfLost({ lost }: ClientLease): void {
-  if (lost.signal.aborted) throw leaseLost(String(lost.signal.reason));
+  if (lost.aborted) throw leaseLost(String(lost.reason));
 }
 
 function leaseLost(reason: string): BellwetherError {

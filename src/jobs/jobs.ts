@@ -4,7 +4,12 @@ import { NAMES_MAX } from '../election/settings.ts';
 import { type Campaigns, busy as busyElection } from '../leadership/campaigns.ts';
 import { NameTurns } from '../leadership/name-turns.ts';
 import { PlacedJob, type PlacedKind } from '../leadership/placement.ts';
-import { COMMON_JOB_OPTIONS, type LeadOptions, lead } from '../leadership/lead.ts';
+import {
+  COMMON_JOB_OPTIONS,
+  type LeadOptions,
+  type LeadOverrides,
+  lead,
+} from '../leadership/lead.ts';
 import type { Lease } from '../leadership/lease.ts';
 import type { NodePort } from '../node/port.ts';
 import { abortsWith } from '../waiting.ts';
@@ -299,10 +304,17 @@ export class Jobs {
     fn: (lease: Lease) => T,
     given: LockOptions | undefined,
     placed: PlacedJob | null = null,
+    pacing: Pick<LeadOverrides, 'lane'> = {},
   ): Promise<Awaited<T>> {
     checkElectionName(name);
     strictly.one('withLock', 'fn', fn, callable);
-    return this.#locks.withLock(name, fn, strictly.options('withLock', given, LOCK), placed);
+    const { waitMs = Infinity, signal: over } = strictly.options('withLock', given, LOCK);
+    return this.#locks.withLock(
+      name,
+      fn,
+      { waitMs, ...(over && { signal: over }), ...pacing },
+      placed,
+    );
   }
 
   /** @param about A schedule or a distribution. Default: all of them. */

@@ -9,7 +9,8 @@ import type { Loss, NodePort } from '../node/port.ts';
 import { Placement } from './placement.ts';
 import { type Lease, type Tenure, createTenure } from './lease.ts';
 import { NameTurns } from './name-turns.ts';
-import { Pacer, inSlices } from './pacer.ts';
+import { OverdueWatch } from './overdue-watch.ts';
+import { type Lane, Pacer } from './pacer.ts';
 import { rankOf } from './rank.ts';
 import { type StopSignal, waitFor } from '../waiting.ts';
 
@@ -48,8 +49,6 @@ interface Campaign {
  */
 export class Campaigns {
   readonly pacer: Pacer;
-  /** Stops have their own pacer, so that they do not wait behind thousands of starts. */
-  readonly stops: Pacer;
   readonly placement: Placement;
   /** The calls of `lead` and `schedule`. */
   readonly turns: NameTurns;
@@ -63,6 +62,7 @@ export class Campaigns {
   readonly #haveLed = new WeakSet<CandidateOptions>();
   /** Tenures whose lease has ended while the application still works under them. */
   readonly #overdue = new Map<string, Tenure>();
+  readonly #overdueWatch: OverdueWatch;
   /** The tokens of tenures that were released, until the node has confirmed that. */
   readonly #released = new Set<string>();
   #isEligible = true;
@@ -70,9 +70,9 @@ export class Campaigns {
   constructor(port: NodePort) {
     this.#port = port;
     this.pacer = new Pacer(port);
-    this.stops = new Pacer(port);
+    this.#overdueWatch = new OverdueWatch(port);
     this.turns = new NameTurns(port);
-    this.placement = new Placement(port);
+    this.placement = new Placement(port, this.pacer);
   }
 
   /** The elections in which this node is a candidate or leads. */
@@ -95,6 +95,7 @@ export class Campaigns {
   /**
    * Makes this node a candidate until it is elected or `signal` aborts.
    *
+   * @param lane Where the bid waits for its turn. Default: it goes out at once.
    * @throws BellwetherError `ERR_BUSY`, `ERR_CLOSED`, `ERR_OPTIONS`; the reason of `signal` if it
    * aborts.
    */
@@ -102,6 +103,7 @@ export class Campaigns {
     name: string,
     candidate: CandidateOptions,
     signal: StopSignal | undefined,
+    lane?: Lane,
   ): Promise<Tenure> {
     if (this.#closed !== null) return Promise.reject(this.#closed);
     if (signal?.aborted === true) return Promise.reject(signal.reason);
@@ -110,8 +112,8 @@ export class Campaigns {
         throw busy(name);
       const campaign: Campaign = { name, candidate, tenure: null, givenUp: false, won, failed };
       this.#campaigns.set(name, campaign);
-      this.#becomeCandidate(name, candidate);
-      if (campaign.givenUp) this.#endGivenUp(campaign);
+      if (lane === undefined) this.#bidFirst(campaign);
+      else this.pacer.run(lane, () => this.#bidFirst(campaign));
     };
     const giveUp = (): Tenure => {
       const campaign = this.#campaigns.get(name);
@@ -182,6 +184,7 @@ export class Campaigns {
   }
 
   onElected(name: string, term: number): void {
+    this.pacer.bids.delete(name);
     const campaign = this.#campaigns.get(name);
     if (campaign === undefined || !this.#mayLead(name)) {
       // A node in another thread was elected before it learned that the campaign was given up.
@@ -191,6 +194,7 @@ export class Campaigns {
     if (campaign.tenure !== null) return;
     // The name is free for the next campaign at once, also if the node's answer takes a moment.
     const onFinished = (): void => {
+      if (this.#overdue.get(name) === campaign.tenure) this.#overdue.delete(name);
       if (this.#campaigns.get(name) !== campaign) return;
       this.#campaigns.delete(name);
       this.#released.add(`${name}@${term}`);
@@ -214,7 +218,7 @@ export class Campaigns {
   }
 
   onEnded(name: string, term: number): void {
-    if (this.#released.delete(`${name}@${term}`)) return;
+    if (this.#released.size > 0 && this.#released.delete(`${name}@${term}`)) return;
     const campaign = this.#campaigns.get(name);
     if (campaign === undefined) return;
     // The lease ended before the application was told that it had one, so the campaign goes on.
@@ -226,15 +230,7 @@ export class Campaigns {
     const { tenure } = campaign;
     if (tenure.isJobRunning) {
       this.#overdue.set(name, tenure);
-      void tenure.workEnded.then(() => {
-        if (this.#overdue.get(name) === tenure) this.#overdue.delete(name);
-      });
-      // If the process was stopped, `lost` and `ended` come together. The job still gets the usual
-      // time to stop.
-      this.#port.setTimer(ms(this.#port.settings.election.stopBeforeUs), () => {
-        if (tenure.isJobRunning)
-          this.#port.events.warn('job-outlives-lease', { election: name, term });
-      });
+      this.#overdueWatch.add(tenure);
     } else this.#overdue.delete(name);
     tenure.end();
   }
@@ -263,7 +259,7 @@ export class Campaigns {
       tenure.resign('shutdown', null);
     };
     return new Promise((resolve) =>
-      inSlices(this.#port, this.#campaigns.values(), stop, () => resolve(this.#drain(tenures))),
+      this.pacer.sweep(this.#campaigns, stop, () => resolve(this.#drain(tenures))),
     );
   }
 
@@ -317,11 +313,18 @@ export class Campaigns {
     return isControls(name) || this.#reserved.get(name)?.isChore === true;
   }
 
+  #bidFirst(campaign: Campaign): void {
+    if (this.#campaigns.get(campaign.name) !== campaign || campaign.tenure !== null) return;
+    this.#becomeCandidate(campaign.name, campaign.candidate);
+    if (campaign.givenUp) this.#endGivenUp(campaign);
+  }
+
   #becomeCandidate(name: string, candidate: CandidateOptions): void {
     if (this.#closed !== null || !this.#mayLead(name)) return;
     // Standby nodes share the names of a leader that fails. By age, one of them would get all.
     const isStandby = this.#reserved.has(name) && !this.#haveLed.has(candidate);
     const ranking = candidate.ranking ?? (isStandby ? 'hash' : 'age');
+    this.pacer.bids.add(name);
     this.#port.campaign(name, { ...candidate, priority: rankOf(candidate), ranking });
   }
 

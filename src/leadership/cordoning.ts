@@ -122,7 +122,10 @@ export class Cordoning {
     const passing = new Set(waiting.filter((name) => !this.#awaited.has(name)));
     const kept = unmoved.filter((name) => !passing.has(name));
     // Each lease costs a question to the node's thread, so thousands are looked at less often.
-    const nextMs = (isSettled ? this.#renewMs : CHECK_MS) + held.length;
+    const tookMs = ms(port.runtime.elapsedUs()) - nowMs;
+    const nextMs = isSettled
+      ? this.#renewMs + held.length
+      : CHECK_MS + Math.min(held.length, 4 * tookMs);
     this.#cancelCheck = port.setTimer(nextMs, () => this.#check());
     this.#kept = isSettled ? kept : null;
     port.reportCordon(this.#kept);

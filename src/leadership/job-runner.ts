@@ -4,7 +4,7 @@ import type { BellwetherError } from '../common/errors.ts';
 import type { NodePort } from '../node/port.ts';
 import { Stop, type StopSignal, onAbort, pause, waitFor } from '../waiting.ts';
 import type { FailingJobs } from './failing-jobs.ts';
-import type { Pacer } from './pacer.ts';
+import type { Lane, Pacer } from './pacer.ts';
 
 export interface JobOptions {
   /**
@@ -48,7 +48,9 @@ export interface Retries {
 interface RunOverrides {
   readonly pacer?: Pacer;
   /** Paces the stop that `signal` asks for, because thousands of calls may share one signal. */
-  readonly stops?: Pacer | undefined;
+  readonly isStopPaced?: boolean;
+  /** Where each bid after the first waits for its turn. */
+  readonly lane?: Lane;
   readonly retries?: Retries | undefined;
   /** Called before the lease is given up because the job has thrown. */
   readonly onGiveUp?: ((error: unknown) => void) | undefined;
@@ -113,7 +115,8 @@ export function runJob<L extends JobLease>(
   campaign: (over: StopSignal) => Promise<JobTenure<L> | null>,
   {
     pacer,
-    stops,
+    isStopPaced = false,
+    lane = 'bulk',
     retries,
     onGiveUp,
     failing,
@@ -207,8 +210,8 @@ export function runJob<L extends JobLease>(
         restMs = await lead(tenure);
       } finally {
         resignNoMore();
-        // When thousands of leases are lost together, renewals must come between the new bids.
-        const turn = pacer?.turn() ?? null;
+        // When thousands of leases are lost together, renewals must come between their releases.
+        const turn = pacer?.turn('release') ?? null;
         if (turn !== null) {
           void tenure.jobReturned(); // a job that has thrown must not count as running meanwhile
           await turn;
@@ -216,17 +219,15 @@ export function runJob<L extends JobLease>(
         await tenure.finish();
       }
       if (restMs > 0) await rest(restMs, over);
+      const turn = isEnding() ? null : (pacer?.turn(lane, over) ?? null);
+      if (turn !== null) await turn;
     }
   };
 
-  const stopInTurn = (turns: Pacer | undefined): void => {
-    const turn = turns?.turn() ?? null;
-    if (turn === null) stop();
-    else void turn.then(stop);
-  };
+  const stopIn = (its: Lane): void => (pacer === undefined ? stop() : pacer.run(its, stop));
   const stopListening = [
-    onAbort(signal, () => stopInTurn(stops)),
-    onAbort(port.closing.signal, () => stopInTurn(pacer)),
+    onAbort(signal, isStopPaced ? () => stopIn('stop') : stop),
+    onAbort(port.closing.signal, () => stopIn('release')),
   ];
   return waitFor(port, {}, (done, fail) => {
     loop().then(done, fail);

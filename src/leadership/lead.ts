@@ -3,6 +3,7 @@ import type { NodePort, Successor } from '../node/port.ts';
 import type { CandidateOptions } from '../options/election-options.ts';
 import type { Schema } from '../options/arguments.ts';
 import { CAMPAIGN_OPTIONS, type CampaignOptions, type Campaigns } from './campaigns.ts';
+import type { Lane } from './pacer.ts';
 import { PlacedJob } from './placement.ts';
 import { type Health, HealthCheck } from './health-check.ts';
 import { HealthWatch } from './health-watch.ts';
@@ -50,6 +51,8 @@ export interface LeadOverrides {
   /** Takes the place of the warning `unhealthy-leader`. */
   readonly onUnhealthyLeader?: () => void;
   readonly retries?: Retries;
+  /** Where the bids wait for their turn; null: the caller has had its turn. Default: `bulk`. */
+  readonly lane?: Lane | null;
 }
 
 /** Locks and single items would flood it. */
@@ -67,11 +70,11 @@ export async function lead(
   overrides: LeadOverrides = {},
 ): Promise<void> {
   const free = campaigns.reserve(name, candidate);
-  const { placed = new PlacedJob(campaigns.placement, 'lead') } = overrides;
+  const { placed = new PlacedJob(campaigns.placement, 'lead'), lane = 'bulk' } = overrides;
   const leave = placed?.enter(name, candidate);
   if (isInHistory(overrides)) port.trackLeaders(name, true);
   try {
-    const turn = campaigns.pacer.turn();
+    const turn = lane && campaigns.pacer.turn(lane, options.signal);
     if (turn !== null) {
       await turn;
       if (port.closing.signal.aborted) return;
@@ -98,30 +101,14 @@ function leadReserved(
   const { placed, retries } = overrides;
   const { onUnhealthyLeader = () => port.events.warn('unhealthy-leader', { election: name }) } =
     overrides;
-  const policy = new StepDownPolicy(candidate, options, renewMs);
+  const stepsDown = options.preemptAfterMs !== undefined || options.maxTenureMs !== undefined;
+  const policy = stepsDown ? new StepDownPolicy(candidate, options, renewMs) : null;
   const health: Health | null =
     overrides.health ??
     (options.isHealthy === undefined
       ? null
       : new HealthCheck(name, options.isHealthy, { renewMs, leaseMs }, port.events.jobLog));
   const watch = health && new HealthWatch(port, health, renewMs, onUnhealthyLeader);
-  const nowMs = (): number => ms(port.runtime.elapsedUs());
-
-  /** Steps down when the policy says so. */
-  const followPolicy = async ({ lease, resign }: Tenure): Promise<void> => {
-    const successorOf = (): Successor | null => {
-      const next = port.successor(name);
-      return next && { name: next.name, priority: priorityOf(next.priority) };
-    };
-    for (;;) {
-      await pause(port, renewMs, lease.signal);
-      if (lease.signal.aborted) return;
-      const verdict = policy.check(successorOf, nowMs());
-      // A cordoned node would hand the lease back at once.
-      if (verdict !== null && !campaigns.placement.isMemberCordoned(verdict.to))
-        return resign(verdict.reason, verdict.to);
-    }
-  };
 
   const handOverUnhealthy = ({ resign }: Tenure): boolean => {
     const to = port.successor(name)?.name ?? null;
@@ -136,7 +123,7 @@ function leadReserved(
     try {
       const tenure = await campaigns.campaign(name, candidate, signal);
       placed?.begin(tenure);
-      if (policy.begin(nowMs())) void followPolicy(tenure);
+      if (policy !== null) void followPolicy(port, campaigns, policy, tenure);
       void watch?.lead(tenure.lease.signal, () => handOverUnhealthy(tenure));
       if (placed?.isLastResort === true) await placed.giveWay(tenure, signal);
       return tenure;
@@ -151,7 +138,8 @@ function leadReserved(
     pacer: campaigns.pacer,
     // Schedules and locks stop at once. A schedule could begin a run while its stop waits, and no
     // two locks share the signal that arrives here.
-    stops: placed?.kind === 'lead' ? campaigns.stops : undefined,
+    isStopPaced: placed?.kind === 'lead',
+    lane: overrides.lane ?? 'bulk',
     retries,
     onGiveUp: isInHistory(overrides)
       ? (error) => placed!.noteEnd('job-failed', shortError(error))
@@ -159,4 +147,28 @@ function leadReserved(
     failing: placed ? campaigns.placement.failing : undefined,
     rest: placed ? (forMs, over) => placed.rest(forMs, over) : undefined,
   });
+}
+
+/** Steps down when the policy says so. */
+async function followPolicy(
+  port: NodePort,
+  campaigns: Campaigns,
+  policy: StepDownPolicy,
+  { lease, resign }: Tenure,
+): Promise<void> {
+  const renewMs = ms(port.settings.election.renewUs);
+  const nowMs = (): number => ms(port.runtime.elapsedUs());
+  if (!policy.begin(nowMs())) return;
+  const successorOf = (): Successor | null => {
+    const next = port.successor(lease.name);
+    return next && { name: next.name, priority: priorityOf(next.priority) };
+  };
+  for (;;) {
+    await pause(port, renewMs, lease.signal);
+    if (lease.signal.aborted) return;
+    const verdict = policy.check(successorOf, nowMs());
+    // A cordoned node would hand the lease back at once.
+    if (verdict !== null && !campaigns.placement.isMemberCordoned(verdict.to))
+      return resign(verdict.reason, verdict.to);
+  }
 }

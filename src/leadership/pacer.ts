@@ -1,80 +1,180 @@
 import { Sweep } from '../common/sweep.ts';
 import type { NodePort } from '../node/port.ts';
-import type { TimerSource } from '../waiting.ts';
+import { type StopSignal, onAbort } from '../waiting.ts';
+import { OpenBids } from './open-bids.ts';
 
-/** So many calls begin in one turn of the event loop. They take about ten milliseconds. */
-const AT_ONCE = 128;
-/** A group gives way for at most so many turns, so that other work cannot starve it. */
+/**
+ * The order of a node's work. Renewals come before all of it, because they never wait here.
+ *
+ * - `stop`: tells a job that its caller's signal has aborted.
+ * - `release`: frees a name, or ends a candidacy.
+ * - `call`: a single lock, for which an operator or a program waits.
+ * - `bulk`: the bid of a job, or one of a crowd of locks.
+ * - `stranger`: a report for whoever can reach the HTTP port.
+ */
+const LANES = ['stop', 'release', 'call', 'bulk', 'stranger'] as const;
+export type Lane = (typeof LANES)[number];
+
+/** So much work of each lane begins in one turn of the event loop. */
+export const AT_ONCE = 32;
+/** Programs may rely on this many jobs stopping together: by one signal, and in one sweep. */
+const STOPS_AT_ONCE = 128;
+const WHOLE_SWEEP_MAX = 256;
+/** A lane that has given way for so many turns lets a few pass, so that nothing starves it. */
 const YIELDS_MAX = 100;
+const STARVED_AT_ONCE = 8;
+/** Bulk waits while so many bids are undecided, because a later lock would queue behind them. */
+export const BULK_WINDOW = 256;
+const CALL_WINDOW = 2 * BULK_WINDOW;
 
-type Port = Pick<NodePort, 'setTimer' | 'events' | 'isClosed'>;
+class Queue {
+  readonly waiting = new Set<() => void>();
+  /** How many have begun in this turn. */
+  begun = 0;
+  yields = 0;
+  readonly atOnce: number;
 
-/** Lets a burst of calls begin over many turns of the event loop, so that renewals come between. */
-export class Pacer {
-  readonly #port: Port;
-  readonly #atOnce: number;
-  readonly #shouldYield: () => boolean;
-  /** The calls that wait, in groups of `#atOnce`. */
-  readonly #groups: (() => void)[][] = [];
-  #begun = 0;
-  #yields = 0;
-
-  /** @param shouldYield Whether more urgent work waits. */
-  constructor(port: Port, atOnce = AT_ONCE, shouldYield = (): boolean => false) {
-    this.#port = port;
-    this.#atOnce = atOnce;
-    this.#shouldYield = shouldYield;
-    port.events.on('closed', () => {
-      for (const begin of this.#groups.splice(0).flat()) begin();
-    });
-  }
-
-  /** @returns Null if the caller may begin now. Otherwise resolves in its turn, or at `closed`. */
-  turn(): Promise<void> | null {
-    if (this.#port.isClosed) return null;
-    if (this.#begun === 0) this.#port.setTimer(1, () => this.#next());
-    if (this.#shouldYield()) this.#begun = this.#atOnce;
-    if (this.#begun < this.#atOnce) {
-      this.#begun += 1;
-      return null;
-    }
-    if ((this.#groups.at(-1)?.length ?? this.#atOnce) === this.#atOnce) this.#groups.push([]);
-    return new Promise((begin) => this.#groups.at(-1)!.push(begin));
-  }
-
-  #next(): void {
-    if (this.#groups.length > 0 && this.#yields < YIELDS_MAX && this.#shouldYield()) {
-      this.#yields += 1;
-      this.#port.setTimer(1, () => this.#next());
-      return;
-    }
-    this.#yields = 0;
-    const group = this.#groups.shift();
-    this.#begun = group === undefined ? 0 : this.#atOnce;
-    if (group === undefined) return;
-    this.#port.setTimer(1, () => this.#next());
-    for (const begin of group) begin();
+  constructor(atOnce = AT_ONCE) {
+    this.atOnce = atOnce;
   }
 }
 
-/** So many names are visited in one turn of the event loop by `inSlices`. */
-const SLICE = 256;
-
-/**
- * Visits the first items now, and the rest in later turns of the event loop.
- *
- * @param onDone Called after the last item, unless the node is closed before that.
- */
-export function inSlices<T>(
-  timers: TimerSource,
-  items: Iterable<T>,
-  visit: (item: T) => void,
-  onDone?: () => void,
-): void {
-  const sweep = new Sweep(items);
-  const step = (): void => {
-    if (sweep.step(SLICE, visit)) onDone?.();
-    else timers.setTimer(1, step);
+/** Spreads all bursts of a node over many turns of the event loop, the most urgent work first. */
+export class Pacer {
+  readonly bids: OpenBids;
+  readonly #port: NodePort;
+  readonly #queues: Readonly<Record<Lane, Queue>> = {
+    stop: new Queue(STOPS_AT_ONCE),
+    release: new Queue(),
+    call: new Queue(),
+    bulk: new Queue(),
+    stranger: new Queue(),
   };
-  step();
+  /** The next step of each sweep. */
+  readonly #sweeps: (() => void)[] = [];
+  readonly #renewalChecks: (() => boolean)[] = [];
+  #isTimerSet = false;
+
+  constructor(port: NodePort) {
+    this.#port = port;
+    this.bids = new OpenBids(port, BULK_WINDOW / 2, CALL_WINDOW);
+    port.events.on('closed', () => {
+      for (const lane of LANES) this.#begin(this.#queues[lane], Infinity);
+    });
+  }
+
+  /** Holds back all but releases while `mayWait` says that clients' renewals may be queued. */
+  yieldToRenewals(mayWait: () => boolean): void {
+    this.#renewalChecks.push(mayWait);
+  }
+
+  /** A lock is bulk if it comes in a crowd, unless its caller will not wait. */
+  laneOfLock(waitMs = Infinity): Lane {
+    return waitMs > 0 && this.#queues.call.waiting.size >= AT_ONCE ? 'bulk' : 'call';
+  }
+
+  /** A bare bid costs this node little, so it waits only if the voters have enough to do. */
+  laneOfCampaign(): Lane | undefined {
+    return this.bids.size < BULK_WINDOW ? undefined : this.laneOfLock();
+  }
+
+  /** Calls `work` now, or in its turn, or at `closed`. Each call needs a function of its own. */
+  run(lane: Lane, work: () => void): void {
+    if (this.#admit(lane)) work();
+    else this.#queues[lane].waiting.add(work);
+  }
+
+  /**
+   * @param signal When it aborts, the wait ends as a release, since thousands may share it.
+   * @returns Null if the caller may begin now. Otherwise resolves in its turn, or at `closed`.
+   */
+  turn(lane: Lane, signal?: StopSignal): Promise<void> | null {
+    if (signal?.aborted === true) return this.turn('release');
+    if (this.#admit(lane)) return null;
+    const { waiting } = this.#queues[lane];
+    return new Promise((resolve) => {
+      if (signal === undefined) return void waiting.add(resolve);
+      const begin = (): void => {
+        stopListening();
+        resolve();
+      };
+      const stopListening = onAbort(signal, () => {
+        waiting.delete(begin);
+        this.run('release', begin);
+      });
+      waiting.add(begin);
+    });
+  }
+
+  /**
+   * Visits the first items now, and more at the start of each turn.
+   *
+   * @param onDone Called after the last item, unless the node is closed before that.
+   */
+  sweep<T>(
+    items: ReadonlySet<T> | ReadonlyMap<string, T>,
+    visit: (item: T) => void,
+    onDone?: () => void,
+  ): void {
+    const sweep = new Sweep(items.values());
+    const atOnce = items.size <= WHOLE_SWEEP_MAX ? WHOLE_SWEEP_MAX : AT_ONCE;
+    const step = (): void => {
+      if (sweep.step(atOnce, visit)) return onDone?.();
+      this.#sweeps.push(step);
+      this.#setTimer();
+    };
+    step();
+  }
+
+  #admit(lane: Lane): boolean {
+    if (this.#port.isClosed) return true;
+    this.#setTimer();
+    const queue = this.#queues[lane];
+    if (queue.waiting.size > 0 || queue.begun >= queue.atOnce || this.#mustYield(lane))
+      return false;
+    queue.begun += 1;
+    return true;
+  }
+
+  #mustYield(lane: Lane): boolean {
+    if (lane === 'stop' || lane === 'release') return false;
+    // While the node closes, whatever has waited only ends.
+    if (this.#port.closing.signal.aborted) return false;
+    if (this.#renewalChecks.some((mayWait) => mayWait())) return true;
+    if (lane === 'call') return this.bids.size >= CALL_WINDOW;
+    const { release, call, bulk } = this.#queues;
+    if (release.waiting.size > 0 || call.waiting.size > 0) return true;
+    return lane === 'bulk' ? this.bids.size >= BULK_WINDOW : bulk.waiting.size > 0;
+  }
+
+  #setTimer(): void {
+    if (this.#isTimerSet) return;
+    this.#isTimerSet = true;
+    this.#port.setTimer(1, () => this.#nextTurn());
+  }
+
+  #nextTurn(): void {
+    this.#isTimerSet = false;
+    for (const lane of LANES) {
+      this.#queues[lane].begun = 0;
+      if (this.#queues[lane].waiting.size > 0) this.#setTimer();
+    }
+    for (const step of this.#sweeps.splice(0)) step();
+    this.bids.review();
+    for (const lane of LANES) {
+      const queue = this.#queues[lane];
+      if (queue.waiting.size === 0 || !this.#mustYield(lane)) this.#begin(queue, queue.atOnce);
+      else if ((queue.yields += 1) > YIELDS_MAX) this.#begin(queue, STARVED_AT_ONCE);
+    }
+  }
+
+  #begin(queue: Queue, most: number): void {
+    queue.yields = 0;
+    for (const work of queue.waiting) {
+      if (queue.begun >= most) return;
+      queue.begun += 1;
+      queue.waiting.delete(work);
+      work();
+    }
+  }
 }

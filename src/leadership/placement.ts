@@ -5,11 +5,11 @@ import { type Member, isRunning } from '../common/member.ts';
 import { versionNumber } from '../common/version.ts';
 import type { NodePort, Successor } from '../node/port.ts';
 import type { CandidateOptions } from '../options/election-options.ts';
-import { type StopSignal, abortsWith, pause, waitFor } from '../waiting.ts';
+import { Stop, type StopSignal, onAbort, pause, waitFor } from '../waiting.ts';
 import { Challenger } from './challenger.ts';
 import { FailingJobs } from './failing-jobs.ts';
 import type { Tenure } from './lease.ts';
-import { inSlices } from './pacer.ts';
+import type { Pacer } from './pacer.ts';
 import { FAILED, LAST, rankOf } from './rank.ts';
 import type { ChangeReason } from '../history/entries.ts';
 
@@ -32,13 +32,15 @@ export class Placement {
   /** The jobs that bid or lead. */
   readonly jobs = new Set<PlacedJob>();
   readonly failing: FailingJobs;
+  readonly #pacer: Pacer;
   readonly #listeners = new Set<() => void>();
   /** The callers of `untilOtherIsCordoned`. */
   readonly #waiting = new Set<() => void>();
   #isCordoned = false;
   #cancelMoves = (): void => {};
 
-  constructor(port: NodePort) {
+  constructor(port: NodePort, pacer: Pacer) {
+    this.#pacer = pacer;
     this.port = port;
     this.failing = new FailingJobs(port);
     port.events.on('member', ({ member }) => {
@@ -75,7 +77,7 @@ export class Placement {
     const isCordoned = this.isMemberCordoned(this.port.settings.name);
     if (isCordoned === this.#isCordoned) return;
     this.#isCordoned = isCordoned;
-    inSlices(this.port, this.jobs, (job) => job.updateBid());
+    this.#pacer.sweep(this.jobs, (job) => job.updateBid());
     for (const listener of this.#listeners) listener();
     this.#cancelMoves();
     if (isCordoned) this.#moveSoon(MOVE_EVERY_MS);
@@ -218,16 +220,18 @@ export class PlacedJob {
     const { port, isCordoned } = this.#placement;
     const renewMs = ms(port.settings.election.renewUs);
     const endMs = Math.max(this.#restEndMs, isCordoned ? this.#nowMs + renewMs : -Infinity);
-    const over = abortsWith(signal, tenure.lease.signal);
+    if (signal.aborted || tenure.isLost) return;
+    const over = new Stop();
+    const ends = [signal, tenure.lease.signal].map((one) => onAbort(one, () => over.abort()));
     this.#isGivingWay = true;
-    while (endMs - this.#nowMs >= 1 && !over.signal.aborted) {
-      await pause(port, Math.min(renewMs, endMs - this.#nowMs), over.signal);
-      const next = over.signal.aborted ? null : this.#successor;
+    while (endMs - this.#nowMs >= 1 && !over.aborted) {
+      await pause(port, Math.min(renewMs, endMs - this.#nowMs), over);
+      const next = over.aborted ? null : this.#successor;
       if (next !== null && (this.#placement.isCordoned || next.priority > FAILED))
         tenure.resign('handover', next.name);
     }
     this.#isGivingWay = false;
-    over.end();
+    for (const end of ends) end();
   }
 
   succeeded(): void {

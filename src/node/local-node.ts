@@ -579,6 +579,10 @@ export class LocalNode implements NodePort {
     return names.filter((name) => this.successor(name) !== null);
   }
 
+  undecided(names: readonly string[]): readonly string[] {
+    return names.filter((name) => this.#bids.isUndecided(name));
+  }
+
   /** Whether the application was told of this tenure, and has not been told to stop. */
   #holds(name: string, term: number): boolean {
     return this.driver.dispatch.announced.get(name) === term;

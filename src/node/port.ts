@@ -111,6 +111,8 @@ export const VIEWS = {
   successor: call<(name: string) => Successor | null>(),
   /** Those of `names` that have a successor. */
   withSuccessor: call<(names: readonly string[]) => readonly string[]>(),
+  /** Those of `names` whose bid waits for a decision of voters that can make one. */
+  undecided: call<(names: readonly string[]) => readonly string[]>(),
   /** The term in which this node leads, until another node may; 0 if there is none. */
   termOf: call<(name: string) => number>(),
   hasQuorum: call<() => boolean>(),

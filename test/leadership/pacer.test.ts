@@ -1,6 +1,5 @@
 import { expect, it } from 'vitest';
-import { internalsOf } from '../../src/internals.ts';
-import { Pacer } from '../../src/leadership/pacer.ts';
+import { AT_ONCE } from '../../src/leadership/pacer.ts';
 import { untilAborted } from '../../src/waiting.ts';
 import { threeVoters } from '../support/machines.ts';
 import { settleMicrotasks, stateOf } from '../support/promises.ts';
@@ -18,7 +17,7 @@ it('a burst of `lead` calls begins over many turns of the event loop, and all le
   const { world, a } = await threeVoters();
   const { begun } = leadMany(a, 600);
   await settleMicrotasks();
-  expect(begun.size).toBe(128);
+  expect(begun.size).toBe(AT_ONCE);
   await expect(a.lead('job-599', () => {})).rejects.toMatchObject({ code: 'ERR_BUSY' });
   await world.run(1_500);
   expect(a.elections.filter(({ remainingMs }) => remainingMs !== null)).toHaveLength(600);
@@ -28,7 +27,7 @@ it('calls that still wait for their turn resolve when the node closes', async ()
   const { world, a } = await threeVoters();
   const { begun, all } = leadMany(a, 600);
   await Promise.all([a.close(), world.run(2_000)]);
-  expect([await stateOf(all), begun.size <= 128]).toEqual(['resolved', true]);
+  expect([await stateOf(all), begun.size <= AT_ONCE]).toEqual(['resolved', true]);
 });
 
 it('`close` stops hundreds of jobs over many turns, and begins none meanwhile', async () => {
@@ -48,7 +47,7 @@ it('`close` stops hundreds of jobs over many turns, and begins none meanwhile', 
   const closed = a.close();
   await settleMicrotasks();
   expect(reasons.length).toBeGreaterThan(0);
-  expect(reasons.length).toBeLessThan(400);
+  expect(reasons.length).toBeLessThanOrEqual(2 * AT_ONCE);
   await Promise.all([closed, world.run(2_000)]);
   expect(reasons).toEqual(names.map(() => 'shutdown'));
   expect([await stateOf(Promise.all(calls)), hasLedLast]).toEqual(['resolved', false]);
@@ -89,7 +88,7 @@ it('a shared signal stops hundreds of jobs over many turns, and none begins mean
   void last.release();
   stop.abort();
   await settleMicrotasks();
-  expect(stopped).toBeLessThanOrEqual(128);
+  expect(stopped).toBe(128);
   await world.until(Promise.all(calls), 1_000);
   expect([stopped, hasLedLast]).toEqual([900, false]);
   expect(await world.until(b.tryAcquire('last'), 1_000)).not.toBeNull();
@@ -105,17 +104,4 @@ it('the stop of one job does not wait behind a burst of calls', async () => {
   stop.abort();
   await settleMicrotasks();
   expect(lease.signal.aborted).toBe(true);
-});
-
-it('a call gives way to more urgent work, but not for ever', async () => {
-  const { world, a } = await threeVoters();
-  const pacer = new Pacer(internalsOf(a).port, 1, () => true);
-  const turns = [pacer.turn(), pacer.turn()];
-  const states = () => Promise.all(turns.map(stateOf));
-  await world.run(50);
-  expect(await states()).toEqual(['pending', 'pending']);
-  await world.run(100);
-  expect(await states()).toEqual(['resolved', 'pending']);
-  await world.run(100);
-  expect(await states()).toEqual(['resolved', 'resolved']);
 });

@@ -118,7 +118,7 @@ export class Distribution {
       leaving: () => (stays ? 0 : this.#failing.held - this.#failing.passing),
       onSteady: () => this.#logShare(),
     });
-    this.#bids = new ItemBids(port, name, {
+    this.#bids = new ItemBids(port, campaigns.pacer, name, {
       lead: (item, election, signal) => this.#lead(item, election, signal),
       onComplete: () => {
         if (!this.#hasBid) publishSoon();

@@ -1,5 +1,5 @@
 import { messageOf } from '../../common/guard.ts';
-import { inSlices } from '../../leadership/pacer.ts';
+import type { Pacer } from '../../leadership/pacer.ts';
 import type { LeaderEvent } from '../../node/events/types.ts';
 import type { NodePort } from '../../node/port.ts';
 import { Stop, waitFor } from '../../waiting.ts';
@@ -29,6 +29,7 @@ export interface BidListener {
  */
 export class ItemBids {
   readonly #port: NodePort;
+  readonly #pacer: Pacer;
   readonly #name: string;
   readonly #listener: BidListener;
   #list: ReadonlySet<string> = new Set();
@@ -48,8 +49,9 @@ export class ItemBids {
   #isOver = false;
   #cancelRetry: (() => void) | null = null;
 
-  constructor(port: NodePort, name: string, listener: BidListener) {
+  constructor(port: NodePort, pacer: Pacer, name: string, listener: BidListener) {
     this.#port = port;
+    this.#pacer = pacer;
     this.#name = name;
     this.#listener = listener;
   }
@@ -80,7 +82,7 @@ export class ItemBids {
   setList(list: ReadonlySet<string>): void {
     this.#list = list;
     const removed = [...this.#leads].filter(([item]) => !list.has(item));
-    inSlices(this.#port, removed, ([item, { stop }]) => {
+    this.#pacer.sweep(new Set(removed), ([item, { stop }]) => {
       if (!this.#list.has(item)) stop.abort(REMOVED);
     });
     for (const item of this.#refused) if (!list.has(item)) this.#refused.delete(item);

@@ -2,10 +2,10 @@ import { isControls } from '../../common/controls-name.ts';
 import { BellwetherError } from '../../common/errors.ts';
 import type { Campaigns } from '../../leadership/campaigns.ts';
 import type { PlacedJob } from '../../leadership/placement.ts';
-import { type Job, lead } from '../../leadership/lead.ts';
+import { type Job, type LeadOverrides, lead } from '../../leadership/lead.ts';
 import type { Lease } from '../../leadership/lease.ts';
 import { LAST } from '../../leadership/rank.ts';
-import { onAbort } from '../../waiting.ts';
+import { Stop, onAbort } from '../../waiting.ts';
 import type { NodePort } from '../../node/port.ts';
 import { type CandidateOptions, checkCandidacy } from '../../options/election-options.ts';
 import type { QuorumWatch } from '../quorum-watch.ts';
@@ -20,6 +20,9 @@ export interface LockOptions {
   /** Ends the wait. It has no effect once the function runs. */
   readonly signal?: AbortSignal;
 }
+
+/** Without `lane`, the pacer chooses one. */
+type OwnOptions = LockOptions & Pick<CandidateOptions, 'isChore'> & Pick<LeadOverrides, 'lane'>;
 
 /** After these, the lease goes on while the function ends. */
 export const VOLUNTARY: readonly unknown[] = ['shutdown', 'released', 'handover'];
@@ -55,15 +58,15 @@ export class Locks {
   async withLock<T>(
     name: string,
     fn: (lease: Lease) => T,
-    { waitMs = Infinity, signal, isChore = false }: LockOptions & Pick<CandidateOptions, 'isChore'>,
+    { waitMs = Infinity, signal, isChore = false, lane }: OwnOptions,
     placed: PlacedJob | null = null,
   ): Promise<Awaited<T>> {
     const port = this.#port;
     signal?.throwIfAborted();
     if (port.closing.signal.aborted) throw closed(name);
     // Its reason is the caller's error, unless `fn` has run.
-    const stop = new AbortController();
-    const place = this.#enqueue(name, stop.signal);
+    const stop = new Stop();
+    const place = this.#enqueue(name, stop);
     const stopsOfWait = [
       onAbort(signal, () => stop.abort(signal!.reason)),
       onAbort(port.closing.signal, () => stop.abort(closed(name))),
@@ -87,16 +90,17 @@ export class Locks {
       result = this.#hold(lease, fn);
       await Promise.allSettled([result]);
       this.#held.delete(name);
-      stop.abort(DONE);
+      stop.abort();
     };
     try {
       await place.turn;
-      if (!stop.signal.aborted) await this.#lead(name, job, stop.signal, placed, isChore);
+      if (lane === undefined) lane = isChore ? 'call' : this.#campaigns.pacer.laneOfLock(waitMs);
+      if (!stop.aborted) await this.#lead(name, job, stop, { placed, lane }, isChore);
     } finally {
       endWait();
       place.leave();
     }
-    if (result === null) throw stop.signal.reason;
+    if (result === null) throw stop.reason;
     return result;
   }
 
@@ -104,26 +108,18 @@ export class Locks {
   #lead(
     name: string,
     job: Job,
-    signal: AbortSignal,
-    placed: PlacedJob | null,
+    signal: Stop,
+    overrides: LeadOverrides,
     isChore: boolean,
   ): Promise<void> {
     const port = this.#port;
-    const ranking = placed?.kind === 'schedule' ? 'hash' : 'age';
+    const ranking = overrides.placed?.kind === 'schedule' ? 'hash' : 'age';
     // Any node may control a schedule, also one that may not lead. A chore gives way to jobs.
     const candidate =
       isControls(name) || isChore
         ? { priority: 0, group: '', ...(isChore && { isChore, ceiling: LAST }) }
         : checkCandidacy(port.settings, name, {});
-    return lead(
-      port,
-      this.#campaigns,
-      name,
-      job,
-      { ...candidate, ranking },
-      { signal },
-      { placed },
-    );
+    return lead(port, this.#campaigns, name, job, { ...candidate, ranking }, { signal }, overrides);
   }
 
   /** Warns once if the function that holds the lock now still does later. @returns Ends this. */
@@ -156,7 +152,7 @@ export class Locks {
   /** @param stop Ends the wait for the turn. */
   #enqueue(
     name: string,
-    stop: AbortSignal,
+    stop: Stop,
   ): { readonly turn: Promise<void>; readonly isFirst: () => boolean; leave(): void } {
     const queue = this.#queues.get(name) ?? new Set();
     this.#queues.set(name, queue);
@@ -165,7 +161,7 @@ export class Locks {
     const first = (): (() => void) | undefined => queue.values().next().value;
     queue.add(start);
     first()?.();
-    stop.addEventListener('abort', start);
+    onAbort(stop, start);
     return {
       turn,
       isFirst: () => first() === start,
@@ -177,9 +173,6 @@ export class Locks {
     };
   }
 }
-
-/** Without a reason, `abort` would make an exception with a stack trace. */
-const DONE = new Error('the function has ended');
 
 const closed = (election: string): BellwetherError =>
   new BellwetherError('ERR_CLOSED', 'the node is closing', { election });

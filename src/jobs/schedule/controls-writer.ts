@@ -82,7 +82,8 @@ export class ControlsWriter {
     const batch: Batch = { writes: new Set(), over: new AbortController() };
     this.#batches.set(name, batch);
     const save = (lock: Lease): Promise<void> => this.#save(lock, batch);
-    this.#locks.withLock(name, save, { signal: batch.over.signal }).catch((error: unknown) => {
+    const options = { signal: batch.over.signal, lane: 'call' } as const;
+    this.#locks.withLock(name, save, options).catch((error: unknown) => {
       const isRefused = (error as { code?: unknown }).code === 'ERR_OPTIONS';
       for (const write of batch.writes)
         if (isRefused) write.fail(error);

@@ -49,6 +49,12 @@ export class Bids {
     return [...this.#wanted.keys()];
   }
 
+  isUndecided(name: string): boolean {
+    if (!this.#wanted.has(name)) return false;
+    const { reason } = this.#driver.election.leaderOf(name);
+    return reason === 'unknown' || reason === 'electing';
+  }
+
   /** Forgets the bid of each tenure that has ended. Call this before the application hears it. */
   onNews(news: News): void {
     if (news.type === 'ended' || news.type === 'refused') this.#wanted.delete(news.name);
