@@ -1,4 +1,5 @@
-import { readFileSync, writeFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { ROOT } from './results.ts';
@@ -10,4 +11,20 @@ export function unpackRelease(version = '0.4'): string {
   const packed = readFileSync(join(ROOT, 'test/compat/releases', version, 'library.mjs.gz'));
   writeFileSync(file, gunzipSync(packed));
   return file;
+}
+
+/**
+ * Builds a commit once, for a suite that also needs the command line of a release.
+ *
+ * @returns Its folder `dist`.
+ */
+export function buildRelease(commit: string): string {
+  const kept = join(ROOT, 'node_modules/.cache', `bellwether-${commit}`);
+  const script = `git -C "$0" archive ${commit} | tar -x
+    npm ci --no-audit --ignore-scripts; npm run build; mv dist package.json "$1"`;
+  if (!existsSync(join(kept, 'package.json'))) {
+    mkdirSync(kept, { recursive: true });
+    execFileSync('sh', ['-ec', script, ROOT, kept], { cwd: temporaryFolder() });
+  }
+  return join(kept, 'dist');
 }
