@@ -1,13 +1,13 @@
 import { once } from 'node:events';
-import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { chosen, countOf } from '../support/arguments.ts';
+import { bundleLikeRelease } from '../support/bundle.ts';
 import { NodeProcess } from '../support/node-process.ts';
 import { cpuMs, droppedByKernel, peakMemoryMb } from '../support/process-figures.ts';
 import { unpackRelease } from '../support/release.ts';
-import { ROOT, report } from '../support/results.ts';
+import { report } from '../support/results.ts';
 import { temporaryFolder, writeKeyFile } from '../support/scratch.ts';
 import { median, sum, summary } from '../support/statistics.ts';
 import { type Cell, type Row, type Table, formatNumber } from '../support/table.ts';
@@ -54,7 +54,7 @@ interface Run {
 
 type Voter = NodeProcess<{ report: () => VoterReport | null }>;
 
-const NOW: Side = { title: 'Now', program: 'flooded-voter', library: join(ROOT, 'dist/index.js') };
+const NOW: Side = { title: 'Now', program: 'flooded-voter', library: bundleLikeRelease() };
 const sides = chosen<Side>('--sides', values.sides, {
   now: NOW,
   '0.5': { ...NOW, title: '0.5', library: unpackRelease('0.5') },

@@ -1,9 +1,9 @@
-import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { countOf } from '../support/arguments.ts';
+import { bundleLikeRelease } from '../support/bundle.ts';
 import { unpackRelease } from '../support/release.ts';
-import { ROOT, report } from '../support/results.ts';
+import { report } from '../support/results.ts';
 import type { Row, Table } from '../support/table.ts';
 import { type Load, rowsOf } from './voter-load/load.ts';
 import { NODES_PER_PROCESS, RealCluster, type RealLoad } from './voter-load/real.ts';
@@ -63,7 +63,7 @@ async function runTogether(some: readonly Crowd[], library: string): Promise<Rea
 }
 
 async function measureReal(): Promise<Table> {
-  const [ours, release] = [join(ROOT, 'dist/index.js'), unpackRelease('0.5')];
+  const [ours, release] = [bundleLikeRelease(), unpackRelease('0.5')];
   const loads = [
     ...(await runTogether(crowds.slice(0, -1), ours)),
     ...(await runTogether([last], ours)),
