@@ -7,6 +7,7 @@ import { UsageError } from '../common/output.ts';
 import { untrustedOwner } from '../../src/admin/socket-owner.ts';
 
 const IN_SERVICE = "call serveAdmin from 'bellwether/admin' in your service";
+const WITHOUT_AGENT = '`status` and `history` need neither, with --join HOST --key-file FILE';
 
 /** The name of the node, and its cluster's if that is not `default`. */
 function partsOf(name: string): readonly [node: string, cluster: string] {
@@ -77,10 +78,10 @@ export function choose(
     ]);
   if (process.geteuid?.() === 0)
     throw new UsageError([
-      `no agent runs here; start one with \`bellwether agent\`, or ${IN_SERVICE}. \`exec\` answers \`members\`, \`leader\`, \`voters\`, \`health\` and \`explain\` at its --http address`,
+      `no agent runs here; start one with \`bellwether agent\`, or ${IN_SERVICE}. ${WITHOUT_AGENT}. \`exec\` answers \`members\`, \`leader\`, \`voters\`, \`health\` and \`explain\` at its --http address`,
     ]);
   throw new UsageError([
-    `this user runs no agent here; if another user does, try it with sudo. Otherwise start one with \`bellwether agent\`, or ${IN_SERVICE}`,
+    `this user runs no agent here; if another user does, try it with sudo. Otherwise start one with \`bellwether agent\`, or ${IN_SERVICE}. ${WITHOUT_AGENT}`,
   ]);
 }
 

@@ -1,8 +1,9 @@
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { AgentClient } from '../../cli/client/agent-client.ts';
+import { choose } from '../../cli/client/choose-agent.ts';
 import { askAgentAt, isObject } from '../../src/admin/ask-agent.ts';
 import { defaultSocket, listenAt } from '../../src/admin/sockets.ts';
 
@@ -76,4 +77,10 @@ it.each(['', 'null', '<html>'])('the body %j is no answer of an agent', async (b
   await listenAt(server, path);
   const answer = await askAgentAt(path)('PUT', '/v1/leases/1', AbortSignal.timeout(5_000));
   expect(answer).toEqual({ status: 0, body: {}, failure: 'foreign' });
+});
+
+it.each([0, 1_000])('user %i is told how to ask a cluster that has no agent', (user) => {
+  const spy = vi.spyOn(process, 'geteuid').mockReturnValue(user);
+  onTestFinished(() => spy.mockRestore());
+  expect(() => choose([], undefined, false)).toThrow(/`history` .* --join HOST --key-file FILE/);
 });
