@@ -36,6 +36,14 @@ export function shortText(text: string): string {
   return cut.split('').join('');
 }
 
+/** Its other fields could hold a request with its credentials, and anybody may read this text. */
+function objectText(thrown: Readonly<Record<string, unknown>>): string {
+  const fields = ['code', 'status', 'statusCode', 'error']
+    .filter((name) => ['string', 'number'].includes(typeof thrown[name]))
+    .map((name) => `${name}: ${String(thrown[name])}`);
+  return fields.join(', ') || 'an object without a message';
+}
+
 /** Describes a thrown value in a short text that is never empty. */
 export function shortError(error: unknown): string {
   let text = messageOf(error);
@@ -44,6 +52,7 @@ export function shortError(error: unknown): string {
     const { code } = Object(cause) as { readonly code?: unknown };
     // When all addresses of a host refuse, Node.js throws an AggregateError without a message.
     if (typeof message === 'string') text = message || messageOf(errors?.[0] ?? '');
+    else if (text === '[object Object]') text = objectText(error as Record<string, unknown>);
     // `fetch` says only that it has failed.
     if (typeof code === 'string') text = `${shortText(text)} (${code})`;
   } catch {

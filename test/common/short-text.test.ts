@@ -23,5 +23,7 @@ it('has words for whatever is thrown', () => {
   );
   expect(shortError(`a://u:${'p'.repeat(5_000)}@h`)).toBe('a://u:***@');
   expect(shortError(new Error())).toBe('an error without a message');
+  expect(shortError({ status: 500, error: 'busy', token: 'x' })).toBe('status: 500, error: busy');
+  expect(shortError({ error: { token: 'x' } })).toBe('an object without a message');
   expect(shortError(Object.create(null))).toMatch(/cannot be shown/);
 });
