@@ -203,11 +203,11 @@ it.concurrent('the tutorial runs on three machines', { timeout: 180_000 }, async
 });
 
 it.concurrent('the tutorial runs on three replicas', { timeout: 120_000 }, async (context) => {
-  const { hosts, key, start, stop, poller, logs, types } = await setUp(context, 3);
+  const { hosts, key, start, stop, poller, logs, types, enter } = await setUp(context, 3);
   const SECTION = 'Or run it in three containers';
   const compose = parse(blocksOf(SECTION, 'yaml')[0].text);
   const [name] = Object.keys(compose.services);
-  const { environment } = compose.services[name];
+  const { environment, healthcheck } = compose.services[name];
   const command = [
     ...Object.entries<string>(environment).map(
       ([variable, value]) => `${variable}=${value.replace('${BELLWETHER_KEY:?}', key)}`,
@@ -218,6 +218,10 @@ it.concurrent('the tutorial runs on three replicas', { timeout: 120_000 }, async
   const services = hosts.map((host, i) => start(host, command, `3f2a9c1d7b0${i}`));
   await logs(SECTION);
   await types(SECTION, services[0]);
+  // Without this check, `up --wait` lets a deploy stop the voters before they have successors.
+  const check = healthcheck.test.replace('node_modules/.bin/', 'npx ');
+  const { stdout } = await vi.waitFor(() => enter(check, services[0]), PATIENCE);
+  context.expect(stdout).toBe('ready\n');
 
   context.expect(await stop(poller(), 'SIGTERM')).toBe(0);
   await logs('Stop a container');
