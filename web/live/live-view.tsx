@@ -69,6 +69,7 @@ function Agent({ data, status, isLost, name }: Live & { readonly name: string })
   return (
     <>
       {status !== null && <StatusCards status={status} isStale={isLost} />}
+      {past === null && !hasFailed && !isLost && <p class="muted">Reading the history…</p>}
       {hasFailed && !isLost && (
         <Banner tone="warn">The history could not be read. This page keeps trying.</Banner>
       )}

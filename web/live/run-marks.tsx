@@ -11,8 +11,6 @@ type Run = EntryOf<'run'>;
 
 /** So many fit a phone, at a size that a finger can hit. */
 const MARKS = 12;
-/** A run that fails may bring a change of leader and a warning with it. */
-const ENTRIES_PER_RUN = 3;
 
 export const OUTCOME_TONES = {
   done: 'good',
@@ -33,10 +31,16 @@ interface Props {
 
 /** A schedule's last runs. They are radio buttons, so a row takes one Tab and then the arrows. */
 export function RunMarks({ schedule, status }: Props): JSX.Element {
-  const { past, hasFailed } = useRuns(schedule, status, MARKS * ENTRIES_PER_RUN);
-  const [chosen, choose] = useState('');
-  const runs = past?.entries.filter((entry) => entry.kind === 'run').slice(-MARKS) ?? [];
-  const shown = runs.find((run) => keyOf(run) === chosen) ?? runs.at(-1);
+  const { past, hasFailed } = useRuns(schedule, status, MARKS);
+  const [chosen, setChosen] = useState<Run | null>(null);
+  const [focused, setFocused] = useState<Run | null>(null);
+  const latest = past?.entries.filter((entry) => entry.kind === 'run').slice(-MARKS) ?? [];
+  // New runs must take away neither the text that somebody reads, nor the keyboard's place.
+  const held = focused ?? chosen;
+  const isHeld = (run: Run): boolean => held !== null && keyOf(run) === keyOf(held);
+  const runs = held === null || latest.some(isHeld) ? latest : [held, ...latest.slice(1 - MARKS)];
+  const shown = runs.find(isHeld) ?? runs.at(-1);
+  const choose = (run: Run): void => setChosen(run === runs.at(-1) ? null : run);
   return (
     <div class="runs">
       {shown !== undefined && (
@@ -52,7 +56,12 @@ export function RunMarks({ schedule, status }: Props): JSX.Element {
                     aria-label={textOf(run)}
                     title={textOf(run)}
                     checked={run === shown}
-                    onChange={() => choose(run === runs.at(-1) ? '' : keyOf(run))}
+                    onChange={() => choose(run)}
+                    onFocus={() => {
+                      setFocused(run);
+                      choose(run);
+                    }}
+                    onBlur={() => setFocused(null)}
                   />
                   <Icon size={14} strokeWidth={3} aria-hidden="true" />
                 </span>
@@ -62,6 +71,7 @@ export function RunMarks({ schedule, status }: Props): JSX.Element {
           <p>{textOf(shown)}</p>
         </>
       )}
+      {past === null && schedule.last !== null && !hasFailed && <p>Reading its runs…</p>}
       {past !== null && shown === undefined && <p>The history has none of its runs.</p>}
       {past !== null && past.missing.length > 0 && (
         <p>Runs on {namesText(past.missing, 3)} may be missing.</p>

@@ -2,6 +2,7 @@ import { useEffect, useState } from 'preact/hooks';
 import type { DemoAction, LiveData } from '../../src/page/live-data.ts';
 import type { Timeline } from '../../src/page/timeline.ts';
 import type { ClusterStatus } from '../../src/status/cluster-status.ts';
+import { get } from './get.ts';
 
 /** A stopped process accepts connections, and never answers. */
 const TIMELINE_TIMEOUT_MS = 3_000;
@@ -54,15 +55,6 @@ export async function act(action: DemoAction): Promise<string | null> {
     return answer.ok ? null : ((await answer.json()) as { message: string }).message;
   } catch {
     return 'it does not answer';
-  }
-}
-
-export async function get<T>(path: string, timeoutMs: number): Promise<T | undefined> {
-  try {
-    const answer = await fetch(path, { signal: AbortSignal.timeout(timeoutMs) });
-    return answer.ok ? ((await answer.json()) as T) : undefined;
-  } catch {
-    return undefined;
   }
 }
 

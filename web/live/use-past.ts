@@ -1,7 +1,8 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { ClusterSchedule, ClusterStatus } from '../../src/status/cluster-status.ts';
+import { get } from './get.ts';
 import { type Past, msOf } from './past.ts';
-import { get, repeat } from './use-live.ts';
+import { repeat } from './use-live.ts';
 
 /* Each question goes to all members, so the page asks only when the status shows news. */
 
@@ -14,6 +15,8 @@ const REFRESH_MS = 60_000;
 /** Recent entries are read again, because their reasons get better and clocks differ. */
 const OVERLAP_MS = 300_000;
 const ENTRIES_MAX = 2_000;
+/** A run that fails may bring a change of leader and a warning with it. */
+const ENTRIES_PER_RUN = 3;
 
 export interface Asked {
   /** The last answer. */
@@ -53,21 +56,35 @@ const newsOf = ({ at, verdict, members, elections, schedules, warnings }: Cluste
 const runKey = (last: ClusterSchedule['last']): string =>
   [last?.due, last?.attempt, last?.outcome, last?.manual].join();
 
-/** The last entries of a schedule. They are also read again when a missing member is back. */
+/** Entries with a schedule's last runs. They are also read again when a missing member is back. */
 export function useRuns(
   { name, last }: ClusterSchedule,
   status: ClusterStatus,
-  limit: number,
+  runs: number,
 ): Asked {
   const missed = useRef(new Set<string>());
   const alive = status.members.filter(({ state }) => state === 'alive').map((one) => one.name);
   const back = alive.filter((member) => missed.current.has(member));
-  return useAnswer(last && `${runKey(last)} ${back.join()}`, async () => {
-    const past = await ask({ name, limit: `${limit}` });
+  // The status does not show when a member that was only slow answers again.
+  const lacksAlive = useRef(false);
+  const round = useRef(0);
+  if (lacksAlive.current) round.current = Math.floor(status.at / REFRESH_MS);
+  return useAnswer(last && `${runKey(last)} ${back.join()} ${round.current}`, async () => {
+    const past = await askRuns(name, runs);
+    lacksAlive.current = past?.missing.some((member) => alive.includes(member)) === true;
     for (const member of past?.missing ?? [])
       if (!alive.includes(member)) missed.current.add(member);
     return past;
   });
+}
+
+/** Each deploy moves a schedule, so the changes of its leader can far outnumber its runs. */
+async function askRuns(name: string, runs: number): Promise<Past | undefined> {
+  const limit = runs * ENTRIES_PER_RUN;
+  const past = await ask({ name, limit: `${limit}` });
+  if (past === undefined || past.entries.length < limit) return past;
+  const found = past.entries.filter(({ kind }) => kind === 'run').length;
+  return found >= runs ? past : ask({ name, limit: `${ENTRIES_MAX}` });
 }
 
 /** One question at a time. More could take all of the browser's connections to the node. */

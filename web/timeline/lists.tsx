@@ -39,8 +39,10 @@ export function FailoverList(props: ListProps & { readonly history: History }): 
   const { length } = history.failovers;
   // An agent knows the reasons, and no margins.
   const isLive = timeline.seenBy !== undefined;
-  const title = isLive ? 'Changes of leader' : 'Failovers';
-  const what = title.toLowerCase();
+  const what = isLive ? 'changes of leader' : 'failovers';
+  // The events beside this list are those of all elections.
+  const whose = history.election && ` for ${history.election}`;
+  const title = isLive ? `Changes of leader${whose}` : 'Failovers';
   const [order, setOrder] = useState(isLive ? 'Latest first' : 'Earliest first');
   const [wantedPage, setPage] = useState(0);
   const lastPage = Math.max(0, Math.ceil(length / ROWS) - 1);
@@ -82,7 +84,7 @@ export function FailoverList(props: ListProps & { readonly history: History }): 
   if (length === 0)
     return (
       <Card title={title}>
-        <p class="muted">No leader has followed another.</p>
+        <p class="muted">{isLive ? 'None is known.' : 'No leader has followed another.'}</p>
       </Card>
     );
   if (isLive)
@@ -181,7 +183,7 @@ export function EventList({ timeline, viewport }: ListProps): JSX.Element {
   const first = Math.max(0, Math.min(next - EVENTS + 4, notes.length - EVENTS));
   return (
     <Card title={`Events around the cursor${zoneOf(timeline)}`}>
-      {notes.length === 0 && <p class="muted">Nothing has happened yet.</p>}
+      {notes.length === 0 && <p class="muted">No events are known yet.</p>}
       <ol class="events">
         {notes.slice(first, first + EVENTS).map(({ atMs, text, flag }, i) => (
           <li key={first + i} class={first + i >= next ? 'coming' : ''}>

@@ -57,7 +57,7 @@ describe.skipIf(lacksBrowser)('the live page', { timeout: 90_000 }, () => {
       .waitFor();
     // The page was opened after this failover.
     await page
-      .getByRole('region', { name: /^Changes of leader/ })
+      .getByRole('region', { name: /^Changes of leader for leader/ })
       .getByText(/n1.*n2 failover n1 stopped answering/)
       .first()
       .waitFor();
@@ -136,6 +136,33 @@ describe.skipIf(lacksBrowser)('the live page', { timeout: 90_000 }, () => {
     await told.getByText('run done').waitFor();
     expect(await overflows(page)).toBe(false);
     expect(await accessibilityFaults(page)).toEqual([]);
+
+    // Twelve newer runs lie behind many changes of leader, and a slow member misses one question.
+    const { entries } = await node.history({ name: 'backup' });
+    const done = entries.findLast(({ kind }) => kind === 'run');
+    const later = [
+      ...Array.from({ length: 12 }, (_, i) => ({ ...done, attempt: i + 2, text: `later ${i}` })),
+      ...Array.from({ length: 40 }, () => entries.find(({ kind }) => kind === 'leader')),
+    ];
+    const slow = ['n1'];
+    await page.route(/history\?name=/, (route) => {
+      const limit = Number(new URL(route.request().url()).searchParams.get('limit'));
+      const missing = limit > later.length ? slow.splice(0) : slow;
+      return route.fulfill({ json: { entries: later.slice(-limit), missing } });
+    });
+    await run();
+    const doubt = page.getByText('Runs on n1 may be missing.');
+    await doubt.waitFor();
+    expect(await marks.count()).toBe(12);
+    expect(await page.locator(':focus:checked').getAttribute('title')).toContain('run done');
+    await page.keyboard.press('Tab');
+    await told.getByText('later 11').waitFor();
+    await doubt.waitFor({ state: 'detached' });
+
+    await page.route(/history\?/, () => {});
+    await page.reload();
+    await page.getByText('Reading its runs…').waitFor();
+    await page.getByText('Reading the history…').waitFor();
   });
 
   it("of an observer has the others' elections, and says what it does not know", async () => {
