@@ -64,6 +64,18 @@ describe('the voters of a running cluster', () => {
     expect(told).toEqual(['a,b,c,d false', 'a,b,c,d true']);
   });
 
+  it('can be asked for the change that a node has just begun by itself', async () => {
+    const { world, nodeOf } = await durable(['a', 'b'], ['a', 'b'], { votersWanted: 3 });
+    const a = nodeOf('a');
+    startDurable(world, 'c', []);
+    for (let i = 0; i < 1_000 && a.voters.waitsFor === null; i += 1) await world.run(10);
+    expect(await stateOf(a.changeVoters({ remove: ['b'] }))).toBe('rejected ERR_BUSY');
+    const changed = a.changeVoters({ add: ['c'] });
+    expect(await stateOf(changed)).toBe('pending');
+    await world.run(5_000);
+    expect(await changed).toMatchObject({ after: { voters: abc, settled: true } });
+  });
+
   it('can be changed by two nodes at once, and both learn when that is done', async () => {
     const { world, nodeOf } = await durable([...abc, 'd', 'e'], abc, { replaceVoterAfterMs: 0 });
     const changes = [

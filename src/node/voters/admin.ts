@@ -46,6 +46,8 @@ export interface VotersChanged {
 /** Shows the voters of a running node and changes them one by one. */
 export class VoterAdmin {
   readonly #driver: NodeDriver;
+  /** The last change that a caller has begun. The node begins others by itself. */
+  #begun: VotersChange | null = null;
 
   constructor(driver: NodeDriver) {
     this.#driver = driver;
@@ -66,7 +68,10 @@ export class VoterAdmin {
     const driver = this.#driver;
     this.#check(requested);
     const before = votersEvent(driver.election.configuration, true);
-    driver.run((now) => driver.election.changeVoters(requested, now));
+    if (driver.election.change.requested === null) {
+      this.#begun = requested;
+      driver.run((now) => driver.election.changeVoters(requested, now));
+    }
     const after = await waitFor<VotersEvent>(
       driver,
       { signal },
@@ -157,9 +162,13 @@ export class VoterAdmin {
     const { add = [], remove = [], replace = {} } = requested;
     checkNames([...add, ...remove, ...Object.entries(replace).flat()]);
     const { configuration, change } = this.#driver.election;
-    if (change.requested !== null)
-      throw new BellwetherError('ERR_BUSY', 'this node is changing the voters already');
     const wanted = applyChange(configuration.voters, requested);
+    // A new machine may be getting its vote just when the operator asks for that.
+    const canAwait = (underWay: VotersChange): boolean =>
+      underWay !== this.#begun &&
+      applyChange(configuration.voters, underWay).join() === wanted.join();
+    if (change.requested !== null && !canAwait(change.requested))
+      throw new BellwetherError('ERR_BUSY', 'this node is changing the voters already');
     const problems: string[] = [];
     if (configuration.voters.length === 0) problems.push(NO_VOTERS);
     if (wanted.length === 0) problems.push('no voter would be left');
