@@ -19,6 +19,7 @@ export const MANUAL = {
   deployReplicas: blockOf('guides/replicas.md', '--no-recreate'),
   installShop: blockOf('getting-started.md', 'mkdir shop'),
   startShop: blockOf('getting-started.md', 'docker compose up --build'),
+  deployShop: blockOf('getting-started.md', '--no-recreate'),
   shopFiles: {
     'server.mjs': blockOf('getting-started.md', '```js server.mjs'),
     'cluster.mjs': blockOf('getting-started.md', '```js cluster.mjs'),

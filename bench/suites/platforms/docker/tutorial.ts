@@ -20,6 +20,10 @@ const POLLS = String.raw`awk -F '"' '
     printf "work %d.%s %.12s %s\n", mktime(time[1]), time[2], path[6], term
   }' ${LOGS}`;
 
+/** Each health check starts Node.js, which takes the emulator several seconds. */
+const CHECK_RARELY =
+  'services: { shop: { healthcheck: { interval: 10m, start_interval: 8s, start_period: 3m } } }';
+
 /** Does the tutorial's first steps on the host. @returns The folder above `shop`. */
 async function makeShop(): Promise<string> {
   const folder = temporaryFolder();
@@ -32,12 +36,13 @@ async function makeShop(): Promise<string> {
   await onHost(script, folder);
   for (const [name, text] of Object.entries(shopFiles))
     writeFileSync(join(folder, 'shop', name), text);
+  writeFileSync(join(folder, 'shop', 'compose.override.yaml'), CHECK_RARELY);
   return folder;
 }
 
 /** The shop of docs/getting-started.md. */
 export async function runTutorial(guest: Guest, steps: Steps): Promise<void> {
-  const { startShop } = MANUAL;
+  const { startShop, deployShop } = MANUAL;
   const run = (script: string): Promise<string> =>
     guest.run(`cd shop; ${lineOf(startShop, 'export')}\n${script}`, 900);
   const step = (label: string, script: string): Promise<void> =>
@@ -51,11 +56,11 @@ export async function runTutorial(guest: Guest, steps: Steps): Promise<void> {
   await step('`up`', startShop.replace(' --follow', ''));
   await step('stop the container that polls', `docker stop ${await steps.holder()}`);
   const status = 'docker compose exec shop npx bellwether status';
-  await step(
-    'start it again',
-    `docker compose up --detach; until ${status} | grep '3 of 3 voters answer'; do sleep 2; done`,
-  );
+  const untilWhole = `until ${status} | grep '3 of 3 voters answer'; do sleep 2; done`;
+  await step('start it again', `docker compose up --detach; ${untilWhole}`);
   await step('`restart`', 'docker compose restart');
+  // The checks still need the logs of the old containers.
+  await step('deploy', `${untilWhole}\n${deployShop.replace(' && docker rm $old', '')}`);
   await steps.check('Tutorial: no report has run twice', async () => {
     const reports = (await guest.run(`grep -ho 'report for [^Z]*' ${LOGS}`)).split('\n');
     assert.deepEqual(reports, [...new Set(reports)]);
