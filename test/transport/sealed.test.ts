@@ -473,6 +473,17 @@ describe('in a flood', () => {
     expect(b.received.length).toBe(60);
   });
 
+  it('a member that sends only in bursts learns the session', async () => {
+    const { lan, b } = await flooded();
+    const c = await lan.node(C);
+    for (const text of ['first', 'second']) {
+      for (let i = 0; i < 20; i += 1) c.send(text, B);
+      await lan.settle();
+      lan.monotonicMs += TURN_MS;
+    }
+    expect(b.received.filter((text) => text.endsWith('second'))).toHaveLength(20);
+  });
+
   it('a member is heard at a new address', async () => {
     const { lan, a, b } = await flooded();
     for (let i = 0; i < 20; i += 1) await lan.inject(a.transport.prepare(datagram('x'), B), B, C);

@@ -7,13 +7,19 @@ import type { Address } from '../../common/address.ts';
 const HELD_MAX = 8;
 const ADDRESSES_HELD_MAX = 64;
 const RESEND_MAX_AGE_MS = 250;
+/**
+ * Of this many per address, the numbers are kept. A receiver in a flood reads and challenges only
+ * the first datagrams of a burst.
+ */
+const NUMBERS_HELD_MAX = 32;
 /** A challenge counts only if its datagram was sent less than this long ago. */
 const CHALLENGE_MAX_AGE_MS = 2_000;
 /** Addresses whose session is remembered. */
 const ADDRESSES_MAX = 8_192;
 
 interface Held {
-  readonly plain: Uint8Array;
+  /** Null once `HELD_MAX` later ones are kept. */
+  plain: Uint8Array | null;
   /** The session that it was sealed for. */
   readonly session: number;
   readonly number: number;
@@ -45,7 +51,8 @@ export class Peers {
     if (this.#held.size >= ADDRESSES_HELD_MAX) this.#held.delete(this.#held.keys().next().value!);
     this.#held.set(to, held);
     held.push({ plain: new Uint8Array(plain), session, number, sentMs: nowMs });
-    if (held.length > HELD_MAX) held.shift();
+    if (held.length > HELD_MAX) held[held.length - 1 - HELD_MAX]!.plain = null;
+    if (held.length > NUMBERS_HELD_MAX) held.shift();
   }
 
   /**
@@ -78,7 +85,7 @@ export class Peers {
         datagram.number >= number && datagram.session !== session;
       const again = held
         .filter((datagram) => isMissing(datagram) && nowMs - datagram.sentMs < RESEND_MAX_AGE_MS)
-        .map(({ plain }) => plain);
+        .flatMap(({ plain }) => (plain === null ? [] : [plain]));
       return { to, again };
     }
     return null;
