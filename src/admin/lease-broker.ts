@@ -82,7 +82,7 @@ export class LeaseBroker {
   readonly #closing = new AbortController();
 
   constructor({ node, port, jobs, pacer }: AgentNode) {
-    this.#arrivals = new Arrivals(pacer);
+    this.#arrivals = new Arrivals({ port, jobs, pacer });
     this.#port = port;
     this.#jobs = jobs;
     this.schedules = new ClientSchedules({ port, jobs });
@@ -104,8 +104,8 @@ export class LeaseBroker {
     hangUp: AbortSignal,
     { isLock = false, isSchedule = false, drainMs = 0 }: GrantOptions = {},
   ): Promise<Granted> {
-    const turn = this.#arrivals.turn(name, waitMs);
-    if (turn !== null) await turn;
+    const turn = this.#arrivals.turn(name, waitMs, hangUp);
+    const waitedMs = turn === null ? 0 : await turn;
     const job = isSchedule ? this.schedules.placedJobOf(name) : this.#jobs.place('lead');
     const placed = isLock ? null : job;
     const waiting = abortsWith(hangUp, this.#closing.signal);
@@ -117,7 +117,7 @@ export class LeaseBroker {
           resolve({ id, name, term: lease.term });
         });
       const freed: Promise<void> = this.#jobs
-        .withLock(name, lend, { waitMs, signal: waiting.signal }, placed, { lane: null })
+        .withLock(name, lend, { waitMs, signal: waiting.signal }, placed, { lane: null, waitedMs })
         .catch(reject)
         .finally(() => waiting.end());
     });

@@ -4,12 +4,7 @@ import { NAMES_MAX } from '../election/settings.ts';
 import { type Campaigns, busy as busyElection } from '../leadership/campaigns.ts';
 import { NameTurns } from '../leadership/name-turns.ts';
 import { PlacedJob, type PlacedKind } from '../leadership/placement.ts';
-import {
-  COMMON_JOB_OPTIONS,
-  type LeadOptions,
-  type LeadOverrides,
-  lead,
-} from '../leadership/lead.ts';
+import { COMMON_JOB_OPTIONS, type LeadOptions, lead } from '../leadership/lead.ts';
 import type { Lease } from '../leadership/lease.ts';
 import type { NodePort } from '../node/port.ts';
 import { abortsWith } from '../waiting.ts';
@@ -50,7 +45,7 @@ import {
   type ScheduleOptions,
   type ScheduleStatus,
 } from './schedule/schedule.ts';
-import { type LockOptions, Locks } from './locks/locks.ts';
+import { type LockOptions, type LockPacing, Locks } from './locks/locks.ts';
 import { AbandonedJobs } from './roster/abandoned-jobs.ts';
 import { Roster } from './roster/roster.ts';
 import { factsOfRun, factsOfWarning } from '../history/facts.ts';
@@ -304,7 +299,7 @@ export class Jobs {
     fn: (lease: Lease) => T,
     given: LockOptions | undefined,
     placed: PlacedJob | null = null,
-    pacing: Pick<LeadOverrides, 'lane'> = {},
+    pacing: LockPacing = {},
   ): Promise<Awaited<T>> {
     checkElectionName(name);
     strictly.one('withLock', 'fn', fn, callable);

@@ -1,3 +1,4 @@
+import { getEventListeners } from 'node:events';
 import { expect, it } from 'vitest';
 import { agentNodeOf } from '../../src/admin/agent-node.ts';
 import { LeaseBroker } from '../../src/admin/lease-broker.ts';
@@ -115,4 +116,43 @@ it('lets no client pass an earlier one that waits for the same name', async () =
   await world.run(2);
   const late = grant('shared').then(() => 'late');
   expect(await world.until(Promise.race([late, early]), 500)).toBe('early');
+});
+
+it('lets no client pass an earlier one by refusing to wait', async () => {
+  const { world, broker } = await ready();
+  for (const name of namesOf(3 * AT_ONCE)) void broker.grant(name, 60_000, NEVER);
+  const both = [1_000, 0].map((waitMs) => broker.grant('shared', waitMs, NEVER));
+  expect(await world.until(Promise.allSettled(both), 2_000)).toMatchObject([
+    { status: 'fulfilled' },
+    { reason: { code: 'ERR_TIMEOUT' } },
+  ]);
+});
+
+/** The pacer lets only eight clients pass in 100 ms, and `count` of them wait as bulk. */
+async function congested(count) {
+  const cluster = await ready();
+  cluster.pacer.yieldToRenewals(() => true);
+  for (const name of namesOf(AT_ONCE + count)) void cluster.broker.grant(name, 60_000, NEVER);
+  return cluster;
+}
+
+it.each([32, 200])("counts the time behind %i others towards a client's wait", async (count) => {
+  const { world, b, broker } = await congested(count);
+  void b.campaign('taken');
+  const { signal } = new AbortController();
+  const refusal = broker.grant('taken', 2_000, signal).catch((error) => error);
+  await world.run(1_950);
+  expect(await stateOf(refusal)).toBe('pending');
+  const expected = { code: 'ERR_TIMEOUT', details: { waitMs: 2_000 } };
+  expect(await world.until(refusal, 100)).toMatchObject(expected);
+  expect(getEventListeners(signal, 'abort')).toEqual([]);
+});
+
+it('keeps no place in line for a client that has hung up', async () => {
+  const { world, broker } = await congested(200);
+  const hangUp = new AbortController();
+  const gone = broker.grant('free', 60_000, hangUp.signal).catch((error) => error);
+  hangUp.abort();
+  expect(await world.until(gone, 5)).toBe(hangUp.signal.reason);
+  expect(await world.until(broker.grant('free', 0, NEVER), 700)).toMatchObject({ name: 'free' });
 });

@@ -22,7 +22,12 @@ export interface LockOptions {
 }
 
 /** Without `lane`, the pacer chooses one. */
-type OwnOptions = LockOptions & Pick<CandidateOptions, 'isChore'> & Pick<LeadOverrides, 'lane'>;
+export interface LockPacing extends Pick<LeadOverrides, 'lane'> {
+  /** The part of `waitMs` that the caller has spent waiting for its turn. */
+  readonly waitedMs?: number;
+}
+
+type OwnOptions = LockOptions & Pick<CandidateOptions, 'isChore'> & LockPacing;
 
 /** After these, the lease goes on while the function ends. */
 export const VOLUNTARY: readonly unknown[] = ['shutdown', 'released', 'handover'];
@@ -58,7 +63,7 @@ export class Locks {
   async withLock<T>(
     name: string,
     fn: (lease: Lease) => T,
-    { waitMs = Infinity, signal, isChore = false, lane }: OwnOptions,
+    { waitMs = Infinity, signal, isChore = false, lane, waitedMs = 0 }: OwnOptions,
     placed: PlacedJob | null = null,
   ): Promise<Awaited<T>> {
     const port = this.#port;
@@ -75,7 +80,7 @@ export class Locks {
         port,
         this.#quorum,
         name,
-        waitMs,
+        Math.max(0, waitMs - waitedMs),
         (why) => stop.abort(timedOut(name, waitMs, why)),
         place.isFirst,
       ),
@@ -177,7 +182,7 @@ export class Locks {
 const closed = (election: string): BellwetherError =>
   new BellwetherError('ERR_CLOSED', 'the node is closing', { election });
 
-const timedOut = (election: string, waitMs: number, why: Unavailable): BellwetherError =>
+export const timedOut = (election: string, waitMs: number, why: Unavailable): BellwetherError =>
   new BellwetherError(
     'ERR_TIMEOUT',
     `did not get the lock '${election}' within ${waitMs} ms: ${formatUnavailable(why)}`,
