@@ -227,7 +227,7 @@ export function runJob<L extends JobLease>(
   const stopIn = (its: Lane): void => (pacer === undefined ? stop() : pacer.run(its, stop));
   const stopListening = [
     onAbort(signal, isStopPaced ? () => stopIn('stop') : stop),
-    onAbort(port.closing.signal, () => stopIn('release')),
+    onAbort(port.closing.signal, () => stopIn('close')),
   ];
   return waitFor(port, {}, (done, fail) => {
     loop().then(done, fail);

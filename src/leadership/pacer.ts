@@ -7,12 +7,14 @@ import { OpenBids } from './open-bids.ts';
  * The order of a node's work. Renewals come before all of it, because they never wait here.
  *
  * - `stop`: tells a job that its caller's signal has aborted.
+ * - `close`: tells a job that the node closes. In `release`, no name would be freed until the last
+ *   job was told.
  * - `release`: frees a name, or ends a candidacy.
  * - `call`: a single lock, for which an operator or a program waits.
  * - `bulk`: the bid of a job, or one of a crowd of locks.
  * - `stranger`: a report for whoever can reach the HTTP port.
  */
-const LANES = ['stop', 'release', 'call', 'bulk', 'stranger'] as const;
+const LANES = ['stop', 'close', 'release', 'call', 'bulk', 'stranger'] as const;
 export type Lane = (typeof LANES)[number];
 
 /** So much work of each lane begins in one turn of the event loop. */
@@ -45,6 +47,7 @@ export class Pacer {
   readonly #port: NodePort;
   readonly #queues: Readonly<Record<Lane, Queue>> = {
     stop: new Queue(STOPS_AT_ONCE),
+    close: new Queue(),
     release: new Queue(),
     call: new Queue(),
     bulk: new Queue(),

@@ -156,3 +156,14 @@ it('keeps no place in line for a client that has hung up', async () => {
   expect(await world.until(gone, 5)).toBe(hangUp.signal.reason);
   expect(await world.until(broker.grant('free', 0, NEVER), 700)).toMatchObject({ name: 'free' });
 });
+
+it('hands over the first jobs of a closing node before the last have stopped', async () => {
+  const { world, a, b } = await ready();
+  const leases = [];
+  for (const name of namesOf(600)) void a.lead(name, (lease) => leases.push(lease));
+  await world.run(300);
+  const stillHeld = b.campaign('job-0').then(() => leases.filter(({ held }) => held).length);
+  await world.run(100);
+  void a.close();
+  expect(await world.until(stillHeld, 500)).toBeGreaterThan(0);
+});
