@@ -105,7 +105,8 @@ export class JobLog {
   }
 }
 
-const wordsOf = (text: string): readonly string[] => text.match(/[\p{L}\p{N}]+/gu) ?? [];
+/** A Node.js without ICU cannot parse Unicode properties. */
+const wordsOf = (text: string): readonly string[] => text.match(/[a-z\d\u00c0-\uffff]+/gi) ?? [];
 
 /** Blanks out ports, ids and times, and the words in the name of the job or item. */
 function shapeOf(message: string, election: string): string {
