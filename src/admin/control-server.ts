@@ -83,8 +83,13 @@ const VIEWS: Readonly<
     const registry = shared.registry();
     return [200, await registry.metrics(), registry.contentType];
   },
-  '/health': ({ node }) => {
-    const health = node.health();
+  '/health': async ({ node, port }) => {
+    let health = node.health();
+    // After a stall, requests are read before the node's overdue timer has asked the voters.
+    if (health.live && !health.ready) {
+      await pause(port, 0, port.closing.signal);
+      health = node.health();
+    }
     return [health.ready ? 200 : 503, health];
   },
   '/live': ({ node }) => {
@@ -240,6 +245,8 @@ export class ControlServer {
       if (url.pathname === COMMAND) return answerCommand(request, url, hangUp);
       if (url.pathname.startsWith(`${PROCESS}/`)) return this.#processView(url);
       if (!isLeasePath(url.pathname)) return this.#view(request, url);
+      // Node.js hands over the requests of all open connections without a break.
+      if (url.pathname === '/v1/leases') await on.pacer.turn('intake');
       const body = await readBody(request);
       if (body === null)
         return [413, { code: 'ERR_OPTIONS', message: `a body is at most ${BODY_MAX} bytes` }];

@@ -10,11 +10,12 @@ import { OpenBids } from './open-bids.ts';
  * - `close`: tells a job that the node closes. In `release`, no name would be freed until the last
  *   job was told.
  * - `release`: frees a name, or ends a candidacy.
+ * - `intake`: reads a client's request for a lease, whose urgency is not known before that.
  * - `call`: a single lock, for which an operator or a program waits.
  * - `bulk`: the bid of a job, or one of a crowd of locks.
  * - `stranger`: a report for whoever can reach the HTTP port.
  */
-const LANES = ['stop', 'close', 'release', 'call', 'bulk', 'stranger'] as const;
+const LANES = ['stop', 'close', 'release', 'intake', 'call', 'bulk', 'stranger'] as const;
 export type Lane = (typeof LANES)[number];
 
 /** So much work of each lane begins in one turn of the event loop. */
@@ -49,6 +50,7 @@ export class Pacer {
     stop: new Queue(STOPS_AT_ONCE),
     close: new Queue(),
     release: new Queue(),
+    intake: new Queue(),
     call: new Queue(),
     bulk: new Queue(),
     stranger: new Queue(),
@@ -66,7 +68,7 @@ export class Pacer {
     });
   }
 
-  /** Holds back all but releases while `mayWait` says that clients' renewals may be queued. */
+  /** Holds back calls, bulk and strangers while `mayWait` says that clients' renewals may be queued. */
   yieldToRenewals(mayWait: () => boolean): void {
     this.#renewalChecks.push(mayWait);
   }
@@ -140,12 +142,12 @@ export class Pacer {
   }
 
   #mustYield(lane: Lane): boolean {
-    if (lane === 'stop' || lane === 'release') return false;
+    if (lane === 'stop' || lane === 'release' || lane === 'intake') return false;
     // While the node closes, whatever has waited only ends.
     if (this.#port.closing.signal.aborted) return false;
-    if (this.#renewalChecks.some((mayWait) => mayWait())) return true;
+    const { release, intake, call, bulk } = this.#queues;
+    if (intake.waiting.size > 0 || this.#renewalChecks.some((mayWait) => mayWait())) return true;
     if (lane === 'call') return this.bids.size >= CALL_WINDOW;
-    const { release, call, bulk } = this.#queues;
     if (release.waiting.size > 0 || call.waiting.size > 0) return true;
     return lane === 'bulk' ? this.bids.size >= BULK_WINDOW : bulk.waiting.size > 0;
   }

@@ -1,7 +1,10 @@
+import { once } from 'node:events';
 import { existsSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { createServer } from 'node:http';
+import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { askAgentAt } from '../../../src/admin/ask-agent.ts';
 import { Started, addressOf, agent, endAll, run, socketOf } from '../../support/processes.ts';
@@ -25,6 +28,19 @@ async function alone(...flags: string[]) {
 
 const askAt = (socket: string) => (method: string, path: string, body?: object) =>
   askAgentAt(socket)(method, path, AbortSignal.timeout(25_000), body);
+
+/** `send` writes a request without a body at once, and resolves with the status. */
+async function openConnection(path: string) {
+  const connection = connect(path);
+  await once(connection, 'connect');
+  const send = async (request: string) => {
+    connection.write(`${request} HTTP/1.1\r\nhost: agent\r\n\r\n`);
+    const [head] = await once(connection, 'data');
+    connection.destroy();
+    return Number(String(head).split(' ')[1]);
+  };
+  return { send };
+}
 
 function noted(): string[] {
   const file = join(dir, 'out');
@@ -64,6 +80,34 @@ describe('the sockets of an agent', () => {
     expect(new Set(served.map(({ statuses }) => statuses))).toEqual(new Set(['201 204']));
     expect(new Set(served.map(({ term }) => term)).size).toBe(1_000);
   }, 60_000);
+
+  it('does not call its own vote missing when /health is the first thing after a stall', async () => {
+    const { started, socket } = await alone();
+    const ask = askAt(socket);
+    await expect.poll(async () => (await ask('GET', '/health')).status, SOON).toBe(200);
+    const client = await openConnection(socket);
+    await ask('GET', '/live'); // by now the agent has accepted the other connection
+    started.kill('SIGSTOP');
+    await sleep(1_050); // two renewal times
+    const answer = client.send('GET /health');
+    started.kill('SIGCONT');
+    expect(await answer).toBe(200);
+  });
+
+  it('answers a view before most of the grants that open connections have sent before it', async () => {
+    const { started, socket } = await alone();
+    const crowd = await Promise.all(Array.from({ length: 300 }, () => openConnection(socket)));
+    const last = await openConnection(socket);
+    await askAt(socket)('GET', '/live');
+    started.kill('SIGSTOP');
+    // Without a name, each one is refused as soon as it is read.
+    const order = [];
+    const answers = [...crowd.map(({ send }) => send('POST /v1/leases')), last.send('GET /live')];
+    started.kill('SIGCONT');
+    await Promise.all(answers.map(async (status) => order.push(await status)));
+    expect(order.filter((status) => status === 400)).toHaveLength(300);
+    expect(order.slice(0, 150)).toContain(200);
+  });
 
   it('answers a refresh before most of the grants that connected before it', async () => {
     const { started, socket } = await alone();
