@@ -210,7 +210,10 @@ async function startAndJoin(items: number, library: string): Promise<readonly Fi
 }
 
 async function besideRelease(items: number): Promise<Table> {
-  const sides = [await startAndJoin(items, LIBRARY), await startAndJoin(items, unpackRelease())];
+  const sides = [
+    await startAndJoin(items, LIBRARY),
+    await startAndJoin(items, unpackRelease('0.5')),
+  ];
   const most = (all: readonly number[]): number => Math.max(...all);
   const rows = (
     [
@@ -228,7 +231,7 @@ async function besideRelease(items: number): Promise<Table> {
     method:
       `The same five processes share ${formatNumber(items)} items, and then a sixth joins. A block ` +
       'is the CPU time of a main thread between two ticks of a timer that is due every 20 ms.',
-    columns: ['Bellwether', 'Release 0.4', 'Ratio'],
+    columns: ['Bellwether', 'Release 0.5', 'Ratio'],
     rows,
   };
 }

@@ -119,7 +119,7 @@ if (argument.startsWith('{')) {
 } else {
   const kills = Number(argument);
   const ours = { library: join(ROOT, 'dist/index.js'), releaseOnExit: true };
-  const released = { ...ours, library: unpackRelease() };
+  const released = { ...ours, library: unpackRelease('0.4') };
   const all = await Promise.all([
     measure({ ...ours, releaseOnExit: false }, kills),
     measure(ours, kills),

@@ -16,7 +16,7 @@ import type { Row } from '../support/table.ts';
 import { Contest } from './failover/contest.ts';
 
 /**
- * Size, start, memory, first handover and idle CPU beside release 0.4. Needs root.
+ * Size, start, memory, first handover and idle CPU beside release 0.5. Needs root.
  *
  * `[--parts start,handover,idle] [--rounds 15] [--seconds 60] [--release DIR]`. DIR is a built
  * checkout of the release. Without it, the release is built from the history.
@@ -33,13 +33,13 @@ const parts = chosen('--parts', values.parts, { start, handover, idle });
 const rounds = countOf('--rounds', values.rounds);
 const seconds = countOf('--seconds', values.seconds);
 
-const RELEASE_0_4 = 'ea07ce6e';
+const RELEASE_0_5 = 'f131efc2';
 const MEMBERS = 8;
 
 function buildRelease(): string {
   const folder = temporaryFolder();
   const archive = join(temporaryFolder(), 'source.tar');
-  execFileSync('git', ['archive', '--output', archive, RELEASE_0_4], { cwd: ROOT });
+  execFileSync('git', ['archive', '--output', archive, RELEASE_0_5], { cwd: ROOT });
   execFileSync('tar', ['-xf', archive], { cwd: folder });
   symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
   execFileSync('npm', ['run', '--silent', 'build'], { cwd: folder });
@@ -137,7 +137,7 @@ report([
       'The handover is the [failover](#failover) after SIGTERM, from a leader that has never ' +
       `handed over to a candidate that has never led. Idle CPU is the mean over ${seconds} s of those of ${MEMBERS} members ` +
       'that do not vote, with the default `bind`.',
-    columns: ['Bellwether', 'Release 0.4', 'Ratio'],
+    columns: ['Bellwether', 'Release 0.5', 'Ratio'],
     rows,
   },
 ]);

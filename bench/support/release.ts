@@ -6,7 +6,7 @@ import { ROOT } from './results.ts';
 import { temporaryFolder } from './scratch.ts';
 
 /** @returns The file of that release's library, which the compatibility tests keep. */
-export function unpackRelease(version = '0.4'): string {
+export function unpackRelease(version: string): string {
   const file = join(temporaryFolder(), 'library.mjs');
   const packed = readFileSync(join(ROOT, 'test/compat/releases', version, 'library.mjs.gz'));
   writeFileSync(file, gunzipSync(packed));
