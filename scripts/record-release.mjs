@@ -74,6 +74,7 @@ async function exercise() {
   nodes[2] = await start(3);
   await sleep(3_000);
   await nodes[3].changeVoters({ add: ['n4'] });
+  await nodes[3].history?.();
   for (const node of nodes) await node.close();
 }
 

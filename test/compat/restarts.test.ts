@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { namedVoters } from '../../src/election/reconfiguration/configuration.ts';
 import { readProcessFile, writeProcessFile } from '../../src/platform/storage/process-file.ts';
+import { addStart } from '../../src/platform/storage/starts-file.ts';
 import { stateFilesOf } from '../../src/platform/storage/state-files.ts';
 import { JobCluster } from '../jobs/cluster.ts';
 import { released, stateOn } from '../platform/storage/helpers.ts';
@@ -17,6 +18,14 @@ it('the process file of release 0.5 is read whole, and written as 0.5 reads it',
   const disk = new MemoryDisk();
   await writeProcessFile(disk, files, record!);
   expect(JSON.parse(String(disk.files['shop.n1.process']))).toMatchObject(expected);
+});
+
+it('a start is added to those that release 0.6 has noted', async () => {
+  const disk = new MemoryDisk(released('0.6-history'));
+  const starts = () => JSON.parse(String(disk.files['shop.n1.starts']));
+  const [startMs] = starts();
+  await addStart(disk, stateFilesOf('/state', 'shop', 'n1').starts, startMs + 1_000);
+  expect(starts()).toEqual([startMs, startMs + 1_000]);
 });
 
 describe('the directories of release 0.5 with mixed leases', () => {

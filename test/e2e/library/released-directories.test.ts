@@ -11,6 +11,22 @@ const root = mkdtempSync(join(tmpdir(), 'released-'));
 afterAll(() => rmSync(root, { recursive: true }));
 const first = { voters: ['n1', 'n2', 'n3'] };
 
+function copyOf(story: string): string {
+  const stateDir = join(root, story);
+  // The addresses that the nodes remember may belong to another program by now.
+  cpSync(join(RELEASED, story), stateDir, {
+    recursive: true,
+    filter: (file) => !/\.peers(\.json)?$/.test(file),
+  });
+  return stateDir;
+}
+
+async function addNode(nodes: ClusterNode[], options: object) {
+  const seeds = nodes.map(({ self }) => self.address);
+  const common = { cluster: 'shop', bind: '127.0.0.1:0', logger: silentLogger };
+  nodes.push(await createNode({ seeds, ...common, ...options }));
+}
+
 describe.concurrent('nodes that start on the directories of an earlier release', () => {
   it.for([
     ['0.1-changed', first, ['n1', 'n2', 'n4'], null],
@@ -22,22 +38,16 @@ describe.concurrent('nodes that start on the directories of an earlier release',
     ['0.5-changed', first, ['n1', 'n2', 'n4'], 'größe "0.2"\n'],
     ['0.5-process', first, ['n1', 'n2', 'n3'], 'größe'],
     ['0.5-mixed-leases', { ...first, maxLeaseMs: 3_000 }, ['n1', 'n2', 'n3'], 'größe'],
+    ['0.6-changed', first, ['n1', 'n2', 'n4'], 'größe "0.2"\n'],
+    ['0.6-process', first, ['n1', 'n2', 'n3'], 'größe'],
+    ['0.6-mixed-leases', { ...first, maxLeaseMs: 3_000 }, ['n1', 'n2', 'n3'], 'größe'],
   ] as const)(
     'keep their voters, terms and records: %s',
     async ([story, options, voters, note], { expect }) => {
-      const stateDir = join(root, story);
-      // The addresses that the nodes remember may belong to another program by now.
-      cpSync(join(RELEASED, story), stateDir, {
-        recursive: true,
-        filter: (file) => !/\.peers(\.json)?$/.test(file),
-      });
+      const stateDir = copyOf(story);
       const nodes: ClusterNode[] = [];
       try {
-        for (const name of voters) {
-          const seeds = nodes.map(({ self }) => self.address);
-          const common = { cluster: 'shop', bind: '127.0.0.1:0', logger: silentLogger };
-          nodes.push(await createNode({ name, stateDir, seeds, ...common, ...options }));
-        }
+        for (const name of voters) await addNode(nodes, { name, stateDir, ...options });
         const lease = await nodes[0]!.campaign('note');
         expect(lease.term).toBeGreaterThan(
           Number(readFileSync(join(stateDir, 'term.txt'), 'utf8')),
@@ -55,4 +65,18 @@ describe.concurrent('nodes that start on the directories of an earlier release',
       ]);
     },
   );
+
+  it('tell the history that release 0.6 told', async ({ expect }) => {
+    const stateDir = copyOf('0.6-history');
+    const told = JSON.parse(readFileSync(join(stateDir, 'history.json'), 'utf8'));
+    const nodes: ClusterNode[] = [];
+    try {
+      for (const name of first.voters) await addNode(nodes, { name, stateDir, ...first });
+      const history = async () =>
+        JSON.parse(JSON.stringify(await nodes[0]!.history({ name: 'nightly' })));
+      await expect.poll(history, { timeout: 20_000 }).toMatchObject({ entries: told, missing: [] });
+    } finally {
+      await Promise.all(nodes.map((node) => node.close()));
+    }
+  });
 });

@@ -85,6 +85,25 @@ async function controlSchedules([n1, , n3]) {
   writeFileSync(file, `${JSON.stringify(controls, null, 2)}\n`);
 }
 
+/** Leaves notes of several kinds. `history.json` holds the entries that the release made of them. */
+async function makeHistory([n1, n2]) {
+  const stop = new AbortController();
+  const job = ({ due }) => {
+    if (due.getSeconds() % 2 === 0) throw new Error('größe "0.6"');
+  };
+  const options = { signal: stop.signal, guarantee: 'at-most-once' };
+  const ended = [n1, n2].map((node) => node.schedule('nightly', '* * * * * *', job, options));
+  await sleep(5_500);
+  await n1.pauseSchedule('nightly', { reason: 'migration' });
+  stop.abort();
+  await Promise.allSettled(ended);
+  await n1.removeSchedule('nightly');
+  await sleep(2_000);
+  const { entries } = await n1.history({ name: 'nightly' });
+  const file = join(import.meta.dirname, 'released', `${release}-history`, 'history.json');
+  writeFileSync(file, `${JSON.stringify(entries, null, 2)}\n`);
+}
+
 /** Only n1 and n2 grant the lease of n2, and the ceiling of n1 is not its own lease. */
 const MIXED_LEASES = { n1: { leaseMs: 1_000, maxLeaseMs: 3_000 }, n2: { leaseMs: 3_000 } };
 
@@ -129,5 +148,6 @@ if (release === '0.1') {
   if (!['0.2', '0.3', '0.4'].includes(release)) {
     await record('process', 3, { voters, releaseOnExit: true, crashDrainMs: 150 }, saveNote);
     await record('mixed-leases', 3, { voters, each: MIXED_LEASES }, saveNote);
+    if (release !== '0.5') await record('history', 3, { voters }, makeHistory);
   }
 }
