@@ -13,6 +13,7 @@ import {
   licences,
   noBufferPackage,
   pickedBuiltIns,
+  shortLines,
 } from './rolldown.plugins.ts';
 import { sbom } from './rolldown.sbom.ts';
 import { ROOT } from './root.ts';
@@ -114,6 +115,7 @@ export default defineConfig([
       promClient,
       embeddedFiles({ writes: false }),
       sbom('library', embeddedModules),
+      shortLines,
       ascii,
     ],
     output: {
@@ -122,9 +124,8 @@ export default defineConfig([
       format: 'cjs',
       strict: true,
       comments: false,
-      // Every install has this second copy, and few load it. It keeps its line breaks, because
-      // Node.js prints the whole line of an uncaught error.
-      minify: { ...MINIFY, codegen: { removeWhitespace: false } },
+      // Every install has this second copy, and few load it.
+      minify: MINIFY,
       dynamicImportInCjs: false, // these loaders have no import() either
       entryFileNames: '[name].cjs',
       chunkFileNames: '[name].cjs',

@@ -1,6 +1,7 @@
 import { readFileSync, readdirSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
 import { join } from 'node:path';
+import { transform } from 'esbuild';
 import { type Plugin, build } from 'rolldown';
 import { ROOT } from './root.ts';
 
@@ -34,6 +35,16 @@ export const ascii: Plugin = {
   },
 };
 
+/** Breaks minified code into lines, because Node.js prints the whole line of an uncaught error. */
+export const shortLines: Plugin = {
+  name: 'short-lines',
+  async generateBundle(_, files) {
+    for (const file of Object.values(files))
+      if (file.type === 'chunk')
+        file.code = (await transform(file.code, { minifyWhitespace: true, lineLimit: 160 })).code;
+  },
+};
+
 const BUILT_IN = '\0built-in/';
 
 /**
@@ -46,9 +57,9 @@ export const pickedBuiltIns: Plugin = {
     for (const file of Object.values(files))
       if (file.type === 'chunk')
         file.code = file.code.replace(
-          /^import \{(.+)\} from ("node:.+");$/gm,
+          /^import (\{.+\}|[\w$]+) from ("node:.+");$/gm,
           (_all, names: string, id: string) =>
-            `const {${names.replaceAll(' as ', ': ')}} = process.getBuiltinModule(${id});`,
+            `const ${names.replaceAll(' as ', ': ')} = process.getBuiltinModule(${id});`,
         );
   },
 };

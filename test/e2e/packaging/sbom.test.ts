@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { readFileSync, readdirSync } from 'node:fs';
+import { readFileSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import * as esbuild from 'esbuild';
 import { beforeAll, expect, it } from 'vitest';
@@ -25,6 +25,11 @@ beforeAll(() => {
   const [{ files }] = JSON.parse(execFileSync('npm', args, { cwd: ROOT, env, encoding: 'utf8' }));
   packed = files.map(({ path }) => path);
 }, 120_000);
+
+it('the package is at most half as large as an installation of release 0.3', () => {
+  const bytes = packed.reduce((sum, path) => sum + statSync(join(ROOT, path)).size, 0);
+  expect(bytes).toBeLessThanOrEqual(6_380_000);
+});
 
 it('the tarball has an SBOM of this version, without anything that differs between builds', () => {
   expect(packed).toContain(SBOM);
