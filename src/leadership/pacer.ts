@@ -10,7 +10,8 @@ import { OpenBids } from './open-bids.ts';
  * - `close`: tells a job that the node closes. In `release`, no name would be freed until the last
  *   job was told.
  * - `release`: frees a name, or ends a candidacy.
- * - `intake`: reads a client's request for a lease, whose urgency is not known before that.
+ * - `intake`: reads a client's request for a lease. No lane waits for it, because clients that poll
+ *   can keep it full.
  * - `call`: a single lock, for which an operator or a program waits.
  * - `bulk`: the bid of a job, or one of a crowd of locks.
  * - `stranger`: a report for whoever can reach the HTTP port.
@@ -68,7 +69,7 @@ export class Pacer {
     });
   }
 
-  /** Holds back calls, bulk and strangers while `mayWait` says that clients' renewals may be queued. */
+  /** Holds back the last three lanes while `mayWait` says that clients' renewals may be queued. */
   yieldToRenewals(mayWait: () => boolean): void {
     this.#renewalChecks.push(mayWait);
   }
@@ -145,9 +146,9 @@ export class Pacer {
     if (lane === 'stop' || lane === 'release' || lane === 'intake') return false;
     // While the node closes, whatever has waited only ends.
     if (this.#port.closing.signal.aborted) return false;
-    const { release, intake, call, bulk } = this.#queues;
-    if (intake.waiting.size > 0 || this.#renewalChecks.some((mayWait) => mayWait())) return true;
+    if (this.#renewalChecks.some((mayWait) => mayWait())) return true;
     if (lane === 'call') return this.bids.size >= CALL_WINDOW;
+    const { release, call, bulk } = this.#queues;
     if (release.waiting.size > 0 || call.waiting.size > 0) return true;
     return lane === 'bulk' ? this.bids.size >= BULK_WINDOW : bulk.waiting.size > 0;
   }

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { internalsOf } from '../../src/internals.ts';
 import { AT_ONCE } from '../../src/leadership/pacer.ts';
 import { untilAborted } from '../../src/waiting.ts';
 import { threeVoters } from '../support/machines.ts';
@@ -104,4 +105,15 @@ it('the stop of one job does not wait behind a burst of calls', async () => {
   stop.abort();
   await settleMicrotasks();
   expect(lease.signal.aborted).toBe(true);
+});
+
+it('a free name is locked at once while clients that poll keep the intake full', async () => {
+  const { world, a } = await threeVoters();
+  await world.run(2_000);
+  const { pacer } = internalsOf(a);
+  for (let i = 0; i < 200 * AT_ONCE; i += 1) void pacer.turn('intake');
+  const last = pacer.turn('intake');
+  const locked = a.withLock('free', () => {});
+  await world.run(50);
+  expect([await stateOf(locked), await stateOf(last)]).toEqual(['resolved', 'pending']);
 });
