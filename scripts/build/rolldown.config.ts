@@ -124,7 +124,7 @@ export default defineConfig([
       format: 'cjs',
       strict: true,
       comments: false,
-      // Every install has this second copy, and few load it.
+      // Every install has this second copy, and few load it, so its size matters most.
       minify: MINIFY,
       dynamicImportInCjs: false, // these loaders have no import() either
       entryFileNames: '[name].cjs',

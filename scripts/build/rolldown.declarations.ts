@@ -6,7 +6,7 @@ import { ROOT } from './root.ts';
 const DIST = join(ROOT, 'dist');
 const RELATIVE_IMPORT = /(?:from |import ?\(?)['"](\.[^'"]+)\.[jt]s['"]/g;
 
-/** The four spaces of `tsc` are a twentieth of the declarations. */
+/** `tsc` indents with four spaces. Tabs make the declarations 5 % smaller. */
 const withTabs = (text: string): string =>
   text.replace(/^( {4})+/gm, (spaces) => '\t'.repeat(spaces.length / 4));
 

@@ -245,7 +245,7 @@ export class ControlServer {
       if (url.pathname === COMMAND) return answerCommand(request, url, hangUp);
       if (url.pathname.startsWith(`${PROCESS}/`)) return this.#processView(url);
       if (!isLeasePath(url.pathname)) return this.#view(request, url);
-      // Node.js hands over the requests of all open connections without a break.
+      // Node.js delivers the requests of all connections in one turn, which would delay renewals.
       if (url.pathname === '/v1/leases') await on.pacer.turn('intake');
       const body = await readBody(request);
       if (body === null)
