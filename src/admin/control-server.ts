@@ -8,6 +8,7 @@ import { parseJson } from '../common/parse.ts';
 import { onAbort, pause } from '../waiting.ts';
 import { watchAcceptQueue } from './accept-queue.ts';
 import { type Controlled, type Viewed, leaderOf, membersOf, runControl } from './control.ts';
+import { healthView } from './health-view.ts';
 import { historyView } from './history-view.ts';
 import { keepSocket } from './keep-socket.ts';
 import { LEADING, leadingView } from './leading-view.ts';
@@ -83,15 +84,7 @@ const VIEWS: Readonly<
     const registry = shared.registry();
     return [200, await registry.metrics(), registry.contentType];
   },
-  '/health': async ({ node, port }) => {
-    let health = node.health();
-    // After a stall, requests are read before the node's overdue timer has asked the voters.
-    if (health.live && !health.ready) {
-      await pause(port, 0, port.closing.signal);
-      health = node.health();
-    }
-    return [health.ready ? 200 : 503, health];
-  },
+  '/health': healthView,
   '/live': ({ node }) => {
     const { live } = node.health();
     return [live ? 200 : 503, { live }];

@@ -94,6 +94,22 @@ describe('the sockets of an agent', () => {
     expect(await answer).toBe(200);
   });
 
+  it('does not call its vote missing after a stall that has cost it 1,000 leases', async () => {
+    const { started, socket } = await alone();
+    const ask = askAt(socket);
+    await expect.poll(async () => (await ask('GET', '/health')).status, SOON).toBe(200);
+    const grant = (_, i) => ask('POST', '/v1/leases', { name: `job-${i}`, waitMs: 20_000 });
+    const grants = await Promise.all(Array.from({ length: 1_000 }, grant));
+    expect(new Set(grants.map(({ status }) => status))).toEqual(new Set([201]));
+    const client = await openConnection(socket);
+    await ask('GET', '/live');
+    started.kill('SIGSTOP');
+    await sleep(2_200); // longer than the lease
+    const answer = client.send('GET /health');
+    started.kill('SIGCONT');
+    expect(await answer).toBe(200);
+  }, 60_000);
+
   it('answers a view before most of the grants that open connections have sent before it', async () => {
     const { started, socket } = await alone();
     const crowd = await Promise.all(Array.from({ length: 300 }, () => openConnection(socket)));
