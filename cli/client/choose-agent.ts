@@ -7,7 +7,9 @@ import { UsageError } from '../common/output.ts';
 import { untrustedOwner } from '../../src/admin/socket-owner.ts';
 
 const IN_SERVICE = "call serveAdmin from 'bellwether/admin' in your service";
-const WITHOUT_AGENT = '`status` and `history` need neither, with --join HOST --key-file FILE';
+const WITHOUT_AGENT =
+  '`status`, `history` and `schedule` need neither, with --join HOST --key-file FILE. ' +
+  'For `voters` and `keys`, an agent with --role observer will do';
 
 /** The name of the node, and its cluster's if that is not `default`. */
 function partsOf(name: string): readonly [node: string, cluster: string] {
@@ -78,7 +80,7 @@ export function choose(
     ]);
   if (process.geteuid?.() === 0)
     throw new UsageError([
-      `no agent runs here; start one with \`bellwether agent\`, or ${IN_SERVICE}. ${WITHOUT_AGENT}. \`exec\` answers \`members\`, \`leader\`, \`voters\`, \`health\` and \`explain\` at its --http address`,
+      `no agent runs here; start one with \`bellwether agent\`, or ${IN_SERVICE}. ${WITHOUT_AGENT}. \`exec\` answers \`members\`, \`leader\`, \`voters\`, \`health\` and \`explain\` at its --http address, but takes no changes there`,
     ]);
   throw new UsageError([
     `this user runs no agent here; if another user does, try it with sudo. Otherwise start one with \`bellwether agent\`, or ${IN_SERVICE}. ${WITHOUT_AGENT}`,

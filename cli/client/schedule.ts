@@ -7,7 +7,12 @@ import { warn } from '../common/flag-values.ts';
 import { UsageError, printable } from '../common/output.ts';
 import type { Answer } from '../../src/admin/control.ts';
 import { type ScheduleControlled, runScheduleControl } from '../../src/admin/schedule-control.ts';
-import { type VisitFlags, addVisitOptions, wantsVisit } from '../status/visit-flags.ts';
+import {
+  type VisitFlags,
+  addVisitOptions,
+  wantsVisit,
+  withVisitFlags,
+} from '../status/visit-flags.ts';
 import { AgentClient, type ClientFlags, clientCommand } from './agent-client.ts';
 import { printAnswer } from './client.ts';
 
@@ -55,7 +60,9 @@ async function asVisitor(flags: VisitFlags, words: readonly string[]): Promise<A
   const { visit } = await import('../status/visit.ts');
   return visit(flags, async (node) => {
     try {
-      return { command: 'schedule', ok: true, result: await runScheduleControl(node, words) };
+      const result = await runScheduleControl(node, words);
+      const message = withVisitFlags(result.message, flags);
+      return { command: 'schedule', ok: true, result: { ...result, message } };
     } catch (error) {
       if (!(error instanceof BellwetherError)) throw error;
       return { command: 'schedule', ok: false, code: error.code, message: error.message };

@@ -6,7 +6,7 @@ import { isObject } from '../../src/admin/ask-agent.ts';
 import { print } from '../client/client.ts';
 import { Exit, writeLine } from '../common/output.ts';
 import { statusLines } from './status-text.ts';
-import { type VisitFlags, addVisitOptions, wantsVisit } from './visit-flags.ts';
+import { type VisitFlags, addVisitOptions, wantsVisit, withVisitFlags } from './visit-flags.ts';
 
 interface StatusFlags extends ClientFlags, VisitFlags {
   readonly limit?: number;
@@ -38,17 +38,23 @@ export function statusCommand(): Command {
     .action(async (flags: StatusFlags) => {
       const limit =
         flags.all === true ? Infinity : (flags.limit ?? (flags.json ? undefined : TEXT_LIMIT));
-      const status = wantsVisit(flags)
-        ? await (
-            await import('./visit.ts')
-          ).visit(flags, (node) => node.status(limit === undefined ? {} : { limit }))
-        : await askAgent(flags, limit);
+      const status = await (wantsVisit(flags) ? askAsVisitor : askAgent)(flags, limit);
       const hasCondition = status.warnings.some(({ at }) => at === null);
       const isFlagged = flags.strict === true && status.verdict === 'ok' && hasCondition;
       process.exitCode = EXIT_CODES[isFlagged ? 'degraded' : status.verdict];
       if (flags.json === true) writeLine(status);
       else for (const line of statusLines(status, flags.all === true)) print(line);
     });
+}
+
+async function askAsVisitor(flags: StatusFlags, limit: number | undefined): Promise<ClusterStatus> {
+  const { visit } = await import('./visit.ts');
+  const status = await visit(flags, (node) => node.status(limit === undefined ? {} : { limit }));
+  const warnings = status.warnings.map((warning) => ({
+    ...warning,
+    advice: warning.advice && withVisitFlags(warning.advice, flags),
+  }));
+  return { ...status, warnings };
 }
 
 async function askAgent(flags: StatusFlags, limit: number | undefined): Promise<ClusterStatus> {

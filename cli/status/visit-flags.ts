@@ -1,4 +1,5 @@
 import { type Command, Option } from 'commander';
+import { flagWith } from '../../src/common/shell.ts';
 
 export interface VisitFlags {
   readonly join?: readonly string[];
@@ -10,6 +11,22 @@ export interface VisitFlags {
 
 export const wantsVisit = ({ join, discover }: VisitFlags): boolean =>
   join !== undefined || discover !== undefined;
+
+/** The start of a quoted command that can join too. */
+const JOINING_COMMAND = /`bellwether (?:status|history|schedule \w+)/g;
+
+/** Adds this visit's flags to the commands that a text advises, because no agent may run here. */
+export function withVisitFlags(text: string, flags: VisitFlags): string {
+  const { join = [], discover, keyFile, cluster, bind } = flags;
+  const words = [
+    ...join.map((seed) => flagWith('--join', seed)),
+    ...(discover ? ['--discover'] : []),
+    ...(keyFile ? [flagWith('--key-file', keyFile)] : []),
+    ...(cluster ? [flagWith('--cluster', cluster)] : []),
+    ...(bind ? [flagWith('--bind', bind)] : []),
+  ];
+  return text.replace(JOINING_COMMAND, (start) => [start, ...words].join(' '));
+}
 
 /** The flags with which a command joins the cluster itself, and needs no agent. */
 export function addVisitOptions(command: Command): Command {

@@ -110,6 +110,25 @@ describe.each([
   });
 });
 
+it('advises commands that work as printed where no agent runs', { timeout: 60_000 }, async () => {
+  const { ask } = await twoMachines(false, ['--schedule', NEVER_TODAY], 'exit 3');
+  const adviceIn = ({ stdout }) =>
+    [...stdout.matchAll(/`bellwether ([^`]+)`/g)].map(([, words]) => words.split(' '));
+  const [status] = adviceIn(await ask('schedule', 'run', 'job'));
+  await expect.poll(async () => (await run(...status)).stdout, SOON).toContain('run-not-done');
+  const [again, history] = adviceIn(await run(...status));
+  expect(await run(...history)).toMatchObject({
+    code: 0,
+    stdout: expect.stringContaining('exit code 3'),
+  });
+  expect(await run(...again)).toMatchObject({
+    code: 0,
+    stdout: expect.stringContaining("'job' runs"),
+  });
+  const [resume] = adviceIn(await ask('schedule', 'pause', 'job'));
+  expect((await run(...resume)).stdout).toContain('goes on with its next due time');
+});
+
 it('removes a schedule whose programs were stopped', { timeout: 60_000 }, async () => {
   const flags = ['--schedule', NEVER_TODAY];
   const { ask, execs, address } = await twoMachines(true, flags, 'true');
