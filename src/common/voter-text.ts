@@ -30,7 +30,7 @@ export const isReplaceable = (
 /** What to do about a voter that has failed, has left or was never seen. */
 export const adviceOnVoter = ({ name, cause }: VoterFacts, canReplace: boolean): string =>
   cause === null
-    ? `start a node with that name${canReplace ? `, or run \`${commandLine('bellwether voters replace', [name, 'NEW'])}\`` : ''}`
+    ? `start a node with that name (and its state directory, if it had one)${canReplace ? `, or run \`${commandLine('bellwether voters replace', [name, 'NEW'])}\`` : ''}`
     : 'correct the name of that node, or stop all nodes and correct their list of voters';
 
 /** A node without a list cannot tell whether others have given theirs up (member.J5). */

@@ -72,6 +72,8 @@ describe('a missing voter', () => {
     expect([warnings, a.health().reasons, a.voters.missing]).toEqual([[], [], undefined]);
     world.kill('b');
     await world.run(20_000);
-    expect(warnings).toEqual(['the voter b has failed; start a node with that name']);
+    expect(warnings).toEqual([
+      'the voter b has failed; start a node with that name (and its state directory, if it had one)',
+    ]);
   });
 });

@@ -157,7 +157,7 @@ export class VoterReplacement {
     if (toleranceOf([...voters, ...add], machines) < toleranceOf(voters, machines)) return null;
     return {
       change: { add },
-      text: `${add.join(' and ')} become voters, so that the cluster survives more failures`,
+      text: `${add.join(' and ')} ${missing === 1 ? 'becomes a voter' : 'become voters'}, so that the cluster survives more failures`,
     };
   }
 
