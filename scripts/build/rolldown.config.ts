@@ -1,6 +1,7 @@
 import { rmSync } from 'node:fs';
 import { type Plugin, defineConfig } from 'rolldown';
-import { chunks } from './rolldown.chunks.ts';
+import { LAYERS, chunks } from './rolldown.chunks.ts';
+import { minified, shortLines, withHelpers } from './rolldown.compact.ts';
 import { publicDeclarations } from './rolldown.declarations.ts';
 import { mutantWorkers } from './rolldown.mutants.ts';
 import { page } from './rolldown.page.ts';
@@ -13,7 +14,6 @@ import {
   licences,
   noBufferPackage,
   pickedBuiltIns,
-  shortLines,
 } from './rolldown.plugins.ts';
 import { sbom } from './rolldown.sbom.ts';
 import { ROOT } from './root.ts';
@@ -36,6 +36,9 @@ const PROGRAMS = {
   'lib/worker': 'sim/runner/worker.ts',
   'lib/explore-worker': 'sim/runner/explore-worker.ts',
 };
+
+/** Loading these chunks is most of a service's start. */
+const OF_SERVICE = Object.keys(LAYERS);
 
 const FOR_ADMIN = '?admin';
 
@@ -68,7 +71,6 @@ const promClient: Plugin = {
 for (const folder of ['cli', 'embedded', 'lib'])
   rmSync(`dist/${folder}`, { recursive: true, force: true });
 
-/** The ES modules are not minified, so that stack traces stay readable. */
 const comments = { legal: false, jsdoc: false, annotation: true };
 
 export default defineConfig([
@@ -87,6 +89,8 @@ export default defineConfig([
       licences,
       sbom('command line', embeddedModules),
       pickedBuiltIns,
+      withHelpers(OF_SERVICE),
+      minified(OF_SERVICE),
       ascii,
       publicDeclarations(Object.values(LIBRARY)),
     ],

@@ -1,7 +1,6 @@
 import { readFileSync, readdirSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
 import { join } from 'node:path';
-import { transform } from 'esbuild';
 import { type Plugin, build } from 'rolldown';
 import { ROOT } from './root.ts';
 
@@ -32,16 +31,6 @@ export const ascii: Plugin = {
   generateBundle(_, files) {
     for (const file of Object.values(files))
       if (file.type === 'chunk') file.code = inAscii(file.code);
-  },
-};
-
-/** Breaks minified code into lines, because Node.js prints the whole line of an uncaught error. */
-export const shortLines: Plugin = {
-  name: 'short-lines',
-  async generateBundle(_, files) {
-    for (const file of Object.values(files))
-      if (file.type === 'chunk')
-        file.code = (await transform(file.code, { minifyWhitespace: true, lineLimit: 160 })).code;
   },
 };
 

@@ -1,7 +1,8 @@
 import { cpSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, expect, it, vi } from 'vitest';
+import { pathToFileURL } from 'node:url';
+import { afterAll, expect, it, onTestFinished, vi } from 'vitest';
 import { askAgentAt } from '../../../src/admin/ask-agent.ts';
 import { freePorts } from '../../support/ports.ts';
 import { Started, endAll, run } from '../../support/processes.ts';
@@ -52,6 +53,21 @@ it('processes need no file of the package once they run', async () => {
   first.kill('SIGKILL');
   const leader = async () => (await ask('/leader')).body.name;
   await expect.poll(leader, { timeout: 15_000 }).toMatch(/^a~/);
+});
+
+it('the minified library keeps the names of classes, functions and private methods', async () => {
+  const { createNode } = await import(pathToFileURL(join(ROOT, 'dist/index.js')).href);
+  const stacks = [];
+  const keep = () => void stacks.push(new Error().stack);
+  const logger = { debug: keep, info: keep, warn: keep, error: keep };
+  const limit = Error.stackTraceLimit;
+  Error.stackTraceLimit = 100;
+  onTestFinished(() => void (Error.stackTraceLimit = limit));
+  const node = await createNode({ name: 'a', bind: '127.0.0.1:0', logger });
+  await node.close();
+  const frames = stacks.join('\n').match(/(?<=at (?:async )?)\S+(?= \(.*dist\/lib\/)/g);
+  expect(frames).toEqual(expect.arrayContaining(['NodeDriver.#enter', 'NodeDriver.run', 'guard']));
+  expect(frames.filter((name) => /(^|[.#])\w{1,2}$/.test(name))).toEqual([]);
 });
 
 it('only the demo has Unicode properties, which a Node.js without ICU cannot parse', () => {
