@@ -39,7 +39,7 @@ it('logs one stack for all jobs, and counts every failure until the close', asyn
 
 it('gives each different error its stack', async () => {
   const { cluster, node, stacks } = logging();
-  const loop = new Error('loop');
+  const [loop, many] = [new Error('loop'), new AggregateError([])];
   const errors = [
     ...['one', 'two'].flatMap((text) => [
       text,
@@ -47,7 +47,12 @@ it('gives each different error its stack', async () => {
       new Error(text),
       new Error('fetch failed', { cause: new Error(text) }),
       Object.assign(new Error(''), { code: text }),
+      { error: text },
+      new AggregateError([new Error(text)]),
     ]),
+    ...[TypeError, RangeError].map((Kind) => new Kind('bad')),
+    ...[401, 507].map((status) => ({ status })),
+    Object.assign(many, { errors: [many, many, many, many] }),
     new Error('one'),
     Object.assign(loop, { cause: loop }),
     Object.defineProperty({}, 'stack', { get: query }),

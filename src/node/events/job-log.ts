@@ -1,5 +1,6 @@
 import { messageOf } from '../../common/guard.ts';
 import type { Logger } from '../../common/logger.ts';
+import { shortError } from '../../common/short-text.ts';
 import { listed } from '../../common/words.ts';
 import type { TimerSource } from '../../waiting.ts';
 
@@ -124,10 +125,14 @@ function identityOf(error: unknown, mask: Mask, causes: number = CAUSES_MAX): st
   const message = mask(textOf(error));
   try {
     // Errors of other realms, and plain objects, have a message that `messageOf` may not show.
-    const { message: own, code, stack, cause } = Object(error) as Record<string, unknown>;
+    const fields = Object(error) as Record<string, unknown>;
+    const { message: own, name, code, stack, cause, errors } = fields;
     const place = /^ +at .*/m.exec(messageOf(stack))?.[0];
-    const parts = [mask(textOf(own)), textOf(code), textOf(place)];
-    if (cause !== undefined && causes > 0) parts.push(identityOf(cause, mask, causes - 1));
+    const parts = [mask(textOf(own)), textOf(name), textOf(code), textOf(place)];
+    if (own === undefined) parts.push(mask(shortError(error)));
+    const inner: unknown[] = Array.isArray(errors) ? errors.slice(0, CAUSES_MAX) : [];
+    for (const one of [cause, ...inner])
+      if (one !== undefined && causes > 0) parts.push(identityOf(one, mask, causes - 1));
     return JSON.stringify([message, ...parts]);
   } catch {
     return message; // a getter has thrown
