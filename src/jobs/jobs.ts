@@ -37,6 +37,7 @@ import { DISTRIBUTION_NAME_MAX } from './items.ts';
 import { JobWatch } from './job-watch.ts';
 import { ControlsWriter } from './schedule/controls-writer.ts';
 import { ScheduleCalls } from './schedule/schedule-calls.ts';
+import { RemovalQueue } from './schedule/removal-queue.ts';
 import { ScheduleRemoval } from './schedule/schedule-removal.ts';
 import { explainSchedule } from './schedule/schedule-text.ts';
 import {
@@ -88,6 +89,7 @@ export class Jobs {
   readonly #port: NodePort;
   readonly #campaigns: Campaigns;
   readonly #locks: Locks;
+  readonly #removals = new RemovalQueue();
   readonly #schedules = new Map<string, Schedule<Lease>>();
   readonly #distributions = new Map<string, Distribution>();
   readonly #distributionTurns: NameTurns;
@@ -173,7 +175,14 @@ export class Jobs {
   async removeSchedule(name: string): Promise<boolean> {
     const { watch, roster } = this;
     const { turns } = this.#campaigns;
-    const parts = { port: this.#port, locks: this.#locks, turns, watch, roster };
+    const parts = {
+      port: this.#port,
+      locks: this.#locks,
+      queue: this.#removals,
+      turns,
+      watch,
+      roster,
+    };
     return new ScheduleRemoval(parts, name).run();
   }
 

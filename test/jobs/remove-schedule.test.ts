@@ -1,6 +1,7 @@
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
+import { createTestCluster } from '../../sim/testing/index.ts';
 import { runScheduleControl } from '../../src/admin/schedule-control.ts';
-import { voters } from '../support/machines.ts';
+import { IS_THREADED, voters } from '../support/machines.ts';
 import { JobCluster, aborted, startCluster } from './cluster.ts';
 
 /** The schedule `job` is due every ten seconds, and has run once when this returns. */
@@ -250,3 +251,53 @@ it.each([
   await cluster.runUntil(21);
   expect(cluster.runEvents.map(({ outcome }) => outcome)).toEqual([first, 'done']);
 });
+
+function overSlowLinks(delay: string) {
+  const cluster = createTestCluster({
+    voters,
+    stateDir: 'state',
+    preset: 'lan',
+    ...(IS_THREADED && { maxBlockMs: 60_000 }),
+  });
+  onTestFinished(() => cluster.close());
+  return { cluster, slowDown: () => voters.forEach((name) => cluster.degrade(name, { delay })) };
+}
+
+it('removes a crowd over a slow link, and a single lock does not wait for it', async () => {
+  const { cluster, slowDown } = overSlowLinks('70ms');
+  await cluster.advance('5s');
+  slowDown();
+  const node = cluster.node('a');
+  const removals = Array.from({ length: 600 }, (_, i) => node.removeSchedule(`tenant-${i}`));
+  const outcomes = Promise.allSettled(removals);
+  for (let i = 0; i < 5; i += 1) {
+    await cluster.advance('300ms');
+    await cluster.until(node.withLock(`single-${i}`, () => {}, { waitMs: 1_500 }));
+  }
+  await cluster.advance('60s');
+  expect((await cluster.until(outcomes)).filter(({ status }) => status === 'rejected')).toEqual([]);
+}, 60_000);
+
+it('ends the removals that wait for their turn when the node closes', async () => {
+  const { cluster, slowDown } = overSlowLinks('70ms');
+  await cluster.advance('5s');
+  slowDown();
+  const node = cluster.node('a');
+  const codes = Array.from({ length: 200 }, (_, i) =>
+    node.removeSchedule(`tenant-${i}`).catch(({ code }) => code),
+  );
+  await cluster.advance('100ms');
+  await cluster.until(node.close());
+  expect(new Set(await cluster.until(Promise.all(codes)))).toEqual(new Set(['ERR_CLOSED']));
+});
+
+it('says so if the link is too slow to list all elections', async () => {
+  const { cluster, slowDown } = overSlowLinks('150ms');
+  void cluster.node('b').schedule('job', '0 0 29 2 *', () => {});
+  for (let i = 0; i < 5_000; i += 1) void cluster.node('b').campaign(`x${i}`.padEnd(64, '-'));
+  await cluster.advance('15s');
+  slowDown();
+  await expect(cluster.until(cluster.node('a').pauseSchedule('job'))).rejects.toThrow(
+    'have not listed all elections in time',
+  );
+}, 60_000);

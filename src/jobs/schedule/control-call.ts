@@ -43,7 +43,7 @@ export class ControlCall {
   readonly #watch: JobWatch;
   readonly #name: string;
   readonly #over: ReturnType<typeof abortsWith>;
-  readonly #clearTimer: () => void;
+  #clearTimer: () => void;
   #survey: Survey | null = null;
   /** The term of the controls lock when this call began to wait for it. */
   #lockTerm: number | undefined;
@@ -57,8 +57,19 @@ export class ControlCall {
     this.#watch = watch;
     this.#name = name;
     this.#over = abortsWith(port.closing.signal);
-    const limitMs = controlLimitMs(ms(port.settings.election.leaseUs));
-    this.#clearTimer = port.setTimer(limitMs, this.#over.abort);
+    this.#clearTimer = this.#setLimit();
+  }
+
+  #setLimit(): () => void {
+    const port = this.#port;
+    return port.setTimer(controlLimitMs(ms(port.settings.election.leaseUs)), this.#over.abort);
+  }
+
+  /** Waits behind other calls of this node. The time limit begins anew afterwards. */
+  async queue(turn: Promise<void>): Promise<void> {
+    this.#clearTimer();
+    await turn;
+    this.#clearTimer = this.#setLimit();
   }
 
   /** Aborts when the time is up, or the node closes. */
@@ -179,6 +190,8 @@ export class ControlCall {
         `no quorum can store it, because these voters cannot write to their state directories: ${full.join(', ')}`,
         'no-quorum',
       ];
+    if (!survey.isComplete)
+      return ['the voters have not listed all elections in time; the network is slow', 'no-quorum'];
     if (awaited !== null && elections.size >= NAMES_MAX)
       return ['the voters have no room for another election', 'no-quorum'];
     const { leader: holder = null, term } = elections.get(controlsOf(this.#name)) ?? {};

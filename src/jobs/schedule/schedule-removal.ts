@@ -9,6 +9,7 @@ import type { JobWatch } from '../job-watch.ts';
 import type { Locks } from '../locks/locks.ts';
 import { CANDIDATE, CRASHED, REMOVED, type Roster, rosterOf } from '../roster/roster.ts';
 import { ControlCall } from './control-call.ts';
+import type { RemovalQueue } from './removal-queue.ts';
 import { controlsOf } from './schedule-controls.ts';
 import { decodeRecord } from './schedule-record.ts';
 
@@ -18,6 +19,7 @@ interface Parts {
   readonly locks: Locks;
   readonly watch: JobWatch;
   readonly roster: Roster;
+  readonly queue: RemovalQueue;
 }
 
 /** A candidate that neither leads nor has room for the schedule in its tag. */
@@ -51,7 +53,7 @@ export class ScheduleRemoval {
     try {
       // This waits for a `schedule` that was aborted, and one that follows waits for this.
       const busy = (): BellwetherError => this.#busy();
-      await turns.take(this.#name, call.signal, busy, () => this.#keepTrying(), { isBrief: true });
+      await turns.take(this.#name, call.signal, busy, () => this.#inTurn(), { isBrief: true });
       if (this.#isDone && this.#hadRecord)
         port.note({ kind: 'pause', name: this.#name, reason: 'removed' });
       if (this.#isDone) return this.#hadRecord;
@@ -59,6 +61,17 @@ export class ScheduleRemoval {
       throw isInUse ? busy() : await call.timeout(null);
     } finally {
       call.end();
+    }
+  }
+
+  async #inTurn(): Promise<void> {
+    const { queue } = this.#parts;
+    const turn = queue.enter();
+    try {
+      if (turn !== null) await this.#call.queue(turn);
+      await this.#keepTrying();
+    } finally {
+      queue.leave();
     }
   }
 
