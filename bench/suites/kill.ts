@@ -14,7 +14,7 @@ import { median, sum, summary } from '../support/statistics.ts';
 import type { Row } from '../support/table.ts';
 
 /**
- * Failover with and without `releaseOnExit`, and beside release 0.4.
+ * Failover with and without `releaseOnExit`, and beside release 0.5.
  *
  * Measures how long an election has no leader after `kill -9` of the leader, with and without
  * `releaseOnExit`. Two clusters of three voters run at the same time, on loopback, with the default
@@ -119,7 +119,7 @@ if (argument.startsWith('{')) {
 } else {
   const kills = Number(argument);
   const ours = { library: join(ROOT, 'dist/index.js'), releaseOnExit: true };
-  const released = { ...ours, library: unpackRelease('0.4') };
+  const released = { ...ours, library: unpackRelease('0.5') };
   const all = await Promise.all([
     measure({ ...ours, releaseOnExit: false }, kills),
     measure(ours, kills),
@@ -148,9 +148,9 @@ if (argument.startsWith('{')) {
       method:
         'The same voters have state directories. The leader is killed together with its ' +
         `companion and started again at once, ${argument} times. The new process releases the ` +
-        'lease of the old one, whereas release 0.4 lets it expire. Memory is what the companion ' +
-        'has written and shares with no other process.',
-      columns: ['Bellwether', 'Release 0.4', 'Ratio'],
+        'lease of the old one. Memory is what the companion has written and shares with no ' +
+        'other process.',
+      columns: ['Bellwether', 'Release 0.5', 'Ratio'],
       rows: [
         beside('Failover after `kill -9` and a restart', 'ms', now.failoversMs, before.failoversMs),
         beside('Private memory of the companion', 'MB', now.companionsMb, before.companionsMb),
