@@ -1,7 +1,9 @@
+import { isAbsolute, relative } from 'node:path';
 import { transform } from 'esbuild';
 import type { OutputChunk, Plugin } from 'rolldown';
 import { minify } from 'rolldown/utils';
 import { MINIFY } from './rolldown.plugins.ts';
+import { ROOT } from './root.ts';
 
 /** Node.js prints the whole line of an uncaught error. */
 const inShortLines = async (code: string): Promise<string> =>
@@ -56,3 +58,19 @@ export const withHelpers = (chunks: readonly string[]): Plugin => ({
         );
   },
 });
+
+/** Lists the sources of each chunk for the tests, because minified code does not name them. */
+export const sourceList: Plugin = {
+  name: 'source-list',
+  generateBundle(_, files) {
+    const sourcesOf = ({ modules }: OutputChunk): string[] =>
+      Object.entries(modules)
+        .filter(([id, { renderedLength }]) => isAbsolute(id) && renderedLength > 0)
+        .map(([id]) => relative(ROOT, id).replaceAll('\\', '/'));
+    const entries = Object.values(files).flatMap((file) =>
+      file.type === 'chunk' ? [[file.fileName, sourcesOf(file)]] : [],
+    );
+    const source = JSON.stringify(Object.fromEntries(entries));
+    this.emitFile({ type: 'asset', fileName: 'sources.json', source });
+  },
+};

@@ -1,7 +1,7 @@
 import { rmSync } from 'node:fs';
 import { type Plugin, defineConfig } from 'rolldown';
 import { LAYERS, chunks } from './rolldown.chunks.ts';
-import { minified, shortLines, withHelpers } from './rolldown.compact.ts';
+import { minified, shortLines, sourceList, withHelpers } from './rolldown.compact.ts';
 import { publicDeclarations } from './rolldown.declarations.ts';
 import { mutantWorkers } from './rolldown.mutants.ts';
 import { page } from './rolldown.page.ts';
@@ -91,6 +91,7 @@ export default defineConfig([
       pickedBuiltIns,
       withHelpers(OF_SERVICE),
       minified(OF_SERVICE),
+      sourceList,
       ascii,
       publicDeclarations(Object.values(LIBRARY)),
     ],
