@@ -163,6 +163,7 @@ describe.skipIf(lacksBrowser)('the live page', { timeout: 90_000 }, () => {
     await page.reload();
     await page.getByText('Reading its runs…').waitFor();
     await page.getByText('Reading the history…').waitFor();
+    await page.close(); // or its next request fails when the node closes
   });
 
   it("of an observer has the others' elections, and says what it does not know", async () => {
@@ -185,6 +186,7 @@ describe.skipIf(lacksBrowser)('the live page', { timeout: 90_000 }, () => {
     await moment.getByText('The leader is not known').waitFor();
     await page.getByText('Not known, because too few voters answer').waitFor();
     expect(await accessibilityFaults(page)).toEqual([]);
+    await page.close(); // or its next request fails when the observer is ended
   });
 
   it('of the demo kills, pauses, cuts and heals, but not for another site', async () => {
