@@ -21,7 +21,7 @@ export class Arrivals {
   turn(name: string, waitMs: number, hangUp: AbortSignal): Promise<number> | null {
     const { port, jobs, pacer } = this.#on;
     const gone = new Stop();
-    const own = pacer.turn(pacer.laneOfLock(waitMs), gone);
+    const own = pacer.turn(pacer.laneOfClient(waitMs), gone);
     const before = this.#latest.get(name);
     if (own === null && before === undefined) return null;
     const turn = Promise.all([own, before]).then(() => {

@@ -10,8 +10,8 @@ import { OpenBids } from './open-bids.ts';
  * - `close`: tells a job that the node closes. In `release`, no name would be freed until the last
  *   job was told.
  * - `release`: frees a name, or ends a candidacy.
- * - `intake`: reads a client's request for a lease. No lane waits for it, because clients that poll
- *   can keep it full.
+ * - `intake`: reads a client's request for a lease. It slows bulk down, but stops no lane, because
+ *   clients that poll can keep it full.
  * - `call`: a single lock, for which an operator or a program waits.
  * - `bulk`: the bid of a job, or one of a crowd of locks.
  * - `stranger`: a report for whoever can reach the HTTP port.
@@ -27,6 +27,8 @@ const WHOLE_SWEEP_MAX = 256;
 /** A lane that has given way for so many turns lets a few pass, so that nothing starves it. */
 const YIELDS_MAX = 100;
 const STARVED_AT_ONCE = 8;
+/** An unread request may be urgent, and a bid costs much more than reading one. */
+const BULK_BESIDE_INTAKE = 2;
 /** Bulk waits while so many bids are undecided, because a later lock would queue behind them. */
 export const BULK_WINDOW = 256;
 const CALL_WINDOW = 2 * BULK_WINDOW;
@@ -77,6 +79,12 @@ export class Pacer {
   /** A lock is bulk if it comes in a crowd, unless its caller will not wait. */
   laneOfLock(waitMs = Infinity): Lane {
     return waitMs > 0 && this.#queues.call.waiting.size >= AT_ONCE ? 'bulk' : 'call';
+  }
+
+  /** The intake passes a crowd on so slowly that no calls pile up, so it shows only there. */
+  laneOfClient(waitMs: number): Lane {
+    const isCrowd = this.#queues.intake.waiting.size >= AT_ONCE;
+    return waitMs > 0 && isCrowd ? 'bulk' : this.laneOfLock(waitMs);
   }
 
   /** A bare bid costs this node little, so it waits only if the voters have enough to do. */
@@ -136,10 +144,15 @@ export class Pacer {
     if (this.#port.isClosed) return true;
     this.#setTimer();
     const queue = this.#queues[lane];
-    if (queue.waiting.size > 0 || queue.begun >= queue.atOnce || this.#mustYield(lane))
+    if (queue.waiting.size > 0 || queue.begun >= this.#roomOf(lane) || this.#mustYield(lane))
       return false;
     queue.begun += 1;
     return true;
+  }
+
+  #roomOf(lane: Lane): number {
+    const isSlowed = lane === 'bulk' && this.#queues.intake.waiting.size > 0;
+    return isSlowed ? BULK_BESIDE_INTAKE : this.#queues[lane].atOnce;
   }
 
   #mustYield(lane: Lane): boolean {
@@ -169,7 +182,8 @@ export class Pacer {
     this.bids.review();
     for (const lane of LANES) {
       const queue = this.#queues[lane];
-      if (queue.waiting.size === 0 || !this.#mustYield(lane)) this.#begin(queue, queue.atOnce);
+      if (queue.waiting.size === 0 || !this.#mustYield(lane))
+        this.#begin(queue, this.#roomOf(lane));
       else if ((queue.yields += 1) > YIELDS_MAX) this.#begin(queue, STARVED_AT_ONCE);
     }
   }

@@ -167,3 +167,25 @@ it('hands over the first jobs of a closing node before the last have stopped', a
   void a.close();
   expect(await world.until(stillHeld, 500)).toBeGreaterThan(0);
 });
+
+it('grants a lock before most of a crowd whose requests came before it', async () => {
+  const { world, broker, pacer } = await ready();
+  const arrive = async (name, waitMs) => {
+    await pacer.turn('intake');
+    await broker.grant(name, waitMs, NEVER);
+  };
+  let granted = 0;
+  const crowd = namesOf(1_000).map((name) => arrive(name, 60_000).then(() => (granted += 1)));
+  const grantedBefore = arrive('free', 0).then(() => granted);
+  expect(await world.until(grantedBefore, 500)).toBeLessThan(250);
+  await world.until(Promise.all(crowd), 1_000);
+});
+
+it('goes on with bulk while clients that poll keep the intake full', async () => {
+  const { world, broker, pacer } = await ready();
+  for (let i = 0; i < 200 * AT_ONCE; i += 1) void pacer.turn('intake');
+  const last = pacer.turn('intake');
+  const grants = Promise.all(namesOf(20).map((name) => broker.grant(name, 500, NEVER)));
+  await world.run(50);
+  expect([await stateOf(grants), await stateOf(last)]).toEqual(['resolved', 'pending']);
+});
