@@ -23,8 +23,10 @@ export class Arrivals {
     const gone = new Stop();
     const own = pacer.turn(pacer.laneOfClient(waitMs), gone);
     const before = this.#latest.get(name);
-    if (own === null && before === undefined) return null;
-    const turn = Promise.all([own, before]).then(() => {
+    const isFirst = before === undefined;
+    if (own === null && isFirst) return null;
+    const soonest = own !== null && isFirst && waitMs > 0 ? this.#hurried(own, waitMs / 2) : own;
+    const turn = Promise.all([soonest, before]).then(() => {
       if (this.#latest.get(name) === turn) this.#latest.delete(name);
     });
     this.#latest.set(name, turn);
@@ -32,11 +34,12 @@ export class Arrivals {
     const sinceUs = port.runtime.elapsedUs();
     const waitedMs = (): number => ms(port.runtime.elapsedUs() - sinceUs);
     // A free name is granted also with 0, so the first client in line always gets to bid.
-    const limitMs = waitMs === 0 && before === undefined ? Infinity : waitMs;
+    const limitMs = waitMs === 0 && isFirst ? Infinity : waitMs;
     const stopListening = onAbort(hangUp, () => gone.abort());
     return waitFor(port, {}, (done, fail) => {
       void turn.then(() => done());
       const giveUp = (why: Unavailable): void => {
+        if (why.reason === 'electing' && isFirst) return; // the name may be free
         fail(timedOut(name, waitMs, why));
         gone.abort();
       };
@@ -46,5 +49,14 @@ export class Arrivals {
         stopListening();
       };
     }).then(waitedMs);
+  }
+
+  /** Moves a late turn to the lane of calls, so that a crowd cannot use up a client's time. */
+  #hurried(turn: Promise<void>, afterMs: number): Promise<void> {
+    const { port, pacer } = this.#on;
+    return new Promise((begin) => {
+      const cancel = port.setTimer(afterMs, () => pacer.run('call', begin));
+      void turn.then(cancel).then(begin);
+    });
   }
 }

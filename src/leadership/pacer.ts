@@ -38,6 +38,8 @@ class Queue {
   /** How many have begun in this turn. */
   begun = 0;
   yields = 0;
+  /** Whether more work has come since the lane was last served. */
+  hasGrown = false;
   readonly atOnce: number;
 
   constructor(atOnce = AT_ONCE) {
@@ -144,6 +146,7 @@ export class Pacer {
     if (this.#port.isClosed) return true;
     this.#setTimer();
     const queue = this.#queues[lane];
+    queue.hasGrown = true;
     if (queue.waiting.size > 0 || queue.begun >= this.#roomOf(lane) || this.#mustYield(lane))
       return false;
     queue.begun += 1;
@@ -151,8 +154,9 @@ export class Pacer {
   }
 
   #roomOf(lane: Lane): number {
-    const isSlowed = lane === 'bulk' && this.#queues.intake.waiting.size > 0;
-    return isSlowed ? BULK_BESIDE_INTAKE : this.#queues[lane].atOnce;
+    const { intake, bulk } = this.#queues;
+    const isReadingCrowd = intake.waiting.size > 0 && bulk.hasGrown;
+    return lane === 'bulk' && isReadingCrowd ? BULK_BESIDE_INTAKE : this.#queues[lane].atOnce;
   }
 
   #mustYield(lane: Lane): boolean {
@@ -190,6 +194,7 @@ export class Pacer {
 
   #begin(queue: Queue, most: number): void {
     queue.yields = 0;
+    queue.hasGrown = false;
     for (const work of queue.waiting) {
       if (queue.begun >= most) return;
       queue.begun += 1;

@@ -148,6 +148,19 @@ it.each([32, 200])("counts the time behind %i others towards a client's wait", a
   expect(getEventListeners(signal, 'abort')).toEqual([]);
 });
 
+it('grants a free name to a client whose time has run out behind others', async () => {
+  const { world, broker } = await congested(400);
+  expect(await world.until(broker.grant('free', 500, NEVER), 1_200)).toMatchObject({
+    name: 'free',
+  });
+});
+
+it('grants free names to a whole crowd whose time runs out', async () => {
+  const { world, broker } = await congested(0);
+  const grants = namesOf(150).map((name) => broker.grant(`free-${name}`, 500, NEVER));
+  expect(await world.until(Promise.all(grants), 5_000)).toHaveLength(150);
+});
+
 it('keeps no place in line for a client that has hung up', async () => {
   const { world, broker } = await congested(200);
   const hangUp = new AbortController();
@@ -185,7 +198,7 @@ it('goes on with bulk while clients that poll keep the intake full', async () =>
   const { world, broker, pacer } = await ready();
   for (let i = 0; i < 200 * AT_ONCE; i += 1) void pacer.turn('intake');
   const last = pacer.turn('intake');
-  const grants = Promise.all(namesOf(20).map((name) => broker.grant(name, 500, NEVER)));
+  const grants = Promise.all(namesOf(200).map((name) => broker.grant(name, 500, NEVER)));
   await world.run(50);
   expect([await stateOf(grants), await stateOf(last)]).toEqual(['resolved', 'pending']);
 });
