@@ -6,7 +6,13 @@ import { isObject } from '../../src/admin/ask-agent.ts';
 import { print } from '../client/client.ts';
 import { Exit, writeLine } from '../common/output.ts';
 import { statusLines } from './status-text.ts';
-import { type VisitFlags, addVisitOptions, wantsVisit, withVisitFlags } from './visit-flags.ts';
+import {
+  type VisitFlags,
+  addVisitOptions,
+  wantsVisit,
+  withObserver,
+  withVisitFlags,
+} from './visit-flags.ts';
 
 interface StatusFlags extends ClientFlags, VisitFlags {
   readonly limit?: number;
@@ -50,9 +56,10 @@ export function statusCommand(): Command {
 async function askAsVisitor(flags: StatusFlags, limit: number | undefined): Promise<ClusterStatus> {
   const { visit } = await import('./visit.ts');
   const status = await visit(flags, (node) => node.status(limit === undefined ? {} : { limit }));
+  const voters = status.voters.map(({ name }) => name);
   const warnings = status.warnings.map((warning) => ({
     ...warning,
-    advice: warning.advice && withVisitFlags(warning.advice, flags),
+    advice: warning.advice && withObserver(withVisitFlags(warning.advice, flags), flags, voters),
   }));
   return { ...status, warnings };
 }

@@ -12,20 +12,35 @@ export interface VisitFlags {
 export const wantsVisit = ({ join, discover }: VisitFlags): boolean =>
   join !== undefined || discover !== undefined;
 
+export const bindOf = ({ bind, join }: VisitFlags): string =>
+  bind ?? (join?.[0]?.includes('[') === true ? '[::]:0' : '0.0.0.0:0');
+
 /** The start of a quoted command that can join too. */
 const JOINING_COMMAND = /`bellwether (?:status|history|schedule \w+)/g;
 
-/** Adds this visit's flags to the commands that a text advises, because no agent may run here. */
-export function withVisitFlags(text: string, flags: VisitFlags): string {
-  const { join = [], discover, keyFile, cluster, bind } = flags;
-  const words = [
+function wordsOf({ join = [], discover, keyFile, cluster, bind }: VisitFlags): string {
+  return [
     ...join.map((seed) => flagWith('--join', seed)),
     ...(discover ? ['--discover'] : []),
     ...(keyFile ? [flagWith('--key-file', keyFile)] : []),
     ...(cluster ? [flagWith('--cluster', cluster)] : []),
     ...(bind ? [flagWith('--bind', bind)] : []),
-  ];
-  return text.replace(JOINING_COMMAND, (start) => [start, ...words].join(' '));
+  ].join(' ');
+}
+
+/** Adds this visit's flags to the commands that a text advises, because no agent may run here. */
+export const withVisitFlags = (text: string, flags: VisitFlags): string =>
+  text.replace(JOINING_COMMAND, (start) => `${start} ${wordsOf(flags)}`);
+
+/** `voters` cannot join, so advice to run it also says how to get an agent. */
+export function withObserver(advice: string, flags: VisitFlags, voters: readonly string[]): string {
+  if (!advice.includes('`bellwether voters ') || voters.length === 0) return advice;
+  const command = [
+    'bellwether agent --name console --role observer --state-dir console-state',
+    flagWith('--voters', voters.join()),
+    wordsOf({ ...flags, bind: bindOf(flags) }),
+  ].join(' ');
+  return `${advice}. If no agent runs here, first start one in another terminal: \`${command}\``;
 }
 
 /** The flags with which a command joins the cluster itself, and needs no agent. */

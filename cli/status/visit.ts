@@ -10,7 +10,7 @@ import type { NodeOptions } from '../../src/options/options.ts';
 import { PRESETS, type PresetName } from '../../src/options/presets.ts';
 import { planAgent } from '../agent/agent-options.ts';
 import { UsageError } from '../common/output.ts';
-import type { VisitFlags } from './visit-flags.ts';
+import { type VisitFlags, bindOf } from './visit-flags.ts';
 
 /** How long to wait for the first member, and then for the voters. */
 const MEMBER_WITHIN_MS = 3_000;
@@ -33,7 +33,7 @@ export async function visit<T>(
   use: (node: ClusterNode) => Promise<T>,
 ): Promise<T> {
   const { join, discover = false, keyFile, cluster } = flags;
-  const bind = flags.bind ?? (join?.[0]?.includes('[') === true ? '[::]:0' : '0.0.0.0:0');
+  const bind = bindOf(flags);
   const given = { join, discover, keyFile: keyFile || undefined, cluster: cluster || undefined };
   const agentFlags = { ...given, bind, role: ['observer'], logLevel: 'silent' };
   const { options } = await planAgent(agentFlags as Parameters<typeof planAgent>[0]);

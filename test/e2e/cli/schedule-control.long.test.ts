@@ -1,4 +1,7 @@
-import { afterEach, describe, expect, it } from 'vitest';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, describe, expect, it, onTestFinished } from 'vitest';
 import { freePorts } from '../../support/ports.ts';
 import { Started, endAll, run, socketOf } from '../../support/processes.ts';
 
@@ -8,12 +11,13 @@ const NEVER_TODAY = '0 0 29 2 *';
 afterEach(endAll);
 
 /** Two voters, each an `exec` of the schedule 'job' or an agent with one beside it. */
-async function twoMachines(withAgents: boolean, flags: string[], script: string) {
+async function twoMachines(withAgents: boolean, flags: string[], script: string, dir?: string) {
   const port = freePorts();
   const addresses = [0, 1].map((i) => `127.0.0.1:${port + i}`);
   const ofNode = (i: number) => [
     ...['--name', `s${port}-${i}`, '--bind', addresses[i]!, '--voters', `s${port}-0,s${port}-1`],
     ...['--join', addresses.join(), '--json'],
+    ...(dir === undefined ? [] : ['--state-dir', dir]),
   ];
   const ofJob = ['--election', 'job', ...flags, '--', 'sh', '-c', script];
   const agents = (withAgents ? [0, 1] : []).map(
@@ -127,6 +131,20 @@ it('advises commands that work as printed where no agent runs', { timeout: 60_00
   });
   const [resume] = adviceIn(await ask('schedule', 'pause', 'job'));
   expect((await run(...resume)).stdout).toContain('goes on with its next due time');
+});
+
+it('says how to get an agent for advice about the voters', { timeout: 90_000 }, async () => {
+  const dir = mkdtempSync(join(tmpdir(), 'advice-'));
+  onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
+  const { ask, execs } = await twoMachines(false, ['--schedule', NEVER_TODAY], 'true', dir);
+  execs[1].kill('SIGKILL');
+  let text = '';
+  await expect.poll(async () => (text = (await ask('status')).stdout), SOON).toContain('force');
+  const advised = (start) => new RegExp(`\`bellwether (${start}[^\`]+)`).exec(text)[1].split(' ');
+  const observer = new Started([...advised('agent'), '--json'], ['env', '-C', dir]);
+  const force = [...advised('voters force'), '--socket', await socketOf(observer)];
+  await expect.poll(() => run(...force), SOON).toMatchObject({ code: 0 });
+  await expect.poll(async () => (await ask('status')).stdout, SOON).toContain('ok: 1 of 1');
 });
 
 it('removes a schedule whose programs were stopped', { timeout: 60_000 }, async () => {
