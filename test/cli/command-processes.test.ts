@@ -39,6 +39,12 @@ describe('the processes of a command', () => {
     expect(new CommandProcesses(NO_SUCH_PID).isAlive()).toBe(true);
   });
 
+  it('that are reaped during the search do not count as hidden', () => {
+    refuseSignals('ESRCH');
+    vi.mocked(process.kill).mockReturnValueOnce(true);
+    expect(new CommandProcesses(NO_SUCH_PID).isAlive()).toBe(false);
+  });
+
   it('that have ended do not count as alive', () => {
     refuseSignals('ESRCH');
     const processes = new CommandProcesses(NO_SUCH_PID);

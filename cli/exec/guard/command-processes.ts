@@ -121,7 +121,8 @@ export class CommandProcesses {
     try {
       process.kill(-this.#pid, 0);
       // A zombie is left, or a running process that /proc hides, as `hidepid` can.
-      return !isGroupShown(this.#pid);
+      if (isGroupShown(this.#pid)) return false;
+      return process.kill(-this.#pid, 0); // throws if the zombie was reaped during the search
     } catch (error) {
       // The process belongs to another user, and /proc may hide it.
       return (error as NodeJS.ErrnoException).code === 'EPERM';

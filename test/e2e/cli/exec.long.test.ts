@@ -598,8 +598,9 @@ describe('exec', () => {
       // If exec was killed, its guard releases the name. So the next leader does not wait for the
       // lease.
       expect(elected.mono - endedMs < leaseMs / 2).toBe(signal === 'SIGKILL');
-      expect(isGroupAlive(victim.group!)).toBe(false);
+      const isLeft = isGroupAlive(victim.group!);
       expectOneAfterTheOther();
+      expect(isLeft, `a process is left after ${signal}`).toBe(false);
       if (signal === 'SIGKILL') running.set(leader, start(Number(leader.slice(1))));
       else {
         const other = beats().at(-1)!.term;
