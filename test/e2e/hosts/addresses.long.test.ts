@@ -93,6 +93,9 @@ it('a member whose host gets another address stays a member', async () => {
     '10.77.0.1:7946',
     '--join',
     '10.77.0.2:7946',
+    // The leader must stay until it is killed, also on a busy machine.
+    '--lease-ms',
+    '2000',
   );
   const moved = agents.findLastIndex((agent) => agent !== leader);
   const others = agents.filter((_, i) => i !== moved);
