@@ -32,7 +32,7 @@ function wordsOf({ join = [], discover, keyFile, cluster, bind }: VisitFlags): s
 export const withVisitFlags = (text: string, flags: VisitFlags): string =>
   text.replace(JOINING_COMMAND, (start) => `${start} ${wordsOf(flags)}`);
 
-/** `voters` cannot join, so advice to run it also says how to get an agent. */
+/** The command `voters` has no `--join`, so advice to run it also says how to start an agent. */
 export function withObserver(advice: string, flags: VisitFlags, voters: readonly string[]): string {
   if (!advice.includes('`bellwether voters ') || voters.length === 0) return advice;
   const command = [

@@ -83,7 +83,7 @@ export class Pacer {
     return waitMs > 0 && this.#queues.call.waiting.size >= AT_ONCE ? 'bulk' : 'call';
   }
 
-  /** The intake passes a crowd on so slowly that no calls pile up, so it shows only there. */
+  /** A burst of clients queues in `intake` and not in `call`, so `laneOfLock` would miss it. */
   laneOfClient(waitMs: number): Lane {
     const isCrowd = this.#queues.intake.waiting.size >= AT_ONCE;
     return waitMs > 0 && isCrowd ? 'bulk' : this.laneOfLock(waitMs);
