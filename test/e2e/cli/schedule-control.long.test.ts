@@ -139,7 +139,10 @@ it('says how to get an agent for advice about the voters', { timeout: 90_000 }, 
   const { ask, execs } = await twoMachines(false, ['--schedule', NEVER_TODAY], 'true', dir);
   execs[1].kill('SIGKILL');
   let text = '';
-  await expect.poll(async () => (text = (await ask('status')).stdout), SOON).toContain('force');
+  // Until the voter counts as failed, the advice is not to force.
+  await expect
+    .poll(async () => (text = (await ask('status')).stdout), SOON)
+    .toContain('`bellwether voters force');
   const advised = (start) => new RegExp(`\`bellwether (${start}[^\`]+)`).exec(text)[1].split(' ');
   const observer = new Started([...advised('agent'), '--json'], ['env', '-C', dir]);
   const force = [...advised('voters force'), '--socket', await socketOf(observer)];
