@@ -25,6 +25,11 @@ const TENURES_MAX = 60;
 
 type RunUntil = (untilUs: number) => Promise<void>;
 
+function hasQuorumWithout(stopping: readonly Machine[], voters: readonly string[]): boolean {
+  const staying = voters.filter((name) => !stopping.some(({ member }) => member === name));
+  return staying.length >= majorityOf(voters.length);
+}
+
 /**
  * What an operator does to a cluster. During the chaos, machines are cordoned and all are stopped
  * at once, under the usual invariants. After the recovery, the same is rehearsed without faults,
@@ -207,7 +212,7 @@ export class Maintenance {
       ? others
       : this.#dice.some(others, this.#dice.between(1, others.length));
     const stoppingVoters = stopping.filter(({ member }) => voters.includes(member));
-    const keepsQuorum = voters.length - stoppingVoters.length >= majorityOf(voters.length);
+    const keepsQuorum = hasQuorumWithout(stopping, voters);
     const { node, local } = this.#nodes.get(holder)!;
     let isWorking = false;
     void node.lead(DRAINER, async ({ signal, term }) => {
@@ -233,7 +238,8 @@ export class Maintenance {
       world.enter(machine, () => process.node.catchUp());
       process.isLeaving = true;
       await its.close();
-      if (machine !== holder && keepsQuorum)
+      // A change of voters that was asked for during the faults may take effect only now.
+      if (machine !== holder && keepsQuorum && hasQuorumWithout(stopping, world.voters().voters))
         violations.check(
           'jobs.G2',
           isWorking,
