@@ -102,7 +102,10 @@ async function scoreOne(mutant: Mutant, options: ScoreOptions): Promise<Score> {
     const from = 1 + sweep * BAND;
     const killed = (rows: readonly RunSummary[]): RunSummary | undefined =>
       rows.find(({ verdict }) => verdict !== 'pass');
-    const search = async (tasks: readonly Task[]): Promise<RunSummary | undefined> => {
+    const search = async (
+      tasks: readonly Task[],
+      isPlanted = true,
+    ): Promise<RunSummary | undefined> => {
       const killer = killed(
         await runTasks(
           tasks.map((task) =>
@@ -112,7 +115,7 @@ async function scoreOne(mutant: Mutant, options: ScoreOptions): Promise<Score> {
           ),
           {
             jobs: 1,
-            mutant,
+            mutant: isPlanted ? mutant : undefined,
             timeoutMs: 300_000,
             enough: (some) => killed(some) !== undefined,
           },
@@ -177,6 +180,9 @@ async function scoreOne(mutant: Mutant, options: ScoreOptions): Promise<Score> {
         seeds,
         words: null,
       };
+    const without = await search(seedTasks(killer.seed, killer.seed, {}, 0, true), false);
+    if (without !== undefined)
+      throw new Error(`seed ${killer.seed} also fails without ${mutant.id}: ${without.words}`);
     first ??= killer;
     seeds.push(killer.seed - from + 1);
   }
