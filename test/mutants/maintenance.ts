@@ -1,4 +1,4 @@
-import type { Mutant } from '../../sim/runner/mutant.ts';
+import type { Mutant, TestedMutant } from '../../sim/runner/mutant.ts';
 
 const PLACEMENT = 'src/leadership/placement.ts';
 const GUARD = 'src/maintenance/reboot-guard.ts';
@@ -93,15 +93,6 @@ const BUGS: readonly Omit<Mutant, 'workload'>[] = [
     find: 'if (cutOff === undefined) return null;',
     replace: 'return null;',
   },
-  {
-    id: 'yes-without-taker',
-    bug: 'a machine may go because it holds nothing, although no node that stays has its jobs',
-    seed: 6,
-    nodes: 5,
-    file: GUARD,
-    find: '!this.#isTaken(name, view)',
-    replace: 'false',
-  },
 ];
 
 /** Planted bugs in graceful stops and cordons. */
@@ -109,3 +100,18 @@ export const MAINTENANCE_BUGS: readonly Mutant[] = BUGS.map((bug) => ({
   ...bug,
   workload: 'jobs',
 }));
+
+/** Random rehearsals miss the moment that these need. */
+export const TESTED_MAINTENANCE_BUGS: readonly TestedMutant[] = [
+  {
+    id: 'yes-without-taker',
+    bug: 'a machine may go because it holds nothing, although no node that stays has its jobs',
+    file: GUARD,
+    find: '!this.#isTaken(name, view)',
+    replace: '!this.#isTaken(name, view) && false',
+    test: [
+      'test/cli/cordon.test.ts',
+      'lets exactly one of the last two workers go, which ask 1500 ms apart',
+    ],
+  },
+];

@@ -1,5 +1,6 @@
 import type { TestedMutant } from '../../sim/runner/mutant.ts';
 import { TESTED_DNS_BUGS } from './dns.ts';
+import { TESTED_MAINTENANCE_BUGS } from './maintenance.ts';
 import { TESTED_REPLICA_BUGS } from './replicas.ts';
 import { TESTED_SCHEDULE_BUGS } from './schedules.ts';
 
@@ -107,6 +108,7 @@ export const TESTED_MUTANTS: readonly TestedMutant[] = [
     ],
   },
   ...TESTED_DNS_BUGS,
+  ...TESTED_MAINTENANCE_BUGS,
   ...TESTED_REPLICA_BUGS,
   ...TESTED_SCHEDULE_BUGS,
 ];
