@@ -6,7 +6,7 @@ import { areSiblings } from '../common/siblings.ts';
 import { versionNumber } from '../common/version.ts';
 import type { NodePort } from '../node/port.ts';
 import * as is from '../options/arguments.ts';
-import type { Placement } from './placement.ts';
+import type { PlacedJob, Placement } from './placement.ts';
 import { abortsWith, pause } from '../waiting.ts';
 
 export interface CordonOptions {
@@ -43,13 +43,13 @@ export class Cordoning {
   #isOn = false;
   /** The elections that have nowhere to go; null while work moves. */
   #kept: readonly string[] | null = null;
-  /** The elections to wait for. Later ones do not count, because they may never stop coming. */
-  #awaited = new Set<string>();
+  /** The jobs to wait for. Later ones do not count, because they may never stop coming. */
+  #awaited = new Set<PlacedJob>();
   /** Until then, a lease is awaited too: its bid may be older than the call. */
   #awaitsNewUntilMs = 0;
   /** When an awaited lease last came or moved. */
   #movedMs = 0;
-  #wereKept = new Set<string>();
+  #wereKept = new Set<PlacedJob>();
   #reported = new Set<string>();
   #cancelCheck = (): void => {};
 
@@ -100,6 +100,7 @@ export class Cordoning {
     this.#cancelCheck();
     this.#kept = null;
     this.#awaited.clear();
+    if (!this.#isOn) this.#wereKept.clear();
     this.#movedMs = ms(this.#port.runtime.elapsedUs());
     this.#awaitsNewUntilMs = this.#movedMs + this.#renewMs;
     if (this.#isOn) this.#cancelCheck = this.#port.setTimer(0, () => this.#check(true));
@@ -112,15 +113,15 @@ export class Cordoning {
   #check(isFirst = false): void {
     const port = this.#port;
     const nowMs = ms(port.runtime.elapsedUs());
-    const { moving, kept: unmoved, waiting } = this.#placement.leases;
+    const { moving, kept: unmoved } = this.#placement.leases;
     const held = [...moving, ...unmoved];
-    if (isFirst || nowMs < this.#awaitsNewUntilMs) for (const name of held) this.#awaited.add(name);
-    const restless = [...moving, ...unmoved.filter((name) => !this.#wereKept.has(name))];
-    if (restless.some((name) => this.#awaited.has(name))) this.#movedMs = nowMs;
+    if (isFirst || nowMs < this.#awaitsNewUntilMs) for (const job of held) this.#awaited.add(job);
+    const restless = [...moving, ...unmoved.filter((job) => !this.#wereKept.has(job))];
+    if (restless.some((job) => this.#awaited.has(job))) this.#movedMs = nowMs;
     this.#wereKept = new Set(unmoved);
     const isSettled = nowMs - this.#movedMs >= this.#renewMs;
-    const passing = new Set(waiting.filter((name) => !this.#awaited.has(name)));
-    const kept = unmoved.filter((name) => !passing.has(name));
+    const counts = (job: PlacedJob): boolean => !job.isGivingWay || this.#awaited.has(job);
+    const kept = unmoved.filter(counts).map(({ name }) => name);
     // Each lease costs a question to the node's thread, so thousands are looked at less often.
     const tookMs = ms(port.runtime.elapsedUs()) - nowMs;
     const nextMs = isSettled
@@ -131,7 +132,7 @@ export class Cordoning {
     port.reportCordon(this.#kept);
     if (!isSettled) return;
     // A sibling that is asked later must hear if one of these moves.
-    this.#awaited = new Set(held.filter((name) => !passing.has(name)));
+    this.#awaited = new Set(held.filter(counts));
     const election = kept.find((name) => !this.#reported.has(name));
     this.#reported = new Set(kept);
     if (election !== undefined)

@@ -58,19 +58,14 @@ export class Placement {
     return [...this.jobs].map(({ name }) => name);
   }
 
-  /**
-   * The elections that this node still leads: those that will move, and those that cannot.
-   * `waiting` are those of both kinds whose job has not begun, because a successor may come.
-   */
-  get leases(): Readonly<Record<'moving' | 'kept' | 'waiting', readonly string[]>> {
-    const [moving, kept, waiting]: [string[], string[], string[]] = [[], [], []];
+  /** The jobs that this node still leads: those that will move, and those that cannot. */
+  get leases(): Readonly<Record<'moving' | 'kept', readonly PlacedJob[]>> {
+    const [moving, kept]: [PlacedJob[], PlacedJob[]] = [[], []];
     for (const job of this.jobs) {
-      const { tenure, name } = job;
-      if (tenure === null) continue;
-      (tenure.isLost || job.moveTarget() !== null ? moving : kept).push(name);
-      if (job.isGivingWay) waiting.push(name);
+      const { tenure } = job;
+      if (tenure !== null) (tenure.isLost || job.moveTarget() !== null ? moving : kept).push(job);
     }
-    return { moving, kept, waiting };
+    return { moving, kept };
   }
 
   refresh(): void {
@@ -158,6 +153,7 @@ export class PlacedJob {
     return this.#bid!.name;
   }
 
+  /** It has the lease but has not begun, because a successor may come. */
   get isGivingWay(): boolean {
     return this.#isGivingWay;
   }

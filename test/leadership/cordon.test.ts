@@ -43,6 +43,24 @@ describe('cordon', () => {
     expect(leads(cluster, 'b')).toEqual(NAMES);
   });
 
+  it('resolves while new jobs keep taking the same names', async () => {
+    const cluster = await startCluster(() => {});
+    const node = cluster.node('a');
+    const again = async (name: string, forMs: number) => {
+      while (!node.isClosed) {
+        const stop = new AbortController();
+        const led = node.lead(name, ({ signal }) => aborted(signal), { signal: stop.signal });
+        await cluster.sleep(forMs);
+        stop.abort();
+        await led;
+        await cluster.sleep(forMs);
+      }
+    };
+    NAMES.forEach((name, i) => void again(name, 100 + 30 * i));
+    await cluster.run(1_000);
+    expect(await cluster.until(node.cordon(), 3_000)).toEqual({ kept: [] });
+  });
+
   it('leaves one leader, who then stays, if all nodes are cordoned at once', async () => {
     const cluster = await startCluster(leadAll);
     const all = await Promise.all(['a', 'b', 'c'].map((node) => cordon(cluster, node)));
