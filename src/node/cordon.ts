@@ -109,7 +109,7 @@ export class Cordon {
         store.write(state).then(done, fail);
         return driver.events.on('closed', () => done(null));
       },
-      () => 'the disk has stalled',
+      () => 'the disk has stalled, or this process is overloaded',
     );
     if (cause !== null && !driver.isClosed)
       driver.events.warn('cordon-not-stored', { isCordoned: state.isOn, cause });

@@ -16,7 +16,7 @@ export const MAINTENANCE = {
   'cordon-not-stored': warning<{ isCordoned: boolean; cause: string }>({
     message: ({ isCordoned, cause }) =>
       `the state directory cannot be written (${cause}), so after a restart this node ${isCordoned ? 'may no longer be cordoned' : 'may be cordoned again'}`,
-    advice: 'repair the disk, and repeat the call',
+    advice: 'repeat the call, and if this warning comes again, check the disk and the load',
   }),
   /**
    * A voter has closed while jobs on other nodes still needed its vote to
