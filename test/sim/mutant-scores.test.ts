@@ -1,11 +1,12 @@
-import { expect, it, vi } from 'vitest';
-import { runTasks } from '../../sim/runner/pool.ts';
+import { afterEach, expect, it, vi } from 'vitest';
+import * as pool from '../../sim/runner/pool.ts';
 import { scoreMutants } from '../../sim/runner/score.ts';
 
-vi.mock('../../sim/runner/pool.ts', { spy: true });
+// Test files share their modules, so `vi.mock` would come too late after some of them.
+afterEach(() => vi.restoreAllMocks());
 
 function scoreWhere(fails) {
-  vi.mocked(runTasks).mockImplementation(async (tasks, { mutant }) =>
+  vi.spyOn(pool, 'runTasks').mockImplementation(async (tasks, { mutant }) =>
     tasks
       .flatMap(({ seeds }) => seeds)
       .map((seed) => ({ seed, verdict: fails(seed, mutant) ? 'safety' : 'pass', words: 'broken' })),
