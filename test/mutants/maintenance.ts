@@ -101,7 +101,7 @@ export const MAINTENANCE_BUGS: readonly Mutant[] = BUGS.map((bug) => ({
   workload: 'jobs',
 }));
 
-/** Random rehearsals miss the moment that these need. */
+/** Random rehearsals miss the timing that these bugs need. */
 export const TESTED_MAINTENANCE_BUGS: readonly TestedMutant[] = [
   {
     id: 'yes-without-taker',

@@ -1,10 +1,8 @@
-import { afterEach, expect, it, vi } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import * as pool from '../../sim/runner/pool.ts';
 import { scoreMutants } from '../../sim/runner/score.ts';
 
 // Test files share their modules, so `vi.mock` would come too late after some of them.
-afterEach(() => vi.restoreAllMocks());
-
 function scoreWhere(fails) {
   vi.spyOn(pool, 'runTasks').mockImplementation(async (tasks, { mutant }) =>
     tasks
