@@ -45,6 +45,10 @@ export class Cordoning {
   #kept: readonly string[] | null = null;
   /** The jobs to wait for. Later ones do not count, because they may never stop coming. */
   #awaited = new Set<PlacedJob>();
+  /** Their names. To an operator, a job that starts again under one of them is the same work. */
+  #names = new Set<string>();
+  /** Such jobs extend the wait only once, because they may never stop coming either. */
+  #mayExtend = false;
   /** Until then, a lease is awaited too: its bid may be older than the call. */
   #awaitsNewUntilMs = 0;
   /** When an awaited lease last came or moved. */
@@ -100,6 +104,8 @@ export class Cordoning {
     this.#cancelCheck();
     this.#kept = null;
     this.#awaited.clear();
+    this.#names.clear();
+    this.#mayExtend = true;
     if (!this.#isOn) this.#wereKept.clear();
     this.#movedMs = ms(this.#port.runtime.elapsedUs());
     this.#awaitsNewUntilMs = this.#movedMs + this.#renewMs;
@@ -115,12 +121,18 @@ export class Cordoning {
     const nowMs = ms(port.runtime.elapsedUs());
     const { moving, kept: unmoved } = this.#placement.leases;
     const held = [...moving, ...unmoved];
-    if (isFirst || nowMs < this.#awaitsNewUntilMs) for (const job of held) this.#awaited.add(job);
+    if (isFirst || nowMs < this.#awaitsNewUntilMs) this.#await(held);
     const restless = [...moving, ...unmoved.filter((job) => !this.#wereKept.has(job))];
     if (restless.some((job) => this.#awaited.has(job))) this.#movedMs = nowMs;
     this.#wereKept = new Set(unmoved);
+    if (this.#mayExtend && nowMs - this.#movedMs >= this.#renewMs) {
+      this.#mayExtend = false;
+      const restarted = moving.filter(({ name }) => this.#names.has(name));
+      this.#await(restarted);
+      if (restarted.length > 0) this.#movedMs = nowMs;
+    }
     const isSettled = nowMs - this.#movedMs >= this.#renewMs;
-    const counts = (job: PlacedJob): boolean => !job.isGivingWay || this.#awaited.has(job);
+    const counts = (job: PlacedJob): boolean => !job.isGivingWay || this.#names.has(job.name);
     const kept = unmoved.filter(counts).map(({ name }) => name);
     // Each lease costs a question to the node's thread, so thousands are looked at less often.
     const tookMs = ms(port.runtime.elapsedUs()) - nowMs;
@@ -133,10 +145,18 @@ export class Cordoning {
     if (!isSettled) return;
     // A sibling that is asked later must hear if one of these moves.
     this.#awaited = new Set(held.filter(counts));
+    this.#names = new Set([...this.#awaited].map(({ name }) => name));
     const election = kept.find((name) => !this.#reported.has(name));
     this.#reported = new Set(kept);
     if (election !== undefined)
       port.events.warn('cordon-kept', { election, others: kept.length - 1 });
+  }
+
+  #await(jobs: readonly PlacedJob[]): void {
+    for (const job of jobs) {
+      this.#awaited.add(job);
+      this.#names.add(job.name);
+    }
   }
 
   /** What the other processes of this machine's node say. */

@@ -58,7 +58,57 @@ describe('cordon', () => {
     };
     NAMES.forEach((name, i) => void again(name, 100 + 30 * i));
     await cluster.run(1_000);
-    expect(await cluster.until(node.cordon(), 3_000)).toEqual({ kept: [] });
+    // Nobody else wants these names, so those that are held at that moment stay.
+    const { kept } = await cluster.until(node.cordon(), 3_000);
+    expect(kept).not.toEqual([]);
+    expect(NAMES).toEqual(expect.arrayContaining([...kept]));
+  });
+
+  describe('beside a job that starts again under its name', () => {
+    /** The cordon of `a` waits for `slow` until `endSlow` is called. */
+    async function cordoned() {
+      const cluster = await startCluster(() => {});
+      const node = cluster.node('a');
+      const [slow, first, second] = [0, 1, 2].map(() => new AbortController());
+      void node.lead('slow', () => aborted(slow!.signal));
+      const led = node.lead('job', ({ signal }) => aborted(signal), { signal: first!.signal });
+      await cluster.run(1_000);
+      const compete = (name: string) =>
+        void cluster.node('b').lead(name, ({ signal }) => aborted(signal));
+      compete('slow');
+      await cluster.run(1_000);
+      const answer = node.cordon();
+      await cluster.run(1_000);
+      const restart = async () => {
+        first!.abort();
+        await cluster.until(led, 1_000);
+        void node.lead('job', () => aborted(second!.signal));
+      };
+      const [endSlow, endJob] = [() => slow!.abort(), () => second!.abort()];
+      return { cluster, answer, compete, restart, endSlow, endJob };
+    }
+
+    it('lists it as kept, although it has not begun yet', async () => {
+      const { cluster, answer, restart, endSlow } = await cordoned();
+      endSlow();
+      await cluster.run(200);
+      await restart();
+      expect(await cluster.until(answer, 3_000)).toEqual({ kept: ['job'] });
+    });
+
+    it('waits for it, if it has begun and then moves', async () => {
+      const { cluster, answer, compete, restart, endSlow, endJob } = await cordoned();
+      await restart();
+      await cluster.run(1_500);
+      compete('job');
+      await cluster.run(1_000);
+      endSlow();
+      await cluster.run(3_000);
+      expect(await stateOf(answer)).toBe('pending');
+      endJob();
+      expect(await cluster.until(answer, 3_000)).toEqual({ kept: [] });
+      expect(cluster.leader('job')).toBe('b');
+    });
   });
 
   it('leaves one leader, who then stays, if all nodes are cordoned at once', async () => {
