@@ -1,3 +1,4 @@
+import { onTestFinished } from 'vitest';
 import { type Port, socketOf } from '../../sim/run/transports.ts';
 import type { Machine, MachineSetup } from '../../sim/testing/machine.ts';
 import { Machines } from '../../sim/testing/machines.ts';
@@ -44,6 +45,13 @@ export class TestMachines extends Machines {
   };
   readonly #mistakes: unknown[] = [];
   #starts = 0;
+
+  /** Time stops when the test ends. A job that sleeps in a loop would drive it through later files. */
+  constructor() {
+    let never: Promise<void> | undefined;
+    super(() => never);
+    onTestFinished(() => void (never = new Promise(() => {})));
+  }
 
   /**
    * Starts a process. `open` is still running when this returns. By default, the address of the
