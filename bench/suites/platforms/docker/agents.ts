@@ -62,7 +62,8 @@ export async function runReplicas(guest: Guest, steps: Steps): Promise<void> {
       if (count >= 3) await guest.until('three voters', ALL_VOTE, 90);
       assert.equal((await running()).length, count);
     });
-  const saved = (): Promise<string> => guest.run('tac work.log | grep -m 1 ^saved');
+  const saved = (): Promise<string> =>
+    guest.run('set -o pipefail; grep ^saved work.log | tail -n 1');
 
   await guest.run(CHECK_RARELY);
   await watchJobs(guest, steps);
