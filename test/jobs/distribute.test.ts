@@ -2,6 +2,8 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { describe, expect, it } from 'vitest';
 import type { ClusterNode } from '../../src/cluster-node.ts';
 import { NAMES_MAX } from '../../src/election/settings.ts';
+import { internalsOf } from '../../src/internals.ts';
+import { Balancer } from '../../src/jobs/distribute/balancer.ts';
 import type { Items } from '../../src/jobs/distribute/distribution.ts';
 import type { Lease } from '../../src/leadership/lease.ts';
 import { stateOf } from '../support/promises.ts';
@@ -51,6 +53,30 @@ describe('a distribution', () => {
     const moves = begun.length;
     expect(await sentIn10s(cluster)).toBeLessThanOrEqual(1.05 * (await sentIn10s(single)));
     expect(begun).toHaveLength(moves);
+  });
+
+  it('gossips a share less often while it keeps changing, and a single change soon', async () => {
+    const { cluster } = await distributed(() => []);
+    const published = [];
+    const { port } = internalsOf(cluster.node('a'));
+    const publish = () => published.push(port.runtime.elapsedUs() / 1_000);
+    const balancer = new Balancer(port, 'other', null, {
+      publish,
+      leaving: () => 0,
+      onSteady() {},
+    });
+    for (let i = 0; i < 100; i += 1) {
+      balancer.publishSoon();
+      await cluster.run(100);
+    }
+    await cluster.run(2_000);
+    const gaps = published.slice(1).map((atMs, i) => Math.round((atMs - published[i]) / 100));
+    expect(gaps[0]).toBeLessThanOrEqual(3);
+    expect(gaps.slice(-8)).toEqual(Array(8).fill(8));
+    published.length = 0;
+    balancer.publishSoon();
+    await cluster.run(250);
+    expect(published).toHaveLength(1);
   });
 
   it.each([200, 3_000])(

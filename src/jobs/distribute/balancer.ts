@@ -1,3 +1,4 @@
+import { ms } from '../../common/clocks.ts';
 import type { NodePort } from '../../node/port.ts';
 import { type Move, planAcross, planMoves } from './share-plan.ts';
 import { type Shares, sharesIn } from './share-tags.ts';
@@ -7,6 +8,8 @@ import type { Share } from './share.ts';
 const PUBLISH_MS = 200;
 /** Items move when the shares have not changed for this time. */
 export const STEADY_MS = 1_000;
+/** A share that keeps changing is published this often, which is just enough not to look steady. */
+const PUBLISH_CHANGING_MS = STEADY_MS - PUBLISH_MS;
 /** The shares of a busy list are never steady. After this time, items move all the same… */
 const UNSTEADY_MS = 5_000;
 /** …but not for a surplus that the changes of the list may have caused, and will undo. */
@@ -33,6 +36,8 @@ export class Balancer {
   /** The shares of this distribution, and of all, as this node last saw them. */
   #seen = '';
   #seenAll = '';
+  #publishedMs = -Infinity;
+  #changingSinceMs = 0;
   #isMoving = false;
   #isOver = false;
   readonly #timers = new Map<Timer, () => void>();
@@ -48,9 +53,19 @@ export class Balancer {
     return sharesIn(this.#port.members()).get(this.#name) ?? new Map();
   }
 
+  /**
+   * Backs off while the share keeps changing. Gossip has no flow control, so at a node that is short
+   * of CPU it would fill the socket ahead of the renewals.
+   */
   publishSoon(): void {
     if (this.#timers.has('publish')) return;
-    this.#after('publish', PUBLISH_MS, () => {
+    const { runtime } = this.#port;
+    const nowMs = ms(runtime.elapsedUs());
+    const quietMs = nowMs - this.#publishedMs;
+    if (quietMs >= STEADY_MS) this.#changingSinceMs = nowMs;
+    const everyMs = Math.min((nowMs - this.#changingSinceMs) / 2, PUBLISH_CHANGING_MS);
+    this.#after('publish', Math.max(PUBLISH_MS, everyMs - quietMs), () => {
+      this.#publishedMs = ms(runtime.elapsedUs());
       this.#owner.publish();
       this.onShares();
     });
