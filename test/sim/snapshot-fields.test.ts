@@ -33,8 +33,7 @@ const LEFT_OUT = {
   'the model stands in for it': 'Founding.#driver Founding.#ended Founding.#seeds',
   'only schedules read the wall clocks of voters': 'Session.#sleptUs Session.#wallAheadMs',
   'it has an effect only with over a hundred names, and the model has two': `
-    Candidacies.#review Link.#backlogWindow Link.#congestedUntilUs Link.#halvedAtSeq
-    Link.#quickestUs Voter.#sweeps`,
+    Candidacies.#review Link.#backlogWindow Link.#halvedAtSeq Voter.#sweeps`,
   'the members of the model never change': 'MessageSender.#members',
   'it only delays the write of stamps, which the model makes at once': 'DurableState.#stampsUs',
 };

@@ -12,8 +12,6 @@ const BACKLOG = 128;
 const BACKLOG_WINDOW_FIRST = 2;
 /** Urgent states may take this many more datagrams, because answers are longer than bids. */
 const URGENT_EXTRA = 3;
-/** A link counts as congested for this many renewal periods (link.K14). */
-const CONGESTED_RENEWALS = 4;
 /** A datagram that is further behind the latest is dropped. */
 const SPAN = 32;
 /** A datagram is lost if one sent this many numbers or µs later was answered, and it was not. */
@@ -83,9 +81,6 @@ export class Link<State> {
   #backlogWindow = BACKLOG_WINDOW_FIRST;
   /** Datagrams up to this number were sent before that window was last halved. */
   #halvedAtSeq = 0;
-  /** The shortest round trip so far, which tells a long path from a queue. */
-  #quickestUs: number | null = null;
-  #congestedUntilUs = -Infinity;
   #highestReceivedSeq = 0;
   /** Which of the 32 datagrams before that one have arrived, the latest in the lowest bit. */
   #ackBits = 0;
@@ -186,7 +181,6 @@ export class Link<State> {
     else if (this.#newsAtUs === Infinity)
       this.#newsAtUs = now.elapsedUs + this.#options.renewUs / 4;
     this.#window = isPrompt ? WINDOW : 1; // a dead node must not get everything again and again
-    if (now.elapsedUs < this.#congestedUntilUs) this.#window = 1;
     let must = isDue || now.elapsedUs >= this.#answerUs;
     while (must || this.#isWaiting(now)) {
       must = false;
@@ -300,19 +294,14 @@ export class Link<State> {
     return waiting > BACKLOG;
   }
 
-  /** A slow answer may mean that one end is overloaded, which delays renewals (link.K13, K14). */
-  #pace({ number }: Flight, tripUs: number, now: Now): void {
+  /** A slow answer may mean that one end is overloaded, which delays renewals (link.K13). */
+  #pace({ number }: Flight, tripUs: number): void {
     const { renewUs } = this.#options;
-    if (tripUs - (this.#quickestUs ?? 0) > renewUs / 4 && this.#hasBacklog(Urgency.news))
-      this.#congestedUntilUs = now.elapsedUs + CONGESTED_RENEWALS * renewUs;
-    this.#quickestUs = Math.min(this.#quickestUs ?? Infinity, tripUs);
     if (tripUs > renewUs / 2 && number > this.#halvedAtSeq) {
       this.#backlogWindow = Math.ceil(this.#backlogWindow / 2);
       this.#halvedAtSeq = this.#lastSentSeq;
     } else if (tripUs < renewUs / 8 && this.#hasBacklog(Urgency.news))
       this.#backlogWindow = Math.min(WINDOW, this.#backlogWindow + 1);
-    if (now.elapsedUs < this.#congestedUntilUs)
-      this.#backlogWindow = Math.min(this.#backlogWindow, BACKLOG_WINDOW_FIRST);
   }
 
   #pack(now: Now, names: string[], states: State[]): void {
@@ -340,7 +329,7 @@ export class Link<State> {
     this.#hasStates = true;
     this.#isIdle = false;
     const tripUs = now.elapsedUs - flight.sentAt.elapsedUs;
-    if (isLatest) this.#pace(flight, tripUs, now);
+    if (isLatest) this.#pace(flight, tripUs);
     if (flight.names.length === 0) {
       // It counted as lost too early: this path is slower than was thought.
       if (isLatest) this.#roundTripUs = Math.max(this.#roundTripUs, tripUs);
