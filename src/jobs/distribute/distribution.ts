@@ -262,8 +262,8 @@ export class Distribution {
     try {
       // Bids rank by a hash, so the items of a dead node spread over all others.
       const candidate = {
+        ranking: 'hash', // after the spread, V8 would make a hidden class for each item
         ...checkCandidacy(this.#port.settings, election, options),
-        ranking: 'hash',
       } as const;
       await lead(this.#port, this.#campaigns, election, job, candidate, options, {
         ...(this.#health !== null && { health: this.#health.view() }),
