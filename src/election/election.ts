@@ -73,7 +73,8 @@ export class Election {
       notify({ type: 'warning', code, details } as ElectionChange);
     const durable = new DurableState({ config, persist: (change) => host.persist(change), warn });
     const sender = new MessageSender(config, self, host, () => durable.wanted.configuration);
-    const shared = { config, random, sender, notify, warn };
+    const isOverloaded = ({ elapsedUs }: Now): boolean => host.isOverloaded?.(elapsedUs) === true;
+    const shared = { config, random, sender, notify, warn, isOverloaded };
     const voter = new LocalVoter({
       ...shared,
       self,

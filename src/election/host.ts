@@ -129,4 +129,6 @@ export interface ElectionHost {
   persist(change: StateChange): void;
   /** What the cluster that has admitted this node was created with; see `describeFounding`. */
   founding?(): string;
+  /** Whether this process is short of CPU (link.K14). */
+  isOverloaded?(nowUs: number): boolean;
 }

@@ -31,6 +31,7 @@ export interface CoreHandlers {
   onPartition(change: PartitionChange): void;
   /** Begins a write to the state directory. */
   persist(change: StateChange): void;
+  isOverloaded(nowUs: number): boolean;
 }
 
 /** @param address The address to which other nodes send. */
@@ -81,6 +82,7 @@ export function createCores(
       },
       notify: (change) => handlers.onElection(change),
       founding: (): string => membership.founding,
+      isOverloaded: (nowUs) => handlers.isOverloaded(nowUs),
     },
     now,
   );

@@ -25,6 +25,7 @@ import type { ChangeObserver } from './change-observer.ts';
 import { type Cores, createCores } from './cores.ts';
 import { Dispatch } from './dispatch.ts';
 import { Events } from './events/events.ts';
+import { Overload } from './overload.ts';
 import { PendingChanges } from './pending-changes.ts';
 import { SlowHostWatch } from './diagnostics/slow-host-watch.ts';
 import { NodeTags } from './tags.ts';
@@ -79,6 +80,7 @@ export class NodeDriver {
   readonly #timers = new Timers();
   readonly #pending = new PendingChanges();
   readonly #slowHost: SlowHostWatch;
+  readonly #overload: Overload;
   readonly #afterRun = new Set<() => void>();
   readonly #afterAdvance = new Set<() => void>();
   /** A step has run that the callbacks of `afterAdvance` have not seen. */
@@ -119,6 +121,7 @@ export class NodeDriver {
       this.#timers,
       (members) => observer?.view?.(members) ?? members,
     );
+    this.#overload = new Overload(settings.election.renewUs);
     this.#slowHost = new SlowHostWatch(settings.election, (code, details) => {
       // A visitor never leads, and its start is no news of the cluster that it reports on.
       if (!isVisitor(settings.name)) this.events.warn(code, details);
@@ -158,6 +161,13 @@ export class NodeDriver {
     }
   }
 
+  /** For datagrams and the timer. The application's calls are too many and too short to be timed. */
+  #enterTimed(step: () => void, isTimer = false): void {
+    const startUs = this.runtime.elapsedUs();
+    this.#enter(step, isTimer);
+    this.#overload.recordStep(startUs, this.runtime.elapsedUs());
+  }
+
   #checkLeases({ election }: Cores): void {
     const { nextLeaseUs } = election;
     if (nextLeaseUs === Infinity) return; // this node leads nothing
@@ -172,7 +182,7 @@ export class NodeDriver {
     if (this.admits !== null && !this.admits(message, from)) return;
     const { membership, election } = this.#cores;
     const { runtime } = this;
-    this.#enter(() => {
+    this.#enterTimed(() => {
       const nowUs = runtime.elapsedUs();
       this.dispatch.overruns.turnedUs = nowUs;
       this.received += 1;
@@ -189,7 +199,7 @@ export class NodeDriver {
 
   readonly #onTimer = (): void => {
     const { membership, election, partition } = this.#cores!;
-    this.#enter(() => {
+    this.#enterTimed(() => {
       const elapsedUs = this.runtime.elapsedUs();
       this.dispatch.overruns.turnedUs = elapsedUs;
       const lateUs = Math.max(this.#lateUs, elapsedUs - this.#wakeAtUs);
@@ -281,6 +291,7 @@ export class NodeDriver {
         this.#observer?.partition?.(change);
         this.#pending.push(() => this.dispatch.partition(change));
       },
+      isOverloaded: (nowUs) => this.#overload.isOn(nowUs),
       persist: (change) =>
         this.#write(change, (failure) => {
           if (!this.#isClosed) this.run((now) => cores.election.persisted(failure, now));

@@ -52,6 +52,7 @@ interface Options<State> {
   readonly renewUs: number;
   /** Default: `DELAY_US`. */
   readonly piggybackUs?: number | undefined;
+  readonly isOverloaded?: (now: Now) => boolean;
   /** The largest datagram, without what `send` adds to it. Bytes. */
   readonly budget: () => number;
   readonly stateOf: (name: string, now: Now) => State;
@@ -181,6 +182,7 @@ export class Link<State> {
     else if (this.#newsAtUs === Infinity)
       this.#newsAtUs = now.elapsedUs + this.#options.renewUs / 4;
     this.#window = isPrompt ? WINDOW : 1; // a dead node must not get everything again and again
+    if (this.#options.isOverloaded?.(now) === true) this.#window = 1; // link.K14
     let must = isDue || now.elapsedUs >= this.#answerUs;
     while (must || this.#isWaiting(now)) {
       must = false;
@@ -311,12 +313,19 @@ export class Link<State> {
       for (const name of queue) {
         const state = this.#options.stateOf(name, now);
         room -= this.#options.sizeOf(state);
+        if (room < 0 && urgency === Urgency.now) this.#promoteOldest();
         if (room < 0) return;
         queue.delete(name);
         names.push(name);
         states.push(state);
       }
     }
+  }
+
+  /** Saves that fill every datagram must not starve the bids, nor grants the news (link.K8). */
+  #promoteOldest(): void {
+    for (const [oldest] of this.#queues.slice(Urgency.bid))
+      if (oldest !== undefined) this.mark(oldest, Urgency.now);
   }
 
   #remember(flight: Flight): void {

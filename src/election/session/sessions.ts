@@ -32,6 +32,7 @@ const WARN_AGAIN_US = 60_000_000;
 interface Options {
   readonly config: ElectionConfig;
   readonly random: Random;
+  readonly isOverloaded: (now: Now) => boolean;
   readonly sender: MessageSender;
   readonly generations: Generations;
   readonly stamps: Stamps;
@@ -199,6 +200,7 @@ export class Sessions implements VoterSessions {
         voter,
         config,
         random,
+        isOverloaded: this.#options.isOverloaded,
         send: (message) => sender.sendTo(voter, message),
         stateOf: (name) => candidacies().stateFor(name, voter),
         seen: () => stamps.seenOf(voter),

@@ -40,6 +40,7 @@ interface Options {
   readonly config: ElectionConfig;
   readonly self: Instance;
   readonly random: Random;
+  readonly isOverloaded: (now: Now) => boolean;
   readonly sender: MessageSender;
   readonly durable: DurableState;
   readonly notify: (change: ElectionChange) => void;
@@ -117,6 +118,7 @@ export class LocalVoter {
       sender,
       faults,
       warn,
+      isOverloaded: options.isOverloaded,
     });
     const recordSync = new RecordSync({
       renewUs,

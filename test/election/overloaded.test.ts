@@ -1,0 +1,53 @@
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { VoterMachines } from '../../sim/testing/voter-machines.ts';
+import { Link } from '../../src/election/session/link.ts';
+import { Overload } from '../../src/node/overload.ts';
+
+const NODES = ['a', 'b', 'c'];
+
+it.each([
+  [500_000, 31_000, false],
+  [500_000, 32_000, true],
+  [50_000, 25_000, false],
+  [50_000, 26_000, true],
+])('with renewals every %i µs, a step of %i µs is overload: %s', (renewUs, stepUs, isOn) => {
+  const overload = new Overload(renewUs);
+  overload.recordStep(0, stepUs);
+  overload.recordStep(stepUs, stepUs);
+  expect(overload.isOn(stepUs + 4 * renewUs - 1)).toBe(isOn);
+  expect(overload.isOn(stepUs + 4 * renewUs)).toBe(false);
+});
+
+/** @returns The most datagrams with names that any link had in flight while 300 names were won. */
+async function mostInFlight({ stepUs = 0, blockUs = 0 }) {
+  const { recordStep } = Overload.prototype;
+  const { flush } = Link.prototype;
+  let most = 0;
+  onTestFinished(() => void vi.restoreAllMocks());
+  // In virtual time, a step takes no time.
+  vi.spyOn(Overload.prototype, 'recordStep').mockImplementation(function (startUs, endUs) {
+    recordStep.call(this, startUs - stepUs, endUs);
+  });
+  vi.spyOn(Link.prototype, 'flush').mockImplementation(function (...args) {
+    flush.apply(this, args);
+    most = Math.max(most, this.snapshot().busy);
+  });
+  const machines = new VoterMachines({ voters: NODES, stateDir: 'state' }, () => {}, 1.8e12);
+  for (const name of NODES) machines.start(name);
+  machines.settle();
+  if (blockUs > 0) for (const machine of machines.all) machine.block(blockUs);
+  await machines.find(() => null, 1_000);
+  let won = 0;
+  for (let i = 0; i < 300; i += 1) void machines.all[0].node.lead(`n${i}`, () => void (won += 1));
+  await machines.find(() => won === 300 || null, 5_000);
+  expect(won).toBe(300);
+  return most;
+}
+
+it('slow steps narrow the links of nodes and of voters', async () => {
+  expect(await mostInFlight({ stepUs: 40_000 })).toBe(1);
+});
+
+it('an application that blocks the event loop does not narrow them', async () => {
+  expect(await mostInFlight({ blockUs: 900_000 })).toBeGreaterThan(1);
+});
