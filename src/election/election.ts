@@ -73,8 +73,9 @@ export class Election {
       notify({ type: 'warning', code, details } as ElectionChange);
     const durable = new DurableState({ config, persist: (change) => host.persist(change), warn });
     const sender = new MessageSender(config, self, host, () => durable.wanted.configuration);
-    const isOverloaded = ({ elapsedUs }: Now): boolean => host.isOverloaded?.(elapsedUs) === true;
-    const shared = { config, random, sender, notify, warn, isOverloaded };
+    const windowTo = (peer: string, { elapsedUs }: Now): number =>
+      host.windowTo?.(peer, elapsedUs) ?? Infinity;
+    const shared = { config, random, sender, notify, warn, windowTo };
     const voter = new LocalVoter({
       ...shared,
       self,

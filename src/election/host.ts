@@ -129,6 +129,6 @@ export interface ElectionHost {
   persist(change: StateChange): void;
   /** What the cluster that has admitted this node was created with; see `describeFounding`. */
   founding?(): string;
-  /** Whether this process is short of CPU (link.K14). */
-  isOverloaded?(nowUs: number): boolean;
+  /** Limits the datagrams in flight to a node while this process is short of CPU (link.K14). */
+  windowTo?(peer: string, nowUs: number): number;
 }

@@ -228,6 +228,11 @@ export class Membership {
     return peer.lateAnswers?.roundTripUs ?? medianUs;
   }
 
+  /** The shortest recent round trip to a member, which load hardly changes; null if there is none. */
+  shortestTripUs(name: string): number | null {
+    return this.#ctx.table.get(name)?.trips.quantileUs(0) ?? null;
+  }
+
   /**
    * Takes one decoded, fully validated message. It runs no timers: `advance` does that after all
    * messages that have arrived were read.

@@ -31,7 +31,7 @@ export interface CoreHandlers {
   onPartition(change: PartitionChange): void;
   /** Begins a write to the state directory. */
   persist(change: StateChange): void;
-  isOverloaded(nowUs: number): boolean;
+  windowTo(peer: string, nowUs: number): number;
 }
 
 /** @param address The address to which other nodes send. */
@@ -82,7 +82,7 @@ export function createCores(
       },
       notify: (change) => handlers.onElection(change),
       founding: (): string => membership.founding,
-      isOverloaded: (nowUs) => handlers.isOverloaded(nowUs),
+      windowTo: (peer, nowUs) => handlers.windowTo(peer, nowUs),
     },
     now,
   );

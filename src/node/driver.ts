@@ -121,7 +121,14 @@ export class NodeDriver {
       this.#timers,
       (members) => observer?.view?.(members) ?? members,
     );
-    this.#overload = new Overload(settings.election.renewUs);
+    this.#overload = new Overload(settings.election.renewUs, {
+      shortestTripUs: (peer) => this.membership.shortestTripUs(peer),
+      onBegin: (stepUs) =>
+        this.logger.debug(
+          { node: settings.name, stepMs: Math.round(ms(stepUs)) },
+          'short of CPU, or a listener is slow: sending bids and saves more slowly',
+        ),
+    });
     this.#slowHost = new SlowHostWatch(settings.election, (code, details) => {
       // A visitor never leads, and its start is no news of the cluster that it reports on.
       if (!isVisitor(settings.name)) this.events.warn(code, details);
@@ -291,7 +298,7 @@ export class NodeDriver {
         this.#observer?.partition?.(change);
         this.#pending.push(() => this.dispatch.partition(change));
       },
-      isOverloaded: (nowUs) => this.#overload.isOn(nowUs),
+      windowTo: (peer, nowUs) => this.#overload.windowTo(peer, nowUs),
       persist: (change) =>
         this.#write(change, (failure) => {
           if (!this.#isClosed) this.run((now) => cores.election.persisted(failure, now));

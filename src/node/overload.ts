@@ -2,26 +2,44 @@
 const SLOW_STEP_MIN_US = 25_000;
 /** A node counts as overloaded for this many renewal periods after a slow step. */
 const RENEWALS = 4;
+/** Datagrams on a long path wait in no socket, so one may be in flight for each such part of it. */
+const TRIP_PER_DATAGRAM_US = 10_000;
+
+interface Host {
+  shortestTripUs(peer: string): number | null;
+  onBegin(stepUs: number): void;
+}
 
 /**
  * Tells from the duration of the node's own steps whether it is short of CPU (link.K14). Round trips
  * would also grow on a slow link, and timers are also late if the application blocks now and then.
- * In both cases, sending less would only lower the throughput.
+ * In both cases, sending less would only lower the throughput. Listeners do count: they run inside
+ * the steps, so their time grows with the states that arrive.
  */
 export class Overload {
   readonly #renewUs: number;
+  readonly #host: Host;
   #untilUs = -Infinity;
 
-  constructor(renewUs: number) {
+  constructor(renewUs: number, host: Host) {
     this.#renewUs = renewUs;
+    this.#host = host;
   }
 
   recordStep(startUs: number, endUs: number): void {
-    if (endUs - startUs > Math.max(SLOW_STEP_MIN_US, this.#renewUs / 16))
-      this.#untilUs = endUs + RENEWALS * this.#renewUs;
+    const stepUs = endUs - startUs;
+    if (stepUs <= Math.max(SLOW_STEP_MIN_US, this.#renewUs / 16)) return;
+    if (!this.#isOn(endUs)) this.#host.onBegin(stepUs);
+    this.#untilUs = endUs + RENEWALS * this.#renewUs;
   }
 
-  isOn(nowUs: number): boolean {
+  /** How many datagrams with names may be in flight to `peer`. */
+  windowTo(peer: string, nowUs: number): number {
+    if (!this.#isOn(nowUs)) return Infinity;
+    return Math.max(1, Math.floor((this.#host.shortestTripUs(peer) ?? 0) / TRIP_PER_DATAGRAM_US));
+  }
+
+  #isOn(nowUs: number): boolean {
     return nowUs < this.#untilUs;
   }
 }

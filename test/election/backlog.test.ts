@@ -10,7 +10,7 @@ function backlog(isOverloaded = () => false) {
   const now = () => ({ elapsedUs, leaderUs: elapsedUs, wallMs: 0 });
   const link = new Link({
     renewUs: RENEW_US,
-    isOverloaded,
+    windowMax: () => (isOverloaded() ? 1 : Infinity),
     budget: () => 1_140,
     stateOf: (name) => name,
     sizeOf: () => 100,

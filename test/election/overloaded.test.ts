@@ -1,4 +1,5 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
+import { Network } from '../../sim/kernel/network.ts';
 import { VoterMachines } from '../../sim/testing/voter-machines.ts';
 import { Link } from '../../src/election/session/link.ts';
 import { Overload } from '../../src/node/overload.ts';
@@ -11,15 +12,18 @@ it.each([
   [50_000, 25_000, false],
   [50_000, 26_000, true],
 ])('with renewals every %i µs, a step of %i µs is overload: %s', (renewUs, stepUs, isOn) => {
-  const overload = new Overload(renewUs);
+  const onBegin = vi.fn();
+  const overload = new Overload(renewUs, { shortestTripUs: () => null, onBegin });
+  overload.recordStep(0, stepUs);
   overload.recordStep(0, stepUs);
   overload.recordStep(stepUs, stepUs);
-  expect(overload.isOn(stepUs + 4 * renewUs - 1)).toBe(isOn);
-  expect(overload.isOn(stepUs + 4 * renewUs)).toBe(false);
+  expect(overload.windowTo('a', stepUs + 4 * renewUs - 1)).toBe(isOn ? 1 : Infinity);
+  expect(overload.windowTo('a', stepUs + 4 * renewUs)).toBe(Infinity);
+  expect(onBegin.mock.calls).toEqual(isOn ? [[stepUs]] : []);
 });
 
 /** @returns The most datagrams with names that any link had in flight while 300 names were won. */
-async function mostInFlight({ stepUs = 0, blockUs = 0 }) {
+async function mostInFlight({ stepUs = 0, blockUs = 0, delayUs = 0 }) {
   const { recordStep } = Overload.prototype;
   const { flush } = Link.prototype;
   let most = 0;
@@ -32,9 +36,14 @@ async function mostInFlight({ stepUs = 0, blockUs = 0 }) {
     flush.apply(this, args);
     most = Math.max(most, this.snapshot().busy);
   });
+  const { send } = Network.prototype;
+  vi.spyOn(Network.prototype, 'send').mockImplementation(function (datagram, afterUs) {
+    return send.call(this, datagram, afterUs + delayUs);
+  });
   const machines = new VoterMachines({ voters: NODES, stateDir: 'state' }, () => {}, 1.8e12);
   for (const name of NODES) machines.start(name);
   machines.settle();
+  await machines.find(() => null, 5_000);
   if (blockUs > 0) for (const machine of machines.all) machine.block(blockUs);
   await machines.find(() => null, 1_000);
   let won = 0;
@@ -48,6 +57,10 @@ it('slow steps narrow the links of nodes and of voters', async () => {
   expect(await mostInFlight({ stepUs: 40_000 })).toBe(1);
 });
 
-it('an application that blocks the event loop does not narrow them', async () => {
+it('a long path keeps one datagram for each 10 ms of its round trip', async () => {
+  expect(await mostInFlight({ stepUs: 40_000, delayUs: 16_000 })).toBe(3);
+});
+
+it('an application that blocks between the steps does not narrow them', async () => {
   expect(await mostInFlight({ blockUs: 900_000 })).toBeGreaterThan(1);
 });

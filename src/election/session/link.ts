@@ -52,7 +52,8 @@ interface Options<State> {
   readonly renewUs: number;
   /** Default: `DELAY_US`. */
   readonly piggybackUs?: number | undefined;
-  readonly isOverloaded?: (now: Now) => boolean;
+  /** Narrows the window while this node is overloaded (link.K14). */
+  readonly windowMax?: (now: Now) => number;
   /** The largest datagram, without what `send` adds to it. Bytes. */
   readonly budget: () => number;
   readonly stateOf: (name: string, now: Now) => State;
@@ -182,7 +183,7 @@ export class Link<State> {
     else if (this.#newsAtUs === Infinity)
       this.#newsAtUs = now.elapsedUs + this.#options.renewUs / 4;
     this.#window = isPrompt ? WINDOW : 1; // a dead node must not get everything again and again
-    if (this.#options.isOverloaded?.(now) === true) this.#window = 1; // link.K14
+    this.#window = Math.min(this.#window, this.#options.windowMax?.(now) ?? WINDOW);
     let must = isDue || now.elapsedUs >= this.#answerUs;
     while (must || this.#isWaiting(now)) {
       must = false;

@@ -26,7 +26,7 @@ interface Options {
   readonly voter: string;
   readonly config: ElectionConfig;
   readonly random: Random;
-  readonly isOverloaded: (now: Now) => boolean;
+  readonly windowTo: (peer: string, now: Now) => number;
   readonly send: (message: ElectionBody) => void;
   readonly stateOf: (name: string) => NodeState;
   /** The latest stamp that the voter has told this node (restart.R8). */
@@ -220,7 +220,7 @@ export class Session {
     this.#link = new Link<NodeState>({
       renewUs: config.renewUs,
       piggybackUs: config.piggybackUs,
-      isOverloaded: this.#options.isOverloaded,
+      windowMax: (at) => this.#options.windowTo(this.voter, at),
       budget: () => config.packetBudget,
       stateOf,
       sizeOf: (state) => nodeState.bytesOf(state) + 1,

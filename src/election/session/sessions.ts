@@ -32,7 +32,7 @@ const WARN_AGAIN_US = 60_000_000;
 interface Options {
   readonly config: ElectionConfig;
   readonly random: Random;
-  readonly isOverloaded: (now: Now) => boolean;
+  readonly windowTo: (peer: string, now: Now) => number;
   readonly sender: MessageSender;
   readonly generations: Generations;
   readonly stamps: Stamps;
@@ -200,7 +200,7 @@ export class Sessions implements VoterSessions {
         voter,
         config,
         random,
-        isOverloaded: this.#options.isOverloaded,
+        windowTo: this.#options.windowTo,
         send: (message) => sender.sendTo(voter, message),
         stateOf: (name) => candidacies().stateFor(name, voter),
         seen: () => stamps.seenOf(voter),

@@ -40,7 +40,7 @@ interface Options {
   readonly config: ElectionConfig;
   readonly self: Instance;
   readonly random: Random;
-  readonly isOverloaded: (now: Now) => boolean;
+  readonly windowTo: (peer: string, now: Now) => number;
   readonly sender: MessageSender;
   readonly durable: DurableState;
   readonly notify: (change: ElectionChange) => void;
@@ -118,7 +118,7 @@ export class LocalVoter {
       sender,
       faults,
       warn,
-      isOverloaded: options.isOverloaded,
+      windowTo: options.windowTo,
     });
     const recordSync = new RecordSync({
       renewUs,

@@ -64,7 +64,7 @@ interface Session extends Bidder {
 interface Options {
   readonly config: ElectionConfig;
   readonly random: Random;
-  readonly isOverloaded: (now: Now) => boolean;
+  readonly windowTo: (peer: string, now: Now) => number;
   readonly durable: DurableState;
   readonly records: Records;
   readonly generations: Generations;
@@ -326,7 +326,7 @@ export class Voter {
     const renewUs = leaseUs === config.leaseUs ? config.renewUs : leaseUs / RENEWALS_PER_LEASE;
     const link = new Link<VoterState>({
       renewUs,
-      isOverloaded: this.#options.isOverloaded,
+      windowMax: (at) => this.#options.windowTo(instance.name, at),
       // Each answer also has the generation of every voter, which takes 9 bytes.
       budget: () => config.packetBudget - ANSWER_BYTES - 9 * voters().length,
       stateOf: (name, at) => this.#stateFor(session, name, at),
