@@ -1,8 +1,8 @@
-/** A shorter step says nothing: any host's scheduler or garbage collector can cause it. */
+/** Even on a healthy host, the scheduler or the garbage collector can delay a step this long. */
 const SLOW_STEP_MIN_US = 25_000;
 /** A node counts as overloaded for this many renewal periods after a slow step. */
 const RENEWALS = 4;
-/** Datagrams on a long path wait in no socket, so one may be in flight for each such part of it. */
+/** The window grows with the round trip, because datagrams in transit fill no socket buffer. */
 const TRIP_PER_DATAGRAM_US = 10_000;
 
 interface Host {

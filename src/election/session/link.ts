@@ -323,7 +323,7 @@ export class Link<State> {
     }
   }
 
-  /** Saves that fill every datagram must not starve the bids, nor grants the news (link.K8). */
+  /** Urgent states that fill every datagram would otherwise starve bids and news (link.K8). */
   #promoteOldest(): void {
     for (const [oldest] of this.#queues.slice(Urgency.bid))
       if (oldest !== undefined) this.mark(oldest, Urgency.now);
