@@ -66,8 +66,9 @@ describe('createNode over real UDP', () => {
       const bytes = Uint8Array.from({ length: byte() }, byte);
       // Every third one begins like a real datagram.
       if (i % 3 === 0) bytes.set([0xb3, 0x11].slice(0, bytes.length));
+      // The callback comes in the same turn, so awaiting only that would block the node's renewals.
       await new Promise<void>((resolve) =>
-        socket.send(bytes, Number(port), '127.0.0.1', () => resolve()),
+        socket.send(bytes, Number(port), '127.0.0.1', () => setImmediate(resolve)),
       );
     }
     await expect
