@@ -52,6 +52,8 @@ export class RebootGuard {
   readonly #crashedOn = new Map<string, string>();
   /** The voters that each node has been shown to reach. */
   readonly #reach = new Map<string, ReadonlySet<string>>();
+  /** The term of each lease that had too few votes at the last look; null before the first. */
+  #shortOfVotes: ReadonlyMap<string, number> | null = null;
 
   constructor(on: Pick<Internals, 'port' | 'placement'>) {
     this.#on = on;
@@ -179,9 +181,27 @@ export class RebootGuard {
     const cutOff =
       [...leaders].find(lacksQuorum) ??
       (votesHere && voters.every(lacksQuorum) ? voters[0] : undefined);
-    if (cutOff === undefined) return null;
+    if (cutOff === undefined) return votesHere ? this.#leaseAtRisk(view, voters) : null;
     const unreached = view.willing.filter((voter) => !this.#reach.get(cutOff)?.has(voter));
     return `without it, ${cutOff} would have no quorum (${needed} of ${survey.voters.length} voters are needed${causesOf(view, { 'it gets no vote from': unreached })})`;
+  }
+
+  /** A restarted voter answers long before a busy leader has its vote for every name again. */
+  #leaseAtRisk({ survey, here, needed }: View, voters: readonly string[]): string | null {
+    const before = this.#shortOfVotes;
+    const short = new Map<string, number>();
+    this.#shortOfVotes = short;
+    let obstacle: string | null = null;
+    for (const [name, { leader, term, backers }] of survey.elections) {
+      if (leader === null || here.has(leader)) continue;
+      const missing = voters.filter((one) => survey.backed.has(one) && !backers.includes(one));
+      if (voters.length - missing.length >= needed) continue;
+      short.set(name, term);
+      // A lease that begins or ends during a survey also lacks votes, but only in that one.
+      if (before === null || before.get(name) === term)
+        obstacle ??= `without it, ${leader} would lose ${name} (no vote yet from: ${missing.join(', ')}); try again shortly`;
+    }
+    return obstacle;
   }
 
   #isTaken(name: string, { survey, members, here, besideCordon }: View): boolean {

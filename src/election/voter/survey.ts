@@ -31,7 +31,9 @@ export function* surveyedParts(
   let room = emptyRoom;
   let parts = 1;
   for (const name of first) {
-    const { bids, lead } = nameStates.get(name)!;
+    const { bids, lead: hold } = nameStates.get(name)!;
+    // A hold kept from an earlier session renews no lease until its leader claims it (session.S2).
+    const lead = hold?.number === 0 ? null : hold;
     const record = records.of(name);
     const surveyed: SurveyedName = {
       name,

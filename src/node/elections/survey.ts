@@ -17,6 +17,8 @@ const SURVEY_MS = 8_000;
 export interface Surveyed {
   leader: string | null;
   term: number;
+  /** The voters at which the leader holds the name in that term. */
+  backers: string[];
   candidates: number;
   record: SavedRecord | null;
 }
@@ -158,6 +160,7 @@ export class Surveyor {
       elections.set(name, {
         leader,
         term: leader === null ? 0 : term,
+        backers: [],
         candidates: 1,
         record: null,
       });
@@ -182,11 +185,18 @@ function take(
   for (const { name, bids, leader, term, record } of answer.names) {
     if ((bids === 0 && record === null) || name === VOTERS) continue;
     const names = bids === 0 ? unclaimed : elections;
-    const known = names.get(name) ?? { leader: null, term: 0, candidates: 0, record: null };
+    const known = names.get(name) ?? {
+      leader: null,
+      term: 0,
+      backers: [],
+      candidates: 0,
+      record: null,
+    };
     if (names.size < 2 * NAMES_MAX) names.set(name, known);
     known.candidates = Math.max(known.candidates, bids);
     if (leader !== '' && names.has(name)) cursor.leaders.add(leader);
-    if (leader !== '' && term > known.term) Object.assign(known, { leader, term });
+    if (leader !== '' && term > known.term) Object.assign(known, { leader, term, backers: [] });
+    if (leader === known.leader && term === known.term) known.backers.push(answer.from);
     if (record !== null && (known.record === null || isLater(record, known.record)))
       known.record = record;
   }
