@@ -90,7 +90,7 @@ const BUGS: readonly Omit<Mutant, 'workload'>[] = [
     bug: 'a machine may go although those that stay do not reach each other',
     seed: 6,
     file: GUARD,
-    find: 'if (cutOff === undefined) return null;',
+    find: 'if (cutOff === undefined) return votesHere ? this.#leaseAtRisk(view, voters) : null;',
     replace: 'return null;',
   },
 ];
