@@ -51,7 +51,7 @@ const projects = [
     env: { TEST_THREAD: '1' },
     include: [
       'test/{leadership,jobs,status}/**/*.test.ts',
-      'test/cli/cordon.test.ts',
+      'test/maintenance/cordon.test.ts',
       'test/guest/{arguments,user-code}.test.ts',
       'test/node/{close,cluster-node,leader-info,status,voters}.test.ts',
     ],

@@ -4,7 +4,7 @@ import * as rules from './options/method-rules.ts';
 import { CAMPAIGN_OPTIONS, type CampaignOptions, Campaigns, busy } from './leadership/campaigns.ts';
 import type { Address } from './common/address.ts';
 import { ms } from './common/clocks.ts';
-import { isControls } from './common/controls-name.ts';
+import { isControls } from './common/names/controls-name.ts';
 import { type Member, type Tags, instanceOf } from './common/member.ts';
 import { EVENT_NAMES, type NodeEvents } from './node/events/types.ts';
 import type { Health } from './node/diagnostics/health.ts';

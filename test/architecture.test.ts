@@ -23,8 +23,8 @@ describe('the source code', () => {
   });
 
   it('gives the simulator no access to sockets or to the machine, even through other files', () => {
-    for (const entry of filesBelow('sim').filter((path) => !path.startsWith('sim/runner/'))) {
-      // Only an `import()` may load files from sim/runner, the one place for files and threads.
+    for (const entry of filesBelow('sim').filter((path) => !path.startsWith('sim/harness/'))) {
+      // Only an `import()` may load files from sim/harness, the one place for files and threads.
       const reached = reach(entry, sources, ({ dynamic }) => !dynamic);
       for (const [target, path] of reached) {
         expect(
@@ -87,8 +87,8 @@ describe('the source code', () => {
       'web/main.tsx',
       'sim/index.ts',
       'sim/testing/index.ts',
-      'sim/runner/worker.ts',
-      'sim/runner/explore-worker.ts',
+      'sim/harness/worker.ts',
+      'sim/harness/explore-worker.ts',
     ];
     const reached = new Set(
       entries.flatMap((entry) => [...reach(entry, sources, () => true).keys()]),

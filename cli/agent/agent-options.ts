@@ -7,7 +7,7 @@ import { isNeverEligible } from '../../src/options/election-options.ts';
 import type { NodeOptions, NodeSettings } from '../../src/options/options.ts';
 import { UsageError } from '../common/output.ts';
 import type { ConfigurableCommand } from '../common/environment.ts';
-import { pathProblem } from '../../src/admin/sockets.ts';
+import { pathProblem } from '../../src/admin/sockets/sockets.ts';
 import { type FlagsOf, addFlags, readFlags } from '../common/flag-table.ts';
 import { DEPRECATED_FLAGS, DEPRECATED_HEADING } from '../deprecated.ts';
 import { LEAD_FLAGS, NODE_FLAGS, flagOf } from './option-flags.ts';

@@ -4,7 +4,7 @@ import { checkCandidacy } from '../../src/options/election-options.ts';
 import { us } from '../../src/common/clocks.ts';
 import { BellwetherError } from '../../src/common/errors.ts';
 import { handoverMsOf } from '../../src/common/replicas.ts';
-import { IDLE_TAG } from '../../src/common/reserved-tags.ts';
+import { IDLE_TAG } from '../../src/common/tags/reserved-tags.ts';
 import { openNode } from '../../src/startup/create-node.ts';
 import { startOnFreePort } from '../../src/platform/multi-process/choose-port.ts';
 import type { Lease } from '../../src/leadership/lease.ts';
@@ -12,8 +12,12 @@ import type { LocalNode } from '../../src/node/local-node.ts';
 import type { NodeSettings } from '../../src/options/options.ts';
 import type { Transport } from '../../src/transport/transport.ts';
 import { type AgentFlags, type AgentPlan, addAgentOptions, planAgent } from './agent-options.ts';
-import { type Controlled, runControl } from '../../src/admin/control.ts';
-import { DRAIN_DEFAULT_MS, DRAIN_MAX_MS, LeaseBroker } from '../../src/admin/lease-broker.ts';
+import { type Controlled, runControl } from '../../src/admin/commands/control.ts';
+import {
+  DRAIN_DEFAULT_MS,
+  DRAIN_MAX_MS,
+  LeaseBroker,
+} from '../../src/admin/leases/lease-broker.ts';
 import { openEndpoints } from './endpoints.ts';
 import { ConfigurableCommand } from '../common/environment.ts';
 import { loggerOf } from './logger.ts';

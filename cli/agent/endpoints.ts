@@ -1,9 +1,9 @@
 import type { AgentPlan } from './agent-options.ts';
-import type { Controlled } from '../../src/admin/control.ts';
+import type { Controlled } from '../../src/admin/commands/control.ts';
 import { ControlServer } from '../../src/admin/control-server.ts';
-import type { Lending } from '../../src/admin/lease-api.ts';
+import type { Lending } from '../../src/admin/leases/lease-api.ts';
 import { type Line, lineOf } from '../common/output.ts';
-import { defaultSocket, noSocket } from '../../src/admin/sockets.ts';
+import { defaultSocket, noSocket } from '../../src/admin/sockets/sockets.ts';
 
 /**
  * Opens an agent's Unix socket and, if the user wants them, its port and its lease socket. If only

@@ -3,17 +3,17 @@ import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { BellwetherError, type ErrorCode } from '../../src/common/errors.ts';
-import { flagWith } from '../../src/common/shell.ts';
+import { flagWith } from '../../src/common/text/shell.ts';
 import { VERSION } from '../../src/common/version.ts';
 import { bare } from '../../src/platform/input/typed-text.ts';
-import type { Answer } from '../../src/admin/control.ts';
+import type { Answer } from '../../src/admin/commands/control.ts';
 import { HTTP_PORT, pathOf, warn } from '../common/flag-values.ts';
 import { UsageError, printable } from '../common/output.ts';
-import { endpointOf } from '../../src/admin/named-pipes.ts';
-import { type LocalAgent, localAgents, siblingSockets } from '../../src/admin/sockets.ts';
+import { endpointOf } from '../../src/admin/sockets/named-pipes.ts';
+import { type LocalAgent, localAgents, siblingSockets } from '../../src/admin/sockets/sockets.ts';
 import { checkOwner, choose, named } from './choose-agent.ts';
 import { askAgentAt, isObject } from '../../src/admin/ask-agent.ts';
-import { untrustedOwner } from '../../src/admin/socket-owner.ts';
+import { untrustedOwner } from '../../src/admin/sockets/socket-owner.ts';
 
 const TIMEOUT_MS = 5_000;
 /**

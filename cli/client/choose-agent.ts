@@ -1,10 +1,10 @@
 import { dirname } from 'node:path';
-import type { LocalAgent } from '../../src/admin/sockets.ts';
+import type { LocalAgent } from '../../src/admin/sockets/sockets.ts';
 import { givenName } from '../../src/common/replicas.ts';
-import { flagWith } from '../../src/common/shell.ts';
-import { areSiblings } from '../../src/common/siblings.ts';
+import { flagWith } from '../../src/common/text/shell.ts';
+import { areSiblings } from '../../src/common/names/siblings.ts';
 import { UsageError } from '../common/output.ts';
-import { untrustedOwner } from '../../src/admin/socket-owner.ts';
+import { untrustedOwner } from '../../src/admin/sockets/socket-owner.ts';
 
 const IN_SERVICE = "call serveAdmin from 'bellwether/admin' in your service";
 const WITHOUT_AGENT =

@@ -1,10 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Command } from 'commander';
-import { IDLE_TAG, ROSTER_TAG } from '../../src/common/reserved-tags.ts';
+import { IDLE_TAG, ROSTER_TAG } from '../../src/common/tags/reserved-tags.ts';
 import type { VotersEvent } from '../../src/node/events/types.ts';
 import type { Health } from '../../src/node/diagnostics/health.ts';
 import type { VotersChanged, VotersView } from '../../src/node/voters/admin.ts';
-import { formatVoter } from '../../src/common/voter-text.ts';
+import { formatVoter } from '../../src/common/text/voter-text.ts';
 import {
   AgentClient,
   type ClientFlags,
@@ -13,7 +13,7 @@ import {
   clientCommand,
 } from './agent-client.ts';
 import { isObject } from '../../src/admin/ask-agent.ts';
-import type { Answer, MemberLine, leaderOf } from '../../src/admin/control.ts';
+import type { Answer, MemberLine, leaderOf } from '../../src/admin/commands/control.ts';
 import { Exit, UsageError, printable, writeLine, writeNow } from '../common/output.ts';
 
 const WAIT_MAX_S = 86_400;

@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
-import { listed } from '../../src/common/words.ts';
+import { listed } from '../../src/common/text/words.ts';
 import { Exit, UsageError } from '../common/output.ts';
-import type { Answer } from '../../src/admin/control.ts';
+import type { Answer } from '../../src/admin/commands/control.ts';
 import type { CordonAnswer } from '../../src/maintenance/cordon-control.ts';
 import { AgentClient, type ClientFlags, clientCommand, lacksCommand } from './agent-client.ts';
 import { print, printAnswer } from './client.ts';

@@ -6,7 +6,7 @@ import { SECRET_BYTES } from '../../src/common/sealing.ts';
 import { keysOf } from '../../src/platform/storage/keys.ts';
 import { AgentClient, type ClientFlags, clientCommand } from './agent-client.ts';
 import { membersAt, print, printAnswer, rowsOf } from './client.ts';
-import type { MemberLine } from '../../src/admin/control.ts';
+import type { MemberLine } from '../../src/admin/commands/control.ts';
 import { UsageError, writeLine } from '../common/output.ts';
 
 const CHECK_MS = 1_000;

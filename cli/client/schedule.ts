@@ -1,12 +1,15 @@
 import { Argument, type Command, InvalidArgumentError } from 'commander';
-import { parseDurationUs } from '../../src/common/duration.ts';
+import { parseDurationUs } from '../../src/common/text/duration.ts';
 import { BellwetherError } from '../../src/common/errors.ts';
 import { DUE_RULE, parseDue } from '../../src/jobs/schedule/due-text.ts';
 import { checkElectionName } from '../../src/options/election-options.ts';
 import { warn } from '../common/flag-values.ts';
 import { UsageError, printable } from '../common/output.ts';
-import type { Answer } from '../../src/admin/control.ts';
-import { type ScheduleControlled, runScheduleControl } from '../../src/admin/schedule-control.ts';
+import type { Answer } from '../../src/admin/commands/control.ts';
+import {
+  type ScheduleControlled,
+  runScheduleControl,
+} from '../../src/admin/commands/schedule-control.ts';
 import {
   type VisitFlags,
   addVisitOptions,

@@ -1,6 +1,6 @@
 import { isIPv6 } from 'node:net';
 import type { Command, Option } from 'commander';
-import { LEADING_ZEROS, hasLeadingZeros } from '../../src/common/typed-address.ts';
+import { LEADING_ZEROS, hasLeadingZeros } from '../../src/common/text/typed-address.ts';
 import { bare, meantPath, readPath } from '../../src/platform/input/typed-text.ts';
 import { UsageError, printable, writeNow } from './output.ts';
 

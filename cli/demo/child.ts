@@ -1,11 +1,11 @@
 import { readSync } from 'node:fs';
-import { messageOf } from '../../src/common/guard.ts';
+import { messageOf } from '../../src/common/call-safely.ts';
 import type { MemberState } from '../../src/common/member.ts';
 import { createUdpTransport } from '../../src/platform/network/udp-socket.ts';
 import type { ClusterStatus } from '../../src/status/cluster-status.ts';
 import { type AgentFlags, planAgent } from '../agent/agent-options.ts';
 import { startAgent, stopper } from '../agent/agent.ts';
-import { runControl } from '../../src/admin/control.ts';
+import { runControl } from '../../src/admin/commands/control.ts';
 import { lineOf, monoMs, writeLine, writeNow } from '../common/output.ts';
 import { faultTransport } from './fault-transport.ts';
 

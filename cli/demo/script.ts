@@ -1,4 +1,4 @@
-import { parseDurationUs } from '../../src/common/duration.ts';
+import { parseDurationUs } from '../../src/common/text/duration.ts';
 
 /** What a key or a script can do to a node. */
 export const VERBS = ['kill', 'pause', 'resume', 'restart', 'resign', 'partition', 'heal'] as const;

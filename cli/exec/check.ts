@@ -1,5 +1,5 @@
 import { type ChildProcess, spawn } from 'node:child_process';
-import { duration } from '../../src/common/words.ts';
+import { duration } from '../../src/common/text/words.ts';
 import { withoutSettings } from '../common/environment.ts';
 import { CommandProcesses } from './guard/command-processes.ts';
 

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { ServiceBoard } from '../../src/admin/service-board.ts';
+import { ServiceBoard } from '../../src/admin/leases/service-board.ts';
 import { ms } from '../../src/common/clocks.ts';
 import type { BellwetherError } from '../../src/common/errors.ts';
 import { openNode } from '../../src/startup/create-node.ts';

@@ -1,4 +1,4 @@
-import { shortText } from '../../src/common/short-text.ts';
+import { shortText } from '../../src/common/text/short-text.ts';
 import type { Facts } from '../../src/history/note.ts';
 import type { CommandEnding } from './guard/guarded-command.ts';
 

@@ -1,5 +1,5 @@
 import type { Member } from '../../src/common/member.ts';
-import { IDLE_TAG } from '../../src/common/reserved-tags.ts';
+import { IDLE_TAG } from '../../src/common/tags/reserved-tags.ts';
 import type { AgentNode } from '../../src/admin/agent-node.ts';
 
 /** Whether `leader` is an agent that leads the election by itself, and so runs nothing for it. */

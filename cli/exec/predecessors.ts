@@ -1,4 +1,4 @@
-import { releasedTermOf } from '../../src/admin/service-board.ts';
+import { releasedTermOf } from '../../src/admin/leases/service-board.ts';
 import type { LocalNode } from '../../src/node/local-node.ts';
 import type { Predecessor } from './address/claim.ts';
 

@@ -1,7 +1,7 @@
 import { Command, Option } from 'commander';
 import type { Exploration } from '../../sim/model-checking/explore.ts';
 import { type StartName, ALL_STARTS } from '../../sim/model-checking/all-starts.ts';
-import { exploreAll } from '../../sim/runner/explorer.ts';
+import { exploreAll } from '../../sim/harness/explorer.ts';
 import { Exit, writeLine, writeNow } from '../common/output.ts';
 import {
   changingLine,

@@ -1,9 +1,9 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Mutant } from '../../sim/runner/mutant.ts';
-import { openWorker } from '../../sim/runner/pool.ts';
+import type { Mutant } from '../../sim/harness/mutant.ts';
+import { openWorker } from '../../sim/harness/pool.ts';
 import { scenarioOfPlan } from '../../sim/scenario/scenario-of-plan.ts';
-import { shrinkPlan, signatureOf } from '../../sim/runner/shrink.ts';
+import { shrinkPlan, signatureOf } from '../../sim/harness/shrink.ts';
 import type { Plan } from '../../sim/index.ts';
 import { withFile, writeText } from './options.ts';
 

@@ -1,8 +1,8 @@
 import { Command } from 'commander';
-import { SCHEMA, readScenario, scenarioNames } from '../../sim/runner/files.ts';
+import { SCHEMA, readScenario, scenarioNames } from '../../sim/harness/files.ts';
 import { JUDGED_AFTER } from '../../sim/invariants/invariants.ts';
 import { INVARIANTS } from '../../sim/index.ts';
-import { readCatalogue } from '../../sim/runner/threads.ts';
+import { readCatalogue } from '../../sim/harness/threads.ts';
 import { readOwnFile } from '../../src/platform/installation.ts';
 import { writeLine, writeNow } from '../common/output.ts';
 import { SimExit, SimUsage } from './options.ts';

@@ -1,6 +1,6 @@
 import { Command } from 'commander';
-import { readScenario, scenarioNames } from '../../sim/runner/files.ts';
-import { type Score, checkMutants, medianOf, scoreMutants } from '../../sim/runner/score.ts';
+import { readScenario, scenarioNames } from '../../sim/harness/files.ts';
+import { type Score, checkMutants, medianOf, scoreMutants } from '../../sim/harness/score.ts';
 import { writeLine, writeNow } from '../common/output.ts';
 import { SimExit, allMutants, jobsOf, mutantOf, progress, wholeNumber } from './options.ts';
 

@@ -1,12 +1,12 @@
 import { Option } from 'commander';
 import { writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
-import { parseDurationUs } from '../../src/common/duration.ts';
-import { messageOf } from '../../src/common/guard.ts';
+import { parseDurationUs } from '../../src/common/text/duration.ts';
+import { messageOf } from '../../src/common/call-safely.ts';
 import type { PresetName } from '../../src/options/presets.ts';
-import type { Mutant } from '../../sim/runner/mutant.ts';
-import { readCatalogue } from '../../sim/runner/threads.ts';
-import type { SweepReport } from '../../sim/runner/summary.ts';
+import type { Mutant } from '../../sim/harness/mutant.ts';
+import { readCatalogue } from '../../sim/harness/threads.ts';
+import type { SweepReport } from '../../sim/harness/summary.ts';
 import { NODES_DRAWN, type Wanted } from '../../sim/plan/generate.ts';
 import { Exit, rewriteLine, writeNow } from '../common/output.ts';
 import { SAME_REQUEST_MS } from '../common/stop-signals.ts';

@@ -1,6 +1,6 @@
 import { Command } from 'commander';
 import { PICTURES, draw, legend, tellPicture } from '../../sim/app/pictures.ts';
-import { readScenario } from '../../sim/runner/files.ts';
+import { readScenario } from '../../sim/harness/files.ts';
 import { writeLine, writeNow } from '../common/output.ts';
 import { SimExit, SimUsage } from './options.ts';
 

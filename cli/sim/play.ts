@@ -3,7 +3,7 @@ import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { loadScenario } from '../../sim/runner/files.ts';
+import { loadScenario } from '../../sim/harness/files.ts';
 import { pageWith } from '../../src/page/html.ts';
 import { openBrowser } from '../common/browser.ts';
 import { writeNow } from '../common/output.ts';

@@ -1,13 +1,13 @@
 import { accessSync, constants, existsSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { Command, Option } from 'commander';
-import { readScenario } from '../../sim/runner/files.ts';
-import { openWorker } from '../../sim/runner/pool.ts';
+import { readScenario } from '../../sim/harness/files.ts';
+import { openWorker } from '../../sim/harness/pool.ts';
 import { scenarioOfPlan } from '../../sim/scenario/scenario-of-plan.ts';
 import { planOfScenario } from '../../sim/scenario/scenario.ts';
-import { shrinkPlan, signatureOf } from '../../sim/runner/shrink.ts';
+import { shrinkPlan, signatureOf } from '../../sim/harness/shrink.ts';
 import { type Plan, planOf } from '../../sim/index.ts';
-import { quoted } from '../../src/common/shell.ts';
+import { quoted } from '../../src/common/text/shell.ts';
 import { PRESETS } from '../../src/options/presets.ts';
 import { writeLine, writeNow } from '../common/output.ts';
 import { nameOfBug, writeScenario } from './keep.ts';

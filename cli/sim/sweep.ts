@@ -1,15 +1,15 @@
 import { Command, Option } from 'commander';
-import { readScenario } from '../../sim/runner/files.ts';
-import { type Task, runTasks, seedTasks } from '../../sim/runner/pool.ts';
+import { readScenario } from '../../sim/harness/files.ts';
+import { type Task, runTasks, seedTasks } from '../../sim/harness/pool.ts';
 import {
   type RunSummary,
   type SweepReport,
   isExcusedTooOften,
   sweepReport,
-} from '../../sim/runner/summary.ts';
+} from '../../sim/harness/summary.ts';
 import { type Plan, Trace, firstDifference, planOf, runPlan } from '../../sim/index.ts';
 import { counted, duration } from '../../sim/run/numbers.ts';
-import { quoted } from '../../src/common/shell.ts';
+import { quoted } from '../../src/common/text/shell.ts';
 import { PRESETS } from '../../src/options/presets.ts';
 import { Exit, writeLine, writeNow } from '../common/output.ts';
 import { focusedSeeds } from './focus.ts';

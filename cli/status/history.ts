@@ -1,6 +1,6 @@
 import { type Command, InvalidArgumentError } from 'commander';
 import { isObject } from '../../src/admin/ask-agent.ts';
-import { listed } from '../../src/common/words.ts';
+import { listed } from '../../src/common/text/words.ts';
 import type { History } from '../../src/history/entries.ts';
 import { checkElectionName } from '../../src/options/election-options.ts';
 import {

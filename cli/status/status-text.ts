@@ -5,7 +5,7 @@ import type {
   ElectionStatus,
   MemberStatus,
 } from '../../src/status/cluster-status.ts';
-import { age } from '../../src/common/words.ts';
+import { age } from '../../src/common/text/words.ts';
 import { isManual } from '../../src/jobs/schedule/schedule-controls.ts';
 import { rowsOf } from '../client/client.ts';
 

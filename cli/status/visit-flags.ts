@@ -1,5 +1,5 @@
 import { type Command, Option } from 'commander';
-import { flagWith } from '../../src/common/shell.ts';
+import { flagWith } from '../../src/common/text/shell.ts';
 
 export interface VisitFlags {
   readonly join?: readonly string[];

@@ -3,7 +3,7 @@ import type { ClusterNode } from '../../src/cluster-node.ts';
 import { ms } from '../../src/common/clocks.ts';
 import { BellwetherError } from '../../src/common/errors.ts';
 import { silentLogger } from '../../src/common/logger.ts';
-import { VISITOR_PREFIX } from '../../src/common/visitors.ts';
+import { VISITOR_PREFIX } from '../../src/common/names/visitors.ts';
 import { internalsOf } from '../../src/internals.ts';
 import { createNode } from '../../src/startup/create-node.ts';
 import type { NodeOptions } from '../../src/options/options.ts';

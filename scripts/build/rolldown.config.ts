@@ -33,8 +33,8 @@ const LIBRARY = {
 const PROGRAMS = {
   'cli/main': 'cli/main.ts',
   'lib/child': 'cli/demo/child.ts',
-  'lib/worker': 'sim/runner/worker.ts',
-  'lib/explore-worker': 'sim/runner/explore-worker.ts',
+  'lib/worker': 'sim/harness/worker.ts',
+  'lib/explore-worker': 'sim/harness/explore-worker.ts',
 };
 
 /** Loading these chunks is most of a service's start. */

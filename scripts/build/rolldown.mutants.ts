@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { Plugin, RolldownOptions } from 'rolldown';
 import { parseAst } from 'rolldown/parseAst';
-import type { Catalogue } from '../../sim/runner/threads.ts';
+import type { Catalogue } from '../../sim/harness/threads.ts';
 import { DIRECTED } from '../../test/directed/index.ts';
 import { MUTANTS } from '../../test/mutants/index.ts';
 import { ROOT } from './root.ts';
@@ -58,7 +58,7 @@ const catalogue: Plugin = {
  * which loads a bundle far sooner than hundreds of modules.
  */
 export const mutantWorkers: RolldownOptions = {
-  input: [built('test/mutants/worker.ts'), built('sim/runner/explore-worker.ts')],
+  input: [built('test/mutants/worker.ts'), built('sim/harness/explore-worker.ts')],
   platform: 'node',
   plugins: [patchable, catalogue],
   output: { dir: 'dist/mutants', cleanDir: true, comments: false },

@@ -28,7 +28,7 @@ export async function planFor(options: CommonOptions<Resources>): Promise<Plan> 
   if (isPlan(scenario)) return scenario;
   // Only these modules read files, and load the schema.
   if (typeof scenario === 'string')
-    return (await import('../runner/files.ts')).readScenario(scenario, seed).plan;
+    return (await import('../harness/files.ts')).readScenario(scenario, seed).plan;
   const { planOfScenario } = await import('../scenario/scenario.ts');
   return planOfScenario(currentScenario(scenario).scenario, seed).plan;
 }

@@ -1,4 +1,4 @@
-import { byName } from '../../src/common/words.ts';
+import { byName } from '../../src/common/text/words.ts';
 import { Observer } from '../invariants/observer.ts';
 import { observePrograms, worldWithPrograms } from '../jobs/program-world.ts';
 import { Trace } from '../kernel/trace.ts';
@@ -44,7 +44,7 @@ export async function simulate<R extends Resources = DefaultResources>(
   const given = options as unknown as AnyOptions<Resources>;
   const plan = startingAt(await planFor(given), given.now);
   const method = methodOf(given, plan);
-  const { HookedWaits } = await import('../runner/real-waits.ts');
+  const { HookedWaits } = await import('../harness/real-waits.ts');
   const turn = lastTurn.then(async () => {
     const realWaits = new HookedWaits();
     try {
@@ -55,7 +55,7 @@ export async function simulate<R extends Resources = DefaultResources>(
   });
   lastTurn = Promise.allSettled([turn]).then(() => {});
   const { report, page } = await turn;
-  if (page !== null) (await import('../runner/report-file.ts')).writeReportPage(given.html!, page);
+  if (page !== null) (await import('../harness/report-file.ts')).writeReportPage(given.html!, page);
   return report;
 }
 

@@ -1,5 +1,5 @@
 import type { ClusterNode } from '../../src/cluster-node.ts';
-import type { CordonState } from '../../src/common/cordon.ts';
+import type { CordonState } from '../../src/common/tags/cordon.ts';
 import { majorityOf } from '../../src/common/majority.ts';
 import { untilAborted } from '../../src/waiting.ts';
 import type { LocalNode } from '../../src/node/local-node.ts';

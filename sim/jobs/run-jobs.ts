@@ -1,4 +1,4 @@
-import { isNote } from '../../src/common/controls-name.ts';
+import { isNote } from '../../src/common/names/controls-name.ts';
 import { excuseFor } from '../invariants/excuses.ts';
 import { Observer } from '../invariants/observer.ts';
 import { Trace, type TraceLevel } from '../kernel/trace.ts';

@@ -1,5 +1,5 @@
 import type * as v from 'valibot';
-import { parseDurationUs } from '../../src/common/duration.ts';
+import { parseDurationUs } from '../../src/common/text/duration.ts';
 import type { ApplicationPlan, NodePlan, Noise, Plan, Step, Target } from '../plan/plan.ts';
 import type { node, scenarioSchema } from './scenario-schema.ts';
 import type { StepIn } from './step-schema.ts';

@@ -1,4 +1,4 @@
-import { parseDurationUs } from '../../src/common/duration.ts';
+import { parseDurationUs } from '../../src/common/text/duration.ts';
 import type { StepIn } from './step-schema.ts';
 
 /* Limits on the size of a scenario. Each is checked before the work that it bounds. */

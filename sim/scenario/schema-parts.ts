@@ -1,5 +1,5 @@
 import * as v from 'valibot';
-import { DURATION_PATTERN } from '../../src/common/duration.ts';
+import { DURATION_PATTERN } from '../../src/common/text/duration.ts';
 
 /* The building blocks of the scenario schema, and its error messages. */
 

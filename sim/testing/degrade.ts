@@ -1,5 +1,5 @@
 import { us } from '../../src/common/clocks.ts';
-import { parseDurationUs } from '../../src/common/duration.ts';
+import { parseDurationUs } from '../../src/common/text/duration.ts';
 import { Arguments, type Schema, oneOf, rule } from '../../src/options/arguments.ts';
 import { optionsError } from '../../src/options/election-options.ts';
 import { type Degradation, LINK_DELAY_MAX_MS } from '../kernel/degraded-links.ts';

@@ -1,5 +1,5 @@
 import { us } from '../../src/common/clocks.ts';
-import { parseDurationUs } from '../../src/common/duration.ts';
+import { parseDurationUs } from '../../src/common/text/duration.ts';
 import type { ClusterNode } from '../../src/cluster-node.ts';
 import type { LocalNode } from '../../src/node/local-node.ts';
 import type { NodeOptions } from '../../src/options/options.ts';

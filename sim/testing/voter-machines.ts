@@ -7,7 +7,7 @@ import {
   loggerOfConsole,
   silentLogger,
 } from '../../src/common/logger.ts';
-import type { CordonState } from '../../src/common/cordon.ts';
+import type { CordonState } from '../../src/common/tags/cordon.ts';
 import { ceilingUs, type ElectionConfig } from '../../src/election/settings.ts';
 import type { CordonStore } from '../../src/node/cordon.ts';
 import { logEvents } from '../../src/node/events/text.ts';

@@ -13,7 +13,7 @@ import type { MembershipConfig } from '../../src/membership/config.ts';
 import type { Membership } from '../../src/membership/membership.ts';
 import type { PartitionElection } from '../../src/election/per-partition/partition-election.ts';
 import type { ChangeObserver } from '../../src/node/change-observer.ts';
-import type { ReplicasWait } from '../../src/common/replica-text.ts';
+import type { ReplicasWait } from '../../src/common/text/replica-text.ts';
 import type { LookUp } from '../../src/node/replicas/seed-list.ts';
 import type { ReplicaSettings } from '../../src/options/options.ts';
 import type { MessageTransport } from '../../src/transport/message-transport.ts';

@@ -1,5 +1,5 @@
 import { Agent, type IncomingMessage, request } from 'node:http';
-import { endpointOf } from './named-pipes.ts';
+import { endpointOf } from './sockets/named-pipes.ts';
 
 /** Far more than the members of the largest cluster need. */
 const ANSWER_MAX_BYTES = 32 * 1_024 * 1_024;

@@ -6,14 +6,20 @@ import { type Address, hostOf, parseAddress, portOf } from '../common/address.ts
 import { BellwetherError } from '../common/errors.ts';
 import { parseJson } from '../common/parse.ts';
 import { onAbort, pause } from '../waiting.ts';
-import { watchAcceptQueue } from './accept-queue.ts';
-import { type Controlled, type Viewed, leaderOf, membersOf, runControl } from './control.ts';
-import { healthView } from './health-view.ts';
-import { historyView } from './history-view.ts';
-import { keepSocket } from './keep-socket.ts';
-import { LEADING, leadingView } from './leading-view.ts';
-import { type Lending, OPERATIONS, answerLease, isLeasePath } from './lease-api.ts';
-import type * as Metrics from './registry.ts';
+import { watchAcceptQueue } from './sockets/accept-queue.ts';
+import {
+  type Controlled,
+  type Viewed,
+  leaderOf,
+  membersOf,
+  runControl,
+} from './commands/control.ts';
+import { healthView } from './views/health-view.ts';
+import { historyView } from './views/history-view.ts';
+import { keepSocket } from './sockets/keep-socket.ts';
+import { LEADING, leadingView } from './views/leading-view.ts';
+import { type Lending, OPERATIONS, answerLease, isLeasePath } from './leases/lease-api.ts';
+import type * as Metrics from './views/registry.ts';
 import {
   type Answerer,
   BODY_MAX,
@@ -25,15 +31,15 @@ import {
   readBody,
   respond,
 } from './reply.ts';
-import { statusOf } from './status-view.ts';
-import { PROCESS, type SharedPort } from './shared-port.ts';
+import { statusOf } from './views/status-view.ts';
+import { PROCESS, type SharedPort } from './sockets/shared-port.ts';
 import {
   type SocketSetting,
   listen,
   listenAt,
   removeEarlierSockets,
   restoreDirectory,
-} from './sockets.ts';
+} from './sockets/sockets.ts';
 
 /** How many connections the port keeps, so that the node does not run out of file descriptors. */
 const CONNECTIONS_MAX = 64;
@@ -139,7 +145,7 @@ export class ControlServer {
       requestTimeout: REQUEST_WITHIN_MS,
       connectionsCheckingInterval: 1_000,
     };
-    this.#metrics ??= await import('./registry.ts');
+    this.#metrics ??= await import('./views/registry.ts');
     const { pageViews } = await import('./live/page-views.ts');
     this.#throwIfClosed();
     const ofPage = pageViews(this.#on);
@@ -216,7 +222,7 @@ export class ControlServer {
       if (signal.aborted) remove();
       this.#throwIfClosed();
     };
-    this.#metrics ??= await import('./registry.ts');
+    this.#metrics ??= await import('./views/registry.ts');
     onAbort(signal, () => remove());
     await open();
     const reopen = (): Promise<void> => {

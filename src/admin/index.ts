@@ -6,11 +6,11 @@ import { internalsOf } from '../internals.ts';
 import { optionsError } from '../options/election-options.ts';
 import { agentNodeOf } from './agent-node.ts';
 import { ControlServer } from './control-server.ts';
-import type { Controlled } from './control.ts';
-import type { Lending } from './lease-api.ts';
-import { LeaseBroker } from './lease-broker.ts';
-import { SharedPort } from './shared-port.ts';
-import { defaultSocket, noSocket, pathProblem, socketOfProcess } from './sockets.ts';
+import type { Controlled } from './commands/control.ts';
+import type { Lending } from './leases/lease-api.ts';
+import { LeaseBroker } from './leases/lease-broker.ts';
+import { SharedPort } from './sockets/shared-port.ts';
+import { defaultSocket, noSocket, pathProblem, socketOfProcess } from './sockets/sockets.ts';
 import * as is from '../options/arguments.ts';
 
 export interface AdminOptions {

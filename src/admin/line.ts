@@ -1,4 +1,4 @@
-import { duration } from '../common/words.ts';
+import { duration } from '../common/text/words.ts';
 import { type EventFacts, type LogEntry, describeEvent } from '../node/events/text.ts';
 
 /** One line of NDJSON. On Linux, all processes of a host can compare their `mono`. */

@@ -1,6 +1,6 @@
 import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:http';
 import { BellwetherError } from '../common/errors.ts';
-import { messageOf } from '../common/guard.ts';
+import { messageOf } from '../common/call-safely.ts';
 
 /** The longest body. A command is one line, and needs no more. */
 export const BODY_MAX = 4_096;

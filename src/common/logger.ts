@@ -1,4 +1,4 @@
-import { guard } from './guard.ts';
+import { guard } from './call-safely.ts';
 
 /** A logger like pino: the object comes first, then the text. */
 export interface Logger {

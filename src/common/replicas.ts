@@ -1,6 +1,6 @@
 import { hash32 } from './hash.ts';
 import { type Member, type Tags, isRunning } from './member.ts';
-import { SPARE_TAG } from './reserved-tags.ts';
+import { SPARE_TAG } from './tags/reserved-tags.ts';
 
 /*
  * With `minReplicas`, a node is one of identical replicas that come and go. This file has what all

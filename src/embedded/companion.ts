@@ -2,7 +2,7 @@ import {
   type ReleaseDatagrams,
   releaseIfReaped,
   releaseWhenGone,
-} from '../startup/services/release-when-gone.ts';
+} from '../startup/exit/release-when-gone.ts';
 
 // The companion process. It acts on the last line of its standard input, when that input ends. Its
 // argument is the id of the process that started it.

@@ -2,7 +2,7 @@ import { write } from 'node:fs';
 import { setFlagsFromString } from 'node:v8';
 import { runInThisContext } from 'node:vm';
 import { workerData } from 'node:worker_threads';
-import { type WatchdogData, clockOriginUs } from '../startup/services/watchdog-data.ts';
+import { type WatchdogData, clockOriginUs } from '../startup/watchdog/watchdog-data.ts';
 
 // The thread of `onOverrun: 'exit'`. It only reads one shared number, so nothing can delay it, and
 // kills the process when that time has come.

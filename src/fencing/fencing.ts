@@ -16,7 +16,7 @@ import {
 } from './sql-client.ts';
 import { Turn } from './turn.ts';
 import { connectionOf, guardTransaction, transactionEnded } from './transaction-guard.ts';
-import { messageOf } from '../common/guard.ts';
+import { messageOf } from '../common/call-safely.ts';
 
 export type { PooledSqlClient, SqlClient, SqlPool };
 

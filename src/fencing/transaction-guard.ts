@@ -1,4 +1,4 @@
-import { messageOf } from '../common/guard.ts';
+import { messageOf } from '../common/call-safely.ts';
 import type { SqlClient } from './sql-client.ts';
 
 // These symbols are registered, because a connection may pass between copies of this module.

@@ -1,4 +1,4 @@
-import { isShortText } from '../common/short-text.ts';
+import { isShortText } from '../common/text/short-text.ts';
 import { MessageTable, type ValuesOf, field } from '../common/wire/message-table.ts';
 import { Malformed } from '../common/wire/read-fields.ts';
 import { stringBytes } from '../common/wire/wire-size.ts';

@@ -1,4 +1,4 @@
-import { age, duration, listed } from '../common/words.ts';
+import { age, duration, listed } from '../common/text/words.ts';
 import type { ChangeReason, HistoryEntry } from './entries.ts';
 import type { Told } from './merge.ts';
 import type { Note } from './note.ts';

@@ -2,7 +2,7 @@ import { ms } from '../common/clocks.ts';
 import { hash32 } from '../common/hash.ts';
 import { isRunning } from '../common/member.ts';
 import { FIRST_VOTERS_MS } from '../common/replicas.ts';
-import { JOBS_TAG } from '../common/reserved-tags.ts';
+import { JOBS_TAG } from '../common/tags/reserved-tags.ts';
 import type { Warn } from '../common/warnings.ts';
 import type { NodePort } from '../node/port.ts';
 import { type JobProblem, digestIn, encodeJobsTag, problemsIn } from './jobs-tag.ts';

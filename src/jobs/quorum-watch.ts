@@ -1,5 +1,5 @@
 import { ms } from '../common/clocks.ts';
-import { isControls } from '../common/controls-name.ts';
+import { isControls } from '../common/names/controls-name.ts';
 import { replicasOf } from '../common/replicas.ts';
 import type { Campaigns } from '../leadership/campaigns.ts';
 import type { QuorumEvent } from '../node/events/types.ts';

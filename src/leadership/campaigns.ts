@@ -2,7 +2,7 @@ import * as is from '../options/arguments.ts';
 import { priority } from '../options/method-rules.ts';
 import { type CandidateOptions, optionsError } from '../options/election-options.ts';
 import { ms } from '../common/clocks.ts';
-import { isControls } from '../common/controls-name.ts';
+import { isControls } from '../common/names/controls-name.ts';
 import { BellwetherError } from '../common/errors.ts';
 import type { DeprecatedCampaignOptions } from '../deprecated/options.ts';
 import type { Loss, NodePort } from '../node/port.ts';

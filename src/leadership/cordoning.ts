@@ -1,8 +1,8 @@
 import { ms } from '../common/clocks.ts';
-import { type PublishedCordon, REASON_MAX, isCordoned, readCordon } from '../common/cordon.ts';
+import { type PublishedCordon, REASON_MAX, isCordoned, readCordon } from '../common/tags/cordon.ts';
 import { BellwetherError } from '../common/errors.ts';
 import { isRunning } from '../common/member.ts';
-import { areSiblings } from '../common/siblings.ts';
+import { areSiblings } from '../common/names/siblings.ts';
 import { versionNumber } from '../common/version.ts';
 import type { NodePort } from '../node/port.ts';
 import * as is from '../options/arguments.ts';

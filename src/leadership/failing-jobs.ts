@@ -1,4 +1,4 @@
-import { TRIAL_MS } from '../common/cordon.ts';
+import { TRIAL_MS } from '../common/tags/cordon.ts';
 import type { TimerSource } from '../waiting.ts';
 
 /** A job that throws after more than this had worked, and was not waiting for a connection. */

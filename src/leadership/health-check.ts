@@ -1,6 +1,6 @@
-import { guard } from '../common/guard.ts';
+import { guard } from '../common/call-safely.ts';
 import type { Logger } from '../common/logger.ts';
-import { duration } from '../common/words.ts';
+import { duration } from '../common/text/words.ts';
 
 /** With a short lease, a check that opens a connection would never be in time. */
 const TIMEOUT_MIN_MS = 1_000;

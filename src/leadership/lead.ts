@@ -18,7 +18,7 @@ import type { Lease, Tenure } from './lease.ts';
 import { priorityOf } from './rank.ts';
 import { STEP_DOWN_OPTIONS, type StepDownOptions, StepDownPolicy } from './step-down-policy.ts';
 import { type StopSignal, pause } from '../waiting.ts';
-import { shortError } from '../common/short-text.ts';
+import { shortError } from '../common/text/short-text.ts';
 
 /**
  * The work of a leader. It runs until it is done or `lease.signal` aborts. When it returns while

@@ -1,6 +1,6 @@
 import { BellwetherError } from '../common/errors.ts';
 import { CLOCK_TERMS_END } from '../common/step-limit.ts';
-import { blockedAdvice } from '../common/words.ts';
+import { blockedAdvice } from '../common/text/words.ts';
 import type { LostReason } from '../election/host.ts';
 import type { Loss, NodePort } from '../node/port.ts';
 import * as is from '../options/arguments.ts';

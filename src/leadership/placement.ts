@@ -1,5 +1,5 @@
 import { ms } from '../common/clocks.ts';
-import { isCordoned as hasCordon } from '../common/cordon.ts';
+import { isCordoned as hasCordon } from '../common/tags/cordon.ts';
 import { hash32 } from '../common/hash.ts';
 import { type Member, isRunning } from '../common/member.ts';
 import { versionNumber } from '../common/version.ts';

@@ -1,7 +1,7 @@
 import type { ClusterNode } from '../cluster-node.ts';
 import { isRunning } from '../common/member.ts';
-import { areSiblings } from '../common/siblings.ts';
-import { listed } from '../common/words.ts';
+import { areSiblings } from '../common/names/siblings.ts';
+import { listed } from '../common/text/words.ts';
 import type { Internals } from '../internals.ts';
 import type { Cordoned } from '../leadership/cordoning.ts';
 import type { NodePort } from '../node/port.ts';

@@ -1,5 +1,5 @@
 import { ms } from '../common/clocks.ts';
-import { TRIAL_MS, isCordoned, readCordon } from '../common/cordon.ts';
+import { TRIAL_MS, isCordoned, readCordon } from '../common/tags/cordon.ts';
 import { machinesOf } from '../common/machines.ts';
 import { majorityOf } from '../common/majority.ts';
 import { type Member, isRunning } from '../common/member.ts';

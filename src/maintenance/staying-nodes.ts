@@ -1,4 +1,4 @@
-import { isCordoned } from '../common/cordon.ts';
+import { isCordoned } from '../common/tags/cordon.ts';
 import { type Member, isRunning } from '../common/member.ts';
 import { readReplicaTag } from '../common/replicas.ts';
 import type { NodePort } from '../node/port.ts';

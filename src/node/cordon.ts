@@ -1,6 +1,6 @@
-import { type CordonState, cordonTags, readCordon } from '../common/cordon.ts';
+import { type CordonState, cordonTags, readCordon } from '../common/tags/cordon.ts';
 import type { Member } from '../common/member.ts';
-import { areSiblings } from '../common/siblings.ts';
+import { areSiblings } from '../common/names/siblings.ts';
 import { waitFor } from '../waiting.ts';
 import type { NodeDriver } from './driver.ts';
 

@@ -30,7 +30,7 @@ import { PendingChanges } from './pending-changes.ts';
 import { SlowHostWatch } from './diagnostics/slow-host-watch.ts';
 import { NodeTags } from './tags.ts';
 import { Timers } from './timers.ts';
-import { isVisitor } from '../common/visitors.ts';
+import { isVisitor } from '../common/names/visitors.ts';
 import { HISTORY_KIND, type HistoryMessage } from '../history/messages.ts';
 
 /**

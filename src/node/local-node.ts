@@ -1,6 +1,6 @@
 import type { Address } from '../common/address.ts';
 import { ms } from '../common/clocks.ts';
-import { readCordon } from '../common/cordon.ts';
+import { readCordon } from '../common/tags/cordon.ts';
 import type { BellwetherError } from '../common/errors.ts';
 import type { Logger } from '../common/logger.ts';
 import type { Member, Tags } from '../common/member.ts';

@@ -8,7 +8,7 @@ import {
   SHARE_TAG,
   SPARE_TAG,
   isReservedTag,
-} from '../common/reserved-tags.ts';
+} from '../common/tags/reserved-tags.ts';
 import { PARTITION_TEXT_CHARS, partTag } from '../election/per-partition/partition-claim.ts';
 import { TAGS_MAX_BYTES } from '../membership/limits.ts';
 import { tagsBytes, tagsBytesWithReserved } from '../membership/wire/member-update-type.ts';

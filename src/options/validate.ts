@@ -13,7 +13,7 @@ import { LEADER_CLOCK_LAG_US } from '../common/leader-clock.ts';
 import { VOTER_NAMES_LENGTH_MAX } from '../common/limits.ts';
 import { KEYS_MAX, SECRET_BYTES } from '../common/sealing.ts';
 import type { Tags } from '../common/member.ts';
-import { LEADING_ZEROS, hasLeadingZeros } from '../common/typed-address.ts';
+import { LEADING_ZEROS, hasLeadingZeros } from '../common/text/typed-address.ts';
 import { VOTERS_MAX } from '../election/reconfiguration/configuration.ts';
 import { EQUAL_WEIGHTS, areEqual } from '../deprecated/options.ts';
 import { TAGS_MAX_BYTES } from '../membership/limits.ts';
@@ -38,7 +38,7 @@ import { isRecord, nearest, show } from './describe.ts';
 import { priority, tag } from './method-rules.ts';
 import { type NodeOptions, electionTimes, leaseWorthMs, survivedPauseMs } from './options.ts';
 import { PRESETS } from './presets.ts';
-import { isReservedTag } from '../common/reserved-tags.ts';
+import { isReservedTag } from '../common/tags/reserved-tags.ts';
 import { NO_HASH, REPLICA_VOTERS_MAX, replicaTags } from '../common/replicas.ts';
 import { tagsBytesWithReserved } from '../membership/wire/member-update-type.ts';
 

@@ -1,4 +1,4 @@
-import { guard } from '../common/guard.ts';
+import { guard } from '../common/call-safely.ts';
 import {
   GuardedLogger,
   type Logger,

@@ -23,10 +23,10 @@ import { drawBoot } from '../platform/process/boot.ts';
 import { detectMachine } from '../platform/process/machine-id.ts';
 import { createRuntime } from '../platform/runtime.ts';
 import { printWarnings } from './print-warnings.ts';
-import { monitorExceptions } from './services/exception-monitor.ts';
+import { monitorExceptions } from './exit/exception-monitor.ts';
 import type { NodeParts } from './start-node.ts';
 import { findRealTime, realTime } from '../platform/real-time.ts';
-import { closeAfterDisconnect } from './services/close-after-disconnect.ts';
+import { closeAfterDisconnect } from './exit/close-after-disconnect.ts';
 
 /**
  * Opens a node and joins the cluster over UDP.

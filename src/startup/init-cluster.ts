@@ -1,7 +1,7 @@
 import { randomInt } from 'node:crypto';
 import { BellwetherError } from '../common/errors.ts';
 import { silentLogger } from '../common/logger.ts';
-import { removal } from '../common/shell.ts';
+import { removal } from '../common/text/shell.ts';
 import { withoutWarnings } from '../options/arguments.ts';
 import { object } from '../options/method-rules.ts';
 import { checkedSettings } from './create-node.ts';

@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import { BellwetherError } from '../common/errors.ts';
-import { commandLine } from '../common/shell.ts';
+import { commandLine } from '../common/text/shell.ts';
 import type { PersistentState } from '../election/persistence.ts';
 import type { ElectionConfig } from '../election/settings.ts';
 import { withGivenVoters } from '../node/diagnostics/join-errors.ts';

@@ -1,9 +1,9 @@
 import type { Worker } from 'node:worker_threads';
-import { messageOf } from '../common/guard.ts';
+import { messageOf } from '../common/call-safely.ts';
 import type { Logger } from '../common/logger.ts';
 import type { NodePort } from '../node/port.ts';
 import type { NodeOptions, NodeSettings } from '../options/options.ts';
-import { releaseInExitHook } from './services/release-in-exit-hook.ts';
+import { releaseInExitHook } from './exit/release-in-exit-hook.ts';
 import { createRuntime } from '../platform/runtime.ts';
 import { applicationChannel, createChannel } from '../platform/thread/channel.ts';
 import { applicationClocks } from '../platform/thread/shared-clocks.ts';

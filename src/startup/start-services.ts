@@ -11,12 +11,12 @@ import type { Keys } from '../platform/storage/keys.ts';
 import type { StateDirectory } from '../platform/storage/state-directory.ts';
 import type { DatagramMessageTransport } from '../transport/message-transport.ts';
 import type { Zones } from '../transport/zones.ts';
-import { type ReleaseDatagrams, startCompanion } from './services/companion.ts';
-import { updateReleaseDatagrams } from './services/release-datagrams.ts';
-import { releaseInExitHook } from './services/release-in-exit-hook.ts';
-import type { Succession } from './services/succession.ts';
-import { startWatchdogThread } from './services/watchdog-thread.ts';
-import { Watchdog } from './services/watchdog.ts';
+import { type ReleaseDatagrams, startCompanion } from './exit/companion.ts';
+import { updateReleaseDatagrams } from './exit/release-datagrams.ts';
+import { releaseInExitHook } from './exit/release-in-exit-hook.ts';
+import type { Succession } from './multi-process/succession.ts';
+import { startWatchdogThread } from './watchdog/watchdog-thread.ts';
+import { Watchdog } from './watchdog/watchdog.ts';
 
 interface ServiceParts {
   readonly keys: Keys | null;

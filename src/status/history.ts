@@ -1,5 +1,5 @@
 import { ms } from '../common/clocks.ts';
-import { parseDurationUs } from '../common/duration.ts';
+import { parseDurationUs } from '../common/text/duration.ts';
 import { BellwetherError } from '../common/errors.ts';
 import type { History, HistoryOptions, RunEntry } from '../history/entries.ts';
 import { rosterOf } from '../jobs/roster/roster.ts';

@@ -1,4 +1,4 @@
-import { commandLine } from '../common/shell.ts';
+import { commandLine } from '../common/text/shell.ts';
 import type { Survey } from '../node/elections/survey.ts';
 import type {
   ClusterSchedule,

@@ -1,14 +1,14 @@
 import { type Member, isRunning } from '../common/member.ts';
-import { type ReplicasWait, describeWait } from '../common/replica-text.ts';
+import { type ReplicasWait, describeWait } from '../common/text/replica-text.ts';
 import { replicasOf, shortageOf } from '../common/replicas.ts';
-import { commandLine } from '../common/shell.ts';
+import { commandLine } from '../common/text/shell.ts';
 import {
   adviceOnVoter,
   formatVoter,
   isReplaceable,
   NO_VOTERS_ADVICE,
-} from '../common/voter-text.ts';
-import { age } from '../common/words.ts';
+} from '../common/text/voter-text.ts';
+import { age } from '../common/text/words.ts';
 import { quorumOnOneMachine } from '../node/diagnostics/crowded-machine.ts';
 import { unsetClocks } from '../node/diagnostics/unset-clock.ts';
 import type { VoterStatus } from '../node/voters/states.ts';

@@ -1,11 +1,11 @@
 import { ms } from '../common/clocks.ts';
-import { readCordon } from '../common/cordon.ts';
-import { isControls } from '../common/controls-name.ts';
+import { readCordon } from '../common/tags/cordon.ts';
+import { isControls } from '../common/names/controls-name.ts';
 import { BellwetherError } from '../common/errors.ts';
 import { machinesOf } from '../common/machines.ts';
 import type { Tags } from '../common/member.ts';
-import { isReservedTag } from '../common/reserved-tags.ts';
-import { isVisitor } from '../common/visitors.ts';
+import { isReservedTag } from '../common/tags/reserved-tags.ts';
+import { isVisitor } from '../common/names/visitors.ts';
 import type { Jobs } from '../jobs/jobs.ts';
 import { RECORD_PREFIX } from '../jobs/schedule/schedule-record.ts';
 import type { NodePort } from '../node/port.ts';

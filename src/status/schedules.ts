@@ -1,4 +1,4 @@
-import { JOBS_TAG } from '../common/reserved-tags.ts';
+import { JOBS_TAG } from '../common/tags/reserved-tags.ts';
 import { type Member, isRunning } from '../common/member.ts';
 import { OVERRUN_MS, missedAfterMs } from '../jobs/job-watch.ts';
 import { type JobProblem, problemsIn } from '../jobs/jobs-tag.ts';

@@ -1,7 +1,7 @@
 import { type Member, isRunning } from '../common/member.ts';
-import { SERVICES_TAG } from '../common/reserved-tags.ts';
-import { type ServiceState, servicesIn } from '../common/services-tag.ts';
-import { listed } from '../common/words.ts';
+import { SERVICES_TAG } from '../common/tags/reserved-tags.ts';
+import { type ServiceState, servicesIn } from '../common/tags/services-tag.ts';
+import { listed } from '../common/text/words.ts';
 import type { Survey } from '../node/elections/survey.ts';
 import type { CurrentWarning } from './cluster-status.ts';
 import { condition } from './conditions.ts';

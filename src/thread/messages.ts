@@ -1,5 +1,5 @@
 import { BellwetherError, type ErrorCode, type ErrorDetails } from '../common/errors.ts';
-import { messageOf } from '../common/guard.ts';
+import { messageOf } from '../common/call-safely.ts';
 import type { Logger } from '../common/logger.ts';
 import type { LostReason } from '../election/host.ts';
 import type { NodeEvents } from '../node/events/types.ts';

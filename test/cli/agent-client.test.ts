@@ -5,7 +5,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { AgentClient } from '../../cli/client/agent-client.ts';
 import { choose } from '../../cli/client/choose-agent.ts';
 import { askAgentAt, isObject } from '../../src/admin/ask-agent.ts';
-import { defaultSocket, listenAt } from '../../src/admin/sockets.ts';
+import { defaultSocket, listenAt } from '../../src/admin/sockets/sockets.ts';
 
 it('an agent that ends while it is asked is reported without advice on flags that nobody gave', async () => {
   const name = `ending-${process.pid}`;

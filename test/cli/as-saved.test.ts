@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { readScenario } from '../../sim/runner/files.ts';
+import { readScenario } from '../../sim/harness/files.ts';
 import { readTextFile } from '../../src/platform/input/text-file.ts';
 import { Keys } from '../../src/platform/storage/keys.ts';
 

@@ -5,7 +5,7 @@ import { beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { AgentClient } from '../../cli/client/agent-client.ts';
 import { COMMANDS } from '../../cli/commands.ts';
 import { AgentLeases } from '../../cli/exec/via-agent/agent-leases.ts';
-import { listenAt } from '../../src/admin/sockets.ts';
+import { listenAt } from '../../src/admin/sockets/sockets.ts';
 
 const name = `owned-${process.pid}`;
 const USER = 4_711;

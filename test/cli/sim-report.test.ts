@@ -2,7 +2,7 @@ import { runInThisContext } from 'node:vm';
 import { expect, it, vi } from 'vitest';
 import { MUTANTS } from '../mutants/index.ts';
 import { DIRECTED, brokenScript } from '../directed/index.ts';
-import { type Score, checkMutants, isMisfit } from '../../sim/runner/score.ts';
+import { type Score, checkMutants, isMisfit } from '../../sim/harness/score.ts';
 import { interruptible } from '../../cli/sim/options.ts';
 import { tableOf } from '../../cli/sim/mutants.ts';
 

@@ -9,7 +9,7 @@ import { GuardedCommand } from '../../cli/exec/guard/guarded-command.ts';
 const folder = mkdtempSync(join(tmpdir(), 'pipes-'));
 const { platform } = process;
 Object.defineProperty(process, 'platform', { value: 'win32' });
-const { createPipe, endpointOf } = await import('../../src/admin/named-pipes.ts');
+const { createPipe, endpointOf } = await import('../../src/admin/sockets/named-pipes.ts');
 afterAll(() => {
   Object.defineProperty(process, 'platform', { value: platform });
   rmSync(folder, { recursive: true });

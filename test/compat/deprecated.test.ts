@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { addAgentOptions, planAgent } from '../../cli/agent/agent-options.ts';
 import { ConfigurableCommand } from '../../cli/common/environment.ts';
-import { runVoters } from '../../src/admin/voters-control.ts';
+import { runVoters } from '../../src/admin/commands/voters-control.ts';
 import { planOfScenario } from '../../sim/scenario/scenario.ts';
 import { silentLogger } from '../../src/common/logger.ts';
 import { currentScenario } from '../../src/deprecated/scenario.ts';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { Command } from 'commander';
 import { expect, it } from 'vitest';
 import { COMMANDS } from '../../cli/commands.ts';
-import { COMMANDS as AGENT_COMMANDS } from '../../src/admin/control.ts';
+import { COMMANDS as AGENT_COMMANDS } from '../../src/admin/commands/control.ts';
 import { ROUTES } from '../../src/admin/control-server.ts';
 import manifest from '../../package.json' with { type: 'json' };
 import scenarioSchema from '../../sim/scenario.schema.json' with { type: 'json' };

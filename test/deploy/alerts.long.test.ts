@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { Registry } from 'prom-client';
 import { expect, it, onTestFinished } from 'vitest';
-import { ClientJobs } from '../../src/admin/client-jobs.ts';
+import { ClientJobs } from '../../src/admin/leases/client-jobs.ts';
 import { internalsOf } from '../../src/internals.ts';
 import { registerMetrics } from '../../src/platform/metrics.ts';
 import { EPOCH_MS, aborted, startCluster } from '../jobs/cluster.ts';

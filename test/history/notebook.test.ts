@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { unpack } from 'msgpackr';
 import { expect, it } from 'vitest';
-import { shortText } from '../../src/common/short-text.ts';
+import { shortText } from '../../src/common/text/short-text.ts';
 import { Findings } from '../../src/history/findings.ts';
 import { inOrder, tell } from '../../src/history/merge.ts';
 import { HISTORY_KIND, decodeHistory, historyTables } from '../../src/history/messages.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { createTestCluster } from '../../sim/testing/index.ts';
 import type { ClusterNode } from '../../src/cluster-node.ts';
-import { NOTES } from '../../src/common/controls-name.ts';
+import { NOTES } from '../../src/common/names/controls-name.ts';
 import { internalsOf } from '../../src/internals.ts';
 import { noteException } from '../../src/jobs/distribute/crashes/exceptions.ts';
 import { electionOf } from '../../src/jobs/items.ts';

@@ -1,6 +1,6 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { createTestCluster } from '../../sim/testing/index.ts';
-import { runScheduleControl } from '../../src/admin/schedule-control.ts';
+import { runScheduleControl } from '../../src/admin/commands/schedule-control.ts';
 import { IS_THREADED, voters } from '../support/machines.ts';
 import { JobCluster, aborted, startCluster } from './cluster.ts';
 

@@ -1,7 +1,7 @@
 import { getEventListeners } from 'node:events';
 import { expect, it } from 'vitest';
 import { agentNodeOf } from '../../src/admin/agent-node.ts';
-import { LeaseBroker } from '../../src/admin/lease-broker.ts';
+import { LeaseBroker } from '../../src/admin/leases/lease-broker.ts';
 import { internalsOf } from '../../src/internals.ts';
 import { AT_ONCE, BULK_WINDOW } from '../../src/leadership/pacer.ts';
 import { threeVoters } from '../support/machines.ts';

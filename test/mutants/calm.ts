@@ -1,6 +1,6 @@
-import type { Mutant } from '../../sim/runner/mutant.ts';
+import type { Mutant } from '../../sim/harness/mutant.ts';
 
-const CALM = 'src/node/replicas/calm.ts';
+const CALM = 'src/node/replicas/quiet-period.ts';
 const FOUNDING = 'src/node/replicas/founding.ts';
 
 /** Each leaves out one clause of replica.F3, or of what it rests on. */

@@ -1,4 +1,4 @@
-import type { TestedMutant } from '../../sim/runner/mutant.ts';
+import type { TestedMutant } from '../../sim/harness/mutant.ts';
 
 const QUERIES = 'src/platform/network/dns-queries.ts';
 const NAMES = 'src/platform/network/name-service.ts';

@@ -1,4 +1,4 @@
-import type { Mutant } from '../../sim/runner/mutant.ts';
+import type { Mutant } from '../../sim/harness/mutant.ts';
 
 const DOUBT = 'src/election/voter/possible-loss.ts';
 const LISTS = 'src/election/reconfiguration/voter-lists.ts';

@@ -1,4 +1,4 @@
-import type { Mutant } from '../../sim/runner/mutant.ts';
+import type { Mutant } from '../../sim/harness/mutant.ts';
 
 const NAME_STATE = 'src/election/voter/name-state.ts';
 const CANDIDACIES = 'src/election/candidate/candidacies.ts';

@@ -1,4 +1,4 @@
-import type { Mutant } from '../../sim/runner/mutant.ts';
+import type { Mutant } from '../../sim/harness/mutant.ts';
 import { DISK_BUGS } from './disks.ts';
 import { DOUBT_BUGS } from './doubts.ts';
 import { DURABILITY_BUGS } from './durability.ts';

@@ -1,4 +1,4 @@
-import type { Mutant, TestedMutant } from '../../sim/runner/mutant.ts';
+import type { Mutant, TestedMutant } from '../../sim/harness/mutant.ts';
 
 const PLACEMENT = 'src/leadership/placement.ts';
 const GUARD = 'src/maintenance/reboot-guard.ts';
@@ -110,7 +110,7 @@ export const TESTED_MAINTENANCE_BUGS: readonly TestedMutant[] = [
     find: '!this.#isTaken(name, view)',
     replace: '!this.#isTaken(name, view) && false',
     test: [
-      'test/cli/cordon.test.ts',
+      'test/maintenance/cordon.test.ts',
       'lets exactly one of the last two workers go, which ask 1500 ms apart',
     ],
   },

@@ -1,4 +1,4 @@
-import type { Mutant } from '../../sim/runner/mutant.ts';
+import type { Mutant } from '../../sim/harness/mutant.ts';
 
 const CLAIM = 'src/membership/state/member-update.ts';
 const MERGE = 'src/membership/state/merge.ts';

@@ -1,4 +1,4 @@
-import type { Mutant } from '../../sim/runner/mutant.ts';
+import type { Mutant } from '../../sim/harness/mutant.ts';
 
 const DURABLE = 'src/election/voter/durable-state.ts';
 const LOCAL = 'src/election/voter/local-voter.ts';

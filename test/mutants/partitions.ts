@@ -1,4 +1,4 @@
-import type { Mutant } from '../../sim/runner/mutant.ts';
+import type { Mutant } from '../../sim/harness/mutant.ts';
 
 const ELECTION = 'src/election/per-partition/partition-election.ts';
 

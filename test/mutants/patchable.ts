@@ -1,6 +1,6 @@
 import { compileFunction } from 'node:vm';
 import { workerData } from 'node:worker_threads';
-import { type Mutant, applyMutant } from '../../sim/runner/mutant.ts';
+import { type Mutant, applyMutant } from '../../sim/harness/mutant.ts';
 
 const { mutant } = workerData as { readonly mutant: Mutant };
 

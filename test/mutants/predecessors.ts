@@ -1,4 +1,4 @@
-import type { Mutant } from '../../sim/runner/mutant.ts';
+import type { Mutant } from '../../sim/harness/mutant.ts';
 
 const PREDECESSOR = 'src/node/predecessor.ts';
 

@@ -1,4 +1,4 @@
-import type { Mutant, TestedMutant } from '../../sim/runner/mutant.ts';
+import type { Mutant, TestedMutant } from '../../sim/harness/mutant.ts';
 import { CALM_BUGS } from './calm.ts';
 
 const FOUNDING = 'src/node/replicas/founding.ts';

@@ -1,4 +1,4 @@
-import type { Mutant, TestedMutant } from '../../sim/runner/mutant.ts';
+import type { Mutant, TestedMutant } from '../../sim/harness/mutant.ts';
 
 const RUNNER = 'src/jobs/schedule/schedule-runner.ts';
 const STEPS = 'src/jobs/schedule/schedule-steps.ts';

@@ -1,16 +1,16 @@
-import type { TestedMutant } from '../../sim/runner/mutant.ts';
+import type { TestedMutant } from '../../sim/harness/mutant.ts';
 import { TESTED_DNS_BUGS } from './dns.ts';
 import { TESTED_MAINTENANCE_BUGS } from './maintenance.ts';
 import { TESTED_REPLICA_BUGS } from './replicas.ts';
 import { TESTED_SCHEDULE_BUGS } from './schedules.ts';
 
 const GUARD = 'cli/exec/guard/guard.ts';
-const BROKER = 'src/admin/lease-broker.ts';
+const BROKER = 'src/admin/leases/lease-broker.ts';
 const JOURNAL = 'src/platform/storage/journal.ts';
 const EXEC_TESTS = 'test/e2e/cli/exec.long.test.ts';
 const FAILOVER =
   'leaves no command running when another node starts its own, even if exec is killed or stopped';
-const LEASE_TESTS = 'test/cli/lease-api.test.ts';
+const LEASE_TESTS = 'test/admin/lease-api.test.ts';
 const DIRECTORY_TESTS = 'test/platform/storage/state-directory.test.ts';
 
 /** `test/e2e/packaging/mutants.long.test.ts` plants each of these in a copy of the checkout. */

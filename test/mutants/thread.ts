@@ -1,4 +1,4 @@
-import type { Mutant } from '../../sim/runner/mutant.ts';
+import type { Mutant } from '../../sim/harness/mutant.ts';
 
 const BIDS = 'src/node/elections/bids.ts';
 const WATCH = 'src/node/elections/block-watch.ts';

@@ -1,7 +1,7 @@
 import { parentPort } from 'node:worker_threads';
-import type { Task, TaskResult } from '../../sim/runner/pool.ts';
-import { runTask } from '../../sim/runner/run-task.ts';
-import { type RunSummary, internalError } from '../../sim/runner/summary.ts';
+import type { Task, TaskResult } from '../../sim/harness/pool.ts';
+import { runTask } from '../../sim/harness/run-task.ts';
+import { type RunSummary, internalError } from '../../sim/harness/summary.ts';
 import { brokenScript } from '../directed/index.ts';
 
 // The worker for planted bugs. Unlike the shipped one, it also runs scripts.

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { IDLE_TAG } from '../../src/common/reserved-tags.ts';
+import { IDLE_TAG } from '../../src/common/tags/reserved-tags.ts';
 import { NodeTags } from '../../src/node/tags.ts';
 
 it("a hint gives way to the application's tags, and returns when there is room", () => {

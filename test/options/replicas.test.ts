@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { givenName, replicaName } from '../../src/common/replicas.ts';
-import { areSiblings } from '../../src/common/siblings.ts';
+import { areSiblings } from '../../src/common/names/siblings.ts';
 import { isName } from '../../src/common/wire/read-fields.ts';
 import { checkOptions } from '../../src/options/validate.ts';
 

@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { updateReleaseDatagrams } from '../../src/startup/services/release-datagrams.ts';
+import { updateReleaseDatagrams } from '../../src/startup/exit/release-datagrams.ts';
 import { Zones } from '../../src/transport/zones.ts';
 import { localOf } from '../support/local-node.ts';
 import { threeVoters, voters } from '../support/machines.ts';

@@ -1,6 +1,6 @@
 import { beforeEach, expect, it } from 'vitest';
 import type { ClusterNode } from '../../src/cluster-node.ts';
-import { releaseInExitHook } from '../../src/startup/services/release-in-exit-hook.ts';
+import { releaseInExitHook } from '../../src/startup/exit/release-in-exit-hook.ts';
 import { type TestMachines, threeVoters } from '../support/machines.ts';
 import { localOf } from '../support/local-node.ts';
 

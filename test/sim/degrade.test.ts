@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { runPlan, tellRun } from '../../sim/index.ts';
 import { NO_NOISE } from '../../sim/plan/plan.ts';
-import { readScenario } from '../../sim/runner/files.ts';
+import { readScenario } from '../../sim/harness/files.ts';
 import { scenarioOfPlan } from '../../sim/scenario/scenario-of-plan.ts';
 import { planOfScenario } from '../../sim/scenario/scenario.ts';
 import type { World } from '../../sim/world/world.ts';

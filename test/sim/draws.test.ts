@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { shrinkPlan } from '../../sim/runner/shrink.ts';
-import { internalError } from '../../sim/runner/summary.ts';
+import { shrinkPlan } from '../../sim/harness/shrink.ts';
+import { internalError } from '../../sim/harness/summary.ts';
 import { type Plan, planOf } from '../../sim/index.ts';
 import { timingOf } from '../../sim/plan/timings.ts';
 

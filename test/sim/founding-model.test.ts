@@ -2,7 +2,7 @@ import { expect, it, vi } from 'vitest';
 import { explore } from '../../sim/model-checking/explore.ts';
 import { FoundingModel } from '../../sim/model-checking/founding/founding-model.ts';
 import { FOUNDING_STARTS } from '../../sim/model-checking/founding/starts.ts';
-import { Calm } from '../../src/node/replicas/calm.ts';
+import { Calm } from '../../src/node/replicas/quiet-period.ts';
 
 const SLOW = { timeout: 120_000 };
 const RELEASE = { tags: 'release', timeout: 900_000 };

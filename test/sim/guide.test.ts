@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { runPlan } from '../../sim/index.ts';
 import { answerOf } from '../../sim/run/answer.ts';
 import { tellAnswer } from '../../sim/run/report.ts';
-import { readScenario } from '../../sim/runner/files.ts';
+import { readScenario } from '../../sim/harness/files.ts';
 import { planOfScenario } from '../../sim/scenario/scenario.ts';
 import { ROOT } from '../support/source.ts';
 

@@ -1,6 +1,6 @@
 import { expect, it, vi } from 'vitest';
-import * as pool from '../../sim/runner/pool.ts';
-import { scoreMutants } from '../../sim/runner/score.ts';
+import * as pool from '../../sim/harness/pool.ts';
+import { scoreMutants } from '../../sim/harness/score.ts';
 
 // Test files share their modules, so `vi.mock` would come too late after some of them.
 function scoreWhere(fails) {

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { runJobs } from '../../sim/jobs/run-jobs.ts';
 import { MUTANTS } from '../mutants/index.ts';
-import { SHORT_RUN, shortRunOf } from '../../sim/runner/mutant.ts';
+import { SHORT_RUN, shortRunOf } from '../../sim/harness/mutant.ts';
 import { planOf } from '../../sim/plan/generate.ts';
 import { runPlan } from '../../sim/run/run.ts';
 

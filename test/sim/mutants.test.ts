@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { TESTED_MUTANTS } from '../mutants/tested.ts';
-import { checkMutants } from '../../sim/runner/score.ts';
+import { checkMutants } from '../../sim/harness/score.ts';
 import { ROOT } from '../support/source.ts';
 
 it('each bug that a test must find matches one place in the source', async () => {

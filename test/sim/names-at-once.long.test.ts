@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { SHORT_RUN } from '../../sim/runner/mutant.ts';
+import { SHORT_RUN } from '../../sim/harness/mutant.ts';
 import { planOf } from '../../sim/plan/generate.ts';
 import { runPlan } from '../../sim/run/run.ts';
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { replaying } from '../../sim/runner/replays.ts';
+import { replaying } from '../../sim/harness/replays.ts';
 import { planOf, runPlan } from '../../sim/index.ts';
 
 describe('sealed datagrams in the simulator', () => {

@@ -3,7 +3,7 @@ import { planOf } from '../../sim/plan/generate.ts';
 import { scenarioOfPlan } from '../../sim/scenario/scenario-of-plan.ts';
 import { runPlan } from '../../sim/run/run.ts';
 import { planOfScenario } from '../../sim/scenario/scenario.ts';
-import { Calm } from '../../src/node/replicas/calm.ts';
+import { Calm } from '../../src/node/replicas/quiet-period.ts';
 
 /** The three replicas are cut off, and three more start on the other side. */
 const splitWith = (dns: string) =>

@@ -3,7 +3,7 @@ import { toJsonSchema } from '@valibot/to-json-schema';
 import { format, resolveConfig } from 'prettier';
 import { describe, expect, it } from 'vitest';
 import { runPlan } from '../../sim/index.ts';
-import { SCHEMA } from '../../sim/runner/files.ts';
+import { SCHEMA } from '../../sim/harness/files.ts';
 import { ownPath } from '../../src/platform/installation.ts';
 import { scenarioSchema } from '../../sim/scenario/scenario-schema.ts';
 import { planOfScenario } from '../../sim/scenario/scenario.ts';

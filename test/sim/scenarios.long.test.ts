@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { BUGS, readScenario, scenarioNames } from '../../sim/runner/files.ts';
+import { BUGS, readScenario, scenarioNames } from '../../sim/harness/files.ts';
 import type { Scenario } from '../../sim/scenario/scenario-schema.ts';
 import { scenarioOfPlan } from '../../sim/scenario/scenario-of-plan.ts';
 import { ScenarioError, planOfScenario } from '../../sim/scenario/scenario.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { planOf, runPlan } from '../../sim/index.ts';
 import { runJobs } from '../../sim/jobs/run-jobs.ts';
-import { readScenario } from '../../sim/runner/files.ts';
+import { readScenario } from '../../sim/harness/files.ts';
 import { planOfScenario } from '../../sim/scenario/scenario.ts';
 import { cutFault } from '../../sim/timeline/cut-fault.ts';
 import { historiesOf } from '../../sim/timeline/failovers.ts';

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { ClientJobs } from '../../src/admin/client-jobs.ts';
-import { COMMANDS } from '../../src/admin/control.ts';
+import { ClientJobs } from '../../src/admin/leases/client-jobs.ts';
+import { COMMANDS } from '../../src/admin/commands/control.ts';
 import { internalsOf } from '../../src/internals.ts';
 import { noteException } from '../../src/jobs/distribute/crashes/exceptions.ts';
 import { aborted, startCluster } from '../jobs/cluster.ts';

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { ServiceBoard } from '../../src/admin/service-board.ts';
-import { encodeServicesTag, servicesIn } from '../../src/common/services-tag.ts';
+import { ServiceBoard } from '../../src/admin/leases/service-board.ts';
+import { encodeServicesTag, servicesIn } from '../../src/common/tags/services-tag.ts';
 import { internalsOf } from '../../src/internals.ts';
 import { untilAborted } from '../../src/waiting.ts';
 import { startCluster } from '../jobs/cluster.ts';

@@ -167,7 +167,7 @@ const PACKAGES: Readonly<Record<string, readonly string[]>> = {
   croner: ['src/jobs/schedule/due-times.ts'],
   msgpackr: ['src/transport/message-transport.ts'],
   hyperid: ['cli/', 'src/admin/', 'src/platform/process/boot.ts'],
-  valibot: ['sim/runner/', 'sim/scenario/'],
+  valibot: ['sim/harness/', 'sim/scenario/'],
   commander: ['cli/'],
   pino: ['cli/'],
   'prom-client': ['src/platform/metrics.ts', 'src/admin/'],

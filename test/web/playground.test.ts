@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { loadScenario } from '../../sim/runner/files.ts';
+import { loadScenario } from '../../sim/harness/files.ts';
 import { planOfScenario } from '../../sim/scenario/scenario.ts';
 import { historiesOf } from '../../sim/timeline/failovers.ts';
 import { recordPlan } from '../../sim/timeline/record-plan.ts';

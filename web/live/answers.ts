@@ -2,7 +2,7 @@ import { group, rollup, sum } from 'd3-array';
 import { counted } from '../../sim/run/numbers.ts';
 import { namesText } from '../../sim/timeline/words.ts';
 import { isRunning } from '../../src/common/member.ts';
-import { age } from '../../src/common/words.ts';
+import { age } from '../../src/common/text/words.ts';
 import { NO_LEADER } from '../../src/node/diagnostics/no-leader.ts';
 import type {
   ClusterSchedule,

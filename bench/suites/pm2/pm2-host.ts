@@ -3,7 +3,7 @@ import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { siblingPorts } from '../../../src/common/siblings.ts';
+import { siblingPorts } from '../../../src/common/names/siblings.ts';
 import type { Host } from '../../../test/support/hosts.ts';
 
 const PORT = 7946;

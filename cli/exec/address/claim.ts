@@ -1,4 +1,4 @@
-import { messageOf } from '../../../src/common/guard.ts';
+import { messageOf } from '../../../src/common/call-safely.ts';
 import { hostTimers } from '../../../src/platform/host-timers.ts';
 import { pause, waitFor } from '../../../src/waiting.ts';
 import { monoMs } from '../../common/output.ts';

@@ -1,4 +1,4 @@
-import { messageOf } from '../../../src/common/guard.ts';
+import { messageOf } from '../../../src/common/call-safely.ts';
 import type { Warn } from '../../../src/common/warnings.ts';
 import type { Lease } from '../../../src/leadership/lease.ts';
 import { hostTimers } from '../../../src/platform/host-timers.ts';

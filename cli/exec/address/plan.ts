@@ -1,6 +1,6 @@
 import { BlockList, isIP } from 'node:net';
 import { hostOf, parseAddress } from '../../../src/common/address.ts';
-import { messageOf } from '../../../src/common/guard.ts';
+import { messageOf } from '../../../src/common/call-safely.ts';
 import type { NodeSettings } from '../../../src/options/options.ts';
 import { UsageError } from '../../common/output.ts';
 import { ip } from './ip.ts';

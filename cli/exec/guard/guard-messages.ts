@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net';
 import { createInterface } from 'node:readline';
-import type { ReleaseDatagrams } from '../../../src/startup/services/companion.ts';
+import type { ReleaseDatagrams } from '../../../src/startup/exit/companion.ts';
 import type { HeldAddress } from '../address/removal.ts';
 
 /**

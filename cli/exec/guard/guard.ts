@@ -4,14 +4,14 @@ import { LeaderClock } from '../../../src/common/leader-clock.ts';
 import {
   type ReleaseDatagrams,
   releaseWhenGone,
-} from '../../../src/startup/services/release-when-gone.ts';
+} from '../../../src/startup/exit/release-when-gone.ts';
 import { uptimeUs } from '../../../src/platform/process/uptime.ts';
 import { monoMs } from '../../common/output.ts';
 import { type HeldAddress, cleanUpAddress } from '../address/removal.ts';
 import { CommandProcesses } from './command-processes.ts';
 import { type Ending, type GuardOptions, type ToGuard, onMessage, send } from './guard-messages.ts';
 import { TerminalCommand } from './terminal.ts';
-import { messageOf } from '../../../src/common/guard.ts';
+import { messageOf } from '../../../src/common/call-safely.ts';
 
 /**
  * The process between `exec` and its command. It makes sure that no command runs past the lease if

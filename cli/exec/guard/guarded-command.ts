@@ -1,7 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import type { Socket } from 'node:net';
 import { programArgument } from '../../../src/platform/installation.ts';
-import type { ReleaseDatagrams } from '../../../src/startup/services/companion.ts';
+import type { ReleaseDatagrams } from '../../../src/startup/exit/companion.ts';
 import { withoutSettings } from '../../common/environment.ts';
 import { UsageError } from '../../common/output.ts';
 import type { HeldAddress } from '../address/removal.ts';

@@ -5,7 +5,7 @@ import type { ScheduleLease } from '../../../src/jobs/schedule/schedule-host.ts'
 import type { SavedText } from '../../../src/leadership/lease-record.ts';
 import { uptimeUs } from '../../../src/platform/process/uptime.ts';
 import { monoMs } from '../../common/output.ts';
-import type { Granted } from '../../../src/admin/lease-broker.ts';
+import type { Granted } from '../../../src/admin/leases/lease-broker.ts';
 import type { AgentAnswer, AskAgent } from '../../../src/admin/ask-agent.ts';
 
 /** One long timer would not do: timers stand still while the host is suspended. */

@@ -5,9 +5,9 @@ import { hostTimers } from '../../../src/platform/host-timers.ts';
 import { abortsWith, onAbort, pause } from '../../../src/waiting.ts';
 import { AgentClient, type ClientFlags } from '../../client/agent-client.ts';
 import { type Line, UsageError, lineOf, monoMs } from '../../common/output.ts';
-import { type AgentFacts, WAIT_MAX_MS } from '../../../src/admin/lease-api.ts';
-import type { Granted } from '../../../src/admin/lease-broker.ts';
-import { presentSocket } from '../../../src/admin/sockets.ts';
+import { type AgentFacts, WAIT_MAX_MS } from '../../../src/admin/leases/lease-api.ts';
+import type { Granted } from '../../../src/admin/leases/lease-broker.ts';
+import { presentSocket } from '../../../src/admin/sockets/sockets.ts';
 import type { AgentHealth } from './agent-health.ts';
 import { AgentLease } from './agent-lease.ts';
 import {
@@ -17,7 +17,7 @@ import {
   isObject,
 } from '../../../src/admin/ask-agent.ts';
 import { isIdleLeader } from '../idle-leader.ts';
-import { untrustedOwner } from '../../../src/admin/socket-owner.ts';
+import { untrustedOwner } from '../../../src/admin/sockets/socket-owner.ts';
 import { checkOwner } from '../../client/choose-agent.ts';
 import { factsOfWarning } from '../../../src/history/facts.ts';
 import type { AgentNotes } from './agent-notes.ts';

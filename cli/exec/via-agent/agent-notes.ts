@@ -1,5 +1,5 @@
 import type { AskAgent } from '../../../src/admin/ask-agent.ts';
-import type { ClientFacts } from '../../../src/admin/client-notes.ts';
+import type { ClientFacts } from '../../../src/admin/leases/client-notes.ts';
 
 const WITHIN_MS = 1_000;
 

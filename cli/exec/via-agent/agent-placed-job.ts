@@ -4,9 +4,9 @@ import type { Schedule } from '../../../src/jobs/schedule/schedule.ts';
 import { hostTimers } from '../../../src/platform/host-timers.ts';
 import { abortsWith, pause, untilAborted } from '../../../src/waiting.ts';
 import { lineOf } from '../../common/output.ts';
-import type { ScheduleAdvice, ScheduleReport } from '../../../src/admin/client-schedules.ts';
-import { WAIT_MAX_MS } from '../../../src/admin/lease-api.ts';
-import type { Granted } from '../../../src/admin/lease-broker.ts';
+import type { ScheduleAdvice, ScheduleReport } from '../../../src/admin/leases/client-schedules.ts';
+import { WAIT_MAX_MS } from '../../../src/admin/leases/lease-api.ts';
+import type { Granted } from '../../../src/admin/leases/lease-broker.ts';
 import { AgentLease } from './agent-lease.ts';
 import type { AgentLeases } from './agent-leases.ts';
 

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import type { AskAgent } from '../../../src/admin/ask-agent.ts';
-import type { JobReport } from '../../../src/admin/client-jobs.ts';
+import type { JobReport } from '../../../src/admin/leases/client-jobs.ts';
 
 const REPORT_MS = 1_000;
 

@@ -1,5 +1,5 @@
-import type { ServiceAdvice } from '../../../src/admin/service-board.ts';
-import type { ServiceState } from '../../../src/common/services-tag.ts';
+import type { ServiceAdvice } from '../../../src/admin/leases/service-board.ts';
+import type { ServiceState } from '../../../src/common/tags/services-tag.ts';
 import type { AgentLeases } from './agent-leases.ts';
 
 /** The agent forgets a service after five seconds, and at its restart. */

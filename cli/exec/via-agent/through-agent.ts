@@ -12,7 +12,7 @@ import {
   writeNow,
 } from '../../common/output.ts';
 import { codeOfSignal, exitOnStopSignal } from '../../common/stop-signals.ts';
-import { DRAIN_DEFAULT_MS, DRAIN_MAX_MS } from '../../../src/admin/lease-broker.ts';
+import { DRAIN_DEFAULT_MS, DRAIN_MAX_MS } from '../../../src/admin/leases/lease-broker.ts';
 import { RENEW_MS } from '../address/floating-address.ts';
 import { checkLease } from '../address/plan.ts';
 import { AgentHealth } from './agent-health.ts';

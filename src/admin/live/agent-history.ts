@@ -5,7 +5,7 @@ import type { Events } from '../../node/events/events.ts';
 import { onEachEvent } from '../../node/events/text.ts';
 import type { ElectedEvent, LeaderEvent, QuorumEvent } from '../../node/events/types.ts';
 import { lineOf } from '../line.ts';
-import type { Viewed } from '../control.ts';
+import type { Viewed } from '../commands/control.ts';
 import { FollowedElections, LOOK_EVERY_MS } from './followed-elections.ts';
 import { History } from './history.ts';
 

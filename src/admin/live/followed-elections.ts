@@ -1,6 +1,6 @@
 import type { ClusterNode } from '../../cluster-node.ts';
-import { byName } from '../../common/words.ts';
-import { statusOf } from '../status-view.ts';
+import { byName } from '../../common/text/words.ts';
+import { statusOf } from '../views/status-view.ts';
 
 /** A node follows a name for as long as it runs, and each costs it and the voters a little. */
 export const FOLLOWED_MAX = 100;

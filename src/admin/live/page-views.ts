@@ -1,5 +1,5 @@
 import type { IncomingMessage } from 'node:http';
-import type { Viewed } from '../control.ts';
+import type { Viewed } from '../commands/control.ts';
 import { JSON_TEXT, PAGE, type Reply, VIEW_METHODS, notAllowed } from '../reply.ts';
 import { AgentHistory } from './agent-history.ts';
 import { TO_PAGE, pageReply } from './page.ts';

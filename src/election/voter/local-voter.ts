@@ -1,6 +1,6 @@
 import type { Address } from '../../common/address.ts';
 import type { Now } from '../../common/clocks.ts';
-import { isCordoned } from '../../common/cordon.ts';
+import { isCordoned } from '../../common/tags/cordon.ts';
 import type { Random } from '../../common/random.ts';
 import type { ElectionChange, Warn } from '../host.ts';
 import {

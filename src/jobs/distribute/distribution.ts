@@ -1,5 +1,5 @@
 import { ms } from '../../common/clocks.ts';
-import { messageOf } from '../../common/guard.ts';
+import { messageOf } from '../../common/call-safely.ts';
 import type { Campaigns } from '../../leadership/campaigns.ts';
 import { type LeadOptions, lead } from '../../leadership/lead.ts';
 import type { Lease } from '../../leadership/lease.ts';

@@ -1,4 +1,4 @@
-import { messageOf } from '../../common/guard.ts';
+import { messageOf } from '../../common/call-safely.ts';
 import type { Pacer } from '../../leadership/pacer.ts';
 import type { LeaderEvent } from '../../node/events/types.ts';
 import type { NodePort } from '../../node/port.ts';

@@ -1,5 +1,5 @@
 import type { Member } from '../../common/member.ts';
-import { SHARE_TAG } from '../../common/reserved-tags.ts';
+import { SHARE_TAG } from '../../common/tags/reserved-tags.ts';
 
 /** What a member has published about one distribution. */
 export interface PublishedShare {

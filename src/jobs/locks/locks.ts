@@ -1,4 +1,4 @@
-import { isControls } from '../../common/controls-name.ts';
+import { isControls } from '../../common/names/controls-name.ts';
 import { BellwetherError } from '../../common/errors.ts';
 import type { Campaigns } from '../../leadership/campaigns.ts';
 import type { PlacedJob } from '../../leadership/placement.ts';

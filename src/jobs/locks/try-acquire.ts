@@ -1,5 +1,5 @@
 import { ms } from '../../common/clocks.ts';
-import { guard } from '../../common/guard.ts';
+import { guard } from '../../common/call-safely.ts';
 import type { CampaignOptions } from '../../leadership/campaigns.ts';
 import type { Lease } from '../../leadership/lease.ts';
 import { abortsWith } from '../../waiting.ts';

@@ -1,7 +1,7 @@
 import { ms } from '../../common/clocks.ts';
 import { majorityOf } from '../../common/majority.ts';
 import { type Member, isRunning } from '../../common/member.ts';
-import { JOBS_TAG, ROSTER_TAG, SHARE_TAG } from '../../common/reserved-tags.ts';
+import { JOBS_TAG, ROSTER_TAG, SHARE_TAG } from '../../common/tags/reserved-tags.ts';
 import { CRASH_LOOP, lineageOf } from '../../common/restarts.ts';
 import type { NodePort } from '../../node/port.ts';
 import type { JobWatch } from '../job-watch.ts';

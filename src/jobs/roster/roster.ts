@@ -1,7 +1,7 @@
 import { ms } from '../../common/clocks.ts';
 import { hash32 } from '../../common/hash.ts';
 import type { Member } from '../../common/member.ts';
-import { ROSTER_TAG } from '../../common/reserved-tags.ts';
+import { ROSTER_TAG } from '../../common/tags/reserved-tags.ts';
 import type { FailingJobs } from '../../leadership/failing-jobs.ts';
 import type { NodePort } from '../../node/port.ts';
 import { onAbort } from '../../waiting.ts';

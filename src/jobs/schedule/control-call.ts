@@ -3,7 +3,7 @@ import { BellwetherError, type ErrorCode, type ErrorDetails } from '../../common
 import { majorityOf } from '../../common/majority.ts';
 import { type Member, isRunning } from '../../common/member.ts';
 import { versionNumber } from '../../common/version.ts';
-import { isVisitor } from '../../common/visitors.ts';
+import { isVisitor } from '../../common/names/visitors.ts';
 import { NAMES_MAX } from '../../election/settings.ts';
 import { CONTROLS_SINCE } from '../../leadership/placement.ts';
 import type { Survey, Surveyed } from '../../node/elections/survey.ts';

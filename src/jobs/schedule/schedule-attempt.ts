@@ -1,5 +1,5 @@
 import { BellwetherError } from '../../common/errors.ts';
-import { duration } from '../../common/words.ts';
+import { duration } from '../../common/text/words.ts';
 import { onAbort } from '../../waiting.ts';
 import type { ScheduleHost, ScheduleLease } from './schedule-host.ts';
 

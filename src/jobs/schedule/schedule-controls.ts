@@ -1,4 +1,4 @@
-import { CONTROLS } from '../../common/controls-name.ts';
+import { CONTROLS } from '../../common/names/controls-name.ts';
 import { parseJson } from '../../common/parse.ts';
 import { electionOf } from '../items.ts';
 import { type RunId, isNumber, listOf } from './schedule-record.ts';

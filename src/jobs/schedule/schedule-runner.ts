@@ -1,4 +1,4 @@
-import { shortError } from '../../common/short-text.ts';
+import { shortError } from '../../common/text/short-text.ts';
 import type { RunEvent } from '../../node/events/types.ts';
 import { abortsWith, onAbort, waitFor } from '../../waiting.ts';
 import { ControlsKeeper } from './controls-keeper.ts';

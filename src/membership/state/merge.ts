@@ -1,6 +1,6 @@
 import type { Address } from '../../common/address.ts';
 import { ms } from '../../common/clocks.ts';
-import { duration, listed } from '../../common/words.ts';
+import { duration, listed } from '../../common/text/words.ts';
 import { isActive, mergeUpdates, overrides } from './member-update.ts';
 import type { MemberUpdate } from './member-update.ts';
 import type { Context } from '../context.ts';

@@ -1,4 +1,4 @@
-import { LONGEST_RESERVED, SPARE_TAG } from '../../common/reserved-tags.ts';
+import { LONGEST_RESERVED, SPARE_TAG } from '../../common/tags/reserved-tags.ts';
 import { type Address, decodeAddress, encodeAddress } from '../../common/address.ts';
 import { u32At, u48At, writeU32, writeU48 } from '../../common/wire/bytes.ts';
 import type { Tags } from '../../common/member.ts';

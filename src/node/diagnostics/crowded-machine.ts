@@ -3,9 +3,9 @@ import { type Machines, machinesOf, votersByMachine } from '../../common/machine
 import { majorityOf } from '../../common/majority.ts';
 import { type Member, isRunning } from '../../common/member.ts';
 import { replicasOf } from '../../common/replicas.ts';
-import { SPARE_TAG } from '../../common/reserved-tags.ts';
-import { commandLine } from '../../common/shell.ts';
-import { isVisitor } from '../../common/visitors.ts';
+import { SPARE_TAG } from '../../common/tags/reserved-tags.ts';
+import { commandLine } from '../../common/text/shell.ts';
+import { isVisitor } from '../../common/names/visitors.ts';
 import type { DetailsOf } from '../../common/warnings.ts';
 import type { NodeDriver } from '../driver.ts';
 import { votersWithoutStateDir } from '../tags.ts';

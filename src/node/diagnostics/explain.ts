@@ -1,4 +1,4 @@
-import { isControls } from '../../common/controls-name.ts';
+import { isControls } from '../../common/names/controls-name.ts';
 import { explainElection } from './election-text.ts';
 import type { NodeDriver } from '../driver.ts';
 

@@ -2,7 +2,7 @@ import { ms } from '../../common/clocks.ts';
 import { type Member, isRunning } from '../../common/member.ts';
 import { givenName } from '../../common/replicas.ts';
 import { QUICK_MS, SHORT_LIVES, lineageOf } from '../../common/restarts.ts';
-import { isVisitor } from '../../common/visitors.ts';
+import { isVisitor } from '../../common/names/visitors.ts';
 import type { NodeDriver } from '../driver.ts';
 
 const WINDOW_MS = 600_000;

@@ -1,4 +1,4 @@
-import { isControls } from '../../common/controls-name.ts';
+import { isControls } from '../../common/names/controls-name.ts';
 import type { Now } from '../../common/clocks.ts';
 import type { Election } from '../../election/election.ts';
 import { VoterFault } from '../../election/messages.ts';
@@ -6,7 +6,7 @@ import { whyNobodyIsElected } from './election-text.ts';
 import type { NodeDriver } from '../driver.ts';
 import type { QuorumEvent } from '../events/types.ts';
 import { missingVoters } from '../voters/states.ts';
-import { formatVoter } from '../../common/voter-text.ts';
+import { formatVoter } from '../../common/text/voter-text.ts';
 
 export interface Health {
   /** False if the node is closed. A health check should then restart the process. */

@@ -1,6 +1,6 @@
 import { BellwetherError } from '../../common/errors.ts';
 import { REPLICAS_FOUNDING } from '../../common/replicas.ts';
-import { commandLine, removal } from '../../common/shell.ts';
+import { commandLine, removal } from '../../common/text/shell.ts';
 import type { PersistentState } from '../../election/persistence.ts';
 import {
   type Configuration,

@@ -1,6 +1,6 @@
 import { ms } from '../../common/clocks.ts';
 import { REPLICAS_FOUNDING } from '../../common/replicas.ts';
-import { isReplaceable } from '../../common/voter-text.ts';
+import { isReplaceable } from '../../common/text/voter-text.ts';
 import type { NodeDriver } from '../driver.ts';
 import { votersWithoutStateDir } from '../tags.ts';
 import { missingVoters } from '../voters/states.ts';

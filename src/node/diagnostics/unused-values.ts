@@ -1,4 +1,4 @@
-import { controlledBy } from '../../common/controls-name.ts';
+import { controlledBy } from '../../common/names/controls-name.ts';
 import type { NodeDriver } from '../driver.ts';
 
 const CHECK_MS = 30_000;

@@ -1,5 +1,5 @@
 import { ms, us } from '../../common/clocks.ts';
-import { duration } from '../../common/words.ts';
+import { duration } from '../../common/text/words.ts';
 import type { NodeSettings } from '../../options/options.ts';
 import type { ApplicationState, Bids } from './bids.ts';
 import type { NodeDriver } from '../driver.ts';

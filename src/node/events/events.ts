@@ -1,5 +1,5 @@
-import { controlledBy, isControls, isNote } from '../../common/controls-name.ts';
-import { guard, messageOf } from '../../common/guard.ts';
+import { controlledBy, isControls, isNote } from '../../common/names/controls-name.ts';
+import { guard, messageOf } from '../../common/call-safely.ts';
 import type { VoterList } from '../../election/reconfiguration/configuration.ts';
 import type { Logger } from '../../common/logger.ts';
 import type { Runtime } from '../../common/runtime.ts';

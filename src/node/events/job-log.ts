@@ -1,7 +1,7 @@
-import { messageOf } from '../../common/guard.ts';
+import { messageOf } from '../../common/call-safely.ts';
 import type { Logger } from '../../common/logger.ts';
-import { shortError } from '../../common/short-text.ts';
-import { listed } from '../../common/words.ts';
+import { shortError } from '../../common/text/short-text.ts';
+import { listed } from '../../common/text/words.ts';
 import type { TimerSource } from '../../waiting.ts';
 
 const SUM_MS = 60_000;

@@ -1,6 +1,6 @@
 import type { Logger } from '../../common/logger.ts';
 import { type Member, instanceOf } from '../../common/member.ts';
-import { blockedAdvice, duration, listed } from '../../common/words.ts';
+import { blockedAdvice, duration, listed } from '../../common/text/words.ts';
 import type { LostReason } from '../../election/host.ts';
 import { NO_LEADER } from '../diagnostics/no-leader.ts';
 import type { Events } from './events.ts';

@@ -3,7 +3,7 @@ import { ms } from '../../common/clocks.ts';
 import { type Member, isRunning } from '../../common/member.ts';
 import { RateLimit } from '../../common/rate-limit.ts';
 import { versionNumber } from '../../common/version.ts';
-import { isVisitor } from '../../common/visitors.ts';
+import { isVisitor } from '../../common/names/visitors.ts';
 import {
   type Body,
   HISTORY_KIND,

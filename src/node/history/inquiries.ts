@@ -1,7 +1,7 @@
 import { BellwetherError } from '../../common/errors.ts';
 import type { Member } from '../../common/member.ts';
-import { isVisitor } from '../../common/visitors.ts';
-import { byName } from '../../common/words.ts';
+import { isVisitor } from '../../common/names/visitors.ts';
+import { byName } from '../../common/text/words.ts';
 import type { History, HistoryEntry } from '../../history/entries.ts';
 import { Findings, type Question } from '../../history/findings.ts';
 import { inOrder, tell } from '../../history/merge.ts';

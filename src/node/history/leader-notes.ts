@@ -1,6 +1,6 @@
 import { ms } from '../../common/clocks.ts';
-import { readCordon } from '../../common/cordon.ts';
-import { duration } from '../../common/words.ts';
+import { readCordon } from '../../common/tags/cordon.ts';
+import { duration } from '../../common/text/words.ts';
 import { type Facts, isVague, tenureKey } from '../../history/note.ts';
 import type { Notebook } from '../../history/notebook.ts';
 import type { NodeDriver } from '../driver.ts';

@@ -1,7 +1,7 @@
 import { ms } from '../../common/clocks.ts';
 import { type Member, isRunning } from '../../common/member.ts';
-import { isVisitor } from '../../common/visitors.ts';
-import { listed } from '../../common/words.ts';
+import { isVisitor } from '../../common/names/visitors.ts';
+import { listed } from '../../common/text/words.ts';
 import type { Facts } from '../../history/note.ts';
 import type { NodeDriver } from '../driver.ts';
 import type { QuorumEvent, VotersEvent } from '../events/types.ts';

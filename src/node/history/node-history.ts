@@ -1,6 +1,6 @@
 import { RateLimit } from '../../common/rate-limit.ts';
-import { shortText } from '../../common/short-text.ts';
-import { isVisitor } from '../../common/visitors.ts';
+import { shortText } from '../../common/text/short-text.ts';
+import { isVisitor } from '../../common/names/visitors.ts';
 import type { Body } from '../../history/messages.ts';
 import { END_OF_TIME, type Facts, type Note, memberKey, tenureKey } from '../../history/note.ts';
 import { Notebook } from '../../history/notebook.ts';

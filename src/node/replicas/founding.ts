@@ -1,13 +1,13 @@
 import { ms, us } from '../../common/clocks.ts';
 import { machinesOf } from '../../common/machines.ts';
 import { type Member, isRunning } from '../../common/member.ts';
-import type { Obstacle } from '../../common/replica-text.ts';
+import type { Obstacle } from '../../common/text/replica-text.ts';
 import { type Replica, longestLeaseMs, readReplicaTag, replicasOf } from '../../common/replicas.ts';
 import type { Snapshot } from '../../election/snapshot.ts';
 import type { ReplicaSettings } from '../../options/options.ts';
 import type { NodeDriver } from '../driver.ts';
 import { chooseVoters } from '../voters/spread.ts';
-import { Calm, type Group, othersAt } from './calm.ts';
+import { Calm, type Group, othersAt } from './quiet-period.ts';
 import { type EndedVoters, hasMajority } from './ended-voters.ts';
 import type { SeedAnswer, SeedList } from './seed-list.ts';
 

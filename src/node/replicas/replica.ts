@@ -1,7 +1,7 @@
 import type { Address } from '../../common/address.ts';
 import { ms } from '../../common/clocks.ts';
 import { isRunning } from '../../common/member.ts';
-import { type ReplicasWait, describeWait } from '../../common/replica-text.ts';
+import { type ReplicasWait, describeWait } from '../../common/text/replica-text.ts';
 import {
   HANDOVER_LEASES,
   NO_HASH,

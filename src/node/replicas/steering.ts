@@ -1,5 +1,5 @@
 import { ms } from '../../common/clocks.ts';
-import { isCordoned } from '../../common/cordon.ts';
+import { isCordoned } from '../../common/tags/cordon.ts';
 import { machinesOf } from '../../common/machines.ts';
 import { type Replica, longestLeaseMs } from '../../common/replicas.ts';
 import { VOTERS } from '../../election/reconfiguration/configuration.ts';

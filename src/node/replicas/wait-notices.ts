@@ -1,5 +1,5 @@
 import { ms } from '../../common/clocks.ts';
-import type { Obstacle, ReplicasWait } from '../../common/replica-text.ts';
+import type { Obstacle, ReplicasWait } from '../../common/text/replica-text.ts';
 import type { NodeDriver } from '../driver.ts';
 
 /** Longer than replicas take that start together. */

@@ -15,7 +15,7 @@ import type { NodeDriver } from '../driver.ts';
 import { votersWithoutStateDir } from '../tags.ts';
 import { votersEvent } from '../events/events.ts';
 import type { VotersEvent } from '../events/types.ts';
-import type { ReplicasWait } from '../../common/replica-text.ts';
+import type { ReplicasWait } from '../../common/text/replica-text.ts';
 import { type VoterStatus, missingVoters } from './states.ts';
 
 const NO_VOTERS = 'there are no voters yet; create the cluster with `bellwether init`';

@@ -8,7 +8,7 @@ import {
 import type { NodeDriver } from '../driver.ts';
 import { votersAtFirst } from '../diagnostics/join-errors.ts';
 import { sizeProblems } from './admin.ts';
-import { SPARE_TAG } from '../../common/reserved-tags.ts';
+import { SPARE_TAG } from '../../common/tags/reserved-tags.ts';
 import { votersWithoutStateDir } from '../tags.ts';
 import { chooseVoters, crowdedVoter, movableVoters, nextMove, toleranceOf } from './spread.ts';
 

@@ -1,5 +1,5 @@
 import type { Address } from '../../common/address.ts';
-import { messageOf } from '../../common/guard.ts';
+import { messageOf } from '../../common/call-safely.ts';
 import { isRunning } from '../../common/member.ts';
 import type { LocalNode } from '../../node/local-node.ts';
 import type { NodeSettings } from '../../options/options.ts';

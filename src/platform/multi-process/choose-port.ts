@@ -2,7 +2,7 @@ import { randomInt } from 'node:crypto';
 import { type Address, parseAddress, portOf, withPort } from '../../common/address.ts';
 import { BellwetherError } from '../../common/errors.ts';
 import { givenName } from '../../common/replicas.ts';
-import { siblingName, siblingPorts } from '../../common/siblings.ts';
+import { siblingName, siblingPorts } from '../../common/names/siblings.ts';
 import type { NodeOptions, NodeSettings } from '../../options/options.ts';
 import { hasLostPort, isPortTaken } from '../network/free-port.ts';
 import { isHeldHere } from '../network/held-ports.ts';

@@ -3,8 +3,8 @@ import { BlockList } from 'node:net';
 import type { NetworkInterfaceInfo } from 'node:os';
 import { hostOf, parseAddress } from '../../common/address.ts';
 import type { Member } from '../../common/member.ts';
-import { SERVICES_TAG } from '../../common/reserved-tags.ts';
-import { servicesIn } from '../../common/services-tag.ts';
+import { SERVICES_TAG } from '../../common/tags/reserved-tags.ts';
+import { servicesIn } from '../../common/tags/services-tag.ts';
 
 /** IFA_F_DEPRECATED of Linux. */
 const DEPRECATED = 0x20;

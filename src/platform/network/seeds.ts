@@ -6,7 +6,7 @@ import {
   withDefaultPort,
   LOCAL_NETWORK,
 } from '../../common/address.ts';
-import { messageOf } from '../../common/guard.ts';
+import { messageOf } from '../../common/call-safely.ts';
 import type { Logger } from '../../common/logger.ts';
 import { isRunning } from '../../common/member.ts';
 import type { LocalNode } from '../../node/local-node.ts';

@@ -1,4 +1,4 @@
-import { type CordonState, REASON_MAX } from '../../common/cordon.ts';
+import { type CordonState, REASON_MAX } from '../../common/tags/cordon.ts';
 import type { CordonStore } from '../../node/cordon.ts';
 import { type Disk, causeOf, readText, replaceFile, syncDirectory, unlessMissing } from './disk.ts';
 import type { StateFiles } from './state-files.ts';

@@ -1,6 +1,6 @@
 import { mkdir, readdir, stat } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
-import { commandLine } from '../../common/shell.ts';
+import { commandLine } from '../../common/text/shell.ts';
 import { causeOf, unlessMissing } from './disk.ts';
 
 export interface Exposure {

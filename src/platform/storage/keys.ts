@@ -4,8 +4,8 @@ import { BellwetherError } from '../../common/errors.ts';
 import type { LocalNode } from '../../node/local-node.ts';
 import type { Sealing } from '../../common/sealing.ts';
 import { type Member, isRunning } from '../../common/member.ts';
-import { KEYS_TAG } from '../../common/reserved-tags.ts';
-import { messageOf } from '../../common/guard.ts';
+import { KEYS_TAG } from '../../common/tags/reserved-tags.ts';
+import { messageOf } from '../../common/call-safely.ts';
 import type { Transport } from '../../transport/transport.ts';
 import { SealedTransport } from '../../transport/sealing/sealed-transport.ts';
 import {

@@ -1,6 +1,6 @@
 import { stat } from 'node:fs/promises';
 import { BellwetherError } from '../../common/errors.ts';
-import { commandLine, quoted, removal } from '../../common/shell.ts';
+import { commandLine, quoted, removal } from '../../common/text/shell.ts';
 import { UnequalWeights } from './earlier-formats.ts';
 import { NewerFormat } from './journal-lines.ts';
 import type { StateFiles } from './state-files.ts';

@@ -1,6 +1,6 @@
 import { Worker } from 'node:worker_threads';
 import { BellwetherError } from '../../common/errors.ts';
-import { messageOf } from '../../common/guard.ts';
+import { messageOf } from '../../common/call-safely.ts';
 import type { NodeOptions, NodeSettings } from '../../options/options.ts';
 import type { PackedError } from '../../thread/messages.ts';
 import { heldPorts } from '../network/held-ports.ts';

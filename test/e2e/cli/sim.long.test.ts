@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { planOf, runPlan } from '../../../sim/index.ts';
 import { MUTANTS } from '../../mutants/index.ts';
-import { SHORT_RUN } from '../../../sim/runner/mutant.ts';
-import { runTasks, seedTasks } from '../../../sim/runner/pool.ts';
-import { scenarioNames } from '../../../sim/runner/files.ts';
+import { SHORT_RUN } from '../../../sim/harness/mutant.ts';
+import { runTasks, seedTasks } from '../../../sim/harness/pool.ts';
+import { scenarioNames } from '../../../sim/harness/files.ts';
 import { MAIN, run } from '../../support/processes.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'bw-scratch-'));

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
-import { areSiblings, siblingName, siblingPorts } from '../../../src/common/siblings.ts';
+import { areSiblings, siblingName, siblingPorts } from '../../../src/common/names/siblings.ts';
 import { type ClusterNode, type NodeOptions, createNode, initCluster } from '../../../src/index.ts';
 import { freePorts } from '../../support/ports.ts';
 import { Started, endAll, run, socketOf } from '../../support/processes.ts';

@@ -8,7 +8,7 @@ import { internalsOf } from '../../../src/internals.ts';
 import { hasJustThrown } from '../../../src/jobs/distribute/crashes/exceptions.ts';
 import { Suspects } from '../../../src/jobs/distribute/crashes/suspects.ts';
 import { createNode } from '../../../src/startup/create-node.ts';
-import { signalMonitor } from '../../../src/startup/services/signal-monitor.ts';
+import { signalMonitor } from '../../../src/startup/exit/signal-monitor.ts';
 
 const ALONE = { name: 'a', voters: ['a'], bind: '127.0.0.1:0', logger: silentLogger };
 

@@ -4,7 +4,7 @@ import { cpSync, existsSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { scenarioNames } from '../../../sim/runner/files.ts';
+import { scenarioNames } from '../../../sim/harness/files.ts';
 import { readDeployFile } from '../../support/deployments.ts';
 import { ROOT } from '../../support/source.ts';
 

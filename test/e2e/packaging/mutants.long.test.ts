@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { build } from 'rolldown';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
-import { type TestedMutant, applyMutant } from '../../../sim/runner/mutant.ts';
+import { type TestedMutant, applyMutant } from '../../../sim/harness/mutant.ts';
 import { TESTED_MUTANTS } from '../../mutants/tested.ts';
 import { ROOT } from '../../support/source.ts';
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { naiveLease, overlapMs } from '../../../sim/app/naive-lease.ts';
 import { PICTURES, draw, tellPicture } from '../../../sim/app/pictures.ts';
-import { readScenario } from '../../../sim/runner/files.ts';
+import { readScenario } from '../../../sim/harness/files.ts';
 
 /** The node whose clock runs slow in a scenario. In the picture it must be the leader. */
 function slowNode(scenario: string): string | undefined {

@@ -1,7 +1,7 @@
 import { ms } from '../../../common/clocks.ts';
 import { hash32 } from '../../../common/hash.ts';
 import { type Member, isRunning } from '../../../common/member.ts';
-import { JOBS_TAG, SHARE_TAG } from '../../../common/reserved-tags.ts';
+import { JOBS_TAG, SHARE_TAG } from '../../../common/tags/reserved-tags.ts';
 import { QUICK_MS, SHORT_LIVES } from '../../../common/restarts.ts';
 import type { Campaigns } from '../../../leadership/campaigns.ts';
 import type { Lease } from '../../../leadership/lease.ts';

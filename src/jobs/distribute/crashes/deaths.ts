@@ -1,6 +1,6 @@
 import { ms } from '../../../common/clocks.ts';
 import type { Member } from '../../../common/member.ts';
-import { SHARE_TAG } from '../../../common/reserved-tags.ts';
+import { SHARE_TAG } from '../../../common/tags/reserved-tags.ts';
 import type { NodePort } from '../../../node/port.ts';
 
 /** Deaths and restarts count for this long. */

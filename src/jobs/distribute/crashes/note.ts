@@ -1,5 +1,5 @@
 import { ms } from '../../../common/clocks.ts';
-import { NOTES } from '../../../common/controls-name.ts';
+import { NOTES } from '../../../common/names/controls-name.ts';
 import type { Campaigns } from '../../../leadership/campaigns.ts';
 import { lead } from '../../../leadership/lead.ts';
 import type { Lease } from '../../../leadership/lease.ts';

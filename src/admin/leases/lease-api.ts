@@ -1,0 +1,249 @@
+import { ms } from '../../common/clocks.ts';
+import { BellwetherError } from '../../common/errors.ts';
+import { parseJson } from '../../common/parse.ts';
+import { listed } from '../../common/text/words.ts';
+import * as is from '../../options/arguments.ts';
+import { show } from '../../options/describe.ts';
+import { optionsError, refuse } from '../../options/election-options.ts';
+import { REPORT } from './client-schedules.ts';
+import type { Viewed } from '../commands/control.ts';
+import { DRAIN_MAX_MS, type LeaseBroker } from './lease-broker.ts';
+import { type Reply, notAllowed } from '../reply.ts';
+import { SERVICE_REPORT } from './service-board.ts';
+import { JOB_REPORT } from './client-jobs.ts';
+import { CLIENT_FACTS, type ClientFacts } from './client-notes.ts';
+
+/** The longest wait of a grant or a watch. */
+export const WAIT_MAX_MS = 3_600_000;
+
+export interface Lending extends Viewed {
+  readonly leases: LeaseBroker;
+}
+
+/** What `GET /v1/agent` answers. */
+export interface AgentFacts {
+  readonly name: string;
+  readonly cluster: string;
+  readonly leaseMs: number;
+  readonly stopMs: number;
+}
+
+export interface LeaseRequest {
+  readonly method: string;
+  readonly url: URL;
+  readonly body: string;
+  /** Aborts if the client closes the connection before it has the answer. */
+  readonly hangUp: AbortSignal;
+}
+
+/** The fields of the body, or those of the query for a GET. */
+type Fields = Readonly<Record<string, unknown>>;
+
+interface Call<F> {
+  readonly id: string;
+  readonly fields: F;
+  readonly hangUp: AbortSignal;
+}
+
+interface Operation<F = Fields> {
+  /** The rule of each field that the request may have. */
+  readonly takes: is.Schema<F>;
+  /** The fields that it must have. */
+  readonly needs?: readonly string[];
+  run(on: Lending, call: Call<F>): Reply | Promise<Reply>;
+}
+
+/** Gives `run` the types of the fields, which `takes` has checked by then. */
+const typed = <F>(operation: Operation<F>): Operation => operation as unknown as Operation;
+
+interface GrantFields {
+  readonly name: string;
+  readonly waitMs?: number;
+  readonly lock?: boolean;
+  readonly drainMs?: number;
+  readonly schedule?: boolean;
+}
+
+const wait = is.whole(0, WAIT_MAX_MS);
+
+/** By method and path, as `deploy/openapi.yaml` has them. */
+export const OPERATIONS: Readonly<Record<string, Operation>> = {
+  'POST /v1/leases': typed<GrantFields>({
+    takes: {
+      name: is.text,
+      waitMs: wait,
+      lock: is.flag,
+      drainMs: is.whole(0, DRAIN_MAX_MS),
+      schedule: is.flag,
+    },
+    needs: ['name'],
+    run: async (on, { fields, hangUp }) => {
+      const { leases, port } = on;
+      const {
+        name,
+        waitMs = 0,
+        drainMs = 0,
+        lock: isLock = false,
+        schedule: isSchedule = false,
+      } = fields;
+      // The client would work on for the time that it was promised, beside the next leader.
+      if (port.settings.releaseOnExit === true)
+        throw optionsError(
+          'a service with releaseOnExit lends no leases, because they would be released while their clients still work; start an agent for them',
+        );
+      // In a service, the library refuses a name that is in use.
+      if (on.isService !== true && on.elections.includes(name))
+        throw new BellwetherError(
+          'ERR_BUSY',
+          `this agent is itself a candidate for '${name}'; use another name, or start the agent with --no-election`,
+        );
+      return [201, await leases.grant(name, waitMs, hangUp, { isLock, isSchedule, drainMs })];
+    },
+  }),
+  'PUT /v1/leases/{id}': { takes: {}, run: ({ leases }, { id }) => [200, leases.refresh(id)] },
+  'DELETE /v1/leases/{id}': {
+    takes: {},
+    run: async ({ leases }, { id }) => {
+      await leases.revoke(id);
+      return [204];
+    },
+  },
+  'GET /v1/leases/{id}': typed<{ waitMs?: number }>({
+    takes: { waitMs: wait },
+    run: async ({ leases }, { id, fields: { waitMs = 0 }, hangUp }) => {
+      const { stop } = await leases.watch(id, waitMs, hangUp);
+      return stop === undefined ? [204] : [200, { stop }];
+    },
+  }),
+  'POST /v1/leases/{id}/step-down': typed<{ ifSuccessor?: boolean }>({
+    takes: { ifSuccessor: is.flag },
+    run: async ({ leases }, { id, fields: { ifSuccessor = false } }) => {
+      await leases.stepDown(id, ifSuccessor);
+      return [204];
+    },
+  }),
+  'GET /v1/leases/{id}/saved': {
+    takes: {},
+    run: async ({ leases }, { id, hangUp }) => {
+      const { value, mayBeLost } = await leases.saved(id, hangUp);
+      return [200, mayBeLost ? { value, mayBeLost } : { value }];
+    },
+  },
+  'PUT /v1/leases/{id}/saved': typed<{ value: string }>({
+    takes: { value: is.all(is.text, is.storedText) },
+    needs: ['value'],
+    run: async ({ leases }, { id, fields: { value }, hangUp }) => {
+      await leases.save(id, value, hangUp);
+      return [204];
+    },
+  }),
+  'POST /v1/schedules': typed({
+    takes: REPORT,
+    needs: Object.keys(REPORT),
+    run: ({ leases }, { fields }) => [200, leases.schedules.take(fields)],
+  }),
+  'POST /v1/jobs': typed({
+    takes: JOB_REPORT,
+    needs: Object.keys(JOB_REPORT),
+    run: ({ leases }, { fields }) => {
+      leases.clientJobs.take(fields);
+      return [204];
+    },
+  }),
+  'POST /v1/history': typed<ClientFacts>({
+    takes: CLIENT_FACTS,
+    needs: ['kind', 'name'],
+    run: ({ port }, { fields }) => {
+      port.note(fields);
+      return [204];
+    },
+  }),
+  'POST /v1/services': typed({
+    takes: SERVICE_REPORT,
+    needs: Object.keys(SERVICE_REPORT),
+    run: ({ leases }, { fields }) => [200, leases.services.take(fields)],
+  }),
+  'GET /v1/time': { takes: {}, run: ({ jobs }) => [200, jobs.time()] },
+  'GET /v1/agent': {
+    takes: {},
+    run: ({ port }) => {
+      const { name, cluster, election } = port.settings;
+      const times = { leaseMs: ms(election.leaseUs), stopMs: ms(election.stopBeforeUs) };
+      return [200, { name, cluster, ...times } satisfies AgentFacts];
+    },
+  },
+};
+
+export const isLeasePath = (path: string): boolean => path.startsWith('/v1/');
+
+/** Answers a request to a path below `/v1/`. */
+export async function answerLease(on: Lending, request: LeaseRequest): Promise<Reply> {
+  const { method, url, hangUp } = request;
+  const id = /^\/v1\/leases\/([^/]+)/.exec(url.pathname)?.[1] ?? '';
+  const path = url.pathname.replace(/^\/v1\/leases\/[^/]+/, '/v1/leases/{id}');
+  const operation = OPERATIONS[`${method} ${path}`];
+  if (operation === undefined) return unknownOperation(path);
+  try {
+    const fields = fieldsOf(request, Object.keys(operation.takes));
+    checkFields(fields, operation);
+    return await operation.run(on, { id, fields, hangUp });
+  } catch (error) {
+    if (!(error instanceof BellwetherError)) throw error;
+    return refusal(error);
+  }
+}
+
+function unknownOperation(path: string): Reply {
+  const all = Object.keys(OPERATIONS);
+  const ofPath = all.filter((operation) => operation.endsWith(` ${path}`));
+  const known = ofPath.length > 0 ? ofPath : all;
+  const body = { code: 'ERR_OPTIONS', message: `use one of: ${known.join(', ')}` };
+  const methods = ofPath.map((operation) => operation.split(' ')[0]!);
+  return methods.length > 0 ? notAllowed(methods, body) : [404, body];
+}
+
+function refusal({ code, message, details }: BellwetherError): Reply {
+  const { reason, holder } = details;
+  if (code === 'ERR_LEASE_LOST') return [410, { code, message, reason }];
+  if (code === 'ERR_HANDOVER') return [409, { code, message }];
+  if (code === 'ERR_CLOSED') return [503, { code, message, reason: 'shutdown' }];
+  if (code !== 'ERR_TIMEOUT') return [400, { code, message }];
+  return holder === null ? [503, { code, message, reason }] : [409, { code, message, holder }];
+}
+
+/** An unknown field is refused: a client that sends `ttlMs` would trust a time that it never got. */
+function fieldsOf({ method, url, body }: LeaseRequest, takes: readonly string[]): Fields {
+  const query = Object.fromEntries(
+    [...url.searchParams].map(([field, text]) => [field, /^\d+$/.test(text) ? Number(text) : text]),
+  );
+  const [fields, misplaced] = method === 'GET' ? [query, parse(body)] : [parse(body), query];
+  const [stray] = Object.keys(misplaced);
+  if (stray !== undefined && takes.includes(stray))
+    throw optionsError(`${stray} belongs in the ${method === 'GET' ? 'query' : 'JSON body'}`);
+  const unknown = stray ?? Object.keys(fields).find((field) => !takes.includes(field));
+  if (unknown === undefined) return fields;
+  const hint = /ttl|duration/i.test(unknown)
+    ? 'the client does not choose how long a lease lasts: each refresh says it'
+    : `this request takes ${listed(takes) || 'none'}`;
+  throw optionsError(`there is no field ${show(unknown)}; ${hint}`);
+}
+
+function parse(body: string): Fields {
+  // This also drops a byte order mark, which some .NET writers send.
+  const text = body.trim();
+  if (text === '') return {};
+  const parsed = parseJson(text);
+  if (typeof parsed !== 'object' || parsed === null || Array.isArray(parsed))
+    throw optionsError('the body must be a JSON object');
+  return parsed as Fields;
+}
+
+function checkFields(fields: Fields, { takes, needs = [] }: Operation): void {
+  refuse(
+    Object.entries(takes)
+      .filter(([field]) => field in fields || needs.includes(field))
+      .flatMap(([field, rule]) => is.problemsOf(field, fields[field], rule))
+      // JSON has no `undefined`.
+      .map((problem) => problem.replace(/ undefined$/, ' missing')),
+  );
+}

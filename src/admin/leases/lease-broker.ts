@@ -1,0 +1,290 @@
+import hyperid from 'hyperid';
+import { ms } from '../../common/clocks.ts';
+import { BellwetherError } from '../../common/errors.ts';
+import type { Jobs } from '../../jobs/jobs.ts';
+import { VOLUNTARY } from '../../jobs/locks/locks.ts';
+import type { SavedText } from '../../leadership/lease-record.ts';
+import { type Lease, noSuccessor } from '../../leadership/lease.ts';
+import { Stop, abortsWith, onAbort, pause } from '../../waiting.ts';
+import type { NodePort } from '../../node/port.ts';
+import type { AgentNode } from '../agent-node.ts';
+import { Arrivals } from './arrivals.ts';
+import { ClientSchedules } from './client-schedules.ts';
+import { ServiceBoard } from './service-board.ts';
+import { ClientJobs } from './client-jobs.ts';
+import type { PlacedJob } from '../../leadership/placement.ts';
+
+/** The longest drain that a client may ask for. */
+export const DRAIN_MAX_MS = 86_400_000;
+/** The default drain timeout of `exec --agent` and `lock`, whatever the agent's preset. */
+export const DRAIN_DEFAULT_MS = 10_000;
+
+/** The options that a client sends with its request for a lease. */
+export interface GrantOptions {
+  /** A lock stays here when the node is cordoned. */
+  readonly isLock?: boolean;
+  /** The client moves the lease itself between two runs, when the answer to its report says so. */
+  readonly isSchedule?: boolean;
+  /** For how long the client may refresh after it was asked to stop. */
+  readonly drainMs?: number;
+}
+
+export interface Granted {
+  readonly id: string;
+  readonly name: string;
+  readonly term: number;
+}
+
+/** Work may begin for `validMs` from before the request, and must end within `stopMs` after that. */
+export interface Refreshed {
+  readonly validMs: number;
+  readonly stopMs: number;
+  /** Why the client is asked to end its work and revoke. */
+  readonly stop?: string;
+}
+
+/** A lease that a client has, from the grant until the name is free. */
+interface ClientLease {
+  readonly lease: Lease;
+  /** Null for a lock. */
+  readonly placed: PlacedJob | null;
+  /** Aborts when the client must stop. The reason is a word. */
+  readonly lost: Stop;
+  /** Aborts when the client is asked to stop and may still refresh. The reason is a word. */
+  readonly asked: Stop;
+  /** When its drain is over, on the monotonic clock. */
+  drainEndMs: number;
+  /** Lets the node release the lease. */
+  readonly release: () => void;
+  /** Settles when the name is free. */
+  readonly freed: Promise<void>;
+  cancelExpiry: () => void;
+  /** The client has said that its work is ending. */
+  isSteppingDown: boolean;
+}
+
+/**
+ * Lends the leases of a node to other programs. A client is promised only what is left of the
+ * node's own lease, so it stops in time without being told. The name is freed when the client says
+ * that it has stopped, or when all promised time has passed, and never otherwise.
+ *
+ * Methods that take an id throw `ERR_LEASE_LOST`, with `details.reason`, if that lease is over.
+ */
+export class LeaseBroker {
+  readonly schedules: ClientSchedules;
+  readonly clientJobs: ClientJobs;
+  readonly services: ServiceBoard;
+  readonly #port: NodePort;
+  readonly #jobs: Jobs;
+  readonly #arrivals: Arrivals;
+  readonly #clientLeases = new Map<string, ClientLease>();
+  readonly #nextId = hyperid({ urlSafe: true });
+  readonly #closing = new AbortController();
+
+  constructor({ node, port, jobs, pacer }: AgentNode) {
+    this.#arrivals = new Arrivals({ port, jobs, pacer });
+    this.#port = port;
+    this.#jobs = jobs;
+    this.schedules = new ClientSchedules({ port, jobs });
+    this.clientJobs = new ClientJobs({ port, jobs });
+    this.services = new ServiceBoard(port);
+    // The node's timers stop with it, so nothing would expire.
+    node.on('closed', () => this.#clientLeases.forEach((_, id) => this.#free(id, 'shutdown')));
+  }
+
+  /**
+   * Waits for the name behind earlier clients.
+   *
+   * @param hangUp Ends the wait. It has no effect after the grant.
+   * @throws What `withLock` throws.
+   */
+  async grant(
+    name: string,
+    waitMs: number,
+    hangUp: AbortSignal,
+    { isLock = false, isSchedule = false, drainMs = 0 }: GrantOptions = {},
+  ): Promise<Granted> {
+    const turn = this.#arrivals.turn(name, waitMs, hangUp);
+    const waitedMs = turn === null ? 0 : await turn;
+    const job = isSchedule ? this.schedules.placedJobOf(name) : this.#jobs.place('lead');
+    const placed = isLock ? null : job;
+    const waiting = abortsWith(hangUp, this.#closing.signal);
+    return new Promise((resolve, reject) => {
+      const lend = (lease: Lease): Promise<void> =>
+        new Promise((release) => {
+          const id = this.#nextId();
+          this.#open(id, { lease, placed, release, freed }, drainMs);
+          resolve({ id, name, term: lease.term });
+        });
+      const freed: Promise<void> = this.#jobs
+        .withLock(name, lend, { waitMs, signal: waiting.signal }, placed, { lane: null, waitedMs })
+        .catch(reject)
+        .finally(() => waiting.end());
+    });
+  }
+
+  refresh(id: string): Refreshed {
+    const clientLease = this.#find(id);
+    const { lease, asked } = clientLease;
+    const stopMs = ms(this.#port.settings.election.stopBeforeUs);
+    // This reads the clock, and so reports a loss that is due.
+    const heldMs = lease.remainingMs();
+    const isDraining = asked.aborted && this.#port.termOf(lease.name) === lease.term;
+    const validMs = Math.floor((isDraining ? this.#port.remainingMs(lease.name) : heldMs) - stopMs);
+    if (this.#nowMs >= clientLease.drainEndMs) clientLease.lost.abort(asked.reason);
+    if (validMs < 0) clientLease.lost.abort('no-quorum');
+    throwIfLost(clientLease);
+    this.#expireLater(id, clientLease);
+    return { validMs, stopMs, ...stopOf(clientLease) };
+  }
+
+  /** Resolves when the name is free. */
+  async revoke(id: string): Promise<void> {
+    const clientLease = this.#clientLeases.get(id);
+    if (clientLease?.placed?.moveTarget()) clientLease.placed.noteMove();
+    this.#free(id, 'released');
+    await clientLease?.freed;
+  }
+
+  /**
+   * Notes that the client's work is ending. It still refreshes, and then revokes.
+   *
+   * @param ifSuccessor Throws `ERR_HANDOVER` instead, if no other node is a candidate.
+   */
+  async stepDown(id: string, ifSuccessor: boolean): Promise<void> {
+    const clientLease = this.#find(id);
+    const { name, term } = clientLease.lease;
+    const mayGo = !ifSuccessor || (await this.#port.prepareHandover(name, term, null));
+    throwIfLost(clientLease);
+    if (!mayGo) throw noSuccessor(name, null);
+    clientLease.isSteppingDown = true;
+    if (clientLease.lease.held) this.#port.setDraining(name, term);
+  }
+
+  /** Whether the client that has this name is stopping, by its own wish or the agent's. */
+  isSteppingDown(name: string): boolean {
+    return [...this.#clientLeases.values()].some(
+      ({ lease, lost, isSteppingDown }) =>
+        lease.name === name && (isSteppingDown || lost.aborted || lease.signal.aborted),
+    );
+  }
+
+  /** The node's leases that clients have. If one is resigned, its client is told to stop. */
+  get lent(): readonly Lease[] {
+    return [...this.#clientLeases.values()].map(({ lease }) => lease);
+  }
+
+  /** Throws as soon as the lease is lost. Resolves after the wait, or when the client should stop. */
+  async watch(id: string, waitMs: number, hangUp: AbortSignal): Promise<Pick<Refreshed, 'stop'>> {
+    const clientLease = this.#find(id);
+    const over = abortsWith(hangUp, clientLease.lost, clientLease.asked);
+    await pause(this.#port, waitMs, over.signal);
+    over.end();
+    throwIfLost(clientLease);
+    return stopOf(clientLease);
+  }
+
+  /** Works until the name is free, so also after the lease is lost. */
+  saved(id: string, hangUp: AbortSignal): Promise<SavedText> {
+    return this.#withRecord(id, (lease) => lease.inspectSaved({ signal: hangUp }));
+  }
+
+  /** Works until the name is free, so also after the lease is lost. */
+  save(id: string, value: string, hangUp: AbortSignal): Promise<void> {
+    return this.#withRecord(id, (lease) => lease.save(value, { signal: hangUp }));
+  }
+
+  /** Tells all clients to stop. @returns Resolves when all names are free. */
+  async close(): Promise<void> {
+    this.#closing.abort(new BellwetherError('ERR_CLOSED', 'the agent is ending'));
+    const clientLeases = [...this.#clientLeases.values()];
+    for (const { lease } of clientLeases)
+      this.#port.resign(lease.name, lease.term, 'shutdown', null);
+    await Promise.all(clientLeases.map(({ freed }) => freed));
+  }
+
+  #open(
+    id: string,
+    { lease, placed, release, freed }: Pick<ClientLease, 'lease' | 'placed' | 'release' | 'freed'>,
+    drainMs: number,
+  ): void {
+    const clientLease: ClientLease = {
+      lease,
+      placed,
+      lost: new Stop(),
+      asked: new Stop(),
+      drainEndMs: Infinity,
+      release,
+      freed,
+      cancelExpiry: () => {},
+      isSteppingDown: false,
+    };
+    this.#clientLeases.set(id, clientLease);
+    onAbort(lease.signal, () => {
+      const { details } = lease.signal.reason as BellwetherError;
+      const { reason } = details;
+      // The node frees the name after its own drain time, and each refresh promises up to a lease.
+      const { drainTimeoutUs, leaseUs } = this.#port.settings.election;
+      const forMs = Math.min(drainMs, ms(drainTimeoutUs - leaseUs));
+      if (forMs <= 0 || !VOLUNTARY.includes(reason)) return clientLease.lost.abort(reason);
+      clientLease.drainEndMs = this.#nowMs + forMs;
+      clientLease.asked.abort(reason);
+    });
+    this.#expireLater(id, clientLease);
+  }
+
+  get #nowMs(): number {
+    return ms(this.#port.runtime.elapsedUs());
+  }
+
+  /** `leaseMs` is longer than any time that a refresh promises. */
+  #expireLater(id: string, clientLease: ClientLease): void {
+    const leaseMs = ms(this.#port.settings.election.leaseUs);
+    clientLease.cancelExpiry();
+    clientLease.cancelExpiry = this.#port.setTimer(leaseMs, () => {
+      clientLease.placed?.noteEnd('client-failed');
+      this.#free(id, 'expired');
+    });
+  }
+
+  #free(id: string, reason: string): void {
+    const clientLease = this.#clientLeases.get(id);
+    if (clientLease === undefined) return;
+    this.#clientLeases.delete(id);
+    clientLease.cancelExpiry();
+    clientLease.lost.abort(reason);
+    clientLease.release();
+  }
+
+  async #withRecord<T>(id: string, access: (lease: Lease) => Promise<T>): Promise<T> {
+    const clientLease = this.#find(id);
+    try {
+      return await access(clientLease.lease);
+    } catch (error) {
+      if (error instanceof BellwetherError && error.code === 'ERR_NOT_LEADER')
+        throwIfLost(clientLease);
+      throw error;
+    }
+  }
+
+  #find(id: string): ClientLease {
+    const clientLease = this.#clientLeases.get(id);
+    if (clientLease === undefined) throw leaseLost('unknown');
+    return clientLease;
+  }
+}
+
+const stopOf = ({ asked }: ClientLease): Pick<Refreshed, 'stop'> =>
+  asked.aborted ? { stop: String(asked.reason) } : {};
+
+function throwIfLost({ lost }: ClientLease): void {
+  if (lost.aborted) throw leaseLost(String(lost.reason));
+}
+
+function leaseLost(reason: string): BellwetherError {
+  const message =
+    reason === 'unknown'
+      ? 'there is no such lease: it was revoked, has expired, or is older than this agent'
+      : `the lease was lost: ${reason}`;
+  return new BellwetherError('ERR_LEASE_LOST', message, { reason });
+}

@@ -1,0 +1,36 @@
+import type { Tags } from '../member.ts';
+
+/**
+ * Only nodes that can vote after a change have this tag. `1`: the node has no vote, but can become
+ * a voter. A replica says more here: see `replicas.ts`.
+ */
+export const SPARE_TAG = '~spare';
+/** The ids of the keys that a node can read with, separated by commas. It seals with the first. */
+export const KEYS_TAG = '~keys';
+/** `~share:NAME` → how many items of that distribution the node holds; see `shareText`. */
+export const SHARE_TAG = '~share:';
+/** The elections for which an agent is a candidate and runs nothing, separated by spaces. */
+export const IDLE_TAG = '~idle';
+/** When the node was cordoned, and why. `cordon.ts` has the format. */
+export const CORDON_TAG = '~cordon';
+/** The elections that a cordoned process tells its siblings it has kept, separated by spaces. */
+export const KEPT_TAG = '~kept';
+/** A digest of the node's schedules, and what is wrong with its jobs: see `jobs/jobs-tag.ts`. */
+export const JOBS_TAG = '~jobs';
+/** The jobs for which the node is a candidate: see `jobs/roster/roster.ts`. */
+export const ROSTER_TAG = '~roster';
+/** The addresses and failing checks of `exec`: see `services-tag.ts`. */
+export const SERVICES_TAG = '~services';
+/** `leader:NAME` → the term, a space, and the leader's payload. */
+export const PAYLOAD_TAG = 'leader:';
+
+/** The longest tags about voters and keys that a node writes itself, with four keys. */
+export const LONGEST_RESERVED: Tags = {
+  [SPARE_TAG]: '1',
+  [KEYS_TAG]: 'ffff,ffff,ffff,ffff',
+};
+
+/** Whether only the node itself writes this tag, and not the application. */
+export function isReservedTag(key: string): boolean {
+  return key.startsWith('~') || key.startsWith(PAYLOAD_TAG);
+}
