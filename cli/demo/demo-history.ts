@@ -1,5 +1,5 @@
 import type { LiveData } from '../../src/page/live-data.ts';
-import type { Fault, Note, Tenure } from '../../src/page/timeline.ts';
+import type { Fault, TimelineEvent, Tenure } from '../../src/page/timeline.ts';
 import { namesText } from '../../sim/timeline/words.ts';
 import { type Line, monoMs } from '../common/output.ts';
 import { entryOf } from '../../src/admin/line.ts';
@@ -23,7 +23,7 @@ const DONE: Readonly<Record<string, string>> = {
 /** The demo's past. Each process reports its own tenures, and the demo knows every fault. */
 export class DemoHistory {
   readonly #history: History;
-  readonly #notes: Note[] = [];
+  readonly #notes: TimelineEvent[] = [];
   readonly #all: readonly DemoProcess[];
   readonly #voters: readonly string[];
   /** When the first lease of each node's last tenure ends. */
@@ -77,7 +77,7 @@ export class DemoHistory {
     if (level !== 'debug') this.#note({ atMs: line.at, text: speaker + text });
   }
 
-  #note(note: Note): void {
+  #note(note: TimelineEvent): void {
     if (this.#notes.push(note) > NOTES_KEPT) this.#notes.shift();
   }
 

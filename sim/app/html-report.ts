@@ -4,7 +4,7 @@ import { endOf } from '../timeline/failovers.ts';
 import type { Outage } from '../timeline/outages.ts';
 import type { Report } from '../../src/page/page-data.ts';
 import { figuresOf, gapFigure } from '../timeline/report.ts';
-import type { Fault, Note, Timeline } from '../../src/page/timeline.ts';
+import type { Fault, TimelineEvent, Timeline } from '../../src/page/timeline.ts';
 import type { World } from '../world/world.ts';
 import type { JobRun } from './jobs.ts';
 import type { Resources } from './options.ts';
@@ -61,7 +61,7 @@ export function htmlReportOf(
 function lateRuns(
   runs: readonly JobRun[],
   { tenures }: Timeline,
-  writes: readonly Note[],
+  writes: readonly TimelineEvent[],
 ): Fault[] {
   const ends = new Map(tenures.map((one) => [`${one.term} ${one.election}`, endOf(one)]));
   const harms = writes.filter(({ flag }) => flag === 'problem');
@@ -76,7 +76,7 @@ function lateRuns(
   });
 }
 
-function notesOf({ node, election, fromUs, toUs, end, error }: JobRun): Note[] {
+function notesOf({ node, election, fromUs, toUs, end, error }: JobRun): TimelineEvent[] {
   const job = `the job of '${election}' on ${node}`;
   const started = { atMs: ms(fromUs), election, text: `${job} starts` };
   if (end === 'running' || end === 'crashed') return [started];
@@ -85,11 +85,11 @@ function notesOf({ node, election, fromUs, toUs, end, error }: JobRun): Note[] {
 }
 
 /** The writes that came after one of a later term. Those that a resource accepted are problems. */
-function lateWrites(resources: Resources): Note[] {
+function lateWrites(resources: Resources): TimelineEvent[] {
   return Object.entries(resources).flatMap(([name, resource]) => {
     const highest = new Map<string | undefined, number>();
     const isHarmed = resource.problems().length > 0;
-    return resource.writes.flatMap(({ atUs, node, election, term, accepted }): Note[] => {
+    return resource.writes.flatMap(({ atUs, node, election, term, accepted }): TimelineEvent[] => {
       const latest = Math.max(term, highest.get(election) ?? 0);
       highest.set(election, latest);
       if (term === latest) return [];

@@ -78,7 +78,7 @@ export class Operator {
       world.marks.hit('control-storm');
       await this.#control('run', storm.schedule);
       // A leader notices its own callers at once, so only they can take the controls at each step.
-      // So many calls are slow to simulate, so only one of the schedules gets them.
+      // A storm of calls is slow to simulate, so only one of the schedules gets it.
       const isUnbroken = storm.schedule === AT_LEAST_ONCE && desk.node.isHeld(storm.schedule);
       await desk.sleep(MS + (isUnbroken ? 0 : desk.draw() % (this.#leaseUs / 4)));
     }

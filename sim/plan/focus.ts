@@ -4,7 +4,7 @@ import type { Plan } from './plan.ts';
 
 /** A combination that is rarer than this would take longer to find than to run. */
 const TRIES = 5_000;
-/** So many plans show every feature. */
+/** Number of plans to sample, enough to show every feature. */
 const SAMPLE = 500;
 
 /**

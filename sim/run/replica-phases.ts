@@ -5,7 +5,7 @@ import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import { until } from './phases.ts';
 
-/** So many leases a replica may take to be replaced: it starts, gets ready, and another stops. */
+/** Time limit for replacing a replica, in leases: it starts, gets ready, and another stops. */
 const REPLACED_LEASES = 10;
 
 /** What the guarantees promise, and the default of `seedsCacheMs` for which they do. */

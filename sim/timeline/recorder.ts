@@ -7,7 +7,7 @@ import type { Detail, Watcher } from '../world/watcher.ts';
 import type { World } from '../world/world.ts';
 import { FaultLog } from './fault-log.ts';
 import { TenureLog } from './tenure-log.ts';
-import type { Belief, Note, Sighting, Timeline } from '../../src/page/timeline.ts';
+import type { Belief, TimelineEvent, Sighting, Timeline } from '../../src/page/timeline.ts';
 
 /** Lines that would crowd out the others. Sightings and beliefs have most of them as data. */
 const UNLISTED = new Set(['member', 'forgotten', 'leader', 'part-leader', 'accepted', 'saved']);
@@ -24,7 +24,7 @@ export class Recorder implements Watcher {
   readonly #faults: FaultLog;
   readonly #sightings: Sighting[] = [];
   readonly #beliefs: Belief[] = [];
-  readonly #notes: Note[] = [];
+  readonly #notes: TimelineEvent[] = [];
   readonly #elections: Set<string>;
   /** Where each replica has run. */
   readonly #hosts = new Map<string, Machine>();
@@ -47,10 +47,10 @@ export class Recorder implements Watcher {
    *
    * @param problems Further things that went wrong, beside the broken invariants.
    */
-  timeline(problems: readonly Note[] = []): Timeline {
+  timeline(problems: readonly TimelineEvent[] = []): Timeline {
     const { plan, nowUs, observer } = this.#world;
     const { voters } = this.#world.voters();
-    const broken = observer.violations.list.map(({ id, atUs, words }): Note => {
+    const broken = observer.violations.list.map(({ id, atUs, words }): TimelineEvent => {
       return { atMs: ms(atUs), text: `${words} (${id})`, flag: 'problem' };
     });
     // A run stops at its first violation. Two leaders then overlap for as long as both leases last.

@@ -7,7 +7,7 @@ import { failoversOf, longestMsOf, timelineUntil } from './failovers.ts';
 import { type Outage, lateStarts } from './outages.ts';
 import type { Figure, Report } from '../../src/page/page-data.ts';
 import type { Recorder } from './recorder.ts';
-import type { Note, Timeline } from '../../src/page/timeline.ts';
+import type { TimelineEvent, Timeline } from '../../src/page/timeline.ts';
 import { lengthText } from './words.ts';
 
 /** What a run was asked. A run from a seed has only a command. */
@@ -29,7 +29,9 @@ export function reportOf(result: RunResult, recorder: Recorder, subject: Subject
   const atMs = result.simulatedUs / 1_000;
   const late = [...views.missing, ...leaders.missing].slice(0, 1);
   const notes =
-    verdict === 'liveness' ? late.map((text): Note => ({ atMs, text, flag: 'problem' })) : [];
+    verdict === 'liveness'
+      ? late.map((text): TimelineEvent => ({ atMs, text, flag: 'problem' }))
+      : [];
   const closingMs = (result.closing?.fromUs ?? Infinity) / 1_000;
   const isBrokenLate = violations.length > 0 && closingMs < Infinity;
   if (isBrokenLate) notes.push({ atMs: closingMs, text: CLOSING, flag: 'phase' });

@@ -6,7 +6,7 @@ import type { Stage } from './stage.ts';
 
 /** For so many leases a cache repeats its answer. With `lan`, that is the 30 s of Kubernetes. */
 const CACHED_LEASES = 15;
-/** So many addresses are in a partial answer. */
+/** Maximum addresses in a partial answer. */
 const PARTIAL_MAX = 2;
 /** How long the name server usually takes. */
 const LOOK_UP_US = 2_000;

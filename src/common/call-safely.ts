@@ -10,7 +10,7 @@ const nothing = (): void => {};
  * @param failed Gets the exception or the rejection. It must not throw.
  * @param answered Gets the result: at once, or when the promise that `call` returned has resolved.
  */
-export function guard(
+export function callSafely(
   call: () => unknown,
   failed: (error: unknown) => void,
   answered: (result: unknown) => void = nothing,

@@ -1,4 +1,4 @@
-import { guard } from './call-safely.ts';
+import { callSafely } from './call-safely.ts';
 
 /** A logger like pino: the object comes first, then the text. */
 export interface Logger {
@@ -57,7 +57,7 @@ export class GuardedLogger implements Logger {
   #level(level: keyof Logger): (facts: object, text: string) => void {
     const failed = (): void => void (this.failures += 1);
     return (facts, text) =>
-      guard(() => this.inContext(() => this.#logger[level](facts, text)), failed);
+      callSafely(() => this.inContext(() => this.#logger[level](facts, text)), failed);
   }
 }
 

@@ -3,7 +3,7 @@ import { givenName } from './replicas.ts';
 
 /** A restart is quick if it comes this soon after the last start. Cron and deploys take longer. */
 export const QUICK_MS = 45_000;
-/** So many short lives are a restart loop, even if each process has left in good order. */
+/** Number of short-lived processes that counts as a restart loop, even if each exited cleanly. */
 export const SHORT_LIVES = 5;
 /** After so many crashes in a row, a job does not count as running between two of them. */
 export const CRASH_LOOP = 3;

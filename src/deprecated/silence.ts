@@ -35,7 +35,7 @@ export class Silences {
 
     const tell = (member: Member, sinceMs: number): void => {
       const event = { member, silentMs: this.#nowMs - sinceMs, silent: isSilent(member) };
-      port.events.guard('silence', () => listener(event));
+      port.events.callSafely('silence', () => listener(event));
     };
     const begin = (name: string): void => {
       const sinceMs = this.#silent.get(name)!.sinceMs;

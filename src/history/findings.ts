@@ -1,4 +1,4 @@
-import { type Note, canRepeat, isBetter, keyOf, rowOf } from './note.ts';
+import { type HistoryNote, canRepeat, isBetter, keyOf, rowOf } from './note.ts';
 
 /** A question whose arguments were checked. */
 export interface Question {
@@ -9,13 +9,13 @@ export interface Question {
 }
 
 /** Whether the note is sure to become an entry of its own, whatever else is found. */
-const isCertain = ({ kind, isOwn }: Note): boolean =>
+const isCertain = ({ kind, isOwn }: HistoryNote): boolean =>
   kind === 'member' ||
   (isOwn && ['run', 'leader', 'exit', 'cordon', 'pause', 'share'].includes(kind));
 
 /** Collects the members' answers to one question, and keeps the best note of each event. */
 export class Findings {
-  readonly notes = new Map<string, Note>();
+  readonly notes = new Map<string, HistoryNote>();
   readonly #question: Question;
   /** The times of the certain entries, the newest first. */
   readonly #newest: number[] = [];
@@ -30,7 +30,7 @@ export class Findings {
     return Math.max(sinceMs, this.#newest[limit - 1] ?? 0);
   }
 
-  add(note: Note): void {
+  add(note: HistoryNote): void {
     // A member may have a copy from the middle of a row.
     const isRow = this.#question.name === '' && canRepeat(note) && note.outcome !== 'interrupted';
     const key = isRow ? rowOf(note) : keyOf(note);

@@ -1,13 +1,13 @@
 import type { Findings } from './findings.ts';
 import { groups } from './lists.ts';
-import { type Note, attemptKey, canRepeat, rowOf, tenureKey } from './note.ts';
+import { type HistoryNote, attemptKey, canRepeat, rowOf, tenureKey } from './note.ts';
 
 /** Nodes that say the same within this time speak of one event. */
 const SAME_EVENT_MS = 10_000;
 
 /** A note that becomes an entry, with what other notes add to it. */
 export interface Told {
-  readonly note: Note;
+  readonly note: HistoryNote;
   /** Further nodes that said the same. */
   readonly others: string[];
   /** How many equal notes it stands for, and how long before it they began. */
@@ -20,13 +20,16 @@ export interface Told {
  *
  * @param answered The boot of each member that has answered.
  */
-export function inOrder({ notes, sinceMs }: Findings, answered: Map<string, number>): Note[] {
+export function inOrder(
+  { notes, sinceMs }: Findings,
+  answered: Map<string, number>,
+): HistoryNote[] {
   const all = [...notes.values()];
   // A node that is cut off cannot save the end of its run, so the next leader finds it unfinished.
   const inferred = new Set(
     all.filter(({ kind, isOwn }) => kind === 'run' && !isOwn).map(({ dueMs }) => dueMs),
   );
-  const hasEnded = ({ outcome, dueMs }: Note): boolean =>
+  const hasEnded = ({ outcome, dueMs }: HistoryNote): boolean =>
     (outcome === 'done' || outcome === 'failed') && inferred.has(dueMs);
   const ended = new Set(all.filter(hasEnded).map(attemptKey));
   const believed = all.filter((note) => {
@@ -63,16 +66,17 @@ export function inOrder({ notes, sinceMs }: Findings, answered: Map<string, numb
     .map(({ note }) => note);
 }
 
-const isOfTenure = ({ name, term }: Note): boolean => name !== '' && term > 0;
-const stageOf = ({ kind }: Note): number => (kind === 'leader' ? 0 : kind === 'lost' ? 2 : 1);
+const isOfTenure = ({ name, term }: HistoryNote): boolean => name !== '' && term > 0;
+const stageOf = ({ kind }: HistoryNote): number =>
+  kind === 'leader' ? 0 : kind === 'lost' ? 2 : 1;
 
 /** Joins the end of each tenure with the start of the next. @param ofOne In the order of terms. */
 function withReasons(
-  ofOne: readonly Note[],
-  all: ReadonlyMap<string, Note>,
-  removals: readonly Note[],
-): Note[] {
-  const joined = new Set<Note | undefined>();
+  ofOne: readonly HistoryNote[],
+  all: ReadonlyMap<string, HistoryNote>,
+  removals: readonly HistoryNote[],
+): HistoryNote[] {
+  const joined = new Set<HistoryNote | undefined>();
   const amended = ofOne.map((note, i) => {
     if (note.kind !== 'leader') return note;
     const before = ofOne[i - 1];
@@ -95,9 +99,9 @@ function withReasons(
 }
 
 /** Gives each event one line. */
-export function tell(notes: readonly Note[]): Told[] {
+export function tell(notes: readonly HistoryNote[]): Told[] {
   const told: Told[] = [];
-  const lastOfRow = new Map<string, Note>();
+  const lastOfRow = new Map<string, HistoryNote>();
   const lastAlike = new Map<string, Told>();
   let voters = '';
   for (const note of notes) {
@@ -122,7 +126,7 @@ export function tell(notes: readonly Note[]): Told[] {
   return told;
 }
 
-const isSameEvent = ({ atMs, node, outcome }: Note, { note, others }: Told): boolean =>
+const isSameEvent = ({ atMs, node, outcome }: HistoryNote, { note, others }: Told): boolean =>
   outcome !== 'failed' && // a job throws on one node at a time
   atMs - note.atMs < SAME_EVENT_MS &&
   node !== note.node &&

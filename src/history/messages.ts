@@ -1,6 +1,6 @@
 import { MessageTable, type ValuesOf, field, nested } from '../common/wire/message-table.ts';
 import * as wire from '../common/wire/wire-types.ts';
-import { NOTE, type Note, compact, whole } from './note.ts';
+import { NOTE, type HistoryNote, compact, whole } from './note.ts';
 
 export const HISTORY_KIND = 17;
 
@@ -71,7 +71,7 @@ export function decodeHistory(fields: readonly unknown[]): HistoryMessage {
 }
 
 /** @returns A function that says whether one more note fits into a datagram. The first one does. */
-export function pageRoom(packetBudget: number): (note: Note) => boolean {
+export function pageRoom(packetBudget: number): (note: HistoryNote) => boolean {
   let bytes = 0;
   return (note) => {
     const isFirst = bytes === 0;

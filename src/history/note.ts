@@ -44,13 +44,13 @@ export const NOTE = new MessageTable('One thing that a node did or saw.', {
 });
 
 /** A note never changes. Several nodes may have notes of one event. */
-export type Note = ValuesOf<typeof NOTE.fields>;
+export type HistoryNote = ValuesOf<typeof NOTE.fields>;
 
 /** The fields that a caller gives for a new note. The others have defaults. */
-export type Facts = Partial<Note> & { readonly kind: HistoryEntry['kind'] };
+export type Facts = Partial<HistoryNote> & { readonly kind: HistoryEntry['kind'] };
 
 /** A note that a table has read is a hash table in V8, with three times the size of this copy. */
-export const compact = (note: Note): Note => ({
+export const compact = (note: HistoryNote): HistoryNote => ({
   atMs: note.atMs,
   kind: note.kind,
   node: note.node,
@@ -77,14 +77,14 @@ const key = (...parts: readonly (string | number)[]): string => parts.join(' ');
 export const tenureKey = (kind: 'leader' | 'lost', name: string, term: number): string =>
   key(kind, name, term);
 
-export const memberKey = ({ node, id, term }: Note, reason: string): string =>
+export const memberKey = ({ node, id, term }: HistoryNote, reason: string): string =>
   key('member', node, id, term, reason === 'crashed' ? 'stopped' : reason);
 
-export const attemptKey = ({ name, term, dueMs, attempt }: Note): string =>
+export const attemptKey = ({ name, term, dueMs, attempt }: HistoryNote): string =>
   key('run', name, term, dueMs, attempt);
 
 /** The same for all notes of one event. */
-export function keyOf(note: Note): string {
+export function keyOf(note: HistoryNote): string {
   const { kind, name, term, reason } = note;
   if (kind === 'leader' || kind === 'lost') return tenureKey(kind, name, term);
   if (kind === 'member') return memberKey(note, reason);
@@ -94,21 +94,21 @@ export function keyOf(note: Note): string {
 }
 
 /** Whether equal notes of this kind form rows. */
-export const canRepeat = ({ kind }: Note): boolean => kind === 'run' || kind === 'warning';
+export const canRepeat = ({ kind }: HistoryNote): boolean => kind === 'run' || kind === 'warning';
 
 /** The same for all notes of a row. */
-export const rowOf = ({ node, name, outcome, reason, atMs, rowMs }: Note): string =>
+export const rowOf = ({ node, name, outcome, reason, atMs, rowMs }: HistoryNote): string =>
   key(node, name, outcome, reason, atMs - rowMs);
 
 /** Whether `note` tells an event better than `other`. Of two equally good ones, the first does. */
-export function isBetter(note: Note, other: Note): boolean {
+export function isBetter(note: HistoryNote, other: HistoryNote): boolean {
   return (weightOf(note) - weightOf(other) || other.atMs - note.atMs) > 0;
 }
 
 /** The election knows only that a lease was given up. The job may know why. */
 export const isVague = (reason: string): boolean => reason === 'released' || reason === 'handover';
 
-function weightOf({ isOwn, reason }: Note): number {
+function weightOf({ isOwn, reason }: HistoryNote): number {
   // A crash is only inferred, from a shutdown that nobody saw.
   if (reason === 'crashed') return 0;
   return !isOwn ? 1 : isVague(reason) ? 2 : 3;

@@ -1,6 +1,6 @@
 import { groups, inTurns } from './lists.ts';
 import { type Body, pageRoom } from './messages.ts';
-import { type Note, canRepeat, compact, isBetter, keyOf, rowOf } from './note.ts';
+import { type HistoryNote, canRepeat, compact, isBetter, keyOf, rowOf } from './note.ts';
 
 /** The most that all notes may cost, and what is left of that when room has been made. */
 export const COST_MAX = 900_000;
@@ -15,19 +15,19 @@ const STALE_MS = 35 * 86_400_000;
 const REASON_AHEAD_MS = 600_000;
 
 /** At least the note's bytes on the heap, and twice those in the file. */
-const costOf = ({ kind, node, name, reason, previous, outcome, detail }: Note): number =>
+const costOf = ({ kind, node, name, reason, previous, outcome, detail }: HistoryNote): number =>
   600 +
   4 * (kind.length + node.length + name.length + reason.length + previous.length + outcome.length) +
   6 * detail.length;
 
 interface Kept {
-  readonly note: Note;
+  readonly note: HistoryNote;
   readonly key: string;
   /** Counts from 1, in the order in which the notes have come here. */
   readonly serial: number;
   readonly row: Row | null;
   /** The group with which it shares its room, unless a later note of its row stands for it. */
-  readonly sort: string;
+  readonly category: string;
   isDropped: boolean;
 }
 
@@ -38,7 +38,7 @@ interface Row {
 }
 
 const isFolded = (one: Kept): boolean => one.row !== null && one.row.kept.at(-1) !== one;
-const subjectOf = ({ kind, name, reason, outcome }: Note): string =>
+const subjectOf = ({ kind, name, reason, outcome }: HistoryNote): string =>
   kind === 'run' ? name : `${name} ${reason} ${outcome}`;
 
 /** The notes that one node keeps, its own and copies, in bounded memory. */
@@ -62,20 +62,20 @@ export class Notebook {
   }
 
   /** The notes that have come after that serial and are still kept, the oldest first. */
-  after(serial: number): Note[] {
+  after(serial: number): HistoryNote[] {
     return this.#sorted.filter((one) => one.serial > serial).map(({ note }) => note);
   }
 
-  get(key: string): Note | undefined {
+  get(key: string): HistoryNote | undefined {
     return this.#byKey.get(key)?.note;
   }
 
-  findLast(isIt: (note: Note) => boolean): Note | undefined {
+  findLast(isIt: (note: HistoryNote) => boolean): HistoryNote | undefined {
     return this.#sorted.findLast(({ note }) => isIt(note))?.note;
   }
 
   /** Adds a new note of this process. @returns It as it is kept; null if a better one is. */
-  write(fresh: Note): Note | null {
+  write(fresh: HistoryNote): HistoryNote | null {
     this.#nowMs = fresh.atMs;
     if (!canRepeat(fresh)) return this.#add(fresh, null)?.note ?? null;
     const subject = subjectOf(fresh);
@@ -89,17 +89,17 @@ export class Notebook {
   }
 
   /** Adds a copy or a stored note, unless its event has one that is as good. */
-  add(note: Note): void {
+  add(note: HistoryNote): void {
     this.#add(note, null);
   }
 
-  #add(note: Note, knownRow: Row | null): Kept | null {
+  #add(note: HistoryNote, knownRow: Row | null): Kept | null {
     const key = keyOf(note);
     const known = this.#byKey.get(key);
     if (known !== undefined && !isBetter(note, known.note)) return null;
     const row = knownRow ?? (canRepeat(note) ? this.#rowFor(rowOf(note)) : null);
     const serial = (this.#serial += 1);
-    const one = { note, key, serial, row, sort: sortOf(note), isDropped: false };
+    const one = { note, key, serial, row, category: categoryOf(note), isDropped: false };
     if (note.atMs >= (this.#sorted.at(-1)?.note.atMs ?? 0)) this.#sorted.push(one);
     else this.#sorted.splice(this.#placeOf(note.atMs, serial), 0, one);
     if (row !== null) {
@@ -119,7 +119,7 @@ export class Notebook {
   page(ask: Body<'ask'>, packetBudget: number): Omit<Body<'page'>, 'type' | 'isKnown'> {
     const { name, only, sinceMs } = ask;
     const fits = pageRoom(packetBudget);
-    const notes: Note[] = [];
+    const notes: HistoryNote[] = [];
     for (let i = this.#placeOf(ask.beforeMs, ask.beforeSerial) - 1; i >= 0; i -= 1) {
       const one = this.#sorted[i]!;
       const { note } = one;
@@ -134,22 +134,24 @@ export class Notebook {
   }
 
   /** All notes, beginning with those that would be dropped last. */
-  rarestFirst(): Note[] {
+  rarestFirst(): HistoryNote[] {
     return this.#ranked().map(({ note }) => note);
   }
 
   /**
-   * The rare outlives the frequent: each sort of note gets the same room, and within a sort each
-   * name does. So a flood pushes out only its own older notes.
+   * The rare outlives the frequent: each category of note gets the same room, and within a
+   * category each name does. So a flood pushes out only its own older notes.
    */
   #ranked(): Kept[] {
     const newestFirst = this.#sorted.toReversed();
     const isStale = ({ note }: Kept): boolean => note.atMs < this.#nowMs - STALE_MS;
-    const sorts = groups(
+    const categories = groups(
       newestFirst.filter((one) => !isStale(one)),
-      (one) => (isFolded(one) ? '' : one.sort),
+      (one) => (isFolded(one) ? '' : one.category),
     );
-    const byName = sorts.map((sort) => inTurns(groups(sort, ({ note }) => note.name || note.node)));
+    const byName = categories.map((category) =>
+      inTurns(groups(category, ({ note }) => note.name || note.node)),
+    );
     return inTurns(byName).concat(newestFirst.filter(isStale));
   }
 
@@ -195,7 +197,7 @@ export class Notebook {
   }
 }
 
-const continues = (note: Note, last: Note): boolean =>
+const continues = (note: HistoryNote, last: HistoryNote): boolean =>
   note.atMs >= last.atMs &&
   note.atMs - last.atMs < ROW_GAP_MS &&
   (note.term === last.term || note.outcome === 'failed') && // a failure moves the schedule
@@ -206,11 +208,11 @@ const continues = (note: Note, last: Note): boolean =>
   // The text of a warning has figures that change. Only an error makes a difference.
   (note.outcome === 'failed' ? note.detail === last.detail : !note.detail === !last.detail);
 
-const following = (note: Note, last: Note): Note =>
+const following = (note: HistoryNote, last: HistoryNote): HistoryNote =>
   Object.assign(compact(note), {
     repeats: last.repeats + 1,
     rowMs: last.rowMs + note.atMs - last.atMs,
   });
 
-const sortOf = ({ kind, outcome, reason }: Note): string =>
+const categoryOf = ({ kind, outcome, reason }: HistoryNote): string =>
   kind === 'run' ? outcome : `${kind} ${reason}`;

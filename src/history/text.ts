@@ -1,7 +1,7 @@
 import { age, duration, listed } from '../common/text/words.ts';
 import type { ChangeReason, HistoryEntry } from './entries.ts';
 import type { Told } from './merge.ts';
-import type { Note } from './note.ts';
+import type { HistoryNote } from './note.ts';
 
 /** Each fits after "which" and after "it". */
 const STOPPED: Readonly<Record<ChangeReason, string>> = {
@@ -47,13 +47,14 @@ function span(ms: number): string {
   return min < 2_880 ? `${Math.floor(min / 60)} h ${min % 60} min` : age(ms);
 }
 
-const after = ({ spanMs }: Note): string => (spanMs === null ? '' : ` after ${span(spanMs)}`);
+const after = ({ spanMs }: HistoryNote): string =>
+  spanMs === null ? '' : ` after ${span(spanMs)}`;
 const aside = (text: string): string => (text === '' ? '' : ` (${text})`);
 const because = (text: string): string => (text === '' ? '' : `: ${text}`);
-const stopped = ({ reason, detail }: Note): string =>
+const stopped = ({ reason, detail }: HistoryNote): string =>
   (lookUp(STOPPED, reason || 'unknown') ?? `stopped as ${reason}`) + aside(detail);
 
-function ofRun(note: Note): string {
+function ofRun(note: HistoryNote): string {
   const { outcome, reason, attempt, dueMs, spanMs } = note;
   const isOnTime = spanMs !== null && Math.abs(note.atMs - spanMs - dueMs) < ON_TIME_MS;
   const which = [
@@ -69,7 +70,7 @@ function ofRun(note: Note): string {
   return `run ${what}${after(note)}${aside(which)}${because(why)}`;
 }
 
-function ofLeader(note: Note): string {
+function ofLeader(note: HistoryNote): string {
   const { node, previous, spanMs } = note;
   if (previous === '') return 'leads';
   const who = previous === node ? 'again after it' : `after ${previous}, which`;
@@ -77,7 +78,7 @@ function ofLeader(note: Note): string {
   return `leads ${who} ${stopped(note)}${gap}`;
 }
 
-function ofMember(note: Note): string {
+function ofMember(note: HistoryNote): string {
   switch (note.reason) {
     case 'started':
       return `started${aside(note.detail)}`;
@@ -96,16 +97,16 @@ function ofMember(note: Note): string {
   }
 }
 
-const exitCodeOf = ({ outcome }: Note): number | null =>
+const exitCodeOf = ({ outcome }: HistoryNote): number | null =>
   /^\d+$/.test(outcome) ? Number(outcome) : null;
 
-function ofExit(note: Note): string {
+function ofExit(note: HistoryNote): string {
   if (note.outcome === '') return `program could not be started${because(note.detail)}`;
   const how = exitCodeOf(note) === null ? note.outcome : `exit code ${note.outcome}`;
   return `program ended with ${how}${after(note)}${aside(note.detail)}`;
 }
 
-const TEXTS: Readonly<Record<HistoryEntry['kind'], (note: Note) => string>> = {
+const TEXTS: Readonly<Record<HistoryEntry['kind'], (note: HistoryNote) => string>> = {
   run: ofRun,
   leader: ofLeader,
   lost: (note) => `stopped leading: it ${stopped(note)}`,

@@ -1,4 +1,4 @@
-import { guard } from '../common/call-safely.ts';
+import { callSafely } from '../common/call-safely.ts';
 import type { Logger } from '../common/logger.ts';
 import { duration } from '../common/text/words.ts';
 
@@ -96,7 +96,7 @@ export class HealthCheck {
       answered(false);
     };
     // A check that only throws when something is wrong returns nothing.
-    guard(this.#isHealthy, failed, (result) => answered(Boolean(result ?? true)));
+    callSafely(this.#isHealthy, failed, (result) => answered(Boolean(result ?? true)));
   }
 
   #warn(what: string, facts: object): void {

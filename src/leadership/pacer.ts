@@ -19,7 +19,7 @@ import { OpenBids } from './open-bids.ts';
 const LANES = ['stop', 'close', 'release', 'intake', 'call', 'bulk', 'stranger'] as const;
 export type Lane = (typeof LANES)[number];
 
-/** So much work of each lane begins in one turn of the event loop. */
+/** Maximum tasks that each lane starts per turn of the event loop. */
 export const AT_ONCE = 32;
 /** Programs may rely on this many jobs stopping together: by one signal, and in one sweep. */
 const STOPS_AT_ONCE = 128;

@@ -169,7 +169,7 @@ export class PerPartition {
         candidacy.tenure?.setClaim(change.claim);
         const { onMerge } = candidacy.options;
         if (onMerge !== undefined)
-          this.#port.events.guard('onMerge', () =>
+          this.#port.events.callSafely('onMerge', () =>
             onMerge({
               loser: change.loser.holder,
               loserToken: tokenOf(change.loser),

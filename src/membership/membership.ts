@@ -77,7 +77,10 @@ export class Membership {
     return peer ? { ...peer.update, address: peer.address } : table.tombstones.get(name)?.update;
   }
 
-  /** Tells a member that another has failed or left, however long ago: old news is dropped. */
+  /**
+   * Tells a member that another has failed or left. Resets the update's age, because receivers drop
+   * old updates.
+   */
   remind(to: Address, update: MemberUpdate): void {
     if (this.#ctx.lifecycle === 'joined') this.#ctx.sendUpdates(to, [{ ...update, ageMs: 0 }]);
   }

@@ -31,7 +31,7 @@ import type { NewsHandler } from './news.ts';
 import type { Timers } from './timers.ts';
 
 type Changed<T extends ElectionChange['type']> = ElectionChange & { readonly type: T };
-type MemberChange = MembershipChange & { readonly type: 'member' };
+type MemberTransition = MembershipChange & { readonly type: 'member' };
 
 /** Called when a majority has a record, and when a tenure can save no more. */
 export interface RecordHandlers {
@@ -158,7 +158,7 @@ export class Dispatch {
     }
   }
 
-  #onMember(change: MemberChange, { membership, election, partition }: Cores): void {
+  #onMember(change: MemberTransition, { membership, election, partition }: Cores): void {
     const now = this.#runtime.now();
     election.onView({ members: this.#viewOf(membership.members) });
     if (mayChangeQuorum(change, election, membership)) election.pollVoters(now);
@@ -311,14 +311,14 @@ export class Dispatch {
   }
 }
 
-const bearsOnVotes = ({ before, after }: MemberChange): boolean =>
+const bearsOnVotes = ({ before, after }: MemberTransition): boolean =>
   before?.state !== after.state ||
   before.address !== after.address ||
   before.tags[SPARE_TAG] !== after.tags[SPARE_TAG];
 
 /** A voter has failed or is back, or this node's own probes go unanswered (session.S10). */
 function mayChangeQuorum(
-  { before, after }: MemberChange,
+  { before, after }: MemberTransition,
   election: Election,
   membership: Cores['membership'],
 ): boolean {

@@ -34,7 +34,7 @@ import { watchJeopardy } from './elections/jeopardy.ts';
 import type { LeaderInfo } from './elections/leader-info.ts';
 import type { NewsHandler, NodePort, Successor, VoterClocks } from './port.ts';
 import { type Owner, Owners } from './elections/owners.ts';
-import { type Found, Records } from './elections/records.ts';
+import { type SavedValue, Records } from './elections/records.ts';
 import { type Health, healthOf, metricsOf, whySiblingWaits } from './diagnostics/health.ts';
 import { type Survey, Surveyor } from './elections/survey.ts';
 import { GoneVoters } from './replicas/gone-voters.ts';
@@ -532,7 +532,7 @@ export class LocalNode implements NodePort {
     return this.#records.save(name, term, value, signal);
   }
 
-  saved(name: string, term: number, signal: AbortSignal | undefined): Promise<Found> {
+  saved(name: string, term: number, signal: AbortSignal | undefined): Promise<SavedValue> {
     return this.#records.read(name, term, signal);
   }
 

@@ -12,7 +12,7 @@ import type { Events } from './events/events.ts';
 import type { Loss, News, NewsHandler } from './news.ts';
 import type { LeaderInfo } from './elections/leader-info.ts';
 import type { Owner } from './elections/owners.ts';
-import type { Found } from './elections/records.ts';
+import type { SavedValue } from './elections/records.ts';
 import type { Health } from './diagnostics/health.ts';
 import type { Survey } from './elections/survey.ts';
 import type { Reach } from './voters/reach.ts';
@@ -144,7 +144,8 @@ export const REQUESTS = {
       signal: AbortSignal | undefined,
     ) => Promise<void>
   >(),
-  saved: call<(name: string, term: number, signal: AbortSignal | undefined) => Promise<Found>>(),
+  saved:
+    call<(name: string, term: number, signal: AbortSignal | undefined) => Promise<SavedValue>>(),
   /** Resolves when a majority has renewed the lease since the call, or the lease is lost. */
   confirm: call<(name: string, term: number) => Promise<void>>(),
   /** Tells the voters who leads next. @returns Whether a majority knows that node as a candidate. */

@@ -24,7 +24,7 @@ export interface Timeline {
   readonly faults: readonly Fault[];
   readonly sightings: readonly Sighting[];
   readonly beliefs: readonly Belief[];
-  readonly notes: readonly Note[];
+  readonly notes: readonly TimelineEvent[];
 }
 
 export interface TimelineNode {
@@ -116,7 +116,7 @@ export type Belief = readonly [
 ];
 
 /** A line in the list of events. One with a `flag` is also marked across all lanes. */
-export interface Note {
+export interface TimelineEvent {
   readonly atMs: number;
   readonly text: string;
   /** It is shown with this election only. */

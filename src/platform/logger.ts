@@ -1,4 +1,4 @@
-import { guard } from '../common/call-safely.ts';
+import { callSafely } from '../common/call-safely.ts';
 import {
   GuardedLogger,
   type Logger,
@@ -33,7 +33,7 @@ function toStderr(): Logger {
 /** False if the logger says that it drops such lines, as pino, winston and log4js can. */
 export function logsDebug(given: Logger & { isLevelEnabled?(level: string): unknown }): boolean {
   let answer: unknown;
-  guard(
+  callSafely(
     () => (answer = given.isLevelEnabled?.('debug')),
     () => {}, // the line is logged then, and a logger that fails there is counted
   );

@@ -1,15 +1,15 @@
-import { END_OF_TIME, NOTE, type Note } from '../../src/history/note.ts';
+import { END_OF_TIME, NOTE, type HistoryNote } from '../../src/history/note.ts';
 import type { Notebook } from '../../src/history/notebook.ts';
 
 export const NIGHT = Date.parse('2026-03-02T02:00Z');
 let serial = 0;
 
-export const note = (facts: Partial<Note> = {}): Note => ({
+export const note = (facts: Partial<HistoryNote> = {}): HistoryNote => ({
   ...NOTE.read([NIGHT, 'run', 'a', true, (serial += 1)], 0, {}),
   ...facts,
 });
 
-export const run = (name: string, afterMs: number, facts: Partial<Note> = {}) =>
+export const run = (name: string, afterMs: number, facts: Partial<HistoryNote> = {}) =>
   note({ name, atMs: NIGHT + afterMs, term: 1, attempt: 1, outcome: 'done', spanMs: 5, ...facts });
 
 export function* pagesOf(book: Notebook, name = '', sinceMs = () => 0) {

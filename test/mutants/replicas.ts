@@ -1,5 +1,5 @@
 import type { Mutant, TestedMutant } from '../../sim/harness/mutant.ts';
-import { CALM_BUGS } from './calm.ts';
+import { QUIET_PERIOD_BUGS } from './quiet-period.ts';
 
 const FOUNDING = 'src/node/replicas/founding.ts';
 const ENDED = 'src/node/replicas/ended-voters.ts';
@@ -30,7 +30,7 @@ const BUGS: readonly Omit<Mutant, 'workload'>[] = [
 
 export const REPLICA_BUGS: readonly Mutant[] = [
   ...BUGS.map((bug): Mutant => ({ ...bug, workload: 'replicas' })),
-  ...CALM_BUGS,
+  ...QUIET_PERIOD_BUGS,
   {
     id: 'standing-steps-at-once',
     bug: 'a node that keeps the right to change the voters waits before no step (config.P13)',

@@ -2,7 +2,7 @@ import { expect, it, vi } from 'vitest';
 import { explore } from '../../sim/model-checking/explore.ts';
 import { FoundingModel } from '../../sim/model-checking/founding/founding-model.ts';
 import { FOUNDING_STARTS } from '../../sim/model-checking/founding/starts.ts';
-import { Calm } from '../../src/node/replicas/quiet-period.ts';
+import { QuietPeriod } from '../../src/node/replicas/quiet-period.ts';
 
 const SLOW = { timeout: 120_000 };
 const RELEASE = { tags: 'release', timeout: 900_000 };
@@ -19,8 +19,8 @@ it.each(['replica-restarts', 'two-names'])('no second cluster begins from %s', S
   expect(search(start, 1, BOLDEST)).toMatchObject(SAFE);
 });
 
-it('one does behind a cache if the calm lasts only a lease, as in 0.5', SLOW, () => {
-  vi.spyOn(Calm.prototype, 'endMs').mockImplementation(function (_, marginMs) {
+it('one does behind a cache if the quiet period lasts only a lease, as in 0.5', SLOW, () => {
+  vi.spyOn(QuietPeriod.prototype, 'endMs').mockImplementation(function (_, marginMs) {
     return this.snapshot().sinceMs + marginMs;
   });
   const { counterexample } = search('replica-restarts', 1, BOLDEST, { founders: ['c'] });

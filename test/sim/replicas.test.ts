@@ -3,7 +3,7 @@ import { planOf } from '../../sim/plan/generate.ts';
 import { scenarioOfPlan } from '../../sim/scenario/scenario-of-plan.ts';
 import { runPlan } from '../../sim/run/run.ts';
 import { planOfScenario } from '../../sim/scenario/scenario.ts';
-import { Calm } from '../../src/node/replicas/quiet-period.ts';
+import { QuietPeriod } from '../../src/node/replicas/quiet-period.ts';
 
 /** The three replicas are cut off, and three more start on the other side. */
 const splitWith = (dns: string) =>
@@ -41,7 +41,7 @@ it('a voter that restarts in place is not taken for one that has lost its state'
 });
 
 it('it finds replicas that take longer to begin than the guarantees allow', () => {
-  vi.spyOn(Calm.prototype, 'endMs').mockReturnValue(Infinity);
+  vi.spyOn(QuietPeriod.prototype, 'endMs').mockReturnValue(Infinity);
   const replicas = { min: 1, seedsListAll: true, cache: '35s' };
   const { plan } = planOfScenario({ nodes: 1, replicas, steps: [], duration: '1s' });
   expect(runPlan(plan).violations).toMatchObject([{ id: 'live.L15', atUs: 91_500_000 }]);

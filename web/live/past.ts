@@ -1,6 +1,6 @@
 import { group } from 'd3-array';
 import type { HistoryEntry } from '../../src/history/entries.ts';
-import type { Fault, Note, Tenure, Timeline } from '../../src/page/timeline.ts';
+import type { Fault, TimelineEvent, Tenure, Timeline } from '../../src/page/timeline.ts';
 
 type AsJson<T> = { readonly [K in keyof T]: T[K] extends Date ? string : T[K] };
 export type Entry = AsJson<HistoryEntry>;
@@ -73,7 +73,7 @@ function outagesBefore(
 }
 
 /** Successes have their marks, and would bury the other events. */
-function noteOf(entry: Entry): Note[] {
+function noteOf(entry: Entry): TimelineEvent[] {
   if (entry.kind === 'run' && entry.outcome === 'done') return [];
   const { name, node, text } = entry;
   return [{ atMs: msOf(entry), text: `${name === null ? '' : `${name} · `}${node} · ${text}` }];

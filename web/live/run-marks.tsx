@@ -9,7 +9,7 @@ import { useRuns } from './use-past.ts';
 
 type Run = EntryOf<'run'>;
 
-/** So many fit a phone, at a size that a finger can hit. */
+/** Number of marks that fit a phone's screen, at a size that a finger can hit. */
 const MARKS = 12;
 
 export const OUTCOME_TONES = {

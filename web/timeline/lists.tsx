@@ -3,7 +3,7 @@ import { ChevronLeft, ChevronRight } from 'lucide-preact';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Failover, History } from '../../sim/timeline/failovers.ts';
-import type { Note, Timeline } from '../../src/page/timeline.ts';
+import type { TimelineEvent, Timeline } from '../../src/page/timeline.ts';
 import { lengthText } from '../../sim/timeline/words.ts';
 import { zoneAt } from '../shell/text.ts';
 import { Badge, Button, Card, Scrolls } from '../shell/widgets.tsx';
@@ -174,7 +174,7 @@ function Change({
 }
 
 const EVENTS = 10;
-const byTime = bisector((note: Note) => note.atMs);
+const byTime = bisector((note: TimelineEvent) => note.atMs);
 
 /** The events around the cursor. */
 export function EventList({ timeline, viewport }: ListProps): JSX.Element {

@@ -51,7 +51,7 @@ export class Founder {
   readonly #cast: Cast;
   readonly #founding: Founding;
   readonly #seeds: Pick<SeedList, 'cacheMs' | 'isDown' | 'strangerMs' | 'refresh' | 'onAnswer'>;
-  /** A calm of this age is over before even the slowest look-up begins. */
+  /** A quiet period of this age is over before even the slowest look-up begins. */
   readonly #oldMs: number;
   readonly #ended = { list: NO_HASH, isListOver: true, hasEnded: (): boolean => false };
   readonly #members: Member[] = [];
@@ -106,9 +106,9 @@ export class Founder {
   remember(): Memory {
     const nowMs = this.#nowMs;
     const own = this.#founding.snapshot();
-    const calm = own.calm?.snapshot();
-    const aged = calm && { ...calm, sinceMs: Math.min(nowMs - calm.sinceMs, this.#oldMs) };
-    const lasting = JSON.stringify({ ...own, calm: aged, answer: null });
+    const quiet = own.quiet?.snapshot();
+    const aged = quiet && { ...quiet, sinceMs: Math.min(nowMs - quiet.sinceMs, this.#oldMs) };
+    const lasting = JSON.stringify({ ...own, quiet: aged, answer: null });
     return {
       key: `${lasting} ${JSON.stringify(own.answer)}`,
       lasting,
@@ -116,7 +116,7 @@ export class Founder {
         this.#nowMs = nowMs;
         this.#founding.restore(own);
         // Earlier answers only make up for partial ones, which the model does not have.
-        own.calm?.restore({ ...calm!, listed: new Set() });
+        own.quiet?.restore({ ...quiet!, listed: new Set() });
       },
     };
   }

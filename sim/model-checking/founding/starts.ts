@@ -10,7 +10,7 @@ export interface Cast {
   readonly words: string;
   /** In the order of the times in their names. They start in any order, as with wrong clocks. */
   readonly actors: readonly Actor[];
-  /** So many of the first actors run from the start, as the voters of a cluster. */
+  /** Number of actors, counted from the first, that run from the start as a cluster's voters. */
   readonly voters: number;
   /** Those that may begin a cluster. */
   readonly founders: readonly string[];

@@ -8,7 +8,7 @@ import { realTime } from '../../platform/real-time.ts';
 
 const PARAMETERS = ['name', 'since', 'limit'];
 const share = sharedAnswers<string>('other questions');
-/** So many entries are written in one turn of the event loop. Their dates make that slow. */
+/** Entries serialised per turn of the event loop. Formatting their dates is slow. */
 const SLICE = 200;
 
 /** The answer to `GET /history`, as JSON. */

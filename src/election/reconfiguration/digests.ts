@@ -1,7 +1,7 @@
 import type { ElectionConfig } from '../settings.ts';
 import { type Configuration, digestOf } from './configuration.ts';
 
-/** So many lease times of other nodes are remembered. One that was dropped is simply told again. */
+/** Maximum lease times of peers to remember. A peer resends one that was dropped. */
 const LEASES_MAX = 256;
 
 /**

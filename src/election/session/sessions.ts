@@ -243,10 +243,10 @@ export class Sessions implements VoterSessions {
     if (isNeeded) {
       this.#idleSinceUs = Infinity;
       for (const { idlePolling } of this.#all) if (idlePolling.isOn) idlePolling.end(now);
-    } else this.#rest(now);
+    } else this.#enterIdlePolling(now);
   }
 
-  #rest(now: Now): void {
+  #enterIdlePolling(now: Now): void {
     const { candidacies, config } = this.#options;
     this.#idleSinceUs = Math.min(this.#idleSinceUs, now.elapsedUs);
     if (now.elapsedUs < this.#idleSinceUs + config.leaseUs) return;

@@ -10,7 +10,7 @@ import type { Snapshot } from '../snapshot.ts';
 const TERMS_AHEAD = 32_768;
 /** After this many leases without a write, a voter tests its disk (restart.R7). */
 const PROBE_LEASES = 15;
-/** So many writes in a row may have only stamps. Then they are as rare as tests of the disk. */
+/** Maximum consecutive writes that hold only stamps. Further ones are as rare as disk tests. */
 const STAMP_WRITES = 8;
 
 interface Options {

@@ -18,7 +18,7 @@ import type { Snapshot } from '../snapshot.ts';
  */
 const TERMS_PER_MS = 256;
 
-/** So many of these voters must answer, not counting this one. */
+/** A set of voters and how many of them must answer, not counting this one. */
 interface Need {
   readonly voters: readonly string[];
   readonly count: number;
@@ -360,7 +360,7 @@ const majority = (voters: readonly string[]): Need => ({
   count: majorityOf(voters.length),
 });
 
-/** So many others that every majority with this voter has one of them (restart.R2). */
+/** Enough other voters to intersect every majority that includes this one (restart.R2). */
 export const oneOfEveryMajority = (voters: readonly string[]): Need => ({
   voters,
   count: voters.length - majorityOf(voters.length) + 1,

@@ -100,7 +100,7 @@ export class Stamps {
     return told;
   }
 
-  /** Takes the stamp that another voter tells. */
+  /** Stores a peer's latest stamp, so it can later detect a restored disk. */
   hear({ from, stamp }: Received<'recall' | 'recalled'>): void {
     const seen = peerIn(this.#state, from)?.seen;
     if (stamp === null || seen === undefined || !isAfter(stamp, seen)) return;

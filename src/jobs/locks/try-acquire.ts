@@ -1,5 +1,5 @@
 import { ms } from '../../common/clocks.ts';
-import { guard } from '../../common/call-safely.ts';
+import { callSafely } from '../../common/call-safely.ts';
 import type { CampaignOptions } from '../../leadership/campaigns.ts';
 import type { Lease } from '../../leadership/lease.ts';
 import { abortsWith } from '../../waiting.ts';
@@ -39,7 +39,7 @@ export async function tryAcquire(
     return await campaign(candidacy.signal);
   } catch (error) {
     if (unavailable === null || error !== candidacy.signal.reason) throw error;
-    guard(
+    callSafely(
       () => onUnavailable?.(unavailable!),
       (thrown) => port.logger.error({ err: thrown }, 'onUnavailable threw'),
     );

@@ -14,7 +14,7 @@ export const REMOVED = '-';
 
 /** Tags have 512 bytes in all. */
 const TAG_CHARS = 200;
-/** So many changes in a row go out at once, as the process may soon end. More are gathered. */
+/** Changes in a row that are gossiped at once, as the process may soon end. More are batched. */
 const CHANGES_AT_ONCE = 8;
 const GATHER_MS = 250;
 /** The tag names only the latest failing jobs, because one is enough to refuse a reboot. */

@@ -25,7 +25,7 @@ const UNKNOWN_RENEWALS = 3;
 const RERUNS_SINCE = versionNumber('0.5.0');
 
 /** What the voters have about a schedule. */
-export interface Found {
+export interface ScheduleLookup {
   readonly leader: string | null;
   readonly hasCandidates: boolean;
   /** Null if the schedule has not begun. */
@@ -83,7 +83,7 @@ export class ControlCall {
   }
 
   /** Waits until a quorum answers, and the schedule has no leader or one that reads its controls. */
-  async find(): Promise<Found> {
+  async find(): Promise<ScheduleLookup> {
     const port = this.#port;
     const graceMs = UNKNOWN_RENEWALS * ms(port.settings.election.renewUs);
     let unknownSinceMs: number | undefined;
@@ -113,7 +113,7 @@ export class ControlCall {
   }
 
   /** Waits until a quorum has said what it has about the schedule. */
-  async look(): Promise<Found> {
+  async look(): Promise<ScheduleLookup> {
     do {
       const survey = await this.#ask({ signal: this.#over.signal });
       if (survey === undefined) break;
@@ -125,7 +125,7 @@ export class ControlCall {
   }
 
   /** @throws BellwetherError `ERR_VERSION` unless the leader knows reruns and cancellations. */
-  requireReruns({ leader, record, isOfLeader }: Found): void {
+  requireReruns({ leader, record, isOfLeader }: ScheduleLookup): void {
     const [old] = this.#olderThan(RERUNS_SINCE, leader);
     if (old !== undefined) throw this.#tooOld(old.name, '0.5', leader !== null);
     if (isOfLeader && record !== null && record.revision === undefined)
@@ -232,7 +232,7 @@ export class ControlCall {
   }
 }
 
-function foundIn({ elections, unclaimed }: Survey, name: string): Found {
+function foundIn({ elections, unclaimed }: Survey, name: string): ScheduleLookup {
   const savedOf = (one: string): Surveyed['record'] =>
     (elections.get(one) ?? unclaimed.get(one))?.record ?? null;
   const textOf = (one: string): string =>

@@ -5,7 +5,7 @@ import type { NodePort } from '../../node/port.ts';
 import { type Schema, numeric, rule, isDate } from '../../options/arguments.ts';
 import { checkElectionName, optionsError, strictly } from '../../options/election-options.ts';
 import type { JobWatch } from '../job-watch.ts';
-import { ControlCall, type Found } from './control-call.ts';
+import { ControlCall, type ScheduleLookup } from './control-call.ts';
 import type { Change, ControlsWriter } from './controls-writer.ts';
 import { REASON_BYTES, isActive, manualDue } from './schedule-controls.ts';
 import { timesOf } from './schedule-edit.ts';
@@ -121,7 +121,10 @@ export class ScheduleCalls {
   }
 
   /** The calls of one node reach the controls in their order, also if they wait for the cluster. */
-  async #call<T>(name: string, act: (call: ControlCall, found: Found) => Promise<T>): Promise<T> {
+  async #call<T>(
+    name: string,
+    act: (call: ControlCall, found: ScheduleLookup) => Promise<T>,
+  ): Promise<T> {
     const call = new ControlCall(this.#port, this.#watch, name);
     const finding = call.find();
     const turn = Promise.allSettled([this.#finding.get(name), finding]).then(() => {});
@@ -136,7 +139,12 @@ export class ScheduleCalls {
   }
 
   /** The controls have room for one due time, so another one waits until that run has begun. */
-  async #rerun(call: ControlCall, found: Found, name: string, dueMs: number): Promise<void> {
+  async #rerun(
+    call: ControlCall,
+    found: ScheduleLookup,
+    name: string,
+    dueMs: number,
+  ): Promise<void> {
     const why = this.#whyNotDue(found, name, dueMs);
     if (why !== null) throw call.refusal('ERR_OPTIONS', why, { problems: [why] });
     call.requireReruns(found);
@@ -159,7 +167,7 @@ export class ScheduleCalls {
     throw call.refusal('ERR_BUSY', busy, { due });
   }
 
-  #whyNotDue({ record }: Found, name: string, dueMs: number): string | null {
+  #whyNotDue({ record }: ScheduleLookup, name: string, dueMs: number): string | null {
     // The leader's expression is in force. The record lacks it if it is very long.
     const own = [...this.#watch.schedules.keys()].find(
       (one) => one.name === name && one.hash === (record ?? one).hash,
@@ -182,7 +190,7 @@ export class ScheduleCalls {
    *
    * @returns False if the run has ended by itself meanwhile.
    */
-  async #cancel(call: ControlCall, first: Found, run: OpenRun): Promise<boolean> {
+  async #cancel(call: ControlCall, first: ScheduleLookup, run: OpenRun): Promise<boolean> {
     const { dueMs } = run;
     let isStored = false;
     for (let found = first; ; found = await call.look()) {
@@ -212,13 +220,17 @@ export class ScheduleCalls {
   }
 }
 
-function runIn({ record }: Found): OpenRun | null {
+function runIn({ record }: ScheduleLookup): OpenRun | null {
   const open = record?.open ?? null;
   return open?.isCancelled === true && open.attempts === 0 ? null : open;
 }
 
 /** Whether a run that has ended between two looks was cancelled. Later runs may have ended too. */
-function wasCancelled({ dueMs }: OpenRun, before: Found, { record }: Found): boolean {
+function wasCancelled(
+  { dueMs }: OpenRun,
+  before: ScheduleLookup,
+  { record }: ScheduleLookup,
+): boolean {
   const { revision = 0, cancels = 0, last } = record ?? {};
   if (revision >= COUNTS_CANCELS_SINCE) return cancels > (before.record?.cancels ?? 0);
   return last?.dueMs !== dueMs || (last.outcome !== 'done' && last.outcome !== 'failed');

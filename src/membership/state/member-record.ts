@@ -8,7 +8,7 @@ import { RoundTripTimes } from '../detection/round-trip-times.ts';
 import type { Suspicion } from '../detection/suspicion.ts';
 
 /** One line of a member's history, for `explain`. */
-export interface Note {
+export interface MemberChange {
   readonly atUs: number;
   readonly text: string;
 }
@@ -41,7 +41,7 @@ export class Incidents {
   oneWayWarnedUs = -Infinity;
   /** When this node last sent it an update about itself (member.I5). */
   notifiedUs = -Infinity;
-  readonly notes: Note[] = [];
+  readonly notes: MemberChange[] = [];
 }
 
 /**

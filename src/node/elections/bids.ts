@@ -15,7 +15,9 @@ export type ApplicationState = 'free' | 'blocked' | 'hung';
 
 /** The lowest priority that voters accept. */
 const LAST = -1_000;
-/** With more names, new bids at each short block would delay the renewals of all leases. */
+/**
+ * Above this many elections, a blocked node keeps its priority: bidding again would delay renewals.
+ */
 const RANKED_LAST_MAX = 4_096;
 
 interface PartitionBid {

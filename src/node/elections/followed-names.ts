@@ -1,6 +1,6 @@
 import type { NodeDriver } from '../driver.ts';
 
-/** So many names that `leader()` was asked about stay followed, however long ago that was. */
+/** Number of names passed to `leader()` that stay followed, however old the call is. */
 export const BRIEFLY_FOLLOWED_KEPT = 4_096;
 /** Further ones are dropped when nobody has asked for this long. */
 const FOLLOW_BRIEFLY_US = 60_000_000;

@@ -6,7 +6,7 @@ import { waitFor } from '../../waiting.ts';
 import type { NodeDriver } from '../driver.ts';
 
 /** What a leader finds. */
-export interface Found {
+export interface SavedValue {
   readonly value: Uint8Array | null;
   readonly mayBeLost: boolean;
 }
@@ -44,7 +44,7 @@ export class Records {
     await this.#confirmed(name, term, (election) => election.save(name, value), signal);
   }
 
-  async read(name: string, term: number, signal: AbortSignal | undefined): Promise<Found> {
+  async read(name: string, term: number, signal: AbortSignal | undefined): Promise<SavedValue> {
     const { events } = this.#driver;
     const record = await this.#confirmed(name, term, (election) => election.load(name), signal);
     const mayBeLost = record.mayBeLost === true;

@@ -1,5 +1,5 @@
 import { controlledBy, isControls, isNote } from '../../common/names/controls-name.ts';
-import { guard, messageOf } from '../../common/call-safely.ts';
+import { callSafely, messageOf } from '../../common/call-safely.ts';
 import type { VoterList } from '../../election/reconfiguration/configuration.ts';
 import type { Logger } from '../../common/logger.ts';
 import type { Runtime } from '../../common/runtime.ts';
@@ -103,7 +103,7 @@ export class Events {
       if (!isOurs) this.#ofStart = [];
       for (const warning of warnings)
         if (this.#listeners.get('warning')?.has(listener) === true)
-          this.guard('warning', () => this.inContext(() => listener(warning)));
+          this.callSafely('warning', () => this.inContext(() => listener(warning)));
     });
   }
 
@@ -118,7 +118,7 @@ export class Events {
   emit<K extends keyof NodeEvents>(event: K, payload: NodeEvents[K]): void {
     if (isAboutControls(payload)) return;
     for (const listener of [...(this.#listeners.get(event) ?? [])] as Listener<NodeEvents[K]>[])
-      this.guard(event, () => this.inContext(() => listener(payload)));
+      this.callSafely(event, () => this.inContext(() => listener(payload)));
   }
 
   /** Gives a warning, unless the table of warnings says that it is too soon to repeat it. */
@@ -169,8 +169,8 @@ export class Events {
   }
 
   /** Calls a listener. If it throws or rejects, the error is counted and logged. */
-  guard(event: string, call: () => unknown): void {
-    guard(call, (error) => {
+  callSafely(event: string, call: () => unknown): void {
+    callSafely(call, (error) => {
       this.failures += 1;
       this.#logger.error({ event, err: error }, `a listener of the event '${event}' threw`);
     });

@@ -10,7 +10,7 @@ const ERRORS_MAX = 1_024;
 const IDENTITY_CHARS = 2_000;
 const CAUSES_MAX = 3;
 const NAMED_MAX = 3;
-/** So many errors of one shape are told apart: two ports may well be two databases. */
+/** Maximum errors of one shape that are logged separately: two ports may well be two databases. */
 const VARIANTS_MAX = 3;
 
 type Level = 'warn' | 'error';

@@ -1,7 +1,7 @@
 import { ms } from '../../common/clocks.ts';
 import { RateLimit } from '../../common/rate-limit.ts';
 import { type Body, pageRoom } from '../../history/messages.ts';
-import type { Note } from '../../history/note.ts';
+import type { HistoryNote } from '../../history/note.ts';
 import type { NodeDriver } from '../driver.ts';
 import type { Waits } from '../until-step.ts';
 import type { Exchange } from './exchange.ts';
@@ -11,24 +11,25 @@ const GATHER_MS = 250;
 /** A failure goes at once, because its process may be about to end. */
 const FAILURE_PAGES_PER_SECOND = 20;
 const WAITING_MAX = 128;
-/** A node that stops has so many pages on their way, and gives up after so long without one. */
+/** Maximum pages in flight from a node that stops. */
 const PAGES_AT_ONCE = 8;
+/** That node gives up after this many gossip ticks without a confirmed page. */
 const GOSSIP_TICKS = 5;
 const HEIR_TRIES = 2;
 const ROW_EVERY_MS = 300_000;
 
 /** Of a row of equal notes, the voters get the first, and then one every few minutes. */
-const isMilestone = ({ repeats, rowMs }: Note): boolean =>
+const isMilestone = ({ repeats, rowMs }: HistoryNote): boolean =>
   repeats === 0 || rowMs % ROW_EVERY_MS < rowMs / repeats;
 
 /** Hands notes to other members, so that they outlive this node. They need not arrive. */
 export class Copies {
   readonly #driver: NodeDriver;
   readonly #exchange: Exchange;
-  readonly #failures: Note[] = [];
-  readonly #others: Note[] = [];
+  readonly #failures: HistoryNote[] = [];
+  readonly #others: HistoryNote[] = [];
   /** Notes that no voter has confirmed. Jobs often fail just when the network does. */
-  #unconfirmed: Note[] = [];
+  #unconfirmed: HistoryNote[] = [];
   readonly #rate = new RateLimit(FAILURE_PAGES_PER_SECOND);
   #isDue = false;
 
@@ -40,7 +41,7 @@ export class Copies {
     driver.events.on('recovered', sendAgain);
   }
 
-  toVoters(notes: readonly Note[]): void {
+  toVoters(notes: readonly HistoryNote[]): void {
     for (const note of notes) {
       const isFailure = note.outcome === 'failed' || note.reason === 'job-failed';
       const waiting = isFailure ? this.#failures : this.#others;
@@ -62,7 +63,7 @@ export class Copies {
     });
   }
 
-  #sendPage(waiting: Note[]): void {
+  #sendPage(waiting: HistoryNote[]): void {
     const { voters } = this.#driver.election.configuration;
     const page = this.#takePage(waiting);
     this.#unconfirmed = this.#unconfirmed.concat(page.notes).slice(-WAITING_MAX);
@@ -79,7 +80,7 @@ export class Copies {
    *
    * @returns Waits for the rest of that, but for no longer than the caller has left.
    */
-  toHeir(notes: Note[]): (leftMs: () => number) => Waits {
+  toHeir(notes: HistoryNote[]): (leftMs: () => number) => Waits {
     const { runtime, settings } = this.#driver;
     // With a state directory, the notes come back with the node, so a quick restart matters more.
     const hasFile = settings.election.isDurable && settings.replicas === undefined;
@@ -115,7 +116,7 @@ export class Copies {
     };
   }
 
-  #takePage(notes: Note[]): Body<'keep'> {
+  #takePage(notes: HistoryNote[]): Body<'keep'> {
     const fits = pageRoom(this.#driver.settings.membership.packetBudget);
     const count = notes.findIndex((note) => !fits(note));
     return { type: 'keep', notes: notes.splice(0, count < 0 ? notes.length : count) };

@@ -13,10 +13,10 @@ import type { NodeDriver } from '../driver.ts';
 import { untilStep } from '../until-step.ts';
 import type { Exchange, Server } from './exchange.ts';
 
-/** So many pages are on their way, for all questions together. More could delay a renewal. */
+/** Maximum pages in flight, across all queries. More could delay a renewal. */
 const PAGES_AT_ONCE = 8;
 const WITHIN_MS = 20_000;
-/** So many entries are put into words in one turn of the event loop. */
+/** Entries formatted per turn of the event loop. */
 const SLICE = 200;
 
 export interface Inquiry extends Question {

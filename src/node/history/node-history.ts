@@ -2,7 +2,13 @@ import { RateLimit } from '../../common/rate-limit.ts';
 import { shortText } from '../../common/text/short-text.ts';
 import { isVisitor } from '../../common/names/visitors.ts';
 import type { Body } from '../../history/messages.ts';
-import { END_OF_TIME, type Facts, type Note, memberKey, tenureKey } from '../../history/note.ts';
+import {
+  END_OF_TIME,
+  type Facts,
+  type HistoryNote,
+  memberKey,
+  tenureKey,
+} from '../../history/note.ts';
 import { Notebook } from '../../history/notebook.ts';
 import type { NodeDriver } from '../driver.ts';
 import type { Waits } from '../until-step.ts';
@@ -83,7 +89,7 @@ export class NodeHistory {
     this.#exchange.end();
   }
 
-  #write(facts: Facts): Note | null {
+  #write(facts: Facts): HistoryNote | null {
     const { settings, runtime, isClosed } = this.#driver;
     // A visitor may pause a schedule. What it sees during its short stay is no news.
     if (isClosed || (isVisitor(settings.name) && facts.kind !== 'pause')) return null;

@@ -7,7 +7,7 @@ import type { Snapshot } from '../../election/snapshot.ts';
 import type { ReplicaSettings } from '../../options/options.ts';
 import type { NodeDriver } from '../driver.ts';
 import { chooseVoters } from '../voters/spread.ts';
-import { Calm, type Group, othersAt } from './quiet-period.ts';
+import { QuietPeriod, type Group, othersAt } from './quiet-period.ts';
 import { type EndedVoters, hasMajority } from './ended-voters.ts';
 import type { SeedAnswer, SeedList } from './seed-list.ts';
 
@@ -15,7 +15,7 @@ interface Founders extends Group<Member> {
   readonly replicas: readonly Replica[];
 }
 
-/** A suspicion does not end the calm, or a lossy link would never allow one: an ack settles it. */
+/** A suspicion ends no quiet period, or a lossy link would never allow one: an ack settles it. */
 function suspectAmong(replicas: readonly Replica[]): Obstacle | null {
   const suspect = replicas.find(({ state }) => state !== 'alive');
   return suspect === undefined ? null : { why: 'member', about: suspect.name };
@@ -33,7 +33,7 @@ export class Founding {
   readonly #seeds: SeedList | null;
   readonly #isSolitary: boolean;
   #answer: SeedAnswer | null = null;
-  #calm: Calm | null = null;
+  #quiet: QuietPeriod | null = null;
   #obstacle: Obstacle | null = null;
 
   /** @param isSolitary This replica has no way to look for others. */
@@ -60,7 +60,7 @@ export class Founding {
   #judge(): Founders | null {
     const { election, members } = this.#driver;
     if (election.quorum.isHeld) {
-      [this.#answer, this.#calm, this.#obstacle] = [null, null, null];
+      [this.#answer, this.#quiet, this.#obstacle] = [null, null, null];
       return null;
     }
     this.#seeds?.refresh();
@@ -68,23 +68,26 @@ export class Founding {
     const others = members.filter((one) => isRunning(one) && readReplicaTag(one.tags) === null);
     const group = { list: this.#ended.list, replicas, others };
     const obstacle = this.#amongMembers(replicas) ?? this.#inAnswer(group);
-    // A failed look-up says no more than a slow one, and few name servers never fail for a calm.
+    // A failed look-up says no more than a slow one, and most name servers fail now and then.
     const isOnlyUnanswered =
       obstacle?.why === 'no-answer' &&
       this.#seeds?.isDown !== true &&
       this.#silentSeeds(group).length === 0;
-    if (obstacle !== null && !isOnlyUnanswered) this.#calm = null;
-    else if (this.#calm?.holdsFor(group, this.#answer?.listed ?? []) !== true)
-      this.#calm = isOnlyUnanswered ? null : new Calm(group, this.#nowMs);
+    if (obstacle !== null && !isOnlyUnanswered) this.#quiet = null;
+    else if (this.#quiet?.holdsFor(group, this.#answer?.listed ?? []) !== true)
+      this.#quiet = isOnlyUnanswered ? null : new QuietPeriod(group, this.#nowMs);
     this.#obstacle =
-      obstacle ?? suspectAmong(replicas) ?? this.#unlisted(replicas) ?? this.#inCalm(replicas);
+      obstacle ??
+      suspectAmong(replicas) ??
+      this.#unlisted(replicas) ??
+      this.#inQuietPeriod(replicas);
     return group;
   }
 
   #onAnswer(answer: SeedAnswer, askedMs: number): void {
     this.#answer = answer;
     const group = this.#judge();
-    for (const address of answer.listed) this.#calm?.listed.add(address);
+    for (const address of answer.listed) this.#quiet?.listed.add(address);
     // Only an answer that has just come may decide: an older one lacks the replicas since then.
     if (group !== null) this.#decide(group, askedMs);
   }
@@ -136,42 +139,42 @@ export class Founding {
   #unlisted(replicas: readonly Replica[]): Obstacle | null {
     if (this.#seeds === null) return null;
     // Some name servers give only a few addresses at a time, so their answers count together.
-    const earlier = this.#settings.seedsListAll ? [] : (this.#calm?.listed ?? []);
+    const earlier = this.#settings.seedsListAll ? [] : (this.#quiet?.listed ?? []);
     const listed = new Set([...earlier, ...(this.#answer?.listed ?? [])]);
     const lacking = replicas.map(({ address }) => address).filter((one) => !listed.has(one));
     return lacking.length === 0 ? null : { why: 'unlisted', about: lacking.sort().join(', ') };
   }
 
-  #inCalm(replicas: readonly Replica[]): Obstacle {
-    const leftS = Math.ceil((this.#calmEndMs(replicas) - this.#nowMs) / 1_000);
+  #inQuietPeriod(replicas: readonly Replica[]): Obstacle {
+    const leftS = Math.ceil((this.#quietEndMs(replicas) - this.#nowMs) / 1_000);
     const isCached = (this.#seeds?.cacheMs ?? 0) > 0;
     return isCached && leftS > 0 ? { why: 'cache', about: `${leftS} s` } : { why: 'agreeing' };
   }
 
-  #calmEndMs(replicas: readonly Replica[]): number {
+  #quietEndMs(replicas: readonly Replica[]): number {
     const cacheMs = this.#seeds?.cacheMs ?? 0;
     const driftMs = (cacheMs * this.#driver.settings.election.driftPpm) / 1_000_000;
-    return this.#calm!.endMs(cacheMs, Math.max(longestLeaseMs(replicas), driftMs));
+    return this.#quiet!.endMs(cacheMs, Math.max(longestLeaseMs(replicas), driftMs));
   }
 
   /** @param askedMs When the last look-up began. Its answer can be a cache time older. */
   #decide(group: Founders, askedMs: number): void {
     const { runtime, settings } = this.#driver;
     const { replicas } = group;
-    const calm = this.#calm;
-    if (calm === null || calm.isConfirming || this.#obstacle?.why !== 'agreeing') return;
+    const quiet = this.#quiet;
+    if (quiet === null || quiet.isConfirming || this.#obstacle?.why !== 'agreeing') return;
     if (replicas[0]?.name !== settings.name) return;
     const isAlone = this.#isSolitary && replicas.length === 1;
-    if (!isAlone && askedMs < this.#calmEndMs(replicas)) return;
-    calm.isConfirming = true;
+    if (!isAlone && askedMs < this.#quietEndMs(replicas)) return;
+    quiet.isConfirming = true;
     // This clock also counts a suspend, after which all that was heard is out of date.
     const untilUs = runtime.now().leaderUs + us(longestLeaseMs(replicas));
     this.#confirm([...replicas, ...othersAt(group, this.#answer?.listed ?? [])], (areCurrent) => {
-      calm.isConfirming = false;
+      quiet.isConfirming = false;
       this.#judge();
       // That stranger may be a later replica, which has taken this one's ack as its consent.
       if ((this.#seeds?.strangerMs ?? -Infinity) >= askedMs) return;
-      if (areCurrent && this.#calm === calm && runtime.now().leaderUs < untilUs)
+      if (areCurrent && this.#quiet === quiet && runtime.now().leaderUs < untilUs)
         this.#found(replicas);
     });
   }
@@ -210,7 +213,7 @@ export class Founding {
     const room = hasMajority(election.configuration.voters, replicas) ? 0 : count - kept.length;
     const added = chooseVoters(kept, others, room, machinesOf(members));
     const voters = [...kept, ...added].sort();
-    this.#calm = null;
+    this.#quiet = null;
     logger.info(
       {},
       `no replica has a quorum, so a cluster begins with the voters ${voters.join(', ')}`,
@@ -219,19 +222,19 @@ export class Founding {
     driver.run(() => election.announceVoters());
   }
 
-  /** Monotonic, because a jump of the clock must not end the calm. */
+  /** Monotonic, because a jump of the clock must not end the quiet period. */
   get #nowMs(): number {
     return ms(this.#driver.runtime.elapsedUs());
   }
 
   /** @internal See `Snapshot`. */
   snapshot() {
-    return { answer: this.#answer, calm: this.#calm };
+    return { answer: this.#answer, quiet: this.#quiet };
   }
 
   /** @internal */
   restore(snapshot: Snapshot<Founding>): void {
     this.#answer = snapshot.answer;
-    this.#calm = snapshot.calm;
+    this.#quiet = snapshot.quiet;
   }
 }

@@ -40,11 +40,11 @@ export class GoneVoters {
     this.#isDue = true;
     driver.setTimer(ms(driver.settings.election.leaseUs), () => {
       this.#isDue = false;
-      this.#tell();
+      this.#gossipGoneVoters();
     });
   }
 
-  #tell(): void {
+  #gossipGoneVoters(): void {
     const { election, membership, members, runtime, settings } = this.#driver;
     const news = [...this.lastNews().values()];
     const gone = news.filter((update) => update === undefined || !isActive(update.state));

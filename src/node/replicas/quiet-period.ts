@@ -21,7 +21,7 @@ const keyOf = ({ list, replicas }: Group): string => [list, ...replicas.map(idOf
  * that was made within it, and lists only members that have run throughout, proves that no other
  * replica ran.
  */
-export class Calm {
+export class QuietPeriod {
   /** The addresses in the answers so far. */
   listed = new Set<Address>();
   isConfirming = false;
@@ -62,7 +62,7 @@ export class Calm {
   }
 
   /** @internal */
-  restore(snapshot: Snapshot<Calm>): void {
+  restore(snapshot: Snapshot<QuietPeriod>): void {
     this.listed = snapshot.listed;
     this.isConfirming = snapshot.isConfirming;
   }

@@ -6,7 +6,7 @@ import { type ResolverSettings, searchedNames } from './resolver-files.ts';
 /** Loaded at its first use, because many nodes have only numeric seeds. */
 export const dns = () => process.getBuiltinModule('node:dns/promises');
 
-export interface Found<T> {
+export interface DnsAnswer<T> {
   readonly records: readonly T[];
   /** The first part of the look-up that failed. With one, records may be missing or wrong. */
   readonly failure: string | null;
@@ -50,7 +50,7 @@ export async function queryAddresses(
   settings: ResolverSettings,
   signal: StopSignal,
   family?: 4 | 6,
-): Promise<Found<string>> {
+): Promise<DnsAnswer<string>> {
   const needless = family === undefined ? null : (family === 4 ? AAAA : A).type;
   const questions = settings.options.includes('no-aaaa') ? [A] : [A, AAAA];
   const names = searchedNames(host, settings);
@@ -79,9 +79,9 @@ export const queryServices = async (
   name: string,
   settings: ResolverSettings,
   signal: StopSignal,
-): Promise<Found<Service>> => foundIn(name, await askAll(name, [SRV], settings, signal));
+): Promise<DnsAnswer<Service>> => foundIn(name, await askAll(name, [SRV], settings, signal));
 
-function foundIn<T>(name: string, replies: readonly Reply<T>[]): Found<T> {
+function foundIn<T>(name: string, replies: readonly Reply<T>[]): DnsAnswer<T> {
   const failed = replies.find(({ error }) => error !== null);
   return {
     records: replies.flatMap(({ records }) => records),

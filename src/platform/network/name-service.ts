@@ -3,7 +3,7 @@ import { isIP } from 'node:net';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { Stop } from '../../waiting.ts';
-import { type Found, type Service, dns, queryAddresses, queryServices } from './dns-queries.ts';
+import { type DnsAnswer, type Service, dns, queryAddresses, queryServices } from './dns-queries.ts';
 import { type ResolverSettings, listedIn, readResolvConf, sourcesIn } from './resolver-files.ts';
 import { realTime } from '../real-time.ts';
 
@@ -13,7 +13,7 @@ export interface NameService {
    * @param isTarget The name comes from an SRV record, so it is a full name in DNS.
    * @param family The IP version whose addresses must be complete; by default both.
    */
-  addresses(host: string, isTarget: boolean, family?: 4 | 6): Promise<Found<string>>;
+  addresses(host: string, isTarget: boolean, family?: 4 | 6): Promise<DnsAnswer<string>>;
   /** The SRV records of a name. */
   services(name: string): Promise<readonly Service[]>;
   /** Ends the queries that still wait, which would keep the process alive. */
@@ -69,7 +69,7 @@ export class SystemNames implements NameService {
     this.#system = system;
   }
 
-  async addresses(host: string, isTarget: boolean, family?: 4 | 6): Promise<Found<string>> {
+  async addresses(host: string, isTarget: boolean, family?: 4 | 6): Promise<DnsAnswer<string>> {
     const listed = listedIn(await this.#read('hosts'), host);
     if (listed.length > 0) return { records: listed, failure: null, isFresh: true };
     const sources = sourcesIn(await this.#read('nsswitch.conf'));
@@ -126,7 +126,7 @@ export class SystemNames implements NameService {
 }
 
 /** `getaddrinfo` does not tell a query that has failed from one without records. */
-function fromSystem(host: string, records: readonly string[], family?: 4 | 6): Found<string> {
+function fromSystem(host: string, records: readonly string[], family?: 4 | 6): DnsAnswer<string> {
   const isWhole = family === undefined || records.some((address) => isIP(address) === family);
   return {
     records,
@@ -134,7 +134,7 @@ function fromSystem(host: string, records: readonly string[], family?: 4 | 6): F
   };
 }
 
-function orThrow<T>(name: string, found: Found<T>): Found<T> {
+function orThrow<T>(name: string, found: DnsAnswer<T>): DnsAnswer<T> {
   if (found.records.length > 0) return found;
   throw new Error(found.failure ?? `${name} has no record: ENOTFOUND`);
 }

@@ -15,7 +15,7 @@ import type { SeedOrigin } from '../../membership/context.ts';
 import { waitFor } from '../../waiting.ts';
 import { hostTimers } from '../host-timers.ts';
 import { type PeerCache, REMEMBERED_MAX } from '../storage/peer-cache.ts';
-import type { Found } from './dns-queries.ts';
+import type { DnsAnswer } from './dns-queries.ts';
 import { type NameService, SystemNames } from './name-service.ts';
 import { realTime } from '../real-time.ts';
 
@@ -201,7 +201,7 @@ export class Seeds {
     return running;
   }
 
-  async #addressesOf(seed: string, isTarget = false): Promise<Found<Address>> {
+  async #addressesOf(seed: string, isTarget = false): Promise<DnsAnswer<Address>> {
     const colon = seed.lastIndexOf(':');
     const port = seed.slice(colon + 1);
     const found = await this.#names.addresses(seed.slice(0, colon), isTarget, this.#family);
@@ -212,9 +212,9 @@ export class Seeds {
   }
 
   /** Looks up all hosts of a service, side by side. Hosts without an address are left out. */
-  async #addressesOfService(name: string): Promise<Found<Address>> {
+  async #addressesOfService(name: string): Promise<DnsAnswer<Address>> {
     const hosts = await this.#names.services(name);
-    const asFailure = (error: unknown): Found<Address> => ({
+    const asFailure = (error: unknown): DnsAnswer<Address> => ({
       records: [],
       failure: messageOf(error),
     });

@@ -2,7 +2,7 @@ import { StringDecoder } from 'node:string_decoder';
 import type { Logger } from '../../common/logger.ts';
 import { parseJson } from '../../common/parse.ts';
 import { Malformed } from '../../common/wire/read-fields.ts';
-import { NOTE, type Note, compact } from '../../history/note.ts';
+import { NOTE, type HistoryNote, compact } from '../../history/note.ts';
 import type { Notebook } from '../../history/notebook.ts';
 import { realTime } from '../real-time.ts';
 import { type Disk, attempt, chunksOf, replaceFile, unlessMissing, writeAll } from './disk.ts';
@@ -12,7 +12,7 @@ export const FILE_MAX_BYTES = 540_000;
 const WRITE_AFTER_MS = 250;
 /** After a long write, the next one waits. So a busy node spares its disk. */
 const BYTES_PER_MS = 20;
-/** So much is read or written in one turn of the event loop. */
+/** Bytes read or written per turn of the event loop. */
 const CHUNK_BYTES = 16_384;
 const CHUNK_NOTES = 128;
 
@@ -28,7 +28,7 @@ export class HistoryFile {
   #book: Notebook | null = null;
   /** The notes up to this serial are in the file, except for those that came while it was read. */
   #serial = 0;
-  #early: readonly Note[] = [];
+  #early: readonly HistoryNote[] = [];
   /** Infinity if the file must be replaced. */
   #bytes = Infinity;
   #restMs = 0;
@@ -51,7 +51,7 @@ export class HistoryFile {
 
   /** Reads the file into the book. It is not written before `follow`. Never rejects. */
   async load(book: Notebook): Promise<void> {
-    const stored = new Set<Note>();
+    const stored = new Set<HistoryNote>();
     try {
       await this.#read((note) => {
         stored.add(note);
@@ -78,7 +78,7 @@ export class HistoryFile {
     if (this.#book !== null) void this.#enqueue(() => this.#write());
   }
 
-  async #read(take: (note: Note) => void): Promise<void> {
+  async #read(take: (note: HistoryNote) => void): Promise<void> {
     const file = await unlessMissing(this.#disk.open(this.#path, 'r'));
     if (file === null) return;
     const decoder = new StringDecoder();
@@ -114,7 +114,7 @@ export class HistoryFile {
     [this.#early, this.#serial] = [[], book.serial];
     if (fresh.length === 0 && !this.#isFailing) return;
     let written = 0;
-    const chunks = function* (notes: readonly Note[]): Generator<Buffer> {
+    const chunks = function* (notes: readonly HistoryNote[]): Generator<Buffer> {
       written = 0;
       for (let i = 0; i < notes.length; i += CHUNK_NOTES) {
         const chunk = Buffer.from(
@@ -163,13 +163,13 @@ export class HistoryFile {
   }
 }
 
-function lineOf(note: Note): string {
+function lineOf(note: HistoryNote): string {
   const fields: unknown[] = [];
   NOTE.write(note, fields);
   return `${JSON.stringify(fields)}\n`;
 }
 
-function noteIn(line: string): Note | null {
+function noteIn(line: string): HistoryNote | null {
   const fields = line.startsWith('[') ? parseJson(line) : null;
   try {
     return Array.isArray(fields) ? compact(NOTE.read(fields, 0, {})) : null;

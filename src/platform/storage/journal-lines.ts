@@ -4,7 +4,7 @@ import { type OpenFile, chunksOf } from './disk.ts';
 /** The version of the state directory's format. docs/internals/journal.md describes it. */
 export const FORMAT = 3;
 
-/** So many records or holds share a line, so that no line keeps the event loop busy for long. */
+/** Maximum records or holds per line, so that no line keeps the event loop busy for long. */
 const ITEMS_PER_LINE = 256;
 /** No valid line is longer. */
 const LONGEST_LINE_BYTES = 1 << 20;

@@ -43,7 +43,7 @@ const RESERVE = Buffer.alloc(32 * 1_024);
 const BLOCK = RESERVE.subarray(0, 4_096);
 /** The file is compacted when it has twice the size of its snapshot, plus this. */
 const SLACK_BYTES = 1 << 20;
-/** So many records are handled between two turns of the event loop. */
+/** Records handled per turn of the event loop. */
 const SLICE = 4_096;
 /** After these errors the file is sound, and a new one would need even more room. */
 const FULL = new Set(['ENOSPC', 'EDQUOT', 'EFBIG']);

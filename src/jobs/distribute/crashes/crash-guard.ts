@@ -23,7 +23,7 @@ import {
 } from './crash-record.ts';
 import { Deaths, LATELY_MS } from './deaths.ts';
 import { hasJustThrown } from './exceptions.ts';
-import { type Note, withNote } from './note.ts';
+import { type CrashNote, withNote } from './note.ts';
 import { type EarlierStarts, noteStart } from './restarts.ts';
 import { stopRequests } from './stop-requests.ts';
 import { Suspects } from './suspects.ts';
@@ -37,7 +37,7 @@ const LABELS_MAX = 1_024;
 interface Watched {
   readonly item: string;
   readonly lease: Lease;
-  readonly note: Note;
+  readonly note: CrashNote;
   readonly startJob: () => void;
 }
 

@@ -5,7 +5,7 @@ import type { NodePort } from '../../../node/port.ts';
 
 /** Deaths and restarts count for this long. */
 export const LATELY_MS = 300_000;
-/** So many deaths, one after the other, may be a crash loop. */
+/** Number of consecutive deaths that suggests a crash loop. */
 const LOOP = 3;
 
 /** The deaths that this node has seen among the processes that take part in one distribution. */

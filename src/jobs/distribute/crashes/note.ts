@@ -8,7 +8,7 @@ import { abortsWith, waitFor } from '../../../waiting.ts';
 import { electionOf } from '../../items.ts';
 
 /** A saved value of the library's own. An item's saved value belongs to the application. */
-export interface Note {
+export interface CrashNote {
   readonly text: string | null;
   /** Never rejects, and gives up after a lease time. @param text Null deletes the note. */
   write(text: string | null): Promise<void>;
@@ -26,7 +26,7 @@ export async function withNote(
   campaigns: Campaigns,
   subject: string,
   signal: AbortSignal,
-  use: (note: Note) => Promise<void>,
+  use: (note: CrashNote) => Promise<void>,
 ): Promise<void> {
   const stop = abortsWith(signal);
   const timeoutMs = ms(port.settings.election.leaseUs);

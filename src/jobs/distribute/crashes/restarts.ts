@@ -9,7 +9,7 @@ import { withNote } from './note.ts';
 
 /** Nodes share this many notes, so that names that are used only once leave nothing behind. */
 const NOTES = 16;
-/** So many starts fit into a note. */
+/** Maximum starts that fit into a crash note. */
 const STARTS_MAX = 6;
 /** After this many earlier starts, a node may be in a crash loop. */
 const LOOP = 2;
