@@ -1,0 +1,38 @@
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { createTestCluster } from '../../sim/testing/index.ts';
+import { LocalNode } from '../../src/node/local-node.ts';
+import { untilAborted } from '../../src/waiting.ts';
+
+const MOMENTS = [0, 1, 2, 5, 10, 19, 20, 21].flatMap((afterMs) =>
+  [{}, { stateDir: 'state' }, { maxBlockMs: 5_000 }].map((options) => [afterMs, options]),
+);
+
+it.each(MOMENTS)(
+  'a leader can be killed %i ms after close(), with %j',
+  async (afterMs, options) => {
+    // A spin would starve the timer of this test, so it is cut short and counted.
+    const { leaving } = LocalNode.prototype;
+    let waitsAfterKill = 0;
+    vi.spyOn(LocalNode.prototype, 'leaving').mockImplementation(function* (timeoutMs) {
+      for (const wait of leaving.call(this, timeoutMs)) {
+        if (this.driver.isClosed && ++waitsAfterKill > 100) return;
+        yield wait;
+      }
+    });
+    const cluster = createTestCluster({ voters: ['a', 'b', 'c'], ...options });
+    onTestFinished(() => cluster.close());
+    for (const node of cluster.nodes) {
+      void node.lead('job', ({ signal }) => untilAborted(signal));
+      void node.schedule('tick', '* * * * * *', () => {});
+      void node.distribute('items', ['x', 'y', 'z'], (_, { signal }) => untilAborted(signal));
+    }
+    await cluster.advance('3s');
+    const leader = await cluster.leader('job');
+    void cluster.node(leader).close();
+    await cluster.advance(afterMs);
+    cluster.kill(leader);
+    await cluster.advance('5s');
+    expect(waitsAfterKill).toBe(0);
+    expect(await cluster.leader('job')).not.toBe(leader);
+  },
+);
