@@ -1,6 +1,8 @@
 /** Even on a healthy host, the scheduler or the garbage collector can delay a step this long. */
 const SLOW_STEP_MIN_US = 25_000;
-/** A node counts as overloaded for this many renewal periods after a slow step. */
+/** With quick presets, half a renewal period is no longer than an ordinary garbage collection. */
+const SINGLE_STEP_MIN_US = 100_000;
+/** Renewal periods for which a slow step is remembered, and for which an overload lasts. */
 const RENEWALS = 4;
 /** The window grows with the round trip, because datagrams in transit fill no socket buffer. */
 const TRIP_PER_DATAGRAM_US = 10_000;
@@ -20,6 +22,7 @@ export class Overload {
   readonly #renewUs: number;
   readonly #host: Host;
   #untilUs = -Infinity;
+  #lastSlowUs = -Infinity;
 
   constructor(renewUs: number, host: Host) {
     this.#renewUs = renewUs;
@@ -29,6 +32,10 @@ export class Overload {
   recordStep(startUs: number, endUs: number): void {
     const stepUs = endUs - startUs;
     if (stepUs <= Math.max(SLOW_STEP_MIN_US, this.#renewUs / 16)) return;
+    const isRepeated = endUs - this.#lastSlowUs < RENEWALS * this.#renewUs;
+    this.#lastSlowUs = endUs;
+    // A single slow step may be a garbage collection, and a narrow link syncs the disk per datagram.
+    if (!isRepeated && stepUs < Math.max(SINGLE_STEP_MIN_US, this.#renewUs / 2)) return;
     if (!this.#isOn(endUs)) this.#host.onBegin(stepUs);
     this.#untilUs = endUs + RENEWALS * this.#renewUs;
   }

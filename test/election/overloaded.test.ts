@@ -11,7 +11,7 @@ it.each([
   [500_000, 32_000, true],
   [50_000, 25_000, false],
   [50_000, 26_000, true],
-])('with renewals every %i µs, a step of %i µs is overload: %s', (renewUs, stepUs, isOn) => {
+])('with renewals every %i µs, two steps of %i µs are overload: %s', (renewUs, stepUs, isOn) => {
   const onBegin = vi.fn();
   const overload = new Overload(renewUs, { shortestTripUs: () => null, onBegin });
   overload.recordStep(0, stepUs);
@@ -21,6 +21,22 @@ it.each([
   expect(overload.windowTo('a', stepUs + 4 * renewUs)).toBe(Infinity);
   expect(onBegin.mock.calls).toEqual(isOn ? [[stepUs]] : []);
 });
+
+it.each([
+  [500_000, 249_000, Infinity],
+  [500_000, 250_000, 1],
+  [50_000, 99_000, Infinity],
+  [50_000, 100_000, 1],
+])(
+  'with renewals every %i µs, single steps of %i µs leave a window of %d',
+  (renewUs, stepUs, size) => {
+    const overload = new Overload(renewUs, { shortestTripUs: () => null, onBegin: () => {} });
+    for (const startUs of [0, 4 * renewUs, 8 * renewUs]) {
+      overload.recordStep(startUs, startUs + stepUs);
+      expect(overload.windowTo('a', startUs + stepUs)).toBe(size);
+    }
+  },
+);
 
 /** @returns The most datagrams with names that any link had in flight while 300 names were won. */
 async function mostInFlight({ stepUs = 0, blockUs = 0, delayUs = 0 }) {
