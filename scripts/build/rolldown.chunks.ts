@@ -7,7 +7,7 @@ interface Graph {
 }
 
 /** Each chunk has what its file imports, unless an earlier one has it. So there are no cycles. */
-export const LAYERS = {
+const LAYERS = {
   api: 'src/index.ts',
   core: 'src/startup/start-node.ts',
   storage: 'src/platform/storage/state-directory.ts',

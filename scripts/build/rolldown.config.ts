@@ -1,7 +1,6 @@
 import { rmSync } from 'node:fs';
 import { type Plugin, defineConfig } from 'rolldown';
-import { LAYERS, chunks } from './rolldown.chunks.ts';
-import { minified, shortLines, sourceList, withHelpers } from './rolldown.compact.ts';
+import { chunks } from './rolldown.chunks.ts';
 import { publicDeclarations } from './rolldown.declarations.ts';
 import { mutantWorkers } from './rolldown.mutants.ts';
 import { page } from './rolldown.page.ts';
@@ -37,9 +36,6 @@ const PROGRAMS = {
   'lib/explore-worker': 'sim/harness/explore-worker.ts',
 };
 
-/** Loading these chunks is most of a service's start. */
-const OF_SERVICE = Object.keys(LAYERS);
-
 const FOR_ADMIN = '?admin';
 
 /**
@@ -71,6 +67,7 @@ const promClient: Plugin = {
 for (const folder of ['cli', 'embedded', 'lib'])
   rmSync(`dist/${folder}`, { recursive: true, force: true });
 
+/** The ES modules are not minified, because Node.js prints the line of an uncaught error. */
 const comments = { legal: false, jsdoc: false, annotation: true };
 
 export default defineConfig([
@@ -89,9 +86,6 @@ export default defineConfig([
       licences,
       sbom('command line', embeddedModules),
       pickedBuiltIns,
-      withHelpers(OF_SERVICE),
-      minified(OF_SERVICE),
-      sourceList,
       ascii,
       publicDeclarations(Object.values(LIBRARY)),
     ],
@@ -120,7 +114,6 @@ export default defineConfig([
       promClient,
       embeddedFiles({ writes: false }),
       sbom('library', embeddedModules),
-      shortLines,
       ascii,
     ],
     output: {
@@ -130,7 +123,7 @@ export default defineConfig([
       strict: true,
       comments: false,
       // Every install has this second copy, and few load it, so its size matters most.
-      minify: MINIFY,
+      minify: { ...MINIFY, codegen: { removeWhitespace: false } },
       dynamicImportInCjs: false, // these loaders have no import() either
       entryFileNames: '[name].cjs',
       chunkFileNames: '[name].cjs',

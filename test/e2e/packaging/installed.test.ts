@@ -55,7 +55,7 @@ it('processes need no file of the package once they run', async () => {
   await expect.poll(leader, { timeout: 15_000 }).toMatch(/^a~/);
 });
 
-it('the minified library keeps the names of classes, functions and private methods', async () => {
+it('the bundled library keeps the names of classes, functions and private methods', async () => {
   const { createNode } = await import(pathToFileURL(join(ROOT, 'dist/index.js')).href);
   const stacks = [];
   const keep = () => void stacks.push(new Error().stack);

@@ -39,13 +39,14 @@ const SERVICE = `
   await node.close();
   console.log(JSON.stringify({ imported, started }));`;
 
-/** The source files and packages in these bundles. */
-function modulesIn(scripts: string[]): string[] {
-  const sources = JSON.parse(readFileSync(join(ROOT, 'dist/sources.json'), 'utf8'));
-  return scripts
+/** The source files and packages in these bundles, from the comment that precedes each. */
+const modulesIn = (scripts: string[]): string[] =>
+  scripts
     .filter((url) => url.includes('/dist/'))
-    .flatMap((url) => sources[url.split('/dist/').at(-1)!]);
-}
+    .flatMap((url) => [
+      ...readFileSync(new URL(url), 'utf8').matchAll(/^\/\/ (\w\S+\.[cm]?[jt]s)$/gm),
+    ])
+    .map(([, path]) => path!);
 
 describe('a service', () => {
   let imported, started;
