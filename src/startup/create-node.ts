@@ -26,7 +26,7 @@ import { printWarnings } from './print-warnings.ts';
 import { monitorExceptions } from './exit/exception-monitor.ts';
 import type { NodeParts } from './start-node.ts';
 import { findRealTime, realTime } from '../platform/real-time.ts';
-import { closeAfterDisconnect } from './exit/close-after-disconnect.ts';
+import { closeAfterDisconnect, watchDisconnect } from './exit/close-after-disconnect.ts';
 
 /**
  * Opens a node and joins the cluster over UDP.
@@ -50,6 +50,7 @@ import { closeAfterDisconnect } from './exit/close-after-disconnect.ts';
  */
 export async function createNode(options: NodeOptions = {}): Promise<ClusterNode> {
   findRealTime();
+  watchDisconnect();
   const settings = await checkedSettings(options);
   const node = await startOnFreePort(settings, options, (chosen) =>
     openInItsThread(chosen, options),

@@ -1,24 +1,62 @@
+import type { EventEmitter } from 'node:events';
 import type { ClusterNode } from '../../cluster-node.ts';
 import { internalsOf } from '../../internals.ts';
 import { isClusterWorker } from '../../platform/multi-process/choose-port.ts';
 
-/** The application's own listener may still need the node. */
+/** Time for work in progress, which may still need the node. */
 const GRACE_MS = 5_000;
+/** How long the application's own drain may take before it is reported. */
+const DRAIN_MS = 30_000;
+const REMIND_MS = 60_000;
+/** Marks our listener, also for another copy of the library in this process. */
+const OURS = Symbol.for('bellwether.disconnect');
+
+/** Who closes the nodes of this worker; null until it is disconnected. */
+let closer: 'application' | 'library' | null = null;
+let isWatching = false;
+const nodes = new Set<ClusterNode>();
+
+/** Call this before a node starts, because the event may come during the start. */
+export function watchDisconnect(): void {
+  if (isWatching || !isClusterWorker()) return;
+  isWatching = true;
+  if (!process.connected) closer = 'library';
+  // Ours runs first, because a `once` listener is gone after it has run.
+  else process.prependOnceListener('disconnect', Object.assign(onDisconnect, { [OURS]: true }));
+}
 
 /**
  * `worker.disconnect()` ends a worker of `node:cluster` by closing the sockets that it shares. Ours
- * is not shared, so it would keep the old code running and leading.
+ * is not shared, so it would keep the old code running and leading. An application that listens for
+ * the event closes the node itself: only it knows when its drain is over.
  */
 export function closeAfterDisconnect(node: ClusterNode): void {
-  if (!isClusterWorker() || node.isClosed) return;
+  if (!isWatching || node.isClosed) return;
+  if (closer !== null) return windDown(node);
+  nodes.add(node);
+  node.on('closed', () => nodes.delete(node));
+}
+
+function onDisconnect(): void {
+  const { worker } = process.getBuiltinModule('node:cluster') as { readonly worker?: EventEmitter };
+  const others = process.listeners('disconnect').filter((listener) => !(OURS in listener));
+  // One of them belongs to `node:cluster`, and repeats the event on `cluster.worker`.
+  const isHandled = others.length > 1 || worker!.listenerCount('disconnect') > 0;
+  closer = isHandled ? 'application' : 'library';
+  for (const node of nodes) windDown(node);
+}
+
+function windDown(node: ClusterNode): void {
   const { port } = internalsOf(node);
-  const closeSoon = (): void =>
-    void port.setTimer(GRACE_MS, () => {
-      if (port.closing.signal.aborted) return;
-      port.logger.info({}, `${node.name} closes, because its worker was disconnected`);
-      void node.close();
-    });
-  if (!process.connected) return closeSoon();
-  process.once('disconnect', closeSoon);
-  node.on('closed', () => process.off('disconnect', closeSoon));
+  const ifOpenAfter = (afterMs: number, then: () => void): void =>
+    void port.setTimer(afterMs, () => port.closing.signal.aborted || then());
+  const remind = (): void => {
+    port.events.warn('worker-disconnected', { pid: process.pid });
+    ifOpenAfter(REMIND_MS, remind);
+  };
+  if (closer === 'application') return ifOpenAfter(DRAIN_MS, remind);
+  ifOpenAfter(GRACE_MS, () => {
+    port.logger.info({}, `${node.name} closes, because its worker was disconnected`);
+    void node.close();
+  });
 }
