@@ -28,6 +28,14 @@ function slipIn(voters: readonly string[], name: string | undefined): string | n
   return cause === undefined ? null : `--voters is "${voters.join()}", but ${cause}`;
 }
 
+/** Whether the signs can belong to the names, as in `eu|a,eu|b`, `a,b,c#2` or `[a],[b]`. */
+function mayBeMeant(voters: readonly string[]): boolean {
+  const plain = voters.every((voter) => /^[[({].+[\])}]$/.test(voter))
+    ? voters.map((voter) => voter.slice(1, -1))
+    : voters.map((voter) => voter.replace(/(?<=\w)[#;|](?=\w)/g, ''));
+  return voters.length > 1 && slipIn(plain, undefined) === null;
+}
+
 /** Changes no file. */
 async function storedIn(stateDir: string, settings: NodeSettings): Promise<PersistentState | null> {
   if (!existsSync(stateDir)) return null;
@@ -51,8 +59,13 @@ export async function checkVoterList(
   { voters, name, stateDir }: NodeOptions,
   settings: NodeSettings | null,
 ): Promise<string[]> {
-  const slip = Array.isArray(voters) ? slipIn(voters, name) : null;
+  if (!Array.isArray(voters)) return [];
+  const slip = slipIn(voters, settings?.name ?? name);
   if (slip === null) return [];
+  if (mayBeMeant(voters)) {
+    warn(`${slip}; the voters are ${voters.map((voter) => JSON.stringify(voter)).join(', ')}`);
+    return [];
+  }
   const stored = settings && stateDir !== undefined ? await storedIn(stateDir, settings) : null;
   const lists = stored && [
     stored.founding,

@@ -212,19 +212,37 @@ describe('comments and lists in a file of variables', () => {
   it.each([
     ['VOTERS', 'n1,n2,n3 # checked'],
     ['VOTERS', 'n1,n2,n3# checked'],
-    ['VOTERS', 'n1,n2,n3#checked'],
     ['VOTERS', 'n1,n2,n3\t#n4'],
     ['VOTERS', 'n1,n2,n3 // the the voters'],
     ['VOTERS', '# none yet'],
     ['STATE_DIR', '~/state # see /etc/fstab'],
     ['STATE_DIR', '~/state ; kept'],
-    ['LEASE_SOCKET', '~/leases.sock #mine'],
-    ['JOIN', 'n1,n2 # seeds'],
-    ['ELECTION', 'a,b # both'],
-    ['LEASE_MS', '3000 # slow'],
-    ['JSON', 'true # for the log'],
   ])('refuses the comment in %s=%s', async (name, value) => {
+    mkdirSync(join(folder, 'state'));
     await expect(plan([], { [name]: value })).rejects.toThrow(/comment.* a line of/);
+  });
+
+  it.each([
+    ['JOIN', 'n1,n2 # seeds', '--join'],
+    ['ELECTION', 'a,b # both', '--election'],
+    ['LEASE_MS', '3000 # slow', '--lease-ms'],
+    ['JSON', 'true # for the log', 'true or false'],
+  ])('names the comment that makes %s=%s invalid', async (name, value, problem) => {
+    await expect(plan([], { VOTERS: 'a', [name]: value })).rejects.toThrow(problem);
+    expect(printed.join()).toMatch(/comment.* a line of/);
+  });
+
+  it.each([
+    ['MACHINE', 'rack #2', { options: { machine: 'rack #2' } }],
+    ['MACHINE', 'hall ; left', { options: { machine: 'hall ; left' } }],
+    ['STATE_DIR', '~/disk #2', { options: { stateDir: expect.stringMatching(/disk #2$/) } }],
+    ['LEASE_SOCKET', '~/app #2.sock', { leaseSocket: expect.stringMatching(/app #2.sock$/) }],
+    ['VOTERS', 'a,b,c#2', { options: { voters: ['a', 'b', 'c#2'] } }],
+    ['VOTERS', 'eu|a,eu|b', { options: { voters: ['eu|a', 'eu|b'] } }],
+    ['VOTERS', '[a],[b]', { options: { voters: ['[a]', '[b]'] } }],
+  ])('takes %s=%s with a warning, because it may be meant', async (name, value, planned) => {
+    expect(await plan([], { [name]: value })).toMatchObject(planned);
+    expect(printed).toEqual([expect.stringContaining('warning: ')]);
   });
 
   it.each([
