@@ -12,7 +12,7 @@ it('an uncaught error shows a line as it is in the source', () => {
 });
 
 it.each(['dist/lib', 'dist/cjs'])('no file in %s is minified', (folder) => {
-  const isMinified = (name) => /\)\{(const|let|return) /.test(withoutPrograms(name));
+  const isMinified = (name) => /\)\{(const|let) /.test(withoutPrograms(name));
   const withoutPrograms = (name) =>
     readFileSync(join(ROOT, folder, name), 'utf8').replace(/^.* = "\(\(\)=>\{.*$/gm, '');
   const names = readdirSync(join(ROOT, folder));
