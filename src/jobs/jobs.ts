@@ -86,6 +86,8 @@ export class Jobs {
   readonly quorum: QuorumWatch;
   readonly calls: ScheduleCalls;
   readonly controls: ControlsWriter;
+  /** Called for each new schedule. */
+  onSchedule: (name: string) => void = () => {};
   readonly #port: NodePort;
   readonly #campaigns: Campaigns;
   readonly #locks: Locks;
@@ -162,6 +164,7 @@ export class Jobs {
       throw optionsError('retries cannot be used with at-most-once: a retry begins a run again');
     const schedule = new Schedule(this.#scheduleHost(options, extras), name, cron, options);
     checkCandidacy(port.settings, name, {});
+    this.onSchedule(name);
     const run = extras === undefined ? (one: Run) => (job as (run: Run) => unknown)(one) : job;
     const hasHealth = (options.isHealthy ?? extras?.lead?.isHealthy) !== undefined;
     await this.#campaigns.turns.take(

@@ -47,3 +47,6 @@ export const realTime: RealTime = capture();
 export function findRealTime(): void {
   if (realTime.isFaked) Object.assign(realTime, capture());
 }
+
+/** Whether the application's timers are fake at this moment. */
+export const hasFakeTimers = (): boolean => isFake(globalThis.setTimeout);

@@ -25,7 +25,7 @@ import { createRuntime } from '../platform/runtime.ts';
 import { printWarnings } from './print-warnings.ts';
 import { monitorExceptions } from './exit/exception-monitor.ts';
 import type { NodeParts } from './start-node.ts';
-import { findRealTime, realTime } from '../platform/real-time.ts';
+import { findRealTime, hasFakeTimers, realTime } from '../platform/real-time.ts';
 import { closeAfterDisconnect, watchDisconnect } from './exit/close-after-disconnect.ts';
 
 /**
@@ -161,6 +161,10 @@ async function forApplication(
       printWarnings(node, printLine);
     }
     if (realTime.isFaked) port.events.warn('fake-timers', {});
+    else
+      jobs.onSchedule = (election) => {
+        if (hasFakeTimers()) port.events.warn('fake-timers', { election });
+      };
     // Each job adds a listener, and Node 20 warns of a leak above ten.
     setMaxListeners(0, port.closing.signal);
     return node;
