@@ -16,7 +16,7 @@ function node({ host, keyFile }: Place, times: Settings['options'] = {}): Comman
 }
 
 const versions = (): Record<string, string> => ({
-  'node-discover': versionOf('node_modules/node-discover'),
+  'node-discover': versionOf('bench/node_modules/node-discover'),
 });
 
 export const nodeDiscoverElection: ElectionSystem = {

@@ -9,7 +9,7 @@ export const redisLock: ElectionSystem = {
     'its defaults, the holder renews every 1.6 s and the others poll every 10 ms.',
   versions: () => ({
     Redis: debianVersion('redis-server'),
-    'redis-semaphore': versionOf('node_modules/redis-semaphore'),
+    'redis-semaphore': versionOf('bench/node_modules/redis-semaphore'),
   }),
   serverCount: 1,
   server: ({ host, folder }) => [

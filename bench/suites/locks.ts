@@ -116,5 +116,5 @@ if (rows.length > 0)
 if (wanted.includes('names')) tables.push(await manyNames());
 const { stdout } = spawnSync(values.etcd, ['--version'], { encoding: 'utf8' });
 const etcdVersion = /Version: (\S+)/.exec(stdout ?? '')?.[1] ?? 'none';
-report(tables, { versions: { etcd: etcdVersion, etcd3: versionOf('node_modules/etcd3') } });
+report(tables, { versions: { etcd: etcdVersion, etcd3: versionOf('bench/node_modules/etcd3') } });
 process.exit();

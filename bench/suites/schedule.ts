@@ -182,7 +182,7 @@ const method =
 const titles = services.map(({ system }) => TITLES[system]);
 report([{ title: 'A cron job under kills', method, columns: titles, rows }], {
   versions: {
-    'node-cron': versionOf('node_modules/node-cron'),
+    'node-cron': versionOf('bench/node_modules/node-cron'),
     Redis: debianVersion('redis-server'),
   },
 });

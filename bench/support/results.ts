@@ -8,7 +8,7 @@ import { type Table, markdownOf } from './table.ts';
 /** The repository's root. This file runs from build/ in a suite, and from its source in a test. */
 export const ROOT = ((): string => {
   let folder = dirname(fileURLToPath(import.meta.url));
-  while (!existsSync(join(folder, 'package.json'))) folder = dirname(folder);
+  while (!existsSync(join(folder, 'bench/package.json'))) folder = dirname(folder);
   return folder;
 })();
 
