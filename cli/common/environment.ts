@@ -7,9 +7,17 @@ import { UsageError, writeNow } from './output.ts';
 
 const PREFIX = 'BELLWETHER_';
 /** The key, the agent's sockets, and what `exec` tells its program, which may be a node. */
-const OTHERS = ['KEY', 'SOCKET', 'LEASE_SOCKET', 'TERM', 'TOKEN', 'NODE', 'DUE', 'ATTEMPT'].map(
-  (name) => PREFIX + name,
-);
+const OTHERS = [
+  'KEY',
+  'SOCKET',
+  'LEASE_SOCKET',
+  'TERM',
+  'TOKEN',
+  'NODE',
+  'DUE',
+  'ATTEMPT',
+  'MARKS',
+].map((name) => PREFIX + name);
 const SWITCH: ReadonlyMap<string, boolean> = new Map([
   ['true', true],
   ['1', true],

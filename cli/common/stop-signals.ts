@@ -24,14 +24,22 @@ export function exitOnStopSignal(codeOf: (signal: StopSignal) => number): () => 
   };
 }
 
+/** Where signals come from: the process, or something that passes on only some of them. */
+export interface SignalSource {
+  on(signal: StopSignal, listener: () => void): unknown;
+}
+
 /**
  * Calls `listener` for each request to stop. Copies of the first signal within this time are not a
  * second request. Neither is a second SIGHUP, because a closing terminal may send two.
  */
-export function onStopSignal(listener: (signal: StopSignal) => void): void {
+export function onStopSignal(
+  listener: (signal: StopSignal) => void,
+  source: SignalSource = process,
+): void {
   let firstMs: number | null = null;
   for (const signal of STOP_SIGNALS) {
-    process.on(signal, () => {
+    source.on(signal, () => {
       if (
         firstMs !== null &&
         (signal === 'SIGHUP' || performance.now() - firstMs < SAME_REQUEST_MS)

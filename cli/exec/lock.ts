@@ -3,14 +3,18 @@ import { millis } from '../../src/options/arguments.ts';
 import { clientCommand } from '../client/agent-client.ts';
 import { type FlagsOf, addFlags, checkedFlags, number } from '../common/flag-table.ts';
 import { type Line, monoMs } from '../common/output.ts';
-import { NOT_FOUND } from './program.ts';
+import { NOT_FOUND, type Program } from './program.ts';
 import {
   type ThroughAgentFlags,
   isMissing,
   DRAIN_FLAG,
   withAgent,
 } from './via-agent/through-agent.ts';
-import { hasTerminal, isInForeground, whyNoRelay } from './guard/terminal.ts';
+import { exitAtTerminal } from './terminal/exit.ts';
+import { TerminalJob } from './terminal/terminal-job.ts';
+import { hasTerminal, isInForeground } from './terminal/terminal.ts';
+import type { AgentLease } from './via-agent/agent-lease.ts';
+import type { AgentLeases } from './via-agent/agent-leases.ts';
 
 /** EX_TEMPFAIL of sysexits.h, and the code after it. Programs rarely use these. */
 const NOT_ACQUIRED = 75;
@@ -53,31 +57,51 @@ async function runLock(
     flags.verbose === true ||
     event !== 'command' ||
     (action !== 'started' && (by !== null || error !== undefined));
-  return withAgent({ command, election, flags, isShown }, async (leases, program) => {
-    leases.grantOptions.lock = true;
-    const { guarded } = program;
-    const isAtTerminal = hasTerminal();
-    const obstacle = isAtTerminal ? whyNoRelay() : null;
-    process.on('SIGWINCH', () => guarded.signalRelay('SIGWINCH'));
-    const { signal } = program.over;
-    const untilMs = monoMs() + waitMs;
-    for (;;) {
-      const lease = await leases.acquire(election, signal, untilMs);
-      if (lease === null) return signal.aborted ? program.exitCode : NOT_ACQUIRED;
-      guarded.withTerminal = isAtTerminal && obstacle === null && isInForeground();
-      const { outcome, isLost } = await leases.hold(lease, signal, async () => {
-        const ending = await program.run(lease);
-        return { outcome: ending, isLost: program.wasInterrupted(lease, ending) };
-      });
-      if (!isLost) {
-        program.finish(outcome);
-        if (program.hasCrashed && isAtTerminal && !guarded.withTerminal)
-          leases.warn('no-terminal', { cause: obstacle ?? 'lock runs in the background' });
-        return program.exitCode;
-      }
-      // The guard starts no command under a lease that is about to end.
-      const hasRun = outcome.code !== null || outcome.signal !== null;
-      if (hasRun) return LOST;
-    }
+  const wanted = { command, election, flags, isShown };
+  if (!hasTerminal())
+    return withAgent(wanted, (leases, program) => runOnce(leases, program, waitMs, null));
+
+  const job = TerminalJob.create(command);
+  const onEarlySignal = (signal: NodeJS.Signals): void => exitAtTerminal(() => signal);
+  return withAgent({ ...wanted, job, onEarlySignal }, async (leases, program) => {
+    const code = await runOnce(leases, program, waitMs, job);
+    if (job === null && program.hasCrashed)
+      leases.warn('no-terminal', { cause: 'this system has no /proc' });
+    // A command that was killed could not restore the terminal's modes, so Node.js may do that.
+    if (program.ended === null && code === LOST && isInForeground()) return code;
+    exitAtTerminal(() => {
+      // A script must also stop at a Ctrl-C that the command could not get.
+      const isInterrupted = job?.signals.hasLateInterrupt ?? program.stoppedBy === 'SIGINT';
+      return isInterrupted ? 'SIGINT' : program.exitSignal;
+    });
+    return code;
   });
+}
+
+/** Waits for the lock, and runs the command under it. @returns The exit code. */
+async function runOnce(
+  leases: AgentLeases,
+  program: Program<AgentLease>,
+  waitMs: number,
+  job: TerminalJob | null,
+): Promise<number> {
+  leases.grantOptions.lock = true;
+  const { signal } = program.over;
+  const untilMs = monoMs() + waitMs;
+  for (;;) {
+    const lease = await leases.acquire(program.settings.election, signal, untilMs);
+    if (lease === null) return signal.aborted ? program.exitCode : NOT_ACQUIRED;
+    job?.useLease({ lease, socket: leases.socket, guarded: program.guarded });
+    const { outcome, isLost } = await leases.hold(lease, signal, async () => {
+      const ending = await program.run(lease);
+      return { outcome: ending, isLost: program.wasInterrupted(lease, ending) };
+    });
+    if (!isLost) {
+      program.finish(outcome);
+      return program.exitCode;
+    }
+    // No command is started under a lease that is about to end.
+    const hasRun = outcome.code !== null || outcome.signal !== null;
+    if (hasRun) return LOST;
+  }
 }

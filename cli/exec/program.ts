@@ -3,7 +3,12 @@ import { delimiter, join } from 'node:path';
 import type { Lease } from '../../src/leadership/lease.ts';
 import { humanLine } from '../agent/event-lines.ts';
 import { Exit, type Line, lineOf, monoMs, writeNow } from '../common/output.ts';
-import { type StopSignal, codeOfSignal, onStopSignal } from '../common/stop-signals.ts';
+import {
+  type SignalSource,
+  type StopSignal,
+  codeOfSignal,
+  onStopSignal,
+} from '../common/stop-signals.ts';
 import type { GuardedCommand, CommandEnding } from './guard/guarded-command.ts';
 import type { Facts } from '../../src/history/note.ts';
 
@@ -28,6 +33,8 @@ export interface ProgramSettings<L> {
   readonly note: (facts: Facts) => void;
   /** The term of the lease that this process has; 0 without one. */
   readonly term: () => number;
+  /** Default: the process. */
+  readonly signals?: SignalSource | undefined;
 }
 
 /** The program of `exec` or `lock`: its runs under leases, the stop signals and the exit code. */
@@ -49,7 +56,7 @@ export class Program<L extends ProgramLease> {
       else if (this.#isRunning) this.#say('stopping', { signal, drainMs: settings.drainMs });
       this.#stoppedBy ??= signal;
       this.#end('shutdown');
-    });
+    }, settings.signals);
     guarded.onLeftovers = (): void => {
       const { node, election, write } = settings;
       write(lineOf(node, 'warning', { code: 'leftovers-stopped', details: { election } }));
@@ -71,6 +78,17 @@ export class Program<L extends ProgramLease> {
     if (ended !== null && ended.signal !== null) return codeOfSignal(ended.signal);
     // There is also no code if a signal came before the program had started.
     return ended?.code ?? (this.#stoppedBy === null ? Exit.failed : codeOfSignal(this.#stoppedBy));
+  }
+
+  /** The signal that `exitCode` stands for; null if it is a plain code. */
+  get exitSignal(): NodeJS.Signals | null {
+    const { code = null, error = null, signal = null } = this.#ended ?? {};
+    return code === null && error === null ? (signal ?? this.#stoppedBy) : null;
+  }
+
+  /** The signal of the first request to stop; null without one. */
+  get stoppedBy(): StopSignal | null {
+    return this.#stoppedBy;
   }
 
   /** Whether the last run has failed although nobody has asked for the end. */

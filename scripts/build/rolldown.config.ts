@@ -101,7 +101,7 @@ export default defineConfig([
   {
     input: 'cli/exec/guard/guard.ts',
     platform: 'node',
-    plugins: [sbom('command line'), ascii],
+    plugins: [sbom('command line'), pickedBuiltIns, ascii],
     output: { file: 'dist/lib/guard.js', comments },
   },
   // For loaders that cannot require an ES module, such as Jest's. Node's own require() can.

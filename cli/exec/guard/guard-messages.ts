@@ -2,6 +2,9 @@ import type { Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 import type { ReleaseDatagrams } from '../../../src/startup/exit/companion.ts';
 import type { HeldAddress } from '../address/removal.ts';
+import type { Mark } from './marked-processes.ts';
+import type { ProcessId } from './process-table.ts';
+import type { Suspension } from './stand-in.ts';
 
 /**
  * Messages from exec to its guard: one JSON object per line, over a socket that only these two
@@ -19,8 +22,16 @@ export type ToGuard =
       readonly env: Readonly<Record<string, string>>;
       /** Overrides the option, because the agent may have restarted with other timings. */
       readonly stopBeforeMs?: number | undefined;
-      readonly withTerminal?: boolean;
+      /** If set, `lock` starts the command at its terminal, once the guard says `watching`. */
+      readonly mark?: Mark | undefined;
     }
+  /** `lock` has started the command. */
+  | { readonly type: 'spawned'; readonly first: ProcessId }
+  /** The process that `lock` was to start has ended, or never began. */
+  | { readonly type: 'exited' }
+  /** `lock` stops with its command. The guard refreshes the lease until `resumed`. */
+  | ({ readonly type: 'suspended' } & Suspension)
+  | { readonly type: 'resumed' }
   /**
    * The answer to `ask-lease`. The lease lasts for `leftMs` from `askedMs`, a time on the guard's
    * clock.
@@ -40,8 +51,9 @@ export type ToGuard =
 
 export type FromGuard =
   | { readonly type: 'ask-lease'; readonly askedMs: number }
-  /** `relay` is the process that connects the command's terminal to the user's. */
-  | { readonly type: 'started'; readonly pid: number; readonly relay?: number | undefined }
+  | { readonly type: 'started'; readonly pid: number }
+  /** The guard will end all processes with the mark in time, so `lock` may start the command. */
+  | { readonly type: 'watching' }
   /** The command has ended by itself, and the processes that it has left are being stopped. */
   | { readonly type: 'leftovers' }
   /**

@@ -10,8 +10,9 @@ import { monoMs } from '../../common/output.ts';
 import { type HeldAddress, cleanUpAddress } from '../address/removal.ts';
 import { CommandProcesses } from './command-processes.ts';
 import { type Ending, type GuardOptions, type ToGuard, onMessage, send } from './guard-messages.ts';
-import { TerminalCommand } from './terminal.ts';
-import { messageOf } from '../../../src/common/call-safely.ts';
+import { type Mark, MarkedProcesses } from './marked-processes.ts';
+import type { ProcessSet } from './process-set.ts';
+import { standIn } from './stand-in.ts';
 
 /**
  * The process between `exec` and its command. It makes sure that no command runs past the lease if
@@ -24,6 +25,8 @@ import { messageOf } from '../../../src/common/call-safely.ts';
  *
  * If only the guard is stopped or killed, `exec` ends the command, because it watches the lease
  * too. If both are stopped or killed together, nothing ends the command.
+ *
+ * At a terminal, `lock` starts the command itself, because the guard is outside that session.
  */
 
 /** SIGKILL is sent this long before the lease ends, because it may not take effect at once. */
@@ -54,8 +57,11 @@ let toStart: Readonly<Record<string, string>> | null = null;
 let leaseEndMs = -Infinity;
 let isOrphaned = false;
 
-let processes: CommandProcesses | null = null;
-let terminal: TerminalCommand | null = null;
+let processes: ProcessSet | null = null;
+/** Set if `lock` starts the command. */
+let mark: Mark | undefined;
+/** Set while `lock` is suspended and the guard refreshes the lease in its place. */
+let endStandIn: (() => void) | null = null;
 /** Datagrams that release the leases; null before exec has joined the cluster. */
 let releaseDatagrams: ReleaseDatagrams | null = null;
 let address: HeldAddress | null = null;
@@ -80,10 +86,23 @@ onMessage(exec, (message: ToGuard) => {
     case 'start':
       toStart = message.env;
       options = { ...options, stopBeforeMs: message.stopBeforeMs ?? options.stopBeforeMs };
-      return message.withTerminal === true ? openTerminal(message.env) : askLease();
+      mark = message.mark;
+      return askLease();
+    case 'spawned':
+      if (processes instanceof MarkedProcesses) processes.first = message.first;
+      return;
+    case 'exited':
+      return onExit(null, null);
+    case 'suspended':
+      endStandIn = standIn(message, nowMs, (endMs) => (leaseEndMs = endMs));
+      return;
+    case 'resumed':
+      endStandIn?.();
+      endStandIn = null;
+      return askLease();
     case 'lease':
       leaseEndMs = message.askedMs + message.leftMs;
-      if (toStart !== null && terminal?.pid !== null) start(toStart);
+      if (toStart !== null) start(toStart);
       return;
     case 'release-datagrams':
       releaseDatagrams = message.releaseDatagrams;
@@ -101,6 +120,7 @@ onMessage(exec, (message: ToGuard) => {
 exec.on('error', () => {}); // 'close' follows
 exec.on('close', () => {
   isOrphaned = true;
+  endStandIn?.();
   // Nothing renews the lease any more, and exec may have been restarted. So the command gets only
   // `stopBeforeMs` to end.
   leaseEndMs = Math.min(leaseEndMs, nowMs() + options.stopBeforeMs + KILL_AHEAD_MS);
@@ -111,20 +131,6 @@ function askLease(): void {
   send(exec, { type: 'ask-lease', askedMs: nowMs() });
 }
 
-function openTerminal(env: Readonly<Record<string, string>>): void {
-  const fail = (cause: unknown): void => {
-    if (toStart !== env) return; // the command has begun, or is no longer wanted
-    toStart = terminal = null;
-    send(exec, { type: 'failed', error: `no terminal could be made: ${messageOf(cause)}` });
-  };
-  try {
-    terminal = new TerminalCommand(options.command, { ...process.env, ...env }, askLease);
-    terminal.relay.on('error', fail).on('exit', () => fail('script has ended'));
-  } catch (error) {
-    fail(error);
-  }
-}
-
 function start(env: Readonly<Record<string, string>>): void {
   toStart = null;
   drainEndMs = Infinity;
@@ -133,15 +139,19 @@ function start(env: Readonly<Record<string, string>>): void {
   const [file, ...args] = options.command;
   if (leaseEndMs - nowMs() <= options.stopBeforeMs)
     return finish({ code: null, signal: null, by: 'deadline' });
+  const onSession = (id: number): void => send(exec, { type: 'session', id });
+  if (mark !== undefined) {
+    processes = new MarkedProcesses(mark, onSession);
+    send(exec, { type: 'watching' });
+    return check();
+  }
   let child: ChildProcess;
   try {
-    child =
-      terminal?.relay ??
-      spawn(file!, args, {
-        stdio: ['inherit', 'inherit', 'inherit'],
-        env: { ...process.env, ...env },
-        detached: true,
-      });
+    child = spawn(file!, args, {
+      stdio: ['inherit', 'inherit', 'inherit'],
+      env: { ...process.env, ...env },
+      detached: true,
+    });
   } catch (error) {
     // `spawn` reports some failures by an event, and throws others (no such directory, arguments
     // too long, empty name).
@@ -154,18 +164,19 @@ function start(env: Readonly<Record<string, string>>): void {
     if (child.pid === undefined) send(exec, { type: 'failed', error: error.message });
   });
   if (child.pid === undefined) return;
-  const pid = terminal?.pid ?? child.pid;
-  send(exec, { type: 'started', pid, relay: terminal?.relay.pid });
-  terminal?.begin();
-  processes = new CommandProcesses(pid, (id) => send(exec, { type: 'session', id }));
-  child.on('exit', (code, signal) => {
-    ending = { code, signal, by: stoppedBy };
-    if (processes?.isAlive() === true) {
-      if (stoppedBy === null) send(exec, { type: 'leftovers' });
-      askToEnd();
-    }
-    check();
-  });
+  send(exec, { type: 'started', pid: child.pid });
+  processes = new CommandProcesses(child.pid, onSession);
+  child.on('exit', onExit);
+  check();
+}
+
+/** Called when the command's first process has ended. */
+function onExit(code: Ending['code'], signal: Ending['signal']): void {
+  ending = { code, signal, by: stoppedBy };
+  if (processes?.isAlive() === true) {
+    if (stoppedBy === null) send(exec, { type: 'leftovers' });
+    askToEnd();
+  }
   check();
 }
 
@@ -173,7 +184,11 @@ function start(env: Readonly<Record<string, string>>): void {
 function check(): void {
   clearTimeout(timer);
   if (processes === null) return;
-  if (ending !== null && !processes.isAlive()) return finish(ending);
+  // A `lock` that is frozen or killed cannot report the end of its child.
+  const mayEndUnreported =
+    processes instanceof MarkedProcesses && (processes.first !== null || isOrphaned);
+  if ((ending !== null || mayEndUnreported) && !processes.isAlive())
+    return finish(ending ?? { code: null, signal: null, by: stoppedBy });
   const now = nowMs();
   const killMs = Math.min(drainEndMs, leaseEndMs - KILL_AHEAD_MS);
   const stopMs = leaseEndMs - options.stopBeforeMs;
@@ -183,9 +198,7 @@ function check(): void {
   }
   if (now >= killMs) processes.kill();
   else if (drainEndMs < Infinity) processes.askOrphans(now >= killMs - options.stopBeforeMs / 2);
-  // It stops itself when the command is stopped, as happens just before a kill.
-  if (drainEndMs < Infinity) terminal?.relay.kill('SIGCONT');
-  if (!isOrphaned) askLease();
+  if (!isOrphaned && endStandIn === null) askLease();
   const nextMs = [stopMs, killMs].filter((at) => at > now).map((at) => at - now);
   // Ask more often near the deadline, or a stale answer could stop a command with a renewed lease.
   const askMs = now < stopMs ? Math.max(CHECK_GONE_MS, (stopMs - now) / 8) : Infinity;
@@ -216,8 +229,6 @@ function askToEnd(): void {
 }
 
 function finish(how: Ending): void {
-  terminal?.close();
-  terminal = null;
   processes = null;
   if (isOrphaned) return end();
   send(exec, { type: 'ended', wallMs: Date.now(), ...how });

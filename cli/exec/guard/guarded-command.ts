@@ -5,12 +5,8 @@ import type { ReleaseDatagrams } from '../../../src/startup/exit/companion.ts';
 import { withoutSettings } from '../../common/environment.ts';
 import { UsageError } from '../../common/output.ts';
 import type { HeldAddress } from '../address/removal.ts';
-import {
-  CommandProcesses,
-  findByEnvironment,
-  killChildrenOf,
-  signal,
-} from './command-processes.ts';
+import type { TerminalJob } from '../terminal/terminal-job.ts';
+import { CommandProcesses, findByEnvironment, killChildrenOf } from './command-processes.ts';
 import {
   type Ending,
   type FromGuard,
@@ -19,6 +15,9 @@ import {
   onMessage,
   send,
 } from './guard-messages.ts';
+import { MarkedProcesses } from './marked-processes.ts';
+import type { ProcessSet } from './process-set.ts';
+import type { Suspension } from './stand-in.ts';
 
 /** Windows has no process groups, and Node.js offers no job object that would hold a whole tree. */
 const NOT_ON_WINDOWS =
@@ -51,7 +50,7 @@ interface RunningCommand {
   readonly env: Readonly<Record<string, string>>;
   readonly leftMs: () => number;
   readonly onStarted: (pid: number) => void;
-  readonly resolve: (outcome: CommandEnding) => void;
+  readonly resolve: (outcome: CommandEnding | Promise<CommandEnding>) => void;
 }
 
 /**
@@ -61,13 +60,14 @@ interface RunningCommand {
 export class GuardedCommand {
   /** Resolves if the guard ends while no command runs: none could be started any more. */
   readonly lost: Promise<CommandEnding>;
-  /** Whether the next run gets a terminal of its own. */
-  withTerminal = false;
   onLeftovers = (): void => {};
-  #relay: number | undefined;
+  readonly #job: TerminalJob | null;
+  /** Settles when the process that the job has started is over. Only its parent learns how. */
+  #jobEnding: Promise<Partial<CommandEnding>> | null = null;
+  #isSuspended = false;
   readonly #guard: ChildProcess;
   readonly #socket: Socket;
-  #processes: CommandProcesses | null = null;
+  #processes: ProcessSet | null = null;
   #run: RunningCommand | null = null;
   /** Fires when the guard should have ended the command. */
   #backstop: NodeJS.Timeout | undefined;
@@ -75,13 +75,21 @@ export class GuardedCommand {
   #isGuardLost = false;
   #isClosed = false;
 
-  /** @throws UsageError on Windows. */
-  constructor(options: GuardOptions) {
+  /**
+   * @param job If set, it starts the command, and the guard only ends it.
+   * @throws UsageError on Windows.
+   */
+  constructor(options: GuardOptions, job: TerminalJob | null = null) {
     refuseOnWindows();
+    this.#job = job;
     // In its own session, the guard does not get Ctrl-C from the terminal. Only exec gets it, and
     // ends the command in good order.
     this.#guard = spawn(process.execPath, [programArgument('guard')], {
-      stdio: ['inherit', 'inherit', 'inherit', 'pipe'],
+      // A guard that had the terminal would reset its modes at its exit, as Node.js always does.
+      stdio:
+        job === null
+          ? ['inherit', 'inherit', 'inherit', 'pipe']
+          : ['ignore', 'ignore', 'ignore', 'pipe'],
       detached: true,
       env: withoutSettings(process.env),
     });
@@ -114,7 +122,7 @@ export class GuardedCommand {
   ): Promise<CommandEnding> {
     return new Promise((resolve) => {
       this.#run = { env, leftMs, onStarted, resolve };
-      this.#send({ type: 'start', env, stopBeforeMs, withTerminal: this.withTerminal });
+      this.#send({ type: 'start', env, stopBeforeMs, mark: this.#job?.mark });
       this.#watchLease();
       if (this.#isGuardLost) this.#end(GUARD_LOST);
     });
@@ -131,9 +139,22 @@ export class GuardedCommand {
     this.#send({ type: 'kill' });
   }
 
-  /** The relay of the command's terminal is in another session, and gets no signal from ours. */
-  signalRelay(name: 'SIGWINCH' | 'SIGCONT'): void {
-    if (this.#relay !== undefined) signal(this.#relay, name);
+  /**
+   * Leaves the lease to the guard during `pause`, which stops this process and then refreshes its
+   * own view of the lease.
+   *
+   * @returns False, without a pause, if the command is being ended.
+   */
+  async suspend(suspension: Suspension, pause: () => Promise<void>): Promise<boolean> {
+    if (this.#run === null || this.#isGuardLost || this.#isOverdue) return false;
+    this.#isSuspended = true;
+    clearTimeout(this.#backstop);
+    this.#send({ type: 'suspended', ...suspension });
+    await pause();
+    this.#isSuspended = false;
+    this.#send({ type: 'resumed' });
+    this.#watchLease();
+    return true;
   }
 
   /** Gives the guard the datagrams that release the leases if exec is killed. */
@@ -163,7 +184,7 @@ export class GuardedCommand {
     if (this.#isOverdue) this.#waitForGuard(); // it works, and the command takes long to die
     switch (message.type) {
       case 'ask-lease':
-        if (this.#run !== null)
+        if (this.#run !== null && !this.#isSuspended)
           this.#send({
             type: 'lease',
             askedMs: message.askedMs,
@@ -172,8 +193,9 @@ export class GuardedCommand {
         return;
       case 'leftovers':
         return this.onLeftovers();
+      case 'watching':
+        return this.#startJob(this.#job!, this.#run!);
       case 'started':
-        this.#relay = message.relay;
         this.#processes = new CommandProcesses(message.pid);
         this.#run?.onStarted(message.pid);
         if (this.#isOverdue) this.#killOverdue();
@@ -193,8 +215,17 @@ export class GuardedCommand {
     }
   }
 
+  #startJob(job: TerminalJob, { env, onStarted }: RunningCommand): void {
+    const processes = new MarkedProcesses(job.mark);
+    this.#processes = processes;
+    this.#jobEnding = job.run(env, processes).finally(() => this.#send({ type: 'exited' }));
+    if (processes.first === null) return;
+    this.#send({ type: 'spawned', first: processes.first });
+    onStarted(processes.first.pid);
+  }
+
   #watchLease(): void {
-    if (this.#run === null) return;
+    if (this.#run === null || this.#isSuspended) return;
     const leftMs = this.#run.leftMs() - BACKSTOP_AHEAD_MS;
     // After a pause of this process, the guard's report that the command has ended may be waiting
     // unread. Its process id may belong to another program by now.
@@ -234,7 +265,6 @@ export class GuardedCommand {
       processes.kill(); // again and again, because the command may start others meanwhile
       await new Promise((resolve) => setTimeout(resolve, CHECK_GONE_MS));
     }
-    this.signalRelay('SIGCONT'); // so that it restores the user's terminal
     this.#end(GUARD_LOST);
   }
 
@@ -242,8 +272,8 @@ export class GuardedCommand {
     clearTimeout(this.#backstop);
     this.#isOverdue = false;
     this.#processes = null;
-    this.#relay = undefined;
-    this.#run?.resolve(outcome);
+    this.#run?.resolve(this.#jobEnding?.then((own) => ({ ...outcome, ...own })) ?? outcome);
+    this.#jobEnding = null;
     this.#run = null;
   }
 }

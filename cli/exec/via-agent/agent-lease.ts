@@ -38,6 +38,8 @@ export class AgentLease implements ScheduleLease {
   readonly #ended = new AbortController();
   #lostReason: string | null = null;
   #deadlineMs = -Infinity;
+  /** When the refresh that gave the deadline was sent. */
+  #refreshedMs = -Infinity;
   #stopMs = 0;
   #refreshEveryMs = Infinity;
   #timer: NodeJS.Timeout | undefined;
@@ -84,6 +86,17 @@ export class AgentLease implements ScheduleLease {
     this.#checkClock();
     void this.#keepRefreshing(pauseMs);
     void this.#watch();
+  }
+
+  /**
+   * Calls `block`, during which another process refreshes the lease. The deadline is out of date
+   * after that, so the agent is asked before the clock is.
+   */
+  async suspend(block: () => void): Promise<void> {
+    clearTimeout(this.#timer);
+    block();
+    await this.#refresh(AbortSignal.timeout(this.#leaseMs));
+    if (!this.#ended.signal.aborted) this.#checkClock();
   }
 
   /** Aborts `signal`. The lease is refreshed until `revoke`, so that the work can drain. */
@@ -141,7 +154,9 @@ export class AgentLease implements ScheduleLease {
     const sentMs = nowMs();
     const answer = await this.#ask('PUT', this.path, giveUp);
     if (this.#isGone(answer)) return null;
-    if (answer.status !== 200) return RETRY_MS;
+    // The answer to a refresh from before `suspend` may come after that to a newer one.
+    if (answer.status !== 200 || sentMs < this.#refreshedMs) return RETRY_MS;
+    this.#refreshedMs = sentMs;
     const validMs = Number(answer.body['validMs']);
     this.#deadlineMs = sentMs + validMs;
     this.#stopMs = Number(answer.body['stopMs']);

@@ -25,6 +25,7 @@ import type { SchedulePlan } from '../scheduled-command.ts';
 import { Service } from '../service.ts';
 import type { ServicePlan } from '../exec-flags.ts';
 import { GuardedCommand, refuseOnWindows } from '../guard/guarded-command.ts';
+import type { TerminalJob } from '../terminal/terminal-job.ts';
 import { reportJob } from './job-reports.ts';
 import { AgentNotes } from './agent-notes.ts';
 
@@ -45,6 +46,10 @@ export interface AgentProgram {
   readonly flags: ThroughAgentFlags;
   /** Default: all of them. */
   readonly isShown?: (line: Line) => boolean;
+  /** Runs the program at the caller's terminal. Default: it gets a session of its own. */
+  readonly job?: TerminalJob | null;
+  /** Gets a signal that ends the process during the search for the agent. */
+  readonly onEarlySignal?: (signal: NodeJS.Signals) => void;
 }
 
 /**
@@ -53,7 +58,7 @@ export interface AgentProgram {
  * @returns The exit code that `use` returns.
  */
 export async function withAgent(
-  { command, election, flags, isShown = () => true }: AgentProgram,
+  { command, election, flags, isShown = () => true, job = null, onEarlySignal }: AgentProgram,
   use: (leases: AgentLeases, program: Program<AgentLease>) => Promise<number>,
 ): Promise<number> {
   if (!isName(election)) throw new UsageError([`a name ${NAME_RULE}; it is "${String(election)}"`]);
@@ -62,14 +67,22 @@ export async function withAgent(
     flags,
   );
   refuseOnWindows(); // first, because it would not help to start an agent
-  const opened = exitOnStopSignal(codeOfSignal);
+  const opened = exitOnStopSignal((signal) => {
+    onEarlySignal?.(signal);
+    return codeOfSignal(signal);
+  });
   const report = reporter(flags.json);
-  const write = (line: Line): void => void (isShown(line) && report(line));
+  const write = (line: Line): void => {
+    if (!isShown(line)) return;
+    if (job === null) report(line);
+    else job.signals.whileWriting(() => report(line));
+  };
   const leases = await AgentLeases.find(flags, write);
   leases.grantOptions.drainMs = Math.ceil(drainMs);
   neverWaitForReaders((lines) => leases.warn('log-dropped', { lines }));
   const { name: node, cluster, stopMs } = leases.facts;
-  const guarded = new GuardedCommand({ command, stopBeforeMs: stopMs, drainMs });
+  const guarded = new GuardedCommand({ command, stopBeforeMs: stopMs, drainMs }, job);
+  await job?.prepare(drainMs);
   opened();
   const program = new Program<AgentLease>(guarded, {
     node,
@@ -81,6 +94,7 @@ export async function withAgent(
     write,
     note: (facts) => leases.notes?.add(facts),
     term: () => leases.term,
+    signals: job?.signals,
   });
   try {
     return await use(leases, program);

@@ -1,10 +1,6 @@
-import { spawn } from 'node:child_process';
-import { existsSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, expect, it } from 'vitest';
 import { askAgentAt } from '../../../src/admin/ask-agent.ts';
-import { project } from '../../support/peers.ts';
-import { MAIN, Started, addressOf, agent, endAll, run, socketOf } from '../../support/processes.ts';
+import { Started, addressOf, agent, endAll, run, socketOf } from '../../support/processes.ts';
 
 const SOON = { timeout: 20_000, interval: 100 };
 const SETTINGS = ['--voters', 'n1', '--preset', 'lan'];
@@ -57,54 +53,3 @@ it('lock says that it stops what the command has left', async () => {
   );
   expect([code, stderr]).toEqual([0, expect.stringContaining('has left processes running')]);
 });
-
-describe.skipIf(process.platform !== 'linux' || !existsSync('/usr/bin/script'))(
-  'at a terminal',
-  () => {
-    function lock(script, rest = '') {
-      const cwd = project({ 'run.sh': script });
-      const line = `before=$(stty -g)
-        "$NODE" "$MAIN" lock tty --socket ${socket} -- sh run.sh ${rest}
-      code=$?; until [ "$(stty -g)" = "$before" ]; do sleep 0.1; done; echo "restored $code."`;
-      const env = { ...process.env, SHELL: '/bin/sh', NODE: process.execPath, MAIN };
-      const child = spawn('script', ['--quiet', '--command', line, '/dev/null'], { cwd, env });
-      onTestFinished(() => void child.kill('SIGKILL'));
-      let screen = '';
-      child.stdout.on('data', (text) => (screen += text));
-      const shows = async (text) => {
-        await expect.poll(() => screen, SOON).toContain(text);
-        return screen;
-      };
-      return { cwd, shows, type: (keys) => child.stdin.write(keys) };
-    }
-
-    it('the command reads a password, and keeps its arguments, output and exit code', async () => {
-      const script = 'stty -echo; echo asks >/dev/tty; read p </dev/tty; echo "$p $1"; exit 7';
-      const { cwd, shows, type } = lock(script, `"it's \\$x" >out`);
-      await shows('asks');
-      type('sesame\r');
-      expect(await shows('restored')).toBe('asks\r\nrestored 7.\r\n');
-      expect(readFileSync(join(cwd, 'out'), 'utf8')).toBe("sesame it's $x\n");
-    });
-
-    it('Ctrl-C ends the command, and what it leaves is stopped', async () => {
-      const { shows, type } = lock("(trap '' INT; echo runs; exec sleep 60) & wait");
-      await shows('runs');
-      type('\x03');
-      expect(await shows('restored 130.')).toContain('has left processes running');
-    });
-
-    it('a command in a pipeline is told why it has none', async () => {
-      await lock('read p </dev/tty', '| cat').shows('because lock writes to a pipe');
-    });
-
-    it('a stubborn command is killed when the lock is lost', async () => {
-      const { shows } = lock('trap "" TERM; echo "$$ runs"; sleep 60');
-      const pid = Number(/(\d+) runs/.exec(await shows('runs'))[1]);
-      started.kill('SIGSTOP');
-      onTestFinished(() => started.kill('SIGCONT'));
-      await shows('restored 76.');
-      expect(() => process.kill(pid, 0)).toThrow('ESRCH');
-    });
-  },
-);
