@@ -64,9 +64,10 @@ async function runLock(
   const job = TerminalJob.create(command);
   const onEarlySignal = (signal: NodeJS.Signals): void => exitAtTerminal(() => signal);
   return withAgent({ ...wanted, job, onEarlySignal }, async (leases, program) => {
+    const warn = (cause: string): void => leases.warn('no-terminal', { cause });
+    if (job !== null) job.onNoTerminal = warn;
     const code = await runOnce(leases, program, waitMs, job);
-    if (job === null && program.hasCrashed)
-      leases.warn('no-terminal', { cause: 'this system has no /proc' });
+    if (job === null && program.hasCrashed) warn('this system has no /proc');
     // A command that was killed could not restore the terminal's modes, so Node.js may do that.
     if (program.ended === null && code === LOST && isInForeground()) return code;
     exitAtTerminal(() => {

@@ -5,7 +5,6 @@ import type { ReleaseDatagrams } from '../../../src/startup/exit/companion.ts';
 import { withoutSettings } from '../../common/environment.ts';
 import { UsageError } from '../../common/output.ts';
 import type { HeldAddress } from '../address/removal.ts';
-import type { TerminalJob } from '../terminal/terminal-job.ts';
 import { CommandProcesses, findByEnvironment, killChildrenOf } from './command-processes.ts';
 import {
   type Ending,
@@ -15,7 +14,7 @@ import {
   onMessage,
   send,
 } from './guard-messages.ts';
-import { MarkedProcesses } from './marked-processes.ts';
+import { type Mark, MarkedProcesses } from './marked-processes.ts';
 import type { ProcessSet } from './process-set.ts';
 import type { Suspension } from './stand-in.ts';
 
@@ -46,6 +45,15 @@ export interface CommandEnding extends Omit<Ending, 'by'> {
 
 const GUARD_LOST: CommandEnding = { code: null, signal: 'SIGKILL', by: 'guard-lost', error: null };
 
+/** Starts the command as a child of this process, in place of the guard. */
+export interface MarkedJob {
+  readonly mark: Mark;
+  run(
+    env: Readonly<Record<string, string>>,
+    processes: MarkedProcesses,
+  ): Promise<Partial<CommandEnding>>;
+}
+
 interface RunningCommand {
   readonly env: Readonly<Record<string, string>>;
   readonly leftMs: () => number;
@@ -61,7 +69,7 @@ export class GuardedCommand {
   /** Resolves if the guard ends while no command runs: none could be started any more. */
   readonly lost: Promise<CommandEnding>;
   onLeftovers = (): void => {};
-  readonly #job: TerminalJob | null;
+  readonly #job: MarkedJob | null;
   /** Settles when the process that the job has started is over. Only its parent learns how. */
   #jobEnding: Promise<Partial<CommandEnding>> | null = null;
   #isSuspended = false;
@@ -79,7 +87,7 @@ export class GuardedCommand {
    * @param job If set, it starts the command, and the guard only ends it.
    * @throws UsageError on Windows.
    */
-  constructor(options: GuardOptions, job: TerminalJob | null = null) {
+  constructor(options: GuardOptions, job: MarkedJob | null = null) {
     refuseOnWindows();
     this.#job = job;
     // In its own session, the guard does not get Ctrl-C from the terminal. Only exec gets it, and
@@ -215,7 +223,7 @@ export class GuardedCommand {
     }
   }
 
-  #startJob(job: TerminalJob, { env, onStarted }: RunningCommand): void {
+  #startJob(job: MarkedJob, { env, onStarted }: RunningCommand): void {
     const processes = new MarkedProcesses(job.mark);
     this.#processes = processes;
     this.#jobEnding = job.run(env, processes).finally(() => this.#send({ type: 'exited' }));

@@ -6,16 +6,19 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../../../src/common/call-safely.ts';
 import { withoutSettings } from '../../common/environment.ts';
 import { monoMs } from '../../common/output.ts';
-import type { CommandEnding, GuardedCommand } from '../guard/guarded-command.ts';
+import type { CommandEnding, GuardedCommand, MarkedJob } from '../guard/guarded-command.ts';
 import { MARKS_VARIABLE, type Mark, type MarkedProcesses } from '../guard/marked-processes.ts';
 import { type Process, readProcess, readProcesses, readStat } from '../guard/process-table.ts';
 import type { AgentLease } from '../via-agent/agent-lease.ts';
 import { inheritedDescriptors } from './descriptors.ts';
 import { withExactBytes } from './exact-bytes.ts';
+import { Foreground } from './foreground.ts';
 import { JobSignals } from './job-signals.ts';
 import { setOwnLimit } from './limits.ts';
 
 const CHECK_MS = 50;
+/** No signal tells of a grandchild that waits for the terminal. */
+const CHECK_FOREGROUND_MS = 250;
 const SUSPENDING = ['SIGSTOP', 'SIGTSTP', 'SIGTTIN', 'SIGTTOU'] as const;
 
 interface HeldLock {
@@ -30,10 +33,13 @@ interface HeldLock {
  * terminal treats it as it would without `lock`. The caller sees only `lock`, which therefore stops
  * when the command stops, and at no other time.
  */
-export class TerminalJob {
+export class TerminalJob implements MarkedJob {
   readonly mark: Mark;
   readonly #stdio = inheritedDescriptors(); // before `signals` opens others
   readonly signals = new JobSignals();
+  /** Called if the command waits for the terminal and cannot have it. */
+  onNoTerminal = (_cause: string): void => {};
+  #foreground: Foreground | null = null;
   readonly #command: readonly string[];
   #drainMs = 0;
   #held: HeldLock | null = null;
@@ -75,6 +81,7 @@ export class TerminalJob {
       env: { ...withoutSettings(process.env), ...variables, [MARKS_VARIABLE]: marks },
     });
     signals.catchAll();
+    const timer = setInterval(() => this.#foreground?.lendIfNeeded(), CHECK_FOREGROUND_MS);
     try {
       // This process may have been stopped since the guard checked the lease.
       if (!this.#held!.lease.held) return { by: 'deadline' };
@@ -83,6 +90,7 @@ export class TerminalJob {
       if (pid !== undefined) {
         processes.first = { pid, startedAt: readStat(pid)?.startedAt ?? 0 };
         signals.commandPid = pid;
+        this.#foreground = new Foreground(pid, this.onNoTerminal);
       }
       const [code, signal] = (await once(child, 'exit')) as [number | null, NodeJS.Signals | null];
       await signals.catchUp();
@@ -92,6 +100,8 @@ export class TerminalJob {
     } catch (error) {
       return { error: messageOf(error) };
     } finally {
+      clearInterval(timer);
+      this.#foreground?.takeBack();
       signals.release();
     }
   }
@@ -121,6 +131,8 @@ export class TerminalJob {
     const { signals } = this;
     const { lease, socket, guarded } = this.#held!;
     await signals.catchUp();
+    this.#foreground?.takeBack();
+    this.#foreground?.lendIfNeeded();
     const command = this.#stoppedCommand();
     if (command === null) return true;
     if (!lease.held) return false;

@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { readProcess } from '../../../cli/exec/guard/process-table.ts';
+import { readProcess, readProcesses } from '../../../cli/exec/guard/process-table.ts';
 import { project } from '../../support/peers.ts';
 import { MAIN, type Started, agent, endAll, run, socketOf } from '../../support/processes.ts';
 
@@ -96,7 +96,9 @@ class Terminal {
   }
 }
 
-const hasTools = ['script', 'python3', 'prlimit'].every((name) => existsSync(`/usr/bin/${name}`));
+const hasTools = ['script', 'python3', 'prlimit', 'perl'].every((name) =>
+  existsSync(`/usr/bin/${name}`),
+);
 
 describe.skipIf(!hasTools)('lock at a terminal', { timeout: 180_000 }, () => {
   beforeAll(async () => {
@@ -218,6 +220,12 @@ describe.skipIf(!hasTools)('lock at a terminal', { timeout: 180_000 }, () => {
       { prompt: 'exit 7\r', ready: 'on\r' },
       /code 7.*read on/s,
     ],
+    [
+      'a prompt of a command with its own group',
+      `set -m; $L timeout 300 sh -c 'echo ready; read a; echo again; read a; echo "read $a"'; echo "code $?"; fg`,
+      { ready: '\r', again: CTRL_Z, code: 'on\r' },
+      /code 148.*read on/s,
+    ],
   ])('changes nothing about %s', async (_, script, keys, shown) => {
     async function screenOf(isLocked: boolean): Promise<string> {
       // Without `noflsh`, Ctrl-C may discard output.
@@ -256,6 +264,12 @@ describe.skipIf(!hasTools)('lock at a terminal', { timeout: 180_000 }, () => {
     process.kill(terminal.pid('lock'), sent);
     await terminal.at('got', '\r');
     expect((await terminal.ended()).match(/^got \w+/gm)).toEqual([`got ${got}`]);
+  });
+
+  it('says why a command with its own group cannot read in a script', async () => {
+    const terminal = new Terminal(`$L timeout 300 ${ASKS}; echo next`);
+    await terminal.at('has left its process group', CTRL_C);
+    expect(await terminal.ended()).not.toContain('next');
   });
 
   it('keeps the lock during a long Ctrl-Z', async () => {
@@ -300,6 +314,16 @@ describe.skipIf(!hasTools)('lock at a terminal', { timeout: 180_000 }, () => {
     }
     await terminal.at('finished', '\r');
     await terminal.at('unharmed');
+  });
+
+  it('kills the command if its guard is killed', async () => {
+    const terminal = new Terminal(`$L sh stubborn.sh; echo "code $?"; read a`);
+    await terminal.at('ready');
+    const lock = terminal.pid('lock');
+    const guard = readProcesses()!.find((one) => one.parent === lock && one.session === one.pid)!;
+    process.kill(guard.pid, 'SIGKILL');
+    await terminal.at('code 137');
+    expect(terminal.survivors()).toEqual([]);
   });
 
   it.each(['running', 'stopped'])('kills a %s command when the lock is lost', async (state) => {
