@@ -8,7 +8,13 @@ import { withoutSettings } from '../../common/environment.ts';
 import { monoMs } from '../../common/output.ts';
 import type { CommandEnding, GuardedCommand, MarkedJob } from '../guard/guarded-command.ts';
 import { MARKS_VARIABLE, type Mark, type MarkedProcesses } from '../guard/marked-processes.ts';
-import { type Process, readProcess, readProcesses, readStat } from '../guard/process-table.ts';
+import {
+  type Process,
+  readProcess,
+  readProcesses,
+  readStat,
+  signal as sendSignal,
+} from '../guard/process-table.ts';
 import type { AgentLease } from '../via-agent/agent-lease.ts';
 import { inheritedDescriptors } from './descriptors.ts';
 import { withExactBytes } from './exact-bytes.ts';
@@ -41,6 +47,7 @@ export class TerminalJob implements MarkedJob {
   onNoTerminal = (_cause: string): void => {};
   #foreground: Foreground | null = null;
   readonly #command: readonly string[];
+  #processes: MarkedProcesses | null = null;
   #drainMs = 0;
   #held: HeldLock | null = null;
   #isFollowing = false;
@@ -80,6 +87,7 @@ export class TerminalJob implements MarkedJob {
       command: this.#command,
       env: { ...withoutSettings(process.env), ...variables, [MARKS_VARIABLE]: marks },
     });
+    this.#processes = processes;
     signals.catchAll();
     const timer = setInterval(() => this.#foreground?.lendIfNeeded(), CHECK_FOREGROUND_MS);
     try {
@@ -137,6 +145,12 @@ export class TerminalJob implements MarkedJob {
     if (command === null) return true;
     if (!lease.held) return false;
     const name = SUSPENDING.find((one) => constants.signals[one] === command.stopSignal);
+    if ((name === 'SIGTTIN' || name === 'SIGTTOU') && command.group === command.foregroundGroup) {
+      // `fg` came before the shell knew of this stop, so it has continued nothing.
+      for (const { pid, group } of this.#processes!.list())
+        if (group === command.group) sendSignal(pid, 'SIGCONT');
+      return true;
+    }
     const suspension = { socket, path: lease.path, lockPid: process.pid, commandPid: command.pid };
     const stoppedMs = monoMs();
     const pause = (): Promise<void> => lease.suspend(() => signals.stopSelf(name ?? 'SIGTSTP'));
