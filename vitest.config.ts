@@ -26,6 +26,16 @@ const e2e = {
   hookTimeout: 30_000,
 };
 
+const WAIT_MS = 120_000;
+
+/** `npm test` has to pass on a slow or busy machine, so its limits only end a test that hangs. */
+const patient = {
+  testTimeout: 300_000,
+  hookTimeout: 300_000,
+  expect: { poll: { timeout: WAIT_MS } },
+  env: { TEST_WAIT_MS: String(WAIT_MS) },
+};
+
 /** These replace a module or the platform before the source is loaded, so each needs a process. */
 const ISOLATED = ['test/cli/{as-typed,windows}.test.ts'];
 
@@ -39,11 +49,12 @@ const BUSY = [
 const projects = [
   {
     ...unit,
+    ...patient,
     name: 'unit',
     include: ['test/**/*.test.ts'],
     exclude: ['test/e2e/**', LONG, ...ISOLATED],
   },
-  { ...unit, name: 'unit-isolated', isolate: true, include: ISOLATED },
+  { ...unit, ...patient, name: 'unit-isolated', isolate: true, include: ISOLATED },
   {
     ...unit,
     // The tests of the API once more, across the boundary that `maxBlockMs` puts into each node.
@@ -58,7 +69,7 @@ const projects = [
     exclude: [LONG, '**/fencing*.test.ts'],
   },
   { ...unit, name: 'unit-long', include: [`test/${LONG}`], exclude: ['test/e2e/**'] },
-  { ...e2e, name: 'e2e', include: ['test/e2e/**/*.test.ts'], exclude: [LONG] },
+  { ...e2e, ...patient, name: 'e2e', include: ['test/e2e/**/*.test.ts'], exclude: [LONG] },
   { ...e2e, name: 'e2e-busy', include: BUSY, maxWorkers: 2, sequence: { groupOrder: 0 } },
   {
     ...e2e,

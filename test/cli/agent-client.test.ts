@@ -6,6 +6,7 @@ import { AgentClient } from '../../cli/client/agent-client.ts';
 import { choose } from '../../cli/client/choose-agent.ts';
 import { askAgentAt, isObject } from '../../src/admin/ask-agent.ts';
 import { defaultSocket, listenAt } from '../../src/admin/sockets/sockets.ts';
+import { WAIT_MS } from '../support/wait.ts';
 
 it('an agent that ends while it is asked is reported without advice on flags that nobody gave', async () => {
   const name = `ending-${process.pid}`;
@@ -75,7 +76,7 @@ it.each(['', 'null', '<html>'])('the body %j is no answer of an agent', async (b
   const server = createServer((_, response) => response.end(body));
   onTestFinished(() => void server.close());
   await listenAt(server, path);
-  const answer = await askAgentAt(path)('PUT', '/v1/leases/1', AbortSignal.timeout(5_000));
+  const answer = await askAgentAt(path)('PUT', '/v1/leases/1', AbortSignal.timeout(WAIT_MS));
   expect(answer).toEqual({ status: 0, body: {}, failure: 'foreign' });
 });
 

@@ -276,7 +276,7 @@ it('removes a crowd over a slow link, and a single lock does not wait for it', a
   }
   await cluster.advance('60s');
   expect((await cluster.until(outcomes)).filter(({ status }) => status === 'rejected')).toEqual([]);
-}, 60_000);
+});
 
 it('ends the removals that wait for their turn when the node closes', async () => {
   const { cluster, slowDown } = overSlowLinks('70ms');
@@ -300,4 +300,4 @@ it('says so if the link is too slow to list all elections', async () => {
   await expect(cluster.until(cluster.node('a').pauseSchedule('job'))).rejects.toThrow(
     'have not listed all elections in time',
   );
-}, 60_000);
+});

@@ -1,7 +1,7 @@
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { ClusterNode } from '../../src/cluster-node.ts';
 import { LocalNode } from '../../src/node/local-node.ts';
 import { silentLogger } from '../../src/common/logger.ts';
@@ -98,7 +98,7 @@ describe('a node with a state directory and a list of voters', () => {
       });
     const first = await start(['a']);
     const b = await join('b', first);
-    await vi.waitFor(() => expect(first.members).toHaveLength(2));
+    await expect.poll(() => first.members).toHaveLength(2);
     await first.changeVoters({ add: ['b'] });
     await first.close();
     await expect(start(['a', 'c'])).rejects.toThrow('start this node with a,b, and then run');

@@ -10,6 +10,7 @@ import { createNode } from '../../src/startup/create-node.ts';
 import { NodeTags } from '../../src/node/tags.ts';
 import { type KeyedNode, Keys, withoutKeys } from '../../src/platform/storage/keys.ts';
 import { fakeAllTimers } from '../support/fake-time.ts';
+import { WAIT_MS } from '../support/wait.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'keys-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -105,7 +106,7 @@ describe('the keys of a node', () => {
       expect(reload).toHaveBeenCalledTimes(1);
       const before = node.ids;
       writeFileSync(file, keygen());
-      for (let i = 0; i < 200 && node.ids === before; i += 1) await check();
+      for (let ms = 0; ms < WAIT_MS && node.ids === before; ms += 20) await check();
       expect(node.ids).not.toBe(before);
     } finally {
       vi.useRealTimers();

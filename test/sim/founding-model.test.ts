@@ -4,7 +4,6 @@ import { FoundingModel } from '../../sim/model-checking/founding/founding-model.
 import { FOUNDING_STARTS } from '../../sim/model-checking/founding/starts.ts';
 import { QuietPeriod } from '../../src/node/replicas/quiet-period.ts';
 
-const SLOW = { timeout: 120_000 };
 const RELEASE = { tags: 'release', timeout: 900_000 };
 /** With these options, replicas begin a cluster most readily. */
 const BOLDEST = [{ min: 1, seedsListAll: true }];
@@ -15,11 +14,11 @@ function search(start, mishaps: number, options?, changes = {}) {
 }
 const SAFE = { isAll: true, counterexample: null };
 
-it.each(['replica-restarts', 'two-names'])('no second cluster begins from %s', SLOW, (start) => {
+it.each(['replica-restarts', 'two-names'])('no second cluster begins from %s', (start) => {
   expect(search(start, 1, BOLDEST)).toMatchObject(SAFE);
 });
 
-it('one does behind a cache if the quiet period lasts only a lease, as in 0.5', SLOW, () => {
+it('one does behind a cache if the quiet period lasts only a lease, as in 0.5', () => {
   vi.spyOn(QuietPeriod.prototype, 'endMs').mockImplementation(function (_, marginMs) {
     return this.snapshot().sinceMs + marginMs;
   });

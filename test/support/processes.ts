@@ -5,11 +5,9 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import type { Line } from '../../cli/common/output.ts';
+import { WAIT_MS } from './wait.ts';
 
 export const MAIN = fileURLToPath(new URL('../../dist/cli/main.js', import.meta.url));
-
-/** Far longer than anything takes. A test that waits this long has failed. */
-const TIMEOUT_MS = 20_000;
 
 const running = new Set<Started>();
 
@@ -58,7 +56,7 @@ export class Started {
     return this.until(() => find() ?? null, `${event} ${JSON.stringify(fields)}`);
   }
 
-  async ended(timeoutMs = TIMEOUT_MS): Promise<{ code: number | null; signal: string | null }> {
+  async ended(timeoutMs = WAIT_MS): Promise<{ code: number | null; signal: string | null }> {
     return this.until(() => this.exit, 'its end', timeoutMs);
   }
 
@@ -70,7 +68,7 @@ export class Started {
     this.child.stdin!.write(`${command}\n`);
   }
 
-  until<T>(look: () => T | null, what: string, timeoutMs = TIMEOUT_MS): Promise<T> {
+  until<T>(look: () => T | null, what: string, timeoutMs = WAIT_MS): Promise<T> {
     return new Promise((resolve, reject) => {
       const timer = setTimeout(() => {
         this.#watchers.delete(check);
@@ -135,12 +133,8 @@ export async function addressOf(started: Started): Promise<string> {
 /** Runs a command to its end. Some commands may compute for long on a busy machine. */
 export function run(...args: string[]): Promise<{ code: number; stdout: string; stderr: string }> {
   return new Promise((resolve) => {
-    execFile(
-      process.execPath,
-      [MAIN, ...args],
-      { timeout: 3 * TIMEOUT_MS },
-      (error, stdout, stderr) =>
-        resolve({ code: error === null ? 0 : Number(error.code ?? -1), stdout, stderr }),
+    execFile(process.execPath, [MAIN, ...args], { timeout: 3 * WAIT_MS }, (error, stdout, stderr) =>
+      resolve({ code: error === null ? 0 : Number(error.code ?? -1), stdout, stderr }),
     );
   });
 }

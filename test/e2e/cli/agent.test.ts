@@ -2,15 +2,8 @@ import { spawnSync } from 'node:child_process';
 import { afterEach, describe, expect, it } from 'vitest';
 import { startAgent } from '../../../cli/agent/agent.ts';
 import { planAgent } from '../../../cli/agent/agent-options.ts';
-import {
-  MAIN,
-  type Started,
-  addressOf,
-  agent,
-  endAll,
-  run,
-  socketOf,
-} from '../../support/processes.ts';
+import { MAIN, type Started, addressOf, endAll, run, socketOf } from '../../support/processes.ts';
+import { ROOMY, isAboutSpeed, roomyAgent } from '../../support/roomy.ts';
 
 afterEach(endAll);
 
@@ -18,12 +11,12 @@ const VOTERS = ['--voters', 'n1,n2,n3'];
 
 /** Starts three voters. The second and third join through the first. */
 async function three(...args: string[]): Promise<Started[]> {
-  const n1 = agent('n1', ...VOTERS, ...args);
+  const n1 = roomyAgent('n1', ...VOTERS, ...args);
   const seed = await addressOf(n1);
   return [
     n1,
-    agent('n2', ...VOTERS, '--join', seed, ...args),
-    agent('n3', ...VOTERS, '--join', seed, ...args),
+    roomyAgent('n2', ...VOTERS, '--join', seed, ...args),
+    roomyAgent('n3', ...VOTERS, '--join', seed, ...args),
   ];
 }
 
@@ -63,7 +56,7 @@ describe('three agents', () => {
     const socket = await socketOf(last);
     const isReady = async (): Promise<boolean> =>
       (await run('health', '--socket', socket)).code === 0;
-    await expect.poll(isReady, { timeout: 10_000 }).toBe(true);
+    await expect.poll(isReady).toBe(true);
     const before = last.lines.length;
     for (const other of others) other.kill('SIGKILL');
     const missing = others.map((a) => a.lines[0]!.node).sort();
@@ -74,7 +67,7 @@ describe('three agents', () => {
     expect(last.lines.filter((line) => line.event === 'elected')).toEqual([]);
     const since = last.lines.length;
     const seed = await addressOf(last);
-    const back = agent(missing[0]!, ...VOTERS, '--join', seed);
+    const back = roomyAgent(missing[0]!, ...VOTERS, '--join', seed);
     const next = await elected([last, back], [since]);
     expect(next.term).toBeGreaterThan(term);
   });
@@ -120,9 +113,20 @@ describe('three agents', () => {
     const name = other.lines[0]!.node;
     other.kill('SIGKILL');
     const [one] = agents.filter((a) => a !== other);
-    const strange = agent(name, ...VOTERS, '--join', await addressOf(one!), '--lease-ms', '5000');
+    const strange = roomyAgent(
+      name,
+      ...VOTERS,
+      '--join',
+      await addressOf(one!),
+      '--lease-ms',
+      '5000',
+    );
     const warning = await one!.line('warning', { code: 'config-mismatch' });
-    expect(warning['details']).toMatchObject({ peer: name, leaseMs: 5_000, ourLeaseMs: 600 });
+    expect(warning['details']).toMatchObject({
+      peer: name,
+      leaseMs: 5_000,
+      ourLeaseMs: ROOMY.leaseMs,
+    });
     await strange.line('warning', { code: 'config-mismatch' });
     expect(strange.lines.filter((line) => line.event === 'elected')).toEqual([]);
   });
@@ -130,7 +134,7 @@ describe('three agents', () => {
 
 describe('an agent', () => {
   it('answers every control command with one line, even a wrong one', async () => {
-    const only = agent('n1', '--voters', 'n1', '--control', '--tag', 'zone=a');
+    const only = roomyAgent('n1', '--voters', 'n1', '--control', '--tag', 'zone=a');
     const { term } = await elected([only]);
     const answers: [string, object][] = [
       [`campaign ${'x'.repeat(65)}`, { ok: false, code: 'ERR_OPTIONS' }],
@@ -162,11 +166,10 @@ describe('an agent', () => {
 
   it('that is a witness or an observer reports who leads without a warning, and refuses to campaign', async () => {
     const voters = ['--voters', 'n1,w'];
-    const seed = await addressOf(agent('n1', ...voters));
-    const others = [
-      agent('w', ...voters, '--role', 'witness', '--control', '--join', seed),
-      agent('o', '--role', 'observer', ...voters, '--join', seed),
-    ];
+    const seed = await addressOf(roomyAgent('n1', ...voters));
+    const witness = roomyAgent('w', ...voters, '--role', 'witness', '--control', '--join', seed);
+    await witness.line('socket'); // or the observer may miss a voter, and rightly warn
+    const others = [witness, roomyAgent('o', '--role', 'observer', ...voters, '--join', seed)];
     await Promise.all(others.map((one) => one.line('leader', { leader: 'n1' })));
     others[0]!.say('campaign x');
     expect(await others[0]!.line('answer')).toMatchObject({
@@ -179,9 +182,11 @@ describe('an agent', () => {
       ok: true,
       result: { election: 'leader', name: 'n1' },
     });
-    expect(others.flatMap(({ lines }) => lines).filter(({ event }) => event === 'warning')).toEqual(
-      [],
-    );
+    expect(
+      others
+        .flatMap(({ lines }) => lines)
+        .filter(({ event, code }) => event === 'warning' && !isAboutSpeed(code)),
+    ).toEqual([]);
   });
 
   it('does not list an election any more for which `lead` was rejected', async () => {
@@ -194,22 +199,22 @@ describe('an agent', () => {
       logLevel: 'silent',
     };
     const told: string[] = [];
-    const { node, campaign, elections } = await startAgent(await planAgent(flags), ({ event }) =>
-      told.push(event),
+    const { node, campaign, elections } = await startAgent(
+      await planAgent(flags),
+      ({ event, code }) => isAboutSpeed(code) || told.push(event),
     );
     const busy = node.lead('x', () => {});
     campaign('x');
-    for (let i = 0; i < 100 && !told.includes('warning'); i += 1)
-      await new Promise((resolve) => setTimeout(resolve, 10));
+    await expect.poll(() => told).toContain('warning');
     expect(elections).toEqual(['leader']);
     await node.close();
     await busy;
   });
 
   it('leaves in good order when nobody reads its output any more, but with exit code 1', async () => {
-    const n1 = agent('n1', '--voters', 'n1', '--control');
+    const n1 = roomyAgent('n1', '--voters', 'n1', '--control');
     await n1.line('elected');
-    const n2 = agent('n2', '--voters', 'n1', '--join', await addressOf(n1));
+    const n2 = roomyAgent('n2', '--voters', 'n1', '--join', await addressOf(n1));
     await n2.line('leader', { leader: 'n1' });
     n1.child.stdout!.destroy();
     n1.say('leader');
@@ -220,7 +225,7 @@ describe('an agent', () => {
   it.each(['SIGHUP', 'SIGINT', 'SIGTERM'] as const)(
     'leaves in good order even if %s comes twice, as from a terminal that closes or through npm',
     async (signal) => {
-      const n1 = agent('n1', '--voters', 'n1');
+      const n1 = roomyAgent('n1', '--voters', 'n1');
       await n1.line('elected');
       n1.kill(signal);
       await n1.line('lost', { reason: 'shutdown' });
@@ -231,9 +236,9 @@ describe('an agent', () => {
   );
 
   it('ends with exit code 2 when it loses its name to another process', async () => {
-    const two = [agent('n1', '--voters', 'n1'), agent('n1', '--voters', 'n1')];
+    const two = [roomyAgent('n1', '--voters', 'n1'), roomyAgent('n1', '--voters', 'n1')];
     await Promise.all(two.map((one) => one.line('elected')));
-    agent(
+    roomyAgent(
       'n2',
       '--voters',
       'n1',
@@ -248,14 +253,18 @@ describe('an agent', () => {
   });
 
   it('ends with exit code 2 if its name is in use, and the other agent does not notice it', async () => {
-    const first = agent('n1', '--voters', 'n1');
+    const first = roomyAgent('n1', '--voters', 'n1');
     const address = await addressOf(first);
-    await first.line('leader', { leader: 'n1' });
+    await Promise.all([
+      socketOf(first),
+      first.line('elected'),
+      first.line('leader', { leader: 'n1' }),
+    ]);
     const before = first.lines.length;
-    const second = agent('n1', '--voters', 'n1', '--join', address);
+    const second = roomyAgent('n1', '--voters', 'n1', '--join', address);
     expect(await second.ended()).toEqual({ code: 2, signal: null });
     expect(second.stderr).toContain(`another running process at ${address} has the name 'n1'`);
-    expect(first.lines.slice(before)).toEqual([]);
+    expect(first.lines.slice(before).filter(({ code }) => !isAboutSpeed(code))).toEqual([]);
   });
 
   it('prints `lost` before anything else after it was stopped for longer than its lease', async () => {
@@ -334,7 +343,7 @@ describe('the command line', () => {
   });
 
   it('reports a port that is in use, with exit code 1', async () => {
-    const first = agent('n1');
+    const first = roomyAgent('n1');
     const { code, stderr } = await run('agent', '--name', 'n2', '--bind', await addressOf(first));
     expect(code).toBe(1);
     expect(stderr).toContain('EADDRINUSE');

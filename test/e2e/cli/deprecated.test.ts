@@ -4,8 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, afterEach, expect, it } from 'vitest';
-import { addressOf, agent, endAll, run } from '../../support/processes.ts';
+import { addressOf, endAll, run } from '../../support/processes.ts';
 import { ROOT } from '../../support/source.ts';
+import { roomyAgent } from '../../support/roomy.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'deprecated-'));
 afterEach(endAll);
@@ -13,20 +14,20 @@ afterAll(() => rmSync(dir, { recursive: true }));
 
 it('`--bootstrap-expect` joins a cluster that exists, and creates none', async () => {
   const flags = (name: string) => ['--bootstrap-expect', '3', '--state-dir', join(dir, name)];
-  const founder = agent('n0', ...flags('n0'));
+  const founder = roomyAgent('n0', ...flags('n0'));
   expect(await founder.ended()).toMatchObject({ code: 2 });
   expect(founder.stderr).toContain('bellwether init');
 
-  const first = agent('n1', '--voters', 'n1', '--state-dir', join(dir, 'n1'));
+  const first = roomyAgent('n1', '--voters', 'n1', '--state-dir', join(dir, 'n1'));
   await first.line('elected');
-  const second = agent('n2', ...flags('n2'), '--join', await addressOf(first));
+  const second = roomyAgent('n2', ...flags('n2'), '--join', await addressOf(first));
   await second.line('leader', { leader: 'n1' });
   const warnings = second.lines.filter(({ code }) => code === 'deprecated');
   expect(warnings).toMatchObject([{ details: { options: '--bootstrap-expect' } }]);
 });
 
 it('`voters --http` lists the voters, and changes nothing', async () => {
-  const only = agent('n1', '--voters', 'n1', '--http', '127.0.0.1:0');
+  const only = roomyAgent('n1', '--voters', 'n1', '--http', '127.0.0.1:0');
   const http = String((await only.line('http'))['address']);
   const listed = await run('voters', '--http', http, '--json');
   expect(JSON.parse(listed.stdout)).toMatchObject({ ok: true, result: { voters: ['n1'] } });

@@ -6,6 +6,10 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { IpShell } from '../../../cli/exec/address/ip.ts';
 import { removeAddress } from '../../../cli/exec/address/removal.ts';
 import { CommandProcesses } from '../../../cli/exec/guard/command-processes.ts';
+import { WAIT_MS } from '../../support/wait.ts';
+
+/** For the tests in which one request runs into the limit, and another one must not. */
+const LIMIT_MS = 3_000;
 
 describe.skipIf(process.platform !== 'linux')('with an ip that speaks only at its end', () => {
   let folder = '';
@@ -16,7 +20,7 @@ describe.skipIf(process.platform !== 'linux')('with an ip that speaks only at it
   beforeEach(() => {
     folder = mkdtempSync(join(tmpdir(), 'ip-'));
     vi.stubEnv('PATH', `${folder}:${process.env['PATH']}`);
-    shell = new IpShell(4, 1_000);
+    shell = new IpShell(4, WAIT_MS);
   });
   afterEach(() => {
     if (shell.pid !== null) process.kill(shell.pid, 'SIGKILL');
@@ -34,21 +38,26 @@ describe.skipIf(process.platform !== 'linux')('with an ip that speaks only at it
   });
 
   it('a request that hangs is dead before it fails, and the next one works', async () => {
-    fakeIp(`test "$all" != hang || { echo $$ > ${folder}/pid; exec sleep 60; }; echo []`);
+    shell = new IpShell(4, LIMIT_MS);
+    fakeIp(`test "$all" != hang || { echo $$ > ${folder}/pid; exec sleep 600; }; echo []`);
     shell.prepare();
     const processes = new CommandProcesses(shell.pid!);
     expect(await shell.run('hang')).toMatchObject({ isOk: false, lists: [] });
     expect(readFileSync(join(folder, 'pid'), 'utf8')).toMatch(/\d/);
-    await vi.waitFor(() => expect(processes.isAlive()).toBe(false));
+    await expect.poll(() => processes.isAlive()).toBe(false);
     expect(await shell.run('show')).toMatchObject({ isOk: true, lists: [[]] });
   });
 
   it('a request that was frozen on its way is dropped, even if its sender does not run', async () => {
+    shell = new IpShell(4, LIMIT_MS);
     fakeIp(`printf %s "$all" >> ${folder}/applied`);
     await shell.run('first');
     process.kill(-shell.pid!, 'SIGSTOP');
     const late = shell.run('late');
-    execFileSync('sh', ['-c', `sleep 1.1; kill -CONT -${shell.pid}; sleep 0.3`]);
+    execFileSync('sh', [
+      '-c',
+      `sleep ${(LIMIT_MS + 100) / 1_000}; kill -CONT -${shell.pid}; sleep 0.3`,
+    ]);
     expect(await late).toMatchObject({ isOk: false });
     expect(readFileSync(join(folder, 'applied'), 'utf8')).toBe('first');
   });

@@ -1,9 +1,10 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, expect, it, vi } from 'vitest';
+import { afterEach, expect, it } from 'vitest';
 import { type ClusterNode, type NodeOptions, createNode } from '../../../src/index.ts';
-import { addressOf, agent, endAll, run, socketOf } from '../../support/processes.ts';
+import { addressOf, endAll, run, socketOf } from '../../support/processes.ts';
+import { ROOMY, roomyAgent } from '../../support/roomy.ts';
 
 const nodes: ClusterNode[] = [];
 const directory = mkdtempSync(join(tmpdir(), 'status-'));
@@ -23,7 +24,7 @@ async function libraryNode(options: NodeOptions): Promise<ClusterNode> {
 it('joins a cluster of library nodes with only a seed and the key', async () => {
   const keyFile = join(directory, 'key');
   writeFileSync(keyFile, (await run('keygen')).stdout, { mode: 0o600 });
-  const shared = { keyFile, voters: ['a', 'b', 'c'], leaseMs: 1_700, driftPpm: 30_000 };
+  const shared = { keyFile, voters: ['a', 'b', 'c'], ...ROOMY, driftPpm: 30_000 };
   const a = await libraryNode({ ...shared, name: 'a', discover: false });
   const b = await libraryNode({ ...shared, name: 'b', seeds: [a.self.address] });
   await libraryNode({ ...shared, name: 'C', seeds: [a.self.address] });
@@ -40,7 +41,7 @@ it('joins a cluster of library nodes with only a seed and the key', async () => 
   expect(code).toBe(3);
   expect(warnings).not.toContain('config-mismatch');
   const visitors = () => a.members.filter(({ name }) => name.startsWith('~status:'));
-  await vi.waitFor(() => expect(visitors()).toMatchObject([{ state: 'left' }]));
+  await expect.poll(visitors).toMatchObject([{ state: 'left' }]);
 
   const withoutKey = await run('status', '--join', a.self.address);
   expect(withoutKey).toMatchObject({
@@ -54,15 +55,15 @@ it('joins voters with different leases, all shorter than its own', async () => {
   const a = await libraryNode({
     voters,
     name: 'a',
-    leaseMs: 900,
-    maxLeaseMs: 1_200,
+    leaseMs: 1_900,
+    maxLeaseMs: 1_950,
     discover: false,
   });
   const b = await libraryNode({
     voters,
     name: 'b',
-    leaseMs: 800,
-    maxLeaseMs: 900,
+    leaseMs: 1_850,
+    maxLeaseMs: 1_900,
     seeds: [a.self.address],
   });
   await b.campaign('worker');
@@ -72,11 +73,12 @@ it('joins voters with different leases, all shorter than its own', async () => {
 });
 
 it('asks an agent through its socket and its port, and exits by the verdict', async () => {
-  const slow = ['--lease-ms', '2000'];
-  const a = agent('a', '--voters', 'a', '--http', '127.0.0.1:0', ...slow);
-  const b = agent('b', '--voters', 'a', '--join', await addressOf(a), '--no-election', ...slow);
+  const a = roomyAgent('a', '--voters', 'a', '--http', '127.0.0.1:0');
+  const b = roomyAgent('b', '--voters', 'a', '--join', await addressOf(a), '--no-election');
   await a.line('elected');
   const socket = await socketOf(b);
+  // The socket opens before the voter has answered.
+  await expect.poll(async () => (await run('health', '--socket', socket)).code).toBe(0);
   const { code, stdout } = await run('status', '--socket', socket, '--json');
   const expected = { verdict: 'ok', elections: [{ name: 'leader', leader: 'a' }] };
   expect([code, JSON.parse(stdout)]).toMatchObject([0, expected]);

@@ -13,9 +13,10 @@ import { serveAdmin } from '../../../src/admin/index.ts';
 import { createNode } from '../../../src/index.ts';
 import { freePorts } from '../../support/ports.ts';
 import { Started, endAll, run } from '../../support/processes.ts';
+import { ROOMY, roomyTimeout } from '../../support/roomy.ts';
+import { WAIT_MS } from '../../support/wait.ts';
 
 const SERVICE = fileURLToPath(new URL('../fixtures/admin.mjs', import.meta.url));
-const TIMEOUT = { timeout: 15_000, interval: 20 };
 const folder = mkdtempSync(join(tmpdir(), 'admin-'));
 const nodes = [];
 afterAll(async () => {
@@ -23,8 +24,11 @@ afterAll(async () => {
   rmSync(folder, { recursive: true });
 });
 
+// The holder of a shared port gives its siblings only half a second.
+vi.spyOn(AbortSignal, 'timeout').mockImplementation(roomyTimeout);
+
 const socketPath = () => join(mkdtempSync(join(folder, 's')), 'a.sock');
-const solo = { name: 'a', voters: ['a'], bind: '127.0.0.1:0', leaseMs: 1_000 };
+const solo = { name: 'a', voters: ['a'], bind: '127.0.0.1:0', ...ROOMY };
 async function open(options = {}) {
   const node = await createNode({ ...solo, ...options });
   nodes.push(node);
@@ -45,7 +49,7 @@ const get = (http, path, init = {}) =>
     () => ({ status: 0 }),
   );
 const post = (socket, path, body) =>
-  askAgentAt(socket)('POST', path, AbortSignal.timeout(10_000), body);
+  askAgentAt(socket)('POST', path, AbortSignal.timeout(WAIT_MS), body);
 
 describe.concurrent('serveAdmin', () => {
   it.for([{}, { maxBlockMs: 60_000 }])(
@@ -61,18 +65,18 @@ describe.concurrent('serveAdmin', () => {
       });
       const command = async (line) => (await post(socket, '/command', { command: line })).body;
       void node.lead('web', () => {});
-      await expect.poll(async () => (await get(http, '/leading/web')).status, TIMEOUT).toBe(200);
+      await expect.poll(async () => (await get(http, '/leading/web')).status).toBe(200);
       const { term } = node.leaseOf('web');
 
       expect(await command('resign')).toMatchObject({ ok: true });
-      await expect.poll(() => node.leaseOf('web')?.term ?? 0, TIMEOUT).toBeGreaterThan(term);
+      await expect.poll(() => node.leaseOf('web')?.term ?? 0).toBeGreaterThan(term);
       expect((await command('cordon disk')).result.kept).toEqual(['web']);
       expect((await command('uncordon other')).result).toContain('another reason: disk');
       expect(await command('campaign idle')).toMatchObject({ ok: false, code: 'ERR_OPTIONS' });
       writeFileSync(keyFile, `${first}\n${second}`);
       expect((await command('keys reload')).result).toMatch(/^\w{4}, \w{4}$/);
       expect((await post(socket, '/v1/leases', { name: 'web' })).body.code).toBe('ERR_BUSY');
-      const lock = await post(socket, '/v1/leases', { name: 'once', waitMs: 5_000, lock: true });
+      const lock = await post(socket, '/v1/leases', { name: 'once', waitMs: WAIT_MS, lock: true });
       expect(lock.status).toBe(201);
 
       const body = '{"command":"leave"}';
@@ -162,7 +166,7 @@ describe.concurrent('serveAdmin', () => {
     const settings = { options: { ...options, cluster }, admin: { http }, workers: 3 };
     const service = new Started([JSON.stringify(settings)], [], SERVICE);
     const linesOf = (event) => service.lines.filter((line) => line.event === event);
-    await expect.poll(() => linesOf('serves').length, TIMEOUT).toBe(3);
+    await expect.poll(() => linesOf('serves').length).toBe(3);
     await service.line('leads');
     for (const { socket } of linesOf('serves')) expect(statSync(socket).mode & 0o777).toBe(0o600);
     const holder = async () => JSON.parse((await get(http, '/process')).text ?? '{}').name;
@@ -185,8 +189,8 @@ describe.concurrent('serveAdmin', () => {
 
     for (const name of new Set([first, 'a']))
       process.kill(linesOf('serves').find((line) => line.name === name).pid, 'SIGKILL');
-    await expect.poll(holder, TIMEOUT).toMatch(/^a~/);
-    await expect.poll(async () => (await get(http, '/leading/web')).status, TIMEOUT).toBe(200);
+    await expect.poll(holder).toMatch(/^a~/);
+    await expect.poll(async () => (await get(http, '/leading/web')).status).toBe(200);
     expect(await run('members', '--name', `a@${cluster}`)).toMatchObject({ code: 0 });
     service.kill('SIGKILL');
     await service.ended();
@@ -232,7 +236,7 @@ describe.concurrent('serveAdmin', () => {
     await serveAdmin(sibling, { socket: socketPath(), http });
     expect(sibling.metrics()['warnings.http-taken']).toBe(1);
     silent.close();
-    await expect.poll(async () => (await get(http, '/members')).status, TIMEOUT).toBe(200);
+    await expect.poll(async () => (await get(http, '/members')).status).toBe(200);
   });
 
   it.for(['esm', 'cjs'])(

@@ -2,7 +2,7 @@ import { execSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, expect, it } from 'vitest';
 import { type ClusterNode, type NodeOptions, createNode } from '../../../src/index.ts';
 import { setTimeout as sleep } from 'node:timers/promises';
 
@@ -22,8 +22,7 @@ async function start(name: string, voters: string[], options: NodeOptions = {}) 
   return node;
 }
 
-const untilFile = (file: string) =>
-  vi.waitFor(() => expect(readdirSync(stateDir)).toContain(file), 10_000);
+const untilFile = (file: string) => expect.poll(() => readdirSync(stateDir)).toContain(file);
 
 const refusal = (started: Promise<unknown>) =>
   started.then(
@@ -52,7 +51,7 @@ it('accepts a corrected list while there never was a quorum, and only until then
 it('refuses it on a node without a vote that has met a quorum, and says what to run', async () => {
   const first = await start('n3', ['n33']);
   await start('n33', ['n33'], { seeds: [first.self.address] });
-  await vi.waitFor(() => expect(first.health().votes?.reachable).toBe(1), 10_000);
+  await expect.poll(() => first.health().votes?.reachable).toBe(1);
   await untilFile('default.n3.voter.json');
   await Promise.all(nodes.map((node) => node.close()));
 

@@ -3,8 +3,10 @@ import { spawnSync } from 'node:child_process';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { createNode } from '../../../dist/index.js';
 import { ROOT } from '../../support/source.ts';
+import { ROOMY } from '../../support/roomy.ts';
+import { WAIT_MS } from '../../support/wait.ts';
 
-const ALONE = { name: 'a', voters: ['a'], bind: '127.0.0.1:0' };
+const ALONE = { name: 'a', voters: ['a'], bind: '127.0.0.1:0', ...ROOMY };
 
 describe.each([{}, { maxBlockMs: 60_000 }])('a real node with %j', (options) => {
   async function start(more = {}) {
@@ -62,7 +64,7 @@ it.each([
     await createNode(${JSON.stringify(ALONE)});
     console.error('started');`;
     const args = ['--no-warnings', '--input-type=module', '--eval', program];
-    const { stdout } = spawnSync(process.execPath, args, { cwd: ROOT, timeout: 20_000 });
+    const { stdout } = spawnSync(process.execPath, args, { cwd: ROOT, timeout: WAIT_MS });
     expect(String(stdout)).toMatch(new RegExp(`^(bellwether: )?${said}`));
   },
 );
@@ -75,5 +77,5 @@ it('a node closes while process.nextTick is faked', () => {
     await node.close();
     process.exit(7);`;
   const args = ['--input-type=module', '--eval', program];
-  expect(spawnSync(process.execPath, args, { cwd: ROOT, timeout: 20_000 }).status).toBe(7);
+  expect(spawnSync(process.execPath, args, { cwd: ROOT, timeout: WAIT_MS }).status).toBe(7);
 });

@@ -9,9 +9,10 @@ import { areSiblings, siblingName, siblingPorts } from '../../../src/common/name
 import { type ClusterNode, type NodeOptions, createNode, initCluster } from '../../../src/index.ts';
 import { freePorts } from '../../support/ports.ts';
 import { Started, endAll, run, socketOf } from '../../support/processes.ts';
+import { ROOMY, ROOMY_FLAGS } from '../../support/roomy.ts';
+import { WAIT_MS } from '../../support/wait.ts';
 
 const WORKERS = fileURLToPath(new URL('../fixtures/workers.mjs', import.meta.url));
-const TIMEOUT = { timeout: 15_000, interval: 20 };
 const folder = mkdtempSync(join(tmpdir(), 'multi-process-'));
 const nodes: ClusterNode[] = [];
 afterAll(async () => {
@@ -24,7 +25,7 @@ function machine(more: NodeOptions = {}) {
   const port = freePorts();
   freePorts(); // for the siblings
   const stateDir = join(folder, String(port));
-  const options = { name: 'a', voters: ['a'], bind: `127.0.0.1:${port}`, stateDir, leaseMs: 1_000 };
+  const options = { name: 'a', voters: ['a'], bind: `127.0.0.1:${port}`, stateDir, ...ROOMY };
   return { port, stateDir, options: { ...options, ...more } };
 }
 
@@ -47,7 +48,7 @@ describe('the names and ports of siblings', () => {
   });
 });
 
-describe.concurrent('nodes with multiProcess', { timeout: 60_000 }, () => {
+describe.concurrent('nodes with multiProcess', () => {
   it('get one port each if they start together, and only one writes state', async () => {
     const { port, stateDir, options } = machine();
     const all = await Promise.all([1, 2, 3, 4].map(() => open(options)));
@@ -86,9 +87,7 @@ describe.concurrent('nodes with multiProcess', { timeout: 60_000 }, () => {
       siblings.push(await open(options));
     }
     const grown = { voters: ['a', 'b', 'c'], settled: true };
-    await expect
-      .poll(() => siblings.map(({ voters }) => voters), TIMEOUT)
-      .toMatchObject([grown, grown]);
+    await expect.poll(() => siblings.map(({ voters }) => voters)).toMatchObject([grown, grown]);
     await Promise.all(onFirst.map((node) => node.close()));
     expect(await siblings[1]!.withLock('job', ({ held }) => held)).toBe(true);
   });
@@ -104,9 +103,9 @@ describe.concurrent('nodes with multiProcess', { timeout: 60_000 }, () => {
     process.kill(pids[1]!, 'SIGUSR2');
     await service.line('blocks');
     process.kill(pids[0]!, 'SIGKILL');
-    const other = { name: 'b', bind: '127.0.0.1:0', voters: ['a'], leaseMs: 1_000 };
+    const other = { name: 'b', bind: '127.0.0.1:0', voters: ['a'], ...ROOMY };
     const node = await open({ ...other, seeds: [options.bind], multiProcess: false });
-    const locking = node.withLock('other', ({ held }) => held, { waitMs: 20_000 });
+    const locking = node.withLock('other', ({ held }) => held, { waitMs: WAIT_MS });
     expect(await locking.finally(() => process.kill(pids[1]!, 'SIGKILL'))).toBe(true);
   });
 
@@ -122,7 +121,7 @@ describe.concurrent('nodes with multiProcess', { timeout: 60_000 }, () => {
     for (const file of readdirSync(stateDir).filter((name) => name.endsWith('.json')))
       writeFileSync(join(stateDir, file), 'damaged');
     await first.close();
-    await expect.poll(() => problems, TIMEOUT).toEqual([expect.stringContaining('damaged')]);
+    await expect.poll(() => problems).toEqual([expect.stringContaining('damaged')]);
   });
 
   it.each([
@@ -160,7 +159,7 @@ describe.concurrent('nodes with multiProcess', { timeout: 60_000 }, () => {
     ];
     const apart = ['--name', 'b', '--bind', '127.0.0.1:0', '--join', options.bind];
     const asking = [shared, apart].map(async (flags, i) => {
-      const common = ['--json', '--voters', 'a', '--lease-ms', '1000', '--no-election'];
+      const common = ['--json', '--voters', 'a', ...ROOMY_FLAGS, '--no-election'];
       const agent = new Started([
         'agent',
         ...common,
@@ -170,7 +169,7 @@ describe.concurrent('nodes with multiProcess', { timeout: 60_000 }, () => {
       ]);
       const at = ['--socket', await socketOf(agent)];
       // The socket opens before the voter has answered.
-      await expect.poll(async () => (await run('health', ...at)).code, { timeout: 15_000 }).toBe(0);
+      await expect.poll(async () => (await run('health', ...at)).code).toBe(0);
       const { code, stdout } = await run('leader', '--here', 'job', ...at);
       return [code, stdout.split(' in term')[0]];
     });

@@ -13,6 +13,6 @@ it('a node that takes part in an election has a private one rehearse a handover'
   onTestFinished(() => node.close());
   void node.lead('job', () => {});
   const opened = () => open.mock.contexts.map((local) => local.driver.settings.name);
-  await expect.poll(opened, { timeout: 20_000 }).toEqual(['a', 'rehearsal']);
+  await expect.poll(opened).toEqual(['a', 'rehearsal']);
   expect(node.members.map(({ name }) => name)).toEqual(['a']);
 });

@@ -74,7 +74,7 @@ describe.concurrent('nodes that start on the directories of an earlier release',
       for (const name of first.voters) await addNode(nodes, { name, stateDir, ...first });
       const history = async () =>
         JSON.parse(JSON.stringify(await nodes[0]!.history({ name: 'nightly' })));
-      await expect.poll(history, { timeout: 20_000 }).toMatchObject({ entries: told, missing: [] });
+      await expect.poll(history).toMatchObject({ entries: told, missing: [] });
     } finally {
       await Promise.all(nodes.map((node) => node.close()));
     }

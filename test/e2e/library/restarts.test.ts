@@ -9,8 +9,10 @@ import { hasJustThrown } from '../../../src/jobs/distribute/crashes/exceptions.t
 import { Suspects } from '../../../src/jobs/distribute/crashes/suspects.ts';
 import { createNode } from '../../../src/startup/create-node.ts';
 import { signalMonitor } from '../../../src/startup/exit/signal-monitor.ts';
+import { ROOMY } from '../../support/roomy.ts';
+import { WAIT_MS } from '../../support/wait.ts';
 
-const ALONE = { name: 'a', voters: ['a'], bind: '127.0.0.1:0', logger: silentLogger };
+const ALONE = { name: 'a', voters: ['a'], bind: '127.0.0.1:0', logger: silentLogger, ...ROOMY };
 
 it('a node notices an uncaught exception without handling it', async () => {
   const events = ['uncaughtException', 'unhandledRejection', 'uncaughtExceptionMonitor'];
@@ -73,7 +75,7 @@ it.each([
       expect(warnings.filter(({ code }) => code === 'member-flapping')).toMatchObject(
         starts < 6 ? [] : [{ message: expect.stringMatching(/^a has .* restarted 5 times/) }],
       );
-    }, 20_000);
+    }, WAIT_MS);
     await node.close();
   }
 });

@@ -4,6 +4,7 @@ import { expect, it } from 'vitest';
 import { silentLogger } from '../../../src/common/logger.ts';
 import { createNode } from '../../../src/startup/create-node.ts';
 import { releaseFolder, unpackLibrary } from '../../support/releases.ts';
+import { ROOMY } from '../../support/roomy.ts';
 
 it('a voter goes back to 0.3 and forward again with its directory, and nobody takes that for a restore', async () => {
   const stateDir = releaseFolder();
@@ -14,7 +15,9 @@ it('a voter goes back to 0.3 and forward again with its directory, and nobody ta
   const logger = { ...silentLogger, warn: (_, message) => warnings.push(message) };
   const start = async (create, name) => {
     const seeds = nodes.slice(0, 2).map(({ self }) => self.address);
-    nodes.push(await create({ name, voters, seeds, stateDir, logger, bind: '127.0.0.1:0' }));
+    nodes.push(
+      await create({ name, voters, seeds, stateDir, logger, bind: '127.0.0.1:0', ...ROOMY }),
+    );
   };
   const count = () =>
     nodes.at(-1).withLock('count', async (lease) => {
@@ -36,7 +39,7 @@ it('a voter goes back to 0.3 and forward again with its directory, and nobody ta
     await nodes.pop().close();
     await start(createNode, 'n3');
     expect(await count()).toEqual(['2', false]);
-    await expect.poll(() => nodes[2].health().ready, { timeout: 10_000 }).toBe(true);
+    await expect.poll(() => nodes[2].health().ready).toBe(true);
     expect(warnings.filter((message) => /state directory|saved value/.test(message))).toEqual([]);
   } finally {
     await Promise.all(nodes.map((node) => node.close()));

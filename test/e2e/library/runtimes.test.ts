@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { WAIT_MS } from '../../support/wait.ts';
 
 const SERVICE = fileURLToPath(new URL('../fixtures/restricted.mjs', import.meta.url));
 const isKnown = (flag: string) => process.allowedNodeEnvironmentFlags.has(flag);
@@ -20,7 +21,7 @@ afterEach(() => rmSync(stateDir, { recursive: true }));
 
 async function run(flags: string[], options: object, quirk = '') {
   const args = [...flags, SERVICE, JSON.stringify(options), quirk];
-  return (await promisify(execFile)(process.execPath, args, { timeout: 20_000 })).stdout;
+  return (await promisify(execFile)(process.execPath, args, { timeout: WAIT_MS })).stdout;
 }
 
 describe("under Node's permission model, a voter with a state directory", () => {

@@ -7,9 +7,10 @@ import { afterAll, afterEach, expect, it } from 'vitest';
 import { checkedSettings, createNode, openNode } from '../../../src/startup/create-node.ts';
 import { createUdpTransport } from '../../../src/platform/network/udp-socket.ts';
 import { silentLogger } from '../../../src/common/logger.ts';
-import { agent, endAll } from '../../support/processes.ts';
+import { endAll } from '../../support/processes.ts';
 import { ROOT } from '../../support/source.ts';
 import { stateFilesOf } from '../../../src/platform/storage/state-files.ts';
+import { ROOMY, isAboutSpeed, roomyAgent } from '../../support/roomy.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'bw-scratch-'));
 afterEach(endAll);
@@ -52,12 +53,12 @@ it('an agent protects its state from other users, and warns if they can read its
   const stateDir = join(dir, 'below', 'state');
   const permissions = (path: string): string => (statSync(path).mode & 0o777).toString(8);
   const run = async (): Promise<unknown[]> => {
-    const n1 = agent('n1', '--voters', 'n1', '--state-dir', stateDir);
+    const n1 = roomyAgent('n1', '--voters', 'n1', '--state-dir', stateDir);
     await n1.line('elected');
     n1.kill('SIGTERM');
     await n1.ended();
     return n1.lines
-      .filter(({ event }) => event === 'warning')
+      .filter(({ event, code }) => event === 'warning' && !isAboutSpeed(code))
       .map(({ code, details }) => ({ code, details }));
   };
   expect(await run()).toEqual([]);
@@ -88,7 +89,7 @@ it('a process that starts before the last one has ended finds what that one save
   const given = {
     name: 'n1',
     voters: ['n1'],
-    preset: 'loopback',
+    ...ROOMY,
     stateDir,
     logger: silentLogger,
   } as const;

@@ -5,6 +5,8 @@ import type { ClusterNode } from '../../../src/cluster-node.ts';
 import { freePorts } from '../../support/ports.ts';
 import { tolerate } from '../../support/promises.ts';
 import { localOf } from '../../support/local-node.ts';
+import { ROOMY } from '../../support/roomy.ts';
+import { WAIT_MS } from '../../support/wait.ts';
 
 const nodes: ClusterNode[] = [];
 afterEach(() => Promise.all(nodes.splice(0).map((node) => node.close({ timeoutMs: 500 }))));
@@ -17,7 +19,7 @@ const open = async (
   const node = await createNode({
     name,
     bind: '127.0.0.1:0',
-    preset: 'loopback',
+    ...ROOMY,
     seeds,
     voters: ['a', 'b', 'c'],
     ...more,
@@ -44,13 +46,13 @@ describe('createNode over real UDP', () => {
     const a = await open('a', [], { voters: ['a'] });
     const x = await open('x', [a.self.address], { voters: ['a'] });
     const { election, runtime } = localOf(x).driver;
-    await expect.poll(() => x.health().ready, { timeout: 10_000 }).toBe(true);
+    await expect.poll(() => x.health().ready).toBe(true);
     const isResting = () => {
       localOf(x).driver.run((now) => election.pollVoters(now));
       return election.isPolling(runtime.now());
     };
-    await expect.poll(isResting, { timeout: 10_000, interval: 200 }).toBe(true);
-    expect(await x.withLock('job', () => 'done', { waitMs: 10_000 })).toBe('done');
+    await expect.poll(isResting, { interval: 200 }).toBe(true);
+    expect(await x.withLock('job', () => 'done', { waitMs: WAIT_MS })).toBe('done');
   });
 
   it('makes a node that drops random datagrams, counts them by reason, and keeps its lease', async () => {
@@ -71,9 +73,7 @@ describe('createNode over real UDP', () => {
         socket.send(bytes, Number(port), '127.0.0.1', () => setImmediate(resolve)),
       );
     }
-    await expect
-      .poll(() => a.metrics()['wire.dropped'] ?? 0, { timeout: 5_000 })
-      .toBeGreaterThan(count / 2);
+    await expect.poll(() => a.metrics()['wire.dropped'] ?? 0).toBeGreaterThan(count / 2);
     socket.close();
     expect(lease.held).toBe(true);
     const reasons = Object.entries(a.metrics()).filter(([name]) =>
@@ -87,7 +87,7 @@ describe('createNode over real UDP', () => {
     const abort = new AbortController();
     const a = await open('a', [], { signal: abort.signal });
     abort.abort();
-    await expect.poll(() => a.isClosed, { timeout: 5_000 }).toBe(true);
+    await expect.poll(() => a.isClosed).toBe(true);
     await expect(open('a', [], { signal: abort.signal })).rejects.toBe(abort.signal.reason);
   });
 

@@ -6,6 +6,7 @@ import { fileURLToPath } from 'node:url';
 import * as esbuild from 'esbuild';
 import * as rolldown from 'rolldown';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { WAIT_MS } from '../../support/wait.ts';
 
 const SERVICE = fileURLToPath(new URL('../fixtures/blocked.mjs', import.meta.url));
 
@@ -24,7 +25,7 @@ function run(
   });
 }
 
-describe('a service in a bundle', () => {
+describe.concurrent('a service in a bundle', () => {
   it.each(['esm', 'cjs'] as const)(
     'by esbuild (%s) leads, and is killed when it blocks for longer than its lease',
     async (format) => {
@@ -77,6 +78,8 @@ it("the application's extensions of msgpackr do not reach the bundled copy", asy
     addExtension({ Class: Uint8Array, type: 20, pack: Buffer.from, unpack: (bytes) => bytes });
     const a = await createNode({ name: 'a', bind: '127.0.0.1:0' });
     const b = await createNode({ name: 'b', bind: '127.0.0.1:0', seeds: [a.self.address] });
+    while (b.members.length < 2 && !a.metrics()['wire.dropped'] && performance.now() < ${WAIT_MS})
+      await new Promise((next) => setTimeout(next, 20));
     console.log(b.members.length, a.metrics()['wire.dropped']);
     process.exit();`;
   expect(await run('--input-type=module', '--eval', program)).toMatchObject({ stdout: '2 0\n' });

@@ -3,6 +3,7 @@ import { promisify } from 'node:util';
 import { expect, it } from 'vitest';
 import manifest from '../../../package.json' with { type: 'json' };
 import { ROOT } from '../../support/source.ts';
+import { ROOMY } from '../../support/roomy.ts';
 
 /**
  * Runs the body of an async function in a Node whose `require` cannot load ES modules, as Jest's
@@ -32,7 +33,7 @@ it('every entry exports the same names as CommonJS', async () => {
 
 it('the CommonJS build leads, and finds the scenarios of the simulator', async () => {
   const result = await run(`
-    const node = await require('bellwether').createNode({ ...only, onOverrun: 'exit' });
+    const node = await require('bellwether').createNode({ ...only, ...${JSON.stringify(ROOMY)}, onOverrun: 'exit' });
     const lease = await node.campaign('job');
     const { held } = lease;
     await lease.release();

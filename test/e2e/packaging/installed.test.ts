@@ -7,6 +7,8 @@ import { askAgentAt } from '../../../src/admin/ask-agent.ts';
 import { freePorts } from '../../support/ports.ts';
 import { Started, endAll, run } from '../../support/processes.ts';
 import { ROOT } from '../../support/source.ts';
+import { ROOMY_FLAGS } from '../../support/roomy.ts';
+import { WAIT_MS } from '../../support/wait.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'installed-'));
 afterAll(async () => {
@@ -14,12 +16,12 @@ afterAll(async () => {
   rmSync(folder, { recursive: true });
 });
 
-const SOLO = ['--json', '--name', 'a', '--voters', 'a', '--preset', 'lan'];
+const SOLO = ['--json', '--name', 'a', '--voters', 'a', ...ROOMY_FLAGS];
 /** `exec` writes its lines to standard error. */
 const lineOf = (exec, event) =>
   vi.waitFor(
     () => JSON.parse(new RegExp(`^.*"event":"${event}".*\n`, 'm').exec(exec.stderr)[0]),
-    20_000,
+    WAIT_MS,
   );
 const statusOf = async (http, path) => (await fetch(`http://${http}${path}`)).status;
 
@@ -34,7 +36,7 @@ it('processes need no file of the package once they run', async () => {
   const start = (socket) =>
     new Started(['agent', ...shared, '--socket', join(folder, socket)], [], main);
   const words = ['--bind', '127.0.0.1:0', '--http', '127.0.0.1:0', '--', 'sh', '-c'];
-  const exec = new Started(['exec', ...SOLO, ...words, 'exec sleep 60'], [], main);
+  const exec = new Started(['exec', ...SOLO, ...words, 'exec sleep 600'], [], main);
   const first = start('first.sock');
   await first.line('socket');
   await start('second.sock').line('socket');
@@ -45,14 +47,14 @@ it('processes need no file of the package once they run', async () => {
   for (const path of ['/ui', '/ui/timeline', '/metrics', '/status'])
     expect(await statusOf(address, path), path).toBe(200);
   const ask = (path) =>
-    askAgentAt(join(folder, 'second.sock'))('GET', path, AbortSignal.timeout(5_000));
+    askAgentAt(join(folder, 'second.sock'))('GET', path, AbortSignal.timeout(WAIT_MS));
   // The text of the metrics is no JSON, as an error would be.
   expect(await ask('/metrics')).toMatchObject({ failure: 'foreign' });
 
   // The sibling opens the state directory only now.
   first.kill('SIGKILL');
   const leader = async () => (await ask('/leader')).body.name;
-  await expect.poll(leader, { timeout: 15_000 }).toMatch(/^a~/);
+  await expect.poll(leader).toMatch(/^a~/);
 });
 
 it('the bundled library keeps the names of classes, functions and private methods', async () => {

@@ -23,6 +23,7 @@ import {
   write,
 } from './helpers.ts';
 import { fakeAllTimers } from '../../support/fake-time.ts';
+import { WAIT_MS } from '../../support/wait.ts';
 
 const SHUTDOWN: ShutdownState = {
   boot: 7,
@@ -117,7 +118,10 @@ describe('a write', () => {
     const done = vi.fn();
     directory.write(PROBE, done);
     expect(done).not.toHaveBeenCalled();
-    await vi.waitFor(() => expect(done).toHaveBeenCalledWith('the state directory is closed'));
+    await vi.waitFor(
+      () => expect(done).toHaveBeenCalledWith('the state directory is closed'),
+      WAIT_MS,
+    );
   });
 
   it('is refused if the journal could not be read again', async () => {

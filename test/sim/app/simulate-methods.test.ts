@@ -57,7 +57,7 @@ describe('a job that checks its lease, waits, and then writes', () => {
       },
     });
     expect(report.outcome).toBe('unsafe');
-  }, 30_000);
+  });
 });
 
 describe('the lease of a simulated job', () => {
