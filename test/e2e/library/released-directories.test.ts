@@ -6,6 +6,7 @@ import type { ClusterNode } from '../../../src/cluster-node.ts';
 import { silentLogger } from '../../../src/common/logger.ts';
 import { createNode } from '../../../src/startup/create-node.ts';
 import { RELEASED } from '../../platform/storage/helpers.ts';
+import { ROOMY } from '../../support/roomy.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'released-'));
 afterAll(() => rmSync(root, { recursive: true }));
@@ -23,7 +24,7 @@ function copyOf(story: string): string {
 
 async function addNode(nodes: ClusterNode[], options: object) {
   const seeds = nodes.map(({ self }) => self.address);
-  const common = { cluster: 'shop', bind: '127.0.0.1:0', logger: silentLogger };
+  const common = { cluster: 'shop', bind: '127.0.0.1:0', logger: silentLogger, ...ROOMY };
   nodes.push(await createNode({ seeds, ...common, ...options }));
 }
 
