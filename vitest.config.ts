@@ -30,14 +30,45 @@ const WAIT_MS = 120_000;
 
 /** `npm test` has to pass on a slow or busy machine, so its limits only end a test that hangs. */
 const patient = {
-  testTimeout: 300_000,
-  hookTimeout: 300_000,
+  testTimeout: 600_000,
+  hookTimeout: 600_000,
   expect: { poll: { timeout: WAIT_MS } },
   env: { TEST_WAIT_MS: String(WAIT_MS) },
 };
 
 /** These replace a module or the platform before the source is loaded, so each needs a process. */
 const ISOLATED = ['test/cli/{as-typed,windows}.test.ts'];
+
+/** Each of these computes for 2.5 s or more. `npm run test:fast` leaves them out. */
+const HEAVY = [
+  'test/{architecture,docs-examples}.test.ts',
+  'test/admin/lease-api.test.ts',
+  'test/common/address.test.ts',
+  'test/election/{records-property,takeover}.test.ts',
+  'test/guest/{blocked,user-code}.test.ts',
+  'test/history/notebook.test.ts',
+  'test/jobs/{bad-items,control-calls,controls,crashing-items,distribute,items-placement}.test.ts',
+  'test/jobs/{locate,remove-schedule,schedule,schedule-steps,with-lock}.test.ts',
+  'test/leadership/{campaigns,cordon,health,lease-record,order,pacer,sick-disks}.test.ts',
+  'test/leadership/step-down.test.ts',
+  'test/maintenance/{cordon,reboot-in-turn}.test.ts',
+  'test/membership/{cluster,conformance,first-voters,merge,probe}.test.ts',
+  'test/model/schedules.test.ts',
+  'test/node/{directed,driver,edited-voters,founding,idle-polling,large-cluster}.test.ts',
+  'test/node/{leader-info,members,slow-network,status,voter-replacement,voter-spread}.test.ts',
+  'test/node/voters.test.ts',
+  'test/node/replicas/{caches,dead-ends,founding,steering}.test.ts',
+  'test/options/presets.test.ts',
+  'test/platform/discovery/discovery.test.ts',
+  'test/platform/storage/{faults,migration,state-directory}.test.ts',
+  'test/sim/{founding-model,golden,jobs,kernel,outages,own-cluster,partition,replicas}.test.ts',
+  'test/sim/{scenario-reference,timeline}.test.ts',
+  'test/sim/app/{simulate-methods,simulate-service}.test.ts',
+  'test/status/{abandoned,history,status}.test.ts',
+  'test/testing/{restart-options,warnings}.test.ts',
+  'test/transport/{hostile,sealed}.test.ts',
+  'test/web/playground.test.ts',
+];
 
 /** Each of these keeps a core busy, and would starve the tests that wait. They run beside the unit tests. */
 const BUSY = [
@@ -52,8 +83,9 @@ const projects = [
     ...patient,
     name: 'unit',
     include: ['test/**/*.test.ts'],
-    exclude: ['test/e2e/**', LONG, ...ISOLATED],
+    exclude: ['test/e2e/**', LONG, ...ISOLATED, ...HEAVY],
   },
+  { ...unit, ...patient, name: 'unit-heavy', include: HEAVY },
   { ...unit, ...patient, name: 'unit-isolated', isolate: true, include: ISOLATED },
   {
     ...unit,
