@@ -75,7 +75,9 @@ describe.concurrent('nodes with multiProcess', () => {
     expect(await third.withLock('job', (lease) => lease.saved())).toBe('kept');
   });
 
-  it('can lead while a cluster from `init` grows, and after its first machine has gone', async () => {
+  it('can lead while a cluster from `init` grows, and after its first machine has gone', async ({
+    expect,
+  }) => {
     const first = machine({ voters: undefined, machine: 'a' });
     await initCluster({ name: 'a', stateDir: first.stateDir });
     const onFirst = [await open(first.options), await open(first.options)];
@@ -109,7 +111,7 @@ describe.concurrent('nodes with multiProcess', () => {
     expect(await locking.finally(() => process.kill(pids[1]!, 'SIGKILL'))).toBe(true);
   });
 
-  it('warn if the port is free and the machine’s node cannot start', async () => {
+  it('warn if the port is free and the machine’s node cannot start', async ({ expect }) => {
     const { stateDir, options } = machine();
     const first = await open(options);
     const second = await open(options);
@@ -145,7 +147,9 @@ describe.concurrent('nodes with multiProcess', () => {
     await expect(opening).rejects.toMatchObject({ code: 'ERR_BIND' });
   });
 
-  it('count as here for an agent that is one of them, and not for another agent', async () => {
+  it('count as here for an agent that is one of them, and not for another agent', async ({
+    expect,
+  }) => {
     const { stateDir, options } = machine();
     await (await open(options)).campaign('job');
     const shared = [
