@@ -90,6 +90,8 @@ export class Copies {
     let onTheirWay = 0;
     const sendMore = (): void => {
       while (heirs.length > 0 && notes.length > 0 && onTheirWay < PAGES_AT_ONCE) {
+        // A halted node fails each request at once, which puts its page back.
+        if (this.#driver.isClosed) return;
         const [heir, page] = [heirs[0]!, this.#takePage(notes)];
         const onAnswer = (answer: Body<'kept'> | null): void => {
           onTheirWay -= 1;
@@ -99,7 +101,7 @@ export class Copies {
             if (answer === null) heirs.push(heir);
             notes.unshift(...page.notes);
           } else if (!hasFile) endUs = runtime.elapsedUs() + patienceUs;
-          if (!this.#driver.isClosed) sendMore();
+          sendMore();
         };
         onTheirWay += 1;
         this.#exchange.request(heir, page, onAnswer, HEIR_TRIES);
