@@ -65,7 +65,7 @@ const HEAVY = [
   'test/sim/{scenario-reference,timeline}.test.ts',
   'test/sim/app/{simulate-methods,simulate-service}.test.ts',
   'test/status/{abandoned,history,status}.test.ts',
-  'test/testing/{restart-options,warnings}.test.ts',
+  'test/testing/{kill-while-closing,restart-options,warnings}.test.ts',
   'test/transport/{hostile,sealed}.test.ts',
   'test/web/playground.test.ts',
 ];

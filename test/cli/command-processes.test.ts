@@ -57,7 +57,7 @@ it.skipIf(process.platform !== 'linux')(
   'a command that was never reported is found by all its variables',
   async () => {
     const env = { BELLWETHER_NODE: `test-${process.pid}`, BELLWETHER_TERM: '7' };
-    const child = spawn('sleep', ['10'], { detached: true, env: { ...process.env, ...env } });
+    const child = spawn('sleep', ['600'], { detached: true, env: { ...process.env, ...env } });
     expect(findByEnvironment({ ...env, BELLWETHER_TERM: '70' })).toBe(null);
     findByEnvironment(env)!.kill();
     expect(await once(child, 'exit')).toEqual([null, 'SIGKILL']);

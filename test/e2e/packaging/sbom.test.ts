@@ -24,7 +24,7 @@ beforeAll(() => {
   const env = { ...process.env, npm_config_script_shell: 'true' };
   const [{ files }] = JSON.parse(execFileSync('npm', args, { cwd: ROOT, env, encoding: 'utf8' }));
   packed = files.map(({ path }) => path);
-}, 120_000);
+});
 
 it('the package is at most 0.6 times as large as an installation of release 0.3', () => {
   const bytes = packed.reduce((sum, path) => sum + statSync(join(ROOT, path)).size, 0);

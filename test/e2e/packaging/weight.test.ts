@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { Script, createContext } from 'node:vm';
 import { beforeAll, describe, expect, it } from 'vitest';
+import { ROOMY } from '../../support/roomy.ts';
 import { ROOT } from '../../support/source.ts';
 
 /** Says what it has loaded after the import, and again after it has taken a lock. */
@@ -33,7 +34,7 @@ const SERVICE = `
   const { createNode } = await import('bellwether');
   const imported = loaded();
   const keys = [new Uint8Array(32).map((_, i) => i * 7)];
-  const node = await createNode({ name: 'a', voters: ['a'], bind: '127.0.0.1:0', preset: 'loopback', keys });
+  const node = await createNode({ name: 'a', voters: ['a'], bind: '127.0.0.1:0', ...${JSON.stringify(ROOMY)}, keys });
   await node.withLock('x', () => {});
   const started = loaded();
   await node.close();
