@@ -294,11 +294,8 @@ export class LocalNode implements NodePort {
   }
 
   async leave(timeoutMs: number): Promise<void> {
-    for (const { until = () => false, mostMs } of this.leaving(timeoutMs)) {
+    for (const { until = () => false, mostMs } of this.leaving(timeoutMs))
       await untilStep(this.driver, until, mostMs);
-      // Every wait of a halted node ends at once, so a loop around one would spin.
-      if (this.driver.isClosed) break;
-    }
     await this.#shut('closed');
   }
 

@@ -1,8 +1,9 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { createTestCluster } from '../../sim/testing/index.ts';
-import { LocalNode } from '../../src/node/local-node.ts';
+import { Exchange } from '../../src/node/history/exchange.ts';
 import { untilAborted } from '../../src/waiting.ts';
 
+const SPIN = 10_000;
 const MOMENTS = [0, 1, 2, 5, 10, 19, 20, 21].flatMap((afterMs) =>
   [{}, { stateDir: 'state' }, { maxBlockMs: 5_000 }].map((options) => [afterMs, options]),
 );
@@ -11,13 +12,10 @@ it.each(MOMENTS)(
   'a leader can be killed %i ms after close(), with %j',
   async (afterMs, options) => {
     // A spin would starve the timer of this test, so it is cut short and counted.
-    const { leaving } = LocalNode.prototype;
-    let waitsAfterKill = 0;
-    vi.spyOn(LocalNode.prototype, 'leaving').mockImplementation(function* (timeoutMs) {
-      for (const wait of leaving.call(this, timeoutMs)) {
-        if (this.driver.isClosed && ++waitsAfterKill > 100) return;
-        yield wait;
-      }
+    const { request } = Exchange.prototype;
+    let requests = 0;
+    vi.spyOn(Exchange.prototype, 'request').mockImplementation(function (...args) {
+      if (++requests < SPIN) request.apply(this, args);
     });
     const cluster = createTestCluster({ voters: ['a', 'b', 'c'], ...options });
     onTestFinished(() => cluster.close());
@@ -32,7 +30,7 @@ it.each(MOMENTS)(
     await cluster.advance(afterMs);
     cluster.kill(leader);
     await cluster.advance('5s');
-    expect(waitsAfterKill).toBe(0);
+    expect(requests).toBeLessThan(SPIN);
     expect(await cluster.leader('job')).not.toBe(leader);
   },
 );
