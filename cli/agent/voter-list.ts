@@ -29,11 +29,20 @@ function slipIn(voters: readonly string[], name: string | undefined): string | n
 }
 
 /** Whether the signs can belong to the names, as in `eu|a,eu|b`, `a,b,c#2` or `[a],[b]`. */
-function mayBeMeant(voters: readonly string[]): boolean {
+function mayBeMeant(voters: readonly string[], own = ''): boolean {
+  // The node finds itself in the list only if the signs are meant to separate.
+  if (
+    !voters.includes(own) &&
+    voters
+      .join()
+      .match(/[^,#;|[\](){}]+/g)
+      ?.includes(own)
+  )
+    return false;
   const plain = voters.every((voter) => /^[[({].+[\])}]$/.test(voter))
     ? voters.map((voter) => voter.slice(1, -1))
-    : voters.map((voter) => voter.replace(/(?<=\w)[#;|](?=\w)/g, ''));
-  return voters.length > 1 && slipIn(plain, undefined) === null;
+    : voters.map((voter) => voter.replace(/(?<=.)[#;|]+(?=\w)/g, ''));
+  return slipIn(plain, undefined) === null;
 }
 
 /** Changes no file. */
@@ -60,9 +69,10 @@ export async function checkVoterList(
   settings: NodeSettings | null,
 ): Promise<string[]> {
   if (!Array.isArray(voters)) return [];
-  const slip = slipIn(voters, settings?.name ?? name);
+  const own = settings?.name ?? name;
+  const slip = slipIn(voters, own);
   if (slip === null) return [];
-  if (mayBeMeant(voters)) {
+  if (mayBeMeant(voters, own)) {
     warn(`${slip}; the voters are ${voters.map((voter) => JSON.stringify(voter)).join(', ')}`);
     return [];
   }

@@ -239,6 +239,7 @@ describe('comments and lists in a file of variables', () => {
     ['LEASE_SOCKET', '~/app #2.sock', { leaseSocket: expect.stringMatching(/app #2.sock$/) }],
     ['VOTERS', 'a,b,c#2', { options: { voters: ['a', 'b', 'c#2'] } }],
     ['VOTERS', 'eu|a,eu|b', { options: { voters: ['eu|a', 'eu|b'] } }],
+    ['VOTERS', 'eu|a', { options: { voters: ['eu|a'] } }],
     ['VOTERS', '[a],[b]', { options: { voters: ['[a]', '[b]'] } }],
   ])('takes %s=%s with a warning, because it may be meant', async (name, value, planned) => {
     expect(await plan([], { [name]: value })).toMatchObject(planned);
@@ -249,6 +250,7 @@ describe('comments and lists in a file of variables', () => {
     'n1;n2;n3',
     'n1; n2',
     'n1|n2',
+    'n3,n2,n1#checked',
     '[n1,n2,n3]',
     '["n1", "n2"]',
     '(n1 n2)',
@@ -263,7 +265,9 @@ describe('comments and lists in a file of variables', () => {
     'n{1,2,3}',
     'n[1-3]',
   ])('refuses the voters %s, and makes no state directory', async (VOTERS) => {
-    await expect(plan([], { VOTERS, STATE_DIR: '~/state' })).rejects.toThrow('only the names');
+    await expect(plan([], { NAME: 'n1', VOTERS, STATE_DIR: '~/state' })).rejects.toThrow(
+      'only the names',
+    );
     expect(readdirSync(folder)).toEqual([]);
   });
 
