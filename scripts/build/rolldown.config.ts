@@ -5,7 +5,6 @@ import { publicDeclarations } from './rolldown.declarations.ts';
 import { mutantWorkers } from './rolldown.mutants.ts';
 import { page } from './rolldown.page.ts';
 import {
-  MINIFY,
   ascii,
   builtIns,
   embeddedFiles,
@@ -67,7 +66,7 @@ const promClient: Plugin = {
 for (const folder of ['cli', 'embedded', 'lib'])
   rmSync(`dist/${folder}`, { recursive: true, force: true });
 
-/** The ES modules are not minified, because Node.js prints the line of an uncaught error. */
+/** The modules are not minified, because Node.js prints the line of an uncaught error. */
 const comments = { legal: false, jsdoc: false, annotation: true };
 
 export default defineConfig([
@@ -122,8 +121,6 @@ export default defineConfig([
       format: 'cjs',
       strict: true,
       comments: false,
-      // Every install has this second copy, and few load it, so its size matters most.
-      minify: { ...MINIFY, codegen: { removeWhitespace: false } },
       dynamicImportInCjs: false, // these loaders have no import() either
       entryFileNames: '[name].cjs',
       chunkFileNames: '[name].cjs',

@@ -13,7 +13,7 @@ export const PAGE_MODULE = join(ROOT, 'dist/embedded/page.cjs');
 const IN_FILES = ['node', 'page'];
 
 /** Functions and classes keep their names for stack traces. */
-export const MINIFY = {
+const MINIFY = {
   compress: false,
   mangle: { keepNames: true },
   codegen: { removeWhitespace: true },
