@@ -28,7 +28,7 @@ export type ToGuard =
   /** `lock` has started the command. */
   | { readonly type: 'spawned'; readonly first: ProcessId }
   /** The process that `lock` was to start has ended, or never began. */
-  | { readonly type: 'exited' }
+  | { readonly type: 'exited'; readonly isCutShort: boolean }
   /** `lock` stops with its command. The guard refreshes the lease until `resumed`. */
   | ({ readonly type: 'suspended' } & Suspension)
   | { readonly type: 'resumed' }

@@ -92,6 +92,7 @@ onMessage(exec, (message: ToGuard) => {
       if (processes instanceof MarkedProcesses) processes.first = message.first;
       return;
     case 'exited':
+      if (processes instanceof MarkedProcesses) processes.isCutShort ||= message.isCutShort;
       return onExit(null, null);
     case 'suspended':
       endStandIn = standIn(message, nowMs, (endMs) => (leaseEndMs = endMs));
@@ -186,7 +187,9 @@ function check(): void {
   if (processes === null) return;
   // A `lock` that is frozen or killed cannot report the end of its child.
   const mayEndUnreported =
-    processes instanceof MarkedProcesses && (processes.first !== null || isOrphaned);
+    processes instanceof MarkedProcesses &&
+    drainEndMs < Infinity &&
+    (processes.first !== null || isOrphaned);
   if ((ending !== null || mayEndUnreported) && !processes.isAlive())
     return finish(ending ?? { code: null, signal: null, by: stoppedBy });
   const now = nowMs();
@@ -198,6 +201,7 @@ function check(): void {
   }
   if (now >= killMs) processes.kill();
   else if (drainEndMs < Infinity) processes.askOrphans(now >= killMs - options.stopBeforeMs / 2);
+  else if (processes instanceof MarkedProcesses && endStandIn === null) processes.watch(now);
   if (!isOrphaned && endStandIn === null) askLease();
   const nextMs = [stopMs, killMs].filter((at) => at > now).map((at) => at - now);
   // Ask more often near the deadline, or a stale answer could stop a command with a renewed lease.
@@ -225,6 +229,7 @@ function stop(by: 'asked'): void {
 function askToEnd(): void {
   if (drainEndMs < Infinity) return;
   drainEndMs = nowMs() + options.drainMs;
+  if (processes instanceof MarkedProcesses) processes.isCutShort ||= ending === null;
   processes?.askToEnd();
 }
 

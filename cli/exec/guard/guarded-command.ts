@@ -48,6 +48,8 @@ const GUARD_LOST: CommandEnding = { code: null, signal: 'SIGKILL', by: 'guard-lo
 /** Starts the command as a child of this process, in place of the guard. */
 export interface MarkedJob {
   readonly mark: Mark;
+  /** Whether a signal has ended the last run. */
+  readonly isCutShort: boolean;
   run(
     env: Readonly<Record<string, string>>,
     processes: MarkedProcesses,
@@ -226,7 +228,9 @@ export class GuardedCommand {
   #startJob(job: MarkedJob, { env, onStarted }: RunningCommand): void {
     const processes = new MarkedProcesses(job.mark);
     this.#processes = processes;
-    this.#jobEnding = job.run(env, processes).finally(() => this.#send({ type: 'exited' }));
+    this.#jobEnding = job
+      .run(env, processes)
+      .finally(() => this.#send({ type: 'exited', isCutShort: job.isCutShort }));
     if (processes.first === null) return;
     this.#send({ type: 'spawned', first: processes.first });
     onStarted(processes.first.pid);

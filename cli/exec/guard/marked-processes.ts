@@ -4,7 +4,9 @@ import {
   type ProcessId,
   isRunning,
   readEnvironment,
+  readProcess,
   readProcessFile,
+  readProcesses,
   readStat,
   signal,
 } from './process-table.ts';
@@ -13,6 +15,8 @@ import {
 export const MARKS_VARIABLE = 'BELLWETHER_MARKS';
 /** Maximum searches of one kill. Processes of another user cannot be stopped, and may fork on. */
 const SEARCHES_MAX = 10;
+/** Time between two searches for daemons. A younger one counts as part of the command. */
+const SURVEY_MS = 500;
 
 /**
  * What tells the processes of a command from others in the same session, even after their parent
@@ -36,11 +40,50 @@ export interface Mark {
 export class MarkedProcesses extends ProcessSet {
   /** Null until the command has started. */
   first: ProcessId | null = null;
+  /**
+   * Set if the command has not ended by itself. A signal to the job may then have killed the parent
+   * of a process in another session, as under `su -c`, so the marks count there too.
+   */
+  isCutShort = false;
   readonly #mark: Mark;
+  /** Our id, and those of nested locks, which replace the limit. */
+  readonly #ids: Set<string>;
+  /** Sessions that had lost their parent while the command ran. As under `exec`, they may stay. */
+  readonly #daemons = new Set<number>();
+  #surveyedMs = -Infinity;
+  #wasStopped = false;
 
   constructor(mark: Mark, onSession?: (id: number) => void) {
     super(onSession, mark.session);
     this.#mark = mark;
+    this.#ids = new Set([String(mark.id)]);
+  }
+
+  /** The guard calls this at each check while the command runs and `lock` is not suspended. */
+  watch(nowMs: number): void {
+    if (this.first === null) return;
+    // nano suspends itself by SIGSTOP to its group. `lock` must wake to leave its lease to the guard.
+    // Two checks in a row, because its message that it has done so may still be unread.
+    const { lockPid } = this.#mark;
+    const isStopped = [lockPid, this.first.pid].every((pid) => readProcess(pid)?.isStopped);
+    if (isStopped && this.#wasStopped) signal(lockPid, 'SIGCONT');
+    this.#wasStopped = isStopped && !this.#wasStopped;
+    if (nowMs < this.#surveyedMs + SURVEY_MS) return;
+    this.#surveyedMs = nowMs;
+    this.#noteDaemons(this.first);
+  }
+
+  #noteDaemons(first: ProcessId): void {
+    const newer = (readProcesses() ?? []).filter(({ startedAt }) => startedAt >= first.startedAt);
+    const known = newer.filter((one) => this.isKnown(one));
+    const attached = new Set(known);
+    for (const { pid, session } of attached)
+      for (const one of newer)
+        if (one.parent === pid || (one.session === session && session !== this.#mark.session))
+          attached.add(one);
+    if (!isRunning(first)) return; // its end may have orphaned them just now
+    this.#daemons.clear();
+    for (const one of newer) if (!attached.has(one)) this.#daemons.add(one.session);
   }
 
   kill(): void {
@@ -84,7 +127,18 @@ export class MarkedProcesses extends ProcessSet {
       other?.pid === pid && other.startedAt === startedAt;
     if (isSame(this.first) || this.found.some(isSame)) return true;
     const mark = this.#mark;
-    return session === mark.session && pid !== mark.lockPid && hasMark(pid, String(mark.id));
+    const isInReach = session === mark.session || (this.isCutShort && !this.#daemons.has(session));
+    const isOlder = startedAt < (this.first?.startedAt ?? 0);
+    return isInReach && !isOlder && pid !== mark.lockPid && this.#hasMark(pid);
+  }
+
+  #hasMark(pid: number): boolean {
+    const variable = readEnvironment(pid).find((entry) => entry.startsWith(`${MARKS_VARIABLE}=`));
+    const ids = variable?.split(/[=,]/) ?? [];
+    const ours = ids.indexOf(String(this.#mark.id));
+    if (ours >= 0) for (const inner of ids.slice(ours)) this.#ids.add(inner);
+    const limit = /^Max file locks +(\d+)/m.exec(readProcessFile(pid, 'limits'))?.[1];
+    return ours >= 0 || (limit !== undefined && this.#ids.has(limit));
   }
 
   /** With `hidepid`, /proc does not show a program such as `sudo`. */
@@ -96,11 +150,4 @@ export class MarkedProcesses extends ProcessSet {
       return (error as NodeJS.ErrnoException).code === 'EPERM';
     }
   }
-}
-
-function hasMark(pid: number, id: string): boolean {
-  if (/^Max file locks +(\d+)/m.exec(readProcessFile(pid, 'limits'))?.[1] === id) return true;
-  return readEnvironment(pid).some(
-    (entry) => entry.startsWith(`${MARKS_VARIABLE}=`) && entry.split(/[=,]/).includes(id),
-  );
 }

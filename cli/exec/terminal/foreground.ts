@@ -13,6 +13,7 @@ const isJobLeader = (): boolean => readProcess(process.pid)?.group === process.p
 export class Foreground {
   readonly #commandPid: number;
   readonly #onRefused: (cause: string) => void;
+  readonly #wasInForeground = isInForeground();
   #isLent = false;
   #isRefused = false;
 
@@ -35,6 +36,15 @@ export class Foreground {
     if (this.#isLent && readProcess(process.pid)?.foregroundGroup === this.#commandPid)
       setForeground(process.pid);
     this.#isLent = false;
+  }
+
+  /** An interactive shell that was killed has not given the terminal back. */
+  reclaim(isOfCommand: (pid: number) => boolean): void {
+    this.takeBack();
+    if (!this.#wasInForeground || isInForeground()) return;
+    const { group, foregroundGroup } = readProcess(process.pid)!;
+    const holders = (readProcesses() ?? []).filter((one) => one.group === foregroundGroup);
+    if (holders.every(({ pid }) => isOfCommand(pid))) setForeground(group);
   }
 
   #isWaiting(): boolean {

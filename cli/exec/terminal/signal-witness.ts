@@ -26,7 +26,7 @@ export class SignalWitness {
       stdio: ['pipe', 'pipe', 'ignore'],
       env: {},
     });
-    this.#output = this.#shell.stdout as Socket;
+    this.#output = (this.#shell.stdout as Socket).unref();
     const onGone = (): void => {
       this.#isGone = true;
       for (const resolve of this.#waiting.splice(0)) resolve();

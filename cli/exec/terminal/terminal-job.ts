@@ -25,6 +25,8 @@ import { setOwnLimit } from './limits.ts';
 const CHECK_MS = 50;
 /** No signal tells of a grandchild that waits for the terminal. */
 const CHECK_FOREGROUND_MS = 250;
+/** Time for children to end by themselves after the command has. */
+const FLUSH_MS = 1_000;
 const SUSPENDING = ['SIGSTOP', 'SIGTSTP', 'SIGTTIN', 'SIGTTOU'] as const;
 
 interface HeldLock {
@@ -45,6 +47,7 @@ export class TerminalJob implements MarkedJob {
   readonly signals = new JobSignals();
   /** Called if the command waits for the terminal and cannot have it. */
   onNoTerminal = (_cause: string): void => {};
+  isCutShort = false;
   #foreground: Foreground | null = null;
   readonly #command: readonly string[];
   #processes: MarkedProcesses | null = null;
@@ -103,26 +106,34 @@ export class TerminalJob implements MarkedJob {
       const [code, signal] = (await once(child, 'exit')) as [number | null, NodeJS.Signals | null];
       await signals.catchUp();
       signals.commandPid = null;
-      await this.#waitForCleanUp(processes);
+      const got = signals.endingSignalsSince(monoMs() - this.#drainMs);
+      this.isCutShort = signal !== null || got.length > 0;
+      await this.#waitForCleanUp(processes, got);
       return { code, signal };
     } catch (error) {
       return { error: messageOf(error) };
     } finally {
       clearInterval(timer);
-      this.#foreground?.takeBack();
+      this.#foreground?.reclaim((pid) => processes.list().some((one) => one.pid === pid));
       signals.release();
     }
   }
 
-  /** After Ctrl-C, a wrapper may end while its children clean up. SIGTERM would cut that short. */
-  async #waitForCleanUp(processes: MarkedProcesses): Promise<void> {
-    const names = this.signals.endingSignalsSince(monoMs() - this.#drainMs);
-    if (names.length === 0) return;
+  /**
+   * A wrapper may end while its children clean up after Ctrl-C, or while the `tee` of
+   * `exec > >(tee log)` still writes. SIGTERM would cut that short.
+   *
+   * @param names The signals that the whole job has just got.
+   */
+  async #waitForCleanUp(
+    processes: MarkedProcesses,
+    names: readonly NodeJS.Signals[],
+  ): Promise<void> {
     // A process may ignore the signal while it cleans up. One that a script has put into the
     // background ignores SIGQUIT too, and will not end by itself.
     const mayEnd = (one: Process): boolean =>
-      !ignores(one, 'SIGQUIT') || names.some((name) => !ignores(one, name));
-    const untilMs = monoMs() + this.#drainMs;
+      names.length === 0 || !ignores(one, 'SIGQUIT') || names.some((name) => !ignores(one, name));
+    const untilMs = monoMs() + Math.min(this.#drainMs, names.length === 0 ? FLUSH_MS : Infinity);
     while (monoMs() < untilMs && processes.list().some(mayEnd)) await sleep(CHECK_MS);
   }
 

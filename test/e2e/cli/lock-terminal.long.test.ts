@@ -215,6 +215,36 @@ describe.skipIf(!hasTools)('lock at a terminal', { timeout: 180_000 }, () => {
       /code 147.*code 148.*\non\n/s,
     ],
     [
+      'output that a child still writes',
+      `$L bash -c 'exec > >(sleep 0.1; cat); echo last' | cat`,
+      {},
+      /^last\n$/,
+    ],
+    [
+      'both ends of a pipe, as make passes them',
+      `python3 -c 'import os, subprocess, sys; subprocess.run(sys.argv[1:], pass_fds=os.pipe())' $L sh -c 'echo token >&4; head -1 <&3'`,
+      {},
+      /^token\n$/,
+    ],
+    [
+      'a daemon that its starter waits for',
+      `$L sh -c 'setsid sleep 300 & echo $! >daemon; sleep 1'; grep State /proc/$(cat daemon)/status; kill $(cat daemon)`,
+      {},
+      /sleeping/,
+    ],
+    [
+      'a daemon at Ctrl-C',
+      `trap : INT; $L sh -c '(setsid sleep 300 & echo $! >daemon); sleep 3; echo ready; read a'; grep State /proc/$(cat daemon)/status; kill $(cat daemon)`,
+      { ready: CTRL_C },
+      /sleeping/,
+    ],
+    [
+      'a script under setsid that signals its group',
+      `python3 status.py $L setsid bash -c 'kill -- -$$; echo on'`,
+      {},
+      /^-15\n$/,
+    ],
+    [
       'an interactive shell',
       `$L env PS1=prompt sh -i; echo "code $?"; ${ASKS}`,
       { prompt: 'exit 7\r', ready: 'on\r' },
@@ -283,6 +313,55 @@ describe.skipIf(!hasTools)('lock at a terminal', { timeout: 180_000 }, () => {
     expect(await terminal.ended()).toContain('read on\ncode 0');
   });
 
+  it('keeps the lock of a command that stops its whole group, as nano does', async () => {
+    const terminal = new Terminal(
+      `set -m; $L sh -c 'echo ready; read a; kill -STOP 0; echo on'; echo "code $?"; read a; fg; echo "code $?"`,
+    );
+    await terminal.at('ready', '\r');
+    await terminal.at('code 147');
+    expect(await terminal.takeLock('--wait-ms', String(2 * LEASE_MS))).toBe(75);
+    await terminal.at('code 147', '\r');
+    expect(await terminal.ended()).toContain('\non\ncode 0');
+  });
+
+  it('exits if no agent answers', async () => {
+    const terminal = new Terminal(
+      `${process.execPath} ${MAIN} lock x --socket none.sock -- true; echo "code $?"`,
+    );
+    expect(await terminal.ended()).toContain('code 2');
+  });
+
+  it('gives the terminal back after an interactive shell was killed', async () => {
+    const terminal = new Terminal(`$L env PS1=prompt sh -i; ${ASKS}`);
+    await terminal.at('prompt', 'kill -9 $$\r');
+    await terminal.at('ready', 'on\r');
+    expect(await terminal.ended()).toContain('read on');
+  });
+
+  it.each([
+    [
+      'SIGKILL',
+      'a child in another session',
+      `sh -c 'sleep 1; echo $PPID >outer; setsid -fw sh stubborn.sh'`,
+    ],
+    [
+      'SIGTERM',
+      'a child in another session',
+      `sh -c 'sleep 1; echo $PPID >outer; setsid -fw sh -c "echo \\$\\$ | tee command >orphan; echo ready; exec sleep 300"'`,
+    ],
+    [
+      'SIGKILL',
+      'an orphan under a nested lock',
+      `sh -c 'echo $PPID >outer; exec $INNER sh -c "sleep 2; exec sh stubborn.sh"'`,
+    ],
+  ])('after %s to the job, ends %s', async (name, _, command) => {
+    const terminal = new Terminal(`set -m; $L ${command}; read a`);
+    await terminal.at('ready');
+    process.kill(-terminal.pid('outer'), name);
+    expect(await terminal.takeLock()).toBe(0);
+    expect(terminal.survivors()).toEqual([]);
+  });
+
   it('stops leftovers, and spares the orphans of a neighbour', async () => {
     const terminal =
       new Terminal(`$L sh -c 'env -i sleep 300 & echo $! >orphan; echo $$ >command; echo; read a' |
@@ -298,7 +377,6 @@ describe.skipIf(!hasTools)('lock at a terminal', { timeout: 180_000 }, () => {
     ['SIGKILL', 'lock'],
     ['SIGSTOP', 'lock'],
     ['SIGKILL', 'the job'],
-    ['SIGSTOP', 'the job'],
   ])('leaves nothing to the next holder after %s to %s', async (name, target) => {
     const terminal = new Terminal(
       `${target === 'lock' ? '' : 'set -m;'} $L sh stubborn.sh; echo finished; read a; echo unharmed`,
