@@ -13,7 +13,6 @@ const isJobLeader = (): boolean => readProcess(process.pid)?.group === process.p
 export class Foreground {
   readonly #commandPid: number;
   readonly #onRefused: (cause: string) => void;
-  readonly #wasInForeground = isInForeground();
   #isLent = false;
   #isRefused = false;
 
@@ -40,8 +39,7 @@ export class Foreground {
 
   /** An interactive shell that was killed has not given the terminal back. */
   reclaim(isOfCommand: (pid: number) => boolean): void {
-    this.takeBack();
-    if (!this.#wasInForeground || isInForeground()) return;
+    if (isInForeground()) return;
     const { group, foregroundGroup } = readProcess(process.pid)!;
     const holders = (readProcesses() ?? []).filter((one) => one.group === foregroundGroup);
     if (holders.every(({ pid }) => isOfCommand(pid))) setForeground(group);

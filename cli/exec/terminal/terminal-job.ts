@@ -21,6 +21,7 @@ import { withExactBytes } from './exact-bytes.ts';
 import { Foreground } from './foreground.ts';
 import { JobSignals } from './job-signals.ts';
 import { setOwnLimit } from './limits.ts';
+import { isInForeground } from './terminal.ts';
 
 const CHECK_MS = 50;
 /** No signal tells of a grandchild that waits for the terminal. */
@@ -91,6 +92,8 @@ export class TerminalJob implements MarkedJob {
       env: { ...withoutSettings(process.env), ...variables, [MARKS_VARIABLE]: marks },
     });
     this.#processes = processes;
+    // Read before the start, because a shell takes the terminal at once.
+    const wasInForeground = isInForeground();
     signals.catchAll();
     const timer = setInterval(() => this.#foreground?.lendIfNeeded(), CHECK_FOREGROUND_MS);
     try {
@@ -114,7 +117,9 @@ export class TerminalJob implements MarkedJob {
       return { error: messageOf(error) };
     } finally {
       clearInterval(timer);
-      this.#foreground?.reclaim((pid) => processes.list().some((one) => one.pid === pid));
+      this.#foreground?.takeBack();
+      if (wasInForeground)
+        this.#foreground?.reclaim((pid) => processes.list().some((one) => one.pid === pid));
       signals.release();
     }
   }
