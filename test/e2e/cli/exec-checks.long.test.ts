@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { Started, addressOf, agent, endAll, run, socketOf } from '../../support/processes.ts';
+import { roomyAgent } from '../../support/roomy.ts';
 
 const WAIT = { timeout: 15_000, interval: 20 };
 const ALONE = ['--name', 'a', '--voters', 'a', '--bind', '127.0.0.1:0', '--preset', 'loopback'];
@@ -82,8 +83,8 @@ it.each([false, true])(
 
 it('under agents, moves the program by a check, handover and resign, and /leading follows', async () => {
   const flags = ['--no-election', '--voters', 'a', '--http', '127.0.0.1:0'];
-  const first = agent('a', ...flags);
-  const agents = [first, agent('b', ...flags, '--join', await addressOf(first))];
+  const first = roomyAgent('a', ...flags);
+  const agents = [first, roomyAgent('b', ...flags, '--join', await addressOf(first))];
   const sockets = await Promise.all(agents.map(socketOf));
   const ports = await Promise.all(agents.map(async (one) => (await one.line('http'))['address']));
   const statusAt = async (port: unknown, method = 'GET', query = '') =>
