@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { WAIT_MS } from './wait.ts';
 
-/** What a program may be doing with its `node` when it is told to end. Each prints a line by then. */
+/** Programs that use a `node`. Each prints a line when it is ready for SIGTERM. */
 export const PROGRAMS: readonly (readonly [title: string, body: string])[] = [
   [
     'while it waits for lead at the top level',

@@ -19,7 +19,7 @@ const SEARCHES_MAX = 10;
 const SURVEY_MS = 500;
 
 /**
- * What tells the processes of a command from others in the same session, even after their parent
+ * Distinguishes the processes of a command from others in its session, even after their parent
  * has ended. They inherit `id` in two ways:
  *
  * - As their soft limit of file locks, which Linux shows to everybody and does not enforce. It

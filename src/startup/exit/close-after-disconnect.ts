@@ -11,7 +11,7 @@ const REMIND_MS = 60_000;
 /** Marks our listener, also for another copy of the library in this process. */
 const OURS = Symbol.for('bellwether.disconnect');
 
-/** Who closes the nodes of this worker; null until it is disconnected. */
+/** The side that must close the nodes. Null until the worker is disconnected. */
 let closer: 'application' | 'library' | null = null;
 let isWatching = false;
 const nodes = new Set<ClusterNode>();
