@@ -75,6 +75,11 @@ export function healthCommand(): Command {
   });
 }
 
+const AFTER_FORCE =
+  'Empty the state directory of each lost voter before it starts again. If voters were forced ' +
+  'before, do the same for each unreachable node that ran that command or was named in it. ' +
+  'Otherwise an earlier list can return, and a partition can have two leaders.';
+
 export function votersCommand(): Command {
   return clientCommand('voters', { reads: true })
     .argument('[WORDS...]', 'list (default), add NAME…, remove NAME…, replace OLD NEW, force NAME…')
@@ -123,6 +128,7 @@ export function votersCommand(): Command {
           const { before, after } = result as VotersChanged;
           return [`before: ${listOf(before)}`, `now:    ${listOf(after)}`];
         });
+        if (answer.ok && words[0] === 'force') print(AFTER_FORCE, 2);
       },
     );
 }

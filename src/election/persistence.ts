@@ -36,6 +36,8 @@ export interface StateFields {
   readonly disklessGeneration?: number;
   /** The voters that this node was given when they were in force, as text (member.J5). */
   readonly givenVoters?: string;
+  /** The list is forced, and this node has had no quorum under it (config.F3). Missing: false. */
+  readonly isTentative?: boolean;
 }
 
 /** What shows that a state directory has gone back (restart.R8). */

@@ -309,6 +309,9 @@ export class LocalNode implements NodePort {
     if (waitMs > 0) yield { mostMs: waitMs };
     const untilHistoryIsKept = this.history.beginLeaving();
     if (this.#replica !== null) yield* this.#handOnVote(this.#replica);
+    // A list that was just forced here reaches its voters only when they ask for it (config.F3).
+    else if (driver.election.isTentative)
+      yield { mostMs: Math.min(ms(this.settings.election.renewUs), this.closingLeftMs / 2) };
     yield* leaveAfterOthersDrain(driver, () => this.closingLeftMs);
     yield* untilHistoryIsKept(() => this.closingLeftMs);
     if (driver.isClosed) return;

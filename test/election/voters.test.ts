@@ -30,6 +30,11 @@ it('the longest lists of voters fit into a datagram', () => {
     before,
     leaseMs: 300_000,
     driftPpm: 200_000,
+    isLeaseUnused: true,
+    maxLeaseMs: 300_000,
+    isReply: true,
+    isTentative: false,
+    nonce: 2 ** 47,
   };
   expect(datagramOf({ ...head, type: 'voters', ...list }, 0).length).toBeLessThan(DATAGRAM_MAX);
 });

@@ -3,6 +3,7 @@ import { DISK_BUGS } from './disks.ts';
 import { DOUBT_BUGS } from './doubts.ts';
 import { DURABILITY_BUGS } from './durability.ts';
 import { ELECTION_BUGS } from './election.ts';
+import { FORCED_LIST_BUGS } from './forced-lists.ts';
 import { JOB_BUGS } from './jobs.ts';
 import { LEAVE_BUGS } from './leave.ts';
 import { MAINTENANCE_BUGS } from './maintenance.ts';
@@ -28,6 +29,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...MIXED_LEASE_BUGS,
   ...PREDECESSOR_BUGS,
   ...REPLICA_BUGS,
+  ...FORCED_LIST_BUGS,
   ...MEMBERSHIP_BUGS,
   ...LEAVE_BUGS,
   ...PARTITION_BUGS,

@@ -1,5 +1,6 @@
 import type { TestedMutant } from '../../sim/harness/mutant.ts';
 import { TESTED_DNS_BUGS } from './dns.ts';
+import { TESTED_FORCED_LIST_BUGS } from './forced-lists.ts';
 import { TESTED_MAINTENANCE_BUGS } from './maintenance.ts';
 import { TESTED_REPLICA_BUGS } from './replicas.ts';
 import { TESTED_SCHEDULE_BUGS } from './schedules.ts';
@@ -108,6 +109,7 @@ export const TESTED_MUTANTS: readonly TestedMutant[] = [
     ],
   },
   ...TESTED_DNS_BUGS,
+  ...TESTED_FORCED_LIST_BUGS,
   ...TESTED_MAINTENANCE_BUGS,
   ...TESTED_REPLICA_BUGS,
   ...TESTED_SCHEDULE_BUGS,

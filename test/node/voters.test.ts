@@ -210,6 +210,19 @@ describe('the voters of a running cluster', () => {
     expect(() => nodeOf('a').forceVoters(['a', 'bb'])).toThrow(/not known here.*: bb/);
   });
 
+  it('can be forced on a node that closes at once, also if its first datagrams are lost', async () => {
+    const { world, nodeOf } = await durable([...abc, 'd'], abc);
+    world.kill('b');
+    world.kill('c');
+    await world.run(10_000);
+    world.link = () => false;
+    nodeOf('d').forceVoters(['a']);
+    world.link = () => true;
+    await world.until(nodeOf('d').close(), 5_000);
+    await world.run(100);
+    expect(votersOf(nodeOf('a'))).toBe('a');
+  });
+
   it('can be forced when a majority is gone for good, and the other nodes adopt the new list', async () => {
     const { world, nodeOf } = await durable(['a', 'b', 'c', 'd'], abc);
     world.kill('b');

@@ -44,3 +44,9 @@ it('two names can hide a cluster that moves from one to the other and back', REL
   const { counterexample } = search('two-names', 2, BOLDEST, { actors });
   expect(counterexample.trace.at(-1).leaders).toEqual(['one elected by d', 'one elected by c']);
 });
+
+it('a first list that outlives its holders gives two leaders, as in 0.6', RELEASE, () => {
+  const changes = { doListsOutliveHolders: true };
+  const { counterexample } = search('founder-replaced', 1, BOLDEST, changes);
+  expect(counterexample.trace.at(-1).leaders).toHaveLength(2);
+});

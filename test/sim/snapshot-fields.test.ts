@@ -12,8 +12,8 @@ const CACHE = 'a cache, which restore() resets';
 const LEFT_OUT = {
   [CONSTANT]: `
     #options #config #self #host Candidacies.#notify Candidacies.#atOnce Counter.#own
-    Digests.#configuration IdlePolling.#renewUs MessageSender.#configuration Records.#valuesMax
-    StepLimit.#step Voter.#namesMax Founding.#settings Founding.#isSolitary`,
+    Digests.#configuration IdlePolling.#renewUs MessageSender.#state Records.#valuesMax
+    StepLimit.#step Voter.#namesMax Founding.#settings Founding.#isSolitary ListQuestion.#openUs`,
   [CACHE]: `
     Candidacies.#idleByAge Candidacy.#seenEndings Digests.#known Election.#nextDeadlineUs
     Generations.#acceptedBy Generations.#listed Leases.#nextUs Link.#hasStates Link.#isIdle
@@ -21,7 +21,7 @@ const LEFT_OUT = {
     Voter.#quietUs`,
   'another snapshot has it': `
     Candidacies.#sessions Candidacy.name NameState.name Offers.#random PossibleLoss.#durable
-    Records.possibleLoss`,
+    Records.possibleLoss ListQuestion.#random`,
   'the snapshot has #votes, which first drops the votes of ended sessions': `
     Candidacies.#around Candidacy.#around Candidacy.#rawVotes`,
   'only counters, warnings and events depend on it': `

@@ -91,6 +91,7 @@ export class Founder {
         configuration: this.#configuration,
         forceVoters: (voters: string[]) => (this.#forced = bitsOf(voters.map(indexOf))),
         announceVoters: () => {},
+        isAskingForList: () => false,
       },
       run: (act: (at: object) => void) => act(now()),
       setTimer: (_: number, act: () => void) => act(),

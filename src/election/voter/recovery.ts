@@ -1,9 +1,9 @@
-import { type Now, since2025Ms } from '../../common/clocks.ts';
+import { type Now, ms, since2025Ms } from '../../common/clocks.ts';
 import { majorityOf } from '../../common/majority.ts';
 import { CLOCK_TERMS_END, TERM_STEP } from '../../common/step-limit.ts';
 import type { Received } from '../messages.ts';
 import { isForced } from '../reconfiguration/configuration.ts';
-import type { ElectionConfig } from '../settings.ts';
+import { ceilingUs, type ElectionConfig } from '../settings.ts';
 import { type Pass, type RecordSync, hasAllOf, isRead } from './record-sync.ts';
 import type { DurableState } from './durable-state.ts';
 import type { Generations } from './generations.ts';
@@ -17,6 +17,7 @@ import type { Snapshot } from '../snapshot.ts';
  * another far more slowly, so they never get ahead of the clock (restart.R3).
  */
 const TERMS_PER_MS = 256;
+const LEAP = TERM_STEP / 2;
 
 /** A set of voters and how many of them must answer, not counting this one. */
 interface Need {
@@ -166,8 +167,10 @@ export class Recovery {
 
   /** Goes above all terms that voters with lost state may have recorded. */
   leap(now: Now): void {
-    const { voter } = this.#options;
-    voter.raiseHighest(Math.max(voter.highest, this.#clockTerm(now)) + TERM_STEP / 2);
+    const { config, voter } = this.#options;
+    // Replicas can begin anew every other lease, and their leaps must not outrun the clock.
+    const most = config.isReplica ? Math.ceil(ms(ceilingUs(config))) * TERMS_PER_MS : LEAP;
+    voter.raiseHighest(Math.max(voter.highest + Math.min(LEAP, most), this.#clockTerm(now) + LEAP));
   }
 
   /** Takes what an answer says about terms and starts, even if it does not count. */

@@ -101,7 +101,9 @@ export class Founding {
 
   #amongMembers(replicas: readonly Replica[]): Obstacle | null {
     const { min, seedsListAll } = this.#settings;
-    const { voters, before } = this.#driver.election.configuration;
+    const { election, runtime } = this.#driver;
+    if (election.isAskingForList(runtime.now())) return { why: 'agreeing' };
+    const { voters, before } = election.configuration;
     const former = before?.voters ?? voters;
     const alive = replicas.filter(({ state }) => state === 'alive');
     if (hasMajority(voters, alive) && hasMajority(former, alive)) return { why: 'voters' };

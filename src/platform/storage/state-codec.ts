@@ -116,7 +116,13 @@ const readStamp = tableOf<Stamp>({ generation: readU48, count: readU48 });
 const EXTRAS: Table<
   Pick<
     StateFields,
-    'stamps' | 'isRestored' | 'lostUpTo' | 'isDoubtOpen' | 'disklessGeneration' | 'givenVoters'
+    | 'stamps'
+    | 'isRestored'
+    | 'lostUpTo'
+    | 'isDoubtOpen'
+    | 'disklessGeneration'
+    | 'givenVoters'
+    | 'isTentative'
   >
 > = {
   stamps: optional(
@@ -138,6 +144,7 @@ const EXTRAS: Table<
   isDoubtOpen: optional(readBoolean),
   disklessGeneration: optional(readU48),
   givenVoters: optional(readLine),
+  isTentative: optional(readBoolean),
 };
 
 const FIELDS: Table<StateFields> = {

@@ -146,7 +146,9 @@ it('says how to get an agent for advice about the voters', { timeout: 90_000 }, 
   const advised = (start) => new RegExp(`\`bellwether (${start}[^\`]+)`).exec(text)[1].split(' ');
   const observer = new Started([...advised('agent'), '--json'], ['env', '-C', dir]);
   const force = [...advised('voters force'), '--socket', await socketOf(observer)];
-  await expect.poll(() => run(...force), SOON).toMatchObject({ code: 0 });
+  await expect
+    .poll(() => run(...force), SOON)
+    .toMatchObject({ code: 0, stderr: expect.stringContaining('an earlier list can return') });
   await expect.poll(async () => (await ask('status')).stdout, SOON).toContain('ok: 1 of 1');
 });
 
