@@ -344,6 +344,8 @@ export interface Plan extends DeprecatedPlan {
    * Whether hosts drop datagrams to closed ports, as packet filters do, instead of refusing them.
    */
   readonly silentHosts?: boolean;
+  /** All machines share one CPU, which needs this long for each datagram and timer. */
+  readonly sharedCpuUs?: number;
   /** When the chaos ends. After that, all nodes must find each other and agree on one leader. */
   readonly calmUs: number;
   readonly endUs: number;
@@ -425,7 +427,7 @@ export const CALM_APPLICATION: ApplicationPlan = {
  * Whether a plan has no faults but cuts, crashes and stops: every datagram that is not cut off
  * arrives in time.
  */
-export function isStill({ noise, steps, maxBlockUs }: Plan): boolean {
+export function isStill({ noise, steps, maxBlockUs, sharedCpuUs }: Plan): boolean {
   const noisy =
     noise.lossPpm +
       noise.burstPpm +
@@ -437,6 +439,7 @@ export function isStill({ noise, steps, maxBlockUs }: Plan): boolean {
     0;
   return (
     !noisy &&
+    sharedCpuUs === undefined &&
     maxBlockUs === undefined && // a running node whose application hangs does not lead its part
     steps.every((step) => step.do !== 'slow' && (step.do !== 'cut' || step.kind !== 'slow'))
   );

@@ -82,6 +82,7 @@ export const FEATURE_FIELDS: Table<File, Plan> = [
     ['preemptAfter', 'preemptAfterUs', US],
     ['maxTenure', 'maxTenureUs', US],
   ]),
+  ['sharedCpu', 'sharedCpuUs', US],
   ['handOn', 'handOn', IF_TRUE],
   ['earlierLease', 'earlierGrantUs', US],
   ['mixedLeases', 'mixedLeasesUs', US],

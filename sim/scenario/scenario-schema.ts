@@ -152,7 +152,7 @@ export const scenarioSchema = v.pipe(
     ),
     elections: v.optional(
       described(
-        v.array(v.picklist(ELECTIONS)),
+        v.pipe(v.array(v.picklist(ELECTIONS)), v.minLength(1)),
         'the names for which all nodes are candidates; roles refer to the first',
       ),
       ['leader'],
@@ -260,6 +260,12 @@ export const scenarioSchema = v.pipe(
       'at the end some nodes are started again with lists of voters of their own, and must be refused',
     ),
     lyingView: described(no, 'elections get a false view of the members'),
+    sharedCpu: v.optional(
+      described(
+        duration,
+        'all nodes share one CPU, which needs this long for each datagram and timer',
+      ),
+    ),
     silentHosts: described(no, 'hosts drop datagrams to closed ports, as firewalls do'),
     steps: v.optional(described(v.array(step), 'what goes wrong, and when'), []),
     duration: v.optional(

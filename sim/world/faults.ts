@@ -298,8 +298,8 @@ export class Faults {
     const spell = (machine.slowSpell += 1);
     world.after(forUs, () => {
       if (machine.slowSpell !== spell) return;
-      machine.eachUs = 0;
-      machine.strainUntilUs = Math.max(world.nowUs, machine.busyUntilUs);
+      machine.eachUs = world.isCalm ? 0 : (world.plan.sharedCpuUs ?? 0);
+      if (machine.eachUs === 0) machine.strainUntilUs = Math.max(world.nowUs, machine.busyUntilUs);
     });
   }
 

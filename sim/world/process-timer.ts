@@ -75,7 +75,7 @@ export class ProcessTimer implements Timer, Task {
     }
     this.#localUs = Infinity;
     this.#dueUs = Infinity;
-    machine.busyUntilUs = nowUs + machine.eachUs;
+    this.#stage.occupy(machine);
     trace.record(nowUs, 'timer', machine.index);
     this.#transitions.enter(machine, this.#serve);
   }

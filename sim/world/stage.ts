@@ -9,6 +9,7 @@ import { Disk } from './disk.ts';
 import type { Hit } from './hit.ts';
 import { Links } from './links.ts';
 import { Machine, leaseEndOf } from './machine.ts';
+import { SharedCpu } from './shared-cpu.ts';
 import type { Detail, Watcher } from './watcher.ts';
 
 /** More events than this at one moment are taken for an endless loop. */
@@ -45,6 +46,7 @@ export class Stage {
   isCalm = false;
   /** Number of events at the current moment. */
   #atOnce = 0;
+  readonly #cpu = new SharedCpu();
 
   constructor({ plan, messagePath, trace, observer }: StageOptions) {
     this.plan = plan;
@@ -63,6 +65,18 @@ export class Stage {
       this.machines.push(this.spare);
     }
     this.network = new Links(plan.seed, this.machines.length, plan.noise);
+    if (plan.sharedCpuUs !== undefined)
+      for (const machine of this.machines) {
+        machine.eachUs = plan.sharedCpuUs;
+        machine.strainUntilUs = Infinity;
+      }
+  }
+
+  /** Keeps the machine busy for the time of one datagram or timer. */
+  occupy(machine: Machine): void {
+    const { eachUs } = machine;
+    const isShared = eachUs > 0 && this.plan.sharedCpuUs !== undefined;
+    machine.busyUntilUs = isShared ? this.#cpu.take(eachUs, this.nowUs) : this.nowUs + eachUs;
   }
 
   /** True time. Setting it lets time pass in which nothing is due. */

@@ -105,7 +105,7 @@ export class Traffic {
     if (machine.state === 'running' && nowUs < machine.busyUntilUs)
       return this.#later(machine, datagram);
     trace.record(nowUs, 'datagram', machine.index, this.#network.hostAt(from)?.index ?? -1);
-    machine.busyUntilUs = nowUs + machine.eachUs;
+    this.#stage.occupy(machine);
     if (machine.state === 'running') this.#transitions.deliver(machine, payload, from);
     else if (!machine.inbox.hold({ payload, from })) marks.hit('inbox-overflow');
   }

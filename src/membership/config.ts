@@ -24,6 +24,8 @@ export interface MembershipConfig {
   readonly retentionUs: number;
   /** Largest datagram sent, in bytes. */
   readonly packetBudget: number;
+  /** Only datagrams arrive that a holder of the key has just sealed for this process. */
+  readonly isSealed?: boolean;
   /** Most members known at once, including this node. */
   readonly membersMax: number;
 }

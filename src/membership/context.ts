@@ -4,10 +4,11 @@ import type { Tags } from '../common/member.ts';
 import { VERSION, versionNumber } from '../common/version.ts';
 import { type MemberUpdate, isActive } from './state/member-update.ts';
 import type { MembershipConfig } from './config.ts';
-import { GossipQueue } from './dissemination/gossip-queue.ts';
+import { COVERAGE_MAX, GossipQueue } from './dissemination/gossip-queue.ts';
 import { LocalHealth } from './health/local-health.ts';
 import type { MembershipHost } from './host.ts';
 import { LossMeter } from './health/loss-meter.ts';
+import { Strain } from './health/strain.ts';
 import { Kind } from './wire/messages.ts';
 import type { Ack, Carrier, Gossip, Header, MembershipMessage, Ping } from './wire/messages.ts';
 import { MemberTable } from './state/member-table.ts';
@@ -64,6 +65,7 @@ export class Context {
   readonly table: MemberTable;
   readonly queue = new GossipQueue();
   readonly health = new LocalHealth();
+  readonly strain: Strain;
   readonly counters: Record<string, number> = {};
   nowUs: number;
   lifecycle: Lifecycle = 'joining';
@@ -103,6 +105,7 @@ export class Context {
     nowUs: number,
   ) {
     this.config = config;
+    this.strain = new Strain(this);
     this.random = random;
     this.host = host;
     this.name = self.name;
@@ -136,6 +139,19 @@ export class Context {
 
   get isMember(): boolean {
     return this.lifecycle === 'joined' || this.lifecycle === 'leaving';
+  }
+
+  /**
+   * Whether there are enough members for gossip to feed itself (member.G2, member.G3). A node that
+   * has met nobody yet cannot tell.
+   */
+  get mayStorm(): boolean {
+    return this.table.activeCount > COVERAGE_MAX || !this.hasHadMembers;
+  }
+
+  /** Extends a period or a timeout of the probes, if this node or the cluster is slow. */
+  widen(us: number): number {
+    return Math.max(this.health.widen(us), this.strain.factor * us);
   }
 
   /** A member was heard, so the network works. */
@@ -275,9 +291,11 @@ export class Context {
   /**
    * Queues an update as news for all members except `except`. The member table must know the member
    * that the update is about.
+   *
+   * @param isRoutine A join or other tags: a member that misses it declares nobody failed.
    */
-  spread(update: MemberUpdate, except: string | null): void {
-    this.queue.add(update, except, this.nowUs);
+  spread(update: MemberUpdate, except: string | null, isRoutine = false): void {
+    this.queue.add(update, except, this.nowUs, isRoutine);
     this.hasUrgentNews = true;
   }
 }

@@ -124,7 +124,8 @@ async function startOne(
   const wire = new DatagramMessageTransport(transport, settings.cluster, logger);
   // `restoreState` fills in this copy, before the election reads it.
   const election = { ...roomy.election };
-  const own = { ...roomy, election };
+  const isSealed = keys !== null && (options.sealing ?? 'require') === 'require';
+  const own = { ...roomy, election, membership: { ...roomy.membership, isSealed } };
   const node = new LocalNode({ settings: own, wire, runtime, logger, store: directory });
   beforeOpen(node);
   if (directory !== null && directory.exposure !== null)

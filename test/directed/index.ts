@@ -9,6 +9,7 @@ import { LEADER_SCRIPTS } from './election/leaders.ts';
 import { NETWORK_SCRIPTS } from './election/network.ts';
 import { LEADER_CLOCK_SCRIPTS } from './election/leader-clock.ts';
 import { MEMBERSHIP_SCRIPTS } from './membership/membership.ts';
+import { STORM_SCRIPTS } from './membership/storms.ts';
 import { NUMBER_SCRIPTS } from './election/numbers.ts';
 import { PARTITION_SCRIPTS } from './election/partitions.ts';
 import { MACHINE_SCRIPTS } from './election/machines.ts';
@@ -42,6 +43,7 @@ export const DIRECTED: readonly Directed[] = [
   ...LEADER_CLOCK_SCRIPTS,
   ...PARTITION_SCRIPTS,
   ...MEMBERSHIP_SCRIPTS,
+  ...STORM_SCRIPTS,
 ];
 
 /** Runs all scripts, or the one with that id. Returns the first that is broken, or null. */

@@ -18,6 +18,17 @@ describe('strangers', () => {
     ]);
   });
 
+  it.each([
+    [true, addressOf('x'), true],
+    [true, '203.0.113.8:1', false],
+    [false, addressOf('x'), false],
+  ])('that gossip knows: sealed %s, from %s, read without a ping: %s', (isSealed, from, isRead) => {
+    const node = new SingleNode(['b'], { isSealed });
+    node.from('b').gossips(update('x'));
+    node.from('x', from).gossips(update('y'));
+    expect(node.core.members.has('y')).toBe(isRead);
+  });
+
   it('cannot use the node as a relay, and members cannot make it wait for longer than a probe can take', () => {
     const node = new SingleNode(['b', 'c']);
     node.from('stranger').pingReq('b');

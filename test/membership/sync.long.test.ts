@@ -172,6 +172,9 @@ describe('anti-entropy', () => {
     reply([update('r')], 'q');
     expect(requests(node).length).toBe(2);
     expect(node.events).toEqual(['alive p', 'alive q', 'alive r']);
+    // That may have been the first page once more, so the second gets its usual three tries.
+    node.passQuietly(700);
+    expect(requests(node).length).toBe(4);
     reply([update('s')], '');
     expect(node.events.length).toBe(3);
     expect(node.core.counters['sync.unmatched']).toBe(1);

@@ -13,6 +13,7 @@ import { PARTITION_BUGS } from './partitions.ts';
 import { PREDECESSOR_BUGS } from './predecessors.ts';
 import { REPLICA_BUGS } from './replicas.ts';
 import { SCHEDULE_BUGS } from './schedules.ts';
+import { STORM_BUGS } from './storms.ts';
 import { THREAD_BUGS } from './thread.ts';
 import { VOTER_BUGS } from './voters.ts';
 
@@ -31,6 +32,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...REPLICA_BUGS,
   ...FORCED_LIST_BUGS,
   ...MEMBERSHIP_BUGS,
+  ...STORM_BUGS,
   ...LEAVE_BUGS,
   ...PARTITION_BUGS,
   ...THREAD_BUGS,

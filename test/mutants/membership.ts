@@ -118,8 +118,8 @@ export const MEMBERSHIP_BUGS: readonly Mutant[] = [
     bug: 'a suspect is never declared failed',
     seed: 1,
     file: 'src/membership/detection/suspicion.ts',
-    find: 'this.#startUs + suspicionTimeoutUs(',
-    replace: 'Infinity * suspicionTimeoutUs(',
+    find: '= suspicionTimeoutUs(',
+    replace: '= Infinity * suspicionTimeoutUs(',
   },
   {
     id: 'relay-ack-ignored',
@@ -185,7 +185,7 @@ export const MEMBERSHIP_BUGS: readonly Mutant[] = [
     bug: 'news is sent again for ever',
     seed: 11,
     file: GOSSIP_QUEUE,
-    find: 'if (pending.sent >= limit) {',
+    find: 'if (pending.sent >= (pending.isRoutine ? routineLimit : limit)) {',
     replace: 'beginCycle(pending); if (false) {',
   },
   {

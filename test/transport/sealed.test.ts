@@ -209,6 +209,19 @@ describe('sealed datagrams', () => {
     expect(b.received.at(-1)).toBe(`${B} to itself`);
   });
 
+  it('need no second handshake if a busy node has answered the first one seconds late', async () => {
+    const lan = new Lan();
+    const [a, b] = [await lan.node(A), await lan.node(B)];
+    a.send('old', B);
+    lan.monotonicMs += 6_000;
+    lan.wallMs += 6_000;
+    await lan.settle();
+    a.send('new', B);
+    await lan.settle();
+    expect(b.received).toEqual([`${A} new`]);
+    expect(b.transport.counters['challenges']).toBe(1);
+  });
+
   it('are not sent again if they are old', async () => {
     const lan = new Lan();
     const [a, b] = [await lan.node(A), await lan.node(B)];

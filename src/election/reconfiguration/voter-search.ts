@@ -8,12 +8,18 @@ import type { Snapshot } from '../snapshot.ts';
 const FAN_OUT = 5;
 /** The pause is doubled at most this many times: from R/8 to 32 R. */
 const SLOWER_MAX = 8;
+/** When more members start together, their searches would be a quarter of all traffic. */
+const FEW_MEMBERS = 16;
 
 interface Options {
   readonly self: string;
   readonly renewUs: number;
   readonly random: Random;
   readonly sendVoters: (to: Address) => void;
+  /** No member has ever had voters, so there is no list to find. */
+  readonly isFutile: () => boolean;
+  /** This node has a list but no vote and no quorum, so it keeps asking its voters anyway. */
+  readonly awaitsVoters: () => boolean;
 }
 
 /**
@@ -33,26 +39,33 @@ export class VoterSearch {
 
   /** Call this when a member has come, or is back. About five members tell it their list. */
   onAppeared({ address }: Member, members: number): void {
-    const { random, sendVoters } = this.#options;
+    const { random, sendVoters, isFutile } = this.#options;
+    if (isFutile() || this.#isOneOfMany(members)) return;
     if (random.below(members) < FAN_OUT) sendVoters(address);
   }
 
   /**
-   * @param isUrgent Too few voters answer, or this node has just started.
+   * @param lacksQuorum Too few voters answer, or this node has just started.
    * @returns When to call again.
    */
-  advance(members: ReadonlyMap<string, Member>, isUrgent: boolean, now: Now): number {
-    const { self, sendVoters } = this.#options;
+  advance(members: ReadonlyMap<string, Member>, lacksQuorum: boolean, now: Now): number {
+    const { self, sendVoters, isFutile } = this.#options;
+    const isUrgent = lacksQuorum && !isFutile();
     if (!isUrgent) this.#doubled = 0;
     const pauseUs = this.#pauseUs(isUrgent);
     if (now.elapsedUs < this.#sentUs + pauseUs) return this.#sentUs + pauseUs;
     const others = [...members.values()].filter((m) => m.state === 'alive' && m.name !== self);
     if (others.length === 0) return Infinity;
-    for (let i = isUrgent ? Math.min(FAN_OUT, others.length) : 1; i > 0; i -= 1)
+    const fanOut = isUrgent && !this.#isOneOfMany(members.size) ? FAN_OUT : 1;
+    for (let i = Math.min(fanOut, others.length); i > 0; i -= 1)
       sendVoters(others[this.#next++ % others.length]!.address);
     this.#sentUs = now.elapsedUs;
     this.#doubled = Math.min(this.#doubled + 1, SLOWER_MAX);
     return now.elapsedUs + this.#pauseUs(isUrgent);
+  }
+
+  #isOneOfMany(members: number): boolean {
+    return members > FEW_MEMBERS && this.#options.awaitsVoters();
   }
 
   #pauseUs(isUrgent: boolean): number {

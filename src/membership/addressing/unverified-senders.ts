@@ -47,7 +47,9 @@ export class UnverifiedSenders {
    */
   isKnown(address: Address, { from, boot }: Sender): boolean {
     const peer = this.#ctx.table.get(from);
-    if (peer === undefined || peer.source === null || peer.update.boot !== boot) return false;
+    if (peer?.update.boot !== boot) return false;
+    // The seal has proved as much as a ping would, and members vouch for the address.
+    if (peer.source === null) return this.#ctx.config.isSealed === true && peer.address === address;
     return peer.source === address || hostOf(peer.source) === hostOf(address);
   }
 

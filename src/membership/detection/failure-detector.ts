@@ -52,13 +52,13 @@ export class FailureDetector {
   }
 
   advance(): void {
-    const { nowUs, random, config, health, table } = this.#ctx;
+    const { nowUs, random, config, table } = this.#ctx;
     if (nowUs < this.#dueUs) return;
     const next = this.#order.next();
     if (next !== null) this.#probe(next.peer, next.purpose);
     // The next probe follows one period later, with a jitter of a tenth. Missed periods are not
     // made up for.
-    const intervalUs = health.widen(config.probePeriodUs);
+    const intervalUs = this.#ctx.widen(config.probePeriodUs);
     const jitterUs = random.below(Math.max(1, Math.floor(intervalUs / 5)));
     const nextUs = this.#dueUs + intervalUs - Math.floor(intervalUs / 10) + jitterUs;
     this.#dueUs =
@@ -149,6 +149,9 @@ export class FailureDetector {
       return this.#repeat(peer); // the member's address has changed
     this.#record(peer, probe, outcome);
     if (outcome === 'void') return probe.plan.purpose === 'ring' ? undefined : this.#repeat(peer);
+    // A false suspicion costs every member several updates, and a second probe costs little.
+    const isDoubtful = outcome === 'silent' && this.#ctx.strain.factor > 1;
+    if (isDoubtful && peer.update.state === 'alive' && !peer.askedAgain) return this.#repeat(peer);
     peer.askedAgain = false;
     if (outcome === 'acked') {
       this.#ctx.health.better();

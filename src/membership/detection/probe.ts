@@ -129,11 +129,11 @@ export class Prober {
       this.#ctx.countLimit('probe', OPEN_PROBES_MAX);
       return false;
     }
-    const { config, table, health, nowUs } = this.#ctx;
+    const { config, table, nowUs } = this.#ctx;
     const seq = this.#freeSeq();
     const peer = table.get(plan.target.name);
     const trips = peer !== undefined && peer.update.boot === plan.target.boot ? peer.trips : null;
-    const timeoutUs = health.widen(
+    const timeoutUs = this.#ctx.widen(
       directTimeoutUs(trips, this.#ctx.trips, config.directTimeoutMinUs, config.directTimeoutMaxUs),
     );
     const probe: Probe = {

@@ -61,6 +61,7 @@ export class Suspicion {
   /** Moved forward when this node could not run, because it could not hear a refutation then. */
   #startUs: number;
   #isShortest = false;
+  #leastUs = 0;
   /** All members that suspect it. The list in the update is cut to four names. */
   readonly #suspectedBy = new Set<string>();
 
@@ -89,9 +90,13 @@ export class Suspicion {
 
   get deadlineUs(): number {
     if (this.#isShortest) return this.#startUs + this.minUs;
-    return (
-      this.#startUs + suspicionTimeoutUs(this.confirmations, this.expected, this.minUs, this.maxUs)
-    );
+    const usualUs = suspicionTimeoutUs(this.confirmations, this.expected, this.minUs, this.maxUs);
+    return this.#startUs + Math.max(usualUs, this.#leastUs);
+  }
+
+  /** However many confirm the silence, the suspect gets this long. */
+  allow(us: number): void {
+    this.#leastUs = Math.max(this.#leastUs, us);
   }
 
   /** More members suspect it. */

@@ -5,6 +5,8 @@ import { listHeadBytes } from '../../common/wire/wire-size.ts';
 
 /** In clusters of up to this size, each piece of news goes to each member in turn. */
 export const COVERAGE_MAX = 16;
+/** News of more members at once is a crowd. */
+const CROWD = 3;
 const AGE_MAX_MS = 0xffff_ffff;
 
 export interface Recipient {
@@ -16,6 +18,7 @@ interface Pending {
   readonly bytes: number;
   /** To compute the age of a death when it is sent. */
   readonly queuedUs: number;
+  readonly isRoutine: boolean;
   sent: number;
   /** The member that sent the update, and those that got it in this cycle. For small clusters. */
   source: string | null;
@@ -59,14 +62,26 @@ export class GossipQueue {
     return this.#byName.size;
   }
 
+  get isCrowded(): boolean {
+    return this.#byName.size > CROWD;
+  }
+
   /** @param except The member that sent the update, and so does not need it; null for none. */
-  add(update: MemberUpdate, except: string | null, nowUs: number): void {
+  add(update: MemberUpdate, except: string | null, nowUs: number, isRoutine = false): void {
     this.drop(update.name);
     // A death gets older while it waits, so there must be room for the longest age.
     const bytes = isActive(update.state)
       ? profileOf(update).bytes
       : updateBytes({ ...update, ageMs: AGE_MAX_MS });
-    const pending = { update, bytes, queuedUs: nowUs, sent: 0, source: except, sentTo: NOTHING };
+    const pending = {
+      update,
+      bytes,
+      queuedUs: nowUs,
+      isRoutine,
+      sent: 0,
+      source: except,
+      sentTo: NOTHING,
+    };
     this.#byName.set(update.name, pending);
     this.#insert(pending);
   }
@@ -121,9 +136,11 @@ export class GossipQueue {
         if (lane.bytes <= left) left = takeFrom(lane, left, recipient, small, chosen);
     if (chosen.length === 0) return NOTHING;
     const limit = retransmitLimit(active.length + 1);
+    // One sync repairs all that a member has missed of a crowd, which is cheaper than repeating it.
+    const routineLimit = this.isCrowded && !small ? Math.ceil(limit / 3) : limit;
     for (const pending of chosen) {
       pending.sent += 1;
-      if (pending.sent >= limit) {
+      if (pending.sent >= (pending.isRoutine ? routineLimit : limit)) {
         this.#byName.delete(pending.update.name);
         continue;
       }

@@ -16,6 +16,12 @@ const PUSH_SPACING_US = 10_000;
  */
 const SECOND_ROUND_SOONER = 4;
 
+/** In a large cluster, a round costs this many ticks, and so many are free after a calm. */
+const TICKS_PER_ROUND = 2;
+const FREE_ROUNDS = 6;
+/** With fewer contacts, news could stay within a small group. */
+const CONTACTS_MIN = 6;
+
 /**
  * Sends news to `gossipFanout` members at once, and again on each tick while there is any. Without
  * news there is no timer and no traffic (member.G1).
@@ -24,6 +30,8 @@ export class Gossip {
   readonly #ctx: Context;
   #pushNotBeforeUs = -Infinity;
   #tickUs = Infinity;
+  /** When the rounds so far are paid for. */
+  #paidUs = -Infinity;
 
   constructor(ctx: Context) {
     this.#ctx = ctx;
@@ -46,7 +54,8 @@ export class Gossip {
     }
     if ((this.#ctx.hasUrgentNews && nowUs >= this.#pushNotBeforeUs) || nowUs >= this.#tickUs)
       this.#round();
-    else if (this.#tickUs === Infinity) this.#tickUs = nowUs + this.#ctx.config.gossipTickUs;
+    else if (this.#tickUs === Infinity)
+      this.#tickUs = Math.max(nowUs + this.#ctx.config.gossipTickUs, this.#pushNotBeforeUs);
   }
 
   #round(): void {
@@ -56,9 +65,10 @@ export class Gossip {
     // No other member runs. One that comes back gets the news by a sync.
     if (table.active.length === 0) queue.clear();
     if (table.activeCount <= COVERAGE_MAX) queue.prepareRound(table.active);
+    const recipients = this.#recipients();
     const chosen: MemberRecord[] = [];
     for (let i = 0; i < config.gossipFanout && queue.size > 0; i += 1) {
-      const peer = this.#choose(chosen);
+      const peer = this.#choose(recipients, chosen);
       if (peer === null) break;
       chosen.push(peer);
       const message: GossipMessage = this.#ctx.gossip([], false);
@@ -74,15 +84,33 @@ export class Gossip {
       queue.size === 0
         ? Infinity
         : nowUs + Math.floor(config.gossipTickUs / (hasUrgentNews ? SECOND_ROUND_SOONER : 1));
+    if (this.#ctx.mayStorm && chosen.length > 0) this.#payForRound();
+  }
+
+  /** Without a ceiling, news makes acks late, and late acks make more news (member.G2). */
+  #payForRound(): void {
+    const { nowUs, config, strain } = this.#ctx;
+    const roundUs = TICKS_PER_ROUND * config.gossipTickUs;
+    this.#paidUs = Math.max(this.#paidUs, nowUs) + strain.factor * roundUs;
+    const nextUs = this.#paidUs - FREE_ROUNDS * roundUs;
+    this.#pushNotBeforeUs = Math.max(this.#pushNotBeforeUs, nextUs);
+    this.#tickUs = Math.max(this.#tickUs, nextUs);
+  }
+
+  /** The first datagram to a member takes a handshake, which a crowd of news can do without. */
+  #recipients(): readonly MemberRecord[] {
+    const { table, queue, mayStorm } = this.#ctx;
+    if (!queue.isCrowded || !mayStorm) return table.active;
+    const contacts = table.active.filter(({ source }) => source !== null);
+    return contacts.length < CONTACTS_MIN ? table.active : contacts;
   }
 
   /**
    * Chooses a random member. In a small cluster, it is one that lacks the most urgent news, so that
    * no member is missed.
    */
-  #choose(taken: readonly MemberRecord[]): MemberRecord | null {
+  #choose(active: readonly MemberRecord[], taken: readonly MemberRecord[]): MemberRecord | null {
     const { table, queue, random } = this.#ctx;
-    const { active } = table;
     if (table.activeCount <= COVERAGE_MAX) {
       const pool = active.filter((peer) => !taken.includes(peer) && queue.awaits(peer.update.name));
       return pool.length === 0 ? null : pool[random.below(pool.length)]!;

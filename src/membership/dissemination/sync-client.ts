@@ -29,7 +29,7 @@ export interface Pull {
   readonly reason: PullReason;
   readonly origin: SeedOrigin;
   /** This node knew no other member when it asked, so all members know already what it learns. */
-  readonly allKnow: boolean;
+  allKnow: boolean;
   /** Name of the other node; null until it answers. */
   peer: string | null;
   token: number;
@@ -48,6 +48,8 @@ export interface Pull {
   /** The other node is checking whether this node's name is free. */
   pending: boolean;
   gained: boolean;
+  /** How long to wait for each answer. It grows if the other node proves slow. */
+  waitUs: number;
   deadlineUs: number;
 }
 
@@ -65,6 +67,10 @@ export interface SyncListener {
 const TRIES = 3;
 /** `pending` answers after which the sync ends. */
 const PENDING_MAX = 16;
+/** The longest wait for an answer, in direct timeouts, and the same before any came late. */
+const WAIT_MAX = 16;
+const FIRST_WAIT_MAX = 4;
+const LAPSED_KEPT = 16;
 
 /**
  * Anti-entropy: finds members with another digest and asks them for what differs, page by page.
@@ -77,6 +83,11 @@ export class SyncClient {
   readonly #firstVoters: FirstVoters;
   readonly #listener: SyncListener;
   readonly #pulls = new Map<number, Pull>();
+  /**
+   * The last requests to join that got no answer in time. When all nodes start at once, a seed
+   * answers every one late, and its work would be in vain (member.J7).
+   */
+  readonly #lapsed = new Map<number, Pull>();
   /** Members whose digest differs. Most of these differences go away as gossip spreads. */
   readonly #mismatched = new Set<MemberRecord>();
   #safetyNetUs = Infinity;
@@ -128,18 +139,27 @@ export class SyncClient {
 
   stop(): void {
     this.#pulls.clear();
+    this.#lapsed.clear();
     this.#mismatched.clear();
     this.#safetyNetUs = Infinity;
   }
 
   /** Drops the syncs of joining, except one. */
   cancelJoins(except: Pull | null): void {
+    this.#lapsed.clear();
     for (const pull of [...this.#pulls.values()])
       if (pull.reason === 'join' && pull !== except) this.#pulls.delete(pull.seq);
   }
 
   bySeq(seq: number): Pull | undefined {
-    return this.#pulls.get(seq);
+    return this.#pulls.get(seq) ?? this.#lapsed.get(seq);
+  }
+
+  /** Asks a seed, unless a late answer has revived the request before. */
+  join(address: Address, origin: SeedOrigin): void {
+    for (const pull of this.#pulls.values())
+      if (pull.address === address && pull.reason === 'join') return;
+    this.start(address, null, 'join', 0, origin);
   }
 
   isAsking(address: Address): boolean {
@@ -167,7 +187,7 @@ export class SyncClient {
   ): Pull {
     const { table, config } = this.#ctx;
     let seq = this.#ctx.nextSeq();
-    while (this.#pulls.has(seq)) seq = this.#ctx.nextSeq();
+    while (this.bySeq(seq) !== undefined) seq = this.#ctx.nextSeq();
     const bare = this.#request(seq, 0xffff_ffff, '', new Uint8Array(0), origin);
     // Leaves room for the longest name in `after`.
     const room = config.packetBudget - packetBytes(bare) - NAME_MAX - 8;
@@ -188,6 +208,7 @@ export class SyncClient {
       pages: 0,
       pending: false,
       gained: false,
+      waitUs: Math.min(this.#ctx.strain.factor, FIRST_WAIT_MAX) * config.directTimeoutMaxUs,
       deadlineUs: 0,
     };
     this.#pulls.set(seq, pull);
@@ -216,13 +237,16 @@ export class SyncClient {
       peer.mismatch.theirs !== digest ||
       peer.mismatch.ours !== ours
     ) {
-      peer.mismatch = { theirs: digest, ours, sinceUs: this.#ctx.nowUs };
+      const { nowUs, queue, mayStorm } = this.#ctx;
+      // Under its ceiling, gossip takes longer, and syncs would only race with it (member.G2).
+      const laterUs = mayStorm && queue.isCrowded ? 3 * this.#gossipTimeUs : 0;
+      peer.mismatch = { theirs: digest, ours, sinceUs: nowUs + laterUs };
       this.#mismatched.add(peer);
     }
   }
 
   onReply(reply: SyncReply): void {
-    const pull = this.#pulls.get(reply.seq);
+    const pull = this.#pulls.get(reply.seq) ?? this.#revive(reply.seq);
     if (pull === undefined || (pull.peer !== null && pull.peer !== reply.from))
       return this.#ctx.count('sync.unmatched');
     pull.peer = reply.from;
@@ -232,7 +256,7 @@ export class SyncClient {
         if (pull.reason === 'mismatch' && reply.digest === this.#ctx.table.digest)
           return this.#end(pull, 'equal');
         // A duplicate: the request with this token was sent already.
-        if (reply.token === pull.token) return;
+        if (reply.token === pull.token) return this.#waitLonger(pull);
         pull.token = reply.token;
         pull.tokens += 1;
         pull.tries = 0;
@@ -254,6 +278,33 @@ export class SyncClient {
           return this.#ctx.count('sync.forged');
         return this.#onVoters(pull, reply);
     }
+  }
+
+  /** A late answer counts, unless the next request to that seed has got one already. */
+  #revive(seq: number): Pull | undefined {
+    const { nowUs, config } = this.#ctx;
+    const pull = this.bySeq(seq);
+    if (pull === undefined) return undefined;
+    this.#lapsed.delete(seq);
+    const mostUs = WAIT_MAX * config.directTimeoutMaxUs;
+    const next = [...this.#pulls.values()].find(
+      ({ address, reason }) => address === pull.address && reason === 'join',
+    );
+    if (nowUs > pull.deadlineUs + config.safetyNetUs || (next?.peer ?? null) !== null)
+      return undefined;
+    if (next !== undefined) this.drop(next);
+    pull.waitUs = Math.min(mostUs, nowUs - pull.deadlineUs + 2 * TRIES * pull.waitUs);
+    pull.deadlineUs = nowUs + pull.waitUs;
+    this.#pulls.set(seq, pull);
+    this.#ctx.count('sync.revived');
+    return pull;
+  }
+
+  /** Two answers to one question show that it was repeated too soon. */
+  #waitLonger(pull: Pull): void {
+    const waitUs = Math.min(2 * pull.waitUs, WAIT_MAX * this.#ctx.config.directTimeoutMaxUs);
+    pull.deadlineUs += waitUs - pull.waitUs;
+    pull.waitUs = waitUs;
   }
 
   /** Asks the same node again a little later. */
@@ -305,10 +356,16 @@ export class SyncClient {
   #advanceOpen(): void {
     for (const pull of [...this.#pulls.values()]) {
       if (this.#ctx.nowUs < pull.deadlineUs) continue;
-      if (pull.tries >= TRIES) this.#end(pull, 'silent');
-      else this.#ask(pull);
+      if (pull.tries < TRIES) this.#ask(pull);
+      else this.#lapse(pull);
     }
     for (const peer of [...this.#mismatched]) this.#check(peer);
+  }
+
+  #lapse(pull: Pull): void {
+    if (pull.reason === 'join') this.#lapsed.set(pull.seq, pull);
+    if (this.#lapsed.size > LAPSED_KEPT) this.#lapsed.delete(this.#lapsed.keys().next().value!);
+    this.#end(pull, 'silent');
   }
 
   #check(peer: MemberRecord): void {
@@ -329,7 +386,7 @@ export class SyncClient {
     const first = pull.pages === 0 || pull.pending;
     pull.pending = false;
     pull.pages += 1;
-    pull.tries = 0;
+    if (first || reply.next > pull.after) pull.tries = 0;
     if (first) {
       if (pull.voters !== this.#firstVoters.voters) {
         // This page answers a request with the former list of voters. The next one is the first.
@@ -354,14 +411,28 @@ export class SyncClient {
       this.#ctx.countLimit('pull-pages', PAGES_PER_PULL_MAX);
       return this.#end(pull, 'done');
     }
-    if (reply.next <= pull.after) return this.#end(pull, 'done'); // the names must rise
+    // The names must rise, so this is an earlier page once more.
+    if (reply.next <= pull.after) return this.#waitLonger(pull);
     pull.after = reply.next;
-    this.#ask(pull);
+    if (!this.#relieveSeed(pull)) this.#ask(pull);
+  }
+
+  /** Gets the other pages from any member, if the seed is slow (member.J7). */
+  #relieveSeed(pull: Pull): boolean {
+    const { config, table, random, mayStorm } = this.#ctx;
+    const isSlow = pull.reason === 'join' && pull.waitUs > config.directTimeoutMaxUs;
+    if (!isSlow || !mayStorm || this.busy) return false;
+    const [other] = random.sample(table.helpers, 1);
+    if (other === undefined) return false;
+    this.#end(pull, 'done');
+    this.start(other.address, other.update.name, 'introduce').allKnow = pull.allKnow;
+    return true;
   }
 
   #end(pull: Pull, end: PullEnd): void {
     const { table, nowUs, config } = this.#ctx;
     this.drop(pull);
+    if (pull.reason === 'join' && end !== 'silent') this.#lapsed.clear();
     const peer = pull.peer === null ? undefined : table.get(pull.peer);
     if (peer !== undefined && pull.reason !== 'join' && pull.reason !== 'safety-net') {
       peer.fruitlessSyncs =
@@ -374,10 +445,10 @@ export class SyncClient {
   }
 
   #ask(pull: Pull): void {
-    const { nowUs, config, random } = this.#ctx;
+    const { nowUs, random } = this.#ctx;
     pull.tries += 1;
     pull.voters = this.#firstVoters.voters;
-    const waitUs = config.directTimeoutMaxUs;
+    const { waitUs } = pull;
     pull.deadlineUs = nowUs + waitUs + random.below(Math.max(1, Math.floor(waitUs / 8)));
     this.#ctx.send(
       pull.address,

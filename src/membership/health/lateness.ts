@@ -29,12 +29,13 @@ export class Lateness {
    * more time, and its local health gets worse.
    */
   check(): void {
-    const { config, health, nowUs } = this.#ctx;
+    const { config, health, strain, nowUs } = this.#ctx;
     const latenessUs = nowUs - this.#deadlineUs;
     if (latenessUs <= 0) return;
     this.#deadlineUs = nowUs; // so that it counts once
     this.#ctx.worstLatenessUs = Math.max(this.#ctx.worstLatenessUs, latenessUs);
     if (latenessUs > config.directTimeoutMinUs) this.#merge.shiftSuspicions(latenessUs);
+    strain.add(Math.min(3, Math.floor(latenessUs / config.directTimeoutMinUs)));
     if (latenessUs <= config.directTimeoutMaxUs / 2) return;
     this.#ctx.count('late');
     health.worse(Math.min(3, 1 + Math.floor(latenessUs / config.probePeriodUs)));

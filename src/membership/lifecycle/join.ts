@@ -142,7 +142,7 @@ export class Join {
         seed.nextUs = nowUs + this.#backoffUs(BACKOFF_MAX_PERIODS);
       } else {
         seed.nextUs = Infinity;
-        this.#sync.start(seed.address, null, 'join', 0, this.#ctx.originOf(seed.address));
+        this.#sync.join(seed.address, this.#ctx.originOf(seed.address));
       }
     }
     if (nowUs >= this.#aloneUs) {

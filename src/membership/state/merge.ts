@@ -143,9 +143,10 @@ export class Merge {
   }
 
   #endSuspicions(): void {
-    const { table, nowUs } = this.#ctx;
+    const { table, nowUs, config, strain } = this.#ctx;
     for (const peer of [...table.suspects]) {
       const suspicion = peer.suspicion!;
+      suspicion.allow(strain.factor * config.pauseToleranceUs);
       if (nowUs < suspicion.deadlineUs) continue;
       this.#ctx.count('failed');
       const why = `no answer for ${duration(ms(nowUs - suspicion.startUs))}, suspected by ${listed(peer.update.suspectedBy)}`;
@@ -217,7 +218,7 @@ export class Merge {
       after: peer.member,
       reason: wordsFor(update, source),
     });
-    if (!source.allKnow) this.#ctx.spread(peer.update, source.from);
+    if (!source.allKnow) this.#ctx.spread(peer.update, source.from, update.state === 'alive');
     this.#listener.onActive(peer);
     if (update.state === 'suspect') this.#listener.onSuspected(peer);
     return true;
@@ -293,13 +294,16 @@ export class Merge {
       this.#ctx.oneWay.delete(update.name); // nothing is known about links to another instance
     table.put(update, nowUs);
     peer.suspicion = null;
-    if (before.state === 'suspect' && update.state === 'alive' && before.boot === update.boot)
+    if (before.state === 'suspect' && update.state === 'alive' && before.boot === update.boot) {
       peer.incidents.refutations += 1;
+      this.#ctx.strain.add(1);
+    }
     if (update.state === 'suspect') this.#beginSuspicion(peer);
     if (!isActive(update.state)) this.#reapAt(peer.sinceUs);
     peer.record(nowUs, `${update.state}: ${why}`);
     this.#ctx.host.notify({ type: 'member', before, after: peer.member, reason: why });
-    if (!source.allKnow) this.#ctx.spread(update, source.from);
+    const isRoutine = before.state !== 'suspect' && update.state === 'alive';
+    if (!source.allKnow) this.#ctx.spread(update, source.from, isRoutine);
     if (peer.incidents.failedByRefusal && isActive(update.state)) {
       peer.incidents.failedByRefusal = false;
       // The member runs, so a firewall refused and not its host. Ignore refusals about this

@@ -14,6 +14,8 @@ const RESEND_MAX_AGE_MS = 250;
 const NUMBERS_HELD_MAX = 32;
 /** A challenge counts only if its datagram was sent less than this long ago. */
 const CHALLENGE_MAX_AGE_MS = 2_000;
+/** The same at a first contact, where it replaces no session. A busy seed answers that late. */
+const FIRST_CHALLENGE_MAX_AGE_MS = 20_000;
 /** Addresses whose session is remembered. */
 const ADDRESSES_MAX = 8_192;
 
@@ -79,7 +81,8 @@ export class Peers {
     for (const [to, held] of this.#held) {
       const asked = held.find((datagram) => datagram.number === number);
       if (asked === undefined) continue;
-      if (nowMs - asked.sentMs >= CHALLENGE_MAX_AGE_MS) return null;
+      const mostMs = this.#sessions.has(to) ? CHALLENGE_MAX_AGE_MS : FIRST_CHALLENGE_MAX_AGE_MS;
+      if (nowMs - asked.sentMs >= mostMs) return null;
       this.#held.delete(to);
       const isMissing = (datagram: Held): boolean =>
         datagram.number >= number && datagram.session !== session;

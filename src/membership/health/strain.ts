@@ -1,0 +1,35 @@
+import type { Context } from '../context.ts';
+
+const SIGNS_MAX = 8;
+/** One sign expires in this many probe periods. */
+const PERIODS_PER_SIGN = 2;
+
+/**
+ * Counts recent signs that a large cluster is short of CPU: late timers here, and suspicions that
+ * turned out to be false anywhere (member.G3). Local health cannot serve for this, because it is
+ * also bad in a partition, where verdicts must not wait.
+ */
+export class Strain {
+  readonly #ctx: Context;
+  readonly #signUs: number;
+  /** When the last sign expires. */
+  #untilUs = -Infinity;
+
+  constructor(ctx: Context) {
+    this.#ctx = ctx;
+    this.#signUs = PERIODS_PER_SIGN * ctx.config.probePeriodUs;
+  }
+
+  add(signs: number): void {
+    const { nowUs } = this.#ctx;
+    const untilUs = Math.max(this.#untilUs, nowUs) + signs * this.#signUs;
+    this.#untilUs = Math.min(untilUs, nowUs + SIGNS_MAX * this.#signUs);
+  }
+
+  /** By how much this node slows down: 1 … 8. A single sign changes nothing. */
+  get factor(): number {
+    const { nowUs, mayStorm } = this.#ctx;
+    if (nowUs >= this.#untilUs || !mayStorm) return 1;
+    return Math.ceil((this.#untilUs - nowUs) / this.#signUs);
+  }
+}
