@@ -82,3 +82,14 @@ export const bellwetherMatched: MembershipSystem = {
       pauseToleranceMs: Math.round(4_000 * Math.max(1, Math.log10(clusterSize))),
     }),
 };
+
+/** Membership alone, as Serf has it. @param library The URL of another build. */
+export const bellwetherWithoutVoters = (library?: string): MembershipSystem => ({
+  title: 'Bellwether',
+  settings: 'The defaults, without voters: a probe every 0.5 s, and a suspect has 2 s to answer.',
+  versions: () => ({}),
+  member({ host: { name, address }, servers, keyFile }) {
+    const options = { name, bind: `${address}:7946`, seeds: [servers[0]!.address], keyFile };
+    return nodeProgram('bellwether', { options, isCandidate: false, library } satisfies Settings);
+  },
+});

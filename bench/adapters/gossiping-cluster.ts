@@ -1,5 +1,7 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { monoMs } from '../../cli/common/output.ts';
 import { Network } from '../support/network.ts';
-import { Program, waitFor } from '../support/processes.ts';
+import { type Command, Program, waitFor } from '../support/processes.ts';
 import { placesOn } from './places.ts';
 import type { MembershipSystem, Place, Sighting } from './system.ts';
 
@@ -51,6 +53,20 @@ export class GossipingCluster {
     await this.whole();
   }
 
+  /**
+   * Each process waits at a gate, because the first ones would slow down the spawning.
+   *
+   * @returns When the gate opened.
+   */
+  async startTogether(): Promise<number> {
+    const gate = ['sh', '-c', 'read go; exec "$@"', 'gate'];
+    this.members.push(...this.#places.map((place) => this.#spawn(place, gate)));
+    await sleep(2_000);
+    const fromMs = monoMs();
+    for (const { program } of this.members) program.type('go');
+    return fromMs;
+  }
+
   async restart(index: number): Promise<void> {
     const { place, program } = this.members[index]!;
     program.kill('SIGKILL');
@@ -59,9 +75,12 @@ export class GossipingCluster {
     this.members[index] = this.#spawn(place);
   }
 
+  get isWhole(): boolean {
+    return this.members.every(({ view }) => view.size === this.#places.length - 1);
+  }
+
   whole(): Promise<void> {
-    const others = this.#places.length - 1;
-    return this.until('all see all', () => this.members.every(({ view }) => view.size === others));
+    return this.until('all see all', () => this.isWhole);
   }
 
   async until(what: string, isMet: () => boolean): Promise<void> {
@@ -74,11 +93,11 @@ export class GossipingCluster {
     for (const { program } of this.members) program.kill('SIGKILL');
   }
 
-  #spawn(place: Place): Member {
+  #spawn(place: Place, before: Command = []): Member {
     const { system } = this;
     const observer = place.host.name;
     const view = new Set<string>();
-    const command = system.member(place, this.#places.length);
+    const command = [...before, ...system.member(place, this.#places.length)];
     const program = new Program(command, place.host, (line, atMs) => {
       const sighting = system.read === undefined ? readLine(line) : system.read(line);
       if (sighting === null || sighting.member === observer) return;

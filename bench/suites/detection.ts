@@ -1,9 +1,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
 import { monoMs } from '../../cli/common/output.ts';
+import { bellwetherAt } from '../adapters/bellwether.ts';
 import { GossipingCluster, SEEDS } from '../adapters/gossiping-cluster.ts';
 import { MEMBERSHIP_SYSTEMS, settingsOf, versionsOf } from '../adapters/index.ts';
+import type { MembershipSystem } from '../adapters/system.ts';
 import { chosen, countOf } from '../support/arguments.ts';
+import { unpackRelease } from '../support/release.ts';
 import { report } from '../support/results.ts';
 import { summary } from '../support/statistics.ts';
 import type { Cell, Row } from '../support/table.ts';
@@ -11,7 +15,7 @@ import type { Cell, Row } from '../support/table.ts';
 /**
  * Failure detection and false failures beside memberlist, Serf and node-discover. Needs root.
  *
- * `[--systems bellwether,serf] [--size 16] [--rounds 7] [--loss 25,40] [--seconds 60]`
+ * `[--systems bellwether,serf,0.6] [--size 16] [--rounds 7] [--loss 25,40] [--seconds 60]`
  */
 const { values } = parseArgs({
   options: {
@@ -22,7 +26,12 @@ const { values } = parseArgs({
     seconds: { type: 'string', default: '60' },
   },
 });
-const systems = chosen('--systems', values.systems, MEMBERSHIP_SYSTEMS);
+const former = { ...bellwetherAt(pathToFileURL(unpackRelease('0.6')).href), title: 'Release 0.6' };
+const names = values.systems ?? Object.keys(MEMBERSHIP_SYSTEMS).join();
+const systems = chosen<MembershipSystem>('--systems', names, {
+  ...MEMBERSHIP_SYSTEMS,
+  '0.6': former,
+});
 const size = countOf('--size', values.size, SEEDS + 1);
 const rounds = countOf('--rounds', values.rounds);
 const losses = values.loss.split(',').map((percent) => countOf('--loss', percent));

@@ -2,7 +2,6 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { countOf } from '../support/arguments.ts';
 import { bundleLikeRelease } from '../support/bundle.ts';
-import { unpackRelease } from '../support/release.ts';
 import { report } from '../support/results.ts';
 import type { Row, Table } from '../support/table.ts';
 import { type Load, rowsOf } from './voter-load/load.ts';
@@ -13,8 +12,7 @@ import { type Crowd, titleOf } from './voter-load/workload.ts';
 /**
  * CPU, memory and traffic of a voter with up to 1,000 candidates, and the leases that they lose.
  *
- * `[--candidates 30,300] [--seconds 600] [--probe-period-ms 60000]` runs real nodes, and the last
- * size also with 0.5. That needs root, and 300 nodes need two cores to themselves.
+ * `[--candidates 30,300] [--seconds 600]` runs real nodes, which needs root.
  * `--simulated [--candidates 30,300,1000] [--seconds 60]` runs them in virtual time.
  */
 const { values } = parseArgs({
@@ -22,7 +20,6 @@ const { values } = parseArgs({
     simulated: { type: 'boolean', default: false },
     candidates: { type: 'string' },
     seconds: { type: 'string' },
-    'probe-period-ms': { type: 'string', default: '60000' },
   },
 });
 const { simulated } = values;
@@ -30,11 +27,6 @@ const sizes = (values.candidates ?? (simulated ? '30,300,1000' : '30,300'))
   .split(',')
   .map((size) => countOf('--candidates', size));
 const seconds = countOf('--seconds', values.seconds ?? (simulated ? '60' : '600'));
-/**
- * The gossip about a join saturates a few cores for seconds. A probe in that time can end in a
- * suspicion, which all nodes gossip about in turn, so with frequent probes it never ends.
- */
-const probePeriodMs = countOf('--probe-period-ms', values['probe-period-ms']);
 const WARM_UP_SECONDS = 20;
 
 const crowds: readonly Crowd[] = [
@@ -48,11 +40,11 @@ const last = crowds.at(-1)!;
 function perNode(loads: readonly Load[], label: string, of: keyof Load, unit: string): Row {
   const cellOf = ({ size }: Crowd, i: number): Row['cells'][number] =>
     size === 0 ? null : { value: (loads[i]![of] - loads[0]![of]) / size, unit };
-  return { label, cells: [...crowds, last].map(cellOf) };
+  return { label, cells: crowds.map(cellOf) };
 }
 
 async function runTogether(some: readonly Crowd[], library: string): Promise<RealLoad[]> {
-  const clusters = some.map((crowd) => new RealCluster(crowd, library, probePeriodMs));
+  const clusters = some.map((crowd) => new RealCluster(crowd, library));
   for (const cluster of clusters) await cluster.start();
   await sleep(WARM_UP_SECONDS * 1_000);
   const meters = clusters.map((cluster) => cluster.meter());
@@ -63,11 +55,10 @@ async function runTogether(some: readonly Crowd[], library: string): Promise<Rea
 }
 
 async function measureReal(): Promise<Table> {
-  const [ours, release] = [bundleLikeRelease(), unpackRelease('0.5')];
+  const ours = bundleLikeRelease();
   const loads = [
     ...(await runTogether(crowds.slice(0, -1), ours)),
     ...(await runTogether([last], ours)),
-    ...(await runTogether([last], release)),
   ];
   const row = (label: string, of: keyof RealLoad, unit = ''): Row => ({
     label,
@@ -75,11 +66,10 @@ async function measureReal(): Promise<Table> {
   });
   const method =
     'Three voters with state directories and a key, each a process on a host of its own, with ' +
-    'the default lease of 2 s, renewed every 0.5 s. Because hundreds of nodes share the CPU, the ' +
-    `membership has the preset \`wan\` and probes only every ${probePeriodMs / 1_000} s. Each ` +
+    'all default timings. The nodes of a cluster start at once, and share the CPU. Each ' +
     'candidate competes for one common name and leads one of its own. Idle members take part in ' +
     `no election. Up to ${NODES_PER_PROCESS} of these nodes share a process and a host, each ` +
-    "with its own socket. The last two clusters each run alone. A voter's figures are " +
+    "with its own socket. The last cluster runs alone. A voter's figures are " +
     `means of the three over ${seconds} s, after ${WARM_UP_SECONDS} s of warm-up. CPU is ` +
     "a share of one core. Traffic is the kernel's count of IP packets, with their headers.";
   const rows = [
@@ -93,7 +83,7 @@ async function measureReal(): Promise<Table> {
     perNode(loads, 'CPU added by each node', 'cpu', '%'),
     perNode(loads, 'Packets added by each node', 'packets', '/s'),
   ];
-  const columns = [...crowds.map(titleOf), `${last.size} with 0.5`];
+  const columns = crowds.map(titleOf);
   return { title: 'Load of a voter', method, columns, rows };
 }
 

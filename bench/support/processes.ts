@@ -49,6 +49,10 @@ export class Program {
     return this.#tail.join('\n');
   }
 
+  type(line: string): void {
+    this.#child.stdin!.write(`${line}\n`);
+  }
+
   kill(signal: NodeJS.Signals): void {
     this.#child.kill(signal);
   }

@@ -7,7 +7,7 @@ import { cpuMs, hostTraffic, memoryMb, peakMemoryMb } from '../../support/proces
 import { Program, waitFor } from '../../support/processes.ts';
 import { mean, sum } from '../../support/statistics.ts';
 import type { Load } from './load.ts';
-import { type Crowd, TIMES, VOTERS, leasesOf } from './workload.ts';
+import { type Crowd, VOTERS, leasesOf } from './workload.ts';
 
 /** A process for each of 300 nodes would take 15 GB. */
 export const NODES_PER_PROCESS = 50;
@@ -29,15 +29,13 @@ export interface RealLoad extends Load {
 export class RealCluster {
   readonly #crowd: Crowd;
   readonly #library: string;
-  readonly #probePeriodMs: number;
   readonly #programs: Program[] = [];
   readonly #counts = new Map<string, number>();
   #startMs = 0;
 
-  constructor(crowd: Crowd, library: string, probePeriodMs: number) {
+  constructor(crowd: Crowd, library: string) {
     this.#crowd = crowd;
     this.#library = library;
-    this.#probePeriodMs = probePeriodMs;
   }
 
   async start(): Promise<void> {
@@ -49,13 +47,12 @@ export class RealCluster {
       const voter = { ...optionsOf(place, 0), name: place.host.name, stateDir: place.folder };
       this.#run(place, [voter], false);
     }
-    await this.#untilCalm();
     for (const [index, place] of places.slice(VOTERS.length).entries()) {
       const length = Math.min(NODES_PER_PROCESS, size - index * NODES_PER_PROCESS);
       const nodes = Array.from({ length }, (_, i) => optionsOf(place, i));
       this.#run(place, nodes, areCandidates);
-      await this.#untilCalm();
     }
+    await this.#until('all have started', () => this.#count('started') === this.#programs.length);
     await this.#until('all lead', () => this.#held === leasesOf(this.#crowd));
     this.#startMs = performance.now() - fromMs;
   }
@@ -112,20 +109,15 @@ export class RealCluster {
   }
 
   #run({ host }: Place, nodes: readonly NodeOptions[], areCandidates: boolean): void {
-    const options = nodes.map((node) => ({ ...node, probePeriodMs: this.#probePeriodMs }));
     const command = [
       process.execPath,
       PROGRAM,
-      JSON.stringify(options),
+      JSON.stringify(nodes),
       this.#library,
       String(areCandidates),
     ];
     const count = (line: string): void => void this.#counts.set(line, this.#count(line) + 1);
     this.#programs.push(new Program(command, host, count));
-  }
-
-  #untilCalm(): Promise<void> {
-    return this.#until('all have joined', () => this.#count('calm') === this.#programs.length);
   }
 
   async #until(what: string, isMet: () => boolean): Promise<void> {
@@ -141,6 +133,5 @@ function optionsOf({ host, servers, keyFile }: Place, index: number): NodeOption
     seeds: servers.map(({ address }) => address),
     voters: VOTERS,
     keyFile,
-    ...TIMES,
   };
 }

@@ -2,10 +2,7 @@ import type { ClusterNode } from '../../../src/index.ts';
 
 export const VOTERS = ['n1', 'n2', 'n3'];
 
-/**
- * The election's default times. With the default probes, hundreds of nodes on a few cores would
- * suspect each other while they join, and the gossip about that would keep them too slow.
- */
+/** For virtual time: the election's defaults, and rare probes, which make the run shorter. */
 export const TIMES = { preset: 'wan', leaseMs: 2_000, renewMs: 500, stopBeforeMs: 200 } as const;
 
 /** The nodes of one cluster beside its voters. */
