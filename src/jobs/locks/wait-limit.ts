@@ -17,8 +17,9 @@ export interface Unavailable {
 }
 
 /**
- * Limits the wait of a candidate. A free name takes two round trips, so a wait that is shorter than
- * two renewal times goes on until the voters' answers have decided, but no longer than that.
+ * Limits the wait of a candidate. A short wait goes on until the voters' answers have decided. They
+ * get two renewal times, or up to two leases while they answer and know of no other holder: a free
+ * name takes three round trips, and on a link that can keep a lease, one may take half of it.
  *
  * @param giveUp Called once, unless the wait was ended before.
  * @param isBidding False while the caller waits behind another one in this node.
@@ -53,12 +54,17 @@ export function limitWait(
     stopListening = port.events.on('leader', ({ election }) => election === name && decide(false));
     decide(false);
   });
-  let cancelLast = port.setTimer(Math.max(waitMs, 2 * renewMs), () => {
+  const onOverdue = (waitedMs: number): void => {
+    const why = whyUnavailable(port, quorum, name);
+    const mayBeFree = hasWon(why) || (why.reason === 'electing' && isBidding());
+    if (mayBeFree && waitedMs < 2 * ms(port.settings.election.leaseUs))
+      cancelLast = port.setTimer(renewMs, () => onOverdue(waitedMs + renewMs));
     // The node's thread may have won while the event loop was blocked.
-    if (hasWon(whyUnavailable(port, quorum, name)))
-      cancelLast = port.setTimer(renewMs, () => decide(true));
+    else if (hasWon(why)) cancelLast = port.setTimer(renewMs, () => decide(true));
     else decide(true);
-  });
+  };
+  const dueMs = Math.max(waitMs, 2 * renewMs);
+  let cancelLast = port.setTimer(dueMs, () => onOverdue(dueMs));
   return end;
 }
 
