@@ -216,6 +216,11 @@ export class Membership {
     return this.#parts.linkTests.start(relay, target, timeoutMs, onWorks);
   }
 
+  /** See `LinkTests.startPadded`. `onWorks` must not call the membership. */
+  testSize(target: string, bytes: number, onWorks: () => void): () => void {
+    return this.#parts.linkTests.startPadded(target, bytes, onWorks);
+  }
+
   /** Number of other members that run. */
   get others(): number {
     return this.#ctx.table.activeCount - 1;

@@ -27,6 +27,7 @@ import { Dispatch } from './dispatch.ts';
 import { Events } from './events/events.ts';
 import { Overload } from './overload.ts';
 import { PendingChanges } from './pending-changes.ts';
+import { SendFailures } from './diagnostics/send-failures.ts';
 import { SlowHostWatch } from './diagnostics/slow-host-watch.ts';
 import { NodeTags } from './tags.ts';
 import { Timers } from './timers.ts';
@@ -49,6 +50,7 @@ export class NodeDriver {
   readonly events: Events;
   readonly tags: NodeTags;
   readonly dispatch: Dispatch;
+  readonly sendFailures: SendFailures;
   /** Aborts when the node begins to close, after it has resigned its leases. */
   readonly closing = new AbortController();
   /** Tells the seeds that a user gave from those that may lead to another cluster. */
@@ -64,8 +66,11 @@ export class NodeDriver {
   /** Pass these to `wire.open`. */
   readonly handlers: MessageHandlers = {
     onMessage: (message, from) => this.#receive(message, from),
-    onSendFailure: (to, failure) =>
-      this.run((now) => this.#cores?.membership.sendFailed(to, failure, now.elapsedUs)),
+    onSendFailure: (to, failure, error) =>
+      this.run(({ elapsedUs }) => {
+        if (failure === 'unreachable') this.sendFailures.record(to, error, ms(elapsedUs));
+        this.#cores?.membership.sendFailed(to, failure, elapsedUs);
+      }),
     onUnreadable: (reason, from) => {
       if (!this.#isClosed) this.dispatch.foreign.datagram(reason, from);
     },
@@ -110,6 +115,7 @@ export class NodeDriver {
     this.#write = write;
     this.#observer = observer;
     this.events = new Events(this.logger, runtime, this);
+    this.sendFailures = new SendFailures(this.events);
     this.check = new Arguments(this.events.argumentWarning);
     this.tags = new NodeTags(settings.tags);
     this.dispatch = new Dispatch(

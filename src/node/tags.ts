@@ -2,6 +2,7 @@ import { optionsError } from '../options/election-options.ts';
 import type { Member, Tags } from '../common/member.ts';
 import {
   JOBS_TAG,
+  MTU_TAG,
   PAYLOAD_TAG,
   ROSTER_TAG,
   SERVICES_TAG,
@@ -66,6 +67,8 @@ export class NodeTags {
   services: string | null = null;
   /** The same for `ROSTER_TAG`. */
   roster: string | null = null;
+  /** The same for `MTU_TAG`. */
+  mtu: string | null = null;
   /** The forms of a cordon, the longest first. It may use the room of keys that the node lacks. */
   cordon: readonly Tags[] = [];
   readonly #payloads = new Map<string, string>();
@@ -90,7 +93,8 @@ export class NodeTags {
     const jobs = this.jobs === null ? {} : { [JOBS_TAG]: this.jobs };
     const services = this.services === null ? {} : { [SERVICES_TAG]: this.services };
     const roster = this.roster === null ? {} : { [ROSTER_TAG]: this.roster };
-    return [jobs, services, this.hints, roster].reduce(withHint, needed);
+    const mtu = this.mtu === null ? {} : { [MTU_TAG]: this.mtu };
+    return [mtu, jobs, services, this.hints, roster].reduce(withHint, needed);
   }
 
   /**

@@ -2,6 +2,7 @@ import { resolve } from 'node:path';
 import { isLoopback } from '../common/address.ts';
 import { ms } from '../common/clocks.ts';
 import { assertFounded } from '../deprecated/founding.ts';
+import { PathMtuWatch } from '../node/diagnostics/path-mtu.ts';
 import type { LocalNode } from '../node/local-node.ts';
 import type { NodeOptions } from '../options/options.ts';
 import { openCordonFile } from '../platform/storage/cordon-file.ts';
@@ -10,6 +11,7 @@ import { stateFilesOf } from '../platform/storage/state-files.ts';
 import type { Keys } from '../platform/storage/keys.ts';
 import type { StateDirectory } from '../platform/storage/state-directory.ts';
 import type { DatagramMessageTransport } from '../transport/message-transport.ts';
+import { SEAL_BYTES } from '../transport/sealing/seal.ts';
 import type { Zones } from '../transport/zones.ts';
 import { type ReleaseDatagrams, startCompanion } from './exit/companion.ts';
 import { updateReleaseDatagrams } from './exit/release-datagrams.ts';
@@ -52,6 +54,7 @@ export async function startServices(
     throw error;
   }
   if (node.isClosed) return; // it was refused meanwhile, and the rest would never end
+  new PathMtuWatch(node.driver, () => wire.takeLargest(), keys === null ? 0 : SEAL_BYTES);
   directory?.peers.follow(node);
   directory?.history.follow(node.history.book);
   void directory?.noteStart(node.runtime.now().wallMs).then((loop) => {

@@ -1,9 +1,12 @@
 import { majorityOf } from '../common/majority.ts';
+import { type Member, isRunning } from '../common/member.ts';
+import { readMtuTag } from '../common/tags/mtu-tag.ts';
+import { MTU_TAG } from '../common/tags/reserved-tags.ts';
 import type { Survey } from '../node/elections/survey.ts';
 import type { NodePort } from '../node/port.ts';
 import { NODES_AT_ONCE, type Reach } from '../node/voters/reach.ts';
 import type { CurrentWarning } from './cluster-status.ts';
-import { condition } from './conditions.ts';
+import { condition, fromTable } from './conditions.ts';
 
 const LINKS_SHOWN = 10;
 
@@ -41,6 +44,17 @@ export async function surveyWithLinks(
     if (still.includes(node) && reached.length > 0) reach.set(node, answering.filter(isUnbroken));
   }
   return { survey, reach };
+}
+
+/** The paths on which members have found that only large datagrams get lost. */
+export function conditionsOfMtu(members: readonly Member[]): CurrentWarning[] {
+  return members
+    .filter(isRunning)
+    .flatMap(({ name, tags }) => {
+      const loss = readMtuTag(tags[MTU_TAG]);
+      return loss === null ? [] : fromTable('large-datagrams-lost', { member: name, ...loss });
+    })
+    .slice(0, LINKS_SHOWN);
 }
 
 export function conditionsOfLinks(survey: Survey, reach: Reach): CurrentWarning[] {

@@ -15,7 +15,7 @@ import type { ClusterStatus, MemberStatus, StatusOptions } from './cluster-statu
 import { lastRunOf } from './history.ts';
 import { jobsReport } from './jobs.ts';
 import { allElections, leadsOf, summarise } from './elections.ts';
-import { conditionsOfLinks, surveyWithLinks } from './links.ts';
+import { conditionsOfLinks, conditionsOfMtu, surveyWithLinks } from './links.ts';
 import { conditionsOfMachines } from './machines.ts';
 import { formatQuorum, quorumStatus } from './quorum.ts';
 import { problemsOf } from './schedules.ts';
@@ -55,7 +55,7 @@ export class StatusReporter {
     if (found === null || port.isClosed)
       throw new BellwetherError('ERR_CLOSED', 'the node is closed');
     const { survey, reach } = found;
-    const ofLinks = conditionsOfLinks(survey, reach);
+    const ofLinks = [...conditionsOfLinks(survey, reach), ...conditionsOfMtu(port.members())];
     const { voters, isComplete } = survey;
     const known = port.members().filter(({ name }) => !isVisitor(name));
     const all = allElections(survey, known).filter(({ name }) => !isControls(name));

@@ -60,6 +60,10 @@ const marked: MarkedStrings = new Map();
 
 /** One in this many dropped datagrams is logged. */
 const LOG_EVERY = 1_000;
+/** With its seal and headers, a datagram of this size fits the smallest MTU in use: 576 bytes. */
+const SMALL_BYTES = 504;
+/** Maximum addresses for which the largest datagram is remembered. */
+const LARGEST_MAX = 256;
 
 export class DatagramMessageTransport implements MessageTransport {
   readonly #transport: Transport;
@@ -67,6 +71,7 @@ export class DatagramMessageTransport implements MessageTransport {
   readonly #logger: Logger;
   readonly #counters = { sent: 0, sentBytes: 0, received: 0, receivedBytes: 0, dropped: 0 };
   readonly #reasons: Record<string, number> = {};
+  #largest = new Map<Address, number>();
   #handlers: MessageHandlers | null = null;
 
   constructor(transport: Transport, cluster: string, logger: Logger) {
@@ -97,11 +102,11 @@ export class DatagramMessageTransport implements MessageTransport {
   }
 
   send(message: Message, to: Address): void {
-    this.#transport.send(this.#encode(message), to);
+    this.#transport.send(this.#encode(message, to), to);
   }
 
   probe(message: Message, to: Address): void {
-    this.#transport.probe(this.#encode(message), to);
+    this.#transport.probe(this.#encode(message, to), to);
   }
 
   /** Makes the datagram that `send` would send now, so that another process can send it. */
@@ -110,8 +115,17 @@ export class DatagramMessageTransport implements MessageTransport {
     return this.#transport.prepare?.(datagram, to) ?? datagram;
   }
 
-  #encode(message: Message): Uint8Array {
+  /** The size of the largest datagram to each address since the last call, unless it was small. */
+  takeLargest(): ReadonlyMap<Address, number> {
+    const largest = this.#largest;
+    this.#largest = new Map();
+    return largest;
+  }
+
+  #encode(message: Message, to: Address): Uint8Array {
     const datagram = datagramOf(message, this.#tag);
+    if (datagram.length > SMALL_BYTES && this.#largest.size < LARGEST_MAX)
+      this.#largest.set(to, Math.max(datagram.length, this.#largest.get(to) ?? 0));
     this.#counters.sent += 1;
     this.#counters.sentBytes += datagram.length;
     return datagram;

@@ -21,6 +21,8 @@ export const JOBS_TAG = '~jobs';
 export const ROSTER_TAG = '~roster';
 /** The addresses and failing checks of `exec`: see `services-tag.ts`. */
 export const SERVICES_TAG = '~services';
+/** A member that does not get the node's large datagrams: see `mtu-tag.ts`. */
+export const MTU_TAG = '~mtu';
 /** `leader:NAME` → the term, a space, and the leader's payload. */
 export const PAYLOAD_TAG = 'leader:';
 

@@ -32,11 +32,11 @@ export const NETWORK = {
     repeat: 'until-cleared',
     per: ['step'],
   }),
-  /** The interface in `advertise` is missing or has no address yet. */
+  /** The name in `advertise` has no usable address yet, as an interface or as a host. */
   'interface-not-ready': warning<{ interface: string; advertised: string; interfaces: string }>({
     message: ({ interface: name, advertised, interfaces }) =>
-      `the interface ${name} has no address, so others are told ${advertised}; interfaces with an address: ${interfaces === '' ? 'none' : interfaces}`,
-    advice: 'check the name of the interface in `advertise`',
+      `the interface ${name} has no address, and no host of that name has a usable one, so others are told ${advertised}; interfaces with an address: ${interfaces === '' ? 'none' : interfaces}`,
+    advice: 'check the name of the interface or host in `advertise`',
     repeat: 'until-cleared',
   }),
   /** A member answers at another address than it advertises. */
@@ -49,6 +49,29 @@ export const NETWORK = {
     message: ({ member, address, broken }) =>
       `${member} at ${address} answers other members, but no datagrams get through ${broken}`,
     advice: 'look for a firewall between the two machines',
+  }),
+  /**
+   * A path drops large datagrams and carries small ones, so elections and saves can stall. See
+   * [MTU](../guides/networking.md#firewalls-and-mtu).
+   */
+  'large-datagrams-lost': warning<{
+    member: string;
+    peer: string;
+    lostBytes: number;
+    budgetBytes: number;
+  }>({
+    message: ({ member, peer, lostBytes, budgetBytes }) =>
+      `datagrams of ${lostBytes} bytes from ${member} do not reach ${peer}, but small ones do; ${budgetBytes === 0 ? '' : `set packetBudgetBytes (--packet-budget-bytes) to ${budgetBytes} on all nodes, or `}lower the MTU of both hosts' interfaces to that of the path, and let IP fragments pass`,
+    lasts: 'while-true',
+    repeat: EACH_MINUTE,
+    stderr: 'each-minute',
+  }),
+  /** The operating system has refused to send datagrams for 2 s, with `EPERM` or `EACCES`. */
+  'send-forbidden': warning<{ to: string; error: string }>({
+    message: ({ to, error }) =>
+      `this host's firewall or security policy forbids sending to ${to} (${error}); allow outgoing UDP to all nodes`,
+    repeat: EACH_MINUTE,
+    stderr: 'each-minute',
   }),
   /** A cluster with another name sends to this node. */
   'foreign-cluster': warning<{ from: string }>({

@@ -1,5 +1,9 @@
 import type { Context } from '../context.ts';
+import { packetBytes } from '../wire/codec.ts';
 import { type Ack, Kind } from '../wire/messages.ts';
+
+/** From this length on, the head of a binary has its full size. */
+const LONG_PADDING = 256;
 
 interface Test {
   /** The member whose ack counts. */
@@ -35,6 +39,18 @@ export class LinkTests {
       asked === target ? ctx.ping(seq, target) : { kind: Kind.pingReq, ...request },
     );
     return () => void this.#open.delete(seq);
+  }
+
+  /** Like `start`, but pings `target` in a datagram of `bytes`; with 0, in a small one. */
+  startPadded(target: string, bytes: number, onWorks: () => void): () => void {
+    const ctx = this.#ctx;
+    const peer = ctx.table.get(target);
+    if (peer === undefined || !ctx.isMember) return () => {};
+    const ping = ctx.ping(ctx.nextSeq(), target);
+    this.#open.set(ping.seq, { asked: target, targetBoot: peer.update.boot, onWorks });
+    const padding = LONG_PADDING + bytes - packetBytes({ ...ping, padding: LONG_PADDING });
+    ctx.send(peer.address, padding > 0 ? { ...ping, padding } : ping);
+    return () => void this.#open.delete(ping.seq);
   }
 
   /** @returns Whether the ack answers a test. */

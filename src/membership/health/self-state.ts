@@ -19,6 +19,10 @@ export class SelfMonitor {
   readonly #ctx: Context;
   readonly #join: Pick<Join, 'silent'>;
   #state: SelfState = 'joining';
+  /** When sending was last known to fail, since the link went down. */
+  #linkDownUs = -Infinity;
+  /** The link went down again, with no ack since the last time. */
+  #isRelapse = false;
 
   /** Reasons for the present state. */
   get reasons(): readonly string[] {
@@ -38,6 +42,10 @@ export class SelfMonitor {
   judge(): void {
     const before = this.#state;
     if (before === 'joined' && this.#isWell) return; // the usual case
+    if (this.#ctx.unreachable.size > 0 && this.#isLinkDown()) {
+      if (before !== 'isolated') this.#isRelapse = !this.#hasAckSinceLinkDown();
+      this.#linkDownUs = this.#ctx.nowUs;
+    }
     const [state, reasons] = this.#now();
     if (state === before) return;
     this.#state = state;
@@ -104,7 +112,9 @@ export class SelfMonitor {
     if (running > 1 && this.#isLinkDown())
       return [
         'isolated',
-        [`the operating system cannot send to ${this.#ctx.unreachable.size} addresses of members`],
+        [
+          `the operating system cannot send to ${this.#ctx.unreachable.size || 'the'} addresses of members`,
+        ],
       ];
     if (failed > running && !this.#isWithMostVoters())
       return [
@@ -149,10 +159,17 @@ export class SelfMonitor {
    */
   #isLinkDown(): boolean {
     const { unreachable, unreachableUs, nowUs, config, table } = this.#ctx;
+    // Behind a firewall that only forbids sending, members are still heard. Only an ack is proof.
+    const isRecent = nowUs - this.#linkDownUs < config.pauseToleranceUs;
+    if (this.#isRelapse && isRecent && !this.#hasAckSinceLinkDown()) return true;
     if (nowUs - unreachableUs < config.directTimeoutMinUs) return false;
     let members = 0;
     for (const peer of table.active) if (unreachable.has(peer.address)) members += 1;
     return members >= Math.min(UNREACHABLE_MIN, table.active.length);
+  }
+
+  #hasAckSinceLinkDown(): boolean {
+    return this.#ctx.table.active.some((peer) => peer.lastAckUs >= this.#linkDownUs);
   }
 }
 

@@ -67,6 +67,14 @@ const buckets: WireType<Bytes> = {
   bytesOf: (value) => binaryBytes(value.length),
 };
 
+/** A number of zero bytes. */
+const padding: WireType<number | undefined> = {
+  label: 'binary',
+  write: (length = 0) => new Uint8Array(length),
+  read: (plain) => (plain instanceof Uint8Array ? plain.length : undefined),
+  bytesOf: (length = 0) => binaryBytes(length),
+};
+
 const optionalUpdates = optional(updateList, [], (list) => list.length === 0);
 const updates = field(optionalUpdates, 'news about members, as much as fits');
 const voters = optional(orNull(line), null);
@@ -90,6 +98,7 @@ const PING = new MessageTable('Asks a member whether it runs.', {
     optional(flag, false),
     'the sender does not know the version of the target, which then puts an update about itself into its ack',
   ),
+  padding: field(optional(padding, undefined), 'ignored; tests whether a large datagram arrives'),
 });
 const ACK = new MessageTable('Answers a ping, a ping-req or a leave.', {
   updates,
@@ -204,7 +213,7 @@ type Fields<K extends keyof typeof MEMBERSHIP_TABLES> = ValuesOf<
   (typeof MEMBERSHIP_TABLES)[K]['fields']
 >;
 type Message<K extends keyof typeof MEMBERSHIP_TABLES> = { readonly kind: K } & Header & Fields<K>;
-export type Ping = Message<typeof Kind.ping>;
+export type Ping = Omit<Message<typeof Kind.ping>, 'padding'> & { readonly padding?: number };
 export type Ack = Message<typeof Kind.ack>;
 export type PingReq = Message<typeof Kind.pingReq>;
 export type Nack = Message<typeof Kind.nack>;

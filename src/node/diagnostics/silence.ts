@@ -1,4 +1,5 @@
 import { LOCAL_NETWORK } from '../../common/address.ts';
+import { ms } from '../../common/clocks.ts';
 import { FIRST_VOTERS_MS, replicasOf } from '../../common/replicas.ts';
 import type { SelfState } from '../../membership/host.ts';
 import type { NodeDriver } from '../driver.ts';
@@ -67,20 +68,17 @@ export function warnOfSilence(driver: NodeDriver, names: SeedNames, cacheMs: () 
     const [before, received] = [{ ...wire.counters }, driver.received];
     const grown = (counter: string): number =>
       (wire.counters[counter] ?? 0) - (before[counter] ?? 0);
+    const sinceMs = ms(driver.runtime.elapsedUs());
     const warn = (): void => {
-      const cannotSend = grown('sendFailed.unreachable') > 0;
+      const whyUnsent = driver.sendFailures.causeSince(sinceMs);
       if (state === 'alone') {
         const unknown = names.unresolved().filter((name) => name !== LOCAL_NETWORK);
         const hint =
           unknown.length > 0
             ? `these names cannot be looked up: ${unknown.join(', ')}`
-            : cannotSend
-              ? 'this host has no route to them'
-              : seeds.join() === LOCAL_NETWORK
-                ? NOBODY_HERE
-                : UNREACHED;
+            : (whyUnsent ?? (seeds.join() === LOCAL_NETWORK ? NOBODY_HERE : UNREACHED));
         events.warn('silent-seeds', { seeds: seeds.join(', '), hint });
-      } else if (grown('received') === 0 && driver.received === received && !cannotSend) {
+      } else if (grown('received') === 0 && driver.received === received && whyUnsent === null) {
         events.warn('nothing-received', {
           hint: 'this node sends datagrams but receives none: all others have stopped, or a firewall drops incoming UDP datagrams',
         });
