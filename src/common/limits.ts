@@ -1,8 +1,8 @@
 /**
- * The largest datagram that a node sends by default, in bytes. It fits into one packet on nearly
- * every network.
+ * The largest datagram that a node sends by default, in bytes. With the headers of IPv6 and UDP it
+ * has 1,280 bytes, which every IPv6 path and nearly every tunnel carries.
  */
-export const PACKET_BUDGET_BYTES = 1_400;
+export const PACKET_BUDGET_BYTES = 1_232;
 /** The largest datagram that a node accepts, in bytes. */
 export const DATAGRAM_MAX = 2_048;
 /**
