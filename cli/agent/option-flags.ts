@@ -30,7 +30,10 @@ export const NODE_FLAGS = {
   multiProcess: toggle(
     "share this machine's name, port and vote with processes that set the option multiProcess",
   ),
-  bind: text('HOST:PORT', 'where to listen; port 0 lets the system choose (default: 0.0.0.0:7946)'),
+  bind: text(
+    'HOST:PORT',
+    'where to listen; port 0 lets the system choose (default: :7946, which is all IPv4 addresses, and IPv6 if needed)',
+  ),
   advertise: text(
     'ADDRESS',
     'the address that other nodes send to: HOST:PORT, or an interface such as eth0 or eth0:7946 (default: the address that reaches the seeds)',
@@ -130,7 +133,7 @@ export const NODE_FLAGS = {
     'N',
     'a member that is silent for less time than this is never declared failed',
   ),
-  packetBudgetBytes: number('N', 'largest UDP payload sent: 1100 to 2048 (default: 1400)'),
+  packetBudgetBytes: number('N', 'largest UDP payload sent: 1100 to 2048 (default: 1232)'),
   receiveBufferBytes: number('N', 'UDP receive buffer to ask the system for (default: 2 MiB)'),
 };
 

@@ -61,8 +61,7 @@ function readValue(command: Command, option: Option, label: string, text: string
   const address = checked(label, name === 'http' ? withoutUrl(bare(text)) : bare(text));
   if (asksAgent) return [bracketed(address).replace(/^:?(?=[0-9]{1,5}$)/, '127.0.0.1:')];
   if (name === 'http') return [numericOf(address, HTTP_PORT)];
-  if (name === 'bind')
-    return [numericOf(address.replace(/^:?(?=[0-9]{1,5}$)/, '0.0.0.0:'), GOSSIP_PORT)];
+  if (name === 'bind') return [numericOf(address.replace(/^:?(?=[0-9]{1,5}$)/, ':'), GOSSIP_PORT)];
   const bind = bare(String(command.getOptionValue('bind') ?? ''));
   const port = /^(?:\[.*\]:|[^:]*:)?([0-9]+)$/.exec(bind)?.[1];
   return [numericOf(address, Number(port ?? GOSSIP_PORT))];

@@ -55,7 +55,7 @@ export const PAGES: Readonly<Record<string, HelpPage>> = {
     ],
     common: {
       ...NODE_FLAGS,
-      '--bind': 'where to listen for UDP (default: 0.0.0.0:7946)',
+      '--bind': 'where to listen for UDP (default: port 7946)',
       '--election': 'be a candidate for this election (default: leader)',
       '--role': 'candidate (default), witness (only votes) or observer',
       '--preset': 'timings: fast, loopback, lan (default), edge or wan',

@@ -12,8 +12,7 @@ export interface VisitFlags {
 export const wantsVisit = ({ join, discover }: VisitFlags): boolean =>
   join !== undefined || discover !== undefined;
 
-export const bindOf = ({ bind, join }: VisitFlags): string =>
-  bind ?? (join?.[0]?.includes('[') === true ? '[::]:0' : '0.0.0.0:0');
+export const bindOf = ({ bind }: VisitFlags): string => bind ?? ':0';
 
 /** The start of a quoted command that can join too. */
 const JOINING_COMMAND = /`bellwether (?:status|history|schedule \w+)/g;

@@ -36,7 +36,8 @@ export interface NodeOptions extends DeprecatedOptions {
   readonly machine?: string;
   /**
    * The address and port to listen on, as `host:port` with a numeric host. With port 0, the system
-   * chooses the port. `[::]:7946` takes both IPv6 and IPv4. Default: `0.0.0.0:7946`.
+   * chooses the port. `[::]:7946` takes both IPv6 and IPv4. Without a host, the node listens on
+   * all IPv4 addresses, and on IPv6 too if a seed or this host has nothing else. Default: `:7946`.
    */
   readonly bind?: string;
   /**
@@ -48,8 +49,8 @@ export interface NodeOptions extends DeprecatedOptions {
    */
   readonly multiProcess?: boolean;
   /**
-   * The address to which other nodes send: `host:port` with a numeric host, or an interface, such
-   * as `eth0` or `eth0:7946`. With an interface, the node notices when its address changes.
+   * The address to which other nodes send: `host:port`, or an interface, such as `eth0` or
+   * `eth0:7946`. With a host name or an interface, the node notices when its address changes.
    *
    * Default: the address in `bind`. If that is a wildcard, it is the address from which this host
    * reaches the seeds, also after it has changed.
@@ -202,7 +203,7 @@ export interface NodeOptions extends DeprecatedOptions {
    * A member that is silent for less than this is never declared failed. Default: from the preset.
    */
   readonly pauseToleranceMs?: number;
-  /** The largest UDP payload that this node sends, in bytes: 1,100 to 2,048. Default: 1,400. */
+  /** The largest UDP payload that this node sends, in bytes: 1,100 to 2,048. Default: 1,232. */
   readonly packetBudgetBytes?: number;
   /** The size of the UDP receive buffer to ask the system for, in bytes. Default: 2 MiB. */
   readonly receiveBufferBytes?: number;
@@ -252,8 +253,8 @@ export interface NodeSettings {
   readonly machine?: number | undefined;
   readonly bind: Address;
   /**
-   * An address, or an interface with or without a port. Null: the bound address, or another one of
-   * this host if that is a wildcard.
+   * An address, or the name of an interface or host with or without a port. Null: the bound
+   * address, or another one of this host if that is a wildcard.
    */
   readonly advertise: string | null;
   /** The interface of link-local addresses, if the options name one. */

@@ -49,7 +49,7 @@ const SEED = /^(?:\[[0-9a-fA-F:.]+\]|[A-Za-z0-9](?:[A-Za-z0-9._-]*[A-Za-z0-9])?\
 const SERVICE = /^_[A-Za-z0-9-]+\._[A-Za-z0-9-]+(?:\.[A-Za-z0-9_-]+)+\.?$/;
 
 /**
- * The name of a network interface, with or without a port. It has to contain more than digits and
+ * The name of an interface or host, with or without a port. It has to contain more than digits and
  * dots, so that a mistyped IPv4 address is not taken for one.
  */
 const INTERFACE = /^(?![0-9.]+(?::|$))[^\s:/[\]]+(?: [^\s:/[\]]+)*(?::([0-9]{1,5}))?$/;
@@ -61,6 +61,9 @@ const RENEWAL_MIN_MS = 20;
 const isPort = (port: string): boolean => Number(port) >= 1 && Number(port) <= 65_535;
 
 const addressOf = (at: string): Address | null => parseAddress(splitZone(at).text);
+
+/** `:7946` begins with all IPv4 addresses. */
+const withHost = (bind: string): string => bind.replace(/^:(?=[0-9]+$)/, '0.0.0.0:');
 
 const name = all(text, printable);
 const count = (least: number, most: number): Rule => all(number, whole(least, most));
@@ -82,7 +85,7 @@ const list = (item: Rule, most: number, what = 'entries'): Rule =>
 const bind = all(
   text,
   rule(
-    (at: string) => addressOf(at) !== null,
+    (at: string) => addressOf(withHost(at)) !== null,
     'must be HOST:PORT with a numeric address, such as 0.0.0.0:7946 or [::]:7946',
   ),
 );
@@ -104,7 +107,7 @@ const advertise = all(text, (at) => {
   const match = INTERFACE.exec(at as string);
   if (match !== null && isPort(match[1] ?? '1')) return null;
   return {
-    wrong: 'must be HOST:PORT with a numeric address, or an interface such as eth0 or eth0:7946',
+    wrong: 'must be HOST:PORT, or an interface such as eth0 or eth0:7946',
   };
 });
 
@@ -228,7 +231,7 @@ export function checkOptions(
   }
   const { bind = '0.0.0.0:7946', advertise } = options;
   return {
-    bind: addressOf(bind)!,
+    bind: addressOf(withHost(bind))!,
     advertise: advertise === undefined ? null : (addressOf(advertise) ?? advertise),
     zone: zonesOf(options)[0] ?? null,
   };
@@ -336,7 +339,7 @@ function crossRules(
     );
   const { voters = [], role } = options;
   problems.push(...zoneRules(options, label), ...replicaRules(options, label));
-  const bind = options.bind === undefined ? null : parseAddress(options.bind);
+  const bind = options.bind === undefined ? null : parseAddress(withHost(options.bind));
   if (options.multiProcess === true && bind !== null && portOf(bind) === 0)
     problems.push(
       `${label('multiProcess')} needs a fixed port in ${label('bind')}, because the port decides which process votes; it is "${options.bind}"`,

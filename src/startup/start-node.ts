@@ -15,6 +15,7 @@ import { type SiblingHooks, startSibling } from './multi-process/sibling.ts';
 import { Succession } from './multi-process/succession.ts';
 import { stateFilesOf } from '../platform/storage/state-files.ts';
 import { createRuntime } from '../platform/runtime.ts';
+import { IPv6Fallback } from '../platform/network/ipv6-fallback.ts';
 import { OwnAddress } from '../platform/network/own-address.ts';
 import { createUdpTransport } from '../platform/network/udp-socket.ts';
 import { openStateDirectory } from './open-state-directory.ts';
@@ -119,7 +120,10 @@ async function startOne(
       ? null
       : await openStateDirectory(options.stateDir, settings, logger);
   const zones = new Zones(settings.zone ?? null);
-  const unsealed = withAfterLeave(transportOf(settings, zones), hooks?.afterLeave);
+  const socket = transportOf(settings, zones);
+  const hasHost = options.bind !== undefined && !options.bind.startsWith(':');
+  const ipv6 = hasHost ? null : new IPv6Fallback(socket, settings.receiveBufferBytes, zones);
+  const unsealed = withAfterLeave(ipv6?.transport ?? socket, hooks?.afterLeave);
   const transport = keys === null ? unsealed : keys.seal(unsealed, options.sealing ?? 'require');
   const wire = new DatagramMessageTransport(transport, settings.cluster, logger);
   // `restoreState` fills in this copy, before the election reads it.
@@ -137,8 +141,8 @@ async function startOne(
   const isDiscovering =
     options.discover ??
     (keys !== null && (options.seeds ?? []).length === 0 && !isLoopback(settings.bind));
-  const ownAddress = new OwnAddress(settings, seeds, zones, logger);
-  const discovery = isDiscovering ? new Discovery(settings, seeds, zones, node) : null;
+  const ownAddress = new OwnAddress(settings, seeds, zones, logger, ipv6);
+  const discovery = isDiscovering ? new Discovery(ownAddress.settings, seeds, zones, node) : null;
   node.driver.originOf = (address) => seeds.originOf(address);
   const lookUp: LookUp | null =
     (options.seeds ?? []).length === 0
@@ -159,9 +163,13 @@ async function startOne(
       Object.assign(election, await restoreState(node, directory, options.stateDir!));
     return address;
   };
-  node.events.on('closed', () => seeds.close());
-  await node.open(addresses, names, onBound).catch((error: unknown) => {
+  const endLookUps = (): void => {
     seeds.close();
+    ownAddress.close();
+  };
+  node.events.on('closed', endLookUps);
+  await node.open(addresses, names, onBound).catch((error: unknown) => {
+    endLookUps();
     throw error;
   });
   if (directory !== null) await refuseIfReplaced(node, directory, options.stateDir!);

@@ -56,7 +56,7 @@ describe('flags as people type them', () => {
     [['--bind', 'localhost:7001'], { bind: '127.0.0.1:7001' }],
     [['--bind', '10.0.0.5'], { bind: '10.0.0.5:7946' }],
     [['--bind', '::'], { bind: '[::]:7946' }],
-    [['--bind', ':7001'], { bind: '0.0.0.0:7001' }],
+    [['--bind', ':7001'], { bind: ':7001' }],
     [['--bind', '7001', '--advertise', '10.0.0.5'], { advertise: '10.0.0.5:7001' }],
     [['--advertise', 'eth0'], { advertise: 'eth0' }],
     [['--role', 'candidate,voter'], { role: 'candidate' }],

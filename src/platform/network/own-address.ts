@@ -10,10 +10,13 @@ import {
   portOf,
   withPort,
 } from '../../common/address.ts';
+import { messageOf } from '../../common/call-safely.ts';
 import type { Logger } from '../../common/logger.ts';
 import type { LocalNode } from '../../node/local-node.ts';
 import type { NodeSettings } from '../../options/options.ts';
+import { AdvertisedName } from './advertised-name.ts';
 import { FloatingAddresses } from './floating-addresses.ts';
+import type { IPv6Fallback } from './ipv6-fallback.ts';
 import type { Seeds } from './seeds.ts';
 import { sourceAddress } from './source-address.ts';
 import type { Zones } from '../../transport/zones.ts';
@@ -41,41 +44,58 @@ const ANYWHERE: readonly Address[] = ['192.0.2.1:9', '[2001:db8::1]:9'];
  * containers, and have the same value on every host.
  */
 export class OwnAddress {
-  readonly #settings: Pick<NodeSettings, 'bind' | 'advertise'>;
-  readonly #seeds: Pick<Seeds, 'addresses' | 'unresolved'>;
+  /** The settings in effect: `bind` includes the IPv6 fallback, and `advertise` no host name. */
+  readonly settings: Pick<NodeSettings, 'bind' | 'advertise' | 'zone' | 'cluster'>;
+  readonly #ipv6: IPv6Fallback | null;
+  readonly #seeds: Pick<Seeds, 'addresses' | 'unresolved' | 'complete'>;
   readonly #zones: Zones;
   readonly #logger: Logger;
   readonly #floating = new FloatingAddresses();
   /** The address that the user gave; null if it is chosen. */
   readonly #fixed: Address | null;
-  /** The interface whose address is advertised; null: any. */
-  readonly #interface: string | null = null;
+  /** The interface or host whose address is advertised; null: any. */
+  readonly #named: AdvertisedName | null;
+  #hasWarnedOfIPv6 = false;
   #port = 0;
   #present: Address | null = null;
   #isInterfaceMissing = false;
 
   constructor(
-    settings: Pick<NodeSettings, 'bind' | 'advertise'>,
-    seeds: Pick<Seeds, 'addresses' | 'unresolved'>,
+    settings: NodeSettings,
+    seeds: Pick<Seeds, 'addresses' | 'unresolved' | 'complete'>,
     zones: Zones,
     logger: Logger,
+    ipv6: IPv6Fallback | null,
   ) {
     const { bind, advertise } = settings;
-    this.#settings = settings;
+    this.#ipv6 = ipv6;
     this.#seeds = seeds;
     this.#zones = zones;
     this.#logger = logger;
     this.#fixed =
       advertise === null ? (isUnspecified(bind) ? null : bind) : parseAddress(advertise);
-    if (advertise === null || this.#fixed !== null) return;
-    const [name, port] = advertise.split(':');
-    this.#interface = name!;
-    this.#port = Number(port ?? 0);
+    const named = advertise === null || this.#fixed !== null ? null : new AdvertisedName(advertise);
+    this.#named = named;
+    if (named !== null) this.#port = Number(advertise!.split(':')[1] ?? 0);
+    this.settings = {
+      ...settings,
+      get bind(): Address {
+        return ipv6?.isOpen === true ? `[::]:${portOf(bind)}` : bind;
+      },
+      get advertise(): string | null {
+        return named !== null && named.addresses.length > 0 ? null : advertise;
+      },
+    };
+  }
+
+  /** Ends a look-up that still waits for a name server, which would delay the exit. */
+  close(): void {
+    this.#named?.close();
   }
 
   /** @param bound The address and port to which the socket is bound. */
   async find(bound: Address): Promise<Address> {
-    if (this.#fixed !== null) return portOf(this.#fixed) === 0 ? bound : this.#fixed;
+    if (this.#fixed !== null && portOf(this.#fixed) === 0) return bound;
     this.#port ||= portOf(bound);
     this.#present = (await this.#choose([])) ?? `127.0.0.1:${this.#port}`;
     return this.#present;
@@ -83,7 +103,7 @@ export class OwnAddress {
 
   /** Tells the node and its seeds when the address has changed, until the node is closed. */
   follow(node: LocalNode): void {
-    if (this.#fixed !== null) return;
+    if (this.#fixed !== null && this.#ipv6 === null) return;
     const check = async (): Promise<void> => {
       // Includes failed members, because a short failure must not change the address.
       const all = node.members();
@@ -139,10 +159,10 @@ export class OwnAddress {
   #warnOfInterface(node: LocalNode): void {
     if (!this.#isInterfaceMissing) return node.events.clearWarning('interface-not-ready');
     const interfaces = Object.keys(networkInterfaces())
-      .filter((name) => this.#addressesOf(name).length > 0)
+      .filter((name) => this.#sorted(this.#addressesOf(name)).length > 0)
       .join(', ');
     node.events.warn('interface-not-ready', {
-      interface: this.#interface!,
+      interface: this.#named!.name,
       advertised: this.#present!,
       interfaces,
     });
@@ -150,13 +170,54 @@ export class OwnAddress {
 
   /** Chooses an address to advertise; null if this host has none that others could use. */
   async #choose(members: readonly Address[]): Promise<Address | null> {
-    const named = this.#interface === null ? [] : this.#addressesOf(this.#interface);
-    this.#isInterfaceMissing = this.#interface !== null && named.length === 0;
+    const given = await this.#given();
+    await this.#adjustIPv6(given, members);
+    if (this.#fixed !== null) return this.#fixed;
+    const named = this.#sorted(given);
+    this.#isInterfaceMissing = this.#named !== null && named.length === 0;
     if (named.length > 0) return this.#best(named);
     const routed = await this.#routedTo([...this.#seeds.addresses, ...members]);
     if (routed !== null) return routed;
-    const any = this.#best(this.#addressesOf(null));
+    const any = this.#best(this.#sorted(this.#addressesOf(null)));
     return any === this.#present ? any : ((await this.#routedTo(ANYWHERE)) ?? any);
+  }
+
+  /** The addresses that the options stand for now. */
+  async #given(): Promise<readonly Address[]> {
+    if (this.#named === null) return this.#fixed === null ? [] : [this.#fixed];
+    await this.#named.refresh();
+    const { name, addresses } = this.#named;
+    return [...this.#addressesOf(name), ...addresses.map((one) => withPort(one, this.#port))];
+  }
+
+  async #adjustIPv6(given: readonly Address[], members: readonly Address[]): Promise<void> {
+    const ipv6 = this.#ipv6;
+    if (ipv6 === null || (ipv6.isOpen && members.some(isIPv6))) return;
+    if (!(await this.#needsIPv6(given))) return ipv6.close();
+    await ipv6.open().catch((error: unknown) => {
+      if (!this.#hasWarnedOfIPv6)
+        this.#logger.warn({}, `this node needs IPv6, but ${messageOf(error)}; trying again`);
+      this.#hasWarnedOfIPv6 = true;
+    });
+  }
+
+  /** Whether IPv4 cannot serve the advertised address, or a seed, or without seeds this host. */
+  async #needsIPv6(given: readonly Address[]): Promise<boolean> {
+    if (hasOnlyIPv6(given)) return true;
+    const hasRoute = async (to: Address): Promise<boolean> =>
+      (await sourceAddress(to, this.#zones)) !== null;
+    const seeds = this.#seeds.complete;
+    for (const addresses of seeds.filter((all) => all.some(isIPv6)).slice(0, TARGETS_MAX)) {
+      const ipv4 = addresses.find((address) => !isIPv6(address));
+      if (ipv4 === undefined) return true;
+      if (!(await hasRoute(ipv4)) && (await hasRoute(addresses.find(isIPv6)!))) return true;
+    }
+    if (!seeds.flat().every(isLoopback)) return false;
+    try {
+      return hasOnlyIPv6(this.#addressesOf(null));
+    } catch {
+      return false; // a sandbox may hide the interfaces
+    }
   }
 
   /** The address from which packets to these targets leave. */
@@ -214,16 +275,22 @@ export class OwnAddress {
     const addresses = infos.map(({ address, family }) =>
       parseAddress(family === 'IPv6' ? `[${address}]:${this.#port}` : `${address}:${this.#port}`),
     );
-    return this.#sorted(addresses.filter((address) => address !== null));
+    return addresses.filter((address) => address !== null);
   }
 
   /** Sorts addresses, best first, and leaves out those that the bound socket cannot use. */
   #sorted(addresses: readonly Address[]): readonly Address[] {
     return addresses
-      .filter((address) => familyOf(this.#settings.bind) === 6 || familyOf(address) === 4)
+      .filter((address) => familyOf(this.settings.bind) === 6 || familyOf(address) === 4)
       .sort((a, b) => rank(a) - rank(b));
   }
 }
+
+const isIPv6 = (address: Address): boolean => familyOf(address) === 6;
+
+/** A link-local address does not count: an interface has one also while it waits for DHCP. */
+const hasOnlyIPv6 = (addresses: readonly Address[]): boolean =>
+  addresses.every(isIPv6) && !addresses.every(isLinkLocal);
 
 const infosOf = (interfaces: ReturnType<typeof networkInterfaces>): NetworkInterfaceInfo[] =>
   Object.values(interfaces).flatMap((infos = []) => infos);

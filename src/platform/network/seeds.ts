@@ -85,6 +85,13 @@ export class Seeds {
     return [...present, ...former.slice(0, places)];
   }
 
+  /** The addresses of each given seed, unless a part of its last look-up has failed. */
+  get complete(): readonly (readonly Address[])[] {
+    return this.#given
+      .filter((seed) => !this.#failures.has(seed))
+      .map((seed) => this.#resolved.get(seed) ?? [numeric(seed) ?? []].flat());
+  }
+
   /** Seeds whose names have never had an address. */
   get unresolved(): readonly string[] {
     const names = this.#given.filter((seed) => numeric(seed) === null && !this.#resolved.has(seed));

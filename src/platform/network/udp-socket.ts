@@ -30,6 +30,8 @@ export interface UdpOptions {
    * The interface for link-local addresses. Null: use the one from which each address was heard.
    */
   readonly zone?: string | null;
+  /** With `[::]`, leaves IPv4 to another socket. */
+  readonly ipv6Only?: boolean;
   /** Null: `RECEIVE_BUFFER_BYTES`. */
   readonly receiveBufferBytes?: number | null;
 }
@@ -71,7 +73,7 @@ export function createUdpTransport(
     async open(given: TransportHandlers): Promise<TransportInfo> {
       const opening = createSocket({
         type: family === 6 ? 'udp6' : 'udp4',
-        ipv6Only: false,
+        ipv6Only: options.ipv6Only ?? false,
         lookup: numericLookup,
       });
       await new Promise<void>((resolve, reject) => {

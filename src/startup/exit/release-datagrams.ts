@@ -1,4 +1,4 @@
-import { familyOf, hostOf } from '../../common/address.ts';
+import { familyOf, hostOf, isUnspecified } from '../../common/address.ts';
 import { ms } from '../../common/clocks.ts';
 import type { LocalNode } from '../../node/local-node.ts';
 import type { DatagramMessageTransport } from '../../transport/message-transport.ts';
@@ -33,10 +33,13 @@ export function updateReleaseDatagrams(
   { wire, zones, drainMs, keep }: Options,
 ): void {
   const { driver } = node;
-  const { bind, election } = driver.settings;
+  const { election } = driver.settings;
   let covered = '';
   const update = (messages = driver.election.releaseMessages(drainMs)): void => {
     covered = JSON.stringify(messages);
+    const isWidened =
+      isUnspecified(driver.settings.bind) && messages.some(({ to }) => familyOf(to) === 6);
+    const bind = isWidened ? '[::]:0' : driver.settings.bind; // see `IPv6Fallback`
     const datagrams = messages.map(({ to, message }) => ({
       ...endpointOf(familyOf(bind), to, zones),
       bytes: Buffer.from(wire.prepare(message, to)).toString('base64'),
