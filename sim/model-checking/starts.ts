@@ -44,6 +44,11 @@ interface Start extends Partial<CoreOptions> {
 /** Where explorations begin. Each start is close to something that may go wrong. */
 export const STARTS = {
   'in-office': { words: 'a leads, and b is ready to follow', way: office },
+  'standby-dozes': {
+    words: 'a leads, and b has renewed its sessions only rarely for a while',
+    way: [...office, ...office],
+    mayDoze: true,
+  },
   'one-voter-decides': {
     words: 'a leads with the vote of c, and cannot reach b',
     way: apart,
@@ -180,6 +185,7 @@ export function begin(name: ElectionStart, mishaps: number): { cores: Cores; wor
     withCeiling: '',
     removed: 'a',
     areReplicas: false,
+    mayDoze: false,
     ...options,
   });
   const nodes: number[] = [];

@@ -6,6 +6,8 @@ import type { PersistentState, ShutdownState } from './persistence.ts';
 export const NAMES_MAX = 65_536;
 /** The same while a voter runs release 0.2. */
 export const NAMES_MAX_OF_0_2 = 4_096;
+/** A node that holds nothing renews its sessions once in this many R (session.S13). */
+export const DOZE_RENEWALS = 16;
 
 /** The settings of the election. Times are in microseconds. */
 export interface ElectionConfig {
@@ -27,6 +29,8 @@ export interface ElectionConfig {
   readonly packetBudget: number;
   /** How long a node's answer may wait for states to travel with (link.K12). Default: 5 ms. */
   readonly piggybackUs?: number;
+  /** The model checker lowers this; 0: the node never dozes. Default: `DOZE_RENEWALS`. */
+  readonly dozeRenewals?: number;
   /** Tests lower this. Default: `NAMES_MAX`. */
   readonly namesMax?: number;
   /** Only tests set it. `namesAtOnce` says what counts. */

@@ -322,6 +322,8 @@ function mayChangeQuorum(
   election: Election,
   membership: Cores['membership'],
 ): boolean {
+  // This node has moved or was suspected, so the voters may have called it in vain (voter.V9).
+  if (after.name === membership.self.name && before?.tags === after.tags) return true;
   if (before?.state === after.state && before.boot === after.boot) return false;
   return election.configuration.voters.includes(after.name) || membership.suspects(after.name);
 }

@@ -15,6 +15,7 @@ import { PARTITION_SCRIPTS } from './election/partitions.ts';
 import { MACHINE_SCRIPTS } from './election/machines.ts';
 import { PREDECESSOR_SCRIPTS } from './election/predecessors.ts';
 import { RECORD_SCRIPTS } from './election/records.ts';
+import { DOZING_SCRIPTS } from './election/dozing.ts';
 import { FORCED_LIST_SCRIPTS } from './election/forced-lists.ts';
 import { REPLICA_SCRIPTS } from './election/replicas.ts';
 import { RESTART_SCRIPTS } from './election/restarts.ts';
@@ -38,6 +39,7 @@ export const DIRECTED: readonly Directed[] = [
   ...MACHINE_SCRIPTS,
   ...VOTER_SCRIPTS,
   ...REPLICA_SCRIPTS,
+  ...DOZING_SCRIPTS,
   ...FORCED_LIST_SCRIPTS,
   ...NUMBER_SCRIPTS,
   ...LEADER_CLOCK_SCRIPTS,

@@ -8,7 +8,8 @@ it('a state with a role of a later release costs no other state, and no lease', 
   world.network = (flight) => {
     if (flight.message.type !== 'packet') return at(1);
     const fields = encodeElection(flight.message);
-    fields.at(-1).unshift(['later', 99, 0, 0]);
+    fields.findLast(Array.isArray).unshift(['later', 99, 0, 0]);
+    if (flight.message.dozeMs === 0) fields.push(0);
     fields.push('a later field');
     const message = decodeElection(fields);
     expect(message).toEqual(flight.message);

@@ -1,6 +1,7 @@
 import type { Mutant } from '../../sim/harness/mutant.ts';
 import { DISK_BUGS } from './disks.ts';
 import { DOUBT_BUGS } from './doubts.ts';
+import { DOZING_BUGS } from './dozing.ts';
 import { DURABILITY_BUGS } from './durability.ts';
 import { ELECTION_BUGS } from './election.ts';
 import { FORCED_LIST_BUGS } from './forced-lists.ts';
@@ -27,6 +28,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...DURABILITY_BUGS,
   ...DISK_BUGS,
   ...DOUBT_BUGS,
+  ...DOZING_BUGS,
   ...MIXED_LEASE_BUGS,
   ...PREDECESSOR_BUGS,
   ...REPLICA_BUGS,

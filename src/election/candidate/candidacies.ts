@@ -78,6 +78,11 @@ export class Candidacies {
     return this.#candidacies.size === this.#idle.size;
   }
 
+  get hasGrants(): boolean {
+    for (const candidacy of this.#candidacies.values()) if (candidacy.hasGrants) return true;
+    return false;
+  }
+
   of(name: string): Candidacy | null {
     return this.#candidacies.get(name) ?? null;
   }

@@ -249,6 +249,11 @@ export class Candidacy {
     for (const { voter, grant } of this.#votes.values()) if (grant > 0) this.release(voter);
   }
 
+  get hasGrants(): boolean {
+    for (const { grant } of this.#votes.values()) if (grant > 0) return true;
+    return this.leads;
+  }
+
   isHeldAt(voter: string): boolean {
     const vote = this.#votes.get(voter);
     return vote !== undefined && this.#isHold(vote);

@@ -4,7 +4,7 @@ import type { Snapshot } from '../snapshot.ts';
 /** A resting node polls each voter once in this many R. */
 const POLL_PERIOD = 16;
 /** A voter that has not answered a poll after this many R is out of reach. */
-const TIMEOUT = 1.5;
+export const TIMEOUT = 1.5;
 
 /**
  * When a node without names polls one voter, in place of keeping a session with it (session.S9).

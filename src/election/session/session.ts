@@ -5,6 +5,7 @@ import { type ElectionConfig, reliedOnUs, safeDurationUs } from '../settings.ts'
 import { Link, type Urgency } from './link.ts';
 import {
   CAPABILITIES,
+  Capability,
   type Body,
   type ElectionBody,
   type NodeState,
@@ -13,6 +14,7 @@ import {
   type SeenStamp,
   type VoterState,
 } from '../messages.ts';
+import { Doze } from './doze.ts';
 import { drawId } from './offers.ts';
 import { IdlePolling } from './idle-polling.ts';
 
@@ -42,6 +44,7 @@ export class Session {
   /** The latest generation of each voter, as told in this session. */
   readonly starts = new Map<string, number>();
   readonly #options: Options;
+  readonly #doze: Doze;
   #link: Link<NodeState> | null = null;
   #id = 0;
   #nonce: number;
@@ -73,6 +76,7 @@ export class Session {
   constructor(options: Options) {
     this.#options = options;
     this.#nonce = drawId(options.random);
+    this.#doze = new Doze(options.config);
     this.idlePolling = new IdlePolling(options.config.renewUs);
   }
 
@@ -98,12 +102,18 @@ export class Session {
     return Math.max(
       this.#heardUs + 2 * this.#options.config.renewUs,
       this.idlePolling.reachableUntilUs,
+      this.#doze.reachableUntilUs,
     );
   }
 
   /** Until when this node relies on the session, on the leader's clock. */
   get untilUs(): number {
     return this.#untilUs;
+  }
+
+  /** When this node gives the session up, on the leader's clock. */
+  get openUntilUs(): number {
+    return Math.max(this.#untilUs, this.#doze.keptUntilUs);
   }
 
   /** Like `untilUs`, but counts only answers under the present configuration (config.L1). */
@@ -170,6 +180,22 @@ export class Session {
     this.#mustSend = true;
   }
 
+  allowDoze(isAllowed: boolean): void {
+    this.#doze.isAllowed = isAllowed;
+    if (!isAllowed && this.#doze.isOn) this.sendNow();
+  }
+
+  /** In a rest or a doze, asks the voter now, unless it has answered after `sinceUs`. */
+  poll(sinceUs: number, now: Now): void {
+    this.idlePolling.poll(sinceUs, now);
+    if (this.#doze.isOn && this.#heardUs <= sinceUs && !this.isAwaitingAnswer) this.sendNow();
+  }
+
+  isPolling(now: Now): boolean {
+    if (!this.#doze.isOn) return this.idlePolling.isPolling(now);
+    return (this.#mustSend || this.isAwaitingAnswer) && now.elapsedUs < this.reachableUntilUs;
+  }
+
   /** Says hello with the next `flush`, because the voter was just found or started again. */
   helloNow(): void {
     this.#resetHello();
@@ -224,8 +250,12 @@ export class Session {
       budget: () => config.packetBudget,
       stateOf,
       sizeOf: (state) => nodeState.bytesOf(state) + 1,
-      send: ({ number, received, before, clockMs, states }) =>
-        send({ type: 'packet', id, number, received, before, clockMs, states }),
+      send: ({ number, received, before, clockMs, states }, at) => {
+        const doze = this.#doze;
+        doze.onSend(this.#isQuick && !this.lacks(Capability.doze), at);
+        const dozeMs = doze.isOn ? Math.ceil(ms(doze.periodUs)) : 0;
+        send({ type: 'packet', id, number, received, before, clockMs, states, dozeMs });
+      },
     });
     return true;
   }
@@ -245,6 +275,7 @@ export class Session {
       this.#heardUs = now.elapsedUs;
       this.#isQuick = now.elapsedUs - sentAt.elapsedUs < this.#options.config.renewUs / 2;
       this.#takeReport(answer, now);
+      if (!link.last.isOpen) this.#doze.onAnswer(this.#keepaliveUs(link), now);
     }
     if (answer.states.length > 0) link.oweAnswerSoon(now);
     const news = link.take(answer.number, answer.states);
@@ -311,6 +342,7 @@ export class Session {
     this.#keptUntilUs = -Infinity;
     this.#heardUs = -Infinity;
     this.#mustSend = true;
+    this.#doze.reset();
     this.idlePolling.reset();
   }
 
@@ -323,8 +355,7 @@ export class Session {
   }
 
   #flushLink(link: Link<NodeState>, now: Now): number {
-    const { renewUs } = this.#options.config;
-    const isPrompt = this.#heardUs === -Infinity || now.elapsedUs - this.#heardUs < 2 * renewUs;
+    const isPrompt = this.#heardUs === -Infinity || now.elapsedUs < this.reachableUntilUs;
     // The link remembers only some packets, and an answer to a forgotten one renews nothing.
     const mustSend = this.#mustSend && !link.last.areMany;
     link.flush(now, mustSend || now.elapsedUs >= this.#keepaliveUs(link), isPrompt);
@@ -356,13 +387,15 @@ export class Session {
   #keepaliveUs({ last }: Link<NodeState>): number {
     const { renewUs } = this.#options.config;
     if (last.isOpen) return last.sentUs + renewUs / 4;
-    return (Math.floor(last.sentUs / renewUs) + 1) * renewUs;
+    const { periodUs } = this.#doze;
+    return (Math.floor(last.sentUs / periodUs) + 1) * periodUs;
   }
 
   /** @internal See `Snapshot`. */
   snapshot() {
     return {
       link: this.#link,
+      doze: this.#doze,
       starts: this.starts,
       id: this.#id,
       nonce: this.#nonce,

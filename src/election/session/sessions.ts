@@ -65,6 +65,9 @@ export class Sessions implements VoterSessions {
   #ended = 0;
   /** Since when this node has needed no sessions, on the monotonic clock. */
   #idleSinceUs = Infinity;
+  /** Since when this node has had no reason to renew often, on the monotonic clock. */
+  #calmSinceUs = Infinity;
+  #mayDoze = false;
   #restoredWarnUs = -Infinity;
 
   constructor(options: Options) {
@@ -225,14 +228,27 @@ export class Sessions implements VoterSessions {
     this.#sessions.get(voter)?.helloNow();
   }
 
-  /** Polls the voters that a resting node has not heard after `sinceUs` (session.S10). */
+  /** Polls the voters that a resting or dozing node has not heard after `sinceUs` (session.S10). */
   poll(sinceUs: number, now: Now): void {
-    for (const { idlePolling } of this.#sessions.values()) idlePolling.poll(sinceUs, now);
+    for (const session of this.#all) session.poll(sinceUs, now);
   }
 
-  /** Whether this node rests, and waits for the answer to a poll. */
+  /** Whether this node rests or dozes, and waits for the answer to a poll. */
   isPolling(now: Now): boolean {
-    return [...this.#sessions.values()].some(({ idlePolling }) => idlePolling.isPolling(now));
+    return this.#all.some((session) => session.isPolling(now));
+  }
+
+  /** Call this before each `flush`. A node dozes after a calm of one lease time (session.S13). */
+  setCalm(isCalm: boolean, now: Now): void {
+    const { candidacies, config } = this.#options;
+    const isReached = (session: Session): boolean => now.elapsedUs < session.reachableUntilUs;
+    const isSteady = isCalm && config.dozeRenewals !== 0 && this.#all.every(isReached);
+    this.#calmSinceUs = isSteady ? Math.min(this.#calmSinceUs, now.elapsedUs) : Infinity;
+    const mayDoze = now.elapsedUs >= this.#calmSinceUs + config.leaseUs;
+    if (mayDoze === this.#mayDoze) return;
+    if (mayDoze && candidacies().hasGrants) return void (this.#calmSinceUs = Infinity);
+    this.#mayDoze = mayDoze;
+    for (const session of this.#all) session.allowDoze(mayDoze);
   }
 
   /**
@@ -345,6 +361,8 @@ export class Sessions implements VoterSessions {
       this.#learn(voter, generations[i]!);
     }
     const states = session.answered(answer, now);
+    if (answer.faults !== 0 || answer.states.some(({ grant }) => grant > 0))
+      this.#calmSinceUs = Infinity;
     this.#options.candidacies().onAnswer(name, states ?? [], now);
     return states !== null && !session.lacks(Capability.records);
   }
@@ -394,7 +412,7 @@ export class Sessions implements VoterSessions {
   /** Gives up the sessions that this node can no longer rely on. */
   expire(now: Now): void {
     for (const session of this.#all)
-      if (session.isOpen && now.leaderUs >= session.untilUs) this.#giveUp(session);
+      if (session.isOpen && now.leaderUs >= session.openUntilUs) this.#giveUp(session);
   }
 
   /** Sends what is due. @returns When to call again. */
@@ -418,6 +436,8 @@ export class Sessions implements VoterSessions {
     return {
       voters: this.#voters,
       idleSinceUs: this.#idleSinceUs,
+      calmSinceUs: this.#calmSinceUs,
+      mayDoze: this.#mayDoze,
       quorum: this.quorum,
       sessions: this.#sessions,
       boots: this.#boots,
@@ -429,5 +449,7 @@ export class Sessions implements VoterSessions {
     this.#voters = snapshot.voters;
     this.#list = null;
     this.#idleSinceUs = snapshot.idleSinceUs;
+    this.#calmSinceUs = snapshot.calmSinceUs;
+    this.#mayDoze = snapshot.mayDoze;
   }
 }

@@ -205,6 +205,7 @@ export class LocalVoter {
     if (former.cluster === 0) this.generations.begin(this.generations.own, false, now);
     if (configuration.before === null) this.#recovery.begin(ceilingUs(config), now);
     if (isForced(configuration)) this.#outlastFormerVoters(longestLeaseUs, now);
+    this.#voter.callDozing(); // the new voters need their bids
     this.#repair.reset();
     this.#recovery.ask(now);
   }
@@ -240,6 +241,10 @@ export class LocalVoter {
     this.#recovery.waitOut(this.#longerLeaseUs(now), now);
   }
 
+  onView(): void {
+    this.#voter.onView();
+  }
+
   get isSweeping(): boolean {
     return this.#voter.isSweeping;
   }
@@ -264,6 +269,11 @@ export class LocalVoter {
 
   isServing(now: Now): boolean {
     return this.mayVote && this.#isPrepared(now) && this.generations.mayServe(now);
+  }
+
+  /** Voters repair each other's records through their sessions (record.D10). */
+  isCalm(now: Now): boolean {
+    return !this.mayVote || (this.isServing(now) && this.#repair.isIdle);
   }
 
   /** How long this voter still waits after its start. Microseconds. */

@@ -81,6 +81,15 @@ export class Repair {
     this.#roundUpTo = this.#clearedUpTo;
   }
 
+  /** As far as this voter knows, all have the same records. */
+  get isIdle(): boolean {
+    const { records, recordSync } = this.#options;
+    if (!recordSync.isIdle || records.hasTombstones) return false;
+    for (const [voter, { confirmed }] of this.#peers)
+      if (confirmed < records.changes || this.#needsPass(voter)) return false;
+    return true;
+  }
+
   /** Whether a first pass is under way, which a change of the voters would have to wait for. */
   isCopying(now: Now): boolean {
     const { config, recordSync } = this.#options;

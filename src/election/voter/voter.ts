@@ -19,7 +19,13 @@ import type { MessageSender } from '../message-sender.ts';
 import { VOTERS } from '../reconfiguration/configuration.ts';
 import { clockMsOf, Link, Urgency } from '../session/link.ts';
 import { keyOf, type Offer, Offers } from '../session/offers.ts';
-import { ceilingUs, type ElectionConfig, NAMES_MAX, namesAtOnce } from '../settings.ts';
+import {
+  ceilingUs,
+  DOZE_RENEWALS,
+  type ElectionConfig,
+  NAMES_MAX,
+  namesAtOnce,
+} from '../settings.ts';
 import { NameState, type Bidder, wantsToLead } from './name-state.ts';
 import type { DurableState } from './durable-state.ts';
 import type { Generations } from './generations.ts';
@@ -35,6 +41,8 @@ import type { Snapshot } from '../snapshot.ts';
 const VACANCY_CHECKS = 8;
 /** A node with another lease time is taken to renew this often in it, as with `lan` (voter.V2). */
 const RENEWALS_PER_LEASE = 4;
+/** A doze may take this much longer on the voter's clock than on the node's. */
+const DOZE_MARGIN = 1.5;
 /** How many states of a session that could not be taken are tried again at each check. */
 const RETRIES = 64;
 /** Bytes that an answer has beyond the fields of a link and the generations. */
@@ -57,6 +65,8 @@ interface Session extends Bidder {
   hasEnded: boolean;
   untilUs: number;
   heardUs: number;
+  /** How much longer than usual the node may be silent; 0: it does not doze (voter.V9). */
+  dozeUs: number;
   /** Number of grants given in this session, over all names. */
   grants: number;
 }
@@ -227,8 +237,8 @@ export class Voter {
     const session = this.#sessions.get(packet.id) ?? this.#begin(from, packet.id, now);
     if (session === null) return this.#options.sender.send(from, { type: 'gone', id: packet.id });
     if (packet.number > session.link.received) {
-      session.untilUs = now.elapsedUs + session.leaseUs;
       session.heardUs = now.elapsedUs;
+      this.#renew(session, this.#dozeUsOf(session, packet));
       session.address = from;
     }
     this.#busy.add(session);
@@ -242,6 +252,37 @@ export class Voter {
       if (this.#refuses(session, state)) this.#tellOfRefusal(session, state);
     }
     this.#checkPromptness(session, now);
+  }
+
+  /** A holder's doze would delay the failover. */
+  #dozeUsOf(session: Session, { dozeMs }: Received<'packet'>): number {
+    if (dozeMs === 0) return 0;
+    if (session.dozeUs === 0)
+      for (const name of session.names)
+        if (this.#nameStates.get(name)!.hold?.to === session) return 0;
+    return DOZE_MARGIN * Math.min(dozeMs * 1_000, DOZE_RENEWALS * session.leaseUs);
+  }
+
+  /** Call this when a member has changed. Without a holder, no packet brings the next check. */
+  onView(): void {
+    this.#quietUs = -Infinity;
+  }
+
+  #renew(session: Session, dozeUs: number): void {
+    session.dozeUs = dozeUs;
+    this.#endAt(session, session.heardUs + session.leaseUs + dozeUs);
+  }
+
+  /** Sends each dozing node a state, which it must answer (voter.V9). */
+  callDozing(): void {
+    for (const session of this.#sessions.values()) if (session.dozeUs > 0) call(session);
+  }
+
+  /** Silence says nothing about a dozing node, so the membership has to. */
+  #mayHaveEnded({ dozeUs, instance, names }: Session): boolean {
+    if (dozeUs === 0 || names.size === 0) return false;
+    const member = this.#options.sender.members.get(instance.name);
+    return member !== undefined && (member.state !== 'alive' || member.boot !== instance.boot);
   }
 
   bye({ id, drainMs }: Body<'bye'>, now: Now): void {
@@ -295,6 +336,10 @@ export class Voter {
     this.#forgetFormer();
     for (const session of this.#sessions.values()) {
       if (session.refused.size > 0) this.#retrySome(session, now);
+      if (this.#mayHaveEnded(session)) {
+        this.#endAt(session, Math.min(session.untilUs, now.elapsedUs + session.leaseUs));
+        call(session);
+      }
       this.#checkPromptness(session, now);
     }
   }
@@ -359,6 +404,7 @@ export class Voter {
       isPrompt: true,
       untilUs: now.elapsedUs + leaseUs,
       heardUs: now.elapsedUs,
+      dozeUs: 0,
       grants: 0,
       nextGrant: () => (session.grants += 1),
       hasEnded: false,
@@ -431,6 +477,7 @@ export class Voter {
       return this.#refuse(session, state);
     }
     if (term === 0) return;
+    if (session.dozeUs > 0) this.#renew(session, 0);
     const { records } = this.#options;
     this.#highest = Math.max(this.#highest, term);
     // Records are ordered by term, so the holder may save only under its own (record.D1).
@@ -522,15 +569,20 @@ export class Voter {
 
   /** A node that may be dead should get no promises (voter.V2). */
   #checkPromptness(session: Session, now: Now): void {
-    const timeoutUs = 2 * session.renewUs;
+    const { sender } = this.#options;
+    const { renewUs, dozeUs, instance } = session;
+    const timeoutUs = 2 * renewUs + dozeUs;
     const isPrompt =
       now.elapsedUs - session.heardUs < timeoutUs &&
-      session.link.stalledUs(now) <= timeoutUs &&
-      !this.#options.sender.isGone(session.instance);
+      session.link.stalledUs(now) <= (dozeUs > 0 ? renewUs : timeoutUs) &&
+      !this.#mayHaveEnded(session) &&
+      !sender.isGone(instance);
     if (isPrompt) this.#quietUs = Math.min(this.#quietUs, session.heardUs + timeoutUs);
     if (isPrompt === session.isPrompt) return;
     session.isPrompt = isPrompt;
     this.#revisitNames(session);
+    // Before a silent holder's lease ends, the voter finds out which standbys still answer.
+    if (!isPrompt && session.grants > 0) this.callDozing();
   }
 
   /** @internal See `Snapshot`. */
@@ -560,6 +612,11 @@ export class Voter {
     this.#expiresUs = -Infinity;
     this.#highest = snapshot.highest;
   }
+}
+
+function call(session: Session): void {
+  const [name] = session.names;
+  if (name !== undefined && session.link.isIdle) session.sendState(name, false);
 }
 
 const wallMsOf = ({ wallMs }: Now): number =>

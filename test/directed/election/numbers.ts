@@ -80,6 +80,7 @@ export const NUMBER_SCRIPTS: readonly Directed[] = [
       for (const [to, id] of ids)
         forge(to, {
           type: 'packet',
+          dozeMs: 0,
           id,
           number: 0,
           received: 0,

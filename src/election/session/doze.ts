@@ -1,0 +1,79 @@
+import type { Now } from '../../common/clocks.ts';
+import { DOZE_RENEWALS, type ElectionConfig, reliedOnUs } from '../settings.ts';
+import type { Snapshot } from '../snapshot.ts';
+import { TIMEOUT } from './idle-polling.ts';
+
+/**
+ * The rare renewals of a session in which the node holds nothing (session.S13). A doze keeps the
+ * session and its bids, but no lease can rely on it.
+ */
+export class Doze {
+  /** The node may doze from its next packet on. */
+  isAllowed = false;
+  readonly #config: ElectionConfig;
+  #isOn = false;
+  /** When the next packet is due, or the first unanswered one was sent. On the monotonic clock. */
+  #dueUs = -Infinity;
+  #keptUntilUs = -Infinity;
+
+  constructor(config: ElectionConfig) {
+    this.#config = config;
+  }
+
+  /** The last packet has told the voter of the doze. */
+  get isOn(): boolean {
+    return this.#isOn;
+  }
+
+  /** The time between two renewals. */
+  get periodUs(): number {
+    const { renewUs, dozeRenewals = DOZE_RENEWALS } = this.#config;
+    return this.#isOn ? dozeRenewals * renewUs : renewUs;
+  }
+
+  get reachableUntilUs(): number {
+    return this.#dueUs + TIMEOUT * this.#config.renewUs;
+  }
+
+  /** Until when the session stays open. The leader's clock counts a suspend, as the voter does. */
+  get keptUntilUs(): number {
+    return this.#keptUntilUs;
+  }
+
+  /** Call this for each packet, whose answer is then due as soon as without a doze. */
+  onSend(isPossible: boolean, now: Now): void {
+    this.#isOn = this.isAllowed && isPossible;
+    this.#dueUs = Math.min(this.#dueUs, now.elapsedUs);
+    this.#keptUntilUs = Math.min(this.#keptUntilUs, now.leaderUs + reliedOnUs(this.#config));
+  }
+
+  /** Call this when the last packet is answered. @param dueUs When the next one is due. */
+  onAnswer(dueUs: number, now: Now): void {
+    this.#dueUs = this.#isOn ? dueUs : -Infinity;
+    this.#keptUntilUs = this.#dueUs - now.elapsedUs + now.leaderUs + reliedOnUs(this.#config);
+  }
+
+  /** No earlier answer shows any more that the voter is reachable. */
+  reset(): void {
+    this.#isOn = false;
+    this.#dueUs = -Infinity;
+  }
+
+  /** @internal See `Snapshot`. */
+  snapshot() {
+    return {
+      isAllowed: this.isAllowed,
+      isOn: this.#isOn,
+      dueUs: this.#dueUs,
+      keptUntilUs: this.#keptUntilUs,
+    };
+  }
+
+  /** @internal */
+  restore(snapshot: Snapshot<Doze>): void {
+    this.isAllowed = snapshot.isAllowed;
+    this.#isOn = snapshot.isOn;
+    this.#dueUs = snapshot.dueUs;
+    this.#keptUntilUs = snapshot.keptUntilUs;
+  }
+}

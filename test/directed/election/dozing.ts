@@ -1,0 +1,105 @@
+import { Capability } from '../../../src/election/messages.ts';
+import type { Directed } from '../directed.ts';
+import { type ElectionWorld, at, expectLeader, worldWithoutLeader } from './world.ts';
+
+/** x leads. The others wait in this order, and have just renewed for the next 4 s. */
+function dozing(standbys: string, others = ''): ElectionWorld {
+  const world = worldWithoutLeader(`x${standbys}${others}`, { isDurable: true });
+  world.campaign('x').run(500);
+  for (const [i, name] of standbys.split('').entries()) world.campaignWithPriority(name, -1 - i);
+  return world.run(5_100);
+}
+
+function packetsOf(world: ElectionWorld, name: string, ms: number): number {
+  const { network } = world;
+  let count = 0;
+  world.network = (flight) => {
+    if (flight.from === name && flight.message.type === 'packet') count += 1;
+    return network(flight);
+  };
+  world.run(ms);
+  return count;
+}
+
+/** Scripts about nodes that hold nothing, and renew rarely. */
+export const DOZING_SCRIPTS: readonly Directed[] = [
+  {
+    id: 'standby-dozes',
+    says: 'a standby renews once in 16 R, and still takes over at once (session.S13)',
+    run: () => {
+      const world = dozing('y');
+      const packets = packetsOf(world, 'y', 10_000);
+      if (packets !== 6) return `y has sent ${packets} packets`;
+      if (expectLeader(world.resign('x').endJob('x').run(6), 'y') !== null) return 'y is late';
+      return world.run(6_000).terms.length === 2 ? expectLeader(world, 'y') : 'y lost its lease';
+    },
+  },
+  {
+    id: 'standbys-die-too',
+    says: 'dozing standbys that die with the leader do not delay the failover (voter.V9)',
+    run: () => expectLeader(dozing('uvwy').kill('x', 'u', 'v', 'w').run(1_000), 'y'),
+  },
+  {
+    id: 'dead-standby',
+    says: 'a dozing standby that has failed ranks last, and its bid ends within T (voter.V9)',
+    run: () => {
+      const world = dozing('uy');
+      const members = new Map(world.view());
+      members.set('u', { ...members.get('u')!, state: 'suspect' });
+      for (const { election } of world.kill('u').processes.values()) election.onView({ members });
+      world.run(100).resign('x').endJob('x');
+      if (expectLeader(world.run(6), 'y') !== null) return 'the voters wait for u';
+      const [job] = world.run(1_100).election('a').votedNames;
+      return job!.bids === 1 ? null : `there are ${job!.bids} bids`;
+    },
+  },
+  {
+    id: 'holder-cannot-doze',
+    says: 'a voter refuses the doze of a holder (voter.V9)',
+    run: () => {
+      const world = dozing('y');
+      world.network = (flight) => {
+        const { from, message } = flight;
+        if (from !== 'x' || message.type !== 'packet') return at(1);
+        world.send({ ...flight, message: { ...message, dozeMs: 4_000 } });
+        return null;
+      };
+      return expectLeader(world.run(1_000).kill('x').run(1_010), 'y');
+    },
+  },
+  {
+    id: 'doze-beside-old-voters',
+    says: 'a node does not doze with a voter that would end its session (session.S13)',
+    run: () => {
+      const world = worldWithoutLeader('x').campaign('x').run(500);
+      world.network = (flight) => {
+        const { message } = flight;
+        if (message.type !== 'offer') return at(1);
+        const capabilities = message.capabilities & ~Capability.doze;
+        world.send({ ...flight, message: { ...message, capabilities } });
+        return null;
+      };
+      const packets = packetsOf(world.start('y').campaign('y').run(5_100), 'y', 1_000);
+      return packets === 12 ? null : `y has sent ${packets} packets in 4 R`;
+    },
+  },
+  {
+    id: 'doze-and-new-voters',
+    says: 'a dozing standby learns of other voters at once (voter.V9)',
+    run: () => {
+      const world = dozing('y', 'd');
+      world.election('a').changeVoters({ add: ['d'] }, world.now('a'));
+      const { term } = world.run(200).election('y').configuration;
+      return term > 0 ? null : 'y does not know that a change has begun';
+    },
+  },
+  {
+    id: 'doze-cut-off',
+    says: 'a dozing node that polls finds out within 1.5 R that it has no quorum (session.S10)',
+    run: () => {
+      const world = dozing('y').drop(({ from }) => from === 'y');
+      world.election('y').pollVoters(world.now('y'));
+      return world.run(420).election('y').quorum.isHeld ? 'y believes in its quorum' : null;
+    },
+  },
+];

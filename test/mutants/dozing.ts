@@ -1,0 +1,79 @@
+import type { Mutant } from '../../sim/harness/mutant.ts';
+
+const SESSION = 'src/election/session/session.ts';
+const VOTER = 'src/election/voter/voter.ts';
+
+export const DOZING_BUGS: readonly Mutant[] = [
+  {
+    id: 'holder-dozes',
+    bug: 'a node goes on dozing when it leads (session.S13)',
+    script: 'standby-dozes',
+    file: SESSION,
+    find: 'this.#doze.isAllowed = isAllowed;',
+    replace: 'this.#doze.isAllowed ||= isAllowed;',
+  },
+  {
+    id: 'doze-ends-session',
+    bug: 'a voter ends a dozing session after T (voter.V9)',
+    script: 'standby-dozes',
+    file: VOTER,
+    find: 'session.leaseUs + dozeUs',
+    replace: 'session.leaseUs',
+  },
+  {
+    id: 'doze-without-call',
+    bug: 'a voter learns that standbys are dead only from their promises (voter.V9)',
+    script: 'standbys-die-too',
+    file: VOTER,
+    find: '!isPrompt && session.grants > 0',
+    replace: 'false',
+  },
+  {
+    id: 'doze-ignores-suspicion',
+    bug: 'a suspected dozing node keeps its rank (voter.V9)',
+    script: 'dead-standby',
+    file: VOTER,
+    find: '!this.#mayHaveEnded(session) &&',
+    replace: '',
+  },
+  {
+    id: 'doze-keeps-dead-bid',
+    bug: 'the bids of a dead node stay for its whole doze (voter.V9)',
+    script: 'dead-standby',
+    file: VOTER,
+    find: 'if (this.#mayHaveEnded(session))',
+    replace: 'if (false)',
+  },
+  {
+    id: 'doze-of-holder',
+    bug: 'a voter lets a holder doze (voter.V9)',
+    script: 'holder-cannot-doze',
+    file: VOTER,
+    find: 'hold?.to === session) return 0;',
+    replace: 'hold?.to === session) break;',
+  },
+  {
+    id: 'doze-with-any-voter',
+    bug: 'a node dozes with voters of 0.6 (session.S13)',
+    script: 'doze-beside-old-voters',
+    file: SESSION,
+    find: '&& !this.lacks(Capability.doze)',
+    replace: '',
+  },
+  {
+    id: 'doze-through-change',
+    bug: 'dozing nodes are not told of other voters (voter.V9)',
+    script: 'doze-and-new-voters',
+    file: 'src/election/voter/local-voter.ts',
+    find: 'this.#voter.callDozing();',
+    replace: '',
+  },
+  {
+    id: 'doze-without-poll',
+    bug: 'a dozing node does not poll (session.S10)',
+    script: 'doze-cut-off',
+    file: SESSION,
+    find: 'this.#heardUs <= sinceUs',
+    replace: 'false',
+  },
+];
