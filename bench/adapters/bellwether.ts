@@ -93,3 +93,10 @@ export const bellwetherWithoutVoters = (library?: string): MembershipSystem => (
     return nodeProgram('bellwether', { options, isCandidate: false, library } satisfies Settings);
   },
 });
+
+/** A voter and candidate of the build at this URL. */
+export const bellwetherCandidate = (
+  place: Place,
+  preset: NonNullable<NodeOptions['preset']>,
+  library: string,
+): Command => node(place, true, { preset }, library);

@@ -76,4 +76,12 @@ export const DOZING_BUGS: readonly Mutant[] = [
     find: 'this.#heardUs <= sinceUs',
     replace: 'false',
   },
+  {
+    id: 'doze-delays-repair',
+    bug: 'a dozing voter hears late of records that it lacks (session.S13)',
+    script: 'record-older',
+    file: VOTER,
+    find: 'this.#options.isBehind(session.instance.name)',
+    replace: 'false',
+  },
 ];

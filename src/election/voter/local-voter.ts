@@ -117,6 +117,7 @@ export class LocalVoter {
       generations,
       sender,
       faults,
+      isBehind: (node) => this.#repair.isBehind(node),
       warn,
       windowTo: options.windowTo,
     });

@@ -81,12 +81,16 @@ export class Repair {
     this.#roundUpTo = this.#clearedUpTo;
   }
 
+  isBehind(voter: string): boolean {
+    return (this.#peers.get(voter)?.confirmed ?? Infinity) < this.#options.records.changes;
+  }
+
   /** As far as this voter knows, all have the same records. */
   get isIdle(): boolean {
     const { records, recordSync } = this.#options;
     if (!recordSync.isIdle || records.hasTombstones) return false;
-    for (const [voter, { confirmed }] of this.#peers)
-      if (confirmed < records.changes || this.#needsPass(voter)) return false;
+    for (const voter of this.#peers.keys())
+      if (this.isBehind(voter) || this.#needsPass(voter)) return false;
     return true;
   }
 

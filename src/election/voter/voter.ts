@@ -81,6 +81,8 @@ interface Options {
   readonly sender: MessageSender;
   /** The bits of `VoterFault` that answers report. */
   readonly faults: (now: Now) => number;
+  /** Whether this node is another voter that has yet to confirm records of this one. */
+  readonly isBehind: (node: string) => boolean;
   readonly warn: Warn;
 }
 
@@ -336,6 +338,11 @@ export class Voter {
     this.#forgetFormer();
     for (const session of this.#sessions.values()) {
       if (session.refused.size > 0) this.#retrySome(session, now);
+      // Each answer tells how many records have changed here (record.D10).
+      if (session.dozeUs > 0 && this.#options.isBehind(session.instance.name)) {
+        session.link.oweAnswer();
+        this.#busy.add(session);
+      }
       if (this.#mayHaveEnded(session)) {
         this.#endAt(session, Math.min(session.untilUs, now.elapsedUs + session.leaseUs));
         call(session);
