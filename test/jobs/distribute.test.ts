@@ -40,7 +40,7 @@ const packets = (cluster: JobCluster) =>
   cluster.running.reduce((sum, { node }) => sum + node.metrics()['wire.sent']!, 0);
 
 describe('a distribution', () => {
-  it('gives even shares, and at rest sends no more than one election does', async () => {
+  it('gives even shares, and at rest sends no more than one lease for each node does', async () => {
     const sentIn10s = async (cluster: JobCluster) => {
       const before = packets(cluster);
       await cluster.run(10_000);
@@ -48,7 +48,7 @@ describe('a distribution', () => {
     };
     const { cluster, shares, begun } = await distributed(() => itemsUpTo(100));
     expect(shares().sort((x, y) => x - y)).toEqual([33, 33, 34]);
-    const single = await startCluster((node) => node.lead('one', idle));
+    const single = await startCluster((node) => node.lead(`of-${node.name}`, idle));
     await single.runUntil(9);
     const moves = begun.length;
     expect(await sentIn10s(cluster)).toBeLessThanOrEqual(1.05 * (await sentIn10s(single)));

@@ -31,13 +31,13 @@ async function msUntil(world, condition) {
 }
 
 describe('a member without elections (session.S9, S10)', () => {
-  it('costs the voters less than a tenth of what a follower costs', async () => {
+  it('costs the voters less than a tenth of what a leader costs', async () => {
     const { world, x } = await cluster();
     const resting = await receivedInAMinute(world, x);
-    x.observe('job', () => {});
-    const following = await receivedInAMinute(world, x);
+    void x.campaign('job');
+    const leading = await receivedInAMinute(world, x);
     expect(resting).toBeGreaterThan(0);
-    expect(resting).toBeLessThan(following / 10);
+    expect(resting).toBeLessThan(leading / 10);
   });
 
   it('is ready at every moment, and reports no loss of the quorum', async () => {

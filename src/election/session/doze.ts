@@ -10,6 +10,8 @@ import { TIMEOUT } from './idle-polling.ts';
 export class Doze {
   /** The node may doze from its next packet on. */
   isAllowed = false;
+  /** A poll waits for the next answer (session.S10). */
+  isPolled = false;
   readonly #config: ElectionConfig;
   #isOn = false;
   /** When the next packet is due, or the first unanswered one was sent. On the monotonic clock. */
@@ -55,6 +57,7 @@ export class Doze {
 
   /** No earlier answer shows any more that the voter is reachable. */
   reset(): void {
+    this.isPolled = false;
     this.#isOn = false;
     this.#dueUs = -Infinity;
   }
@@ -63,6 +66,7 @@ export class Doze {
   snapshot() {
     return {
       isAllowed: this.isAllowed,
+      isPolled: this.isPolled,
       isOn: this.#isOn,
       dueUs: this.#dueUs,
       keptUntilUs: this.#keptUntilUs,
@@ -72,6 +76,7 @@ export class Doze {
   /** @internal */
   restore(snapshot: Snapshot<Doze>): void {
     this.isAllowed = snapshot.isAllowed;
+    this.isPolled = snapshot.isPolled;
     this.#isOn = snapshot.isOn;
     this.#dueUs = snapshot.dueUs;
     this.#keptUntilUs = snapshot.keptUntilUs;

@@ -188,12 +188,15 @@ export class Session {
   /** In a rest or a doze, asks the voter now, unless it has answered after `sinceUs`. */
   poll(sinceUs: number, now: Now): void {
     this.idlePolling.poll(sinceUs, now);
-    if (this.#doze.isOn && this.#heardUs <= sinceUs && !this.isAwaitingAnswer) this.sendNow();
+    if (this.#doze.isOn && this.#heardUs <= sinceUs) {
+      this.#doze.isPolled = true;
+      if (!this.isAwaitingAnswer) this.sendNow();
+    }
   }
 
   isPolling(now: Now): boolean {
-    if (!this.#doze.isOn) return this.idlePolling.isPolling(now);
-    return (this.#mustSend || this.isAwaitingAnswer) && now.elapsedUs < this.reachableUntilUs;
+    if (!this.#doze.isPolled) return this.idlePolling.isPolling(now);
+    return now.elapsedUs < this.reachableUntilUs;
   }
 
   /** Says hello with the next `flush`, because the voter was just found or started again. */
@@ -275,6 +278,7 @@ export class Session {
       this.#heardUs = now.elapsedUs;
       this.#isQuick = now.elapsedUs - sentAt.elapsedUs < this.#options.config.renewUs / 2;
       this.#takeReport(answer, now);
+      this.#doze.isPolled = false;
       if (!link.last.isOpen) this.#doze.onAnswer(this.#keepaliveUs(link), now);
     }
     if (answer.states.length > 0) link.oweAnswerSoon(now);
