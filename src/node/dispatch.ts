@@ -161,7 +161,8 @@ export class Dispatch {
   #onMember(change: MemberTransition, { membership, election, partition }: Cores): void {
     const now = this.#runtime.now();
     election.onView({ members: this.#viewOf(membership.members) });
-    if (mayChangeQuorum(change, election, membership)) election.pollVoters(now);
+    const isLeaderGone = !isRunning(change.after) && this.leaders.isLeader(change.after.name);
+    if (isLeaderGone || mayChangeQuorum(change, election, membership)) election.pollVoters(now);
     partition.onMember(change.before, change.after, now);
     if (this.onVotesAtStake !== null && bearsOnVotes(change)) this.onVotesAtStake();
     const event = this.#events.emitMember(change);

@@ -25,7 +25,7 @@ export const DOZING_BUGS: readonly Mutant[] = [
     bug: 'a voter learns that standbys are dead only from their promises (voter.V9)',
     script: 'standbys-die-too',
     file: VOTER,
-    find: '!isPrompt && session.grants > 0',
+    find: '!isPrompt && (dozeUs === 0 || session.grants > 0)',
     replace: 'false',
   },
   {
@@ -82,6 +82,14 @@ export const DOZING_BUGS: readonly Mutant[] = [
     script: 'record-older',
     file: VOTER,
     find: 'this.#options.isBehind(session.instance.name)',
+    replace: 'false',
+  },
+  {
+    id: 'next-dozes',
+    bug: 'the next leader dozes where nobody would notice that it is cut off (session.S13)',
+    script: 'next-is-cut-off',
+    file: 'src/election/session/sessions.ts',
+    find: 'candidacies().isNext',
     replace: 'false',
   },
 ];

@@ -43,4 +43,12 @@ export const STORM_BUGS: readonly Mutant[] = [
     find: 'reply.next <= pull.after) return this.#waitLonger(pull)',
     replace: "reply.next <= pull.after) return this.#end(pull, 'done')",
   },
+  {
+    id: 'refutations-strain',
+    bug: 'refutations count as overload although no timer is late (member.G3)',
+    script: 'blip-is-no-strain',
+    file: 'src/membership/health/strain.ts',
+    find: 'this.#ctx.nowUs < this.#untilUs',
+    replace: 'true',
+  },
 ];

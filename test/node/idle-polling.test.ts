@@ -40,6 +40,24 @@ describe('a member without elections (session.S9, S10)', () => {
     expect(resting).toBeLessThan(leading / 10);
   });
 
+  it('gets a free lock at once although its link has become slow during the rest', async () => {
+    const { world, x } = await cluster();
+    world.degrade({ links: voters.map((to) => ['x', to]), delayUs: 600_000, lossPpm: 0 });
+    expect(await world.until(x.tryAcquire('lock', { waitMs: 0 }), 30_000)).not.toBeNull();
+  });
+
+  it('that follows a leader without reaching the voters drops it soon after it has left', async () => {
+    const { world, x } = await cluster(3);
+    void world.node('m0').campaign('job');
+    const leader = () => x.leader('job').name;
+    leader();
+    await world.run(6_200);
+    expect(leader()).toBe('m0');
+    world.link = (...ends) => !ends.includes('x') || !ends.some((end) => voters.includes(end));
+    void world.node('m0').close();
+    expect(await msUntil(world, () => leader() === null)).toBeLessThan(4 * RENEW_MS);
+  });
+
   it('is ready at every moment, and reports no loss of the quorum', async () => {
     const { world, x } = await cluster();
     const events = [];

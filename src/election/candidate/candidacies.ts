@@ -83,6 +83,13 @@ export class Candidacies {
     return false;
   }
 
+  /** Whether some voter names this node to take over a job. */
+  get isNext(): boolean {
+    for (const { name, answers } of this.#candidacies.values())
+      if (name !== VOTERS && answers.some(([, { next }]) => next === this.#self)) return true;
+    return false;
+  }
+
   of(name: string): Candidacy | null {
     return this.#candidacies.get(name) ?? null;
   }

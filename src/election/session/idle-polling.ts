@@ -66,6 +66,11 @@ export class IdlePolling {
     this.#isOn = false;
   }
 
+  /** A session takes a second round trip after its offer, which gets as long as the first. */
+  offered(now: Now): void {
+    if (now.elapsedUs < this.reachableUntilUs) this.#pollUs = now.elapsedUs;
+  }
+
   /** Ends the rest, and no earlier poll counts any more. */
   reset(): void {
     this.#isOn = false;

@@ -242,6 +242,7 @@ export class Session {
       return false;
     }
     this.#flushUs = -Infinity;
+    this.idlePolling.offered(now);
     this.#id = id;
     this.#generation = generation;
     this.#voterBoot = boot;

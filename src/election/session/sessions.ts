@@ -1,7 +1,7 @@
 import type { Address } from '../../common/address.ts';
 import type { Now } from '../../common/clocks.ts';
 import { majorityOf, reachedBy } from '../../common/majority.ts';
-import type { Member } from '../../common/member.ts';
+import { type Member, isRunning } from '../../common/member.ts';
 import type { Random } from '../../common/random.ts';
 import type { Candidacies } from '../candidate/candidacies.ts';
 import type { VoterSessions } from '../candidate/voter-sessions.ts';
@@ -68,6 +68,11 @@ export class Sessions implements VoterSessions {
   /** Since when this node has had no reason to renew often, on the monotonic clock. */
   #calmSinceUs = Infinity;
   #mayDoze = false;
+  /**
+   * Only three voters run. If one of them has no quorum, it has no relay either, and is suspected.
+   * Elsewhere only its renewals show that the next leader could take over.
+   */
+  #isTrio = false;
   #restoredWarnUs = -Infinity;
 
   constructor(options: Options) {
@@ -189,6 +194,7 @@ export class Sessions implements VoterSessions {
     const { candidacies, config, sender, random, stamps } = this.#options;
     const wasQueue = !this.#lacks(Capability.queue);
     this.#voters = voters;
+    this.#isTrio = areTrio(voters, sender.members);
     for (const [voter, session] of this.#sessions) {
       session.reconfigure();
       if (voters.includes(voter)) continue;
@@ -216,6 +222,9 @@ export class Sessions implements VoterSessions {
 
   /** Greets voters that were just found or started again. */
   onView(members: ReadonlyMap<string, Member>): void {
+    const wasTrio = this.#isTrio;
+    this.#isTrio = areTrio(this.#voters, members);
+    if (wasTrio && !this.#isTrio) this.#calmSinceUs = Infinity;
     for (const [voter, session] of this.#sessions) {
       const boot = members.get(voter)?.boot;
       if (boot !== this.#boots.get(voter)) session.helloNow();
@@ -246,7 +255,8 @@ export class Sessions implements VoterSessions {
     this.#calmSinceUs = isSteady ? Math.min(this.#calmSinceUs, now.elapsedUs) : Infinity;
     const mayDoze = now.elapsedUs >= this.#calmSinceUs + config.leaseUs;
     if (mayDoze === this.#mayDoze) return;
-    if (mayDoze && candidacies().hasGrants) return void (this.#calmSinceUs = Infinity);
+    if (mayDoze && (candidacies().hasGrants || (!this.#isTrio && candidacies().isNext)))
+      return void (this.#calmSinceUs = Infinity);
     this.#mayDoze = mayDoze;
     for (const session of this.#all) session.allowDoze(mayDoze);
   }
@@ -361,7 +371,7 @@ export class Sessions implements VoterSessions {
       this.#learn(voter, generations[i]!);
     }
     const states = session.answered(answer, now);
-    if (answer.faults !== 0 || answer.states.some(({ grant }) => grant > 0))
+    if (answer.faults !== 0 || answer.states.some(({ grant, next }) => grant > 0 || next !== ''))
       this.#calmSinceUs = Infinity;
     this.#options.candidacies().onAnswer(name, states ?? [], now);
     return states !== null && !session.lacks(Capability.records);
@@ -438,6 +448,7 @@ export class Sessions implements VoterSessions {
       idleSinceUs: this.#idleSinceUs,
       calmSinceUs: this.#calmSinceUs,
       mayDoze: this.#mayDoze,
+      isTrio: this.#isTrio,
       quorum: this.quorum,
       sessions: this.#sessions,
       boots: this.#boots,
@@ -451,5 +462,12 @@ export class Sessions implements VoterSessions {
     this.#idleSinceUs = snapshot.idleSinceUs;
     this.#calmSinceUs = snapshot.calmSinceUs;
     this.#mayDoze = snapshot.mayDoze;
+    this.#isTrio = snapshot.isTrio;
   }
+}
+
+function areTrio(voters: readonly string[], members: ReadonlyMap<string, Member>): boolean {
+  for (const member of members.values())
+    if (isRunning(member) && !voters.includes(member.name)) return false;
+  return voters.length === 3;
 }

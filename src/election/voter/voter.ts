@@ -588,8 +588,8 @@ export class Voter {
     if (isPrompt === session.isPrompt) return;
     session.isPrompt = isPrompt;
     this.#revisitNames(session);
-    // Before a silent holder's lease ends, the voter finds out which standbys still answer.
-    if (!isPrompt && session.grants > 0) this.callDozing();
+    // If a holder or its successor is silent, the voter finds out which standbys still answer.
+    if (!isPrompt && (dozeUs === 0 || session.grants > 0)) this.callDozing();
   }
 
   /** @internal See `Snapshot`. */

@@ -26,6 +26,11 @@ export class Strain {
     this.#untilUs = Math.min(untilUs, nowUs + SIGNS_MAX * this.#signUs);
   }
 
+  /** A short partition ends in many refutations too, but makes no timer late. */
+  onRefuted(): void {
+    if (this.#ctx.nowUs < this.#untilUs) this.add(1);
+  }
+
   /** By how much this node slows down: 1 … 8. A single sign changes nothing. */
   get factor(): number {
     const { nowUs, mayStorm } = this.#ctx;

@@ -296,7 +296,7 @@ export class Merge {
     peer.suspicion = null;
     if (before.state === 'suspect' && update.state === 'alive' && before.boot === update.boot) {
       peer.incidents.refutations += 1;
-      this.#ctx.strain.add(1);
+      this.#ctx.strain.onRefuted();
     }
     if (update.state === 'suspect') this.#beginSuspicion(peer);
     if (!isActive(update.state)) this.#reapAt(peer.sinceUs);

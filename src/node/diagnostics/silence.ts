@@ -1,4 +1,4 @@
-import { LOCAL_NETWORK } from '../../common/address.ts';
+import { LOCAL_NETWORK, familyOf } from '../../common/address.ts';
 import { ms } from '../../common/clocks.ts';
 import { FIRST_VOTERS_MS, replicasOf } from '../../common/replicas.ts';
 import type { SelfState } from '../../membership/host.ts';
@@ -9,6 +9,7 @@ const WARN_AFTER_MS = 5_000;
 
 const UNREACHED =
   'check that these addresses are right, that the nodes there run and have the same key, that no firewall drops UDP datagrams there or here, and that the link is not too slow for the preset';
+const UNREACHED_BY_IPV6 = `${UNREACHED}. If a node there also has IPv4, give it these seeds too, or set its bind to [::] and its port`;
 const NOBODY_HERE =
   'either no other node of this cluster runs there, or multicast does not reach it; in the second case, name it as a seed';
 
@@ -73,10 +74,12 @@ export function warnOfSilence(driver: NodeDriver, names: SeedNames, cacheMs: () 
       const whyUnsent = driver.sendFailures.causeSince(sinceMs);
       if (state === 'alone') {
         const unknown = names.unresolved().filter((name) => name !== LOCAL_NETWORK);
+        const isIPv6 = familyOf(driver.membership.self.address) === 6;
+        const unreached = isIPv6 ? UNREACHED_BY_IPV6 : UNREACHED;
         const hint =
           unknown.length > 0
             ? `these names cannot be looked up: ${unknown.join(', ')}`
-            : (whyUnsent ?? (seeds.join() === LOCAL_NETWORK ? NOBODY_HERE : UNREACHED));
+            : (whyUnsent ?? (seeds.join() === LOCAL_NETWORK ? NOBODY_HERE : unreached));
         events.warn('silent-seeds', { seeds: seeds.join(', '), hint });
       } else if (grown('received') === 0 && driver.received === received && whyUnsent === null) {
         events.warn('nothing-received', {

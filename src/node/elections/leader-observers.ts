@@ -48,6 +48,11 @@ export class LeaderObservers {
     }
   }
 
+  isLeader(member: string): boolean {
+    for (const { name } of this.#beliefs.values()) if (name === member) return true;
+    return false;
+  }
+
   beliefOf(
     name: string,
     election: Election,

@@ -2,10 +2,10 @@ import { Capability } from '../../../src/election/messages.ts';
 import type { Directed } from '../directed.ts';
 import { type ElectionWorld, at, expectLeader, worldWithoutLeader } from './world.ts';
 
-/** x leads. The others wait in this order, and have just renewed for the next 4 s. */
+/** x leads, and n is next. The others wait in this order, and have just renewed for 4 s. */
 function dozing(standbys: string, others = ''): ElectionWorld {
-  const world = worldWithoutLeader(`x${standbys}${others}`, { isDurable: true });
-  world.campaign('x').run(500);
+  const world = worldWithoutLeader(`xn${standbys}${others}`, { isDurable: true });
+  world.campaign('x').run(500).campaign('n');
   for (const [i, name] of standbys.split('').entries()) world.campaignWithPriority(name, -1 - i);
   return world.run(5_100);
 }
@@ -30,14 +30,15 @@ export const DOZING_SCRIPTS: readonly Directed[] = [
       const world = dozing('y');
       const packets = packetsOf(world, 'y', 10_000);
       if (packets !== 6) return `y has sent ${packets} packets`;
-      if (expectLeader(world.resign('x').endJob('x').run(6), 'y') !== null) return 'y is late';
+      if (expectLeader(world.stop('n').resign('x').endJob('x').run(6), 'y') !== null)
+        return 'y is late';
       return world.run(6_000).terms.length === 2 ? expectLeader(world, 'y') : 'y lost its lease';
     },
   },
   {
     id: 'standbys-die-too',
     says: 'dozing standbys that die with the leader do not delay the failover (voter.V9)',
-    run: () => expectLeader(dozing('uvwy').kill('x', 'u', 'v', 'w').run(1_000), 'y'),
+    run: () => expectLeader(dozing('uvwy').kill('x', 'n', 'u', 'v', 'w').run(1_000), 'y'),
   },
   {
     id: 'dead-standby',
@@ -47,10 +48,19 @@ export const DOZING_SCRIPTS: readonly Directed[] = [
       const members = new Map(world.view());
       members.set('u', { ...members.get('u')!, state: 'suspect' });
       for (const { election } of world.kill('u').processes.values()) election.onView({ members });
-      world.run(100).resign('x').endJob('x');
+      world.run(100).stop('n').resign('x').endJob('x');
       if (expectLeader(world.run(6), 'y') !== null) return 'the voters wait for u';
       const [job] = world.run(1_100).election('a').votedNames;
       return job!.bids === 1 ? null : `there are ${job!.bids} bids`;
+    },
+  },
+  {
+    id: 'next-is-cut-off',
+    says: 'a leader learns within T that no standby reaches the voters (session.S13)',
+    run: () => {
+      const world = dozing('uvy').drop(({ from }) => 'nuvy'.includes(from));
+      const next = world.run(900).election('x').nextOf('job');
+      return next === null ? null : `x would hand over to ${next.name}`;
     },
   },
   {
@@ -64,14 +74,14 @@ export const DOZING_SCRIPTS: readonly Directed[] = [
         world.send({ ...flight, message: { ...message, dozeMs: 4_000 } });
         return null;
       };
-      return expectLeader(world.run(1_000).kill('x').run(1_010), 'y');
+      return expectLeader(world.run(1_000).kill('x').run(1_010), 'n');
     },
   },
   {
     id: 'doze-beside-old-voters',
     says: 'a node does not doze with a voter that would end its session (session.S13)',
     run: () => {
-      const world = worldWithoutLeader('x').campaign('x').run(500);
+      const world = dozing('');
       world.network = (flight) => {
         const { message } = flight;
         if (message.type !== 'offer') return at(1);
@@ -79,7 +89,11 @@ export const DOZING_SCRIPTS: readonly Directed[] = [
         world.send({ ...flight, message: { ...message, capabilities } });
         return null;
       };
-      const packets = packetsOf(world.start('y').campaign('y').run(5_100), 'y', 1_000);
+      const packets = packetsOf(
+        world.start('y').campaignWithPriority('y', -1).run(5_100),
+        'y',
+        1_000,
+      );
       return packets === 12 ? null : `y has sent ${packets} packets in 4 R`;
     },
   },

@@ -49,6 +49,22 @@ export const STORM_SCRIPTS: readonly Directed[] = [
     },
   },
   {
+    id: 'blip-is-no-strain',
+    says: 'the refutations after a short partition do not delay the next verdict (member.G3)',
+    run: () => {
+      const cluster = new Cluster({ config: lan });
+      const all = cluster.grow(30);
+      const side = new Set(all.slice(0, 15).map(({ address }) => address));
+      cluster.drop = ({ from, to }) => side.has(from) !== side.has(to);
+      cluster.run(1_500);
+      cluster.drop = () => false;
+      cluster.run(1_000);
+      cluster.kill(all[7]!);
+      cluster.run(5_000);
+      return hasFailed(all, all[7]!.name) ? null : 'nobody has declared the dead member failed';
+    },
+  },
+  {
     id: 'slow-seed',
     says: 'a node joins through a seed that reads each datagram six seconds late (member.J7)',
     run: () => {
