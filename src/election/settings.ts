@@ -33,6 +33,8 @@ export interface ElectionConfig {
   readonly dozeRenewals?: number;
   /** Tests lower this. Default: `NAMES_MAX`. */
   readonly namesMax?: number;
+  /** Whether to keep `isCatchingUp`. It decides nothing, so the model checker does without. */
+  readonly tracksCatchUp?: boolean;
   /** Only tests set it. `namesAtOnce` says what counts. */
   readonly namesAtOnce?: number;
   /** This node has a state directory. Only then can it vote under a changed list (config.P8). */

@@ -68,7 +68,7 @@ export function createCores(
     now.elapsedUs,
   );
   const election = new Election(
-    settings.election,
+    { ...settings.election, tracksCatchUp: true },
     self,
     createRandom(runtime.random.u32()),
     {

@@ -115,6 +115,16 @@ export class Link<State> {
     return this.#isIdle;
   }
 
+  /** Some state waits or is under way. */
+  get hasPending(): boolean {
+    return this.#carrier.size > 0 || this.#queues.some((queue) => queue.size > 0);
+  }
+
+  /** The other end has not acknowledged the present state of `name`. */
+  isPending(name: string): boolean {
+    return this.#carrier.has(name) || this.#queues.some((queue) => queue.has(name));
+  }
+
   /** Marks `name` as changed, so that the other end gets its present state. */
   mark(name: string, urgency: Urgency): void {
     this.#hasStates = true;
@@ -176,7 +186,7 @@ export class Link<State> {
 
   #flushStates(now: Now, isDue: boolean, isPrompt: boolean): void {
     this.#resend(now);
-    const isPending = this.#carrier.size > 0 || this.#queues.some((queue) => queue.size > 0);
+    const isPending = this.hasPending;
     if (!isPending) this.#progressUs = Infinity;
     else if (this.#progressUs === Infinity) this.#progressUs = now.elapsedUs;
     if (this.#queues[Urgency.news]!.size === 0) this.#newsAtUs = Infinity;

@@ -45,6 +45,7 @@ interface Options {
   readonly durable: DurableState;
   readonly notify: (change: ElectionChange) => void;
   readonly warn: Warn;
+  readonly hasQuorum: () => boolean;
   /** Takes the latest starts of voters, and gives up sessions with earlier ones (restart.R6). */
   readonly learn: (starts: Body<'recalled'>['generations']) => void;
 }
@@ -120,6 +121,7 @@ export class LocalVoter {
       isBehind: (node) => this.#repair.isBehind(node),
       warn,
       windowTo: options.windowTo,
+      hasQuorum: options.hasQuorum,
     });
     const recordSync = new RecordSync({
       renewUs,
@@ -274,7 +276,11 @@ export class LocalVoter {
 
   /** Voters repair each other's records through their sessions (record.D10). */
   isCalm(now: Now): boolean {
-    return !this.mayVote || (this.isServing(now) && this.#repair.isIdle);
+    return !this.mayVote || (this.isServing(now) && !this.isCatchingUp && this.#repair.isIdle);
+  }
+
+  get isCatchingUp(): boolean {
+    return this.mayVote && this.#voter.isCatchingUp;
   }
 
   /** How long this voter still waits after its start. Microseconds. */
@@ -564,6 +570,8 @@ export class LocalVoter {
   advance(now: Now): number {
     const { config, durable } = this.#options;
     const { mayVote, generations } = this;
+    // A node that was ready without a vote stays ready when it gets one.
+    if (!mayVote && this.#options.hasQuorum()) this.#voter.skipCatchUp();
     if (!mayVote && !config.isDurable) return Infinity;
     if (generations.hasOutlivedSuccessor(now)) this.#beginAnew(now);
     if (now.elapsedUs >= this.#othersUs) this.#checkOthersStates();

@@ -1,5 +1,6 @@
 import type { Address } from '../../common/address.ts';
 import type { Now } from '../../common/clocks.ts';
+import { isRunning } from '../../common/member.ts';
 import type { Random } from '../../common/random.ts';
 import { StepLimit, TERM_STEP, CLOCK_TERMS_END } from '../../common/step-limit.ts';
 import { Sweep } from '../../common/sweep.ts';
@@ -26,6 +27,7 @@ import {
   NAMES_MAX,
   namesAtOnce,
 } from '../settings.ts';
+import { CatchUp } from './catch-up.ts';
 import { NameState, type Bidder, wantsToLead } from './name-state.ts';
 import type { DurableState } from './durable-state.ts';
 import type { Generations } from './generations.ts';
@@ -83,6 +85,7 @@ interface Options {
   readonly faults: (now: Now) => number;
   /** Whether this node is another voter that has yet to confirm records of this one. */
   readonly isBehind: (node: string) => boolean;
+  readonly hasQuorum: () => boolean;
   readonly warn: Warn;
 }
 
@@ -118,6 +121,8 @@ export class Voter {
   /** No session ends before this time. */
   #expiresUs = -Infinity;
   #highest: number;
+  /** Null once the running leases have this voter's vote. */
+  #catchUp: CatchUp | null = null;
 
   constructor(options: Options) {
     this.#options = options;
@@ -125,6 +130,16 @@ export class Voter {
     this.#namesMax = options.config.namesMax ?? NAMES_MAX;
     this.#highest = options.durable.stored.highest;
     this.#termLimit = new StepLimit(Math.max(CLOCK_TERMS_END, this.#highest), TERM_STEP);
+    if (options.config.tracksCatchUp === true)
+      this.#catchUp = new CatchUp({
+        leaseUs: ceilingUs(options.config),
+        hasQuorum: options.hasQuorum,
+        *members() {
+          for (const member of options.sender.members.values())
+            if (isRunning(member)) yield member.name;
+        },
+        holds: (session, name) => this.#nameStates.get(name)?.hold?.to === session,
+      });
   }
 
   /** The highest term that was ever recorded here, over all names. */
@@ -159,6 +174,14 @@ export class Voter {
   }
 
   // ── after a start ──
+
+  get isCatchingUp(): boolean {
+    return this.#catchUp !== null;
+  }
+
+  skipCatchUp(): void {
+    this.#catchUp = null;
+  }
 
   /** Keeps names for their holders after a planned restart. `forUs`: the former ceiling. */
   resume({ holds, highest }: ShutdownState, forUs: number, now: Now): void {
@@ -249,7 +272,9 @@ export class Voter {
     if (hasOnlyRecords) session.link.oweAnswerSoon(now);
     else session.link.oweAnswer();
     session.link.acknowledged(packet.received, packet.before, now);
-    for (const state of session.link.take(packet.number, packet.states) ?? []) {
+    const states = session.link.take(packet.number, packet.states) ?? [];
+    this.#catchUp?.received(session, states);
+    for (const state of states) {
       this.#take(session, state, now);
       if (this.#refuses(session, state)) this.#tellOfRefusal(session, state);
     }
@@ -306,6 +331,7 @@ export class Voter {
 
   /** Sends what is owed. @returns When to call again. */
   flush(now: Now): number {
+    if (this.#catchUp?.advance(now) === true) this.#catchUp = null;
     if (this.#sweeps.size > 0) this.#sweepSome();
     const nextUs = this.#sessions.size === 0 ? Infinity : this.#flushSessions(now);
     return this.#sweeps.size > 0 ? -Infinity : nextUs;
@@ -424,6 +450,7 @@ export class Voter {
     this.#endAt(session, session.untilUs);
     this.#sessions.set(id, session);
     this.#ofInstance.set(keyOf(instance), session);
+    this.#catchUp?.opened(session, now);
     return session;
   }
 
@@ -607,6 +634,7 @@ export class Voter {
       vacated: this.#vacated,
       terms: this.#termLimit,
       inUse: this.#inUse,
+      catchUp: this.#catchUp,
     };
   }
 
@@ -618,6 +646,7 @@ export class Voter {
     this.#quietUs = -Infinity;
     this.#expiresUs = -Infinity;
     this.#highest = snapshot.highest;
+    this.#catchUp = snapshot.catchUp;
   }
 }
 

@@ -13,7 +13,8 @@ export interface Health {
   readonly live: boolean;
   /**
    * True if the node is a member of the cluster. If there are voters, it must also reach a majority
-   * of them that can elect a leader, and vote if it is a voter itself.
+   * of them that can elect a leader, and vote for the running leases if it is a voter itself. A
+   * node with a job must know voters.
    */
   readonly ready: boolean;
   /**
@@ -60,6 +61,13 @@ export function whySiblingWaits(driver: NodeDriver): string | null {
     : 'this replica is in no cluster yet; the process that has its port says what it waits for';
 }
 
+/** The roster has the jobs that do not bid now, and the election has the locks. */
+function hasJob({ election, tags }: NodeDriver): boolean {
+  if (tags.roster !== null) return true;
+  for (const name of election.names) if (election.candidacyOf(name)?.isWanted) return true;
+  return false;
+}
+
 /** @param ofReplica Why this node is not ready as a replica. */
 export function healthOf(driver: NodeDriver, ofReplica: string | null = null): Health {
   const reasons: string[] = [];
@@ -83,16 +91,16 @@ export function healthOf(driver: NodeDriver, ofReplica: string | null = null): H
     reasons.push(
       'this voter has just started; it votes when all leases that it may have granted before have ended',
     );
+  else if (isOpen && !isClosed && driver.election.isCatchingUp)
+    reasons.push('this voter has just started; running leases may still lack its vote');
   const blocked = isOpen ? whyNobodyIsElected(driver.election, driver.runtime.now()) : null;
   if (blocked !== null) reasons.push(blocked);
   if (ofReplica !== null && !isClosed) reasons.push(ofReplica);
-  const ready = reasons.length === 0;
   // The first node of a cluster is ready, because scripts that start the nodes one by one wait for
-  // that.
-  // So is a node that knows no voters: it may be started before the one that has created the
-  // cluster, and a cluster that elects no leaders has none.
-  if (isOpen && !isClosed && quorum === null && ofReplica === null)
-    reasons.push('no voters are known here, so nobody can lead');
+  // that. So is a node with neither voters nor a job: a cluster that elects no leaders has none.
+  const lacksVoters = isOpen && !isClosed && quorum === null && ofReplica === null;
+  const ready = reasons.length === 0 && !(lacksVoters && hasJob(driver));
+  if (lacksVoters) reasons.push('no voters are known here, so nobody can lead');
   if (isOpen && !isClosed) {
     // Without a quorum, the missing voters are named above.
     const missing = missingVoters(driver).filter(({ cause }) => quorum?.held || cause !== null);

@@ -1,0 +1,104 @@
+import type { Now } from '../../common/clocks.ts';
+import type { NodeState } from '../messages.ts';
+import type { Link } from '../session/link.ts';
+import type { Snapshot } from '../snapshot.ts';
+import type { Bidder } from './name-state.ts';
+
+/** The longest wait, in leases. A leader that never takes the vote must not halt a rollout. */
+const LEASES_MAX = 15;
+
+/** What `CatchUp` needs of a node's session. */
+interface Session extends Bidder {
+  readonly hasEnded: boolean;
+  readonly link: Pick<Link<unknown>, 'isPending' | 'hasPending' | 'received'>;
+}
+
+interface Options {
+  readonly leaseUs: number;
+  readonly hasQuorum: () => boolean;
+  /** The names of the nodes that may hold a lease. */
+  readonly members: () => Iterable<string>;
+  readonly holds: (session: Bidder, name: string) => boolean;
+}
+
+/**
+ * Finds out when the running leases have the vote of a voter that has started (restart.R12). Until
+ * then, they would end if another voter stopped. Only readiness depends on it.
+ */
+export class CatchUp {
+  readonly #options: Options;
+  /** The sessions that are behind: when each began, and its leases that lack this vote. */
+  readonly #behind = new Map<Session, { readonly sinceUs: number; readonly names: Set<string> }>();
+  /** The nodes whose leases all have this vote. */
+  readonly #caughtUp = new Set<string>();
+  /** Since when the voter serves and reaches a quorum. */
+  #sinceUs = Infinity;
+  /** When a session last ended while it was behind. Its node gets time to begin another. */
+  #endedUs = -Infinity;
+
+  constructor(options: Options) {
+    this.#options = options;
+  }
+
+  opened(session: Session, now: Now): void {
+    this.#caughtUp.delete(session.instance.name);
+    this.#behind.set(session, { sinceUs: now.elapsedUs, names: new Set() });
+  }
+
+  /** Call this with the new states of each packet, before the voter takes them. */
+  received(session: Session, states: readonly NodeState[]): void {
+    const names = this.#behind.get(session)?.names;
+    if (names === undefined) return;
+    // A leader counts a vote only when it has heard that the voter holds the name for it.
+    for (const name of names) {
+      if (!this.#options.holds(session, name) || session.link.isPending(name)) break;
+      names.delete(name);
+    }
+    for (const { name, role, term } of states) {
+      if (role !== 'lead') names.delete(name);
+      else if (term === 0) names.add(name);
+    }
+  }
+
+  /** Call this in each step while the voter serves. @returns Whether it has caught up. */
+  advance({ elapsedUs }: Now): boolean {
+    const { leaseUs, hasQuorum, members } = this.#options;
+    for (const [session, { sinceUs, names }] of this.#behind) {
+      const { hasEnded, link, instance } = session;
+      // Each new name gets an answer, so a quiet link has carried them all. A busy one is never
+      // quiet, but a node with many names sends its leases first.
+      const hasToldAll = link.received > 0 && (!link.hasPending || elapsedUs >= sinceUs + leaseUs);
+      if (hasEnded) this.#endedUs = elapsedUs;
+      else if (hasToldAll && names.size === 0) this.#caughtUp.add(instance.name);
+      else continue;
+      this.#behind.delete(session);
+    }
+    if (!hasQuorum()) {
+      this.#sinceUs = Infinity;
+      return false;
+    }
+    this.#sinceUs = Math.min(this.#sinceUs, elapsedUs);
+    if (elapsedUs >= this.#sinceUs + LEASES_MAX * leaseUs) return true;
+    if (this.#behind.size > 0) return false;
+    // A member that begins no session for a whole lease is idle, or cannot reach this voter.
+    if (elapsedUs >= Math.max(this.#sinceUs, this.#endedUs) + leaseUs) return true;
+    for (const member of members()) if (!this.#caughtUp.has(member)) return false;
+    return true;
+  }
+
+  /** @internal See `Snapshot`. */
+  snapshot() {
+    return {
+      behind: this.#behind,
+      caughtUp: this.#caughtUp,
+      sinceUs: this.#sinceUs,
+      endedUs: this.#endedUs,
+    };
+  }
+
+  /** @internal */
+  restore(snapshot: Snapshot<CatchUp>): void {
+    this.#sinceUs = snapshot.sinceUs;
+    this.#endedUs = snapshot.endedUs;
+  }
+}

@@ -1,0 +1,61 @@
+import { expect, it } from 'vitest';
+import { createTestCluster } from '../../sim/testing/test-cluster.ts';
+import type { ClusterNode } from '../../src/cluster-node.ts';
+import { internalsOf } from '../../src/internals.ts';
+import type { LocalNode } from '../../src/node/local-node.ts';
+import { TestMachines } from '../support/machines.ts';
+
+const voters = ['a', 'b', 'c'];
+const job = (): void => {};
+
+it.for([
+  { count: 1, options: {} },
+  { count: 300, options: {} },
+  { count: 300, options: { stateDir: '/state' } },
+])('a restarted voter is ready only when all leases have its vote: %j', async (given) => {
+  const cluster = createTestCluster({ voters, ...given.options });
+  const leader = cluster.node('a');
+  const names = Array.from({ length: given.count }, (_, i) => `job-${i}`);
+  for (const name of names) void leader.lead(name, job);
+  await cluster.advance('3s');
+  cluster.degrade('a', { delay: '150ms', direction: 'in' });
+  await cluster.until(cluster.node('b').close());
+  await cluster.advance('1s');
+  const fromMs = cluster.now.getTime();
+  await cluster.restart('b');
+  const { election } = (internalsOf(leader).port as LocalNode).driver;
+  expect(names.filter((name) => !election.candidacyOf(name)!.holds.includes('b'))).toEqual([]);
+  expect(cluster.now.getTime() - fromMs).toBeLessThan(8_000);
+  await cluster.close();
+});
+
+it('a member that is cut off delays a restarted voter by one lease at most', async () => {
+  const cluster = createTestCluster({ voters, stateDir: '/state', probePeriodMs: 10_000 });
+  await cluster.advance('3s');
+  await cluster.until(cluster.node('b').close());
+  cluster.disconnect('c');
+  const fromMs = cluster.now.getTime();
+  await cluster.restart('b');
+  expect(cluster.now.getTime() - fromMs).toBeLessThan(3_000);
+  await cluster.close();
+});
+
+const USES: Record<string, readonly [boolean, (node: ClusterNode) => unknown]> = {
+  'a job': [false, (node) => node.lead('mail', job)],
+  'an unhealthy job': [false, (node) => node.lead('mail', job, { isHealthy: () => false })],
+  'a schedule': [false, (node) => node.schedule('mail', '* * * * *', job)],
+  'a distribution': [false, (node) => node.distribute('mail', ['x'], job)],
+  'a question for a leader': [true, (node) => node.leader('mail')],
+};
+
+it.for(Object.entries(USES))('readiness without voters, with %s', async ([, [ready, use]]) => {
+  const world = new TestMachines();
+  void world.start('seed').opened;
+  world.kill('seed');
+  const { node } = world.start('a', { stateDir: '/state' });
+  await world.run(2_000);
+  void use(node);
+  await world.run(1);
+  expect(node.health().ready).toBe(ready);
+  expect(node.health().reasons).toContain('no voters are known here, so nobody can lead');
+});
