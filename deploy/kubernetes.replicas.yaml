@@ -44,6 +44,13 @@ spec:
           ports:
             - { name: gossip, protocol: UDP, containerPort: 7946 }
             - { name: http, protocol: TCP, containerPort: 7947 }
+          # Passes if this pod is healthy or no other is, so a release that cannot join stops here.
+          startupProbe:
+            httpGet: { path: /rollout, port: http }
+            initialDelaySeconds: 35 # until then, DNS caches may lack the other pods
+            periodSeconds: 5
+            timeoutSeconds: 10 # it asks the other pods, so no network policy may block the port
+            failureThreshold: 120
           # Not /health: after a release that crashes, the first pod of the fix finds no quorum,
           # and the rollout would wait for it for ever.
           readinessProbe:

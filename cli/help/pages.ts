@@ -69,7 +69,7 @@ export const PAGES: Readonly<Record<string, HelpPage>> = {
     ],
     details: [
       'With --control, the agent reads commands from standard input, one per line: resign [ELECTION], handover ELECTION NODE, forget JOB, campaign ELECTION, cordon [REASON], cordon-strict [REASON], uncordon [REASON], leave, members, leader [ELECTION], explain [ELECTION|NODE], voters [...], keys reload, metrics, tag K=V, priority N, schedule run|cancel|pause|resume|remove NAME.',
-      'With --http, everybody who can reach the port can GET /history, /members, /leader?election=, /explain?about=, /health and /live as JSON, /metrics for Prometheus, and a live page at /ui. GET /leading/NAME answers 200 while the agent or one of its clients leads NAME, and 503 otherwise.',
+      'With --http, everybody who can reach the port can GET /history, /members, /leader?election=, /explain?about=, /health, /live and /rollout as JSON, /metrics for Prometheus, and a live page at /ui. GET /leading/NAME answers 200 while the agent or one of its clients leads NAME, and 503 otherwise.',
       "Programs in any language take leases through the agent's Unix socket: POST /v1/leases. So do `bellwether lock` and `bellwether exec --agent`. An agent that is asked to end first waits for them to stop, for as long as each may drain.",
     ],
   },
@@ -169,7 +169,7 @@ export const PAGES: Readonly<Record<string, HelpPage>> = {
   'bellwether health': {
     examples: ['bellwether health', 'until bellwether health; do sleep 1; done'],
     notes: [
-      'The agent on this machine can take part if it is a member, reaches a majority of the voters that it knows and, if it is one of them, votes. A node that knows no voters yet is ready, and says so: others can be started after it.',
+      'The agent on this machine can take part if it is a member, reaches a majority of the voters that it knows and, if it is one of them, votes for the running leases. A node that knows no voters is ready only while it has no job.',
       'Exit code 0 if it can, 1 if not, with the reasons, and 2 if no agent answers.',
     ],
   },

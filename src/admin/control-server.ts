@@ -31,6 +31,7 @@ import {
   readBody,
   respond,
 } from './reply.ts';
+import { rolloutView } from './views/rollout-view.ts';
 import { statusOf } from './views/status-view.ts';
 import { PROCESS, type SharedPort } from './sockets/shared-port.ts';
 import {
@@ -64,6 +65,8 @@ const TRUSTED: ServerOptions = { headersTimeout: 0, requestTimeout: 0 };
 /** State that all views share. */
 interface Shared {
   readonly viewed: Set<string>;
+  /** Null until the port is open. */
+  httpPort: number | null;
   registry(): Registry;
 }
 
@@ -91,6 +94,7 @@ const VIEWS: Readonly<
     return [200, await registry.metrics(), registry.contentType];
   },
   '/health': healthView,
+  '/rollout': (on, _query, { httpPort }) => rolloutView(on, httpPort),
   '/live': ({ node }) => {
     const { live } = node.health();
     return [live ? 200 : 503, { live }];
@@ -121,6 +125,7 @@ export class ControlServer {
   #registry: Registry | null = null;
   readonly #shared: Shared = {
     viewed: new Set(),
+    httpPort: null,
     registry: () => (this.#registry ??= this.#metrics!.registryOf(this.#on.node)),
   };
   readonly #servers: Server[] = [];
@@ -162,8 +167,9 @@ export class ControlServer {
     this.#shared.registry();
     await this.#takePort(server, address);
     this.#throwIfClosed();
-    if (!server.listening) return address;
-    const bound = server.address() as AddressInfo;
+    const bound = server.address() as AddressInfo | null;
+    this.#shared.httpPort = bound?.port ?? portOf(address);
+    if (bound === null) return address;
     return parseAddress(
       bound.family === 'IPv6'
         ? `[${bound.address}]:${bound.port}`

@@ -102,6 +102,8 @@ export class LocalNode implements NodePort {
   onStuck = (): void => {};
   /** Set this before a node with `minReplicas` begins. */
   search: ReplicaSearch = { lookUp: null, isDiscovering: false };
+  /** Set for a node on a real network. */
+  findSeeds = async (): Promise<readonly Address[]> => [];
   readonly #store: Store | null;
   readonly #drains: Drains;
   readonly #bids: Bids;
@@ -697,6 +699,10 @@ export class LocalNode implements NodePort {
 
   testReach(nodes: readonly string[], voters: readonly string[]): Promise<Reach> {
     return testReach(this.driver, nodes, voters);
+  }
+
+  lookUpSeeds(): Promise<readonly Address[]> {
+    return this.findSeeds();
   }
 
   health(): Health {

@@ -1,3 +1,4 @@
+import type { Address } from '../common/address.ts';
 import type { Logger } from '../common/logger.ts';
 import type { Member, Tags } from '../common/member.ts';
 import type { Runtime } from '../common/runtime.ts';
@@ -168,6 +169,8 @@ export const REQUESTS = {
   askHistory: call<(inquiry: Inquiry, signal: AbortSignal | undefined) => Promise<Answer>>(),
   /** Tests which of these voters, which must answer this node, each of the nodes reaches. */
   testReach: call<(nodes: readonly string[], voters: readonly string[]) => Promise<Reach>>(),
+  /** The present addresses of the seeds that the user gave. */
+  lookUpSeeds: call<() => Promise<readonly Address[]>>(),
   /** Resolves after its news, when the state is stored. @param reason Null keeps the last one. */
   setCordon: call<(isOn: boolean, reason: string | null) => Promise<void>>(),
   /** Probes a member. Null without its ack. It may never settle if the node closes meanwhile. */

@@ -149,6 +149,10 @@ async function startOne(
       ? null
       : (done, family) => void seeds.list(hooks?.seed, family).then(done);
   node.search = { lookUp, isDiscovering };
+  // A look-up through `seeds` would hide a new address from its `follow`.
+  const probed = new Seeds(options.seeds ?? [], null, logger);
+  node.findSeeds = () => probed.find();
+  node.events.on('closed', () => probed.close());
   const addresses = await seeds.find();
   const names = {
     given: [...(options.seeds ?? addresses), ...(isDiscovering ? [LOCAL_NETWORK] : [])],

@@ -58,7 +58,14 @@ describe.each(replicaDeployments())('$file', (deployment) => {
 
 describe.each(['kubernetes.yaml', 'kubernetes.replicas.yaml'])('%s', (file) => {
   const [, workload, budget] = parseAllDocuments(readDeployFile(file)).map((one) => one.toJS());
-  const [{ readinessProbe, livenessProbe, env }] = workload.spec.template.spec.containers;
+  const [{ startupProbe, readinessProbe, livenessProbe, env }] =
+    workload.spec.template.spec.containers;
+
+  it('halts a rollout at a pod that cannot join, and leaves it time to ask the others', () => {
+    expect(startupProbe.httpGet).toEqual({ path: '/rollout', port: 'http' });
+    expect(startupProbe.initialDelaySeconds).toBeGreaterThanOrEqual(35);
+    expect(startupProbe.timeoutSeconds).toBeGreaterThan(5);
+  });
 
   it('lets a rollout and a drain go on without a quorum', () => {
     expect([readinessProbe.httpGet.path, livenessProbe.httpGet.path]).toEqual(['/live', '/live']);

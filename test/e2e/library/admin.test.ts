@@ -104,6 +104,40 @@ describe.concurrent('serveAdmin', () => {
     },
   );
 
+  // Only Linux has a second loopback address without being set up.
+  it.runIf(process.platform === 'linux').for([{}, { maxBlockMs: 60_000 }])(
+    'halts a rollout at a node of %j with a wrong key, while another node is ready',
+    async (more, { expect }) => {
+      const port = freePorts();
+      const serve = (node, host) =>
+        serveAdmin(node, { socket: socketPath(), http: `${host}:${port}` });
+      const old = await open({ keys: [randomBytes(32)] });
+      const working = await serve(old, '127.0.0.1');
+      // As behind a headless Service, the seeds list the new node too.
+      const bind = `127.0.0.2:${freePorts()}`;
+      const seeds = [old.self.address, bind];
+      const fresh = await open({ name: 'b', bind, seeds, keys: [randomBytes(32)], ...more });
+      const { http } = await serve(fresh, '127.0.0.2');
+      await expect.poll(async () => (await get(working.http, '/rollout')).status).toBe(200);
+      expect(await get(http, '/rollout')).toMatchObject({
+        status: 503,
+        text: expect.stringContaining(`unlike ${working.http}`),
+      });
+      await old.close();
+      const { status, text } = await get(http, '/rollout');
+      expect([status, JSON.parse(text)]).toMatchObject([200, { proceed: true, ready: false }]);
+    },
+  );
+
+  it('halts a rollout at a node that is not ready and can ask nobody', async ({ expect }) => {
+    const node = await open({ voters: ['a', 'b', 'c'] });
+    const { http } = await serveAdmin(node, { socket: socketPath(), http: '127.0.0.1:0' });
+    expect(await get(http, '/rollout')).toMatchObject({
+      status: 503,
+      text: expect.stringContaining('no seed has an address'),
+    });
+  });
+
   it('leaves the umask, the signals and the warnings of the start to the service', async ({
     expect,
   }) => {

@@ -1,0 +1,49 @@
+import { type Address, withPort } from '../../common/address.ts';
+import { askAgentAt } from '../ask-agent.ts';
+import type { Viewed } from '../commands/control.ts';
+import type { Reply } from '../reply.ts';
+import { sharedAnswers } from './shared-answers.ts';
+
+/** With the 2 s of a look-up, well below the 10 s that our manifests give the probe. */
+const ANSWER_WITHIN_MS = 3_000;
+/** Maximum nodes asked, because each takes a file descriptor. */
+const ASKED_MAX = 64;
+
+interface Verdict {
+  readonly proceed: boolean;
+  readonly reason: string;
+}
+
+const shared = sharedAnswers<Verdict>('probes');
+
+/**
+ * Whether a rollout may go on past this node: if it is ready, or if no other node is. So a release
+ * that cannot join replaces no working one, and a fix gets through when nothing works.
+ *
+ * @param httpPort This node's port, which the others are taken to have too. Null if it has none.
+ */
+export async function rolloutView(on: Viewed, httpPort: number | null): Promise<Reply> {
+  const { live, ready, reasons } = on.node.health();
+  if (ready || !live) return [ready ? 200 : 503, { proceed: ready, ready, reasons }];
+  const { proceed, reason } = await shared(on.node, String(httpPort), () => askSeeds(on, httpPort));
+  return [proceed ? 200 : 503, { proceed, ready, reasons: [reason, ...reasons] }];
+}
+
+/** Asks over HTTP, because a node with a wrong key gets no answer to a datagram. */
+async function askSeeds({ port }: Viewed, httpPort: number | null): Promise<Verdict> {
+  const halt = (reason: string): Verdict => ({ proceed: false, reason });
+  if (httpPort === null) return halt('this node has no HTTP port, so it knows none of the others');
+  const seeds = new Set((await port.lookUpSeeds()).map((seed) => withPort(seed, httpPort)));
+  if (seeds.size === 0) return halt('no seed has an address, so the other nodes cannot be asked');
+  const asked = [...seeds].slice(0, ASKED_MAX);
+  const answers = await Promise.all(asked.map(isReadyAt));
+  const working = asked.filter((_, i) => answers[i]);
+  if (working.length > 0) return halt(`this node is not ready, unlike ${working.join(', ')}`);
+  return { proceed: true, reason: `no node is ready at ${asked.join(', ')}` };
+}
+
+async function isReadyAt(address: Address): Promise<boolean> {
+  const giveUp = AbortSignal.timeout(ANSWER_WITHIN_MS);
+  const { body } = await askAgentAt(`http://${address}`)('GET', '/health', giveUp);
+  return body['ready'] === true;
+}
