@@ -602,7 +602,7 @@ export class ClusterNode implements AsyncDisposable {
 
   /**
    * Changes the voters one by one. Leaders keep their leases. Call it on any node with a state
-   * directory.
+   * directory. With `multiProcess`, call it in the process that has the machine's port.
    *
    * @param change The names to `add` and to `remove`, and `replace: { old: 'new' }`.
    * @returns Resolves when a majority of the new voters uses the new list. This takes a little more

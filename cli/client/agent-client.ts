@@ -233,11 +233,24 @@ export class AgentClient {
   }
 
   /** Runs a command in the process that leads. If none does, this is the answer of the first. */
-  async commandAtLeader(line: string): Promise<Answer> {
+  commandAtLeader(line: string): Promise<Answer> {
+    return this.#commandInTurn(line, ({ code }) => code === 'ERR_NOT_LEADER');
+  }
+
+  /** Runs a command in the process that has the machine's port, and so its state directory. */
+  commandAtMachineNode(line: string, timeoutMs: number): Promise<Answer> {
+    return this.#commandInTurn(line, ({ isSibling }) => isSibling === true, timeoutMs);
+  }
+
+  async #commandInTurn(
+    line: string,
+    isWrongProcess: (answer: Answer) => boolean,
+    timeoutMs = 0,
+  ): Promise<Answer> {
     const answers: Answer[] = [];
     for (const process of this.processes) {
-      const answer = await process.command(line);
-      if (answer['code'] !== 'ERR_NOT_LEADER') return answer;
+      const answer = await process.command(line, timeoutMs);
+      if (!isWrongProcess(answer)) return answer;
       answers.push(answer);
     }
     return answers[0]!;

@@ -111,7 +111,7 @@ export function votersCommand(): Command {
         ].join(' ');
         const answer =
           flags.http === undefined
-            ? await agent.command(line, waitS * 1_000)
+            ? await agent.commandAtMachineNode(line, waitS * 1_000)
             : { command: line, ok: true, result: await agent.view('/voters', areVoters) };
         printAnswer(answer, flags, (result) => {
           if (!('after' in (result as object))) {

@@ -104,6 +104,8 @@ export class LocalNode implements NodePort {
   search: ReplicaSearch = { lookUp: null, isDiscovering: false };
   /** Set for a node on a real network. */
   findSeeds = async (): Promise<readonly Address[]> => [];
+  /** The machine's node, if this is a sibling whose process has taken over the machine's port. */
+  witness: LocalNode | null = null;
   readonly #store: Store | null;
   readonly #drains: Drains;
   readonly #bids: Bids;
@@ -647,7 +649,8 @@ export class LocalNode implements NodePort {
 
   voters(): VotersView {
     const replicasWait = this.#replica?.wait ?? null;
-    return replicasWait === null ? this.#voters.view : { ...this.#voters.view, replicasWait };
+    const view = { ...this.#voters.view, waitsFor: this.#voterAdmin.waitsFor };
+    return replicasWait === null ? view : { ...view, replicasWait };
   }
 
   longestLeaseMs(): number {
@@ -666,11 +669,16 @@ export class LocalNode implements NodePort {
   }
 
   changeVoters(change: VotersChange, signal: AbortSignal | undefined): Promise<VotersChanged> {
-    return this.#voters.change(change, signal);
+    return this.#voterAdmin.change(change, signal);
   }
 
   forceVoters(voters: readonly string[]): VotersChanged {
-    return this.#voters.force(voters);
+    return this.#voterAdmin.force(voters);
+  }
+
+  /** A sibling has no state directory, so its witness acts for it. */
+  get #voterAdmin(): VoterAdmin {
+    return this.witness?.isClosed === false ? this.witness.#voters : this.#voters;
   }
 
   // ── history ──

@@ -252,6 +252,8 @@ export async function runControl(on: Controlled, line: string): Promise<Answer> 
       ok: false,
       code: error instanceof BellwetherError ? error.code : 'ERR_INTERNAL',
       message: messageOf(error),
+      ...(error instanceof BellwetherError &&
+        error.details['isSibling'] === true && { isSibling: true }),
       ...(error instanceof BellwetherError && typeof error.details['waitsFor'] === 'string'
         ? { waitsFor: error.details['waitsFor'] }
         : {}),

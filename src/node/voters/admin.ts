@@ -62,6 +62,11 @@ export class VoterAdmin {
     return missing.length === 0 ? view : { ...view, missing };
   }
 
+  /** See `VotersView.waitsFor`. */
+  get waitsFor(): string | null {
+    return this.#driver.election.change.waitsFor;
+  }
+
   /** See `ClusterNode.changeVoters`. */
   async change(requested: VotersChange, signal: AbortSignal | undefined): Promise<VotersChanged> {
     signal?.throwIfAborted();
@@ -215,7 +220,14 @@ export class VoterAdmin {
 
   #assertDurable(): void {
     if (this.#driver.isClosed) throw new BellwetherError('ERR_CLOSED', 'the node is closed');
-    if (!this.#driver.settings.election.isDurable)
+    const { name, machineNode, election } = this.#driver.settings;
+    if (machineNode?.election.isDurable === true)
+      throw new BellwetherError(
+        'ERR_NO_STATE_DIR',
+        `only the process that has this machine's port (${machineNode.bind}) can change the voters, and ${name} does not have it now. Call this in that process, or use \`bellwether voters\`, which finds it if every process calls serveAdmin`,
+        { isSibling: true },
+      );
+    if (!election.isDurable)
       throw new BellwetherError(
         'ERR_NO_STATE_DIR',
         'only a node with a state directory can change the voters, because without one it would forget them',

@@ -96,7 +96,6 @@ class Standby {
   readonly #rejoin: () => void;
   /** Null once `proven` has settled. */
   #proof: { resolve(): void; reject(error: unknown): void } | null = null;
-  #witness: LocalNode | null = null;
   #step: Promise<void> = Promise.resolve();
   #cancelTimer = (): void => {};
   /** How long the holder has been no member. Counted in steps: a blocked loop is not its fault. */
@@ -122,7 +121,7 @@ class Standby {
   async end(): Promise<void> {
     this.#cancelTimer();
     await this.#step;
-    await this.#witness?.close(this.#node.closingLeftMs);
+    await this.#node.witness?.close(this.#node.closingLeftMs);
     this.#proof?.resolve();
   }
 
@@ -140,9 +139,9 @@ class Standby {
 
   /** @returns When to check again. */
   async #check(): Promise<number> {
-    if (this.#witness?.isClosed === false) return CALM_MS;
-    if (this.#witness !== null) {
-      this.#witness = null;
+    if (this.#node.witness?.isClosed === false) return CALM_MS;
+    if (this.#node.witness !== null) {
+      this.#node.witness = null;
       throw new Error('its cluster has dismissed it');
     }
     const isTaken = await isPortTaken(this.#machineNode);
@@ -189,7 +188,7 @@ class Standby {
       if (hasLostPort(error, settings)) return URGENT_MS;
       throw error;
     }
-    this.#witness = witness;
+    node.witness = witness;
     witness.events.on('warning', ({ code, details }) => {
       if (warningKind(code)?.isOfVoter)
         node.events.warn(code as WarningCode, details as DetailsOf<WarningCode>);

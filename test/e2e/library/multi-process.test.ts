@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
+import { serveAdmin } from '../../../src/admin/index.ts';
 import { areSiblings, siblingName, siblingPorts } from '../../../src/common/names/siblings.ts';
 import { type ClusterNode, type NodeOptions, createNode, initCluster } from '../../../src/index.ts';
 import { freePorts } from '../../support/ports.ts';
@@ -181,6 +182,39 @@ describe.concurrent('nodes with multiProcess', () => {
       [0, "a leads 'job'"],
       [1, "a leads 'job'"],
     ]);
+  });
+
+  it('change the voters after a reload, in whichever process has the port', async ({ expect }) => {
+    const { port, options } = machine();
+    const first = await open(options);
+    const siblings = [await open(options), await open(options)];
+    await open(machine({ name: 'b', seeds: [options.bind] }).options);
+    await expect(siblings[0]!.changeVoters({ add: ['b'] })).rejects.toMatchObject({
+      code: 'ERR_NO_STATE_DIR',
+      message: expect.stringContaining(
+        `the process that has this machine's port (${options.bind})`,
+      ),
+    });
+    await siblings[0]!.close();
+    await first.close();
+    await siblings[1]!.withLock('job', () => {});
+    // This one gets the lower port, so the command asks it first.
+    const last = await open(options);
+    expect(last.name).toBe(`a~${port + 10}`);
+    const socket = join(folder, 'reloaded.sock');
+    for (const node of [last, siblings[1]!]) await serveAdmin(node, { socket });
+    expect(await run('voters', 'add', 'b', '--socket', socket)).toMatchObject({ code: 0 });
+    expect(siblings[1]!.forceVoters(['a'])).toMatchObject({
+      before: { voters: ['a', 'b'] },
+      after: { voters: ['a'] },
+    });
+  });
+
+  it('blame a missing state directory only if the machine has none', async () => {
+    const { options } = machine({ stateDir: undefined });
+    await open(options);
+    const sibling = await open(options);
+    await expect(sibling.changeVoters({})).rejects.toThrow('only a node with a state directory');
   });
 
   it('need a fixed port', async () => {
