@@ -29,6 +29,7 @@ const SKIPPED: Readonly<Record<string, string>> = {
   'at-most-once': 'it may have begun before, and the guarantee is at-most-once',
   'given-up': 'three attempts ended with the loss of their node',
   paused: 'the schedule was paused',
+  removed: 'it may have run before the schedule was removed',
   cancelled: 'it was cancelled',
 };
 

@@ -110,6 +110,9 @@ export class Jobs {
     port.events.on('leader', ({ election, leader }) =>
       this.#schedules.get(election)?.onLeader(leader !== null, leader === port.settings.name),
     );
+    port.events.on('quorum', ({ held }) => {
+      if (!held) for (const schedule of this.#schedules.values()) schedule.onQuorumLost();
+    });
     port.events.on('warning', (warning) => this.#noteWarning(warning), true);
   }
 
@@ -228,6 +231,7 @@ export class Jobs {
     const placed = new PlacedJob(this.#campaigns.placement, 'schedule', spreads);
     return {
       drainMs: drainMs ?? ms(settings.election.drainTimeoutUs),
+      leaseMs: ms(settings.election.leaseUs),
       setTimer: (afterMs, callback) => port.setTimer(afterMs, callback),
       time: () => this.time(),
       wallMs: () => port.runtime.now().wallMs,

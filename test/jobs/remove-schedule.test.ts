@@ -130,6 +130,43 @@ it.each(['leader', 'standby'])('repeats no at-most-once run on a cut-off %s', as
   expect(runs).toEqual([10, 20, 30]);
 });
 
+it.each([
+  ['leader', 'cut off'],
+  ['standby', 'cut off'],
+  ['leader', 'paused'],
+  ['standby', 'paused'],
+])('repeats no finished run on a %s that was %s, and says why', async (role, how) => {
+  const { cluster, runs, stop, remove } = await scheduled();
+  const away = voters.find((name) => (name === cluster.leader('job')) === (role === 'leader'))!;
+  const others = voters.filter((name) => name !== away);
+  if (how === 'paused') cluster.pause(away);
+  else cluster.isolate(away);
+  await cluster.runUntil(21);
+  stop(others);
+  expect(await remove(others[0])).toBe(true);
+  if (how === 'paused') cluster.resume(away);
+  else cluster.heal();
+  await cluster.runUntil(32);
+  expect(runs).toEqual([10, 20, 30]);
+  expect(cluster.warned('run-skipped')[0]).toMatchObject({ reason: 'removed' });
+});
+
+it('repeats no run on a node that was cut off just after the schedule began', async () => {
+  const { cluster, remove } = await scheduled();
+  const [runs, stop] = [[] as string[], new AbortController()];
+  for (const [name, options] of Object.entries({ a: { signal: stop.signal }, b: {} })) {
+    void cluster.node(name).schedule('new', '15 * * * * *', () => runs.push(name), options);
+    await cluster.run(100);
+  }
+  cluster.isolate('b');
+  await cluster.runUntil(21);
+  stop.abort();
+  expect(await remove('a', 'new')).toBe(true);
+  cluster.heal();
+  await cluster.runUntil(32);
+  expect(runs).toEqual(['a']);
+});
+
 it.each([0, 10_000])('ends the alarm %d ms after the last candidate has crashed', async (ms) => {
   const { cluster, remove, until } = await scheduled(['c']);
   const alarms = () =>

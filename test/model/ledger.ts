@@ -44,6 +44,7 @@ export class Ledger {
   #pause: Known = 'no';
   #pausedUntilMs = 0;
   #kills = 0;
+  #removedMs = 0;
 
   constructor(rules: Rules, nowMs: () => number) {
     this.#rules = rules;
@@ -93,6 +94,10 @@ export class Ledger {
     this.#cancels.owed = seen + 1;
   }
 
+  async remove(call: Call) {
+    if (await call()) this.#removedMs = this.#nowMs();
+  }
+
   killed() {
     this.#kills += 1;
     for (const entry of this.#entries.values())
@@ -122,6 +127,9 @@ export class Ledger {
   #reportedOne(event: Outcome) {
     const { outcome, reason } = event;
     if (outcome === 'interrupted' && reason !== 'cancelled') return this.#interrupted(event);
+    // A node that has missed a removal reports earlier due times again, but must not begin them.
+    const isInDoubt = reason === (this.#isAtMostOnce ? 'at-most-once' : 'removed');
+    if (isInDoubt && !event.manual && event.due.getTime() < this.#removedMs) return;
     const entry = this.#entryOf(event);
     if (reason === 'cancelled') this.#cancels.seen += 1;
     if (outcome === 'failed' && (entry.failures += 1) <= this.#rules.retries) {

@@ -26,6 +26,7 @@ const WEIGHTS = {
   'kill two': 1,
   cordon: 1,
   'slow link': 1,
+  remove: 1,
 };
 type Action = keyof typeof WEIGHTS;
 
@@ -68,6 +69,7 @@ export async function play(story: Story, create: typeof createTestCluster) {
   const dueTimes: number[] = [];
   let { isSlow } = story;
   let isHealthy = true;
+  const stops = new Map<string, AbortController>();
   let running: { finish: () => void; fail: (error: unknown) => void } | undefined;
 
   function start(node: TestCluster['nodes'][number]) {
@@ -75,6 +77,11 @@ export async function play(story: Story, create: typeof createTestCluster) {
       note(`${node.name} reports ${JSON.stringify(event)}`);
       ledger.reported(event);
     });
+    schedule(node);
+  }
+
+  function schedule(node: TestCluster['nodes'][number]) {
+    const { signal } = stops.set(node.name, new AbortController()).get(node.name)!;
     void node.schedule(
       JOB,
       '0 * * * *',
@@ -87,7 +94,7 @@ export async function play(story: Story, create: typeof createTestCluster) {
           run.signal.addEventListener('abort', () => fail(run.signal.reason));
         });
       },
-      { ...story.rules, isHealthy: () => isHealthy },
+      { ...story.rules, isHealthy: () => isHealthy, signal },
     );
   }
 
@@ -121,6 +128,14 @@ export async function play(story: Story, create: typeof createTestCluster) {
     for (const name of names) cluster.kill(name);
     (await Promise.all(names.map((name) => cluster.restart(name)))).forEach(start);
     if (story.isDiskless) await cluster.advance('5s');
+  }
+
+  async function settle() {
+    await actions.resume(0);
+    [isHealthy, isSlow] = [true, false];
+    running?.finish();
+    await cluster.advance('12s');
+    isSlow = story.isSlow;
   }
 
   const actions: Record<Action, (n: number) => unknown> = {
@@ -168,6 +183,19 @@ export async function play(story: Story, create: typeof createTestCluster) {
         isSlow = story.isSlow;
         return isCancelled;
       }),
+    /** One node misses the removal and leads afterwards. Then the others add the schedule again. */
+    async remove(n) {
+      await settle(); // a removal deletes what is still owed
+      const away = n < 6 ? leaderOr(n) : nodeAt(n);
+      const others = cluster.nodes.filter(({ name }) => name !== away.name);
+      if (n % 2 === 0) cluster.block(away.name, '10s');
+      else cluster.disconnect(away.name);
+      for (const { name } of others) stops.get(name)!.abort();
+      await ledger.remove(() => answer(others[0]!.removeSchedule(JOB)));
+      cluster.reconnect(away.name);
+      await cluster.advance('12s');
+      others.forEach(schedule);
+    },
     finish: () => running?.finish(),
     fail: () => running?.fail(new Error('the job failed')),
     async sicken(n) {
@@ -190,10 +218,7 @@ export async function play(story: Story, create: typeof createTestCluster) {
     await cluster.advance(thenMs);
   }
   note('all is well again');
-  await actions.resume(0);
-  [isHealthy, isSlow] = [true, false];
-  running?.finish();
-  await cluster.advance('12s');
+  await settle();
   ledger.close();
   await cluster.close();
   return { faults: ledger.faults, log };

@@ -38,6 +38,9 @@ it.each<[string, (Step | Step[0])[], Partial<Story>?]>([
   ['a request for an interrupted time', ['due', 'sicken', 'rerun']],
   ['a request for a running time', ['due', 'rerun'], ONCE],
   ['a cancellation that is too late', ['due', 'run', ['cancel at the end', 1, 0]]],
+  ['a removal beside a blocked leader', ['due', 'remove', 'due']],
+  ['a removal beside a node that is cut off', ['due', ['remove', 7, 0], 'due']],
+  ['a removal under at-most-once', ['due', 'remove', 'due'], ONCE],
   ['a request in doubt', ['sicken', 'run', 'kill two'], DISKLESS],
   [
     'a due time and a request that may have run',

@@ -130,8 +130,8 @@ export const TESTED_SCHEDULE_BUGS: readonly TestedMutant[] = [
     id: 'run-doubt-is-no-floor',
     bug: 'under at-most-once, a leader discards a doubtful record and goes by a slow clock',
     file: STEPS,
-    find: 'beginInDoubt(record, settings.times, time.latestMs ?? nowMs)',
-    replace: 'beginInDoubt(record && { ...record, upToMs: 0 }, settings.times, nowMs)',
+    find: 'beginInDoubt(record, settings, time.latestMs ?? nowMs)',
+    replace: 'beginInDoubt(record && { ...record, upToMs: 0 }, settings, nowMs)',
     test: [
       'test/jobs/controls.test.ts',
       'at-most-once begins no time twice after a doubtful record and with one slow clock',

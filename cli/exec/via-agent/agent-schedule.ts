@@ -59,6 +59,7 @@ export async function runOnAgentSchedule(
   const host: ScheduleHost<AgentLease> = {
     lead,
     drainMs: stuckAfterMs(program),
+    leaseMs: leases.facts.leaseMs,
     onStuck: (details) => leases.warn('run-stuck', details),
     withControls: (...args) => placed.withControls(...args),
     ...hostTimers,

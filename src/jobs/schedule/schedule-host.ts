@@ -49,6 +49,7 @@ export type UseControls = (
 export interface ScheduleHost<L extends ScheduleLease = ScheduleLease> extends TimerSource {
   /** How long a job may take to end after its signal has aborted. */
   readonly drainMs: number;
+  readonly leaseMs: number;
   /** Runs `job` in each tenure, as `ClusterNode.lead` does. */
   lead(
     name: string,

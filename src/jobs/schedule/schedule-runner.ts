@@ -51,6 +51,7 @@ export class ScheduleRunner<L extends ScheduleLease> {
   readonly #controls: ControlsKeeper;
   #record: ScheduleRecord | null = null;
   #mayBeLost = false;
+  #isStored = false;
   /** The name held the text of another job. */
   #wasForeign = false;
   #running: OpenRun | null = null;
@@ -77,6 +78,11 @@ export class ScheduleRunner<L extends ScheduleLease> {
   /** Null until the record was read, or a first one was made. */
   get record(): ScheduleRecord | null {
     return this.#record;
+  }
+
+  /** Whether the voters have shown or confirmed a record in this tenure. */
+  get isStored(): boolean {
+    return this.#isStored;
   }
 
   /** The run whose job is at work. */
@@ -120,6 +126,7 @@ export class ScheduleRunner<L extends ScheduleLease> {
     if (value === null) return;
     this.#record = decodeRecord(value);
     this.#wasForeign = this.#record === null;
+    this.#isStored = !this.#wasForeign;
     if (this.#wasForeign) this.#host.warn('record-replaced', { election: this.#lease.name });
   }
 
@@ -204,7 +211,7 @@ export class ScheduleRunner<L extends ScheduleLease> {
     }
   }
 
-  #save({ record: changed, reports, wentBackMs }: SaveStep | RunStep): Promise<void> {
+  async #save({ record: changed, reports, wentBackMs }: SaveStep | RunStep): Promise<void> {
     const { times } = this.#settings;
     this.#record = changed;
     this.#mayBeLost = false;
@@ -214,7 +221,8 @@ export class ScheduleRunner<L extends ScheduleLease> {
     const { nextMs: _, ...record } = changed;
     const nextMs = times.next(record.upToMs);
     const derived = { source: times.source, ...(nextMs < Infinity && { nextMs }) };
-    return this.#lease.save(encodeRecord({ ...record, ...derived, revision: REVISION }));
+    await this.#lease.save(encodeRecord({ ...record, ...derived, revision: REVISION }));
+    this.#isStored = true;
   }
 
   #report(report: Report): void {

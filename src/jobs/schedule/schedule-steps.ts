@@ -39,8 +39,8 @@ export interface StepSettings {
   readonly guarantee: Guarantee;
   readonly maxLateMs: number;
   readonly retries: number;
-  /** This node knows of an earlier tenure. So if there is no record, it may have been removed. */
-  readonly wasLed?: boolean;
+  /** If there is no record, it counts as removed. See `EarlierTenures`. */
+  readonly mayBeRemoved?: boolean;
 }
 
 /** What a leader knows. */
@@ -110,20 +110,13 @@ export function nextStep(state: ScheduleState, settings: StepSettings): Step {
   if (record === null || record.hash !== settings.times.hash || mayHaveRun) {
     // By a clock that is behind, the schedule would begin in the past.
     if (!isAgreed) return wait(CHECK_MS);
-    // The record may have been removed while this node was cut off, and with it the proof of what
-    // has run. A first leader that was lost before its first save looks the same. That costs a new
-    // schedule the due times of one failover, which at-most-once prefers to a second run.
-    if (
-      record === null &&
-      !mayHaveRun &&
-      settings.wasLed &&
-      settings.guarantee === 'at-most-once'
-    ) {
+    // A removal that has overlooked this node has also deleted the proof of what has run.
+    if (record === null && !state.mayBeLost && settings.mayBeRemoved === true) {
       const sinceCall = begin(null, settings.times, nowMs - state.waitedMs).record;
-      return beginInDoubt(sinceCall, settings.times, time.latestMs ?? nowMs);
+      return beginInDoubt(sinceCall, settings, time.latestMs ?? nowMs);
     }
     return mayHaveRun
-      ? beginInDoubt(record, settings.times, time.latestMs ?? nowMs)
+      ? beginInDoubt(record, settings, time.latestMs ?? nowMs)
       : begin(record, settings.times, nowMs - state.waitedMs);
   }
   if (controls === null) return wait(CHECK_MS);
@@ -152,14 +145,18 @@ function begin(record: ScheduleRecord | null, times: DueTimes, fromMs: number): 
 }
 
 /** Whatever has run is within the record, or was due by a right clock, which may be the latest. */
-function beginInDoubt(record: ScheduleRecord | null, times: DueTimes, latestMs: number): SaveStep {
+function beginInDoubt(
+  record: ScheduleRecord | null,
+  { times, guarantee }: StepSettings,
+  latestMs: number,
+): SaveStep {
   const { open = null, upToMs = latestMs } = record ?? {};
   const former = record?.hash === times.hash ? times : timesOf(record ?? {});
   const passed = former === null ? [] : spansBetween(former, upToMs, latestMs);
   return save(
     { ...NOTHING_YET, ...record, hash: times.hash, upToMs: Math.max(upToMs, latestMs) },
     { open: open && { ...open, attempts: Math.max(1, open.attempts) } },
-    skipsOf(passed, 'at-most-once'),
+    skipsOf(passed, guarantee === 'at-most-once' ? guarantee : 'removed'),
   );
 }
 

@@ -4,6 +4,7 @@ import type { Lease } from '../../leadership/lease.ts';
 import { abortsWith } from '../../waiting.ts';
 import type { RunEvent, RunOutcome } from '../../node/events/types.ts';
 import { type DueTimes, dueTimesOf } from './due-times.ts';
+import { EarlierTenures } from './earlier-tenures.ts';
 import { Moment } from './moment.ts';
 import type { ScheduleHost, ScheduleLease, PlacedSchedule } from './schedule-host.ts';
 import { type Pause, isActive, isManualRun } from './schedule-controls.ts';
@@ -123,8 +124,7 @@ export class Schedule<L extends ScheduleLease = ScheduleLease> {
   readonly #called: Moment;
   /** Since when nobody has run the schedule; null while another node leads. */
   #unled: Moment | null;
-  /** Whether another node has led since the call. */
-  #wasLed = false;
+  readonly #earlier: EarlierTenures;
 
   /** @throws BellwetherError `ERR_OPTIONS` if the expression or zone is wrong, or never due. */
   constructor(host: ScheduleHost<L>, name: string, cron: string, options: ScheduleOptions) {
@@ -132,6 +132,7 @@ export class Schedule<L extends ScheduleLease = ScheduleLease> {
     this.#host = host;
     this.name = name;
     this.#cron = cron;
+    this.#earlier = new EarlierTenures(host);
     this.#options = { ...options, timeZone, guarantee };
     this.#called = this.#unled = new Moment(host);
     this.#leaderlessMs = this.#nowMs();
@@ -191,15 +192,18 @@ export class Schedule<L extends ScheduleLease = ScheduleLease> {
       },
     };
     const leadTenure = async (lease: L, placed: PlacedSchedule): Promise<void> => {
-      const wasLed = this.#wasLed || this.#record !== null;
-      const runner = new ScheduleRunner(this.#host, lease, placed, { ...settings, wasLed });
+      const mayBeRemoved = this.#earlier.suggestRemoval(guarantee);
+      const runner = new ScheduleRunner(this.#host, lease, placed, { ...settings, mayBeRemoved });
       this.#runner = runner;
       try {
         await runner.run();
       } finally {
         this.#record = runner.record ?? this.#record;
         this.#runner = null;
-        if (runner.record !== null) this.#unled = null;
+        if (runner.record !== null) {
+          this.#unled = null;
+          this.#earlier.onOwnTenure(runner.isStored);
+        }
       }
     };
     await this.#host.lead(this.name, leadTenure, over.signal).finally(() => over.end());
@@ -214,8 +218,12 @@ export class Schedule<L extends ScheduleLease = ScheduleLease> {
   onLeader(isKnown: boolean, isSelf = false): void {
     if (!isKnown) this.#unled ??= new Moment(this.#host);
     else if (!isSelf) this.#unled = null;
-    this.#wasLed ||= isKnown && !isSelf;
+    this.#earlier.onLeader(isKnown && !isSelf);
     this.#leaderlessMs = isKnown ? null : (this.#leaderlessMs ?? this.#nowMs());
+  }
+
+  onQuorumLost(): void {
+    this.#earlier.onQuorumLost();
   }
 
   get status(): ScheduleStatus {

@@ -1,0 +1,47 @@
+import type { ScheduleHost } from './schedule-host.ts';
+import type { Guarantee } from './schedule-steps.ts';
+
+/** A leader that dies at once is known for about one lease. One known for longer has renewed. */
+const SAVED_AFTER_LEASES = 2;
+
+/**
+ * What a node knows of a schedule's earlier leaders. If it then finds no record, either the schedule
+ * was removed, or its first leader was lost before its first save. The voters cannot say which.
+ */
+export class EarlierTenures {
+  readonly #host: Pick<ScheduleHost, 'elapsedMs' | 'leaseMs'>;
+  #wasLed = false;
+  #expectsRecord = false;
+  /** Since when another node leads, on the monotonic clock; Infinity while none does. */
+  #ledSinceMs = Infinity;
+
+  constructor(host: Pick<ScheduleHost, 'elapsedMs' | 'leaseMs'>) {
+    this.#host = host;
+  }
+
+  onLeader(isOther: boolean): void {
+    this.#expectsRecord ||= this.#hasLedLong;
+    this.#wasLed ||= isOther;
+    this.#ledSinceMs = isOther ? Math.min(this.#ledSinceMs, this.#host.elapsedMs()) : Infinity;
+  }
+
+  /** The others may go on without this node, and a removal overlooks it. */
+  onQuorumLost(): void {
+    this.#expectsRecord ||= this.#wasLed;
+  }
+
+  /** @param isStored Whether the voters have confirmed a record in that tenure. */
+  onOwnTenure(isStored: boolean): void {
+    this.#wasLed = true;
+    this.#expectsRecord ||= isStored;
+  }
+
+  /** Whether a missing record counts as removed. At-most-once takes no chance of a second run. */
+  suggestRemoval(guarantee: Guarantee): boolean {
+    return guarantee === 'at-most-once' ? this.#wasLed : this.#expectsRecord || this.#hasLedLong;
+  }
+
+  get #hasLedLong(): boolean {
+    return this.#host.elapsedMs() - this.#ledSinceMs > SAVED_AFTER_LEASES * this.#host.leaseMs;
+  }
+}
