@@ -56,7 +56,7 @@ const HEAVY = [
   'test/model/schedules.test.ts',
   'test/node/{directed,driver,edited-voters,founding,idle-polling,large-cluster}.test.ts',
   'test/node/{leader-info,members,slow-network,status,voter-replacement,voter-spread}.test.ts',
-  'test/node/{path-mtu,voters}.test.ts',
+  'test/node/{path-mtu,voter-removal,voters}.test.ts',
   'test/node/replicas/{caches,dead-ends,founding,steering}.test.ts',
   'test/options/presets.test.ts',
   'test/platform/discovery/discovery.test.ts',

@@ -38,6 +38,8 @@ export interface StateFields {
   readonly givenVoters?: string;
   /** The list is forced, and this node has had no quorum under it (config.F3). Missing: false. */
   readonly isTentative?: boolean;
+  /** An operator has taken this node's vote away. The election only stores this. */
+  readonly isRemoved?: boolean;
 }
 
 /** What shows that a state directory has gone back (restart.R8). */

@@ -28,6 +28,7 @@ import { LateLosses } from './elections/late-losses.ts';
 import { joinError } from './diagnostics/join-errors.ts';
 import { type NodeTags, votersTags } from './tags.ts';
 import type { NewsHandler } from './news.ts';
+import { RemovalWatch } from './voters/removal.ts';
 import type { Timers } from './timers.ts';
 
 type Changed<T extends ElectionChange['type']> = ElectionChange & { readonly type: T };
@@ -77,6 +78,7 @@ export class Dispatch {
   readonly #tags: NodeTags;
   readonly #setTimer: (afterMs: number, callback: () => void) => () => void;
   readonly #batches: MemberBatches;
+  readonly #removal: RemovalWatch;
   /** False once this node was removed from the voters, or could not write to its state directory. */
   #mayBecomeVoter = true;
   #wasVoter = false;
@@ -100,6 +102,7 @@ export class Dispatch {
     this.#events = events;
     this.#tags = tags;
     this.#viewOf = viewOf;
+    this.#removal = new RemovalWatch(settings.name);
     this.#setTimer = (afterMs, callback) => timers.set(runtime.elapsedUs() + us(afterMs), callback);
     this.foreign = new ForeignNodes(events, runtime);
     this.#batches = new MemberBatches(
@@ -294,7 +297,7 @@ export class Dispatch {
 
   /**
    * Writes into this node's tags whether it is ready to become a voter. A node that was removed
-   * from the voters while it ran is not, because an operator may be about to switch it off. It is
+   * from the voters is not, because an operator may be about to switch it off. It is
    * ready if it was replaced while it was down or cut off.
    */
   announceVoters({ election, membership }: Cores): void {
@@ -304,7 +307,9 @@ export class Dispatch {
     const isVoter = election.configuration.voters.includes(name);
     if (this.#wasVoter && !isVoter && election.quorum.isHeld) this.#mayBecomeVoter = false;
     this.#wasVoter = isVoter;
-    const canBecomeVoter = role !== 'observer' && !isVoter && this.#mayBecomeVoter;
+    if (config.isDurable) this.#removal.update(election, membership.founding);
+    const canBecomeVoter =
+      role !== 'observer' && !isVoter && this.#mayBecomeVoter && election.isRemoved !== true;
     const tags = votersTags(config.isDurable && (isVoter || role !== 'observer'), canBecomeVoter);
     if (JSON.stringify(tags) === JSON.stringify(this.#tags.voters)) return;
     this.#tags.voters = tags;

@@ -89,7 +89,8 @@ export interface NodeOptions extends DeprecatedOptions {
   /**
    * How many voters the cluster should have, 1 to 31. If there are fewer, members with a state
    * directory become voters. Default: as many as the cluster was created with, or 3 if
-   * `bellwether init` has created it.
+   * `bellwether init` has created it. Without this option, named voters that an operator has
+   * reduced to an odd number stay that few.
    */
   readonly votersWanted?: number;
   /**

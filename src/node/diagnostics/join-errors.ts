@@ -152,3 +152,7 @@ export function votersAtFirst(founding: string): number {
   const [, count] = / \((\d+) voters, /.exec(founding) ?? []; // a long list is cut off
   return count === undefined ? founding.split(',').length : Number(count);
 }
+
+/** The voters that the cluster was created with. Empty after `init`; a long list lacks its end. */
+export const namedAtFirst = (founding: string): readonly string[] =>
+  founding.split(',').filter((name) => name !== '' && !name.includes(' '));

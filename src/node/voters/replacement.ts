@@ -6,7 +6,7 @@ import {
   type VotersChange,
 } from '../../election/reconfiguration/configuration.ts';
 import type { NodeDriver } from '../driver.ts';
-import { votersAtFirst } from '../diagnostics/join-errors.ts';
+import { namedAtFirst, votersAtFirst } from '../diagnostics/join-errors.ts';
 import { sizeProblems } from './admin.ts';
 import { SPARE_TAG } from '../../common/tags/reserved-tags.ts';
 import { votersWithoutStateDir } from '../tags.ts';
@@ -151,7 +151,7 @@ export class VoterReplacement {
     const missing = voters.length % 2 === 0 ? 1 : 2;
     if (voters.length + missing > this.#votersWanted) return null;
     const machines = this.#machines;
-    const add = chooseVoters(voters, this.#readyMembers, missing, machines);
+    const add = chooseVoters(voters, this.#candidatesForGrowth(voters), missing, machines);
     if (add.length < missing) return null;
     // Two more votes on one of three machines would give that machine a quorum.
     if (toleranceOf([...voters, ...add], machines) < toleranceOf(voters, machines)) return null;
@@ -159,6 +159,19 @@ export class VoterReplacement {
       change: { add },
       text: `${add.join(' and ')} ${missing === 1 ? 'becomes a voter' : 'become voters'}, so that the cluster survives more failures`,
     };
+  }
+
+  /**
+   * If an operator has reduced named voters to an odd number, spares must not undo that. Only the
+   * named machines return, when they were set up anew.
+   */
+  #candidatesForGrowth(voters: readonly string[]): readonly string[] {
+    const { settings, membership, election } = this.#driver;
+    const named = namedAtFirst(membership.founding);
+    const isReduced =
+      named.length > 0 && voters.length % 2 === 1 && election.configuration.epoch === 0;
+    if (!isReduced || settings.votersWanted !== null) return this.#readyMembers;
+    return this.#readyMembers.filter((name) => named.includes(name));
   }
 
   /** Takes a vote from a machine that has too many. Voters that a user has named keep theirs. */

@@ -123,6 +123,7 @@ const EXTRAS: Table<
     | 'disklessGeneration'
     | 'givenVoters'
     | 'isTentative'
+    | 'isRemoved'
   >
 > = {
   stamps: optional(
@@ -145,6 +146,7 @@ const EXTRAS: Table<
   disklessGeneration: optional(readU48),
   givenVoters: optional(readLine),
   isTentative: optional(readBoolean),
+  isRemoved: optional(readBoolean),
 };
 
 const FIELDS: Table<StateFields> = {
