@@ -29,9 +29,27 @@ function watch({ name }: Workload, steps: Steps): void {
   );
 }
 
+async function checkWrongKey(app: Workload, guest: Guest): Promise<string> {
+  const before = await app.pods();
+  await app.apply('first', 'wrong');
+  await app.startedBeside(before);
+  await guest.run(`sleep ${SEEDS_CACHE_S + 5 * PROBE_S}`);
+  const states = (await app.pods()).map(({ metadata, status }) => {
+    const age = before.some((pod) => pod.metadata.uid === metadata.uid) ? 'old' : 'new';
+    const { ready, restartCount } = status.containerStatuses![0]!;
+    assert(age === 'old' || restartCount === 0, 'the new pod has crashed');
+    return `${age} ${ready && metadata.deletionTimestamp === undefined ? 'ready' : 'unready'}`;
+  });
+  // A StatefulSet stops a pod before it starts the successor.
+  const kept = before.slice(app.kind === 'StatefulSet' ? 1 : 0);
+  assert.deepEqual(states.sort(), ['new unready', ...kept.map(() => 'old ready')]);
+  return 'the rollout stops at one pod';
+}
+
 /** The steps that both manifests must pass. */
-async function operate(app: Workload, steps: Steps): Promise<void> {
+async function operate(app: Workload, steps: Steps, guest: Guest): Promise<void> {
   const step: Steps['step'] = (label, action) => steps.step(`${app.kind}: ${label}`, action);
+  await step('roll out a wrong key', () => checkWrongKey(app, guest));
   await step('roll out a release', () => app.rollOut('faulty'));
   await step('it crashes in all pods; roll out a fix', async () => {
     await app.crash();
@@ -87,7 +105,7 @@ async function checkDeadEnd(old: Workload, steps: Steps): Promise<string> {
 export const kubernetes: Part = {
   name: 'kubernetes',
   title: 'Kubernetes',
-  method: `One node runs the API server, the scheduler, the controllers that the manifests need, the kubelet with containerd, and CoreDNS with a cache of ${DNS_CACHE_S} s. The image has our command line and entry point on Debian, and runs the job under \`exec\`. The manifests differ from ours in the image's name and in their times: the preset is \`edge\`, \`seedsCacheMs\` and the delay of the readiness probe are ${SEEDS_CACHE_S} s, its period is ${PROBE_S} s, \`minReadySeconds\` is ${MIN_READY_S}, and \`progressDeadlineSeconds\` is ${PROGRESS_S}.`,
+  method: `One node runs the API server, the scheduler, the controllers that the manifests need, the kubelet with containerd, and CoreDNS with a cache of ${DNS_CACHE_S} s. The image has our command line and entry point on Debian, and runs the job under \`exec\`. The manifests differ from ours in the image's name and in their times: the preset is \`edge\`, \`seedsCacheMs\` and the delays of the startup and readiness probes are ${SEEDS_CACHE_S} s, their period is ${PROBE_S} s, \`minReadySeconds\` is ${MIN_READY_S}, and \`progressDeadlineSeconds\` is ${PROGRESS_S}.`,
   programs: { micromamba: 'conda-forge' },
   machine: { memoryMb: 6_144 },
 
@@ -107,14 +125,14 @@ export const kubernetes: Part = {
 
     const replicas = new Workload(guest, 'deploy/kubernetes.replicas.yaml');
     await steps.step('Deployment: apply over that', () => replicas.rollOut('first'));
-    await operate(replicas, steps);
+    await operate(replicas, steps, guest);
     await steps.step('Deployment: a pod is slow to terminate', () => checkDns(replicas, guest));
     await replicas.scale(0);
 
     const voters = new Workload(guest, 'deploy/kubernetes.yaml');
     watch(voters, steps);
     await steps.step('StatefulSet: apply', () => voters.rollOut('first'));
-    await operate(voters, steps);
+    await operate(voters, steps, guest);
 
     const containerd = await guest.run("containerd --version | cut -d ' ' -f 3");
     return { ...VERSIONS, containerd };

@@ -2,7 +2,7 @@
 
 /** How long CoreDNS keeps an answer. */
 export const DNS_CACHE_S = 7;
-/** `seedsCacheMs`, and with it the delay of the readiness probe. */
+/** `seedsCacheMs`, and with it the delays of the startup and readiness probes. */
 export const SEEDS_CACHE_S = 10;
 /** That of the preset `edge`, which also sends fewer messages than the default. */
 export const LEASE_S = 5;

@@ -39,19 +39,22 @@ export class Workload {
     this.#service = service!.getIn(['metadata', 'name']) as string;
   }
 
-  /** Applies the manifest, with no other changes than these, and waits for the rollout. */
-  async rollOut(release: Release): Promise<void> {
-    const documents = parseAllDocuments(this.#text);
+  /** Applies the manifest, with no other changes than these. @param key Its name in the secret. */
+  async apply(release: Release, key: 'key' | 'wrong' = 'key'): Promise<void> {
+    const documents = parseAllDocuments(this.#text.replace('key: key }', `key: ${key} }`));
     const controller = documents[1]!;
     const container = ['spec', 'template', 'spec', 'containers', 0];
     controller.setIn([...container, 'image'], imageOf(release));
     const setVariable = (name: string, value: string): void =>
       controller.addIn([...container, 'env'], { name, value });
     setVariable('BELLWETHER_PRESET', 'edge');
-    const probe = [...container, 'readinessProbe'];
-    controller.setIn([...probe, 'periodSeconds'], PROBE_S);
-    if (controller.hasIn([...probe, 'initialDelaySeconds']))
-      controller.setIn([...probe, 'initialDelaySeconds'], SEEDS_CACHE_S);
+    for (const kind of ['startupProbe', 'readinessProbe']) {
+      const probe = [...container, kind];
+      if (!controller.hasIn(probe)) continue;
+      controller.setIn([...probe, 'periodSeconds'], PROBE_S);
+      if (controller.hasIn([...probe, 'initialDelaySeconds']))
+        controller.setIn([...probe, 'initialDelaySeconds'], SEEDS_CACHE_S);
+    }
     if (this.kind === 'Deployment') {
       setVariable('BELLWETHER_SEEDS_CACHE_MS', String(SEEDS_CACHE_S * 1_000));
       controller.setIn(['spec', 'minReadySeconds'], MIN_READY_S);
@@ -59,6 +62,10 @@ export class Workload {
     }
     const text = quoted(documents.map(String).join(''));
     await this.#guest.run(`kubectl apply --server-side --force-conflicts -f - <<< ${text}`);
+  }
+
+  async rollOut(release: Release): Promise<void> {
+    await this.apply(release);
     await this.#guest.run(`kubectl rollout status ${this.kind}/${this.name}`);
     await this.settled();
   }
@@ -76,6 +83,14 @@ export class Workload {
       `${count} ready pods`,
       (pods) => pods.length === count && pods.every(isReady),
     );
+  }
+
+  /** Waits until the container of a pod that is not among `old` has started. */
+  async startedBeside(old: readonly Pod[]): Promise<void> {
+    const isNew = ({ metadata, status }: Pod): boolean =>
+      old.every((pod) => pod.metadata.uid !== metadata.uid) &&
+      status.containerStatuses?.[0]?.containerID !== undefined;
+    await this.#until('a new pod', (pods) => pods.some(isNew));
   }
 
   async pods(): Promise<readonly Pod[]> {
