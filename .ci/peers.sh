@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Installs into build/peers what only tests of a release need: NestJS and both drivers of SQLite.
+# Installs into build/peers what only tests of a release need: NestJS, ORMs and database drivers.
 # They are no devDependencies, because `npm ci` must stay quick and need no compiler.
 set -euo pipefail
 cd "$(dirname "$0")/.."
