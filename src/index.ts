@@ -79,6 +79,7 @@ export {
   FENCE_HEADER,
   FENCE_TABLE,
   FencingGate,
+  checkFence,
   checkFenceHeader,
   fenceHeaders,
   fencedTransaction,

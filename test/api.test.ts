@@ -10,6 +10,7 @@ it('the package exports exactly these values, so that nobody adds one by acciden
     'FENCE_TABLE',
     'FencingGate',
     'PRESETS',
+    'checkFence',
     'checkFenceHeader',
     'createNode',
     'fenceHeaders',

@@ -1,5 +1,14 @@
+import { BellwetherError } from '../common/errors.ts';
 import { hash32 } from '../common/hash.ts';
-import { type SqlClient, clientTimeoutMs, isClientTimeout, rollBack } from './sql-client.ts';
+import { refuseIfNested } from './nesting.ts';
+import {
+  type SqlClient,
+  clientTimeoutMs,
+  codeOf,
+  isClientTimeout,
+  isDriver,
+  rollBack,
+} from './sql-client.ts';
 
 /*
  * Takes the row that remembers an election's highest term.
@@ -13,7 +22,28 @@ import { type SqlClient, clientTimeoutMs, isClientTimeout, rollBack } from './sq
 /** How long a transaction of an earlier term may keep a later one waiting. */
 export const FORMER_LEADER_WAIT_MS = 3_000;
 
-const RAISE = `INSERT INTO bellwether_fence AS f (name, term) VALUES ($1, $2)
+export interface Term {
+  readonly name: string;
+  readonly term: number;
+}
+
+export function stale(fence: Term, seen: number | null): BellwetherError {
+  const than = seen === null ? 'a higher term' : `term ${seen}`;
+  return new BellwetherError(
+    'ERR_STALE_TERM',
+    `'${fence.name}' has seen ${than}; a write in term ${fence.term} comes too late`,
+    {
+      election: fence.name,
+      term: fence.term,
+      seen,
+    },
+  );
+}
+
+/** The same throughout a transaction and its savepoints, and in no other. */
+export const TRANSACTION_ID = 'SELECT txid_current()::text AS id';
+
+export const RAISE = `INSERT INTO bellwether_fence AS f (name, term) VALUES ($1, $2)
   ON CONFLICT (name) DO UPDATE SET term = EXCLUDED.term WHERE f.term <= EXCLUDED.term`;
 
 /** The caller's own statements wait for locks as they would without us. */
@@ -24,7 +54,7 @@ const RAISE_AND_RESTORE = `${RAISE} RETURNING set_config('lock_timeout', $3, tru
  * lowered to $3, if there is one. The keepalives make the server give up on a dead machine after
  * 20 s, for a successor that may not end sessions. All of it ends with the transaction.
  */
-const ANNOUNCE = `SELECT
+export const ANNOUNCE = `${TRANSACTION_ID},
   pg_try_advisory_xact_lock_shared($1::bigint) AS name,
   pg_try_advisory_xact_lock_shared($1::bigint + 1 + $2::bigint) AS term,
   current_setting('lock_timeout') AS callers,
@@ -39,7 +69,7 @@ const ANNOUNCE = `SELECT
     THEN set_config('tcp_user_timeout', '20000', true) END AS unacknowledged`;
 
 /** Ends each session that writes to this very table for this name in an earlier term. */
-const END_EARLIER = `SELECT pg_terminate_backend(pid) AS ended FROM (
+export const END_EARLIER = `SELECT pg_terminate_backend(pid) AS ended FROM (
   SELECT pid FROM (
     SELECT pid, relation, CASE WHEN locktype = 'advisory' AND objsubid = 1
       THEN (classid::bigint << 32) | objid::bigint END AS key
@@ -57,28 +87,28 @@ const withoutAnnouncement = new WeakSet<SqlClient>();
 
 /** Whether `raiseTerm` has found that something else than `pg` only imitates its answers. */
 export const isImitation = (client: SqlClient): boolean =>
-  withoutAnnouncement.has(client) && !('connectionParameters' in client);
+  withoutAnnouncement.has(client) && !isDriver(client);
 
 /**
  * Raises the remembered term, which locks its row. This must come first in its transaction, because
  * it may roll back and begin again.
  *
  * @param isPostgres If false, only SQL is used that SQLite understands, too.
- * @returns False if the row has a higher term.
+ * @returns `isRaised` is false if the row has a higher term. `id` answers `TRANSACTION_ID`.
  */
 export async function raiseTerm(
   client: SqlClient,
   name: string,
   term: number,
   isPostgres: boolean,
-): Promise<boolean> {
+): Promise<{ readonly isRaised: boolean; readonly id?: unknown }> {
   const raise = async (text: string, ...more: unknown[]): Promise<boolean> =>
     (await client.query(text, [name, term, ...more]))?.rowCount === 1;
   const keys = [keyOf(name), term];
   const mostMs = longestWaitMs(client);
   for (;;) {
     if (!isPostgres || withoutAnnouncement.has(client) || !Number.isSafeInteger(term))
-      return raise(RAISE);
+      return { isRaised: await raise(RAISE) };
     const announced = await client.query(ANNOUNCE, [...keys, mostMs]).catch((error: unknown) => {
       if (isCancelled(error)) throw error; // a slow server has not refused it
       return null;
@@ -89,18 +119,19 @@ export async function raiseTerm(
       await client.query('BEGIN');
       continue;
     }
-    const { timeout, callers = '0' } = announced.rows[0] ?? {};
+    const { id, timeout, callers = '0' } = announced.rows[0] ?? {};
     const isChanged = typeof timeout === 'string';
     const isOurTimeout =
       isChanged && callers === '0' && (mostMs ?? Infinity) >= FORMER_LEADER_WAIT_MS;
     try {
-      return await (isChanged ? raise(RAISE_AND_RESTORE, callers) : raise(RAISE));
+      return { isRaised: await (isChanged ? raise(RAISE_AND_RESTORE, callers) : raise(RAISE)), id };
     } catch (error) {
       // An adapter may drop the code, and a server may translate the message.
       const isLockTimeout = codeOf(error) === '55P03' || /lock timeout/.test(String(error));
       if (!isLockTimeout && !isCancelled(error)) throw error;
       await rollBack(client);
       const hasEnded = await endEarlier(client, keys);
+      if (!hasEnded && isOurTimeout) refuseIfNested(name, term);
       // The caller's own timeout stands.
       if (!isLockTimeout || (!hasEnded && !isOurTimeout)) throw error;
       await client.query('BEGIN');
@@ -117,8 +148,6 @@ function longestWaitMs(client: SqlClient): number | null {
   return timeoutMs === null ? null : Math.min(Math.ceil(timeoutMs * 0.75), 2 ** 31 - 1);
 }
 
-const codeOf = (error: unknown): unknown => (error as { readonly code?: unknown } | null)?.code;
-
 /** As by a `statement_timeout` or a `query_timeout`, which may be shorter than our wait. */
 const isCancelled = (error: unknown): boolean =>
   codeOf(error) === '57014' || isClientTimeout(error);
@@ -132,5 +161,5 @@ function endEarlier(client: SqlClient, keys: readonly unknown[]): Promise<boolea
 }
 
 /** 62 bits, so that a term can be added. Every release must make the same key of a name. */
-const keyOf = (name: string): string =>
+export const keyOf = (name: string): string =>
   String((BigInt(hash32(name, 1) >>> 2) << 32n) | BigInt(hash32(name, 2)));

@@ -1,22 +1,11 @@
-import { BellwetherError } from '../common/errors.ts';
 import * as is from '../options/arguments.ts';
 import * as rules from '../options/method-rules.ts';
 import { optionsError } from '../options/election-options.ts';
-import { isImitation, raiseTerm } from './fence-row.ts';
-import {
-  type PooledSqlClient,
-  type SqlClient,
-  type SqlPool,
-  abandon,
-  checkUsable,
-  isClientTimeout,
-  isPool,
-  rollBack,
-  surviveErrors,
-} from './sql-client.ts';
-import { Turn } from './turn.ts';
-import { connectionOf, guardTransaction, transactionEnded } from './transaction-guard.ts';
-import { messageOf } from '../common/call-safely.ts';
+import { stale } from './fence-row.ts';
+import { refuseOrm } from './one-connection.ts';
+import { passFenceInside } from './own-transaction.ts';
+import { type PooledSqlClient, type SqlClient, type SqlPool, isPool } from './sql-client.ts';
+import { runFenced } from './transaction.ts';
 
 export type { PooledSqlClient, SqlClient, SqlPool };
 
@@ -33,19 +22,6 @@ export interface Fence {
   readonly exclusive?: true;
   readonly name: string;
   readonly term: number;
-}
-
-function stale(fence: Fence, seen: number | null): BellwetherError {
-  const than = seen === null ? 'a higher term' : `term ${seen}`;
-  return new BellwetherError(
-    'ERR_STALE_TERM',
-    `'${fence.name}' has seen ${than}; a write in term ${fence.term} comes too late`,
-    {
-      election: fence.name,
-      term: fence.term,
-      seen,
-    },
-  );
 }
 
 const check = is.withoutWarnings;
@@ -104,13 +80,13 @@ export const FENCE_TABLE =
  *
  * @param database One connection, or a Pool of `pg`, from which one is taken. Calls on one
  * connection take turns.
- * @param work Gets the connection, and must send its statements there.
+ * @param work Gets a client for its statements. A write through it is fenced, or is refused.
  * @returns What `work` returns.
  * @throws BellwetherError `ERR_STALE_TERM` if a later leader has written; nothing is written then.
  * `ERR_OPTIONS` for a pool if `work` has no parameter. `ERR_BUSY` inside the `work` of another call
- * on the same connection. After 3 s of waiting for the connection, `ERR_TIMEOUT` if the term of the
- * call that keeps it is over, or the reason of the lease's signal. Any error of `work` is passed on
- * after a rollback. If PostgreSQL does not confirm the rollback, the connection is closed.
+ * whose connection or row it needs. After 3 s of waiting for the connection, `ERR_TIMEOUT` if the
+ * term of the call that keeps it is over, or the reason of the lease's signal. Any error of `work`
+ * is passed on after a rollback. If PostgreSQL does not confirm that, the connection is closed.
  * @example
  * ```ts
  * void node.lead('cleaner', async (lease) => {
@@ -133,6 +109,7 @@ export async function fencedTransaction<T>(
   fence: Fence,
   work: (client: never) => Promise<T>,
 ): Promise<T> {
+  refuseOrm(database);
   check.one('fencedTransaction', 'database', database, rules.having('query'));
   check.one('fencedTransaction', 'work', work, is.callable);
   const { name, term } = checkedFence('fencedTransaction', fence);
@@ -140,95 +117,28 @@ export async function fencedTransaction<T>(
     throw optionsError(
       'fencedTransaction was given a pool, so its callback must take the connection and write there: (client) => client.query(…); queries of the pool are not fenced',
     );
-  const checked = { name, term, signal: Reflect.get(fence, 'signal') as unknown };
-  const outcome: Promise<T> = transact(database, checked, work, async (...statement) => {
-    await outcome.catch((cause: unknown) => Promise.reject(transactionEnded(cause)));
-    const send = (client: SqlClient): ReturnType<SqlClient['query']> => client.query(...statement);
-    return fencedTransaction(database as SqlClient, checked, send).catch((error: unknown) => {
-      // The callback of a later call has sent it, and that call's fence covers it.
-      const isNested = error instanceof BellwetherError && error.code === 'ERR_BUSY';
-      if (isNested && !isPool(database)) return send(connectionOf(database));
-      throw error;
-    });
-  });
-  return outcome;
+  return runFenced(database, { name, term, signal: Reflect.get(fence, 'signal') }, work);
 }
 
-async function transact<T>(
-  database: SqlClient | SqlPool,
-  { name, term, signal }: Fence & { readonly signal: unknown },
-  work: (client: never) => Promise<T>,
-  sendLate: SqlClient['query'],
-): Promise<T> {
-  const pooled = isPool(database) ? await database.connect() : null;
-  const client = pooled ?? connectionOf(database as SqlClient);
-  const turn = new Turn(client, name, term, signal);
-  // Outside the `try`, whose rollback would end the transaction of another call.
-  await turn.take().catch((error: unknown) => {
-    turn.end();
-    pooled?.release(true);
-    throw error;
-  });
-  const stopListening = surviveErrors(client);
-  let hasBegun = false;
-  let isPostgres = false;
-  let isBroken = false;
-  try {
-    await checkUsable(client);
-    // Only `pg` and its like name the command.
-    isPostgres = (await client.query('BEGIN'))?.command === 'BEGIN';
-    hasBegun = true;
-    await passFence(client, { name, term }, isPostgres);
-    const run = (given: SqlClient): Promise<T> => work(given as never);
-    const again = { passFence: () => passFence(client, { name, term }, false), sendLate };
-    // PostgreSQL itself refuses all that follows a failed statement.
-    const result = await turn.run(
-      () =>
-        isPostgres && !isImitation(client) ? run(client) : guardTransaction(client, run, again),
-      pooled !== null,
-    );
-    // If a statement has failed and `work` went on, PostgreSQL reports no error at COMMIT, but
-    // rolls back.
-    if ((await client.query('COMMIT')).command === 'ROLLBACK')
-      throw new Error('the transaction was rolled back: a statement in it had failed');
-    return result;
-  } catch (error) {
-    // A BEGIN that the client has given up on may still reach the server.
-    if (!hasBegun && isClientTimeout(error)) hasBegun = isPostgres = true;
-    // SQLite refuses BEGIN inside another transaction, which is not ours to roll back. If the
-    // rollback fails, too, the first error is the one to report.
-    if (hasBegun) await rollBack(client).catch(() => (isBroken = true));
-    // In SQLite, a rollback fails if the error has ended the transaction already.
-    if (isBroken && isPostgres && pooled === null) abandon(client);
-    throw error;
-  } finally {
-    turn.end();
-    if (!isBroken) stopListening();
-    pooled?.release(isBroken || !hasBegun);
-  }
-}
-
-/** What the drivers of SQLite say if `$1` was bound by its position, or not at all. */
-const UNBOUND = /index out of range|parameter|NOT NULL constraint failed: bellwether_fence/i;
-
-const faultyAdapter = (problem: string): BellwetherError =>
-  optionsError(
-    `the adapter that fencedTransaction was given ${problem}; for SQLite, pass sqliteClient(database)`,
-  );
-
-/** @throws BellwetherError `ERR_STALE_TERM` only if the database shows a higher term. */
-async function passFence(client: SqlClient, fence: Fence, isPostgres: boolean): Promise<void> {
-  const { name, term } = fence;
-  try {
-    if (await raiseTerm(client, name, term, isPostgres)) return;
-  } catch (error) {
-    if ((isPostgres && !isImitation(client)) || !UNBOUND.test(messageOf(error))) throw error;
-    throw faultyAdapter(`does not bind its values to $1 and $2 (${messageOf(error)})`);
-  }
-  const found = await client.query('SELECT term FROM bellwether_fence WHERE name = $1', [name]);
-  const seen = Number(found?.rows?.[0]?.['term']);
-  if (seen > term) throw stale(fence, seen);
-  throw faultyAdapter('must return the number of changed rows as rowCount, and objects as rows');
+/**
+ * Checks the fence inside a PostgreSQL transaction of your own, such as that of an ORM. Await it
+ * first. The row of the fence then stays locked until that transaction ends.
+ *
+ * @param send Runs a statement in that transaction, and returns the result.
+ * @throws BellwetherError `ERR_STALE_TERM` if a later leader has written. `ERR_OPTIONS` outside a
+ * transaction, or without `FENCE_TABLE`. `ERR_TIMEOUT` if the row stays locked for 30 s or your
+ * `lock_timeout`. After each of these, the transaction cannot commit.
+ */
+export async function checkFence(
+  fence: Fence,
+  send: (sql: string) => PromiseLike<unknown>,
+): Promise<void> {
+  const { name, term } = checkedFence('checkFence', fence);
+  check.one('checkFence', 'send', send, is.callable);
+  // The term becomes part of the SQL.
+  if (!Number.isSafeInteger(term))
+    throw optionsError('checkFence needs a whole number as the term');
+  await passFenceInside(send, name, term);
 }
 
 /** The name of the request header that carries the election's name and term. */

@@ -112,3 +112,19 @@ export async function checkUsable(client: SqlClient): Promise<void> {
   });
   abandoned().delete(client);
 }
+
+/** Whether this is a Client of `pg`, which is one connection and keeps statements in order. */
+export const isDriver = (client: SqlClient): boolean => 'connectionParameters' in client;
+
+export const codeOf = (error: unknown): unknown =>
+  (error as { readonly code?: unknown } | null)?.code;
+
+/** PostgreSQL's answer after a failed statement. An adapter may drop the code. */
+export const isAborted = (error: unknown): boolean =>
+  codeOf(error) === '25P02' || /transaction is aborted/.test(String(error));
+
+/** Drivers and ORMs answer with `{ rows }`, with the rows, or with `[rows, metadata]`. */
+export function rowsOf(result: unknown): readonly Record<string, unknown>[] {
+  const { rows, 0: first } = Object(result) as Record<string, unknown>;
+  return ([rows, first, result].find(Array.isArray) ?? []) as Record<string, unknown>[];
+}

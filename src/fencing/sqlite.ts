@@ -1,6 +1,7 @@
 import { optionsError } from '../options/election-options.ts';
 import { type SqlClient, sharedByCopies } from './sql-client.ts';
-import { IS_FENCED, codeIn, transactionEnded } from './transaction-guard.ts';
+import { codeIn } from './sql-text.ts';
+import { IS_FENCED, transactionEnded } from './transaction-guard.ts';
 
 /** A `DatabaseSync` of `node:sqlite`, or a `Database` of better-sqlite3. */
 export interface SqliteDatabase {

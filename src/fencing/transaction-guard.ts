@@ -1,5 +1,15 @@
 import { messageOf } from '../common/call-safely.ts';
-import type { SqlClient } from './sql-client.ts';
+import type { Send } from './pg-call.ts';
+import { type SqlClient, isAborted, isDriver } from './sql-client.ts';
+import {
+  type StatementKind,
+  codeIn,
+  isControl,
+  kindsIn,
+  onlyReads,
+  outrunsTransaction,
+  textOf,
+} from './sql-text.ts';
 
 // These symbols are registered, because a connection may pass between copies of this module.
 const CONNECTION = Symbol.for('bellwether.fencing.connection');
@@ -16,25 +26,28 @@ export const transactionEnded = (cause?: unknown): Error =>
     { cause },
   );
 
-const QUOTES_AND_COMMENTS = /'[^']*'|"[^"]*"|`[^`]*`|\[[^\]]*\]|--.*|\/\*[^]*?\*\//g;
-export const codeIn = (text: string): string => text.replace(QUOTES_AND_COMMENTS, ' ');
+export const endedByWork = (): Error =>
+  transactionEnded(
+    'the callback has sent its own COMMIT or ROLLBACK; if an ORM owns the transaction, call checkFence inside it instead',
+  );
 
-const BEGINS = /^\s*(BEGIN|START)\b/i;
-const ENDS = /^\s*(COMMIT|END|ABORT|ROLLBACK(?![^;]*\bTO\b))\b/i;
-/** Without `END`, which also closes the body of a trigger. */
-const ENDS_SCRIPT = /;\s*(COMMIT|ROLLBACK)(\s+TRANSACTION)?[\s;]*$/i;
-const READS = /^\s*SELECT\b/i;
+export const scriptRefused = (): Error =>
+  transactionEnded(
+    'a text goes on after its own COMMIT or ROLLBACK, where it would not be fenced; leave that out',
+  );
 
-/** An adapter may also take the `{ text }` of `pg`. */
-const matches = (kind: RegExp, text: unknown): boolean =>
-  kind.test(codeIn(String((Object(text) as { readonly text?: unknown }).text ?? text)));
+export const statementFailed = (): Error =>
+  new Error('the transaction was rolled back: a statement in it had failed');
+
+const kindsOf = (query: unknown): StatementKind[] =>
+  kindsIn(codeIn(textOf(query) ?? String(query)));
 
 /** Programs for earlier releases send statements outside the transaction. These fence them. */
 export interface Refencing {
   /** Passes the fence in a transaction that `work` has begun. */
-  readonly passFence: () => Promise<void>;
+  readonly passFence: () => Promise<unknown>;
   /** Sends a statement that comes after `work` has returned. */
-  readonly sendLate: SqlClient['query'];
+  readonly sendLate: (send: Send, kinds: readonly StatementKind[]) => Promise<unknown>;
 }
 
 /**
@@ -53,17 +66,28 @@ export async function guardTransaction<T>(
   let hasReturned = false;
   let last: Promise<unknown> = Promise.resolve();
   const send: SqlClient['query'] = async (...statement) => {
-    if (isEndedByWork && !matches(BEGINS, statement[0]))
-      ended ??= transactionEnded('the callback has sent its own COMMIT or ROLLBACK');
+    const kinds = kindsOf(statement[0]);
+    if (outrunsTransaction(kinds)) ended ??= scriptRefused();
+    if (isEndedByWork && !(kinds[0] === 'begin' && kinds.every(isControl))) ended ??= endedByWork();
     if (ended !== null) throw ended;
+    // Set first, because a script may fail after its COMMIT.
+    if (kinds.includes('end') && kinds.includes('begin')) isEndedByWork = true;
     const result = await client.query(...statement);
-    if (isEndedByWork) await passFence().catch((error: Error) => Promise.reject((ended = error)));
-    isEndedByWork = matches(ENDS, statement[0]) || matches(ENDS_SCRIPT, statement[0]);
+    if (kinds.at(-1) === 'begin') {
+      // An adapter may run only the first statement of a text.
+      if (kinds.length > 1 && !(await isInTransaction(client))) throw (ended = endedByWork());
+      await passFence().catch((error: Error) => Promise.reject((ended = error)));
+    }
+    isEndedByWork = kinds.at(-1) === 'end';
     return result;
   };
-  const query: SqlClient['query'] = async (...statement) => {
-    if (hasReturned)
-      return matches(READS, statement[0]) ? client.query(...statement) : sendLate(...statement);
+  const query = async (...statement: Parameters<SqlClient['query']>): Promise<unknown> => {
+    if (hasReturned) {
+      const kinds = kindsOf(statement[0]);
+      return onlyReads(kinds)
+        ? client.query(...statement)
+        : sendLate((to) => to.query(...statement), kinds);
+    }
     // One at a time, or a statement could follow a failure that is not known yet.
     const result = last.then(() => send(...statement));
     last = result.catch(async (error: unknown) => {
@@ -95,20 +119,40 @@ async function isInTransaction(client: SqlClient): Promise<boolean> {
     return false;
   } catch (error) {
     // The others are PostgreSQL's, behind an adapter. It can still return to a savepoint.
-    const { code } = Object(error) as { readonly code?: unknown };
-    return /within a transaction|transaction is aborted/.test(messageOf(error)) || code === '25P02';
+    return /within a transaction/.test(messageOf(error)) || isAborted(error);
   }
 }
 
-/** Keeps all else that an adapter has. The proxy's target is a stand-in, as it may be frozen. */
-function withQuery(client: SqlClient, query: SqlClient['query']): SqlClient {
-  return new Proxy(Object.create(client) as SqlClient, {
-    get(_, key): unknown {
-      if (key === 'query') return query;
-      if (key === CONNECTION) return client;
-      const value: unknown = Reflect.get(client, key);
-      return typeof value === 'function' ? value.bind(client) : value;
+/** The client with another `query`. It keeps all else, such as its class and its events. */
+export function withQuery(
+  client: SqlClient,
+  guarded: (...statement: Parameters<SqlClient['query']>) => unknown,
+): SqlClient {
+  let query: unknown = guarded;
+  // An adapter may be frozen, so its proxy has a stand-in as the target.
+  const proxy: SqlClient = new Proxy(
+    isDriver(client) ? client : (Object.create(client) as SqlClient),
+    {
+      get(_, key): unknown {
+        if (key === 'query') return query;
+        if (key === CONNECTION) return client;
+        const value: unknown = Reflect.get(client, key);
+        if (typeof value !== 'function' || key === 'constructor') return value;
+        return new Proxy(value, {
+          apply(method, _this, all): unknown {
+            // A method such as `on` returns its object, which must not be the bare connection.
+            const result: unknown = Reflect.apply(method, client, all);
+            return result === client ? proxy : result;
+          },
+        });
+      },
+      set(_, key, value): boolean {
+        if (key !== 'query') return Reflect.set(client, key, value);
+        // On the connection, a wrapper round our `query` would call itself.
+        query = value;
+        return true;
+      },
     },
-    set: (_, key, value) => Reflect.set(client, key, value),
-  });
+  );
+  return proxy;
 }

@@ -1,4 +1,4 @@
-import { AsyncLocalStorage } from 'node:async_hooks';
+import { AsyncLocalStorage } from './async-context.ts';
 import { BellwetherError } from '../common/errors.ts';
 import { hostTimers } from '../platform/host-timers.ts';
 import { waitFor } from '../waiting.ts';

@@ -72,6 +72,9 @@ describe('a request of the Fetch API', () => {
 });
 
 describe('a fenced transaction', () => {
+  /** The test for a hidden pool, which comes before the transaction and is not recorded here. */
+  const isPoolTest = (text) => text.includes('pg_backend_pid');
+
   /**
    * A client that records its statements and answers like a database whose highest term is `term`.
    */
@@ -81,7 +84,7 @@ describe('a fenced transaction', () => {
       asked,
       client: {
         query: async (text, values) => {
-          asked.push(text.split(' ')[0]!);
+          if (!isPoolTest(text)) asked.push(text.split(' ')[0]!);
           if (text.startsWith('INSERT'))
             return { rowCount: Number(values![1]) >= term ? 1 : 0, rows: [] };
           return { rowCount: 1, rows: [{ term }] };
@@ -131,7 +134,7 @@ describe('a fenced transaction', () => {
     const other: SqlClient = {
       query: async (text, values) => {
         if (!text.includes('pg_')) return { ...(await client.query(text, values)), command: text };
-        asked.push('refused');
+        if (!isPoolTest(text)) asked.push('refused');
         throw new Error('no such function');
       },
     };
@@ -144,7 +147,7 @@ describe('a fenced transaction', () => {
     const asked: string[] = [];
     const busy: SqlClient = {
       query: (text) => {
-        asked.push(text);
+        if (!isPoolTest(text)) asked.push(text);
         return Promise.reject(new Error('cannot start a transaction within a transaction'));
       },
     };
@@ -179,6 +182,24 @@ describe('a fenced transaction', () => {
     expect(asked.join(' ')).toBe('BEGIN INSERT CREATE DELETE ROLLBACK');
   });
 
+  it('does not send a script that goes on after its COMMIT', async () => {
+    const { client, asked } = database(5);
+    await expect(
+      fencedTransaction(client, JOB, sending(['DELETE; COMMIT; UPDATE'])),
+    ).rejects.toThrow('goes on after');
+    expect(asked.join(' ')).toBe('BEGIN INSERT ROLLBACK');
+  });
+
+  it('does not take one connection to a proxy, whose sessions change, for a pool', async () => {
+    const { client } = database(5);
+    let count = 0;
+    const query = async (text, values) =>
+      /pg_sleep|pg_backend_pid/.test(text)
+        ? { rows: [{ pid: ++count, began: count, ended: count + 0.25 }] }
+        : client.query(text, values);
+    expect(await fencedTransaction({ query }, JOB, async () => 'done')).toBe('done');
+  });
+
   it('passes the fence again if its work begins anew, but not after a savepoint', async () => {
     const { client, asked } = database(5);
     await fencedTransaction(client, JOB, sending(['ROLLBACK TO s', 'COMMIT', 'BEGIN', 'UPDATE']));
@@ -199,7 +220,7 @@ describe('a fenced transaction', () => {
   const flaky = (failing: string[], message: string, more = {}) => {
     const { client, asked } = database(1);
     const query: SqlClient['query'] = async (text, values) => {
-      if (failing[0] === undefined || !text.startsWith(failing[0]))
+      if (isPoolTest(text) || failing[0] === undefined || !text.startsWith(failing[0]))
         return { ...(await client.query(text, values)), command: text };
       asked.push(`(${failing.shift()})`);
       throw new Error(message);

@@ -2,6 +2,7 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { FORMER_LEADER_WAIT_MS as WAIT_MS } from '../../src/fencing/fence-row.ts';
 import { fencedTransaction } from '../../src/fencing/fencing.ts';
+import { NESTED_CONNECT_MS } from '../../src/fencing/nesting.ts';
 import { fakeAllTimers } from '../support/fake-time.ts';
 
 /** Like SQLite, it refuses a BEGIN inside a transaction. `log` leaves out the fence's own SQL. */
@@ -9,6 +10,7 @@ function connection() {
   const log = [];
   let isOpen = false;
   const query = async (text) => {
+    if (text.includes('pg_')) throw new Error('no such function');
     await new Promise((resolve) => setTimeout(resolve, 1));
     if (text === 'BEGIN' && isOpen) throw new Error('a transaction within a transaction');
     if (/^[A-Z]+$/.test(text)) isOpen = text === 'BEGIN';
@@ -144,7 +146,12 @@ describe('fenced transactions on one connection', () => {
   it('give up behind a callback that hangs past its term, and leave its transaction alone', async () => {
     const client = connection();
     const lost = new AbortController();
-    start(client, { ...JOB, signal: lost.signal }, () => new Promise(() => {}));
+    let goOn;
+    start(
+      client,
+      { ...JOB, signal: lost.signal },
+      () => new Promise((resolve) => (goOn = resolve)),
+    );
     const nextTerm = start(client, { ...JOB, term: 2 }, write('a'));
     const other = start(client, { ...MAIL, term: 2 }, write('b'));
     await vi.advanceTimersByTimeAsync(WAIT_MS);
@@ -152,17 +159,29 @@ describe('fenced transactions on one connection', () => {
     lost.abort();
     await vi.advanceTimersByTimeAsync(WAIT_MS);
     expect([other(), client.log, vi.getTimerCount()]).toEqual(['ERR_TIMEOUT', ['BEGIN'], 0]);
-  });
-
-  it('keep an AsyncLocalStorage on only while a callback runs, and never for a pool', async () => {
-    const run = vi.spyOn(AsyncLocalStorage.prototype, 'run');
-    const disable = vi.spyOn(AsyncLocalStorage.prototype, 'disable');
-    const pooled = start(poolOf(connection()), JOB, write('a'));
-    await vi.advanceTimersByTimeAsync(100);
-    expect([pooled(), run.mock.calls]).toEqual(['done', []]);
-    start(connection(), JOB, () => Promise.reject(new Error('boom')));
-    await vi.advanceTimersByTimeAsync(100);
-    expect(run).toHaveBeenCalledOnce();
-    expect(disable.mock.contexts).toContain(run.mock.contexts[0]);
+    goOn();
   });
 });
+
+it('a nested call gives up on a pool that has no connection left, and returns one that comes later', async () => {
+  const [first, late] = [connection(), connection()];
+  const answers = [first, sleep(2 * NESTED_CONNECT_MS).then(() => late)];
+  const pool = { ...poolOf(first), connect: async () => answers.shift() };
+  const outer = start(pool, JOB, (_) => fencedTransaction(pool, MAIL, write('a')));
+  await vi.advanceTimersByTimeAsync(NESTED_CONNECT_MS + 100);
+  expect(outer()).toBe('ERR_BUSY');
+  await vi.advanceTimersByTimeAsync(NESTED_CONNECT_MS);
+  expect(late.release).toHaveBeenCalledOnce();
+});
+
+it.each([connection(), poolOf(connection())])(
+  'an AsyncLocalStorage is on only while a callback runs',
+  async (database) => {
+    const run = vi.spyOn(AsyncLocalStorage.prototype, 'run');
+    const disable = vi.spyOn(AsyncLocalStorage.prototype, 'disable');
+    start(database, JOB, (_) => Promise.reject(new Error('boom')));
+    await vi.advanceTimersByTimeAsync(100);
+    expect(run).toHaveBeenCalled();
+    for (const context of run.mock.contexts) expect(disable.mock.contexts).toContain(context);
+  },
+);

@@ -4,19 +4,19 @@ import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { ROOT } from './source.ts';
 
-const PEERS = join(ROOT, 'build/peers');
+export const PEERS = join(ROOT, 'build/peers');
 export const NODE_WITH_SQLITE = join(PEERS, 'runtime/bin/node');
 export const needPeers = (skip) => skip(!existsSync(NODE_WITH_SQLITE), 'needs .ci/peers.sh');
 
-/** A user's project with these files, which lasts as long as the test. */
-export function project(files: Record<string, string>): string {
+/** A user's project with these files and `more` packages, which lasts as long as the test. */
+export function project(files: Record<string, string>, more: string[] = []): string {
   const folder = mkdtempSync(join(tmpdir(), 'bw-scratch-'));
   onTestFinished(() => rmSync(folder, { recursive: true, maxRetries: 5 }));
   const modules = join(folder, 'node_modules');
   mkdirSync(modules);
   symlinkSync(ROOT, join(modules, 'bellwether'));
   symlinkSync(join(ROOT, 'node_modules/fastify'), join(modules, 'fastify'));
-  for (const name of ['@nestjs', 'better-sqlite3'])
+  for (const name of ['@nestjs', 'better-sqlite3', ...more])
     symlinkSync(join(PEERS, 'node_modules', name), join(modules, name));
   for (const [name, text] of Object.entries(files))
     writeFileSync(join(folder, name), text, { mode: 0o600 });

@@ -36,7 +36,8 @@ export interface Postgres {
   stop(): Promise<void>;
 }
 
-export async function startPostgres(): Promise<Postgres> {
+/** @param port If given, the server also listens there on 127.0.0.1. */
+export async function startPostgres(port?: number): Promise<Postgres> {
   const dir = mkdtempSync(join(tmpdir(), 'postgres-'));
   const data = join(dir, 'data');
   // PostgreSQL refuses to run as root, so it runs as an unprivileged user.
@@ -47,14 +48,15 @@ export async function startPostgres(): Promise<Postgres> {
     ['-D', data, '-U', 'postgres', '-A', 'trust', '--no-sync'],
     { ...as, stdio: 'ignore' },
   );
+  const listening = port === undefined ? ['-h', ''] : ['-h', '127.0.0.1', '-p', String(port)];
   const server = spawn(
     join(programs!, 'postgres'),
-    ['-D', data, '-k', dir, '-c', 'listen_addresses=', '-c', 'fsync=off'],
+    ['-D', data, '-k', dir, ...listening, '-c', 'fsync=off'],
     { ...as, stdio: 'ignore' },
   );
   const ended = new Promise((resolve) => server.on('exit', resolve));
   const answers = async (): Promise<boolean> => {
-    const client = new pg.Client({ host: dir, database: 'postgres', user: 'postgres' });
+    const client = new pg.Client({ host: dir, port, database: 'postgres', user: 'postgres' });
     return client.connect().then(
       () => client.end().then(() => true),
       () => false,

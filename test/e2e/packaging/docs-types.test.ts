@@ -16,6 +16,13 @@ declare const createTestCluster: typeof import('bellwether/testing').createTestC
 declare const voters: string[], seeds: string[], meters: string[], sheets: string[];
 declare module '@nestjs/common';
 declare module 'node:sqlite';
+declare module 'drizzle-orm';
+declare module 'drizzle-orm/node-postgres';
+declare module 'knex';
+declare module 'kysely';
+declare module 'sequelize';
+declare module 'typeorm';
+declare module 'postgres';
 ${[
   'createNode',
   'initCluster',

@@ -1,0 +1,171 @@
+import { type Send, callLater, callNow } from './pg-call.ts';
+import { type SqlClient, codeOf, isAborted, isDriver } from './sql-client.ts';
+import {
+  type StatementKind,
+  isControl,
+  kindsIn,
+  outrunsTransaction,
+  postgresCodeIn,
+  textOf,
+} from './sql-text.ts';
+import {
+  type Refencing,
+  endedByWork,
+  scriptRefused,
+  statementFailed,
+  transactionEnded,
+  withQuery,
+} from './transaction-guard.ts';
+
+/**
+ * Only a text with one of these words can end a transaction of PostgreSQL. A match decides nothing
+ * but that the server is asked; all other statements are spared that round trip.
+ */
+const MAY_END = /\b(COMMIT|END|ROLLBACK|ABORT|PREPARE)\b/i;
+
+type Listen = (event: 'commandComplete', listener: (tag: { text: string }) => void) => unknown;
+
+/** The `connection` of a Client of `pg`, which emits the server's messages. */
+interface Wire {
+  readonly on?: Listen;
+  readonly removeListener?: Listen;
+}
+
+/** How the server tells one transaction from another. */
+export interface TransactionIdentity {
+  /** A statement with the column `id`. */
+  readonly question: string;
+  readonly id: unknown;
+}
+
+/** A transaction that has `failed` takes nothing but a rollback. An `unfenced` one is not ours. */
+type State = 'fenced' | 'failed' | 'unfenced' | 'none';
+
+/** Runs one callback with a client that sends no write outside a fenced transaction. */
+export class PostgresGuard {
+  readonly #client: SqlClient;
+  readonly #refencing: Refencing;
+  readonly #question: string;
+  #id: unknown;
+  /** Whether the server must be asked before the next statement. An adapter may hide anything. */
+  #isInDoubt: boolean;
+  #mayHaveEnded = false;
+  #hasReturned = false;
+  #refusal: Error | null = null;
+  #waiting = 0;
+  #last: Promise<unknown> = Promise.resolve();
+
+  constructor(client: SqlClient, { question, id }: TransactionIdentity, refencing: Refencing) {
+    this.#client = client;
+    this.#refencing = refencing;
+    this.#question = question;
+    this.#id = id;
+    this.#isInDoubt = !isDriver(client);
+  }
+
+  /** @throws Error if a statement was refused, also if `work` has ignored that. */
+  async run<T>(work: (client: SqlClient) => Promise<T>): Promise<T> {
+    // Whoever owns the connection can also end the transaction without our client.
+    const wire = Reflect.get(this.#client, 'connection') as Wire | undefined;
+    const onTag = ({ text }: { readonly text: string }): void => this.#notice(text);
+    wire?.on?.('commandComplete', onTag);
+    let result: T;
+    try {
+      result = await work(withQuery(this.#client, (...call) => this.#query(call)));
+    } catch (error) {
+      // An ORM wraps our refusal, and so hides its code.
+      throw this.#refusal ?? error;
+    } finally {
+      this.#hasReturned = true;
+      await this.#last;
+      wire?.removeListener?.('commandComplete', onTag);
+    }
+    if (this.#refusal !== null) throw this.#refusal;
+    if (!isDriver(this.#client) && (await this.#ask()) === 'failed') throw statementFailed();
+    return result;
+  }
+
+  #notice(text: string | undefined): void {
+    if (text === undefined || MAY_END.test(text)) this.#isInDoubt = this.#mayHaveEnded = true;
+  }
+
+  #query(call: readonly unknown[]): unknown {
+    const text = textOf(call[0]);
+    const kinds = (): StatementKind[] =>
+      text === undefined ? ['other'] : kindsIn(postgresCodeIn(text));
+    if (this.#hasReturned)
+      return callLater(this.#client, call, (send) => this.#refencing.sendLate(send, kinds()));
+    const isClear = this.#waiting === 0 && !this.#isInDoubt && this.#refusal === null;
+    if (isClear && !(MAY_END.test(text ?? '') && outrunsTransaction(kinds()))) {
+      this.#notice(text);
+      return callNow(this.#client, call);
+    }
+    return callLater(this.#client, call, (send) => {
+      this.#waiting++;
+      const result = this.#last
+        .then(() => this.#sendChecked(send, kinds()))
+        .finally(() => {
+          this.#notice(text);
+          this.#waiting--;
+        });
+      this.#last = result.catch(() => {});
+      return result;
+    });
+  }
+
+  async #sendChecked(send: Send, kinds: readonly StatementKind[]): Promise<unknown> {
+    if (this.#refusal !== null) throw this.#refusal;
+    if (outrunsTransaction(kinds)) this.#refuse(scriptRefused());
+    const state = this.#isInDoubt ? await this.#ask() : 'fenced';
+    if (state === 'fenced' || state === 'failed' || kinds.every(isControl))
+      return send(this.#client);
+    if (state === 'none') {
+      if (kinds.length === 1) return this.#sendReadOnly(send);
+      if (kinds[0] !== 'begin') this.#refuse(endedByWork());
+      await this.#client.query('BEGIN');
+    }
+    await this.#refencing.passFence().catch((error: Error) => this.#refuse(error));
+    this.#id = await this.#currentId();
+    return send(this.#client);
+  }
+
+  async #sendReadOnly(send: Send): Promise<unknown> {
+    await this.#client.query('BEGIN READ ONLY');
+    try {
+      return await send(this.#client);
+    } catch (error) {
+      if (codeOf(error) === '25006') this.#refuse(endedByWork());
+      throw error;
+    } finally {
+      await this.#client.query('COMMIT');
+    }
+  }
+
+  /** The question waits in the driver's queue, and so sees the effect of all that was sent. */
+  async #ask(): Promise<State> {
+    let id: unknown;
+    try {
+      id = await this.#currentId();
+    } catch (error) {
+      if (isAborted(error)) return 'failed';
+      throw error;
+    }
+    if (id === this.#id) {
+      this.#isInDoubt = !isDriver(this.#client);
+      this.#mayHaveEnded = false;
+      return 'fenced';
+    }
+    if (!this.#mayHaveEnded)
+      this.#refuse(transactionEnded('the adapter has left it; if it hides a pool, pass that pool'));
+    return id === (await this.#currentId()) ? 'unfenced' : 'none';
+  }
+
+  async #currentId(): Promise<unknown> {
+    return (await this.#client.query(this.#question)).rows[0]?.['id'];
+  }
+
+  #refuse(error: Error): never {
+    this.#refusal = error;
+    throw error;
+  }
+}

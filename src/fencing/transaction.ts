@@ -1,0 +1,191 @@
+import { messageOf } from '../common/call-safely.ts';
+import type { BellwetherError } from '../common/errors.ts';
+import { optionsError } from '../options/election-options.ts';
+import { TRANSACTION_ID, type Term, isImitation, raiseTerm, stale } from './fence-row.ts';
+import { connectTo, runAsOuter } from './nesting.ts';
+import { ORM_ADVICE, refuseHiddenPool } from './one-connection.ts';
+import { passFenceInside } from './own-transaction.ts';
+import { PostgresGuard } from './postgres-guard.ts';
+import {
+  type SqlClient,
+  type SqlPool,
+  abandon,
+  checkUsable,
+  codeOf,
+  isClientTimeout,
+  isDriver,
+  isPool,
+  rollBack,
+  sharedByCopies,
+  surviveErrors,
+} from './sql-client.ts';
+import { onlyReads } from './sql-text.ts';
+import {
+  type Refencing,
+  connectionOf,
+  guardTransaction,
+  statementFailed,
+  transactionEnded,
+} from './transaction-guard.ts';
+import { Turn } from './turn.ts';
+
+type Database = SqlClient | SqlPool;
+type Caller = Term & { readonly signal: unknown };
+
+/** For each connection, the client that the running callback has got. */
+const handedOut = (): WeakMap<SqlClient, SqlClient> =>
+  sharedByCopies('handed-out', () => new WeakMap());
+
+/** Tells transactions apart in a database that lacks some functions of PostgreSQL. */
+const TRANSACTION_START = 'SELECT extract(epoch FROM now())::text AS id';
+
+/** `fencedTransaction`, after the checks of its arguments. */
+export function runFenced<T>(
+  database: Database,
+  fence: Caller,
+  work: (client: never) => Promise<T>,
+): Promise<T> {
+  const { name, term } = fence;
+  const outcome: Promise<T> = transact(database, fence, async (client, isPostgres, turn) => {
+    const id = await passFence(client, fence, isPostgres);
+    const refencing: Refencing = {
+      passFence: () =>
+        id === undefined
+          ? passFence(client, fence, false)
+          : passFenceInside((sql) => client.query(sql), name, term),
+      sendLate: lateSender(database, fence, outcome),
+    };
+    const run = (given: SqlClient): Promise<T> => {
+      handedOut().set(client, given);
+      return runAsOuter({ database, name }, () => work(given as never)).finally(() =>
+        handedOut().delete(client),
+      );
+    };
+    if (id === undefined && !isDriver(client))
+      return turn.run(() => guardTransaction(client, run, refencing), isPool(database));
+    const identity =
+      id === undefined
+        ? {
+            question: TRANSACTION_START,
+            id: (await client.query(TRANSACTION_START)).rows[0]?.['id'],
+          }
+        : { question: TRANSACTION_ID, id };
+    return turn.run(
+      () => new PostgresGuard(client, identity, refencing).run(run),
+      isPool(database),
+    );
+  });
+  return outcome;
+}
+
+/** Gives each statement that comes after the callback's end a transaction of its own. */
+function lateSender(
+  database: Database,
+  fence: Caller,
+  outcome: Promise<unknown>,
+): Refencing['sendLate'] {
+  let refusal: Error | null = null;
+  const ended = outcome.catch((cause: unknown) => void (refusal = transactionEnded(cause)));
+  let last: Promise<unknown> = ended;
+  const sendAlone: Refencing['sendLate'] = async (send, kinds) => {
+    // What follows a BEGIN would be committed piece by piece.
+    if (kinds.includes('begin'))
+      refusal ??= transactionEnded('call fencedTransaction to begin another');
+    const isRead = onlyReads(kinds);
+    if (!isRead && refusal !== null) throw refusal;
+    try {
+      if (!isRead) return await runFenced(database, fence, send);
+      // A SELECT can call a function that writes.
+      return await transact(database, fence, async (client) => {
+        await client.query('SET TRANSACTION READ ONLY');
+        return send(client);
+      });
+    } catch (error) {
+      const isNested = codeOf(error) === 'ERR_BUSY' && !isPool(database);
+      const outer = isNested ? handedOut().get(connectionOf(database)) : undefined;
+      if (outer === undefined) throw error;
+      if (refusal !== null) throw refusal;
+      // The callback of a later call has sent it, and that call's fence covers it.
+      return send(outer);
+    }
+  };
+  return (send, kinds) => {
+    // On one connection, the turns keep the order.
+    const result = (isPool(database) ? last : ended).then(() => sendAlone(send, kinds));
+    last = result.catch(() => {});
+    return result;
+  };
+}
+
+/** Runs `body` between BEGIN and COMMIT, on a connection that no other call uses meanwhile. */
+async function transact<T>(
+  database: Database,
+  { name, term, signal }: Caller,
+  body: (client: SqlClient, isPostgres: boolean, turn: Turn) => Promise<T>,
+): Promise<T> {
+  const pooled = isPool(database) ? await connectTo(database, name, term) : null;
+  const client = pooled ?? connectionOf(database as SqlClient);
+  const turn = new Turn(client, name, term, signal);
+  // Outside the `try`, whose rollback would end the transaction of another call.
+  await turn.take().catch((error: unknown) => {
+    turn.end();
+    pooled?.release(true);
+    throw error;
+  });
+  const stopListening = surviveErrors(client);
+  let hasBegun = false;
+  let isPostgres = false;
+  let isBroken = false;
+  try {
+    await checkUsable(client);
+    const isAdapted = pooled === null && (await refuseHiddenPool(client));
+    // Only `pg` and its like name the command.
+    isPostgres = (await client.query('BEGIN'))?.command === 'BEGIN' || isAdapted;
+    hasBegun = true;
+    const result = await body(client, isPostgres, turn);
+    // If a statement has failed and `work` went on, PostgreSQL reports no error at COMMIT, but
+    // rolls back.
+    if ((await client.query('COMMIT')).command === 'ROLLBACK') throw statementFailed();
+    return result;
+  } catch (error) {
+    // A BEGIN that the client has given up on may still reach the server.
+    if (!hasBegun && isClientTimeout(error)) hasBegun = isPostgres = true;
+    // SQLite refuses BEGIN inside another transaction, which is not ours to roll back. If the
+    // rollback fails, too, the first error is the one to report.
+    if (hasBegun) await rollBack(client).catch(() => (isBroken = true));
+    // In SQLite, a rollback fails if the error has ended the transaction already.
+    if (isBroken && isPostgres && pooled === null) abandon(client);
+    throw error;
+  } finally {
+    turn.end();
+    if (!isBroken) stopListening();
+    pooled?.release(isBroken || !hasBegun);
+  }
+}
+
+/** What the drivers of SQLite say if `$1` was bound by its position, or not at all. */
+const UNBOUND = /index out of range|parameter|NOT NULL constraint failed: bellwether_fence/i;
+
+const faultyAdapter = (problem: string): BellwetherError =>
+  optionsError(
+    `the adapter that fencedTransaction was given ${problem}; for SQLite, pass sqliteClient(database); ${ORM_ADVICE}`,
+  );
+
+/**
+ * @returns The answer to `TRANSACTION_ID`, if the database has one.
+ * @throws BellwetherError `ERR_STALE_TERM` only if the database shows a higher term.
+ */
+async function passFence(client: SqlClient, fence: Term, isPostgres: boolean): Promise<unknown> {
+  const { name, term } = fence;
+  try {
+    const { isRaised, id } = await raiseTerm(client, name, term, isPostgres);
+    if (isRaised) return id;
+  } catch (error) {
+    if ((isPostgres && !isImitation(client)) || !UNBOUND.test(messageOf(error))) throw error;
+    throw faultyAdapter(`does not bind its values to $1 and $2 (${messageOf(error)})`);
+  }
+  const found = await client.query('SELECT term FROM bellwether_fence WHERE name = $1', [name]);
+  const seen = Number(found?.rows?.[0]?.['term']);
+  if (seen > term) throw stale(fence, seen);
+  throw faultyAdapter('must return the number of changed rows as rowCount, and objects as rows');
+}

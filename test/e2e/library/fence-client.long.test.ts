@@ -1,0 +1,332 @@
+import { execFile } from 'node:child_process';
+import { once } from 'node:events';
+import { createRequire } from 'node:module';
+import { pipeline } from 'node:stream/promises';
+import { promisify } from 'node:util';
+import pg from 'pg';
+import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { FENCE_TABLE, checkFence, fencedTransaction } from '../../../src/fencing/fencing.ts';
+import { SCRIPTS, read } from '../../support/manual.ts';
+import { PEERS, needPeers, project } from '../../support/peers.ts';
+import { freePorts } from '../../support/ports.ts';
+import { hasPostgres, postgresMissing, startPostgres } from '../../support/postgres.ts';
+
+const peer = createRequire(`${PEERS}/`);
+const RELEASE = { tags: 'release' };
+const STALE = { code: 'ERR_STALE_TERM' };
+const ENDED = 'no further statement';
+const fence = (term) => ({ name: 'job', term });
+const insert = (value) => `INSERT INTO writes VALUES (${value})`;
+const write = (value) => (client) => client.query(insert(value));
+
+describe.skipIf(!hasPostgres)(`in PostgreSQL${postgresMissing}`, () => {
+  let server, at, admin;
+  beforeAll(async () => {
+    at = { host: '127.0.0.1', port: freePorts(), user: 'postgres', database: 'postgres' };
+    server = await startPostgres(at.port);
+    admin = new pg.Client(at);
+    await admin.connect();
+    await admin.query(`${FENCE_TABLE}; CREATE TABLE writes (value int);
+      CREATE FUNCTION writing() RETURNS void LANGUAGE sql AS '${insert(9)}';
+      CREATE ROLE limited LOGIN; GRANT ALL ON writes, bellwether_fence TO limited;
+      REVOKE ALL ON FUNCTION pg_try_advisory_xact_lock_shared(bigint) FROM public`);
+  });
+  beforeEach(async () => void (await admin.query('TRUNCATE writes, bellwether_fence')));
+  afterAll(async () => {
+    await admin.end();
+    await server.stop();
+  });
+
+  function pool(more = {}, driver = pg) {
+    const made = new driver.Pool({ ...at, ...more }).on('error', () => {});
+    onTestFinished(() => made.end());
+    return made;
+  }
+  async function connect(options = '') {
+    const client = new pg.Client({ ...at, options }).on('error', () => {});
+    onTestFinished(() => client.end());
+    await client.connect();
+    return client;
+  }
+  async function adapter() {
+    const client = await connect();
+    return {
+      query: (...all) => client.query(...all).then(({ rows, rowCount }) => ({ rows, rowCount })),
+    };
+  }
+  const written = async () =>
+    (await admin.query('SELECT value FROM writes ORDER BY 1')).rows.map(({ value }) => value);
+  const takeOver = () => fencedTransaction(admin, fence(2), write(2));
+
+  for (const [kind, open, options = {}] of [
+    ['a pool', pool],
+    ['a connection', connect],
+    ['an adapter', adapter],
+    ['a pipeline', () => pool({ pipeline: true })],
+    ['a role without advisory locks', () => pool({ user: 'limited' })],
+    ['pg 8.0', () => pool({}, peer('pg-old')), RELEASE],
+  ] as const)
+    describe(`the client of ${kind}`, options, () => {
+      if (options === RELEASE) beforeEach(({ skip }) => needPeers(skip));
+      const run = async (work) => fencedTransaction(await open(), fence(1), work);
+
+      it('commits nothing that was queued before a failure, or comes after it', async () => {
+        let kept;
+        const work = (client) =>
+          Promise.all([
+            write(1)((kept = client)),
+            write(1)(client),
+            Promise.reject(new Error('503')),
+          ]);
+        await expect(run(work)).rejects.toThrow('503');
+        await expect(write(1)(kept)).rejects.toThrow(ENDED);
+        expect(await written()).toEqual([]);
+      });
+
+      it('writes after the call only until a later leader has, and still reads', async () => {
+        const kept = await run(async (client) => client);
+        await write(1)(kept);
+        await takeOver();
+        await expect(write(3)(kept)).rejects.toMatchObject(STALE);
+        await expect(kept.query('SELECT writing()')).rejects.toThrow('read-only');
+        await expect(kept.query('BEGIN')).rejects.toThrow(ENDED);
+        expect((await kept.query('SELECT * FROM writes')).rowCount).toBe(2);
+      });
+
+      it.each(['COMMIT', 'abort', 'SELECT 1; END', `ROLLBACK; ${insert(1)}`])(
+        'refuses a write that is queued behind %s',
+        async (end) => {
+          const work = (client) => Promise.allSettled([client.query(end), write(1)(client)]);
+          await expect(run(work)).rejects.toThrow(ENDED);
+          expect(await written()).toEqual([]);
+        },
+      );
+
+      it.each(['COMMIT AND CHAIN', 'ROLLBACK AND CHAIN', 'COMMIT; BEGIN'])(
+        'checks the fence again after %s',
+        async (chain) => {
+          const work = async (client) => {
+            await client.query(chain);
+            await client.query(`${insert(1)}; COMMIT; BEGIN`);
+            await client.query(chain);
+            await takeOver();
+            await write(3)(client);
+          };
+          await expect(run(work)).rejects.toMatchObject(STALE);
+          expect(await written()).toEqual([1, 2]);
+        },
+      );
+
+      it('returns to a savepoint, and reads after its own COMMIT', async () => {
+        const { rows } = await run(async (client) => {
+          await client.query('SAVEPOINT s');
+          await expect(client.query('SELECT CASE WHEN true THEN 1 / 0 END')).rejects.toThrow(
+            'zero',
+          );
+          await client.query(`ROLLBACK TO s; DO $$ BEGIN ${insert(1)}; END; $$; COMMIT`);
+          return client.query('SELECT * FROM writes');
+        });
+        expect(rows).toEqual([{ value: 1 }]);
+      });
+
+      it('does not report success after a failed statement', async () => {
+        await expect(
+          run((client) => Promise.allSettled([client.query('SELECT 1 / 0')])),
+        ).rejects.toThrow('rolled back');
+      });
+    });
+
+  it("the client has pg's class, events and ways to answer, also when it refuses", async () => {
+    const ways = [
+      (client) => promisify(client.query)(insert(1)),
+      (client) => promisify(client.query)(insert('$1'), [1]),
+      (client) => promisify((callback) => client.query({ text: insert(1), callback }))(),
+      (client) => once(client.query(new pg.Query(insert(1))), 'end'),
+    ];
+    const work = async (client) => {
+      expect(client).toBeInstanceOf(pg.Client);
+      expect(client.constructor).toBe(pg.Client);
+      const notices = [];
+      expect(client.on('notice', ({ message }) => notices.push(message))).toBe(client);
+      const { query } = client;
+      client.query = (...all) => query(...all);
+      for (const way of ways) {
+        await way(client);
+        await client.query("DO $$ BEGIN RAISE NOTICE 'a'; END $$");
+        await way(client);
+      }
+      expect(notices.join('')).toBe('aaaa');
+      await client.query('COMMIT');
+      for (const way of ways) await expect(way(client)).rejects.toThrow(ENDED);
+    };
+    await expect(fencedTransaction(pool(), fence(1), work)).rejects.toThrow(/^the fenced/);
+    expect(await written()).toHaveLength(8);
+  });
+
+  it('the client notices a COMMIT on the bare connection', async () => {
+    const bare = await connect();
+    const work = (client) => bare.query('COMMIT').then(() => write(1)(client));
+    await expect(fencedTransaction(bare, fence(1), work)).rejects.toThrow(ENDED);
+  });
+
+  it(
+    'the client runs cursors and streams, and fails them when it refuses',
+    RELEASE,
+    async ({ skip }) => {
+      needPeers(skip);
+      const returning = `${insert(1)} RETURNING value`;
+      const ways = [
+        (client) => client.query(new (peer('pg-cursor'))(returning)).read(10),
+        (client) => client.query(new (peer('pg-query-stream'))(returning)).toArray(),
+        (client) =>
+          pipeline(['1\n'], client.query(peer('pg-copy-streams').from('COPY writes FROM STDIN'))),
+      ];
+      const kept = await fencedTransaction(pool(), fence(1), async (client) => {
+        for (const way of ways) {
+          await way(client);
+          await client.query('COMMIT AND CHAIN');
+          await way(client);
+        }
+        return client;
+      });
+      await takeOver();
+      for (const way of ways) await expect(way(kept)).rejects.toMatchObject(STALE);
+      expect(await written()).toEqual([1, 1, 1, 1, 1, 1, 2]);
+    },
+  );
+
+  it.for([
+    [
+      'Drizzle',
+      (client, text) =>
+        peer('drizzle-orm/node-postgres')
+          .drizzle(client)
+          .transaction((tx) => tx.execute(text)),
+    ],
+    [
+      'Knex',
+      (connection, text) =>
+        peer('knex')({ client: 'pg' }).transaction((tx) => tx.raw(text), { connection }),
+    ],
+  ])('each transaction of %s on the client is fenced', RELEASE, async ([, transact], { skip }) => {
+    needPeers(skip);
+    const work = async (client) => {
+      await transact(client, insert(0));
+      await transact(client, insert(1));
+      await takeOver();
+      await transact(client, insert(3));
+    };
+    await expect(fencedTransaction(pool(), fence(1), work)).rejects.toMatchObject(STALE);
+    expect(await written()).toEqual([0, 1, 2]);
+  });
+
+  it('a hidden pool is refused, and keeps no open transaction', async () => {
+    const hidden = pool();
+    await expect(
+      fencedTransaction({ query: hidden.query.bind(hidden) }, fence(1), write(1)),
+    ).rejects.toThrow('pass the Pool itself');
+    await Promise.all([write(5)(hidden), write(6)(hidden)]);
+    expect(await written()).toEqual([5, 6]);
+  });
+
+  it('a hidden pool of one connection is stopped when it replaces that one', async () => {
+    const hidden = pool({ max: 1 });
+    const work = (client) => client.query('SELECT 1 / 0').catch(() => write(1)(client));
+    await expect(
+      fencedTransaction({ query: hidden.query.bind(hidden) }, fence(1), work),
+    ).rejects.toThrow('pass that pool');
+    expect(await written()).toEqual([]);
+  });
+
+  it('a nested call on a pool fails only if it waits for the outer one in vain', async () => {
+    const shared = pool();
+    let unawaited!: Promise<unknown>;
+    await fencedTransaction(shared, fence(1), async (client) => {
+      const inner = new Promise((resolve) =>
+        client.query('SELECT 1', () => resolve(fencedTransaction(shared, fence(1), write(1)))),
+      );
+      await expect(inner).rejects.toMatchObject({ code: 'ERR_BUSY' });
+      await fencedTransaction(shared, { name: 'other', term: 1 }, write(2));
+      unawaited = fencedTransaction(shared, fence(1), write(3));
+    });
+    await unawaited;
+    expect(await written()).toEqual([2, 3]);
+  });
+
+  describe('checkFence', () => {
+    const check = (client, term) => checkFence(fence(term), (text) => client.query(text));
+    async function begin(options = '', level = 'READ COMMITTED') {
+      const client = await connect(options);
+      await client.query(`BEGIN ISOLATION LEVEL ${level}; SELECT 1`);
+      return client;
+    }
+
+    it.each([
+      ['READ COMMITTED', 'ERR_STALE_TERM'],
+      ['REPEATABLE READ', '40001'],
+      ['SERIALIZABLE', '40001'],
+    ])(
+      'under %s, fails a transaction that began before a later leader wrote',
+      async (level, code) => {
+        const [former, later] = [await begin('', level), await begin('', level)];
+        await check(later, 2);
+        await later.query(`${insert(2)}; COMMIT`);
+        await write(1)(former);
+        await expect(check(former, 1)).rejects.toMatchObject({ code });
+        await former.query('COMMIT');
+        expect(await written()).toEqual([2]);
+      },
+    );
+
+    it('says what is wrong with its use, and raises no term', async () => {
+      for (const outside of [pool(), await connect()])
+        await expect(check(outside, 1)).rejects.toThrow('outside a transaction');
+      await expect(check(await begin('-c search_path=none'), 1)).rejects.toThrow('FENCE_TABLE');
+      await expect(checkFence(fence(1), async () => {})).rejects.toThrow('return its result');
+      expect((await admin.query('SELECT * FROM bellwether_fence')).rows).toEqual([]);
+    });
+
+    it("keeps the row until a later term ends its session, and keeps the caller's lock_timeout", async () => {
+      const former = await begin();
+      await check(former, 1);
+      expect((await former.query('SHOW lock_timeout')).rows).toEqual([{ lock_timeout: '0' }]);
+      await expect(check(await begin('-c lock_timeout=50'), 1)).rejects.toMatchObject({
+        code: 'ERR_TIMEOUT',
+      });
+      await write(1)(former);
+      await check(await begin('-c lock_timeout=500'), 2);
+      await expect(former.query('COMMIT')).rejects.toThrow();
+      expect(await written()).toEqual([]);
+    });
+
+    it.for([
+      ['drizzle', 'drizzle-orm'],
+      ['knex', 'knex'],
+      ['kysely', 'kysely'],
+      ['sequelize', 'sequelize'],
+      ['typeorm', 'typeorm'],
+      ['postgres-js', 'postgres'],
+    ])(
+      "refuses a former leader in the manual's recipe for %s",
+      RELEASE,
+      async ([name, orm], { skip }) => {
+        needPeers(skip);
+        const { text } = SCRIPTS.find(
+          ({ page, label }) => page === 'docs/guides/fencing.md' && label === `${name}.mjs`,
+        );
+        const cwd = project(
+          { 'recipe.mjs': text, 'checks.mjs': read('test/e2e/fixtures/orm.mjs') },
+          ['pg', orm],
+        );
+        await admin.query(`CREATE DATABASE "${name}"`);
+        const env = { DATABASE_URL: `postgres://postgres@${at.host}:${at.port}/${name}` };
+        const { stdout } = await promisify(execFile)(process.execPath, ['checks.mjs'], {
+          cwd,
+          env,
+          timeout: 25_000,
+        });
+        expect(stdout).toBe('sent 1,3');
+      },
+    );
+  });
+});
