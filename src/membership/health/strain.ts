@@ -1,4 +1,11 @@
-import type { Context } from '../context.ts';
+import type { MembershipConfig } from '../config.ts';
+
+/** The part of the membership's context that this needs. */
+interface Context {
+  readonly config: MembershipConfig;
+  readonly nowUs: number;
+  readonly mayStorm: boolean;
+}
 
 const SIGNS_MAX = 8;
 /** One sign expires in this many probe periods. */
