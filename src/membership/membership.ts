@@ -113,6 +113,11 @@ export class Membership {
     return this.#ctx.isMember;
   }
 
+  /** Whether the cluster may be behind a seed that has never answered. */
+  get mayBeOutside(): boolean {
+    return this.selfState === 'alone' || this.#parts.join.missesSeed;
+  }
+
   get selfState(): SelfState {
     return this.#parts.self.state;
   }

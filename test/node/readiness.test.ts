@@ -59,3 +59,16 @@ it.for(Object.entries(USES))('readiness without voters, with %s', async ([, [rea
   expect(node.health().ready).toBe(ready);
   expect(node.health().reasons).toContain('no voters are known here, so nobody can lead');
 });
+
+it.for([
+  ['are ready if all their seeds run, as in 0.6', [], true],
+  ['are not if they have found only each other', ['10.0.0.9:7946'], false],
+])('two nodes with a job and no voters %s', async ([, silent, ready]) => {
+  const world = new TestMachines();
+  const seeds = ['10.0.0.1:7946', '10.0.0.2:7946', ...silent];
+  const nodes = ['a', 'b'].map((name) => world.start(name, { stateDir: name }, undefined, seeds));
+  await world.run(2_000);
+  for (const { node } of nodes) void node.lead('mail', job);
+  await world.run(1);
+  expect(nodes.map(({ node }) => node.health().ready)).toEqual([ready, ready]);
+});

@@ -61,6 +61,11 @@ export class Join {
     ];
   }
 
+  /** Some seed has never answered, and no member is known at its address. */
+  get missesSeed(): boolean {
+    return this.#seeds.some((seed) => seed.name === null && !seed.isOwn && !this.#isMember(seed));
+  }
+
   /**
    * Asks all seeds at once. May be called again with other addresses.
    *

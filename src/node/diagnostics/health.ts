@@ -14,7 +14,7 @@ export interface Health {
   /**
    * True if the node is a member of the cluster. If there are voters, it must also reach a majority
    * of them that can elect a leader, and vote for the running leases if it is a voter itself. A
-   * node with a job must know voters.
+   * node with a job must know voters, or have found all its seeds.
    */
   readonly ready: boolean;
   /**
@@ -97,9 +97,11 @@ export function healthOf(driver: NodeDriver, ofReplica: string | null = null): H
   if (blocked !== null) reasons.push(blocked);
   if (ofReplica !== null && !isClosed) reasons.push(ofReplica);
   // The first node of a cluster is ready, because scripts that start the nodes one by one wait for
-  // that. So is a node with neither voters nor a job: a cluster that elects no leaders has none.
+  // that. So is a node without voters that has found its seeds: it may start before the one that
+  // has created the cluster, and a cluster that elects no leaders has none.
   const lacksVoters = isOpen && !isClosed && quorum === null && ofReplica === null;
-  const ready = reasons.length === 0 && !(lacksVoters && hasJob(driver));
+  const ready =
+    reasons.length === 0 && !(lacksVoters && driver.membership.mayBeOutside && hasJob(driver));
   if (lacksVoters) reasons.push('no voters are known here, so nobody can lead');
   if (isOpen && !isClosed) {
     // Without a quorum, the missing voters are named above.
