@@ -10,7 +10,7 @@ export const codeIn = (text: string): string => text.replace(SQLITE_QUOTES, ' ')
 
 /** A text for PostgreSQL, without its quotes and comments. */
 export function postgresCodeIn(text: string): string {
-  const opening = /--[^\r\n]*|\/\*|['"]|(?<![\p{L}\w$])(?:[eE]'|\$(?!\d)[\p{L}\w]*\$)/gu;
+  const opening = /--[^\r\n]*|\/\*|['"]|(?<![\x80-\uffff\w$])(?:[eE]'|\$(?!\d)[\x80-\uffff\w]*\$)/g;
   let code = '';
   let from = 0;
   for (let found = opening.exec(text); found !== null; found = opening.exec(text)) {
