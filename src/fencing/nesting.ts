@@ -2,7 +2,12 @@ import { AsyncLocalStorage } from './async-context.ts';
 import { BellwetherError } from '../common/errors.ts';
 import { hostTimers } from '../platform/host-timers.ts';
 import { waitFor } from '../waiting.ts';
-import { type PooledSqlClient, type SqlPool, sharedByCopies } from './sql-client.ts';
+import {
+  type PooledSqlClient,
+  type SqlClient,
+  type SqlPool,
+  sharedByCopies,
+} from './sql-client.ts';
 
 /*
  * A call inside the callback of another may need the row or the connection that the outer one
@@ -15,6 +20,9 @@ export const NESTED_CONNECT_MS = 10_000;
 interface Call {
   readonly database: object;
   readonly name: string;
+  readonly connection: SqlClient;
+  /** What its callback has got. */
+  readonly given: SqlClient;
 }
 
 const shared = (): { context: AsyncLocalStorage<readonly Call[]>; running: Set<Call> } =>
@@ -24,6 +32,10 @@ function outerCalls(): Call[] {
   const { context, running } = shared();
   return (context.getStore() ?? []).filter((call) => running.has(call));
 }
+
+/** The client of the callback that the caller runs in, if that has this connection. */
+export const outerClientOn = (connection: SqlClient): SqlClient | undefined =>
+  outerCalls().find((call) => call.connection === connection)?.given;
 
 export async function runAsOuter<T>(call: Call, work: () => Promise<T>): Promise<T> {
   const { context, running } = shared();

@@ -19,6 +19,8 @@ const isCallback = (value: unknown): value is Callback => typeof value === 'func
 const inContext = (value: unknown): unknown =>
   isCallback(value) ? AsyncResource.bind(value) : value;
 
+const copyOf = (value: unknown): unknown => (Array.isArray(value) ? value.slice() : value);
+
 export const callNow = (client: SqlClient, call: readonly unknown[]): unknown =>
   client.query(...(call.map(inContext) as [string]));
 
@@ -45,10 +47,14 @@ export function callLater(
     });
     return submittable;
   }
-  // `pg` reads a config at once, so its owner may reuse it.
-  const first = Object.getPrototypeOf(config) === Object.prototype ? { ...config } : call[0];
-  if (callback === undefined) return decide(async (to) => callNow(to, [first, ...call.slice(1)]));
-  const values = isCallback(call[1]) ? undefined : call[1];
+  // `pg` reads a config and its values at once, so their owner may reuse them.
+  const first =
+    Object.getPrototypeOf(config) === Object.prototype
+      ? { ...config, values: copyOf(Reflect.get(config, 'values')) }
+      : call[0];
+  const rest = call.slice(1).map(copyOf);
+  if (callback === undefined) return decide(async (to) => callNow(to, [first, ...rest]));
+  const values = isCallback(rest[0]) ? undefined : rest[0];
   const send: Send = (to) =>
     new Promise((resolve, reject) => {
       const settle: Callback = (error, result) => (error ? reject(error) : resolve(result));
@@ -57,3 +63,16 @@ export function callLater(
   decide(send).then((result) => callback(null, result), callback);
   return undefined;
 }
+
+/** Of pg-cursor, which pg-query-stream also uses. */
+export interface Cursor {
+  readonly state: string;
+  close(done: () => void): void;
+}
+
+export function cursorIn(query: unknown): Cursor | null {
+  const cursor = Object(Reflect.get(Object(query), 'cursor') ?? query) as Partial<Cursor>;
+  return typeof cursor.close === 'function' ? (cursor as Cursor) : null;
+}
+
+export const isOpen = ({ state }: Cursor): boolean => state !== 'done' && state !== 'error';

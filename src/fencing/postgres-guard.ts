@@ -1,4 +1,4 @@
-import { type Send, callLater, callNow } from './pg-call.ts';
+import { type Cursor, type Send, callLater, callNow, cursorIn, isOpen } from './pg-call.ts';
 import { type SqlClient, codeOf, isAborted, isDriver } from './sql-client.ts';
 import {
   type StatementKind,
@@ -31,6 +31,14 @@ interface Wire {
   readonly removeListener?: Listen;
 }
 
+/** As `END` also closes each `CASE`, it counts only at the start of a statement. */
+const mayEnd = (text: string): boolean =>
+  MAY_END.test(text) &&
+  (MAY_END.test(text.replace(/\bEND\b/gi, '')) || kindsIn(postgresCodeIn(text)).includes('end'));
+
+/** These change no data, and fail inside a transaction or after its first query. */
+const NEEDS_NO_FENCE = /^\s*(VACUUM|SET\s+TRANSACTION)\b[^;]*;?\s*$/i;
+
 /** How the server tells one transaction from another. */
 export interface TransactionIdentity {
   /** A statement with the column `id`. */
@@ -53,6 +61,7 @@ export class PostgresGuard {
   #hasReturned = false;
   #refusal: Error | null = null;
   #waiting = 0;
+  #cursors: readonly Cursor[] = [];
   #last: Promise<unknown> = Promise.resolve();
 
   constructor(client: SqlClient, { question, id }: TransactionIdentity, refencing: Refencing) {
@@ -73,6 +82,8 @@ export class PostgresGuard {
     try {
       result = await work(withQuery(this.#client, (...call) => this.#query(call)));
     } catch (error) {
+      // The rollback would wait behind an open cursor for ever.
+      for (const cursor of this.#cursors) if (isOpen(cursor)) cursor.close(() => {});
       // An ORM wraps our refusal, and so hides its code.
       throw this.#refusal ?? error;
     } finally {
@@ -86,7 +97,7 @@ export class PostgresGuard {
   }
 
   #notice(text: string | undefined): void {
-    if (text === undefined || MAY_END.test(text)) this.#isInDoubt = this.#mayHaveEnded = true;
+    if (text === undefined || mayEnd(text)) this.#isInDoubt = this.#mayHaveEnded = true;
   }
 
   #query(call: readonly unknown[]): unknown {
@@ -95,6 +106,8 @@ export class PostgresGuard {
       text === undefined ? ['other'] : kindsIn(postgresCodeIn(text));
     if (this.#hasReturned)
       return callLater(this.#client, call, (send) => this.#refencing.sendLate(send, kinds()));
+    const cursor = cursorIn(call[0]);
+    if (cursor !== null) this.#cursors = [...this.#cursors.filter(isOpen), cursor];
     const isClear = this.#waiting === 0 && !this.#isInDoubt && this.#refusal === null;
     if (isClear && !(MAY_END.test(text ?? '') && outrunsTransaction(kinds()))) {
       this.#notice(text);
@@ -103,7 +116,7 @@ export class PostgresGuard {
     return callLater(this.#client, call, (send) => {
       this.#waiting++;
       const result = this.#last
-        .then(() => this.#sendChecked(send, kinds()))
+        .then(() => this.#sendChecked(send, kinds(), text))
         .finally(() => {
           this.#notice(text);
           this.#waiting--;
@@ -113,8 +126,9 @@ export class PostgresGuard {
     });
   }
 
-  async #sendChecked(send: Send, kinds: readonly StatementKind[]): Promise<unknown> {
+  async #sendChecked(send: Send, kinds: readonly StatementKind[], text = ''): Promise<unknown> {
     if (this.#refusal !== null) throw this.#refusal;
+    if (NEEDS_NO_FENCE.test(text)) return send(this.#client);
     if (outrunsTransaction(kinds)) this.#refuse(scriptRefused());
     const state = this.#isInDoubt ? await this.#ask() : 'fenced';
     if (state === 'fenced' || state === 'failed' || kinds.every(isControl))
@@ -123,7 +137,7 @@ export class PostgresGuard {
       if (kinds.length === 1) return this.#sendReadOnly(send);
       if (kinds[0] !== 'begin') this.#refuse(endedByWork());
       await this.#client.query('BEGIN');
-    }
+    } else if (kinds.length === 1 && (await this.#isReadOnly())) return send(this.#client);
     await this.#refencing.passFence().catch((error: Error) => this.#refuse(error));
     this.#id = await this.#currentId();
     return send(this.#client);
@@ -158,6 +172,11 @@ export class PostgresGuard {
     if (!this.#mayHaveEnded)
       this.#refuse(transactionEnded('the adapter has left it; if it hides a pool, pass that pool'));
     return id === (await this.#currentId()) ? 'unfenced' : 'none';
+  }
+
+  async #isReadOnly(): Promise<boolean> {
+    const { rows } = await this.#client.query('SHOW transaction_read_only');
+    return rows[0]?.['transaction_read_only'] === 'on';
   }
 
   async #currentId(): Promise<unknown> {

@@ -140,8 +140,10 @@ export function withQuery(
         if (typeof value !== 'function' || key === 'constructor') return value;
         return new Proxy(value, {
           apply(method, _this, all): unknown {
+            // A helper may call `this.query`. One with private fields would fail on a proxy.
+            const self = isDriver(client) && !String(method).includes('.#') ? proxy : client;
             // A method such as `on` returns its object, which must not be the bare connection.
-            const result: unknown = Reflect.apply(method, client, all);
+            const result: unknown = Reflect.apply(method, self, all);
             return result === client ? proxy : result;
           },
         });

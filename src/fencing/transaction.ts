@@ -2,7 +2,7 @@ import { messageOf } from '../common/call-safely.ts';
 import type { BellwetherError } from '../common/errors.ts';
 import { optionsError } from '../options/election-options.ts';
 import { TRANSACTION_ID, type Term, isImitation, raiseTerm, stale } from './fence-row.ts';
-import { connectTo, runAsOuter } from './nesting.ts';
+import { connectTo, outerClientOn, runAsOuter } from './nesting.ts';
 import { ORM_ADVICE, refuseHiddenPool } from './one-connection.ts';
 import { passFenceInside } from './own-transaction.ts';
 import { PostgresGuard } from './postgres-guard.ts';
@@ -11,12 +11,10 @@ import {
   type SqlPool,
   abandon,
   checkUsable,
-  codeOf,
   isClientTimeout,
   isDriver,
   isPool,
   rollBack,
-  sharedByCopies,
   surviveErrors,
 } from './sql-client.ts';
 import { onlyReads } from './sql-text.ts';
@@ -31,10 +29,6 @@ import { Turn } from './turn.ts';
 
 type Database = SqlClient | SqlPool;
 type Caller = Term & { readonly signal: unknown };
-
-/** For each connection, the client that the running callback has got. */
-const handedOut = (): WeakMap<SqlClient, SqlClient> =>
-  sharedByCopies('handed-out', () => new WeakMap());
 
 /** Tells transactions apart in a database that lacks some functions of PostgreSQL. */
 const TRANSACTION_START = 'SELECT extract(epoch FROM now())::text AS id';
@@ -53,14 +47,10 @@ export function runFenced<T>(
         id === undefined
           ? passFence(client, fence, false)
           : passFenceInside((sql) => client.query(sql), name, term),
-      sendLate: lateSender(database, fence, outcome),
+      sendLate: lateSender(database, client, fence, outcome),
     };
-    const run = (given: SqlClient): Promise<T> => {
-      handedOut().set(client, given);
-      return runAsOuter({ database, name }, () => work(given as never)).finally(() =>
-        handedOut().delete(client),
-      );
-    };
+    const run = (given: SqlClient): Promise<T> =>
+      runAsOuter({ database, name, connection: client, given }, () => work(given as never));
     if (id === undefined && !isDriver(client))
       return turn.run(() => guardTransaction(client, run, refencing), isPool(database));
     const identity =
@@ -81,6 +71,7 @@ export function runFenced<T>(
 /** Gives each statement that comes after the callback's end a transaction of its own. */
 function lateSender(
   database: Database,
+  connection: SqlClient,
   fence: Caller,
   outcome: Promise<unknown>,
 ): Refencing['sendLate'] {
@@ -93,23 +84,17 @@ function lateSender(
       refusal ??= transactionEnded('call fencedTransaction to begin another');
     const isRead = onlyReads(kinds);
     if (!isRead && refusal !== null) throw refusal;
-    try {
-      if (!isRead) return await runFenced(database, fence, send);
-      // A SELECT can call a function that writes.
-      return await transact(database, fence, async (client) => {
-        await client.query('SET TRANSACTION READ ONLY');
-        return send(client);
-      });
-    } catch (error) {
-      const isNested = codeOf(error) === 'ERR_BUSY' && !isPool(database);
-      const outer = isNested ? handedOut().get(connectionOf(database)) : undefined;
-      if (outer === undefined) throw error;
-      if (refusal !== null) throw refusal;
-      // The callback of a later call has sent it, and that call's fence covers it.
-      return send(outer);
-    }
+    if (!isRead) return runFenced(database, fence, send);
+    // A SELECT can call a function that writes.
+    return transact(database, fence, async (client) => {
+      await client.query('SET TRANSACTION READ ONLY');
+      return send(client);
+    });
   };
   return (send, kinds) => {
+    // A later callback uses a client that was kept, and that call's fence covers it.
+    const outer = outerClientOn(connection);
+    if (outer !== undefined) return send(outer);
     // On one connection, the turns keep the order.
     const result = (isPool(database) ? last : ended).then(() => sendAlone(send, kinds));
     last = result.catch(() => {});

@@ -58,6 +58,63 @@ describe.skipIf(!hasPostgres)(`in PostgreSQL${postgresMissing}`, () => {
     (await admin.query('SELECT value FROM writes ORDER BY 1')).rows.map(({ value }) => value);
   const takeOver = () => fencedTransaction(admin, fence(2), write(2));
 
+  it.for(['SELECT CASE WHEN true THEN 1 END', "SELECT 'commit'"])(
+    'reads values at once, also after %s',
+    async (text) => {
+      await fencedTransaction(pool(), fence(1), async (client) => {
+        await client.query(text);
+        const values = [1];
+        const sent = client.query(insert('$1'), values);
+        values[0] = 2;
+        await sent;
+      });
+      expect(await written()).toEqual([1]);
+    },
+  );
+
+  it('lets a later callback use a client that was kept on the connection', async () => {
+    const one = pool({ max: 1 });
+    const save = (value) =>
+      fencedTransaction(one, fence(1), (client) => (client.kept ??= client).query(insert(value)));
+    await expect(save("'x'")).rejects.toMatchObject({ code: '22P02' });
+    await save(1);
+    expect(await written()).toEqual([1]);
+  });
+
+  it('fences a helper method of the client', async () => {
+    const connection = Object.assign(await connect(), {
+      run(text) {
+        return this.query(text);
+      },
+    });
+    const [kept] = await fencedTransaction(connection, fence(1), async (client) => [client]);
+    await takeOver();
+    await expect(kept.run(insert(1))).rejects.toMatchObject(STALE);
+  });
+
+  it.for([
+    ['VACUUM writes'],
+    ['BEGIN READ ONLY', 'SELECT 1'],
+    ['BEGIN', 'SET TRANSACTION ISOLATION LEVEL SERIALIZABLE', 'SELECT 1'],
+  ])("allows %s after the callback's own COMMIT", async (texts) => {
+    await fencedTransaction(pool(), fence(1), async (client) => {
+      for (const text of [insert(1), 'COMMIT', ...texts]) await client.query(text);
+    });
+    expect(await written()).toEqual([1]);
+  });
+
+  it('rolls back if the callback throws beside an open cursor', RELEASE, async ({ skip }) => {
+    needPeers(skip);
+    const Cursor = peer('pg-cursor');
+    const failed = fencedTransaction(pool(), fence(1), async (client) => {
+      await client.query('SELECT CASE WHEN true THEN 1 END');
+      await client.query(new Cursor('SELECT 1')).close();
+      await client.query(new Cursor('SELECT generate_series(1, 9)')).read(1);
+      throw new Error('a bad row');
+    });
+    await expect(failed).rejects.toThrow('a bad row');
+  });
+
   for (const [kind, open, options = {}] of [
     ['a pool', pool],
     ['a connection', connect],
