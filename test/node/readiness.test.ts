@@ -65,7 +65,7 @@ it.for([
   ['are not if they have found only each other', ['10.0.0.9:7946'], false],
 ])('two nodes with a job and no voters %s', async ([, silent, ready]) => {
   const world = new TestMachines();
-  const seeds = ['10.0.0.1:7946', '10.0.0.2:7946', ...silent];
+  const seeds = ['10.0.0.1:7946', '10.0.0.2:7946'].concat(silent);
   const nodes = ['a', 'b'].map((name) => world.start(name, { stateDir: name }, undefined, seeds));
   await world.run(2_000);
   for (const { node } of nodes) void node.lead('mail', job);

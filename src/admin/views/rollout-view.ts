@@ -1,4 +1,5 @@
 import { type Address, withPort } from '../../common/address.ts';
+import { ms } from '../../common/clocks.ts';
 import { askAgentAt } from '../ask-agent.ts';
 import type { Viewed } from '../commands/control.ts';
 import type { Reply } from '../reply.ts';
@@ -8,6 +9,12 @@ import { sharedAnswers } from './shared-answers.ts';
 const ANSWER_WITHIN_MS = 3_000;
 /** Maximum nodes asked, because each takes a file descriptor. */
 const ASKED_MAX = 64;
+
+/** While a working node restarts, the others can lack a quorum for a moment. */
+const OUTAGE_MS = 60_000;
+
+/** When each node has last found another one ready. */
+const sawReadyMs = new WeakMap<object, number>();
 
 interface Verdict {
   readonly proceed: boolean;
@@ -23,27 +30,44 @@ const shared = sharedAnswers<Verdict>('probes');
  * @param httpPort This node's port, which the others are taken to have too. Null if it has none.
  */
 export async function rolloutView(on: Viewed, httpPort: number | null): Promise<Reply> {
-  const { live, ready, reasons } = on.node.health();
-  if (ready || !live) return [ready ? 200 : 503, { proceed: ready, ready, reasons }];
-  const { proceed, reason } = await shared(on.node, String(httpPort), () => askSeeds(on, httpPort));
+  const { live, ready, reasons, votes } = on.node.health();
+  // Without a job, a node is ready even if it has not found the cluster.
+  if ((ready && votes !== null) || !live)
+    return [ready ? 200 : 503, { proceed: ready, ready, reasons }];
+  const { proceed, reason } = await shared(on.node, String(httpPort), () =>
+    askSeeds(on, httpPort, ready),
+  );
   return [proceed ? 200 : 503, { proceed, ready, reasons: [reason, ...reasons] }];
 }
 
 /** Asks over HTTP, because a node with a wrong key gets no answer to a datagram. */
-async function askSeeds({ port }: Viewed, httpPort: number | null): Promise<Verdict> {
+async function askSeeds(
+  { port }: Viewed,
+  httpPort: number | null,
+  isReady: boolean,
+): Promise<Verdict> {
+  const unasked = (reason: string): Verdict => ({ proceed: isReady, reason });
   const halt = (reason: string): Verdict => ({ proceed: false, reason });
-  if (httpPort === null) return halt('this node has no HTTP port, so it knows none of the others');
+  if (httpPort === null)
+    return unasked('this node has no HTTP port, so it knows none of the others');
   const seeds = new Set((await port.lookUpSeeds()).map((seed) => withPort(seed, httpPort)));
-  if (seeds.size === 0) return halt('no seed has an address, so the other nodes cannot be asked');
+  if (seeds.size === 0)
+    return unasked('no seed has an address, so the other nodes cannot be asked');
   const asked = [...seeds].slice(0, ASKED_MAX);
   const answers = await Promise.all(asked.map(isReadyAt));
   const working = asked.filter((_, i) => answers[i]);
-  if (working.length > 0) return halt(`this node is not ready, unlike ${working.join(', ')}`);
+  const nowMs = ms(port.runtime.elapsedUs());
+  if (working.length > 0) {
+    sawReadyMs.set(port, nowMs);
+    return halt(`this node cannot take part in elections, unlike ${working.join(', ')}`);
+  }
+  if (nowMs < (sawReadyMs.get(port) ?? -Infinity) + OUTAGE_MS)
+    return halt('another node was ready less than a minute ago');
   return { proceed: true, reason: `no node is ready at ${asked.join(', ')}` };
 }
 
 async function isReadyAt(address: Address): Promise<boolean> {
   const giveUp = AbortSignal.timeout(ANSWER_WITHIN_MS);
   const { body } = await askAgentAt(`http://${address}`)('GET', '/health', giveUp);
-  return body['ready'] === true;
+  return body['ready'] === true && body['votes'] !== null;
 }

@@ -123,8 +123,13 @@ describe.concurrent('serveAdmin', () => {
         status: 503,
         text: expect.stringContaining(`unlike ${working.http}`),
       });
+      const listless = await open({ name: 'd', seeds, keys: [randomBytes(32)], voters: undefined });
+      expect((await get((await serve(listless, '127.0.0.4')).http, '/rollout')).status).toBe(503);
       await old.close();
-      const { status, text } = await get(http, '/rollout');
+      // That may be only a restart.
+      expect((await get(http, '/rollout')).status).toBe(503);
+      const fix = await open({ name: 'c', seeds, keys: [randomBytes(32)], ...more });
+      const { status, text } = await get((await serve(fix, '127.0.0.3')).http, '/rollout');
       expect([status, JSON.parse(text)]).toMatchObject([200, { proceed: true, ready: false }]);
     },
   );
