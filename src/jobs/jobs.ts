@@ -107,8 +107,10 @@ export class Jobs {
     new AbandonedJobs(port, this.watch);
     this.controls = new ControlsWriter(port, this.#locks);
     this.calls = new ScheduleCalls(port, this.watch, this.controls);
-    port.events.on('leader', ({ election, leader }) =>
-      this.#schedules.get(election)?.onLeader(leader !== null, leader === port.settings.name),
+    port.events.on('leader', ({ election, leader, reason }) =>
+      this.#schedules
+        .get(election)
+        ?.onLeader(leader !== null, leader === port.settings.name, reason === 'no-quorum'),
     );
     port.events.on('quorum', ({ held }) => {
       if (!held) for (const schedule of this.#schedules.values()) schedule.onQuorumLost();

@@ -338,3 +338,18 @@ it('says so if the link is too slow to list all elections', async () => {
     'have not listed all elections in time',
   );
 });
+
+it('runs a new schedule whose first leader could store nothing, and then died', async () => {
+  const { cluster } = await scheduled();
+  let runs = 0;
+  for (const name of voters) {
+    cluster.fullDisks.add(name);
+    void cluster.node(name).schedule('new', '15 * * * * *', () => (runs += 1));
+  }
+  await cluster.runUntil(21);
+  expect(runs).toBe(0);
+  cluster.kill(cluster.leader('new'));
+  cluster.fullDisks.clear();
+  await cluster.runUntil(40);
+  expect(runs).toBe(1);
+});

@@ -12,6 +12,9 @@ export class EarlierTenures {
   readonly #host: Pick<ScheduleHost, 'elapsedMs' | 'leaseMs'>;
   #wasLed = false;
   #expectsRecord = false;
+  #wasLedLong = false;
+  /** A removal overlooks only a node that is out of touch. */
+  #wasAway = false;
   /** Since when another node leads, on the monotonic clock; Infinity while none does. */
   #ledSinceMs = Infinity;
 
@@ -19,8 +22,9 @@ export class EarlierTenures {
     this.#host = host;
   }
 
-  onLeader(isOther: boolean): void {
-    this.#expectsRecord ||= this.#hasLedLong;
+  onLeader(isOther: boolean, mayBeAway: boolean): void {
+    this.#wasAway ||= mayBeAway && this.#wasLed;
+    this.#wasLedLong ||= this.#hasLedLong;
     this.#wasLed ||= isOther;
     this.#ledSinceMs = isOther ? Math.min(this.#ledSinceMs, this.#host.elapsedMs()) : Infinity;
   }
@@ -38,7 +42,8 @@ export class EarlierTenures {
 
   /** Whether a missing record counts as removed. At-most-once takes no chance of a second run. */
   suggestRemoval(guarantee: Guarantee): boolean {
-    return guarantee === 'at-most-once' ? this.#wasLed : this.#expectsRecord || this.#hasLedLong;
+    if (guarantee === 'at-most-once') return this.#wasLed;
+    return this.#expectsRecord || (this.#wasAway && (this.#wasLedLong || this.#hasLedLong));
   }
 
   get #hasLedLong(): boolean {

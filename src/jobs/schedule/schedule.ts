@@ -215,10 +215,10 @@ export class Schedule<L extends ScheduleLease = ScheduleLease> {
    *
    * @param isSelf Whether that leader is this node.
    */
-  onLeader(isKnown: boolean, isSelf = false): void {
+  onLeader(isKnown: boolean, isSelf = false, mayBeAway = true): void {
     if (!isKnown) this.#unled ??= new Moment(this.#host);
     else if (!isSelf) this.#unled = null;
-    this.#earlier.onLeader(isKnown && !isSelf);
+    this.#earlier.onLeader(isKnown && !isSelf, mayBeAway);
     this.#leaderlessMs = isKnown ? null : (this.#leaderlessMs ?? this.#nowMs());
   }
 
