@@ -7,7 +7,7 @@ export const LEAVE_BUGS: readonly Mutant[] = [
   {
     id: 'leave-frees-running-job',
     bug: 'a node whose time to close is up frees its names although a job still runs',
-    seed: 295,
+    scenario: 'leave-with-stuck-job',
     file: LOCAL_NODE,
     find: 'driver.election.leave(driver.runtime.now());',
     replace: 'driver.election.leave(driver.runtime.now(), 0);',

@@ -81,7 +81,7 @@ export const MEMBERSHIP_BUGS: readonly Mutant[] = [
   {
     id: 'equal-alive-wins',
     bug: 'a failed member comes back by an update that is not newer',
-    seed: 2,
+    seed: 3,
     file: CLAIM,
     find: 'RANK[a.state] > RANK[b.state]',
     replace: '(RANK[a.state] > RANK[b.state] || (a.state === "alive" && b.state !== "alive"))',

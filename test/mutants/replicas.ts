@@ -21,7 +21,7 @@ const BUGS: readonly Omit<Mutant, 'workload'>[] = [
   {
     id: 'replica-goes-with-vote',
     bug: 'a stopping replica does not wait until its vote has moved (replica.V3)',
-    seed: 3,
+    seed: 2,
     file: REPLICA,
     find: 'if (staying.length === 0 ||',
     replace: 'if (true ||',

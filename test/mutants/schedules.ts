@@ -23,7 +23,7 @@ const BUGS: readonly Omit<Mutant, 'workload'>[] = [
   {
     id: 'run-repeats-at-most-once',
     bug: 'an interrupted run is repeated under at-most-once',
-    seed: 6,
+    seed: 13,
     file: STEPS,
     find: "attempts > 0 && guarantee === 'at-most-once'",
     replace: 'false',
@@ -80,7 +80,7 @@ const BUGS: readonly Omit<Mutant, 'workload'>[] = [
   {
     id: 'run-ignores-pause',
     bug: 'a leader goes by the controls that it read first',
-    seed: 51,
+    seed: 6,
     file: 'src/jobs/schedule/controls-keeper.ts',
     find: 'this.#latest = { ...decodeControls(value), mayBeLost };',
     replace: 'this.#latest = { ...decodeControls(value), pause: this.#latest.pause, mayBeLost };',
