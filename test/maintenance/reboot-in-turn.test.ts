@@ -41,8 +41,12 @@ it.each(['crash', 'graceful shutdown'])(
     vi.spyOn(Overload.prototype, 'windowTo').mockReturnValue(1);
     if (end !== 'crash') await world.until(world.node('c').close(), 10_000);
     world.kill('c');
-    const c = start('c');
-    await world.find(() => c.health().ready || null, 10_000);
+    start('c');
+    // It is ready only later, when all leases have its vote.
+    const { driver } = world.machine('c').local;
+    const serves = () =>
+      driver.election.quorum.isHeld && driver.election.isServing(driver.runtime.now());
+    await world.find(() => (driver.isOpen && serves()) || null, 10_000);
     const { election } = world.machine('a').local.driver;
     await world.find(() => election.candidacyOf(names[0]).holds.length === 3 || null, 60_000);
 

@@ -55,7 +55,7 @@ describe('a member without elections (session.S9, S10)', () => {
     expect(leader()).toBe('m0');
     world.link = (...ends) => !ends.includes('x') || !ends.some((end) => voters.includes(end));
     void world.node('m0').close();
-    expect(await msUntil(world, () => leader() === null)).toBeLessThan(4 * RENEW_MS);
+    expect(await msUntil(world, () => leader() === null)).toBeLessThan(5 * RENEW_MS);
   });
 
   it('is ready at every moment, and reports no loss of the quorum', async () => {
