@@ -105,13 +105,13 @@ export class Context {
     nowUs: number,
   ) {
     this.config = config;
+    this.nowUs = nowUs;
     this.strain = new Strain(this);
     this.random = random;
     this.host = host;
     this.name = self.name;
     this.boot = self.boot;
     this.isAddressFixed = self.isAddressFixed ?? false;
-    this.nowUs = nowUs;
     this.lastHeardUs = nowUs;
     const { name, boot, incarnation, address, tags } = self;
     this.table = new MemberTable(

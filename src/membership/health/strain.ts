@@ -10,6 +10,8 @@ interface Context {
 const SIGNS_MAX = 8;
 /** One sign expires in this many probe periods. */
 const PERIODS_PER_SIGN = 2;
+/** For so many probe periods after its start, a node takes overload for a start of all nodes. */
+const START_PERIODS = 120;
 
 /**
  * Counts recent signs that a large cluster is short of CPU: late timers here, and suspicions that
@@ -19,12 +21,14 @@ const PERIODS_PER_SIGN = 2;
 export class Strain {
   readonly #ctx: Context;
   readonly #signUs: number;
+  readonly #startEndUs: number;
   /** When the last sign expires. */
   #untilUs = -Infinity;
 
   constructor(ctx: Context) {
     this.#ctx = ctx;
     this.#signUs = PERIODS_PER_SIGN * ctx.config.probePeriodUs;
+    this.#startEndUs = ctx.nowUs + START_PERIODS * ctx.config.probePeriodUs;
   }
 
   add(signs: number): void {
@@ -36,6 +40,12 @@ export class Strain {
   /** A short partition ends in many refutations too, but makes no timer late. */
   onRefuted(): void {
     if (this.#ctx.nowUs < this.#untilUs) this.add(1);
+  }
+
+  /** What multiplies the shortest suspicion. When all start, a seed lags far more than this node. */
+  get patience(): number {
+    const { factor } = this;
+    return factor > 1 && this.#ctx.nowUs < this.#startEndUs ? 2 * SIGNS_MAX : factor;
   }
 
   /** By how much this node slows down: 1 … 8. A single sign changes nothing. */

@@ -146,7 +146,7 @@ export class Merge {
     const { table, nowUs, config, strain } = this.#ctx;
     for (const peer of [...table.suspects]) {
       const suspicion = peer.suspicion!;
-      suspicion.allow(strain.factor * config.pauseToleranceUs);
+      suspicion.allow(strain.patience * config.pauseToleranceUs);
       if (nowUs < suspicion.deadlineUs) continue;
       this.#ctx.count('failed');
       const why = `no answer for ${duration(ms(nowUs - suspicion.startUs))}, suspected by ${listed(peer.update.suspectedBy)}`;
