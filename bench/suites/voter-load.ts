@@ -12,7 +12,7 @@ import { type Crowd, titleOf } from './voter-load/workload.ts';
 /**
  * CPU, memory and traffic of a voter with up to 1,000 candidates, and the leases that they lose.
  *
- * `[--candidates 30,300] [--seconds 600]` runs real nodes, which needs root.
+ * `[--candidates 30,150] [--seconds 600]` runs real nodes, which needs root.
  * `--simulated [--candidates 30,300,1000] [--seconds 60]` runs them in virtual time.
  */
 const { values } = parseArgs({
@@ -23,7 +23,7 @@ const { values } = parseArgs({
   },
 });
 const { simulated } = values;
-const sizes = (values.candidates ?? (simulated ? '30,300,1000' : '30,300'))
+const sizes = (values.candidates ?? (simulated ? '30,300,1000' : '30,150'))
   .split(',')
   .map((size) => countOf('--candidates', size));
 const seconds = countOf('--seconds', values.seconds ?? (simulated ? '60' : '600'));
