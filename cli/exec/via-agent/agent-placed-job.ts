@@ -9,6 +9,7 @@ import { WAIT_MAX_MS } from '../../../src/admin/leases/lease-api.ts';
 import type { Granted } from '../../../src/admin/leases/lease-broker.ts';
 import { AgentLease } from './agent-lease.ts';
 import type { AgentLeases } from './agent-leases.ts';
+import { CLIENT_ID } from './client-id.ts';
 
 /** How often the leader reports, and so hears that its controls are wanted; and how often others do. */
 const LEADER_MS = 250;
@@ -95,7 +96,7 @@ export class AgentPlacedJob implements PlacedSchedule {
     const [tenure, wanted, backoffMs] = [this.#tenure, this.#wanted, this.#backoffMs];
     const { name, cron, timeZone, running, paused, next, lastSuccess, outcomes } = schedule.status;
     const report: ScheduleReport = {
-      client: String(process.pid),
+      client: CLIENT_ID,
       name,
       cron: cron.slice(0, 200),
       timeZone,

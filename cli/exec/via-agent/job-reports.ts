@@ -1,6 +1,6 @@
-import { randomUUID } from 'node:crypto';
 import type { AskAgent } from '../../../src/admin/ask-agent.ts';
 import type { JobReport } from '../../../src/admin/leases/client-jobs.ts';
+import { CLIENT_ID } from './client-id.ts';
 
 const REPORT_MS = 1_000;
 
@@ -10,9 +10,8 @@ const REPORT_MS = 1_000;
  * @returns Sends the last report, and never rejects.
  */
 export function reportJob(ask: AskAgent, name: string): (hasCrashed: boolean) => Promise<void> {
-  const client = randomUUID(); // containers have the same process ids
   const send = (state: JobReport['state']): Promise<unknown> =>
-    ask('POST', '/v1/jobs', AbortSignal.timeout(REPORT_MS), { client, name, state });
+    ask('POST', '/v1/jobs', AbortSignal.timeout(REPORT_MS), { client: CLIENT_ID, name, state });
   let last = send('candidate');
   const timer = setInterval(() => (last = send('candidate')), REPORT_MS).unref();
   return async (hasCrashed) => {

@@ -1,6 +1,7 @@
 import type { ServiceAdvice } from '../../../src/admin/leases/service-board.ts';
 import type { ServiceState } from '../../../src/common/tags/services-tag.ts';
 import type { AgentLeases } from './agent-leases.ts';
+import { CLIENT_ID } from './client-id.ts';
 
 /** The agent forgets a service after five seconds, and at its restart. */
 const REPORT_MS = 1_000;
@@ -29,7 +30,7 @@ export class ServiceReports {
   }
 
   async #send(): Promise<void> {
-    const report = { ...this.#state, client: String(process.pid) };
+    const report = { ...this.#state, client: CLIENT_ID };
     const giveUp = AbortSignal.timeout(ANSWER_MS);
     const { status, body } = await this.#leases.ask('POST', '/v1/services', giveUp, report);
     if (status === 200) this.#advice = body as unknown as ServiceAdvice;
