@@ -54,6 +54,7 @@ const HEAVY = [
   'test/maintenance/{cordon,reboot-in-turn}.test.ts',
   'test/membership/{cluster,conformance,first-voters,merge,probe}.test.ts',
   'test/model/schedules.test.ts',
+  'test/status/job-list.test.ts',
   'test/node/{directed,driver,edited-voters,founding,idle-polling,large-cluster}.test.ts',
   'test/node/{leader-info,members,slow-network,status,voter-replacement,voter-spread}.test.ts',
   'test/node/{path-mtu,voter-removal,voters}.test.ts',

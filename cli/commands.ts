@@ -91,6 +91,10 @@ const TASKS: Readonly<Record<string, Commands>> = {
       'stop reporting a job that has crashed and is no longer wanted',
       async () => (await import('./client/client.ts')).forgetCommand(),
     ],
+    dismiss: [
+      'stop missing a machine that is gone for good',
+      async () => (await import('./client/client.ts')).dismissCommand(),
+    ],
     leave: [
       'make a running agent resign, leave the cluster and end',
       async () => (await import('./client/client.ts')).leaveCommand(),

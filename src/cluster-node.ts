@@ -100,7 +100,7 @@ export class ClusterNode implements AsyncDisposable {
     this.#status = new StatusReporter(port, this.#jobs);
     this.#deprecated = new DeprecatedBehaviour(port, campaigns);
     const { pacer, placement } = campaigns;
-    attachInternals(this, { port, jobs: this.#jobs, pacer, placement });
+    attachInternals(this, { port, jobs: this.#jobs, pacer, placement, cordoning: this.#cordoning });
     port.attach((news) => this.#onNews(news));
   }
 
@@ -120,6 +120,8 @@ export class ClusterNode implements AsyncDisposable {
         return this.#readers.push(news.name, news.leader);
       case 'cordon':
         return this.#cordoning.onChange(news.isOn);
+      case 'reclaim':
+        return this.#campaigns.placement.handBack(news.names, news.to);
       case 'dismissed':
         return void this.close();
       case 'halted':
@@ -192,7 +194,8 @@ export class ClusterNode implements AsyncDisposable {
    * Moves the work of `lead`, `schedule` and `distribute` to other nodes, until `uncordon`. The node
    * goes on voting, and locks still work. A state directory keeps the cordon through restarts.
    *
-   * @returns Resolves when all has moved that can. It waits for a scheduled run in progress.
+   * @returns Resolves when all has moved that can, and has run on its successor for two seconds. It
+   * waits for a scheduled run in progress.
    * @throws BellwetherError `ERR_OPTIONS`, `ERR_CLOSED`; `ERR_BUSY` if `uncordon` comes first; the
    * reason of `options.signal`.
    * @example

@@ -1,4 +1,5 @@
 import type { Jobs } from './jobs/jobs.ts';
+import type { Cordoning } from './leadership/cordoning.ts';
 import type { Pacer } from './leadership/pacer.ts';
 import type { Placement } from './leadership/placement.ts';
 import type { NodePort } from './node/port.ts';
@@ -9,6 +10,7 @@ export interface Internals {
   readonly jobs: Jobs;
   readonly pacer: Pacer;
   readonly placement: Placement;
+  readonly cordoning: Cordoning;
 }
 
 /**

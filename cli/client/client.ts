@@ -171,12 +171,28 @@ export function handoverCommand(): Command {
     });
 }
 
+/** An agent takes only short command lines. */
+const FORGET_AT_ONCE = 50;
+const FORGET_MS = 60_000;
+
 export function forgetCommand(): Command {
   return clientCommand('forget')
-    .argument('<JOB>', 'a job that `status` reports as crashed')
-    .action(async (job: string, flags: ClientFlags) => {
+    .argument('<JOB...>', 'jobs that `status` reports as crashed')
+    .action(async (jobs: string[], flags: ClientFlags) => {
       const agent = await AgentClient.find(flags);
-      printAnswer(await agent.command(`forget ${job}`), flags);
+      for (let at = 0; at < jobs.length && !process.exitCode; at += FORGET_AT_ONCE) {
+        const some = jobs.slice(at, at + FORGET_AT_ONCE);
+        printAnswer(await agent.command(`forget ${some.join(' ')}`, FORGET_MS), flags);
+      }
+    });
+}
+
+export function dismissCommand(): Command {
+  return clientCommand('dismiss')
+    .argument('<NODE>', 'a member that `status` lists as failed')
+    .action(async (name: string, flags: ClientFlags) => {
+      const agent = await AgentClient.find(flags);
+      printAnswer(await agent.command(`dismiss ${name}`), flags);
     });
 }
 

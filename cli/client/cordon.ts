@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { listed } from '../../src/common/text/words.ts';
+import { firstOf, listed } from '../../src/common/text/words.ts';
 import { Exit, UsageError } from '../common/output.ts';
 import type { Answer } from '../../src/admin/commands/control.ts';
 import type { CordonAnswer } from '../../src/maintenance/cordon-control.ts';
@@ -31,8 +31,10 @@ export function cordonCommand(): Command {
       const answer = await askToCordon(agent, flags).finally(() => clearTimeout(waiting));
       printAnswer(answer, flags, (result) => linesOf(result as CordonAnswer));
       if (!answer.ok || flags.strict !== true) return;
-      const { kept, maySwitchOff } = answer['result'] as CordonAnswer;
-      process.exitCode = maySwitchOff && kept.length === 0 ? Exit.ok : NEEDED;
+      const { kept, maySwitchOff, isCordoned } = answer['result'] as CordonAnswer;
+      // The yes of an agent of 0.4 is only about the quorum.
+      const coversJobs = isCordoned !== undefined || kept.length === 0;
+      process.exitCode = maySwitchOff && coversJobs ? Exit.ok : NEEDED;
     });
 }
 
@@ -51,11 +53,17 @@ async function askToCordon(
   return { ...old, result: { ...result, maySwitchOff: false, verdict } };
 }
 
-function linesOf({ kept, verdict, leadingBeside = [], isCordoned = true }: CordonAnswer): string[] {
-  const more = kept.length > KEPT_SHOWN ? ` and ${kept.length - KEPT_SHOWN} more` : '';
-  const names = `${kept.slice(0, KEPT_SHOWN).join(', ')}${more}`;
+function linesOf(answer: CordonAnswer): string[] {
+  const { kept, verdict, leadingBeside = [], isCordoned = true, notBack = [] } = answer;
   const facts = [
-    ...(kept.length > 0 ? [`kept, because no other node can take over: ${names}`] : []),
+    ...(kept.length > 0
+      ? [`kept, because no other node can take over: ${firstOf(kept, KEPT_SHOWN)}`]
+      : []),
+    ...(notBack.length > 0
+      ? [
+          `not back yet: ${firstOf(notBack, KEPT_SHOWN)} (\`bellwether handover\` on a job's leader moves it)`,
+        ]
+      : []),
     ...(leadingBeside.length > 0
       ? [`work stays on this machine, in ${listed(leadingBeside)}`]
       : []),

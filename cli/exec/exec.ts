@@ -23,7 +23,6 @@ import { Service } from './service.ts';
 import { EXEC_FLAGS, type ExecFlags, planExec } from './exec-flags.ts';
 import { GuardedCommand } from './guard/guarded-command.ts';
 import { execThroughAgent } from './via-agent/through-agent.ts';
-import { CRASHED, REMOVED } from '../../src/jobs/roster/roster.ts';
 
 /** The flags that have a meaning with `--agent`. All others set up a node. */
 const WITH_AGENT = [
@@ -171,9 +170,7 @@ async function runExec(command: readonly string[], flags: AllFlags): Promise<num
       for (const status of node.schedules) write(scheduleLine(node.name, status));
       await running;
     }
-    leaveRoster();
-    if (program.hasCrashed) agentNode.jobs.roster.ended(election, CRASHED);
-    else if (program.ended?.by === null) agentNode.jobs.roster.ended(election, REMOVED);
+    leaveRoster(program.hasCrashed);
   } finally {
     await node.close();
     guarded.close();

@@ -68,7 +68,7 @@ export const PAGES: Readonly<Record<string, HelpPage>> = {
       'SIGTERM, SIGINT or SIGHUP: resign, leave, exit 0; a second one exits at once.',
     ],
     details: [
-      'With --control, the agent reads commands from standard input, one per line: resign [ELECTION], handover ELECTION NODE, forget JOB, campaign ELECTION, cordon [REASON], cordon-strict [REASON], uncordon [REASON], leave, members, leader [ELECTION], explain [ELECTION|NODE], voters [...], keys reload, metrics, tag K=V, priority N, schedule run|cancel|pause|resume|remove NAME.',
+      'With --control, the agent reads commands from standard input, one per line: resign [ELECTION], handover ELECTION NODE, forget JOB..., dismiss NODE, campaign ELECTION, cordon [REASON], cordon-strict [REASON], uncordon [REASON], leave, members, leader [ELECTION], explain [ELECTION|NODE], voters [...], keys reload, metrics, tag K=V, priority N, schedule run|cancel|pause|resume|remove NAME.',
       'With --http, everybody who can reach the port can GET /history, /members, /leader?election=, /explain?about=, /health, /live and /rollout as JSON, /metrics for Prometheus, and a live page at /ui. GET /leading/NAME answers 200 while the agent or one of its clients leads NAME, and 503 otherwise.',
       "Programs in any language take leases through the agent's Unix socket: POST /v1/leases. So do `bellwether lock` and `bellwether exec --agent`. An agent that is asked to end first waits for them to stop, for as long as each may drain.",
     ],
@@ -220,6 +220,13 @@ export const PAGES: Readonly<Record<string, HelpPage>> = {
   'bellwether forget': {
     examples: ['bellwether forget worker'],
     notes: ['Run it on any one machine. It ends the alert, and deletes no saved value.'],
+  },
+  'bellwether dismiss': {
+    examples: ['bellwether dismiss n4'],
+    notes: [
+      'Run it on any one machine. The member then counts as having left, so `status` and `history` no longer miss it. If it starts again, it joins as usual.',
+      'Jobs that only it had stay reported until another node has them, or you run `bellwether forget`.',
+    ],
   },
   'bellwether leave': {
     examples: ['bellwether leave'],

@@ -5,7 +5,7 @@ import type {
   ElectionStatus,
   MemberStatus,
 } from '../../src/status/cluster-status.ts';
-import { age } from '../../src/common/text/words.ts';
+import { age, firstOf } from '../../src/common/text/words.ts';
 import { isManual } from '../../src/jobs/schedule/schedule-controls.ts';
 import { rowsOf } from '../client/client.ts';
 
@@ -14,15 +14,20 @@ const MEMBERS_MAX = 30;
 const NO_VERSION = '0.2?';
 /** How many leaders of a group are named. */
 const LEADERS_MAX = 6;
+/** How many warnings of one kind, and how many names in a sentence, are shown without `--all`. */
+const ALIKE_MAX = 10;
+const RECENT_MAX = 3;
 
 /** The report for a terminal. @param listsAll Whether to list each member of a large cluster. */
 export function statusLines(status: ClusterStatus, listsAll: boolean): readonly string[] {
   const parts = [
     [`${status.verdict}: ${status.summary}`],
+    warningLines(status, listsAll, true),
     memberLines(status, listsAll),
     electionLines(status),
     scheduleLines(status),
-    warningLines(status),
+    remarkLines(status, listsAll),
+    warningLines(status, listsAll, false),
   ];
   return parts
     .filter((lines) => lines.length > 0)
@@ -124,11 +129,36 @@ function scheduleLines({ schedules, totals, at }: ClusterStatus): string[] {
   return hidden === 0 ? [...lines] : [...lines, `and ${hidden} more; --all lists them`];
 }
 
-function warningLines({ warnings, node }: ClusterStatus): string[] {
-  return warnings.flatMap(({ code, message, advice, at }) => [
-    `${code}${at === null ? '' : ` (on ${node}, ${timeOf(at)})`}: ${message}`,
-    ...(advice === null ? [] : [`  What to do: ${advice}.`]),
-  ]);
+/** An agent of 0.6 sends neither field. */
+function remarkLines(status: Partial<ClusterStatus>, listsAll: boolean): string[] {
+  const { leftoverSchedules: { count = 0, names = [] } = {}, jobsUnknownOn = [] } = status;
+  const leftovers = [
+    `leftover schedules, which no running node has: ${firstOf(names, listsAll ? names.length : ALIKE_MAX, count)}`,
+    '  If one is gone for good, `bellwether schedule remove NAME` deletes its record.',
+  ];
+  const unknown = `not all jobs are known of ${firstOf(jobsUnknownOn, ALIKE_MAX)}; that needs release 0.7 there, and on a voter that answers`;
+  return [...(count > 0 ? leftovers : []), ...(jobsUnknownOn.length > 0 ? [unknown] : [])];
+}
+
+/** @param holdsNow Selects what is wrong now, or else what the node has warned of lately. */
+function warningLines(status: ClusterStatus, listsAll: boolean, holdsNow: boolean): string[] {
+  const warnings = status.warnings.filter(({ at }) => (at === null) === holdsNow);
+  const codes = new Set(warnings.map(({ code }) => code));
+  const isCut = (code: string): boolean =>
+    warnings.some((one) => one.code === 'more' && one.message.includes(` ${code} `));
+  codes.delete('more');
+  return [...codes].flatMap((code) => {
+    const alike = warnings.filter((one) => one.code === code);
+    const shown = listsAll ? alike : alike.slice(0, holdsNow ? ALIKE_MAX : RECENT_MAX);
+    const lines = shown.flatMap(({ message, advice, at }, i) => [
+      `${code}${at === null ? '' : ` (on ${status.node}, ${timeOf(at)})`}: ${message}`,
+      ...(advice === null || advice === shown[i + 1]?.advice ? [] : [`  What to do: ${advice}.`]),
+    ]);
+    const more = isCut(code) ? 'more' : `${alike.length - shown.length} more`;
+    return isCut(code) || alike.length > shown.length
+      ? [...lines, `${code}: ${more}; --all lists them`]
+      : lines;
+  });
 }
 
 export const timeOf = (unixMs: number): string =>

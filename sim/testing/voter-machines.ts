@@ -1,3 +1,4 @@
+import type { Row } from '../../src/common/job-list/rows.ts';
 import type { Address } from '../../src/common/address.ts';
 import { ms } from '../../src/common/clocks.ts';
 import {
@@ -34,6 +35,7 @@ export class VoterMachines extends Machines {
   /** What each node has in its state directory. */
   readonly #disks = new Map<string, Disk>();
   readonly #cordons = new Map<string, CordonState>();
+  readonly #expectedJobs = new Map<string, readonly Row[]>();
   readonly #notebooks = new Map<string, Notebook>();
   /** The wall clock when the cluster's time began, and how far it was moved since. */
   readonly #startMs: number;
@@ -117,6 +119,11 @@ export class VoterMachines extends Machines {
     this.join(machine);
     if (hasDisk) machine.local.cordon.keepIn(this.#cordonStoreOf(name, disk));
     if (hasDisk) this.#restoreHistory(machine);
+    if (hasDisk)
+      machine.local.jobList.keepIn({
+        stored: this.#expectedJobs.get(name) ?? [],
+        write: (rows) => void (disk.isSound && this.#expectedJobs.set(name, rows)),
+      });
     return machine;
   }
 

@@ -1,3 +1,5 @@
+import { jobListTables } from '../common/job-list/messages.ts';
+import { ROW } from '../common/job-list/rows.ts';
 import { MessageTable, type ValuesOf, field, nested } from '../common/wire/message-table.ts';
 import * as wire from '../common/wire/wire-types.ts';
 import { NOTE, type HistoryNote, compact, whole } from './note.ts';
@@ -34,11 +36,23 @@ const tables = {
   kept: new MessageTable('Answers `keep`.', {
     isStaying: field(wire.flag, 'the sender has not begun to close'),
   }),
+  ...jobListTables,
 };
 
 const head = new MessageTable('The first fields of every history message.', {
   type: field(
-    wire.oneOf({ ask: 'a question', page: 'its answer', keep: 'copies', kept: 'their receipt' }),
+    wire.oneOf({
+      ask: 'a question',
+      page: 'its answer',
+      keep: 'copies',
+      kept: 'their receipt',
+      list: 'a part of a list of jobs',
+      listed: 'its receipt',
+      read: 'a question about jobs',
+      rows: 'its answer',
+      reclaim: 'a request for jobs',
+      reclaimed: 'its receipt',
+    }),
     'which message this is',
   ),
   from: field(wire.name, 'the sender’s name'),
@@ -81,4 +95,4 @@ export function pageRoom(packetBudget: number): (note: HistoryNote) => boolean {
 }
 
 /** For `docs/internals/wire-format.md`: a test compares the page with these tables. */
-export const historyTables = { 'History head': head, ...tables, Note: NOTE };
+export const historyTables = { 'History head': head, ...tables, Note: NOTE, Row: ROW };

@@ -5,7 +5,9 @@ import { FIRST_VOTERS_MS } from '../common/replicas.ts';
 import { JOBS_TAG } from '../common/tags/reserved-tags.ts';
 import type { Warn } from '../common/warnings.ts';
 import type { NodePort } from '../node/port.ts';
-import { type JobProblem, digestIn, encodeJobsTag, problemsIn } from './jobs-tag.ts';
+import { itemText, rowOf } from '../common/job-list/rows.ts';
+import { type JobProblem, digestIn } from '../common/tags/jobs-tag.ts';
+import type { JobList } from '../leadership/job-list.ts';
 import { awaitsFirstCluster } from './quorum-watch.ts';
 import { decodeRecord, surveySchedules } from './schedule/schedule-record.ts';
 import type { Pending, ScheduleStatus } from './schedule/schedule.ts';
@@ -58,23 +60,25 @@ interface Notes extends Findings {
   longestMs: number;
 }
 
-/** Notices when work does not get done, warns, and tells the other nodes through a tag. */
+/** Notices when work does not get done, warns, and puts it into the node's list. */
 export class JobWatch {
   readonly #port: NodePort;
+  readonly #list: JobList;
   readonly #schedules = new Map<WatchedSchedule, Notes>();
   readonly #byName = new Map<string, Set<Notes>>();
   readonly #sources = new Set<ProblemSource>();
   #isTicking = false;
   #beginLeftMs: number;
   #problems: readonly JobProblem[] = [];
-  #tag: string | null = null;
+  #published: string | null = null;
   /** The sum of a hash of each schedule's name and expression. */
   #digest = 0;
   /** The leaders and their digests when the expressions were last compared. */
   #compared = 0;
   #compareMs: number | null = null;
 
-  constructor(port: NodePort) {
+  constructor(port: NodePort, list: JobList) {
+    this.#list = list;
     this.#port = port;
     this.#beginLeftMs = FIRST_VOTERS_MS + 2 * (port.settings.replicas?.seedsCacheMs ?? 0);
     port.events.on('leader', ({ election, leader }) => {
@@ -86,37 +90,12 @@ export class JobWatch {
     return this.#schedules;
   }
 
-  /** All of them, also those for which the tag has no room. */
   get problems(): readonly JobProblem[] {
     return this.#problems;
   }
 
-  /** The jobs whose last candidate has crashed, as this node or another running one has found. */
-  get abandoned(): ReadonlySet<string> {
-    const running = this.#port.members().filter(isRunning);
-    const all = [...this.#problems, ...running.flatMap(({ tags }) => problemsIn(tags[JOBS_TAG]))];
-    return new Set(all.filter(({ kind }) => kind === 'abandoned').map(({ name }) => name));
-  }
-
   has(schedule: string): boolean {
     return this.#byName.has(schedule);
-  }
-
-  /**
-   * Whether a running node may have a schedule for which none bids, as when all are unhealthy. Of
-   * other nodes, the tags tell only whether they have any schedule, and which are overdue.
-   *
-   * @param hasRecord Whether the voters have its record, and some node follows its name.
-   */
-  mayExist(schedule: string, hasRecord: boolean): boolean {
-    if (this.has(schedule)) return true;
-    const isAbout = ({ kind, name }: JobProblem): boolean =>
-      kind === 'leaderless' && name === schedule;
-    return this.#port
-      .members()
-      .filter(isRunning)
-      .map(({ tags }) => tags[JOBS_TAG])
-      .some((tag) => (hasRecord ? digestIn(tag) !== '-' : problemsIn(tag).some(isAbout)));
   }
 
   /** @returns A function that ends the watch. */
@@ -134,12 +113,14 @@ export class JobWatch {
     const namesakes = this.#byName.get(name) ?? new Set();
     this.#schedules.set(schedule, notes);
     this.#byName.set(name, namesakes.add(notes));
+    this.#list.set(rowOf('schedule', name));
     this.#digest += hash32(`${name} ${hash}`);
     this.#tickSoon();
     return () => {
       this.#schedules.delete(schedule);
       namesakes.delete(notes);
       if (namesakes.size === 0) this.#byName.delete(name);
+      if (namesakes.size === 0) this.#list.delete('schedule', name);
       this.#digest -= hash32(`${name} ${hash}`);
     };
   }
@@ -174,8 +155,11 @@ export class JobWatch {
       if (isOverdue && leader === null) problems.push({ kind: 'leaderless', name, count: 1 });
     }
     this.#problems = problems;
-    const tag = encodeJobsTag(digest, problems);
-    if (tag !== this.#tag) this.#port.setJobsTag((this.#tag = tag));
+    const rows = problems.map(({ kind, name, count, item }) =>
+      rowOf(kind, name, { count, item: item === undefined ? '' : itemText(item) }),
+    );
+    this.#list.replace(this, rows);
+    if (digest !== this.#published) this.#port.setSchedulesDigest((this.#published = digest));
   }
 
   /** Before their first cluster, replicas wait for DNS caches, and owe no run. */

@@ -47,8 +47,7 @@ import {
   type ScheduleStatus,
 } from './schedule/schedule.ts';
 import { type LockOptions, type LockPacing, Locks } from './locks/locks.ts';
-import { AbandonedJobs } from './roster/abandoned-jobs.ts';
-import { Roster } from './roster/roster.ts';
+import { Roster } from './roster.ts';
 import { factsOfRun, factsOfWarning } from '../history/facts.ts';
 import type { NodeEvents } from '../node/events/types.ts';
 
@@ -102,9 +101,8 @@ export class Jobs {
     this.#distributionTurns = new NameTurns(port);
     this.quorum = new QuorumWatch(port, campaigns);
     this.#locks = new Locks(port, campaigns, this.quorum);
-    this.watch = new JobWatch(port);
-    this.roster = new Roster(port, campaigns.placement.failing);
-    new AbandonedJobs(port, this.watch);
+    this.watch = new JobWatch(port, campaigns.placement.list);
+    this.roster = new Roster(port, campaigns.placement.list);
     this.controls = new ControlsWriter(port, this.#locks);
     this.calls = new ScheduleCalls(port, this.watch, this.controls);
     port.events.on('leader', ({ election, leader, reason }) =>

@@ -1,12 +1,14 @@
 import { ms } from '../common/clocks.ts';
-import { type PublishedCordon, REASON_MAX, isCordoned, readCordon } from '../common/tags/cordon.ts';
+import { REASON_MAX, TRIAL_MS, isCordoned, readCordon } from '../common/tags/cordon.ts';
 import { BellwetherError } from '../common/errors.ts';
-import { isRunning } from '../common/member.ts';
+import { rowOf } from '../common/job-list/rows.ts';
+import { type Member, isRunning } from '../common/member.ts';
 import { areSiblings } from '../common/names/siblings.ts';
 import { versionNumber } from '../common/version.ts';
 import type { NodePort } from '../node/port.ts';
 import * as is from '../options/arguments.ts';
-import type { PlacedJob, Placement } from './placement.ts';
+import { Departure, type Whereabouts } from './departure.ts';
+import type { Placement } from './placement.ts';
 import { abortsWith, pause } from '../waiting.ts';
 
 export interface CordonOptions {
@@ -17,11 +19,15 @@ export interface CordonOptions {
 }
 
 export interface Cordoned {
-  /** The elections that stay on this node or its siblings, because they have nowhere to go. */
+  /** The jobs of this node and its siblings that do not work on a node without a cordon. */
   readonly kept: readonly string[];
 }
 
 const CHECK_MS = 50;
+/** Jobs that are still on their way are kept after so many looks without progress. */
+const STALLS = 3;
+/** How often a node that stays cordoned asks again where its jobs are. */
+const LOOK_AGAIN_MS = 10_000;
 const CORDONS_SINCE = versionNumber('0.4.0');
 
 /** Control characters, and halves of surrogate pairs. */
@@ -40,22 +46,12 @@ export class Cordoning {
   readonly #port: NodePort;
   readonly #placement: Placement;
   readonly #renewMs: number;
-  #isOn = false;
-  /** The elections that have nowhere to go; null while work moves. */
+  /** Null unless this node is cordoned. */
+  #departure: Departure | null = null;
+  /** Null while work moves. */
   #kept: readonly string[] | null = null;
-  /** The jobs to wait for. Later ones do not count, because they may never stop coming. */
-  #awaited = new Set<PlacedJob>();
-  /** Their names. To an operator, a job that starts again under one of them is the same work. */
-  #names = new Set<string>();
-  /** Such jobs extend the wait only once, because they may never stop coming either. */
-  #mayExtend = false;
-  /** Until then, a lease is awaited too: its bid may be older than the call. */
-  #awaitsNewUntilMs = 0;
-  /** When an awaited lease last came or moved. */
-  #movedMs = 0;
-  #wereKept = new Set<PlacedJob>();
-  #reported = new Set<string>();
-  #cancelCheck = (): void => {};
+  /** Aborts when the cordon ends, or a new call begins the watch anew. */
+  #watch = new AbortController();
 
   constructor(port: NodePort, placement: Placement) {
     this.#port = port;
@@ -69,30 +65,49 @@ export class Cordoning {
 
   /** Call this when the node reports a change, which may come from a sibling or from the disk. */
   onChange(isOn: boolean): void {
-    this.#isOn = isOn;
-    this.#reported.clear();
+    this.#departure = isOn ? new Departure(this.#placement) : null;
+    this.#departure?.held();
     this.#placement.refresh();
-    this.#checkAnew();
+    this.#placement.list.replace(this, []);
+    this.#watchAnew(TRIAL_MS);
   }
 
-  async cordon(given: CordonOptions): Promise<Cordoned> {
+  /** @param trialMs The guard of a reboot has a trial of its own, and calls `look` after that. */
+  async cordon(given: CordonOptions, trialMs = TRIAL_MS): Promise<Cordoned> {
     const { reason, signal } = this.#port.check.options('cordon', given, OPTIONS);
     signal?.throwIfAborted();
     await this.#set(true, reason?.trim() ?? null);
-    this.#checkAnew(); // what an earlier call has found may be out of date
+    // What an earlier call has found may be out of date.
+    this.#watchAnew(trialMs);
+    const isSettled = ({ tags }: Member): boolean => {
+      const its = readCordon(tags);
+      return its !== null && its.isOn && !its.isMoving;
+    };
     await this.#until(signal, () => {
       if (!this.#isOn)
         throw new BellwetherError('ERR_BUSY', 'the node was uncordoned before its work had moved');
-      return this.#kept !== null && this.#ofSiblings.every((its) => its?.isOn && !its.isMoving);
+      return this.#kept !== null && this.#siblings.every(isSettled);
     });
-    const kept = [...(this.#kept ?? []), ...this.#ofSiblings.flatMap((its) => its?.kept ?? [])];
-    return { kept: [...new Set(kept)].sort() };
+    return this.#withSiblings(this.#kept ?? []);
+  }
+
+  /** Where these jobs, and all that have been here, are now. */
+  async look(asked: ReadonlySet<string>): Promise<Cordoned> {
+    return this.#withSiblings((await this.#departure?.look(asked))?.kept ?? []);
+  }
+
+  wasHere(name: string): boolean {
+    return this.#departure?.wasHere(name) === true;
   }
 
   /** Waits for the siblings, one of which may have the file. */
   async uncordon(): Promise<void> {
     await this.#set(false, null);
-    await this.#until(undefined, () => this.#isOn || this.#ofSiblings.every((its) => !its?.isOn));
+    await this.#until(undefined, () => this.#isOn || !this.#siblings.some(isCordoned));
+  }
+
+  get #isOn(): boolean {
+    return this.#departure !== null;
   }
 
   async #set(isOn: boolean, reason: string | null): Promise<void> {
@@ -100,74 +115,99 @@ export class Cordoning {
     await this.#port.setCordon(isOn, reason);
   }
 
-  #checkAnew(): void {
-    this.#cancelCheck();
+  async #withSiblings(own: readonly string[]): Promise<Cordoned> {
+    const siblings = this.#siblings;
+    const { rows } = await this.#port.askTroubles(siblings.map(({ name }) => name));
+    const listed = rows.filter(({ kind }) => kind === 'kept').map(({ name }) => name);
+    const inTags = siblings.flatMap(({ tags }) => readCordon(tags)?.kept ?? []);
+    return { kept: [...new Set([...own, ...listed, ...inTags])].sort() };
+  }
+
+  #watchAnew(trialMs: number): void {
+    this.#watch.abort();
+    this.#watch = new AbortController();
     this.#kept = null;
-    this.#awaited.clear();
-    this.#names.clear();
-    this.#mayExtend = true;
-    if (!this.#isOn) this.#wereKept.clear();
-    this.#movedMs = ms(this.#port.runtime.elapsedUs());
-    this.#awaitsNewUntilMs = this.#movedMs + this.#renewMs;
-    if (this.#isOn) this.#cancelCheck = this.#port.setTimer(0, () => this.#check(true));
+    if (this.#departure === null) return this.#port.events.clearWarning('cordon-kept');
+    const over = abortsWith(this.#watch.signal, this.#port.closing.signal);
+    this.#follow(this.#departure, trialMs, over.signal).catch((error: unknown) => {
+      over.end();
+      if (!over.signal.aborted) throw error;
+    });
   }
 
-  /**
-   * What is left counts only after a renewal time: the next leaders of the rest need a moment to
-   * begin, and so do the voters to name a successor that has just come.
-   */
-  #check(isFirst = false): void {
-    const port = this.#port;
-    const nowMs = ms(port.runtime.elapsedUs());
-    const { moving, kept: unmoved } = this.#placement.leases;
-    const held = [...moving, ...unmoved];
-    if (isFirst || nowMs < this.#awaitsNewUntilMs) this.#await(held);
-    const restless = [...moving, ...unmoved.filter((job) => !this.#wereKept.has(job))];
-    if (restless.some((job) => this.#awaited.has(job))) this.#movedMs = nowMs;
-    this.#wereKept = new Set(unmoved);
-    if (this.#mayExtend && nowMs - this.#movedMs >= this.#renewMs) {
-      this.#mayExtend = false;
-      const restarted = moving.filter(({ name }) => this.#names.has(name));
-      this.#await(restarted);
-      if (restarted.length > 0) this.#movedMs = nowMs;
-    }
-    const isSettled = nowMs - this.#movedMs >= this.#renewMs;
-    const counts = (job: PlacedJob): boolean => !job.isGivingWay || this.#names.has(job.name);
-    const kept = unmoved.filter(counts).map(({ name }) => name);
-    // Each lease costs a question to the node's thread, so thousands are looked at less often.
-    const tookMs = ms(port.runtime.elapsedUs()) - nowMs;
-    const nextMs = isSettled
-      ? this.#renewMs + held.length
-      : CHECK_MS + Math.min(held.length, 4 * tookMs);
-    this.#cancelCheck = port.setTimer(nextMs, () => this.#check());
-    this.#kept = isSettled ? kept : null;
-    port.reportCordon(this.#kept);
-    if (!isSettled) return;
-    // A sibling that is asked later must hear if one of these moves.
-    this.#awaited = new Set(held.filter(counts));
-    this.#names = new Set([...this.#awaited].map(({ name }) => name));
-    const election = kept.find((name) => !this.#reported.has(name));
-    this.#reported = new Set(kept);
-    if (election !== undefined)
-      port.events.warn('cordon-kept', { election, others: kept.length - 1 });
-  }
-
-  #await(jobs: readonly PlacedJob[]): void {
-    for (const job of jobs) {
-      this.#awaited.add(job);
-      this.#names.add(job.name);
+  /** Keeps the answer up to date, for `status` and the siblings. Rejects when `over` aborts. */
+  async #follow(departure: Departure, trialMs: number, over: AbortSignal): Promise<never> {
+    const rest = async (forMs: number): Promise<void> => {
+      await pause(this.#port, forMs, over);
+      over.throwIfAborted();
+    };
+    await rest(0);
+    this.#port.reportCordon(null);
+    for (; ; trialMs = 0) {
+      const asked = new Set(this.#placement.names);
+      let found = await this.#settle(departure, asked, rest);
+      if (found.hasMoved && trialMs > this.#renewMs) {
+        await rest(trialMs - this.#renewMs);
+        found = await departure.look(asked);
+      }
+      over.throwIfAborted();
+      this.#report(found.kept);
+      const held = new Set(departure.held());
+      // Each lease costs a question to the node's thread, so thousands are looked at less often.
+      const stepMs = this.#renewMs + held.size;
+      for (let leftMs = LOOK_AGAIN_MS + 10 * asked.size; leftMs > 0; leftMs -= stepMs) {
+        await rest(stepMs);
+        const now = departure.held();
+        // A sibling that is asked now must wait for a job that was kept, and moves after all.
+        if (now.some((job) => held.has(job) && job.isMoving)) this.#port.reportCordon(null);
+        else if (now.length === held.size) continue;
+        break;
+      }
     }
   }
 
-  /** What the other processes of this machine's node say. */
-  get #ofSiblings(): (PublishedCordon | null)[] {
+  /** Waits for the jobs that stop here, however long they take, and a little for their successors. */
+  async #settle(
+    departure: Departure,
+    asked: ReadonlySet<string>,
+    rest: (forMs: number) => Promise<void>,
+  ): Promise<Whereabouts> {
+    for (let [fewest, stalls] = [Infinity, 0]; ;) {
+      const awaited = departure.held().filter(({ name }) => asked.has(name));
+      const tenures = awaited.map(({ tenure }) => tenure);
+      while (awaited.some((job, i) => job.tenure === tenures[i] && job.isMoving))
+        await rest(CHECK_MS + awaited.length / 10);
+      // Successors need a moment to begin, and so do the voters to name one that has just come.
+      await rest(this.#renewMs);
+      const found = await departure.look(asked);
+      if (found.underWay === 0 || (found.underWay >= fewest && (stalls += 1) === STALLS))
+        return found;
+      fewest = Math.min(fewest, found.underWay);
+    }
+  }
+
+  #report(kept: readonly string[]): void {
+    const { list } = this.#placement;
+    this.#kept = kept;
+    list.replace(
+      this,
+      kept.map((name) => rowOf('kept', name)),
+    );
+    list.flush();
+    this.#port.reportCordon(kept);
+    const [election] = kept;
+    if (election === undefined) this.#port.events.clearWarning('cordon-kept');
+    else this.#port.events.warn('cordon-kept', { election, others: kept.length - 1 });
+  }
+
+  /** The other processes of this machine's node. */
+  get #siblings(): Member[] {
     const { settings } = this.#port;
     return this.#port
       .members()
       .filter(({ name }) => areSiblings(name, settings.name))
       .filter(isRunning)
-      .filter(({ version }) => versionNumber(version ?? '0') >= CORDONS_SINCE)
-      .map(({ tags }) => readCordon(tags));
+      .filter(({ version }) => versionNumber(version ?? '0') >= CORDONS_SINCE);
   }
 
   async #until(signal: AbortSignal | undefined, isDone: () => boolean): Promise<void> {

@@ -3,7 +3,8 @@ import { ms } from '../common/clocks.ts';
 import type { BellwetherError } from '../common/errors.ts';
 import type { NodePort } from '../node/port.ts';
 import { Stop, type StopSignal, onAbort, pause, waitFor } from '../waiting.ts';
-import type { FailingJobs } from './failing-jobs.ts';
+import { shortError } from '../common/text/short-text.ts';
+import type { FailingJobs, ItemName } from './failing-jobs.ts';
 import type { Lane, Pacer } from './pacer.ts';
 
 export interface JobOptions {
@@ -35,6 +36,7 @@ export const JOB_OPTIONS: is.Schema<JobOptions> = {
 
 /** How the job of an item is tried again. A job that resigns has failed too, and backs off. */
 export interface Retries {
+  readonly of: ItemName;
   /** With `retry`, the node resigns all the same from this many failures in a row. */
   readonly resignAfter: number;
   /**
@@ -132,8 +134,10 @@ export function runJob<L extends JobLease>(
   const nowMs = (): number => ms(port.runtime.elapsedUs());
 
   /** @returns How long to wait before the job may run again. */
-  const failed = (startedMs: number): number => {
-    failures = nowMs() - startedMs > LONGEST_DELAY_MS ? 1 : failures + 1;
+  const failed = (election: string, startedMs: number, error: string): number => {
+    const ranMs = nowMs() - startedMs;
+    failures = ranMs > LONGEST_DELAY_MS ? 1 : failures + 1;
+    failing?.add(election, { ranMs, inARow: failures, error, of: retries?.of });
     return backoffMs(failures);
   };
 
@@ -160,14 +164,13 @@ export function runJob<L extends JobLease>(
     while (lease.held && !isEnding()) {
       port.beat();
       startedMs = nowMs();
-      const cancelTrial = failing?.beginTrial(election);
+      failing?.beginTrial(election);
       try {
         await job(lease);
         // With `maxBlockMs`, an item's `resign` shows only a moment after its job has returned.
         if (retries === undefined) worked();
         await jobReturned();
       } catch (error) {
-        cancelTrial?.();
         if (lease.signal.aborted) {
           // A job that was told to stop usually ends by throwing the reason of its signal.
           if (error !== lease.signal.reason)
@@ -179,8 +182,7 @@ export function runJob<L extends JobLease>(
         }
         if (onError !== 'retry') onGiveUp?.(error);
         if (onError === 'throw') throw error;
-        const retryMs = failed(startedMs);
-        failing?.add(election, nowMs() - startedMs);
+        const retryMs = failed(election, startedMs, shortError(error));
         port.events.jobFailed({ election, token, retryMs }, error);
         const resigns = onError === 'resign' || failures >= (retries?.resignAfter ?? Infinity);
         retries?.onFailures(failures, resigns ? retryMs : 0);
@@ -193,7 +195,7 @@ export function runJob<L extends JobLease>(
       if (nowMs() - startedMs > LONGEST_DELAY_MS) worked();
       return 0;
     }
-    const restMs = failed(startedMs);
+    const restMs = failed(election, startedMs, 'the job gave up its lease');
     retries!.onFailures(failures, restMs);
     return restMs;
   };

@@ -8,6 +8,7 @@ import type { CandidateOptions } from '../options/election-options.ts';
 import { Stop, type StopSignal, onAbort, pause, waitFor } from '../waiting.ts';
 import { Challenger } from './challenger.ts';
 import { FailingJobs } from './failing-jobs.ts';
+import { JobList } from './job-list.ts';
 import type { Tenure } from './lease.ts';
 import type { Pacer } from './pacer.ts';
 import { FAILED, LAST, rankOf } from './rank.ts';
@@ -31,6 +32,7 @@ export class Placement {
   readonly port: NodePort;
   /** The jobs that bid or lead. */
   readonly jobs = new Set<PlacedJob>();
+  readonly list: JobList;
   readonly failing: FailingJobs;
   readonly #pacer: Pacer;
   readonly #listeners = new Set<() => void>();
@@ -42,7 +44,8 @@ export class Placement {
   constructor(port: NodePort, pacer: Pacer) {
     this.#pacer = pacer;
     this.port = port;
-    this.failing = new FailingJobs(port);
+    this.list = new JobList(port);
+    this.failing = new FailingJobs(port, this.list);
     port.events.on('member', ({ member }) => {
       if (this.#isOtherCordoned(member)) for (const wake of this.#waiting) wake();
     });
@@ -58,14 +61,11 @@ export class Placement {
     return [...this.jobs].map(({ name }) => name);
   }
 
-  /** The jobs that this node still leads: those that will move, and those that cannot. */
-  get leases(): Readonly<Record<'moving' | 'kept', readonly PlacedJob[]>> {
-    const [moving, kept]: [PlacedJob[], PlacedJob[]] = [[], []];
-    for (const job of this.jobs) {
-      const { tenure } = job;
-      if (tenure !== null) (tenure.isLost || job.moveTarget() !== null ? moving : kept).push(job);
-    }
-    return { moving, kept };
+  /** Gives back the workers and items that came from a node whose reboot was then refused. */
+  handBack(names: readonly string[], to: string): void {
+    for (const job of this.jobs)
+      if (job.kind === 'lead' && job.tenure !== null && names.includes(job.name))
+        this.#pacer.run('stop', () => void job.handOver(to).catch(() => {})); // the node has closed
   }
 
   refresh(): void {
@@ -156,6 +156,11 @@ export class PlacedJob {
   /** It has the lease but has not begun, because a successor may come. */
   get isGivingWay(): boolean {
     return this.#isGivingWay;
+  }
+
+  /** It has the lease, and is about to give it up. */
+  get isMoving(): boolean {
+    return this.#tenure !== null && (this.#tenure.isLost || this.moveTarget() !== null);
   }
 
   get failures(): number {
@@ -264,6 +269,14 @@ export class PlacedJob {
     if (to !== null) this.noteMove();
     if (to !== null) this.#tenure?.resign('handover', to);
     return to !== null;
+  }
+
+  /** Does nothing unless `to` is a candidate. */
+  async handOver(to: string): Promise<void> {
+    const tenure = this.#tenure;
+    if (tenure?.isLost !== false) return;
+    if (await this.#placement.port.prepareHandover(tenure.lease.name, tenure.term, to))
+      tenure.resign('handover', to);
   }
 
   /** Tells the history why the lease goes to `moveTarget`. The node knows of a cordon itself. */

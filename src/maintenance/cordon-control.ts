@@ -6,9 +6,12 @@ import type { Internals } from '../internals.ts';
 import type { Cordoned } from '../leadership/cordoning.ts';
 import type { NodePort } from '../node/port.ts';
 import type { ClusterStatus, MemberStatus } from '../status/cluster-status.ts';
+import { bringBack } from './bring-back.ts';
 import { RebootGuard } from './reboot-guard.ts';
 
-type Cordonable = Pick<Internals, 'port' | 'placement'> & { readonly node: ClusterNode };
+type Cordonable = Pick<Internals, 'port' | 'placement' | 'cordoning'> & {
+  readonly node: ClusterNode;
+};
 
 /** The answer to the commands `cordon` and `cordon-strict`. */
 export interface CordonAnswer extends Cordoned {
@@ -20,6 +23,8 @@ export interface CordonAnswer extends Cordoned {
   readonly leadingBeside?: readonly string[];
   /** False if `cordon-strict` was refused, and has left no cordon of its own. */
   readonly isCordoned?: boolean;
+  /** The jobs that such a refusal has moved, and that have not come back yet. */
+  readonly notBack?: readonly string[];
 }
 
 /** The calls that are under way in one agent. They share its cordon. */
@@ -27,6 +32,8 @@ interface Calls {
   count: number;
   /** `cordon-strict` has set the cordon, and no call has come to rely on it. */
   isOnTrial: boolean;
+  /** Where the jobs were before that. */
+  origins?: ReadonlyMap<string, string>;
 }
 
 const callsByPort = new WeakMap<NodePort, Calls>();
@@ -34,13 +41,14 @@ const callsByPort = new WeakMap<NodePort, Calls>();
 /**
  * @param isStrict Leaves an earlier cordon as it is. A node that is refused lifts the cordon that
  *   it has set, because the other machines would count it as gone, and be refused too.
+ *   It also takes its jobs back.
  */
 export async function runCordon(
   on: Cordonable,
   words: readonly string[],
   isStrict: boolean,
 ): Promise<CordonAnswer> {
-  const { node, port } = on;
+  const { node, port, cordoning, placement } = on;
   const before = isStrict ? await node.status({ limit: 0 }) : null;
   const guard = new RebootGuard(on);
   // A plain cordon takes effect at once, however slow the voters are.
@@ -55,28 +63,36 @@ export async function runCordon(
     const obstacle = outageOf(before) ?? certain;
     if (obstacle !== null) return { kept: [], ...verdictOf(obstacle), isCordoned: false };
     calls.isOnTrial = true;
+    calls.origins = guard.origins;
   }
   const hasReason = words.length > 0 && !(isStrict && wasCordoned);
+  const asked = new Set(placement.names);
+  let answer: CordonAnswer;
+  let notBack: readonly string[] = [];
   calls.count += 1;
   try {
     const options = hasReason ? { reason: words.join(' ') } : {};
-    const [{ kept }] = await Promise.all([node.cordon(options), begun]);
+    const [early] = await Promise.all([cordoning.cordon(options, 0), begun]);
     const status = await node.status({ limit: 0 });
     const leadingBeside = leadingBesideOf(status);
     const obstacle =
       neighbourObstacle(status, leadingBeside) ??
       outageOf(status) ??
-      (await guard.obstacle(kept, isStrict));
+      (await guard.obstacle(early.kept, isStrict));
+    const isMoved = obstacle === null && early.kept.length === 0;
+    const { kept } = isMoved || port.closing.signal.aborted ? early : await cordoning.look(asked);
     if (obstacle === null) calls.isOnTrial = false;
-    return { kept, ...verdictOf(obstacle), leadingBeside, isCordoned: !calls.isOnTrial };
+    answer = { kept, ...verdictOf(obstacle), leadingBeside, isCordoned: !calls.isOnTrial };
   } finally {
     calls.count -= 1;
     if (calls.count === 0 && calls.isOnTrial) {
       calls.isOnTrial = false;
       // A node that is closing takes no `uncordon`, and its next start must not be cordoned.
       await (port.closing.signal.aborted ? port.setCordon(false, null) : node.uncordon());
+      notBack = await bringBack(port, calls.origins!);
     }
   }
+  return notBack.length === 0 ? answer : { ...answer, notBack };
 }
 
 /** @param words The reason of the only cordon to lift. Without them, any cordon is lifted. */

@@ -3,8 +3,9 @@ import { TRIAL_MS, isCordoned, readCordon } from '../common/tags/cordon.ts';
 import { machinesOf } from '../common/machines.ts';
 import { majorityOf } from '../common/majority.ts';
 import { type Member, isRunning } from '../common/member.ts';
+import { isControls } from '../common/names/controls-name.ts';
 import type { Internals } from '../internals.ts';
-import { CRASHED, failsOn, rosterOf } from '../jobs/roster/roster.ts';
+import { failuresByNode, failuresIn } from '../common/job-list/rows.ts';
 import { RECORD_PREFIX } from '../jobs/schedule/schedule-record.ts';
 import type { Survey } from '../node/elections/survey.ts';
 import { NODES_AT_ONCE } from '../node/voters/reach.ts';
@@ -39,13 +40,17 @@ interface View {
  * which the jobs run on their successors and the voters test their disks.
  */
 export class RebootGuard {
-  readonly #on: Pick<Internals, 'port' | 'placement'>;
+  readonly #on: Pick<Internals, 'port' | 'placement' | 'cordoning'>;
   #staying: StayingNodes;
+  /** The elections before the work moved. */
+  #before: Survey | null = null;
   /** The jobs of this node, and what other nodes on this machine led before the cordon. */
   readonly #own = new Set<string>();
   readonly #beside = new Set<string>();
-  /** Jobs that fail on this node too lose nothing when it goes. */
-  readonly #failingHere: ReadonlySet<string>;
+  /** Jobs that fail on this machine too lose nothing when it goes. */
+  #failureHere = failuresIn([]);
+  /** The node of this machine on which each worker and item worked before the cordon. */
+  readonly origins = new Map<string, string>();
   /** The last leader of each job. Thousands of jobs may never all have one at the same moment. */
   readonly #takers = new Map<string, string>();
   /** The taker on which a job has crashed since the trial began. */
@@ -55,10 +60,9 @@ export class RebootGuard {
   /** The term of each lease that had too few votes at the last look; null before the first. */
   #shortOfVotes: ReadonlyMap<string, number> | null = null;
 
-  constructor(on: Pick<Internals, 'port' | 'placement'>) {
+  constructor(on: Pick<Internals, 'port' | 'placement' | 'cordoning'>) {
     this.#on = on;
     this.#staying = new StayingNodes(on.port);
-    this.#failingHere = new Set(on.placement.failing.names);
   }
 
   /** Call this before the work moves. @returns A cause of refusal that is certain already. */
@@ -66,8 +70,17 @@ export class RebootGuard {
     const { port, placement } = this.#on;
     for (const name of placement.names) this.#own.add(name);
     const view = await this.#look(false);
+    this.#before = view.survey;
     for (const [name, { leader }] of view.survey.elections)
       if (leader !== port.settings.name && view.here.has(leader ?? '')) this.#beside.add(name);
+    this.#failureHere = failuresIn((await port.askTroubles([...view.here])).rows);
+    // Schedules return by themselves, and their records are the only ones in a survey.
+    for (const [name, { leader, record }] of view.survey.elections) {
+      const isJob =
+        record === null && !isControls(name) && (this.#own.has(name) || this.#beside.has(name));
+      if (isJob && view.here.has(leader ?? '') && !this.#failureHere(name))
+        this.origins.set(name, leader!);
+    }
     return view.votesHere ? quorumObstacle(view, view.willing) : null;
   }
 
@@ -94,11 +107,9 @@ export class RebootGuard {
     const boots = new Map(port.members().map(({ name, boot }) => [name, boot]));
     const takers = [...this.#takers];
     return port.events.on('member', ({ member }) => {
-      const roster = rosterOf(member);
       const hasRestarted = member.boot !== boots.get(member.name);
       for (const [name, taker] of takers)
-        if (taker === member.name && (hasRestarted || roster.get(name) === CRASHED))
-          this.#crashedOn.set(name, taker);
+        if (taker === member.name && hasRestarted) this.#crashedOn.set(name, taker);
     });
   }
 
@@ -115,7 +126,8 @@ export class RebootGuard {
         isStrict && going.length > 0 && going.every((one) => one > settings.name);
       const certain = votesHere && !waitsForOthers ? quorumObstacle(view, willing) : null;
       if (certain !== null) return certain;
-      if (kept.length > 0) return notTaken(kept);
+      const stuck = kept.filter((name) => this.#isStuck(name, view));
+      if (stuck.length > 0) return notTaken(stuck);
       const obstacle = await this.#missingEvidence(view);
       if (closing.signal.aborted) break;
       if (port.cordonReason() === null) return 'it was uncordoned meanwhile';
@@ -162,12 +174,8 @@ export class RebootGuard {
     if (votesHere && voters.length < needed) return quorumObstacle(view, voters);
     if (!survey.isComplete && !survey.areVotersOld) return 'too few voters have said who leads';
     if (left.length > 0) return notTaken(left);
-    for (const name of jobs) {
-      const taker = this.#takers.get(name)!;
-      const fails = failsOn(members.get(taker), name) || this.#crashedOn.get(name) === taker;
-      if (fails && !this.#failingHere.has(name))
-        return `${name} fails on ${taker}; the log there says why`;
-    }
+    const failure = await this.#failureOf(jobs);
+    if (failure !== null) return failure;
 
     const names = votesHere ? [...survey.elections.keys()] : jobs;
     const leading = names.flatMap(
@@ -184,6 +192,38 @@ export class RebootGuard {
     if (cutOff === undefined) return votesHere ? this.#leaseAtRisk(view, voters) : null;
     const unreached = view.willing.filter((voter) => !this.#reach.get(cutOff)?.has(voter));
     return `without it, ${cutOff} would have no quorum (${needed} of ${survey.voters.length} voters are needed${causesOf(view, { 'it gets no vote from': unreached })})`;
+  }
+
+  /** No other node takes the job. If this one is unhealthy and has not had it, nothing is lost. */
+  #isStuck(name: string, { survey, here }: View): boolean {
+    const election = survey.elections.get(name);
+    if (election === undefined)
+      return this.#failureHere(name) !== undefined || this.#on.cordoning.wasHere(name);
+    const hasNeverLeft = election.term === this.#before?.elections.get(name)?.term;
+    return (hasNeverLeft || election.candidates <= 1) && here.has(election.leader ?? '');
+  }
+
+  /** Asks the successors themselves, because no answer must not pass for a good one. */
+  async #failureOf(jobs: readonly string[]): Promise<string | null> {
+    const { port, cordoning } = this.#on;
+    const takers = new Set(jobs.map((name) => this.#takers.get(name)!));
+    const { rows, silent } = await port.askTroubles([...takers]);
+    const failures = failuresByNode(rows, takers);
+    const failing = jobs.flatMap((name) => {
+      const taker = this.#takers.get(name)!;
+      const row = failures.get(taker)!(name);
+      if (row?.kind === 'crashed') this.#crashedOn.set(name, taker);
+      if (this.#failureHere(name) || (row === undefined && this.#crashedOn.get(name) !== taker))
+        return [];
+      // Every node stands by for every item, so one dead device would forbid all reboots.
+      if (row?.distribution && !cordoning.wasHere(name) && !this.#beside.has(name)) return [];
+      return [
+        `${name} fails on ${taker}${row?.detail ? `: ${row.detail}` : '; the log there says why'}`,
+      ];
+    });
+    if (failing.length > 0)
+      return `${failing[0]}${failing.length > 1 ? ` (and ${failing.length - 1} more)` : ''}`;
+    return silent.length === 0 ? null : `${silent[0]} has not said whether its jobs work`;
   }
 
   /** A restarted voter answers long before a busy leader has its vote for every name again. */

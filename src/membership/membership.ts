@@ -174,6 +174,13 @@ export class Membership {
     this.#parts.finish();
   }
 
+  /** Tells the members that one which has failed is gone for good. If it runs, it refutes that. */
+  dismiss(name: string, nowUs: number): void {
+    const peer = this.#begin(nowUs).table.get(name);
+    if (peer?.update.state === 'failed') this.#parts.merge.dismiss(peer);
+    this.#parts.finish();
+  }
+
   /** Publishes other tags. They must not exceed 512 bytes encoded. */
   setTags(tags: Tags, nowUs: number): void {
     this.#begin(nowUs);

@@ -1,8 +1,11 @@
 import { type CordonState, cordonTags, readCordon } from '../common/tags/cordon.ts';
+import { rowOf } from '../common/job-list/rows.ts';
+import { shortText } from '../common/text/short-text.ts';
 import type { Member } from '../common/member.ts';
 import { areSiblings } from '../common/names/siblings.ts';
 import { waitFor } from '../waiting.ts';
 import type { NodeDriver } from './driver.ts';
+import type { NodeJobList } from './job-list/node-job-list.ts';
 
 /** A disk that stalls is a good reason for a cordon, and must not hold it up. */
 const WRITE_MS = 2_000;
@@ -24,6 +27,7 @@ const rankOf = ({ sinceS, isOn }: CordonState): number => 2 * sinceS + Number(is
  */
 export class Cordon {
   readonly #driver: NodeDriver;
+  readonly #jobList: NodeJobList;
   readonly #onChange: (isOn: boolean) => boolean;
   #store: CordonStore | null = null;
   #state: CordonState = { isOn: false, sinceS: 0, reason: '' };
@@ -32,8 +36,9 @@ export class Cordon {
   #hasSiblings = false;
 
   /** @param onChange Returns whether an application will call `report`. */
-  constructor(driver: NodeDriver, onChange: (isOn: boolean) => boolean) {
+  constructor(driver: NodeDriver, jobList: NodeJobList, onChange: (isOn: boolean) => boolean) {
     this.#driver = driver;
+    this.#jobList = jobList;
     this.#onChange = onChange;
     driver.events.on('member', ({ member }) => this.#follow(member));
   }
@@ -106,13 +111,25 @@ export class Cordon {
       driver,
       { timeoutMs: WRITE_MS },
       (done, fail) => {
-        store.write(state).then(done, fail);
+        const onEnd = (failure: string | null): void => {
+          this.#list(state, failure); // also if the wait has ended
+          done(failure);
+        };
+        store.write(state).then(onEnd, fail);
         return driver.events.on('closed', () => done(null));
       },
       () => 'the disk has stalled, or this process is overloaded',
     );
-    if (cause !== null && !driver.isClosed)
-      driver.events.warn('cordon-not-stored', { isCordoned: state.isOn, cause });
+    if (cause === null || driver.isClosed) return;
+    this.#list(state, cause);
+    driver.events.warn('cordon-not-stored', { isCordoned: state.isOn, cause });
+  }
+
+  /** `status` shows a failed write until the present state is on the disk. */
+  #list(state: CordonState, cause: string | null): void {
+    if (state !== this.#state) return;
+    const facts = { detail: shortText(cause ?? ''), item: state.isOn ? 'cordon' : 'uncordon' };
+    this.#jobList.change([rowOf('unstored', '', { ...facts, count: Number(cause !== null) })]);
   }
 
   #log(text: string): void {

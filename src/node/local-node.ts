@@ -46,6 +46,9 @@ import { type Reach, testReach } from './voters/reach.ts';
 import { VoterReplacement } from './voters/replacement.ts';
 import type { Facts } from '../history/note.ts';
 import type { Answer, Inquiry } from './history/inquiries.ts';
+import type { Row } from '../common/job-list/rows.ts';
+import type { JobsAnswer } from './job-list/merge-findings.ts';
+import { NodeJobList } from './job-list/node-job-list.ts';
 import { NodeHistory } from './history/node-history.ts';
 
 /** How long a closing leader leaves the network to the election of its successor. */
@@ -98,6 +101,7 @@ export class LocalNode implements NodePort {
   keys: { reload(now: boolean): Promise<void> } | null = null;
   readonly cordon: Cordon;
   readonly history: NodeHistory;
+  readonly jobList: NodeJobList;
   /** Set by the watchdog of `onOverrun: 'exit'`. */
   onStuck = (): void => {};
   /** Set this before a node with `minReplicas` begins. */
@@ -151,7 +155,10 @@ export class LocalNode implements NodePort {
     this.#surveyor = new Surveyor(driver);
     this.#drains = new Drains(driver);
     this.history = new NodeHistory(driver);
-    this.cordon = new Cordon(driver, (isOn) => {
+    this.jobList = new NodeJobList(driver, this.history.exchange, (names, to) =>
+      this.#onNews?.({ type: 'reclaim', names, to }),
+    );
+    this.cordon = new Cordon(driver, this.jobList, (isOn) => {
       this.#onNews?.({ type: 'cordon', isOn });
       return this.#onNews !== null;
     });
@@ -312,6 +319,7 @@ export class LocalNode implements NodePort {
     const waitMs = this.#hasReleasedToClose ? Math.min(HANDOVER_MS, timeoutMs / 2) : 0;
     if (waitMs > 0) yield { mostMs: waitMs };
     const untilHistoryIsKept = this.history.beginLeaving();
+    yield* this.jobList.leaving(Math.min(LEAVE_MS, this.closingLeftMs) / 2);
     if (this.#replica !== null) yield* this.#handOnVote(this.#replica);
     // A list that was just forced here reaches its voters only when they ask for it (config.F3).
     else if (driver.election.isTentative)
@@ -445,16 +453,12 @@ export class LocalNode implements NodePort {
     this.cordon.report(kept);
   }
 
-  setJobsTag(text: string | null): void {
-    if (!this.isClosed) this.driver.changeTags((tags) => void (tags.jobs = text));
-  }
-
   setServicesTag(text: string | null): void {
     if (!this.isClosed) this.driver.changeTags((tags) => void (tags.services = text));
   }
 
-  setRosterTag(text: string | null): void {
-    if (!this.isClosed) this.driver.changeTags((tags) => void (tags.roster = text));
+  dismiss(member: string): void {
+    this.driver.run(({ elapsedUs }) => this.driver.membership.dismiss(member, elapsedUs));
   }
 
   wantEvent(event: 'jeopardy' | 'elect'): void {
@@ -681,6 +685,36 @@ export class LocalNode implements NodePort {
     return this.witness?.isClosed === false ? this.witness.#voters : this.#voters;
   }
 
+  // ── jobs ──
+
+  changeJobList(rows: readonly Row[]): void {
+    this.jobList.change(rows);
+  }
+
+  setSchedulesDigest(digest: string | null): void {
+    this.jobList.tags.setDigest(digest);
+  }
+
+  abandonedJobs(): readonly string[] {
+    return this.jobList.inquiries.abandoned();
+  }
+
+  askFindings(voters: readonly string[]): Promise<JobsAnswer> {
+    return this.jobList.inquiries.findings(voters);
+  }
+
+  askTroubles(members: readonly string[]): Promise<JobsAnswer> {
+    return this.jobList.inquiries.troubles(members);
+  }
+
+  askForJob(name: string): Promise<JobsAnswer> {
+    return this.jobList.inquiries.named(name);
+  }
+
+  reclaim(holder: string, to: string, names: readonly string[]): Promise<boolean> {
+    return this.jobList.inquiries.reclaim(holder, to, names);
+  }
+
   // ── history ──
 
   note(facts: Facts): void {
@@ -717,6 +751,7 @@ export class LocalNode implements NodePort {
     const health = healthOf(
       this.driver,
       this.#replica?.whyNotReady ?? whySiblingWaits(this.driver),
+      this.jobList.hasJob,
     );
     const reason = this.#blockWatch?.reason ?? null;
     if (reason === null) return health;

@@ -18,6 +18,8 @@ export type News =
   | { readonly type: 'partition'; readonly change: PartitionChange }
   | { readonly type: 'leader'; readonly name: string; readonly leader: LeaderInfo }
   | { readonly type: 'cordon'; readonly isOn: boolean }
+  /** A node whose reboot was refused wants these jobs back. */
+  | { readonly type: 'reclaim'; readonly names: readonly string[]; readonly to: string }
   /** The cluster has refused this node after its start, so it must close. */
   | { readonly type: 'dismissed' }
   /** The node has stopped, and no news follows. */

@@ -18,6 +18,8 @@ import type { Health } from './diagnostics/health.ts';
 import type { Survey } from './elections/survey.ts';
 import type { Reach } from './voters/reach.ts';
 import type { VotersChanged, VotersView } from './voters/admin.ts';
+import type { Row } from '../common/job-list/rows.ts';
+import type { JobsAnswer } from './job-list/merge-findings.ts';
 import type { Facts } from '../history/note.ts';
 import type { Answer, Inquiry } from './history/inquiries.ts';
 
@@ -74,12 +76,12 @@ export const COMMANDS = {
   wantEvent: call<(event: 'jeopardy' | 'elect') => void>(),
   /** @param kept What a cordoned node could not hand over; null while its work moves. */
   reportCordon: call<(kept: readonly string[] | null) => void>(),
-  /** The tag gives way to all others. @param text Null removes it. */
-  setJobsTag: call<(text: string | null) => void>(),
-  /** The same for the tag of `exec`. */
+  /** Changes this node's list of jobs. */
+  changeJobList: call<(rows: readonly Row[]) => void>(),
+  /** Publishes a digest of this node's schedules. */
+  setSchedulesDigest: call<(digest: string | null) => void>(),
+  /** The tag of `exec`, which gives way to all others. @param text Null removes it. */
   setServicesTag: call<(text: string | null) => void>(),
-  /** The same for the names of its jobs. */
-  setRosterTag: call<(text: string | null) => void>(),
   /** A job of this tenure has ignored its timeout. With `onOverrun: 'exit'`, the process ends. */
   reportStuck: call<(name: string, term: number) => void>(),
   /** Adds to the history. */
@@ -122,6 +124,10 @@ export const VIEWS = {
   /** The longest lease that any node may have: the highest ceiling of this one and the voters. */
   longestLeaseMs: call<() => number>(),
   voterClocks: call<() => VoterClocks>(),
+  /** The jobs whose last candidate has crashed, as far as this node has heard. */
+  abandonedJobs: call<() => readonly string[]>(),
+  /** Declares that a failed member has left. */
+  dismiss: call<(member: string) => void>(),
   setShare: call<(name: string, text: string | null) => void>(),
   setTags: call<(tags: Tags) => void>(),
   setPayload: call<(name: string, term: number, payload: string) => void>(),
@@ -167,6 +173,14 @@ export const REQUESTS = {
   survey: call<(prefix: Uint8Array, isThorough?: boolean) => Promise<Survey>>(),
   /** Asks the members for their history. */
   askHistory: call<(inquiry: Inquiry, signal: AbortSignal | undefined) => Promise<Answer>>(),
+  /** Asks these voters what is wrong with the jobs of the cluster. */
+  askFindings: call<(voters: readonly string[]) => Promise<JobsAnswer>>(),
+  /** Asks these members what is wrong with their own jobs. */
+  askTroubles: call<(members: readonly string[]) => Promise<JobsAnswer>>(),
+  /** Asks all running members whether they have or miss a job. */
+  askForJob: call<(name: string) => Promise<JobsAnswer>>(),
+  /** Asks `holder` to hand jobs over. @returns False if it cannot, or does not answer. */
+  reclaim: call<(holder: string, to: string, names: readonly string[]) => Promise<boolean>>(),
   /** Tests which of these voters, which must answer this node, each of the nodes reaches. */
   testReach: call<(nodes: readonly string[], voters: readonly string[]) => Promise<Reach>>(),
   /** The present addresses of the seeds that the user gave. */

@@ -42,6 +42,8 @@ export async function startServices(
       node.cordon.keepIn(await openCordonFile(systemDisk, files, node.runtime.now().wallMs));
       await directory?.history.load(node.history.book);
       node.history.onRestored();
+      await directory?.jobs.load();
+      if (directory !== null) node.jobList.keepIn(directory.jobs);
     }
     if (options.bootstrapExpect !== undefined) await assertFounded(node.driver);
     if (options.onOverrun === 'exit') {

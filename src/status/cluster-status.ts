@@ -34,6 +34,15 @@ export interface ClusterStatus {
   readonly schedules: readonly ClusterSchedule[];
   /** Where items of a distribution keep failing. */
   readonly failingItems: readonly FailingItems[];
+  /** Each job that runs nowhere, and each worker and item that keeps failing, whatever `limit` is. */
+  readonly brokenJobs: readonly BrokenJob[];
+  /** Schedules that the voters remember and no node has, for `removeSchedule`. At most 1,000 names. */
+  readonly leftoverSchedules: { readonly count: number; readonly names: readonly string[] };
+  /**
+   * The running members whose jobs may be missing from this report, because their lists have not
+   * arrived, or because they or the voters run a release before 0.7.
+   */
+  readonly jobsUnknownOn: readonly string[];
   /** How many jobs need attention, listed or not. */
   readonly jobs: JobCounts;
   /** Of the whole cluster, listed or not. */
@@ -65,7 +74,12 @@ export interface MemberStatus {
   /** How many elections it leads. */
   readonly leads: number;
   /** Null unless it is cordoned. `since` is by that member's clock. */
-  readonly cordon: { readonly reason: string | null; readonly since: number } | null;
+  readonly cordon: {
+    readonly reason: string | null;
+    readonly since: number;
+    /** What `cordon` answers there, unless that is empty. */
+    readonly kept?: readonly string[];
+  } | null;
   /** The application's tags. */
   readonly tags: Tags;
 }
@@ -150,6 +164,19 @@ export interface FailingItems {
   readonly count: number;
 }
 
+export interface BrokenJob {
+  /** The worker, schedule or distribution. */
+  readonly name: string;
+  /** Null unless it is about one item. A long one is cut. */
+  readonly item: string | null;
+  /** `crashed`: its last candidate has crashed, or the item keeps ending its process. */
+  readonly problem: 'failing' | 'crashed';
+  /** Where it fails, or last ran. */
+  readonly node: string;
+  /** What it last threw; null after a crash. */
+  readonly error: string | null;
+}
+
 export interface JobCounts {
   readonly overdue: number;
   /** Schedules whose last run did not succeed. */
@@ -157,7 +184,7 @@ export interface JobCounts {
   readonly paused: number;
   /** Schedules to which the members give different expressions or zones. */
   readonly differing: number;
-  /** For each distribution, the most that fail on one node, and those that crash their process. */
+  /** Items that keep failing, that no healthy node takes, or that crash their process. */
   readonly failingItems: number;
 }
 

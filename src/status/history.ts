@@ -2,7 +2,7 @@ import { ms } from '../common/clocks.ts';
 import { parseDurationUs } from '../common/text/duration.ts';
 import { BellwetherError } from '../common/errors.ts';
 import type { History, HistoryOptions, RunEntry } from '../history/entries.ts';
-import { rosterOf } from '../jobs/roster/roster.ts';
+import { surveySchedules } from '../jobs/schedule/schedule-record.ts';
 import { parseDue } from '../jobs/schedule/due-text.ts';
 import type { NodePort } from '../node/port.ts';
 import * as is from '../options/arguments.ts';
@@ -48,8 +48,10 @@ export async function historyOf(port: NodePort, given?: HistoryOptions): Promise
   const limit = Math.min(options.limit ?? HISTORY_LIMIT, HISTORY_LIMIT_MAX);
   const { entries, missing, isKnown } = await port.askHistory({ name, sinceMs, limit }, signal);
   if (isKnown || missing.length > 0) return { entries, missing };
-  const jobs = port.members().flatMap((member) => [...rosterOf(member).keys()]);
-  if (jobs.includes(name)) return { entries, missing };
+  if ((await port.askForJob(name)).rows.length > 0) return { entries, missing };
+  const { elections } = await surveySchedules(port);
+  const families = new Set([...elections.keys()].map((one) => one.replace(/[/#].*/, '')));
+  const jobs = [...families].filter((one) => one !== name);
   throw optionsError(
     `no member has an election, a schedule or a distribution '${name}'${is.didYouMean(name, jobs)}; locks and single items have no history`,
   );

@@ -8,14 +8,17 @@ import type {
 } from './cluster-status.ts';
 import { condition, fromTable } from './conditions.ts';
 import { type ScheduleContext, canRerun, hasFailed, listedOf, schedulesOf } from './schedules.ts';
-import { CRASH_LOOP } from '../common/restarts.ts';
+import { brokenIn, brokenJobsOf, ofFailingItem, ofFailingWorker } from './broken-jobs.ts';
 import type { RunEntry } from '../history/entries.ts';
 
-/** How many conditions of one kind are spelt out. */
+/** How many conditions of one kind are spelt out, however low the limit is. */
 const CONDITIONS_MAX = 10;
 
 /** The part of the status report that is about schedules and distributions. */
-export interface JobsReport extends Pick<ClusterStatus, 'schedules' | 'failingItems' | 'jobs'> {
+export interface JobsReport extends Pick<
+  ClusterStatus,
+  'schedules' | 'failingItems' | 'jobs' | 'brokenJobs' | 'leftoverSchedules'
+> {
   readonly total: number;
   readonly conditions: readonly CurrentWarning[];
   /** What the first line says about them; empty if nothing needs attention. */
@@ -34,21 +37,23 @@ export async function jobsReport(
   const overdue = all.filter((one) => one.overdue !== null);
   const differing = all.filter(({ differsOn }) => differsOn.length > 0);
   const failed = all.filter(hasFailed);
+  const overdueNames = new Set(overdue.map(({ name }) => name));
   // The voters list no name without a candidate, such as one whose nodes are all unhealthy.
   const leaderless = [...new Set(ofKind('leaderless').map(({ name }) => name))].filter(
-    (name) => !survey.elections.get(name)?.leader && !overdue.some((one) => one.name === name),
+    (name) => !survey.elections.get(name)?.leader && !overdueNames.has(name),
   );
   const unserved = [...new Map(ofKind('unserved').map((one) => [one.name, one])).values()];
-  const failingItems = ofKind('failing').map(({ name, node, count }) => ({
-    distribution: name,
-    node,
-    count,
-  }));
-  const crashing = ofKind('crashing');
-  const abandoned = [...new Map(ofKind('abandoned').map((one) => [one.name, one])).values()].filter(
-    ({ name, count }) => count >= CRASH_LOOP || !survey.elections.get(name)?.leader,
-  );
+  const failingItems = ofKind('failing')
+    .map(({ name, node, count }) => ({
+      distribution: name,
+      node,
+      count,
+    }))
+    .sort((a, b) => (a.node < b.node ? -1 : Number(a.node > b.node)));
+  const broken = brokenIn(context.problems, survey);
+  const { abandoned, crashing, workers, items } = broken;
   const most = new Map<string, number>();
+  for (const { distribution } of items) most.set(distribution, (most.get(distribution) ?? 0) + 1);
   for (const { name, count } of [...ofKind('failing'), ...unserved])
     most.set(name, Math.max(count, most.get(name) ?? 0));
   const jobs = {
@@ -58,30 +63,50 @@ export async function jobsReport(
     differing: differing.length,
     failingItems: [...most.values()].reduce((sum, count) => sum + count, crashing.length),
   };
-  const first = <T>(list: readonly T[], of: (one: T) => CurrentWarning): CurrentWarning[] =>
-    list.slice(0, CONDITIONS_MAX).map(of);
+  const first = <T>(list: readonly T[], of: (one: T) => CurrentWarning): CurrentWarning[] => {
+    const shown = list.slice(0, Math.max(CONDITIONS_MAX, context.limit)).map(of);
+    const more = list.length - shown.length;
+    if (more === 0) return shown;
+    const advice = '`bellwether status --all` or a higher `limit` lists them';
+    return [
+      ...shown,
+      condition('more', `${more} more of the kind ${shown[0]!.code} are left out`, advice),
+    ];
+  };
   return {
     schedules: listedOf(all, context.limit),
     failingItems,
     jobs,
+    brokenJobs: brokenJobsOf(broken),
+    leftoverSchedules: {
+      count: ofKind('leftovers')[0]?.count ?? 0,
+      names: ofKind('leftover')
+        .map(({ name }) => name)
+        .sort(),
+    },
     total: all.length,
     conditions: [
-      ...first(abandoned, ({ name, item = '', count }) =>
-        fromTable('job-abandoned', { election: name, member: item, crashes: count }),
+      ...first(abandoned, ({ name, node, count }) =>
+        fromTable('job-abandoned', { election: name, member: node, crashes: count }),
       ),
+      ...first(workers, (row) => ofFailingWorker(row, context.problems, survey)),
       ...first(overdue, ofOverdue),
       ...first(leaderless, ofLeaderless),
       ...first(differing, ofDiffering),
-      ...first(crashing, ({ name, item = '', count }) =>
+      ...first(crashing, ({ name, item, count }) =>
         fromTable('item-crashes', { distribution: name, item, crashes: count }),
       ),
+      ...first(items, ofFailingItem),
       ...first(failingItems, (details) => fromTable('items-failing', { ...details })),
       ...first(unserved, ({ name, count }) =>
         fromTable('items-unserved', { distribution: name, count }),
       ),
+      ...first(ofKind('unstored'), ({ node: member, item, detail: cause }) =>
+        fromTable('cordon-not-stored', { isCordoned: item === 'cordon', cause, member }),
+      ),
       ...first(failed, ofFailed),
     ],
-    remarks: remarksOn(jobs, abandoned.length),
+    remarks: remarksOn(jobs, abandoned.length, workers.length),
   };
 }
 
@@ -103,11 +128,13 @@ async function withLastRuns(
 function remarksOn(
   { overdue, failed, paused, differing, failingItems }: JobCounts,
   abandoned: number,
+  failing: number,
 ): string[] {
   const say = (count: number, one: string, many: string): string[] =>
     count === 0 ? [] : [`${count} ${count === 1 ? one : many}`];
   return [
     ...say(abandoned, 'job has crashed', 'jobs have crashed'),
+    ...say(failing, 'worker keeps failing', 'workers keep failing'),
     ...say(overdue, 'schedule is overdue', 'schedules are overdue'),
     ...say(failed, "schedule's last run did not succeed", "schedules' last runs did not succeed"),
     ...say(differing, 'schedule differs between nodes', 'schedules differ between nodes'),

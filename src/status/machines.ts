@@ -8,7 +8,7 @@ import {
   isReplaceable,
   NO_VOTERS_ADVICE,
 } from '../common/text/voter-text.ts';
-import { age } from '../common/text/words.ts';
+import { age, firstOf } from '../common/text/words.ts';
 import { quorumOnOneMachine } from '../node/diagnostics/crowded-machine.ts';
 import { unsetClocks } from '../node/diagnostics/unset-clock.ts';
 import type { VoterStatus } from '../node/voters/states.ts';
@@ -107,12 +107,12 @@ function* ofClocks({ clocks }: MachineFacts): Iterable<CurrentWarning> {
 function* ofCordons({ members, at }: MachineFacts): Iterable<CurrentWarning> {
   const running = members.filter(isRunning);
   for (const { name, cordon, leads } of running.filter((one) => one.cordon).slice(0, CORDONS_MAX)) {
-    const { reason, since } = cordon!;
+    const { reason, since, kept } = cordon!;
     const why = reason === null ? '' : `: ${reason}`;
     const still = leads === 0 ? '' : `; it still leads ${leads} election${leads > 1 ? 's' : ''}`;
     yield condition(
       'cordoned',
-      `${name} has been cordoned for ${age(at - since)}${why}${still}`,
+      `${name} has been cordoned for ${age(at - since)}${why}${still}${kept ? `; not moved: ${firstOf(kept, 3)}` : ''}`,
       'when its maintenance is over, run `bellwether uncordon` there, or call `node.uncordon()`',
     );
   }

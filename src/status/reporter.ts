@@ -11,14 +11,21 @@ import { RECORD_PREFIX } from '../jobs/schedule/schedule-record.ts';
 import type { NodePort } from '../node/port.ts';
 import { votersWithoutStateDir } from '../node/tags.ts';
 import { type Schema, numeric } from '../options/arguments.ts';
-import type { ClusterStatus, MemberStatus, StatusOptions } from './cluster-status.ts';
+import type {
+  ClusterStatus,
+  CurrentWarning,
+  MemberStatus,
+  StatusOptions,
+} from './cluster-status.ts';
 import { lastRunOf } from './history.ts';
 import { jobsReport } from './jobs.ts';
 import { allElections, leadsOf, summarise } from './elections.ts';
 import { conditionsOfLinks, conditionsOfMtu, surveyWithLinks } from './links.ts';
 import { conditionsOfMachines } from './machines.ts';
 import { formatQuorum, quorumStatus } from './quorum.ts';
-import { problemsOf } from './schedules.ts';
+import { condition } from './conditions.ts';
+import type { Row } from '../common/job-list/rows.ts';
+import { firstOf } from '../common/text/words.ts';
 import { servicesReport } from './services.ts';
 import { RecentWarnings } from './recent-warnings.ts';
 
@@ -52,7 +59,11 @@ export class StatusReporter {
     const found = port.isClosed
       ? null
       : await surveyWithLinks(port, new TextEncoder().encode(RECORD_PREFIX));
-    if (found === null || port.isClosed)
+    const answering = (found?.survey.voters ?? [])
+      .filter(({ state }) => state === 'answers' || state === 'starting')
+      .map(({ name }) => name);
+    const lists = port.isClosed ? null : await port.askFindings(answering);
+    if (found === null || lists === null || port.isClosed)
       throw new BellwetherError('ERR_CLOSED', 'the node is closed');
     const { survey, reach } = found;
     const ofLinks = [...conditionsOfLinks(survey, reach), ...conditionsOfMtu(port.members())];
@@ -70,18 +81,19 @@ export class StatusReporter {
       machine: machines.get(name)!,
       isVoter: isVoter(name),
       leads: leads.get(name) ?? 0,
-      cordon: cordonOf(tags),
+      cordon: cordonOf(name, tags, lists.rows),
       tags: Object.fromEntries(Object.entries(tags).filter(([key]) => !isReservedTag(key))),
     }));
     const quorum = quorumStatus(voters, machines, reach);
     const context = {
       nowMs: this.#jobs.time().nowMs ?? port.runtime.now().wallMs,
       leaseMs: port.longestLeaseMs(),
-      problems: problemsOf(known, port.settings.name, this.#jobs.watch.problems),
+      problems: lists.rows,
       limit,
     };
     const report = await jobsReport(survey, context, (schedule) => lastRunOf(port, schedule));
-    const { schedules, failingItems, jobs, total, ...ofJobs } = report;
+    const { schedules, failingItems, jobs, total, brokenJobs, leftoverSchedules, ...ofJobs } =
+      report;
     const ofServices = servicesReport(survey, known);
     const hasCompany = known.some(
       ({ name, state }) => state === 'alive' && name !== port.settings.name,
@@ -114,6 +126,9 @@ export class StatusReporter {
       ...summarise(all, limit),
       schedules,
       failingItems,
+      brokenJobs,
+      leftoverSchedules,
+      jobsUnknownOn: [...lists.silent, ...lists.older].sort(),
       jobs,
       totals: {
         elections: all.length,
@@ -134,6 +149,7 @@ export class StatusReporter {
           replicasWait: port.voters().replicasWait,
         }),
         ...ofLinks,
+        ...(isComplete && lists.silent.length > 0 ? [ofSilent(lists.silent)] : []),
         ...ofServices.conditions,
         ...ofJobs.conditions,
         ...this.#warnings.current(ms(port.runtime.elapsedUs()), hasCompany),
@@ -142,7 +158,20 @@ export class StatusReporter {
   }
 }
 
-function cordonOf(tags: Tags): MemberStatus['cordon'] {
+const ofSilent = (members: readonly string[]): CurrentWarning =>
+  condition(
+    'incomplete',
+    `the lists of jobs of ${firstOf(members, 5)} have not fully arrived, so failing jobs may be missing here`,
+    'ask again; if this stays, look at the network between those nodes, this one and the voters',
+  );
+
+function cordonOf(member: string, tags: Tags, rows: readonly Row[]): MemberStatus['cordon'] {
   const cordon = readCordon(tags);
-  return cordon?.isOn ? { reason: cordon.reason || null, since: cordon.sinceS * 1_000 } : null;
+  if (!cordon?.isOn) return null;
+  const kept = rows.filter(({ kind, node }) => kind === 'kept' && node === member);
+  return {
+    reason: cordon.reason || null,
+    since: cordon.sinceS * 1_000,
+    ...(kept.length > 0 && { kept: kept.map(({ name }) => name).sort() }),
+  };
 }

@@ -1,7 +1,5 @@
-import { JOBS_TAG } from '../common/tags/reserved-tags.ts';
-import { type Member, isRunning } from '../common/member.ts';
+import type { Row } from '../common/job-list/rows.ts';
 import { OVERRUN_MS, missedAfterMs } from '../jobs/job-watch.ts';
-import { type JobProblem, problemsIn } from '../jobs/jobs-tag.ts';
 import {
   type Pause,
   controlsOf,
@@ -19,29 +17,11 @@ import { byName } from './elections.ts';
 /** Reading an expression takes up to a millisecond. Only a record of 0.3 or a pause needs that. */
 const EXPRESSIONS_MAX = 200;
 
-/** A problem, and the member that has it. */
-export interface MemberProblem extends JobProblem {
-  readonly node: string;
-}
-
-/** What the running members have published. @param own Those of this node, which `self` names. */
-export function problemsOf(
-  members: readonly Member[],
-  self: string,
-  own: readonly JobProblem[],
-): MemberProblem[] {
-  return members
-    .filter(isRunning)
-    .flatMap(({ name: node, tags }) =>
-      (node === self ? own : problemsIn(tags[JOBS_TAG])).map((problem) => ({ ...problem, node })),
-    );
-}
-
 export interface ScheduleContext {
   /** The voters' time. */
   readonly nowMs: number;
   readonly leaseMs: number;
-  readonly problems: readonly MemberProblem[];
+  readonly problems: readonly Row[];
   readonly limit: number;
 }
 
@@ -50,6 +30,9 @@ export function schedulesOf({ elections }: Survey, context: ScheduleContext): Cl
   const decoder = new TextDecoder();
   const textOf = (name: string): string =>
     decoder.decode(elections.get(name)?.record?.value ?? undefined);
+  const differsOn = new Map<string, string[]>();
+  for (const { kind, name, node } of context.problems)
+    if (kind === 'differs') differsOn.set(name, [...(differsOn.get(name) ?? []), node].sort());
   let expressions = Math.max(EXPRESSIONS_MAX, context.limit);
   const nextAfter = (record: ScheduleRecord, afterMs: number): number | null => {
     if (record.nextMs !== undefined && record.nextMs > afterMs) return record.nextMs;
@@ -66,7 +49,14 @@ export function schedulesOf({ elections }: Survey, context: ScheduleContext): Cl
       // Nothing runs for the time of a pause, also if no leader has noted its end yet.
       const afterMs = Math.max(record.upToMs, pause === null ? 0 : (pause.untilMs ?? Infinity));
       const next = afterMs === Infinity ? null : nextAfter(record, afterMs);
-      return [scheduleOf({ name, leader, next }, record, pause, context)];
+      return [
+        scheduleOf(
+          { name, leader, next, differsOn: differsOn.get(name) ?? [] },
+          record,
+          pause,
+          context,
+        ),
+      ];
     });
 }
 
@@ -93,10 +83,15 @@ export function canRerun({ cron, timeZone, last }: ClusterSchedule): boolean {
 }
 
 function scheduleOf(
-  { name, leader, next }: Pick<ClusterSchedule, 'name' | 'leader' | 'next'>,
+  {
+    name,
+    leader,
+    next,
+    differsOn,
+  }: Pick<ClusterSchedule, 'differsOn' | 'name' | 'leader' | 'next'>,
   { open, last, successMs, source }: ScheduleRecord,
   pause: Pause | null,
-  { nowMs, leaseMs, problems }: ScheduleContext,
+  { nowMs, leaseMs }: ScheduleContext,
 ): ClusterSchedule {
   const retryMs = open?.retryMs;
   const running = open !== null && open.attempts > 0 && retryMs === undefined ? open : null;
@@ -122,8 +117,6 @@ function scheduleOf(
     paused: isActive(pause, nowMs)
       ? { since: pause.sinceMs, until: pause.untilMs, reason: pause.reason }
       : null,
-    differsOn: problems
-      .filter((problem) => problem.kind === 'differs' && problem.name === name)
-      .map(({ node }) => node),
+    differsOn,
   };
 }

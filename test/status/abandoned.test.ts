@@ -81,7 +81,7 @@ it.each([20, 3_000])(
   },
 );
 
-it('a stream of short jobs changes the tag four times a second, after a burst', async () => {
+it('a stream of short jobs causes no gossip', async () => {
   const { cluster } = await site(() => {});
   const node = cluster.node('w');
   const { incarnation } = node.self;
@@ -90,7 +90,7 @@ it('a stream of short jobs changes the tag four times a second, after a burst', 
     await cluster.run(20);
     leave();
   }
-  expect(node.self.incarnation - incarnation).toBeLessThanOrEqual(8 + 2 * 4);
+  expect(node.self.incarnation).toBe(incarnation);
 });
 
 it('a witness reports it also without a quorum', async () => {
@@ -162,8 +162,8 @@ it('a close after an uncaught exception is a crash, which any node can forget', 
   expect(await said()).toMatch(GONE);
   const node = cluster.node('c');
   const forget = (name) => COMMANDS['forget'].run({ node, ...internalsOf(node) }, [name]);
-  expect(() => forget('mial')).toThrow("no job 'mial'");
-  forget('mail');
+  await expect(cluster.until(forget('mial'), 5_000)).rejects.toThrow("no job 'mial'");
+  await cluster.until(forget('mail'), 5_000);
   expect(await said(3_000)).toBe('');
 });
 

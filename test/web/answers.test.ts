@@ -74,6 +74,7 @@ describe('the live page', () => {
         code: 'schedule-overdue',
         message: `'${name}' is late; start it`,
       })),
+      brokenJobs: [{ name: 'doors', item: 'gate', problem: 'failing', node: 'n1', error: 'stuck' }],
       failingItems: [{ distribution: 'meters', node: 'n2', count: 2 }],
       schedules: [
         { ...well, name: 'a', paused: { since: 0, until: null, reason: 'audit' } },
@@ -91,6 +92,7 @@ describe('the live page', () => {
     ).toEqual([
       expect.stringMatching(/^b overdue: no run has begun for .* 19\d\d, \d\d:\d\d:00 [A-Z]{3}/),
       expect.stringMatching(/^c failing: the run of .* has failed on n2: no disk$/),
+      'doors/gate failing: keeps failing on n1: stuck',
       'meters failing: 2 items keep failing on n2',
       'e overdue: is late',
       'a paused: for 10 min: audit',

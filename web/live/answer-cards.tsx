@@ -1,5 +1,6 @@
 import type { JSX } from 'preact';
 import type { ClusterStatus } from '../../src/status/cluster-status.ts';
+import { firstOf } from '../../src/common/text/words.ts';
 import { Badge, Card } from '../shell/widgets.tsx';
 import { concernsOf, rebootsOf, spareVotes } from './answers.ts';
 import { useFirst } from './table.tsx';
@@ -11,7 +12,7 @@ interface Props {
 const LINES_SHOWN = 6;
 
 export function WorkCard({ status }: Props): JSX.Element {
-  const { totals, isComplete } = status;
+  const { totals, isComplete, jobsUnknownOn } = status;
   const concerns = concernsOf(status);
   const [shown, toggle] = useFirst(concerns, LINES_SHOWN, 'findings');
   const jobs = new Set(concerns.map(({ name }) => name)).size;
@@ -29,7 +30,7 @@ export function WorkCard({ status }: Props): JSX.Element {
         <p class="muted">
           {totals.elections === 0
             ? 'No node is a candidate in any election.'
-            : `${totals.elections === 1 ? 'The one election has' : `All ${totals.elections.toLocaleString('en')} elections have`} a leader. No schedule or item is overdue, failing or paused.`}
+            : `${totals.elections === 1 ? 'The one election has' : `All ${totals.elections.toLocaleString('en')} elections have`} a leader. No job is overdue, failing or paused.`}
         </p>
       )}
       {jobs > 0 && (
@@ -45,6 +46,11 @@ export function WorkCard({ status }: Props): JSX.Element {
         </ul>
       )}
       {toggle}
+      {isComplete && jobsUnknownOn.length > 0 && (
+        <p class="muted">
+          Not all jobs of {firstOf(jobsUnknownOn, LINES_SHOWN)} are known, so some may fail unseen.
+        </p>
+      )}
     </Card>
   );
 }

@@ -5,6 +5,7 @@ import { isRunning } from '../../src/common/member.ts';
 import { age } from '../../src/common/text/words.ts';
 import { NO_LEADER } from '../../src/node/diagnostics/no-leader.ts';
 import type {
+  BrokenJob,
   ClusterSchedule,
   ClusterStatus,
   ElectionGroup,
@@ -82,10 +83,22 @@ export interface Concern {
 }
 
 const UNLISTED: ReadonlyMap<string, string> = new Map([
-  ['job-abandoned', 'crashed'],
   ['schedule-overdue', 'overdue'],
   ['items-unserved', 'unserved'],
 ]);
+
+function concernOfBroken({ name, item, problem, node, error }: BrokenJob): Concern {
+  const crash =
+    item === null
+      ? `runs nowhere: its last candidate, on ${node}, has crashed or is cut off`
+      : 'is held back, because it keeps ending its process';
+  return {
+    tone: 'bad',
+    label: problem,
+    name: item === null ? name : `${name}/${item}`,
+    text: error === null ? crash : `keeps failing on ${node}: ${error}`,
+  };
+}
 
 /** The worst first. */
 export function concernsOf(status: ClusterStatus): Concern[] {
@@ -96,11 +109,15 @@ export function concernsOf(status: ClusterStatus): Concern[] {
     name,
     text,
   });
+  const named = new Set(status.brokenJobs.map(({ name }) => name));
+  const unnamed = status.failingItems.filter(({ distribution }) => !named.has(distribution));
   const all = [
+    ...status.brokenJobs.filter(({ item }) => item === null).map(concernOfBroken),
     ...status.schedules
       .toSorted(byName)
       .flatMap((schedule) => concernsOfSchedule(schedule, status.at)),
-    ...[...group(status.failingItems, ({ distribution }) => distribution)].map(([name, places]) => {
+    ...status.brokenJobs.filter(({ item }) => item !== null).map(concernOfBroken),
+    ...[...group(unnamed, ({ distribution }) => distribution)].map(([name, places]) => {
       const most = Math.max(...places.map(({ count }) => count));
       const nodes = namesText(places.map(({ node }) => node).sort(compareNames));
       return concern(
@@ -252,7 +269,9 @@ function rebootOf(
       list.map(({ name }) => name),
       3,
     );
-  const alone = single.filter((one) => isHere(one) && one.candidates <= 1);
+  const kept = members.flatMap(({ cordon }) => cordon?.kept ?? []).map((name) => ({ name }));
+  // Before a cordon, the number of candidates is all that is known.
+  const alone = kept.length > 0 ? kept : single.filter((one) => isHere(one) && one.candidates <= 1);
   const running = schedules.filter((one) => isHere(one) && one.running !== null);
   const reasons = [
     ...(alone.length > 0 ? [`no other node can take over ${names(alone)}`] : []),

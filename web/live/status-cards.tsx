@@ -9,7 +9,13 @@ import { Table, useFirst } from './table.tsx';
 import { PlacesCard } from './work-tables.tsx';
 
 /** These messages have a user's text, whose backticks mark nothing. */
-const QUOTE_ERRORS: readonly string[] = ['job-failed', 'run-not-done', 'items-failed'];
+const QUOTE_ERRORS: readonly string[] = [
+  'job-failed',
+  'job-failing',
+  'item-failing',
+  'run-not-done',
+  'items-failed',
+];
 
 interface Props {
   readonly status: ClusterStatus;
@@ -61,7 +67,7 @@ function Verdict({ status }: Props): JSX.Element {
 const sentence = (text: string): string => (/[.!?]$/.test(text) ? text : `${text}.`);
 
 /** The cards above have these facts. The warnings add only advice. */
-const ANSWERED = /^(cordoned$|run-not-done$|items-|schedules?-)/;
+const ANSWERED = /^(cordoned$|run-not-done$|job-failing$|job-abandoned$|more$|items?-|schedules?-)/;
 const WARNINGS_SHOWN = 4;
 
 function Warnings({ status: { warnings, node } }: Props): JSX.Element {

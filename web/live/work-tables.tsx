@@ -4,6 +4,7 @@ import type {
   ClusterStatus,
   ElectionStatus,
 } from '../../src/status/cluster-status.ts';
+import { firstOf } from '../../src/common/text/words.ts';
 import { byName, dateText } from '../shell/text.ts';
 import { Badge, Card } from '../shell/widgets.tsx';
 import { type Family, concernsOfSchedule, foldElections } from './answers.ts';
@@ -18,8 +19,8 @@ interface Props {
 const SHARES_SHOWN = 6;
 
 export function PlacesCard({ status }: Props): JSX.Element | null {
-  const { totals, schedules, isComplete } = status;
-  if (totals.elections === 0) return null;
+  const { totals, schedules, isComplete, leftoverSchedules: leftovers } = status;
+  if (totals.elections + leftovers.count === 0) return null;
   const { single, families } = foldElections(status);
   const hidden = totals.schedules - schedules.length;
   const ranked = single.toSorted((a, b) => Number(a.leader !== null) - Number(b.leader !== null));
@@ -44,6 +45,16 @@ export function PlacesCard({ status }: Props): JSX.Element | null {
         <p class="muted">
           And {hidden} more schedules; <code>bellwether status --all</code> lists them.
         </p>
+      )}
+      {leftovers.count > 0 && (
+        <details>
+          <summary>Leftover schedules: {leftovers.count.toLocaleString('en')}</summary>
+          <p class="muted">
+            No running node has {firstOf(leftovers.names, leftovers.names.length, leftovers.count)}.
+            If one is gone for good, <code>bellwether schedule remove NAME</code> deletes its
+            record.
+          </p>
+        </details>
       )}
       {!isComplete && <p class="muted">Too few voters answer, so this list may be incomplete.</p>}
     </Card>

@@ -12,7 +12,7 @@ import { runCordon, runUncordon } from '../../maintenance/cordon-control.ts';
 import { SCHEDULE_USAGE, runScheduleControl } from './schedule-control.ts';
 import { VOTERS_USAGE, VOTERS_WORDS_MAX, runVoters, usage } from './voters-control.ts';
 import type { AgentNode } from '../agent-node.ts';
-import { REMOVED, rosterOf } from '../../jobs/roster/roster.ts';
+import { runDismiss, runForget } from './gone-control.ts';
 
 /** What views read: a node, and the elections for which it is a candidate. */
 export interface Viewed extends AgentNode {
@@ -74,22 +74,8 @@ export const COMMANDS: Readonly<
       return `handed over to ${to}`;
     },
   },
-  forget: {
-    usage: 'forget JOB',
-    least: 1,
-    most: 1,
-    run: ({ jobs, node }, [job]) => {
-      if (!jobs.watch.abandoned.has(job!))
-        throw new BellwetherError('ERR_OPTIONS', `no job '${job}' is reported as crashed`);
-      jobs.roster.ended(job!, REMOVED);
-      if (rosterOf(node.self).get(job!) !== REMOVED)
-        throw new BellwetherError(
-          'ERR_BUSY',
-          `this node still has '${job}', or its tags are full; stop the job, or use another node`,
-        );
-      return `'${job}' is no longer expected to run`;
-    },
-  },
+  forget: { usage: 'forget JOB...', least: 1, most: Infinity, run: runForget },
+  dismiss: { usage: 'dismiss NODE', least: 1, most: 1, run: (on, [name]) => runDismiss(on, name!) },
   campaign: {
     usage: 'campaign ELECTION',
     least: 1,

@@ -1,4 +1,3 @@
-import { CRASHED, REMOVED } from '../../jobs/roster/roster.ts';
 import * as is from '../../options/arguments.ts';
 import { checkElectionName, optionsError } from '../../options/election-options.ts';
 import type { AgentNode } from '../agent-node.ts';
@@ -24,7 +23,10 @@ export const JOB_REPORT: is.Schema<JobReport> = {
 /** Keeps the jobs of an agent's clients on its roster. A lease alone could be that of a lock. */
 export class ClientJobs {
   readonly #on: Pick<AgentNode, 'port' | 'jobs'>;
-  readonly #clients = new Map<string, { leave: () => void; cancelExpiry: () => void }>();
+  readonly #clients = new Map<
+    string,
+    { leave: (hasCrashed: boolean) => void; cancelExpiry: () => void }
+  >();
 
   constructor(on: Pick<AgentNode, 'port' | 'jobs'>) {
     this.#on = on;
@@ -40,8 +42,10 @@ export class ClientJobs {
     known?.cancelExpiry();
     this.#clients.delete(key);
     if (state !== 'candidate') {
-      known?.leave();
-      return jobs.roster.ended(name, state === 'crashed' ? CRASHED : REMOVED);
+      const leave = known?.leave ?? jobs.roster.enter(name);
+      leave(state === 'crashed');
+      if (state === 'stopped' && known === undefined) jobs.roster.forget(name);
+      return;
     }
     if (this.#clients.size >= CLIENTS_MAX)
       throw optionsError(`an agent takes reports of at most ${CLIENTS_MAX} jobs`);

@@ -15,9 +15,9 @@ export const IDLE_TAG = '~idle';
 export const CORDON_TAG = '~cordon';
 /** The elections that a cordoned process tells its siblings it has kept, separated by spaces. */
 export const KEPT_TAG = '~kept';
-/** A digest of the node's schedules, and what is wrong with its jobs: see `jobs/jobs-tag.ts`. */
+/** A digest of the node's schedules, and what is wrong with its jobs: see `jobs-tag.ts`. */
 export const JOBS_TAG = '~jobs';
-/** The jobs for which the node is a candidate: see `jobs/roster/roster.ts`. */
+/** Some of the node's jobs, for release 0.6: see `deprecated/job-tags.ts`. */
 export const ROSTER_TAG = '~roster';
 /** The addresses and failing checks of `exec`: see `services-tag.ts`. */
 export const SERVICES_TAG = '~services';

@@ -3,6 +3,10 @@ export function listed(names: readonly string[]): string {
   return names.length < 2 ? names.join() : `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`;
 }
 
+/** `a, b and 7 more`. */
+export const firstOf = (names: readonly string[], most: number, total = names.length): string =>
+  names.slice(0, most).join(', ') + (total > most ? ` and ${total - most} more` : '');
+
 /** A duration for people: `80 ms`, `2.1 s`. */
 export function duration(ms: number): string {
   return ms < 1_000 ? `${Math.round(ms)} ms` : `${(ms / 1_000).toFixed(1)} s`;

@@ -252,7 +252,7 @@ export class LocalVoter {
     return this.#voter.isSweeping;
   }
 
-  get values(): Pick<Records, 'isHalfFull' | 'pile'> {
+  get values(): Pick<Records, 'isHalfFull' | 'pile' | 'after'> {
     return this.#records;
   }
 

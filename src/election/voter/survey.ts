@@ -70,5 +70,5 @@ function firstAfter(after: string, names: Iterable<string>): readonly string[] {
   return first.sort().slice(0, NAMES_AT_ONCE);
 }
 
-const beginsWith = (value: Bytes, prefix: Bytes): boolean =>
+export const beginsWith = (value: Bytes, prefix: Bytes): boolean =>
   prefix.every((byte, i) => value[i] === byte);

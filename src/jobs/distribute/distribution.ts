@@ -12,7 +12,7 @@ import { checkCandidacy } from '../../options/election-options.ts';
 import { ItemBids } from './item-bids.ts';
 import { FAILURES_MAX, ItemFailures, type Visit } from './item-failures.ts';
 import { electionOf, readItems } from '../items.ts';
-import type { JobProblem } from '../jobs-tag.ts';
+import type { JobProblem } from '../../common/tags/jobs-tag.ts';
 import { shareText } from './share-tags.ts';
 import { Share } from './share.ts';
 
@@ -273,6 +273,7 @@ export class Distribution {
           this.#port.events.warn('unhealthy-leader', { election: this.#name });
         },
         retries: {
+          of: { distribution: this.#name, item },
           resignAfter,
           onFailures: (inARow, restMs) => {
             if (inARow === 0 || visit === null) this.#failures.forget(election);

@@ -4,6 +4,7 @@ import { majorityOf } from '../../common/majority.ts';
 import { type Member, isRunning } from '../../common/member.ts';
 import { versionNumber } from '../../common/version.ts';
 import { isVisitor } from '../../common/names/visitors.ts';
+import { hasSchedules } from '../../common/tags/jobs-tag.ts';
 import { NAMES_MAX } from '../../election/settings.ts';
 import { CONTROLS_SINCE } from '../../leadership/placement.ts';
 import type { Survey, Surveyed } from '../../node/elections/survey.ts';
@@ -92,7 +93,7 @@ export class ControlCall {
       const { leader, record, hasControls, isOfLeader } = found;
       const { elections } = this.#survey!;
       const hasCandidates = record !== null && elections.has(this.#name);
-      if (!hasCandidates && !this.#watch.mayExist(this.#name, record !== null)) {
+      if (!hasCandidates && !(await this.#isListed(record !== null))) {
         const nowMs = ms(port.runtime.elapsedUs());
         if (nowMs - (unknownSinceMs ??= nowMs) < graceMs && (await this.rest())) continue;
         const why = elections.has(this.#name)
@@ -109,6 +110,19 @@ export class ControlCall {
       if (isOf03 && isOfLeader) throw this.#tooOld(leader, '0.4');
       if (await this.rest()) continue;
       throw isOf03 ? this.#tooOld(leader, '0.4') : await this.timeout(leader);
+    }
+  }
+
+  /** Whether a running node has the schedule although none bids, as when all are unhealthy. */
+  async #isListed(hasRecord: boolean): Promise<boolean> {
+    if (this.#watch.has(this.#name)) return true;
+    for (;;) {
+      const { rows, silent, older } = await this.#port.askForJob(this.#name);
+      if (rows.some(({ kind }) => kind === 'schedule' || kind === 'leaderless')) return true;
+      const mayHave = (member: Member): boolean =>
+        silent.includes(member.name) || (older.includes(member.name) && hasSchedules(member));
+      if (hasRecord || silent.length === 0) return hasRecord && this.#port.members().some(mayHave);
+      if (!(await this.rest())) throw await this.timeout(silent[0]!);
     }
   }
 

@@ -1,3 +1,4 @@
+import { RECORD_PREFIX } from '../../common/names/record-prefix.ts';
 import { parseJson } from '../../common/parse.ts';
 import type { NodePort } from '../../node/port.ts';
 import { RECORD_MAX } from '../../election/messages.ts';
@@ -63,8 +64,7 @@ const CANCELLED = 9_999_999;
  * a later release may append to each array, but must not change what is there.
  */
 const FORMAT = 'schedule';
-/** How each encoded record begins, and also the controls of a schedule. */
-export const RECORD_PREFIX = `["${FORMAT}`;
+export { RECORD_PREFIX };
 const OUTCOMES: readonly unknown[] = ['done', 'failed', 'interrupted', 'skipped'];
 
 /** Leaves out `source` if a saved value has no room for it. */

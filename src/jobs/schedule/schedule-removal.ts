@@ -1,13 +1,12 @@
 import { BellwetherError } from '../../common/errors.ts';
-import { type Member, isRunning } from '../../common/member.ts';
 import type { Lease } from '../../leadership/lease.ts';
 import type { NameTurns } from '../../leadership/name-turns.ts';
 import type { NodePort } from '../../node/port.ts';
 import { checkElectionName } from '../../options/election-options.ts';
-import { abortsWith } from '../../waiting.ts';
+import { abortsWith, waitFor } from '../../waiting.ts';
 import type { JobWatch } from '../job-watch.ts';
 import type { Locks } from '../locks/locks.ts';
-import { CANDIDATE, CRASHED, REMOVED, type Roster, rosterOf } from '../roster/roster.ts';
+import type { Roster } from '../roster.ts';
 import { ControlCall } from './control-call.ts';
 import type { RemovalQueue } from './removal-queue.ts';
 import { controlsOf } from './schedule-controls.ts';
@@ -22,7 +21,7 @@ interface Parts {
   readonly queue: RemovalQueue;
 }
 
-/** A candidate that neither leads nor has room for the schedule in its tag. */
+/** A candidate that does not lead, and does not list the schedule. */
 const UNNAMED = 'another node';
 
 /**
@@ -35,6 +34,10 @@ export class ScheduleRemoval {
   readonly #call: ControlCall;
   /** Who had the schedule at the last look. */
   #holder: string | null;
+  /** A member that has not said whether it has the schedule. */
+  #silent: string | null = null;
+  /** A voter reports the schedule as crashed, or is about to. */
+  #isMissed = false;
   #hadRecord = false;
   #isDone = false;
 
@@ -58,7 +61,7 @@ export class ScheduleRemoval {
         port.note({ kind: 'pause', name: this.#name, reason: 'removed' });
       if (this.#isDone) return this.#hadRecord;
       const isInUse = this.#holder !== null && !port.closing.signal.aborted && port.hasQuorum();
-      throw isInUse ? busy() : await call.timeout(null);
+      throw isInUse ? busy() : await call.timeout(this.#silent);
     } finally {
       call.end();
     }
@@ -95,21 +98,25 @@ export class ScheduleRemoval {
     const { signal } = this.#call;
     // A bid beside a running schedule would pass for a standby that can take it over.
     const { leader, hasCandidates } = await this.#call.look();
-    this.#holder = leader ?? this.#listedBy() ?? (hasCandidates ? UNNAMED : null);
-    if (this.#holder !== null) return;
+    this.#holder = leader ?? (await this.#listedBy()) ?? (hasCandidates ? UNNAMED : null);
+    if (this.#holder !== null || this.#silent !== null) return;
     try {
       await locks.withLock(this.#name, (lease) => this.#delete(lease), { signal, isChore: true });
     } finally {
-      this.#holder ??= this.#listedBy();
+      if (!this.#isDone) this.#holder ??= await this.#listedBy();
     }
   }
 
   async #delete(lease: Lease): Promise<void> {
-    if (this.#listedBy() !== null) return;
     // No wait may outlast the lease, or `onOverrun` would end the process.
     const over = abortsWith(this.#call.signal, lease.signal);
     const { signal } = over;
     try {
+      const holder = await waitFor<string | null>(this.#parts.port, { signal }, (done, fail) => {
+        this.#listedBy().then(done, fail);
+      });
+      this.#holder = holder ?? null;
+      if (holder !== null || this.#silent !== null) return;
       const text = await lease.saved({ signal });
       if (text !== null && decodeRecord(text) === null) {
         const why = 'its saved value belongs to another kind of job; use lease.deleteSaved()';
@@ -119,7 +126,7 @@ export class ScheduleRemoval {
       this.#call.mayHaveActed = true;
       // The record goes first: without its pause, it would make a schedule that returns catch up.
       await lease.deleteSaved({ signal });
-      if (this.#hadRecord) this.#endAlarm();
+      if (this.#hadRecord && this.#isMissed) this.#parts.roster.forget(this.#name);
       const deleteControls = (lock: Lease): Promise<void> => lock.deleteSaved({ signal });
       await this.#parts.locks.withLock(controlsOf(this.#name), deleteControls, { signal });
       this.#isDone = true;
@@ -131,24 +138,14 @@ export class ScheduleRemoval {
   }
 
   /** A node that is unhealthy or hung has the schedule without a bid. */
-  #listedBy(): string | null {
+  async #listedBy(): Promise<string | null> {
     const { port, watch } = this.#parts;
-    const self = port.settings.name;
-    if (watch.has(this.#name)) return self;
-    const lists = (member: Member): boolean =>
-      member.name !== self && isRunning(member) && rosterOf(member).get(this.#name) === CANDIDATE;
-    return port.members().find(lists)?.name ?? null;
-  }
-
-  /** Only after a crash, because a thousand removals would push the running jobs out of the tag. */
-  #endAlarm(): void {
-    const { port, watch, roster } = this.#parts;
-    const hasCrashed = (member: Member): boolean => {
-      const sign = rosterOf(member).get(this.#name);
-      return sign === CRASHED || (sign === CANDIDATE && member.state === 'failed');
-    };
-    if (watch.abandoned.has(this.#name) || port.members().some(hasCrashed))
-      roster.ended(this.#name, REMOVED);
+    if (watch.has(this.#name)) return port.settings.name;
+    const { rows, silent } = await port.askForJob(this.#name);
+    const holder = rows.find(({ kind }) => kind === 'job' || kind === 'schedule')?.node ?? null;
+    this.#silent = silent[0] ?? null;
+    this.#isMissed = holder === null && rows.length > 0;
+    return holder;
   }
 
   #busy(): BellwetherError {

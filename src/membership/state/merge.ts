@@ -135,6 +135,11 @@ export class Merge {
     );
   }
 
+  dismiss(peer: MemberRecord): void {
+    const left: MemberUpdate = { ...peer.current(this.#ctx.nowUs), state: 'left', suspectedBy: [] };
+    this.#become(peer, left, OURSELVES, 'an operator has dismissed it');
+  }
+
   /** Ends the suspicions that are due, and forgets members that failed or left long ago. */
   advance(): void {
     const { table, nowUs } = this.#ctx;

@@ -61,15 +61,18 @@ export function whySiblingWaits(driver: NodeDriver): string | null {
     : 'this replica is in no cluster yet; the process that has its port says what it waits for';
 }
 
-/** The roster has the jobs that do not bid now, and the election has the locks. */
-function hasJob({ election, tags }: NodeDriver): boolean {
-  if (tags.roster !== null) return true;
+/** Locks are in no list of jobs. */
+function hasBid({ election }: NodeDriver): boolean {
   for (const name of election.names) if (election.candidacyOf(name)?.isWanted) return true;
   return false;
 }
 
 /** @param ofReplica Why this node is not ready as a replica. */
-export function healthOf(driver: NodeDriver, ofReplica: string | null = null): Health {
+export function healthOf(
+  driver: NodeDriver,
+  ofReplica: string | null = null,
+  hasJob = false,
+): Health {
   const reasons: string[] = [];
   const { isClosed, isOpen } = driver;
   const state = isOpen ? driver.membership.selfState : 'joining';
@@ -101,7 +104,8 @@ export function healthOf(driver: NodeDriver, ofReplica: string | null = null): H
   // has created the cluster, and a cluster that elects no leaders has none.
   const lacksVoters = isOpen && !isClosed && quorum === null && ofReplica === null;
   const ready =
-    reasons.length === 0 && !(lacksVoters && driver.membership.mayBeOutside && hasJob(driver));
+    reasons.length === 0 &&
+    !(lacksVoters && driver.membership.mayBeOutside && (hasJob || hasBid(driver)));
   if (lacksVoters) reasons.push('no voters are known here, so nobody can lead');
   if (isOpen && !isClosed) {
     // Without a quorum, the missing voters are named above.

@@ -19,12 +19,22 @@ const BACKOFF = 1.5;
 /** Whatever the members ask, it takes only a small part of this node's time. */
 const ANSWERS_PER_SECOND = 1_000;
 
-interface Answers {
-  readonly ask: Body<'page'>;
-  readonly keep: Body<'kept'>;
-}
+const ANSWERS = {
+  ask: 'page',
+  keep: 'kept',
+  list: 'listed',
+  read: 'rows',
+  reclaim: 'reclaimed',
+} as const;
 
-export type Server = { readonly [T in keyof Answers]: (request: Body<T>) => Answers[T] };
+type Answers = { readonly [T in keyof typeof ANSWERS]: Body<(typeof ANSWERS)[T]> };
+
+export type Sender = Pick<HistoryMessage, 'from' | 'boot'>;
+
+export type Server = { readonly [T in 'ask' | 'keep']: (request: Body<T>) => Answers[T] };
+
+/** Null leaves a request unanswered, so that its sender repeats it. */
+type Handlers = { [T in keyof Answers]?: (request: Body<T> & Sender) => Answers[T] | null };
 
 interface Pending {
   readonly member: string;
@@ -32,19 +42,23 @@ interface Pending {
   readonly end: (answer: HistoryBody | null) => void;
 }
 
-/** The requests and answers of the history. One datagram answers one, and it may be repeated. */
+/** The requests and answers of the history and the lists of jobs. One datagram answers one. */
 export class Exchange {
   readonly #driver: NodeDriver;
-  readonly #server: Server;
+  readonly #handlers: Handlers;
   readonly #pending = new Map<number, Pending>();
   readonly #rate = new RateLimit(ANSWERS_PER_SECOND);
   #request: number;
 
   constructor(driver: NodeDriver, server: Server) {
     this.#driver = driver;
-    this.#server = server;
+    this.#handlers = { ...server };
     this.#request = driver.runtime.boot; // an answer to the last process must not fit
     driver.onHistory = (message, from) => this.#receive(message, from);
+  }
+
+  serve(handlers: Handlers): void {
+    Object.assign(this.#handlers, handlers);
   }
 
   /** The other running members that keep a history: the voters first, and then the youngest. */
@@ -62,7 +76,7 @@ export class Exchange {
   request<T extends keyof Answers>(
     { name, address }: Member,
     body: HistoryBody & { readonly type: T },
-    done: (answer: Answers[T] | null) => void,
+    done: (answer: (Answers[T] & Sender) | null) => void,
     tries = TRIES,
   ): void {
     const driver = this.#driver;
@@ -72,14 +86,14 @@ export class Exchange {
     const end = (answer: HistoryBody | null): void => {
       cancelTimer();
       this.#pending.delete(request);
-      done(answer as Answers[T] | null);
+      done(answer as (Answers[T] & Sender) | null);
     };
     const send = (left: number, waitMs: number): void => {
       if (left === 0) return end(null);
       this.#send(body, request, address);
       cancelTimer = driver.setTimer(waitMs, () => send(left - 1, BACKOFF * waitMs));
     };
-    this.#pending.set(request, { member: name, type: body.type === 'ask' ? 'page' : 'kept', end });
+    this.#pending.set(request, { member: name, type: ANSWERS[body.type as T], end });
     const roundTripUs = driver.membership.roundTripUs(name) ?? 0;
     send(tries, ms(driver.settings.membership.directTimeoutMaxUs / 2 + roundTripUs));
   }
@@ -91,16 +105,20 @@ export class Exchange {
 
   #receive(message: HistoryMessage, from: Address): void {
     const { membership, runtime, settings } = this.#driver;
-    if (message.type === 'page' || message.type === 'kept') {
+    if (!Object.hasOwn(ANSWERS, message.type)) {
       const pending = this.#pending.get(message.request);
       if (pending?.member === message.from && pending.type === message.type) pending.end(message);
       return;
     }
-    if (message.from === settings.name || !membership.members.has(message.from)) return;
+    const type = message.type as keyof Answers;
+    if (message.from === settings.name) return;
+    // A job may end its process before gossip has told this node of that process.
+    if (type !== 'list' && !membership.members.has(message.from)) return;
     if (!this.#rate.allow(runtime.elapsedUs())) return;
-    if (message.type === 'keep') this.#send(this.#server.keep(message), message.request, from);
     // A page is longer than its request, and only a member verifies addresses (member.J2).
-    else if (membership.isMember) this.#send(this.#server.ask(message), message.request, from);
+    if (type !== 'keep' && !membership.isMember) return;
+    const answer = this.#handlers[type]?.(message as never) ?? null;
+    if (answer !== null) this.#send(answer, message.request, from);
   }
 
   #send(body: HistoryBody, request: number, to: Address): void {

@@ -79,6 +79,8 @@ export class MemberNotes {
     const { name, state, incarnation } = member;
     seen.member = member;
     if (state === before.state) return;
+    // A member that leaves raises its incarnation. This one was dismissed, and has still failed.
+    if (state === 'left' && before.state === 'failed' && incarnation === before.incarnation) return;
     const spanMs = silentMs === null ? null : this.#nowMs - silentMs;
     if (state === 'left') {
       this.#noteOf(member, 'stopped');

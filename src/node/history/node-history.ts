@@ -85,6 +85,10 @@ export class NodeHistory {
     return this.#copies.toHeir(hasNews ? this.book.rarestFirst() : []);
   }
 
+  get exchange(): Exchange {
+    return this.#exchange;
+  }
+
   end(): void {
     this.#exchange.end();
   }

@@ -16,6 +16,7 @@ import {
 } from './disk.ts';
 import { type Start, stateOfFormat1, stateOfFormat2 } from './earlier-formats.ts';
 import { HistoryFile } from './history-file.ts';
+import { JobsFile } from './jobs-file.ts';
 import { Damaged, FORMAT, NewerFormat, type Part } from './journal-lines.ts';
 import { Journal, SecondWriter, isEmpty } from './journal.ts';
 import { PeerCache } from './peer-cache.ts';
@@ -51,6 +52,7 @@ export class StateDirectory {
   readonly othersFiles: readonly string[];
   readonly peers: PeerCache;
   readonly history: HistoryFile;
+  readonly jobs: JobsFile;
   readonly #name: string;
   readonly #files: StateFiles;
   readonly #disk: Disk;
@@ -110,6 +112,7 @@ export class StateDirectory {
     this.#logger = logger;
     this.#journal = new Journal(disk, files.journal);
     this.peers = new PeerCache(disk, files, logger, (operation) => this.#enqueue(operation));
+    this.jobs = new JobsFile(disk, files.jobs, logger, (write) => this.#enqueue(write));
     this.history = new HistoryFile(disk, files.history, logger, (write) => this.#enqueue(write));
   }
 

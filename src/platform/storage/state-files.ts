@@ -15,6 +15,8 @@ export interface StateFiles {
   /** The node's last quick starts in a row. */
   readonly starts: string;
   readonly history: string;
+  /** The jobs that a voter expects. */
+  readonly jobs: string;
   /** Exists while the node is cordoned. */
   readonly cordon: string;
   /** Names the last process that had `releaseOnExit`. */
@@ -53,6 +55,7 @@ export function stateFilesOf(directory: string, cluster: string, name: string): 
     peers: `${stem}.peers`,
     starts: `${stem}.starts`,
     history: `${stem}.history`,
+    jobs: `${stem}.jobs`,
     cordon: `${stem}.cordon`,
     process: `${stem}.process`,
     equalVotes: `${stem}.equal-votes`,

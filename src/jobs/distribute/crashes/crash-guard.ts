@@ -1,13 +1,14 @@
 import { ms } from '../../../common/clocks.ts';
 import { hash32 } from '../../../common/hash.ts';
 import { type Member, isRunning } from '../../../common/member.ts';
+import { itemText } from '../../../common/job-list/rows.ts';
 import { JOBS_TAG, SHARE_TAG } from '../../../common/tags/reserved-tags.ts';
 import { QUICK_MS, SHORT_LIVES } from '../../../common/restarts.ts';
 import type { Campaigns } from '../../../leadership/campaigns.ts';
 import type { Lease } from '../../../leadership/lease.ts';
 import type { NodePort } from '../../../node/port.ts';
 import { abortsWith, onAbort, waitFor } from '../../../waiting.ts';
-import { type JobProblem, itemLabel, problemsIn } from '../../jobs-tag.ts';
+import { type JobProblem, itemLabel, problemsIn } from '../../../common/tags/jobs-tag.ts';
 import { roughNowMs } from '../../schedule/voters-time.ts';
 import {
   CLEAN,
@@ -159,7 +160,7 @@ export class CrashGuard {
       this.#deaths.areFrequent ||
       this.#watchers.size > 0 ||
       this.#nowMs < this.#watchEndMs ||
-      (this.#labels.size > 0 && this.#labels.has(itemLabel(item)));
+      (this.#labels.size > 0 && this.#labels.has(itemLabel(itemText(item))));
     if (!isDue || lease.signal.aborted) return null;
     return new Promise((startJob) => {
       const watch = this.#watch(item, lease, startJob).then(() => {

@@ -1,13 +1,10 @@
+import type { Row } from '../job-list/rows.ts';
+import type { Member } from '../member.ts';
+import { JOBS_TAG } from './reserved-tags.ts';
+
 /**
- * What only one node knows about its jobs, and `status` on any node should show.
- *
- * - `differs`: it gives this schedule another expression or zone than the leader does.
- * - `leaderless`: a due time of this schedule has passed, and nobody leads it.
- * - `failing`: `count` items of this distribution keep failing on it.
- * - `unserved`: it is not healthy, and no other node holds items of this distribution.
- * - `crashing`: it holds back `item` of this distribution, which has crashed `count` processes.
- * - `watch`: processes of this distribution keep dying, and all nodes should watch their items.
- * - `abandoned`: this job's last candidate has crashed `count` times, lately on the node `item`.
+ * A row of a node's list, as the tag has it. All nodes act on `watch` and `crashing`. The other
+ * kinds are there for earlier releases, and for a node that reaches no voter.
  */
 export interface JobProblem {
   readonly kind: (typeof KINDS)[number];
@@ -16,16 +13,17 @@ export interface JobProblem {
   readonly item?: string;
 }
 
+/** The most important first. */
 const KINDS = [
-  'differs',
-  'leaderless',
+  'watch',
+  'crashing',
+  'abandoned',
   'failing',
   'unserved',
-  'crashing',
-  'watch',
-  'abandoned',
+  'differs',
+  'leaderless',
 ] as const;
-/** Tags have 512 bytes in all. Problems beyond this length show when the first are solved. */
+/** Tags have 512 bytes in all. */
 const TAG_CHARS = 160;
 const ITEM_CHARS = 80;
 
@@ -47,21 +45,25 @@ export function itemLabel(item: string): string {
  *
  * @returns Null if there is nothing to say.
  */
-export function encodeJobsTag(
-  digest: string | null,
-  problems: readonly JobProblem[],
-): string | null {
+export function encodeJobsTag(digest: string | null, rows: readonly Row[]): string | null {
+  const problems = KINDS.flatMap((kind) => rows.filter((row) => row.kind === kind));
   if (digest === null && problems.length === 0) return null;
   let text = digest ?? '-';
-  for (const { kind, name, count, item } of problems) {
-    const suffix = item === undefined ? '' : `/${encodeURIComponent(itemLabel(item))}`;
+  for (const { kind, name, count, item, node } of problems.slice(0, TAG_CHARS)) {
+    const hasItem = kind === 'crashing' || kind === 'abandoned';
+    const suffix = hasItem ? `/${encodeURIComponent(itemLabel(node || item))}` : '';
     const word = ` ${kind[0]}${count}:${name}${suffix}`;
     if (text.length + word.length <= TAG_CHARS) text += word;
   }
   return text;
 }
 
+export const isInJobsTag = ({ kind }: Row): boolean => (KINDS as readonly string[]).includes(kind);
+
 export const digestIn = (tag: string | undefined): string => tag?.split(' ', 1)[0] ?? '-';
+
+/** The tag does not show which. */
+export const hasSchedules = ({ tags }: Member): boolean => digestIn(tags[JOBS_TAG]) !== '-';
 
 export function problemsIn(tag: string | undefined): JobProblem[] {
   return (tag ?? '').split(' ').flatMap((word): JobProblem[] => {

@@ -1,0 +1,68 @@
+import { ms } from '../../common/clocks.ts';
+import { BellwetherError } from '../../common/errors.ts';
+import { isRunning } from '../../common/member.ts';
+import { areSiblings } from '../../common/names/siblings.ts';
+import { commandLine } from '../../common/text/shell.ts';
+import { didYouMean } from '../../options/arguments.ts';
+import { pause } from '../../waiting.ts';
+import type { AgentNode } from '../agent-node.ts';
+
+/** How often `forget` looks whether the voters have heard it. */
+const LOOKS = 10;
+
+const refusal = (why: string): BellwetherError => new BellwetherError('ERR_OPTIONS', why);
+
+/** Ends the reports of crashed jobs. It forgets all of them or none. */
+export async function runForget(
+  { port, jobs }: AgentNode,
+  names: readonly string[],
+): Promise<string> {
+  const abandoned = async (): Promise<ReadonlySet<string>> => {
+    const { rows } = await port.askFindings(port.voters().voters);
+    return new Set(rows.filter(({ kind }) => kind === 'abandoned').map(({ name }) => name));
+  };
+  const reported = await abandoned();
+  for (const name of names) {
+    if (!reported.has(name))
+      throw refusal(`no job '${name}' is reported as crashed${didYouMean(name, [...reported])}`);
+    if (jobs.roster.has(name))
+      throw new BellwetherError('ERR_BUSY', `this node still has '${name}'; stop the job first`);
+  }
+  for (const name of names) jobs.roster.forget(name);
+  for (let looks = 0; looks < LOOKS && !port.closing.signal.aborted; looks += 1) {
+    const left = await abandoned();
+    if (!names.some((name) => left.has(name)))
+      return `${names.length === 1 ? `'${names[0]}' is` : `${names.length} jobs are`} no longer expected to run`;
+    await pause(port, Math.max(250, ms(port.settings.election.renewUs)), port.closing.signal);
+  }
+  throw new BellwetherError('ERR_TIMEOUT', 'not all voters have confirmed it yet; try again');
+}
+
+/** Turns a failed member into one that has left, with the other processes of its node. */
+export function runDismiss({ port }: AgentNode, name: string): string {
+  const members = port.members();
+  const { voters } = port.voters();
+  const member = members.find((one) => one.name === name);
+  if (isRunning(member))
+    throw refusal(`${name} still counts as running; stop it, or wait until it is listed as failed`);
+  if (voters.includes(name))
+    throw refusal(
+      `${name} is a voter; first take its vote away: ${commandLine('bellwether voters remove', [name])}`,
+    );
+  if (member === undefined) {
+    const known = members.map((one) => one.name);
+    throw refusal(
+      `this node knows no member '${name}'${didYouMean(name, known)}; run this where \`status\` lists it`,
+    );
+  }
+  // Behind a partition it may run and have got a vote, and replicas trust a voter's leave.
+  if (voters.length > 0 && !port.hasQuorum())
+    throw new BellwetherError(
+      'ERR_BUSY',
+      'this node has no quorum, so it may be the one that is cut off',
+    );
+  for (const one of members)
+    if ((one === member || areSiblings(one.name, name)) && !voters.includes(one.name))
+      port.dismiss(one.name);
+  return `${name} counts as having left`;
+}

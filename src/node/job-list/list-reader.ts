@@ -1,0 +1,90 @@
+import { RowCopy, type RowPage } from '../../common/job-list/row-log.ts';
+import type { Row } from '../../common/job-list/rows.ts';
+import { type Member, instanceOf } from '../../common/member.ts';
+import type { Body } from '../../history/messages.ts';
+import { waitFor } from '../../waiting.ts';
+import type { NodeDriver } from '../driver.ts';
+import type { Exchange } from '../history/exchange.ts';
+import { untilStep } from '../until-step.ts';
+
+/** Maximum pages in flight from one member. */
+const PAGES_AT_ONCE = 8;
+/** A caller gets what has come by then. The reading goes on, so the next one gets more. */
+const WITHIN_MS = 8_000;
+/** How many copies are kept, so that asking again costs one datagram. */
+const COPIES_MAX = 64;
+
+export interface Reading {
+  readonly rows: readonly Row[];
+  readonly isWhole: boolean;
+}
+
+type Question = Body<'read'>;
+
+/** Fetches rows from other members. */
+export class ListReader {
+  readonly #driver: NodeDriver;
+  readonly #exchange: Exchange;
+  readonly #copies = new Map<string, { copy: RowCopy; reading: Promise<boolean> | null }>();
+
+  constructor(driver: NodeDriver, exchange: Exchange) {
+    this.#driver = driver;
+    this.#exchange = exchange;
+  }
+
+  /** @returns Null if the member does not answer. */
+  async read(
+    member: Member,
+    what: 'troubles' | 'findings',
+    missesJobs = false,
+  ): Promise<Reading | null> {
+    const key = `${what} ${instanceOf(member)}`;
+    const known = this.#copies.get(key) ?? { copy: new RowCopy(), reading: null };
+    this.#copies.delete(key);
+    this.#copies.set(key, known);
+    if (this.#copies.size > COPIES_MAX) this.#copies.delete(this.#copies.keys().next().value!);
+    const { copy } = known;
+    const question = { type: 'read', what, at: 0, isFirst: true, missesJobs, name: '' } as const;
+    const reading = (known.reading ??= this.#catchUp(member, question, copy).finally(
+      () => (known.reading = null),
+    ));
+    const isWhole = await waitFor<boolean>(this.#driver, { timeoutMs: WITHIN_MS }, (done, fail) => {
+      reading.then(done, fail);
+    });
+    return isWhole === false ? null : { rows: copy.soFar, isWhole: isWhole ?? false };
+  }
+
+  /** @returns Null if the member does not answer. */
+  async lookUp(member: Member, name: string): Promise<readonly Row[] | null> {
+    const question = { what: 'name', at: 0, isFirst: true, missesJobs: false, name } as const;
+    return (await this.#page(member, { type: 'read', ...question }))?.rows ?? null;
+  }
+
+  async #catchUp(member: Member, question: Question, copy: RowCopy): Promise<boolean> {
+    let starts = [copy.position];
+    for (let isFirst = true; ; isFirst = false) {
+      const pages = await Promise.all(
+        starts.map((at) => this.#page(member, { ...question, at, isFirst })),
+      );
+      for (const page of pages) if (page !== null) copy.take(page);
+      const first = pages[0] ?? null;
+      if (first === null) return false;
+      if (copy.isWhole) return true;
+      if (copy.position === starts[0]) return false;
+      // Rows differ in size, so the pages overlap a little. One behind a gap is asked for again.
+      const step = Math.ceil(0.8 * Math.min(...pages.map((page) => page?.rows.length || Infinity)));
+      const count = Math.max(1, Math.min(PAGES_AT_ONCE, (first.end - copy.position) / step));
+      starts = Array.from({ length: Math.ceil(count) }, (_, i) => copy.position + (i && i * step));
+      // A member answers only so many requests a second.
+      await untilStep(this.#driver, () => false, 2 * starts.length);
+    }
+  }
+
+  #page(member: Member, question: Question): Promise<RowPage | null> {
+    return new Promise((done) =>
+      this.#exchange.request(member, question, (page) =>
+        done(page?.boot === member.boot ? page : null),
+      ),
+    );
+  }
+}

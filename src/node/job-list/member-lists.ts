@@ -1,0 +1,149 @@
+import { hasList } from '../../common/job-list/messages.ts';
+import { RowCopy, type RowPage } from '../../common/job-list/row-log.ts';
+import { type Row, type RowKind, isTrouble, keyOf, rowOf } from '../../common/job-list/rows.ts';
+import { type Member, instanceOf, isRunning } from '../../common/member.ts';
+import { ROSTER_TAG } from '../../common/tags/reserved-tags.ts';
+import { rowsInTags } from '../../deprecated/job-tags.ts';
+import type { NodeDriver } from '../driver.ts';
+import type { Sender } from '../history/exchange.ts';
+
+/** How many lists are kept of processes that are not known to run. They may be cut off, or new. */
+const ASIDE_MAX = 64;
+
+/** How a job has lost its last candidate. With `died`, the whole process has gone. */
+export type Ending = 'stopped' | 'crashed' | 'died';
+
+export interface ListsListener {
+  onEnded(job: string, how: Ending, member: Member): void;
+  /** A job has got or lost a candidate. */
+  onChange(): void;
+}
+
+export interface MemberList {
+  /** Null while the process is not known to run. Only then do its jobs not count. */
+  member: Member | null;
+  readonly copy: RowCopy;
+  readonly jobs: Set<string>;
+  readonly troubles: Map<string, Row>;
+}
+
+export const says = ({ troubles }: MemberList, kind: RowKind, name: string): boolean =>
+  troubles.has(keyOf(rowOf(kind, name)));
+
+/** A voter's copies of the members' lists. */
+export class MemberLists {
+  readonly #driver: NodeDriver;
+  readonly #listener: ListsListener;
+  /** By name. */
+  readonly #running = new Map<string, MemberList>();
+  /** By instance, the oldest first. */
+  readonly #aside = new Map<string, MemberList>();
+  /** How many running members have each job. */
+  readonly #candidates = new Map<string, number>();
+
+  constructor(driver: NodeDriver, listener: ListsListener) {
+    this.#driver = driver;
+    this.#listener = listener;
+    driver.events.on('member', ({ member }) => this.#onMember(member));
+  }
+
+  get running(): Iterable<MemberList & { readonly member: Member }> {
+    return this.#running.values() as Iterable<MemberList & { readonly member: Member }>;
+  }
+
+  hasCandidate(job: string): boolean {
+    return this.#candidates.has(job);
+  }
+
+  /** @returns Where the next page must begin; null if this one may yet be dropped. */
+  take({ from: name, boot }: Sender, page: RowPage): number | null {
+    const list = this.#listOf({ name, boot });
+    const member = this.#driver.membership.members.get(name);
+    if (list.member === null && member?.boot === boot) this.#onMember(member);
+    list.copy.take(page);
+    return list.member === null ? null : list.copy.position;
+  }
+
+  #listOf(process: Pick<Member, 'name' | 'boot'>): MemberList {
+    const running = this.#running.get(process.name);
+    if (running?.member!.boot === process.boot) return running;
+    const list: MemberList = this.#aside.get(instanceOf(process)) ?? {
+      member: null,
+      copy: new RowCopy((row) => this.#onRow(list, row)),
+      jobs: new Set(),
+      troubles: new Map(),
+    };
+    this.#putAside(process, list);
+    return list;
+  }
+
+  #putAside(process: Pick<Member, 'name' | 'boot'>, list: MemberList): void {
+    this.#aside.set(instanceOf(process), list);
+    if (this.#aside.size > ASIDE_MAX) this.#aside.delete(this.#aside.keys().next().value!);
+  }
+
+  #onMember(member: Member): void {
+    const { name, state, tags } = member;
+    const before = this.#running.get(name);
+    if (before !== undefined && before.member!.boot !== member.boot) this.#end(before, 'died');
+    // An update without a version may be that of a newer node, passed on by one of 0.2.
+    if (member.version && !hasList(member) && (ROSTER_TAG in tags || this.#running.has(name)))
+      this.#listOf(member).copy.replace(rowsInTags(member));
+    const list = this.#running.get(name);
+    if (list === undefined) return isRunning(member) ? this.#begin(member) : undefined;
+    list.member = member;
+    if (isRunning(member)) return;
+    this.#end(list, state === 'left' && !says(list, 'dying', '') ? 'stopped' : 'died');
+    if (state === 'failed') this.#putAside(member, list);
+  }
+
+  #begin(member: Member): void {
+    const list = this.#aside.size === 0 ? undefined : this.#aside.get(instanceOf(member));
+    if (list === undefined) return;
+    this.#aside.delete(instanceOf(member));
+    this.#running.set(member.name, list);
+    list.member = member;
+    for (const job of list.jobs) this.#count(job, 1);
+    for (const row of list.troubles.values()) this.#onMark(member, row);
+  }
+
+  #end(list: MemberList, how: Ending): void {
+    const member = list.member!;
+    list.member = null;
+    this.#running.delete(member.name);
+    for (const job of list.jobs) this.#count(job, -1);
+    for (const { kind, name } of list.copy.soFar)
+      if (kind === 'job' && !this.hasCandidate(name)) this.#listener.onEnded(name, how, member);
+  }
+
+  #onRow(list: MemberList, row: Row): void {
+    const { member, jobs, troubles } = list;
+    const { kind, name, count } = row;
+    if (isTrouble(row)) {
+      if (count === 0) return void troubles.delete(keyOf(row));
+      troubles.set(keyOf(row), row);
+      if (member !== null) this.#onMark(member, row);
+    }
+    if (kind !== 'job' || jobs.has(name) === count > 0) return;
+    if (count > 0) jobs.add(name);
+    else jobs.delete(name);
+    if (member === null) return;
+    this.#count(name, count > 0 ? 1 : -1);
+    if (!this.hasCandidate(name))
+      this.#listener.onEnded(name, says(list, 'crashed', name) ? 'crashed' : 'stopped', member);
+  }
+
+  #onMark(member: Member, { kind, name }: Row): void {
+    if (kind === 'forgotten') this.#listener.onEnded(name, 'stopped', member);
+    // The job has come and gone before this voter had the list.
+    else if (kind === 'crashed' && !this.hasCandidate(name))
+      this.#listener.onEnded(name, 'crashed', member);
+  }
+
+  #count(job: string, change: number): void {
+    const count = (this.#candidates.get(job) ?? 0) + change;
+    if (count > 0) this.#candidates.set(job, count);
+    else this.#candidates.delete(job);
+    this.#listener.onChange();
+  }
+}

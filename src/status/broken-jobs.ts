@@ -1,0 +1,79 @@
+import type { Row } from '../common/job-list/rows.ts';
+import { CRASH_LOOP } from '../common/restarts.ts';
+import { commandLine } from '../common/text/shell.ts';
+import { byName } from '../common/text/words.ts';
+import type { Survey } from '../node/elections/survey.ts';
+import type { BrokenJob, CurrentWarning } from './cluster-status.ts';
+import { condition } from './conditions.ts';
+
+/** The rows of the jobs that do not work, one for each, by name. */
+export interface Broken {
+  readonly abandoned: readonly Row[];
+  readonly workers: readonly Row[];
+  readonly items: readonly Row[];
+  readonly crashing: readonly Row[];
+}
+
+export function brokenIn(rows: readonly Row[], { elections }: Survey): Broken {
+  const byElection = (kind: Row['kind']): [string, Row[]][] => {
+    const groups = new Map<string, Row[]>();
+    for (const row of rows)
+      if (row.kind === kind && groups.get(row.name)?.push(row) === undefined)
+        groups.set(row.name, [row]);
+    return [...groups].sort(([a], [b]) => (a < b ? -1 : 1));
+  };
+  const abandoned = byElection('abandoned')
+    .map(([, [row]]) => row!)
+    .filter(({ name, count }) => count >= CRASH_LOOP || !elections.get(name)?.leader);
+  // A job that has failed on a standby works, unless it has also failed on its leader.
+  const throwing = byElection('throws').flatMap(([name, all]) => {
+    const leader = elections.get(name)?.leader ?? null;
+    const row = all.find(({ node }) => node === (leader ?? node));
+    const failures = all.reduce((sum, { count }) => sum + count, 0);
+    // Release 0.6 tells neither the name nor the error.
+    return row?.detail && failures >= CRASH_LOOP ? [row] : [];
+  });
+  return {
+    abandoned,
+    workers: throwing.filter(({ distribution }) => distribution === ''),
+    items: throwing.filter(({ distribution }) => distribution !== ''),
+    crashing: rows.filter(({ kind }) => kind === 'crashing').sort((a, b) => byName(a.item, b.item)),
+  };
+}
+
+export const brokenJobsOf = ({ abandoned, workers, crashing, items }: Broken): BrokenJob[] =>
+  [...workers, ...abandoned, ...crashing, ...items].map(
+    ({ kind, name, node, item, distribution, detail }) => ({
+      name: distribution || name,
+      item: kind === 'crashing' || distribution !== '' ? item : null,
+      problem: kind === 'throws' ? 'failing' : 'crashed',
+      node,
+      error: kind === 'throws' ? detail : null,
+    }),
+  );
+
+export function ofFailingWorker(
+  { name, node, detail }: Row,
+  rows: readonly Row[],
+  { elections }: Survey,
+): CurrentWarning {
+  const { leader, candidates = 0 } = elections.get(name) ?? {};
+  const standby = rows.find(
+    (row) => row.kind === 'standby' && row.name === name && row.node !== node,
+  )?.node;
+  const repair = `the log of ${node} has the stack`;
+  return condition(
+    'job-failing',
+    `'${name}' keeps failing on ${node}: ${detail}`,
+    standby === undefined || leader !== node || candidates < 2
+      ? `repair the cause; ${repair}`
+      : `${standby} stands by, so run \`${commandLine('bellwether handover', [name, standby])}\` on ${node}; ${repair}`,
+  );
+}
+
+export const ofFailingItem = ({ distribution, item, node, detail }: Row): CurrentWarning =>
+  condition(
+    'item-failing',
+    `the item ${JSON.stringify(item)} of '${distribution}' keeps failing on ${node}: ${detail}`,
+    'repair the cause, or take the item off the list',
+  );
