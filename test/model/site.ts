@@ -1,0 +1,119 @@
+import { createTestCluster } from '../../sim/testing/index.ts';
+import { agentNodeOf } from '../../src/admin/agent-node.ts';
+import { runControl } from '../../src/admin/commands/control.ts';
+import { silentLogger } from '../../src/common/logger.ts';
+
+const numbered = (count: number, nameOf: (number: string) => string) =>
+  Array.from({ length: count }, (_, i) => nameOf(String(i).padStart(3, '0')));
+
+export const MACHINES = ['hall-a', 'hall-b', 'hall-c', 'hall-d', 'hall-e'];
+export const WORKERS = numbered(30, (n) => `publish-the-outbox-of-production-line-${n}`);
+export const SCHEDULES = numbered(200, (n) => `send-the-invoices-of-business-customer-${n}`);
+export const ITEMS = numbered(
+  200,
+  (n) => `modbus://north-building.plant.example/floor-2/energy-meter-${n}`,
+);
+/** These run every minute, and the others at night. */
+export const FREQUENT = SCHEDULES.slice(0, 3);
+/** Only the last machine has these. */
+const LOCAL = [...WORKERS.slice(-6), ...SCHEDULES.slice(-12)];
+
+/** Five machines, whose jobs themselves note what works. */
+export class Site {
+  readonly cluster = createTestCluster({
+    voters: MACHINES,
+    stateDir: 'state',
+    now: '2026-03-02T12:00:10Z',
+    logger: silentLogger,
+  });
+  /** The machine on which each worker and item is at work. */
+  readonly working = new Map<string, string>();
+  /** Machines on which no worker can start, devices that do not answer, and schedules that throw. */
+  readonly broken = new Set<string>();
+  /** What each job has ever thrown. */
+  readonly errors = new Map<string, string>();
+  readonly repeatedRuns: string[] = [];
+  readonly #finishedRuns = new Set<string>();
+  readonly #lastRunFailed = new Set<string>();
+  readonly #interrupts = new Map<string, () => void>();
+  readonly #options;
+
+  constructor(options: { tagBytes: number; onError?: 'retry' }) {
+    this.#options = options;
+    for (const node of this.cluster.nodes) this.#program(node);
+  }
+
+  get up(): string[] {
+    return this.cluster.nodes.map(({ name }) => name).sort();
+  }
+
+  /** The truth. */
+  get notWorking(): string[] {
+    const isLocalDown = !this.up.includes(MACHINES.at(-1)!);
+    return [
+      ...[...WORKERS, ...ITEMS].filter((job) => !this.working.has(job)),
+      ...SCHEDULES.filter(
+        (job) => this.#lastRunFailed.has(job) || (isLocalDown && LOCAL.includes(job)),
+      ),
+    ].sort();
+  }
+
+  break(what: string): void {
+    this.broken.add(what);
+    this.#interrupts.get(what)?.();
+  }
+
+  async start(machine: string): Promise<void> {
+    this.#program(await this.cluster.restart(machine));
+  }
+
+  command(machine: string, line: string) {
+    const node = this.cluster.node(machine);
+    const leading = { get: (name) => node.leaseOf(name) ?? undefined };
+    return this.cluster.until(runControl({ ...agentNodeOf(node), leading }, line));
+  }
+
+  #program(node): void {
+    const { tagBytes, onError } = this.#options;
+    const index = MACHINES.indexOf(node.name);
+    const has = (job: string, isShared: boolean) => (LOCAL.includes(job) ? index === 4 : isShared);
+    node.setTags({ rack: 'r'.repeat(tagBytes / 2), owner: 'o'.repeat(tagBytes / 2) });
+    for (const [i, job] of WORKERS.entries())
+      if (has(job, (i + index) % 5 < 2 + (i % 2)))
+        void node.lead(job, ({ signal }) => this.#work(job, node.name, node.name, signal));
+    for (const [i, job] of SCHEDULES.entries())
+      if (has(job, true))
+        void node.schedule(job, FREQUENT.includes(job) ? '* * * * *' : `${i % 4} 3 * * *`, (run) =>
+          this.#run(job, run),
+        );
+    const read = (item, { signal }) => this.#work(item, node.name, item, signal);
+    void node.distribute('energy-meters', ITEMS, read, onError && { onError });
+  }
+
+  async #work(job: string, machine: string, needs: string, signal: AbortSignal): Promise<void> {
+    if (!this.broken.has(needs)) {
+      this.working.set(job, machine);
+      await new Promise<void>((end) => {
+        signal.addEventListener('abort', () => end());
+        this.#interrupts.set(job, end);
+      });
+      this.working.delete(job);
+    }
+    if (!signal.aborted)
+      this.#fail(job, needs === job ? 'the meter does not answer' : 'no password');
+  }
+
+  #run(job: string, { due }): void {
+    this.#lastRunFailed.add(job);
+    if (this.broken.has(job)) this.#fail(job, 'the mail server is down');
+    this.#lastRunFailed.delete(job);
+    const run = `${job} ${due.toISOString()}`;
+    if (this.#finishedRuns.has(run)) this.repeatedRuns.push(run);
+    this.#finishedRuns.add(run);
+  }
+
+  #fail(job: string, message: string): never {
+    this.errors.set(job, message);
+    throw new Error(message);
+  }
+}
