@@ -664,8 +664,14 @@ export class LocalNode implements NodePort {
 
   voterClocks(): VoterClocks {
     const { election } = this.driver;
-    const readings = election.voterClocks(this.runtime.now());
-    return { voters: election.configuration.voters, readings, hasQuorum: this.hasQuorum() };
+    const now = this.runtime.now();
+    const [readings, current] = [election.voterClocks(now), election.voterClocks(now, true)];
+    return {
+      voters: election.configuration.voters,
+      readings,
+      current,
+      hasQuorum: this.hasQuorum(),
+    };
   }
 
   changeVoters(change: VotersChange, signal: AbortSignal | undefined): Promise<VotersChanged> {

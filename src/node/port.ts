@@ -44,6 +44,8 @@ export interface VoterClocks {
   readonly voters: readonly string[];
   /** Has each voter that has ever reported its clock. */
   readonly readings: ReadonlyMap<string, number>;
+  /** Those of them that were taken since this host's wall clock was last set. */
+  readonly current: ReadonlyMap<string, number>;
   readonly hasQuorum: boolean;
 }
 

@@ -38,3 +38,20 @@ it('a clock that is wrong after a sleep is still reported', async () => {
   await sleep();
   expect([...wrong]).toEqual(['c']);
 });
+
+it.each([[[]], [['c']]])(
+  'no clock is wrong when all are set at once, with the dead voters %j',
+  async (dead) => {
+    const { world, wrong } = await scheduled();
+    for (const name of dead) world.kill(name);
+    for (let i = 0; i < 20; i += 1) {
+      for (const machine of world.running) machine.moveWallClock(3_600_000);
+      for (const { node } of world.running) node.explain('job');
+      await world.run(211 * i);
+    }
+    expect([...wrong]).toEqual([]);
+    world.machine('a').moveWallClock(3_600_000);
+    await world.run(15_000);
+    expect([...wrong]).toEqual(['a']);
+  },
+);

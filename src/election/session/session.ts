@@ -20,6 +20,10 @@ import { IdlePolling } from './idle-polling.ts';
 
 /** A reading of a voter's clock may fall this far behind. Clocks count as wrong from a minute. */
 const SLEPT_MAX_US = 10_000_000;
+/** A wall clock that gains or loses this much between two reports was set. */
+const STEP_MS = 10_000;
+/** Reports that arrive this soon after such a step may have been sent before it. */
+const IN_FLIGHT_US = 1_000_000;
 
 /** Grows while the host is suspended, and when its wall clock steps forward. */
 const sleptUs = ({ leaderUs, elapsedUs }: Now): number => leaderUs - elapsedUs;
@@ -72,6 +76,10 @@ export class Session {
   #wallAheadMs: number | null = null;
   /** What `sleptUs` was when the voter last reported its clock. */
   #sleptUs = 0;
+  /** This host's wall clock minus its monotonic one, at that report. */
+  #ownAheadMs: number | null = null;
+  /** When a report first followed a step of this host's wall clock; null once that has settled. */
+  #steppedUs: number | null = null;
 
   constructor(options: Options) {
     this.#options = options;
@@ -168,6 +176,17 @@ export class Session {
   wallMs(now: Now): number | null {
     if (this.#wallAheadMs === null || sleptUs(now) - this.#sleptUs > SLEPT_MAX_US) return null;
     return this.#wallAheadMs + ms(now.elapsedUs);
+  }
+
+  /** Whether `wallMs` may predate a step of this host's clock, which the voter may have made too. */
+  isClockOutdated(now: Now): boolean {
+    return this.#steppedUs !== null || this.#hasStepped(now);
+  }
+
+  #hasStepped({ wallMs, elapsedUs }: Now): boolean {
+    return (
+      this.#ownAheadMs !== null && Math.abs(wallMs - ms(elapsedUs) - this.#ownAheadMs) > STEP_MS
+    );
   }
 
   /** Makes the next `flush` send the voter the present state of `name`. */
@@ -298,6 +317,9 @@ export class Session {
     // Counted from now, so the result is never ahead of the voter's clock.
     this.#wallAheadMs = wallMs === 0 ? null : wallMs - ms(now.elapsedUs);
     this.#sleptUs = sleptUs(now);
+    if (this.#hasStepped(now)) this.#steppedUs = now.elapsedUs;
+    else if (now.elapsedUs - (this.#steppedUs ?? 0) > IN_FLIGHT_US) this.#steppedUs = null;
+    this.#ownAheadMs = now.wallMs - ms(now.elapsedUs);
   }
 
   /**

@@ -168,11 +168,12 @@ export class Sessions implements VoterSessions {
   }
 
   /** The wall clock of each voter that has sent one, carried forward to now. */
-  clocks(now: Now): ReadonlyMap<string, number> {
+  clocks(now: Now, onlyCurrent = false): ReadonlyMap<string, number> {
     const clocks = new Map<string, number>();
     for (const [voter, session] of this.#sessions) {
       const wallMs = session.wallMs(now);
-      if (wallMs !== null) clocks.set(voter, wallMs);
+      if (wallMs !== null && !(onlyCurrent && session.isClockOutdated(now)))
+        clocks.set(voter, wallMs);
     }
     return clocks;
   }

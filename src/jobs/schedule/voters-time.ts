@@ -38,9 +38,13 @@ export function votersTime({ voters, readings, hasQuorum, clockless, ownMs }: Cl
 export function checkedTime(port: NodePort): ClusterTime {
   const clocks = clocksOf(port);
   const time = votersTime(clocks);
-  if (time.nowMs === null) return time;
-  for (const [member, wallMs] of new Map(clocks.readings).set(port.settings.name, clocks.ownMs)) {
-    const offsetMs = Math.round(wallMs - time.nowMs);
+  // When all clocks are set at once, a reading from before that would make a right one look wrong.
+  const { current, readings } = clocks;
+  const { nowMs } =
+    current.size === readings.size ? time : votersTime({ ...clocks, readings: current });
+  if (nowMs === null) return time;
+  for (const [member, wallMs] of new Map(current).set(port.settings.name, clocks.ownMs)) {
+    const offsetMs = Math.round(wallMs - nowMs);
     // A clock that stays near the limit is not reported again and again.
     if (Math.abs(offsetMs) < AGREEMENT_MS / 2) port.events.clearWarning('clock-wrong', { member });
     if (Math.abs(offsetMs) >= AGREEMENT_MS) port.events.warn('clock-wrong', { member, offsetMs });
