@@ -46,7 +46,7 @@ const HEAVY = [
   'test/common/address.test.ts',
   'test/election/{records-property,takeover}.test.ts',
   'test/guest/{blocked,user-code}.test.ts',
-  'test/history/notebook.test.ts',
+  'test/history/{night,notebook}.test.ts',
   'test/jobs/{bad-items,control-calls,controls,crashing-items,distribute,items-placement}.test.ts',
   'test/jobs/{locate,remove-schedule,schedule,schedule-steps,with-lock}.test.ts',
   'test/leadership/{campaigns,cordon,health,lease-record,order,pacer,sick-disks}.test.ts',

@@ -670,7 +670,7 @@ export class ClusterNode implements AsyncDisposable {
 
   /**
    * Lists past runs, changes of leaders with their reasons, and members that came and went.
-   * It asks all members, and needs no quorum.
+   * It asks all members, and needs no quorum. A long answer is folded, unless `all` is set.
    *
    * @throws BellwetherError `ERR_OPTIONS`, also for a name that no member knows; `ERR_CLOSED`; the
    * reason of `options.signal`.

@@ -43,7 +43,10 @@ interface Wanted extends ClientFlags {
  *
  * @param reads Whether the command only reads views. Then the agent may be on another machine.
  */
-export function clientCommand(name: string, { reads = false } = {}): Command {
+export function clientCommand(
+  name: string,
+  { reads = false, json = 'one JSON object per line' } = {},
+): Command {
   const command = new Command(name)
     .option('--name <NAME>', "the agent's name, if several run on this machine")
     .addOption(
@@ -57,7 +60,7 @@ export function clientCommand(name: string, { reads = false } = {}): Command {
     'the address that the agent was given with --http; also works from other machines',
   ).conflicts(['name', 'socket']);
   command.addOption(reads ? http : http.hideHelp().argParser(refusePort));
-  return command.option('--json', 'one JSON object per line');
+  return command.option('--json', json);
 }
 
 /** Any local user can reach the port, so it takes no commands. */

@@ -141,18 +141,23 @@ export const PAGES: Readonly<Record<string, HelpPage>> = {
   'bellwether history': {
     examples: [
       'bellwether history --since 12h',
+      'bellwether history --trouble --since yesterday --until 06:30',
       'bellwether history invoices --json',
       '# needs no agent anywhere',
       'bellwether history --join app-1 --key-file cluster.key',
     ],
     common: {
-      '--since': 'how long ago, such as 12h, or a time with its zone',
-      '--limit': 'show this many of the newest entries',
+      '--since': 'how long ago, such as 12h, or a time, such as yesterday',
+      '--until': 'the end of the period',
+      '--node': 'only what happened on this node',
+      '--trouble': 'only what went wrong',
+      '--all': 'do not fold a long answer',
+      '--limit': 'show at most this many entries',
       '--http': 'ask the agent with this --http, on any machine',
       ...VISIT_FLAGS,
     },
     notes: [
-      'Asks all members, and needs no quorum. Times are in UTC. Locks and single items have no entries.',
+      'Asks all members, and needs no quorum. A time without a zone is local. A terminal shows local time, and a pipe gets UTC. Locks have no entries.',
       'Exit code 0, also if some members did not answer; 2 if nobody could be asked or nobody knows the name.',
     ],
   },

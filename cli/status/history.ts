@@ -1,87 +1,78 @@
+import { isatty } from 'node:tty';
 import { type Command, InvalidArgumentError } from 'commander';
 import { isObject } from '../../src/admin/ask-agent.ts';
-import { listed } from '../../src/common/text/words.ts';
-import type { History } from '../../src/history/entries.ts';
+import type { History, HistoryOptions } from '../../src/history/entries.ts';
 import { checkElectionName } from '../../src/options/election-options.ts';
-import {
-  HISTORY_LIMIT,
-  HISTORY_LIMIT_MAX,
-  SINCE_RULE,
-  sinceMsOf,
-} from '../../src/status/history.ts';
+import { HISTORY_LIMIT, HISTORY_LIMIT_MAX } from '../../src/status/history.ts';
+import { SINCE_RULE, UNTIL_RULE, agoMsOf, typedTimeMs } from '../../src/status/typed-time.ts';
 import { AgentClient, type ClientFlags, clientCommand } from '../client/agent-client.ts';
-import { print, rowsOf } from '../client/client.ts';
+import { print } from '../client/client.ts';
 import { writeLine } from '../common/output.ts';
-import { timeOf } from './status-text.ts';
+import { historyLines } from './history-text.ts';
 import { type VisitFlags, addVisitOptions, wantsVisit } from './visit-flags.ts';
 
-interface HistoryFlags extends ClientFlags, VisitFlags {
-  readonly since?: string;
-  readonly limit?: number;
-}
-
-interface Asked {
-  readonly name?: string;
-  readonly since?: string;
-  readonly limit: number;
-}
+type Asked = Omit<HistoryOptions, 'signal'>;
+type HistoryFlags = ClientFlags & VisitFlags & Omit<Asked, 'name'>;
 
 /** The agent waits for slow members for 20 s. */
 const TIMEOUT_MS = 30_000;
 /** The default with `--since` is higher, so that the answer covers the whole period. */
 const SINCE_LIMIT = 1_000;
-const MISSING_NAMED = 10;
 
 export function historyCommand(): Command {
-  return addVisitOptions(clientCommand('history', { reads: true }))
+  return addVisitOptions(
+    clientCommand('history', { reads: true, json: 'the whole answer as one JSON object' }),
+  )
     .argument('[NAME]', 'only this election, schedule or distribution')
-    .option('--since <TIME>', 'how long ago, such as 12h, or a time with its zone', sinceOf)
+    .option(
+      '--since <TIME>',
+      'how long ago, such as 12h, or a time, such as yesterday or 06:30',
+      (text) => timeOf(text, SINCE_RULE, Date.now()),
+    )
+    .option('--until <TIME>', 'the end of the period, in the same forms', (text) =>
+      timeOf(text, UNTIL_RULE, Infinity),
+    )
+    .option('--node <NODE>', 'only what happened on this node')
+    .option('--trouble', 'only what went wrong')
+    .option('--all', 'do not fold a long answer')
     .option(
       '--limit <N>',
-      `show this many of the newest entries (default: ${HISTORY_LIMIT}; ${SINCE_LIMIT} with --since)`,
+      `show at most this many entries (default: ${HISTORY_LIMIT}; ${SINCE_LIMIT} with --since)`,
       limitOf,
     )
     .action(async (name: string | undefined, flags: HistoryFlags) => {
       if (name !== undefined) checkElectionName(name);
-      const { since, limit = since === undefined ? HISTORY_LIMIT : SINCE_LIMIT } = flags;
-      const asked = { ...(name && { name }), ...(since && { since }), limit };
+      const { since, until, node, trouble, all } = flags;
+      const limit = flags.limit ?? (since === undefined ? undefined : SINCE_LIMIT);
+      const given = Object.entries({ name, since, until, node, trouble, all, limit });
+      const asked: Asked = Object.fromEntries(given.filter(([, value]) => value !== undefined));
       const history = wantsVisit(flags)
-        ? await (await import('./visit.ts')).visit(flags, (node) => node.history(asked))
+        ? await (await import('./visit.ts')).visit(flags, (visitor) => visitor.history(asked))
         : await askAgent(flags, asked);
       if (flags.json === true) writeLine(history);
-      else for (const line of historyLines(history, asked)) print(line);
+      else for (const line of historyLines(history, asked, isatty(1))) print(line);
     });
 }
 
 async function askAgent(flags: ClientFlags, asked: Asked): Promise<History> {
-  const query = new URLSearchParams({ ...asked, limit: String(asked.limit) });
+  const query = new URLSearchParams(
+    Object.entries(asked).map(([key, value]): [string, string] => [key, String(value)]),
+  );
   const agent = await AgentClient.find(flags);
   const history = await agent.view<History>(`/history?${String(query)}`, isHistory, TIMEOUT_MS);
-  return { ...history, entries: history.entries.map((one) => ({ ...one, at: new Date(one.at) })) };
+  const entries = history.entries.map((one) => ({ ...one, at: new Date(one.at) }));
+  // An agent of 0.6 does not say whether it has cut its answer.
+  const { isCut = entries.length >= (asked.limit ?? HISTORY_LIMIT) } = history as Partial<History>;
+  return { ...history, entries, isCut };
 }
 
-export function historyLines({ entries, missing }: History, asked: Asked): string[] {
-  const { name, since, limit } = asked;
-  const rows = entries.map((one) => [timeOf(one.at.getTime()), one.name ?? '', one.node, one.text]);
-  const lines =
-    rows.length > 0
-      ? [...rowsOf(rows)]
-      : [`Nothing is recorded${name ? ` of '${name}'` : ''}${since ? ' in that time' : ''}.`];
-  const more = limit < HISTORY_LIMIT_MAX ? '; --limit shows more' : '';
-  if (rows.length >= limit) lines.push(`These are only the newest ${limit}${more}.`);
-  if (missing.length === 0) return lines;
-  const rest = missing.length - MISSING_NAMED;
-  const who = listed(rest > 0 ? [...missing.slice(0, MISSING_NAMED), `${rest} more`] : missing);
-  const whose = missing.length === 1 ? 'its' : 'their';
-  return [
-    ...lines,
-    `${who} did not answer (down, cut off, slow or older than 0.6), so ${whose} own runs may be missing.`,
-  ];
-}
-
-function sinceOf(text: string): string {
-  if (sinceMsOf(text, Date.now()) === null) throw new InvalidArgumentError(`It ${SINCE_RULE}.`);
-  return text;
+/** Rewrites a time so that an agent in another zone, or of 0.6, reads it as the user meant it. */
+function timeOf(text: string, rule: string, latestMs: number): string {
+  const agoMs = agoMsOf(text);
+  if (agoMs !== null) return `${Math.round(Math.min(agoMs, Date.now()))}ms`;
+  const atMs = typedTimeMs(text, Date.now());
+  if (atMs === null || atMs > latestMs) throw new InvalidArgumentError(`It ${rule}.`);
+  return new Date(atMs).toISOString();
 }
 
 function limitOf(text: string): number {

@@ -4,9 +4,20 @@ import type { RunEvent } from '../node/events/types.ts';
 export interface HistoryOptions {
   /** An election, a schedule or a distribution. Default: all, and what concerns the members. */
   readonly name?: string;
-  /** A date, Unix milliseconds, a time with its zone, or how long ago, such as `'12h'`. */
+  /** A date, Unix milliseconds, or a text such as `'12h'`, `'yesterday'` or `'2026-03-02 23:30'`. */
   readonly since?: Date | number | string;
-  /** Keeps so many of the newest entries, but at most 2,000. Default: 100. */
+  /** The end of the period, in the same forms. */
+  readonly until?: Date | number | string;
+  /** Only what happened on this node, and the leases that moved away from it. */
+  readonly node?: string;
+  /** Only what went wrong. */
+  readonly trouble?: boolean;
+  /** Does not fold a long answer. */
+  readonly all?: boolean;
+  /**
+   * Maximum entries, up to 2,000. Default: 100. Routine is dropped before trouble, but `all`, or
+   * `name` together with `limit`, keeps the newest.
+   */
   readonly limit?: number;
   readonly signal?: AbortSignal;
 }
@@ -16,6 +27,12 @@ export interface History {
   readonly entries: readonly HistoryEntry[];
   /** The members that did not answer, also those whose release keeps no history. */
   readonly missing: readonly string[];
+  /** Entries were left out, because of `limit` or because there were too many to read. */
+  readonly isCut: boolean;
+  /** Some entries stand for others, which the option `all` shows. */
+  readonly isFolded: boolean;
+  /** A member had no room for some notes up to this time, so counts may be too low. */
+  readonly gapsUntil: Date | null;
 }
 
 /**
@@ -42,15 +59,19 @@ export type ChangeReason =
 interface Entry<Kind> {
   /** By the clock of the node that noted it. For a run, this is its end. */
   readonly at: Date;
+  /** Earlier than `at` if the entry stands for something that happened several times. */
+  readonly firstAt: Date;
+  /** Whether something went wrong. */
+  readonly isTrouble: boolean;
   readonly kind: Kind;
   readonly node: string;
   /** A sentence about `node`. Its wording may change between versions. */
   readonly text: string;
 }
 
-export interface RunEntry extends Entry<'run'>, Omit<RunEvent, 'election' | 'through'> {
+export interface RunEntry extends Entry<'run'>, Omit<RunEvent, 'election'> {
   readonly name: string;
-  /** More than 1 if the entry also stands for equal runs just before it. */
+  /** More than 1 if the entry also stands for earlier runs. A range with `through` counts as one. */
   readonly count: number;
 }
 
@@ -82,10 +103,16 @@ export interface ExitEntry extends Entry<'exit'> {
 
 /** `docs/guides/history.md` lists the reasons of each kind. Later releases may add kinds. */
 export interface OtherEntry extends Entry<
-  'member' | 'quorum' | 'voters' | 'cordon' | 'pause' | 'share' | 'warning'
+  'member' | 'quorum' | 'voters' | 'cordon' | 'pause' | 'share' | 'warning' | 'summary'
 > {
   readonly name: string | null;
   readonly reason: string | null;
+  /** On a warning: the item of the distribution `name` that it is about. */
+  readonly item?: string | null;
+  /** On a warning: what the job threw. */
+  readonly error?: string | null;
+  /** On a warning or a summary: for how many events it stands. */
+  readonly count?: number;
 }
 
 export type HistoryEntry = RunEntry | LeaderEntry | LostEntry | ExitEntry | OtherEntry;

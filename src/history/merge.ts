@@ -1,6 +1,7 @@
 import type { Findings } from './findings.ts';
 import { groups } from './lists.ts';
 import { type HistoryNote, attemptKey, canRepeat, rowOf, tenureKey } from './note.ts';
+import { isBulk } from './trouble.ts';
 
 /** Nodes that say the same within this time speak of one event. */
 const SAME_EVENT_MS = 10_000;
@@ -13,6 +14,13 @@ export interface Told {
   /** How many equal notes it stands for, and how long before it they began. */
   readonly count: number;
   readonly rowMs: number;
+  /** From folding: a text in place of the note's own, and what the folded entries add to it. */
+  readonly text?: string;
+  readonly remarks?: readonly string[];
+  /** It is the end of a process, and also stands for the start of the next. */
+  readonly isRestart?: boolean;
+  /** Some of the earlier skips that it counts are ranges. */
+  readonly hasRanges?: boolean;
 }
 
 /**
@@ -21,7 +29,7 @@ export interface Told {
  * @param answered The boot of each member that has answered.
  */
 export function inOrder(
-  { notes, sinceMs }: Findings,
+  { notes, sinceMs, bulkSinceMs }: Findings,
   answered: Map<string, number>,
 ): HistoryNote[] {
   const all = [...notes.values()];
@@ -32,8 +40,10 @@ export function inOrder(
   const hasEnded = ({ outcome, dueMs }: HistoryNote): boolean =>
     (outcome === 'done' || outcome === 'failed') && inferred.has(dueMs);
   const ended = new Set(all.filter(hasEnded).map(attemptKey));
+  const isInTime = (note: HistoryNote): boolean =>
+    note.atMs >= (isBulk(note) ? bulkSinceMs : sinceMs);
   const believed = all.filter((note) => {
-    if (note.atMs < sinceMs && note.kind !== 'lost') return false;
+    if (!isInTime(note) && note.kind !== 'lost') return false;
     if (note.isOwn) return true;
     // A witness may hear of a leader late. That process would have told if it had begun by then.
     if (note.kind === 'leader') return answered.get(note.node) !== note.id;
@@ -48,7 +58,7 @@ export function inOrder(
       ofOne.sort((a, b) => a.term - b.term || stageOf(a) - stageOf(b)),
       notes,
       removals.filter(({ name }) => name === ofOne[0]!.name),
-    ).filter(({ atMs }) => atMs >= sinceMs),
+    ).filter(isInTime),
   );
   // A note that is late, or has a fast clock, moves up to the first one that must follow it.
   const places = byTerm.flatMap((ofOne) => {

@@ -1,11 +1,11 @@
 import { MessageTable, type ValuesOf, field, nested } from '../common/wire/message-table.ts';
 import * as wire from '../common/wire/wire-types.ts';
-import { NOTE, type HistoryNote, compact, whole } from './note.ts';
+import { END_OF_TIME, NOTE, type HistoryNote, compact, whole } from './note.ts';
 
 export const HISTORY_KIND = 17;
 
 /** Room for the envelope, the head with the longest name, and the fields beside the notes. */
-const FRAME_BYTES = 112;
+const FRAME_BYTES = 121;
 const LIST_HEAD_BYTES = 3;
 
 const asList = nested(NOTE, 'note');
@@ -21,12 +21,21 @@ const tables = {
     sinceMs: field(whole, 'only notes from this time on'),
     beforeMs: field(whole, 'from the last page'),
     beforeSerial: field(whole, 'from the last page'),
+    bulkSinceMs: field(
+      wire.optional(whole, 0),
+      'routine runs, moves and shares only from this time on',
+    ),
+    untilMs: field(
+      wire.optional(whole, END_OF_TIME),
+      'only notes whose row had begun by this time',
+    ),
   }),
   page: new MessageTable('Answers `ask`.', {
     notes: field(notes, 'as many as fit'),
     isKnown: field(wire.flag, 'the sender has a job or a note with that name'),
     beforeMs: field(whole, 'where the next page begins'),
     beforeSerial: field(whole, 'the same among notes of one millisecond; 0 on the last page'),
+    gapsUntilMs: field(wire.optional(whole, 0), 'the time of the newest note that found no room'),
   }),
   keep: new MessageTable('Hands over copies of notes.', {
     notes: field(notes, 'as many as fit'),

@@ -41,6 +41,7 @@ export const NOTE = new MessageTable('One thing that a node did or saw.', {
   isManual: field(wire.optional(wire.flag, false), 'the run was asked for'),
   repeats: field(number, 'how many equal notes came before it in a row'),
   rowMs: field(number, 'how long before it that row began'),
+  item: field(wire.optional(text, ''), 'the item that a warning is about'),
 });
 
 /** A note never changes. Several nodes may have notes of one event. */
@@ -69,6 +70,7 @@ export const compact = (note: HistoryNote): HistoryNote => ({
   isManual: note.isManual,
   repeats: note.repeats,
   rowMs: note.rowMs,
+  item: note.item,
 });
 
 /** A template would stay in memory as a tree of its parts. */
@@ -83,10 +85,21 @@ export const memberKey = ({ node, id, term }: HistoryNote, reason: string): stri
 export const attemptKey = ({ name, term, dueMs, attempt }: HistoryNote): string =>
   key('run', name, term, dueMs, attempt);
 
+/** The kind and the key of the note that says up to which time others were dropped. */
+export const GAP = 'gap';
+
+export const gapNote = (atMs: number): HistoryNote =>
+  compact(NOTE.read([atMs, GAP, GAP, false, 0], 0, {}));
+
+/** The item, the job or else the node that a note is about. */
+export const ownerOf = ({ name, item, node }: HistoryNote): string =>
+  item === '' ? name || node : key(name, item);
+
 /** The same for all notes of one event. */
 export function keyOf(note: HistoryNote): string {
   const { kind, name, term, reason } = note;
   if (kind === 'leader' || kind === 'lost') return tenureKey(kind, name, term);
+  if (kind === GAP) return GAP;
   if (kind === 'member') return memberKey(note, reason);
   if (kind === 'voters') return key(kind, term, note.id, note.detail);
   if (note.outcome === 'interrupted' && reason === '') return attemptKey(note);
@@ -96,12 +109,22 @@ export function keyOf(note: HistoryNote): string {
 /** Whether equal notes of this kind form rows. */
 export const canRepeat = ({ kind }: HistoryNote): boolean => kind === 'run' || kind === 'warning';
 
-/** The same for all notes of a row. */
-export const rowOf = ({ node, name, outcome, reason, atMs, rowMs }: HistoryNote): string =>
-  key(node, name, outcome, reason, atMs - rowMs);
+/** The same for all notes of a row. Single skips and a range, which has a detail, begin together. */
+export const rowOf = ({
+  node,
+  name,
+  item,
+  outcome,
+  reason,
+  detail,
+  atMs,
+  rowMs,
+}: HistoryNote): string =>
+  key(node, name, outcome, reason, atMs - rowMs, Number(detail === ''), item);
 
 /** Whether `note` tells an event better than `other`. Of two equally good ones, the first does. */
 export function isBetter(note: HistoryNote, other: HistoryNote): boolean {
+  if (note.kind === GAP) return note.atMs > other.atMs;
   return (weightOf(note) - weightOf(other) || other.atMs - note.atMs) > 0;
 }
 

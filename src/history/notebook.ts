@@ -1,6 +1,17 @@
 import { groups, inTurns } from './lists.ts';
 import { type Body, pageRoom } from './messages.ts';
-import { type HistoryNote, canRepeat, compact, isBetter, keyOf, rowOf } from './note.ts';
+import {
+  GAP,
+  type HistoryNote,
+  canRepeat,
+  compact,
+  gapNote,
+  isBetter,
+  keyOf,
+  ownerOf,
+  rowOf,
+} from './note.ts';
+import { isBulk, isJobTrouble } from './trouble.ts';
 
 /** The most that all notes may cost, and what is left of that when room has been made. */
 export const COST_MAX = 900_000;
@@ -13,12 +24,23 @@ const ROW_GAP_MS = 1_800_000;
 const STALE_MS = 35 * 86_400_000;
 /** Why a leader stopped is noted a drain before the entry of its successor, which needs it. */
 const REASON_AHEAD_MS = 600_000;
+/** The room in which the last trouble of each job and item comes before all other notes. */
+const TROUBLE_COST = 500_000;
 
 /** At least the note's bytes on the heap, and twice those in the file. */
-const costOf = ({ kind, node, name, reason, previous, outcome, detail }: HistoryNote): number =>
+const costOf = ({
+  kind,
+  node,
+  name,
+  reason,
+  previous,
+  outcome,
+  detail,
+  item,
+}: HistoryNote): number =>
   600 +
   4 * (kind.length + node.length + name.length + reason.length + previous.length + outcome.length) +
-  6 * detail.length;
+  6 * (detail.length + item.length);
 
 interface Kept {
   readonly note: HistoryNote;
@@ -38,8 +60,8 @@ interface Row {
 }
 
 const isFolded = (one: Kept): boolean => one.row !== null && one.row.kept.at(-1) !== one;
-const subjectOf = ({ kind, name, reason, outcome }: HistoryNote): string =>
-  kind === 'run' ? name : `${name} ${reason} ${outcome}`;
+const subjectOf = ({ kind, name, reason, outcome, item }: HistoryNote): string =>
+  kind === 'run' ? name : `${name} ${reason} ${outcome} ${item}`;
 
 /** The notes that one node keeps, its own and copies, in bounded memory. */
 export class Notebook {
@@ -93,6 +115,16 @@ export class Notebook {
     this.#add(note, null);
   }
 
+  /** The time of the newest note that found no room; 0 if all did. */
+  get gapsUntilMs(): number {
+    return this.get(GAP)?.atMs ?? 0;
+  }
+
+  /** Records that a note was dropped. That is a note itself, so it is stored and handed on. */
+  markGap(atMs: number): void {
+    if (atMs > this.gapsUntilMs) this.add(gapNote(atMs));
+  }
+
   #add(note: HistoryNote, knownRow: Row | null): Kept | null {
     const key = keyOf(note);
     const known = this.#byKey.get(key);
@@ -116,8 +148,11 @@ export class Notebook {
   }
 
   /** Without a name, the last note of each row stands for all of it. */
-  page(ask: Body<'ask'>, packetBudget: number): Omit<Body<'page'>, 'type' | 'isKnown'> {
-    const { name, only, sinceMs } = ask;
+  page(
+    ask: Body<'ask'>,
+    packetBudget: number,
+  ): Omit<Body<'page'>, 'type' | 'isKnown' | 'gapsUntilMs'> {
+    const { name, only, sinceMs, bulkSinceMs, untilMs } = ask;
     const fits = pageRoom(packetBudget);
     const notes: HistoryNote[] = [];
     for (let i = this.#placeOf(ask.beforeMs, ask.beforeSerial) - 1; i >= 0; i -= 1) {
@@ -125,7 +160,10 @@ export class Notebook {
       const { note } = one;
       if (note.atMs < sinceMs - REASON_AHEAD_MS) break;
       if (note.atMs < sinceMs && note.kind !== 'lost') continue;
-      if (name === '' ? isFolded(one) : note.name !== name) continue;
+      if (note.atMs < bulkSinceMs - REASON_AHEAD_MS && isBulk(note)) continue;
+      if (note.kind === GAP || note.atMs - note.rowMs > untilMs) continue;
+      const isCovered = isFolded(one) && one.row!.kept.at(-1)!.note.atMs <= untilMs;
+      if (name === '' ? isCovered : note.name !== name) continue;
       if (only !== '' && note.kind !== only) continue;
       if (!fits(note)) return { notes, beforeMs: note.atMs, beforeSerial: one.serial + 1 };
       notes.push(note);
@@ -140,25 +178,29 @@ export class Notebook {
 
   /**
    * The rare outlives the frequent: each category of note gets the same room, and within a
-   * category each name does. So a flood pushes out only its own older notes.
+   * category each name does. So a flood pushes out only its own older notes. The last trouble
+   * of each job comes first, because the moves of hundreds of jobs fill many categories.
    */
   #ranked(): Kept[] {
     const newestFirst = this.#sorted.toReversed();
     const isStale = ({ note }: Kept): boolean => note.atMs < this.#nowMs - STALE_MS;
-    const categories = groups(
-      newestFirst.filter((one) => !isStale(one)),
-      (one) => (isFolded(one) ? '' : one.category),
-    );
-    const byName = categories.map((category) =>
-      inTurns(groups(category, ({ note }) => note.name || note.node)),
-    );
-    return inTurns(byName).concat(newestFirst.filter(isStale));
+    const fresh = newestFirst.filter((one) => !isStale(one));
+    const categories = groups(fresh, (one) => (isFolded(one) ? '' : one.category));
+    const first = keyTroubles(categories);
+    const rest = inTurns(categories.map(byOwner)).filter((one) => !first.has(one));
+    return [...first, ...rest, ...newestFirst.filter(isStale)];
   }
 
   #makeRoom(): void {
     const ranked = this.#ranked();
-    while (this.#cost > COST_AFTER_SWEEP) this.#drop(ranked.pop()!);
+    let gapMs = 0;
+    while (this.#cost > COST_AFTER_SWEEP) {
+      const one = ranked.pop()!;
+      if (!isFolded(one)) gapMs = Math.max(gapMs, one.note.atMs);
+      this.#drop(one);
+    }
     this.#sorted = this.#sorted.filter(({ isDropped }) => !isDropped);
+    this.markGap(gapMs);
   }
 
   #remove(one: Kept): void {
@@ -197,6 +239,27 @@ export class Notebook {
   }
 }
 
+/** The names take turns, and the items of a distribution share its turn. */
+const byOwner = (notes: readonly Kept[]): Kept[] =>
+  inTurns(
+    groups(notes, ({ note }) => note.name || note.node).map((ofName) =>
+      ofName.length === 1 ? ofName : inTurns(groups(ofName, ({ note }) => note.item)),
+    ),
+  );
+
+/** The last trouble of each job and item in each category, and then the first, which has its onset. */
+function keyTroubles(categories: readonly Kept[][]): Set<Kept> {
+  const owners = categories
+    .map((category) => category.filter((one) => isJobTrouble(one.note) && !isFolded(one)))
+    .filter(({ length }) => length > 0)
+    .map((troubles) => groups(troubles, ({ note }) => ownerOf(note)));
+  const ranked = [0, -1].flatMap((end) =>
+    inTurns(owners.map((category) => byOwner(category.map((ofOne) => ofOne.at(end)!)))),
+  );
+  let cost = 0;
+  return new Set([...new Set(ranked)].filter(({ note }) => (cost += costOf(note)) <= TROUBLE_COST));
+}
+
 const continues = (note: HistoryNote, last: HistoryNote): boolean =>
   note.atMs >= last.atMs &&
   note.atMs - last.atMs < ROW_GAP_MS &&
@@ -205,8 +268,10 @@ const continues = (note: HistoryNote, last: HistoryNote): boolean =>
   note.reason === last.reason &&
   note.attempt === last.attempt &&
   note.isManual === last.isManual &&
-  // The text of a warning has figures that change. Only an error makes a difference.
-  (note.outcome === 'failed' ? note.detail === last.detail : !note.detail === !last.detail);
+  // The text of a warning has figures that change. Only an error or a range makes a difference.
+  (note.outcome === 'failed' || note.kind === 'run'
+    ? note.detail === last.detail
+    : !note.detail === !last.detail);
 
 const following = (note: HistoryNote, last: HistoryNote): HistoryNote =>
   Object.assign(compact(note), {
@@ -215,4 +280,4 @@ const following = (note: HistoryNote, last: HistoryNote): HistoryNote =>
   });
 
 const categoryOf = ({ kind, outcome, reason }: HistoryNote): string =>
-  kind === 'run' ? outcome : `${kind} ${reason}`;
+  `${kind === 'run' ? outcome : kind} ${reason}`;

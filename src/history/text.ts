@@ -1,7 +1,10 @@
 import { age, duration, listed } from '../common/text/words.ts';
 import type { ChangeReason, HistoryEntry } from './entries.ts';
+import { throughOf } from './facts.ts';
+import { firstMsOf } from './fold/join.ts';
 import type { Told } from './merge.ts';
 import type { HistoryNote } from './note.ts';
+import { isTrouble } from './trouble.ts';
 
 /** Each fits after "which" and after "it". */
 const STOPPED: Readonly<Record<ChangeReason, string>> = {
@@ -36,12 +39,21 @@ const SKIPPED: Readonly<Record<string, string>> = {
 /** A run that began later than this after its due time names that time. */
 const ON_TIME_MS = 5_000;
 const OTHERS_NAMED = 3;
+const NAMES_LENGTH = 40;
 
 /** A note of a later release may have any word. */
 const lookUp = <T>(table: Readonly<Record<string, T>>, word: string): T | undefined =>
   Object.hasOwn(table, word) ? table[word] : undefined;
 
-function span(ms: number): string {
+/** The names if they are few and short, and otherwise their number. */
+export const few = (names: readonly string[], plural: string): string =>
+  names.length === 1 || names.join().length <= NAMES_LENGTH
+    ? listed(names)
+    : `${names.length} ${plural}`;
+
+const timeOf = (time: number | Date): string => new Date(time).toISOString().replace('.000', '');
+
+export function span(ms: number): string {
   if (ms < 60_000) return duration(ms);
   const [s, min] = [Math.floor(ms / 1_000), Math.floor(ms / 60_000)];
   if (min < 60) return `${min} min ${s % 60} s`;
@@ -61,10 +73,15 @@ function ofRun(note: HistoryNote): string {
   const which = [
     ...(note.isManual ? ['manual'] : []),
     ...(attempt > 1 ? [`attempt ${attempt}`] : []),
-    ...(isOnTime ? [] : [`due ${new Date(dueMs).toISOString().replace('.000', '')}`]),
+    ...(isOnTime ? [] : [`due ${timeOf(dueMs)}`]),
   ].join(', ');
+  const through = throughOf(note);
+  if (through !== null)
+    return `runs skipped (each due ${timeOf(dueMs)} through ${timeOf(through)}): ${lookUp(SKIPPED, reason) ?? reason}`;
   if (outcome === 'skipped')
     return `run skipped${aside(which)}: ${lookUp(SKIPPED, reason) ?? reason}${aside(note.detail)}`;
+  if (outcome === 'done' && reason !== '')
+    return `run done${after(note)}${aside(which)}, but it may not have finished its work: ${reason}`;
   const what = reason === 'cancelled' ? reason : outcome;
   const ofLoss = spanMs === null ? 'its leader was lost before it ended' : 'the lease was ending';
   const why = note.detail || (what === 'interrupted' ? ofLoss : '');
@@ -122,16 +139,30 @@ const TEXTS: Readonly<Record<HistoryEntry['kind'], (note: HistoryNote) => string
   pause: ({ reason, spanMs, detail }) =>
     `${reason} the schedule${spanMs === null ? '' : ` for ${span(spanMs)}`}${aside(detail)}`,
   share: ({ detail }) => detail,
-  warning: ({ reason, detail }) =>
-    reason === 'job-failed' ? `job failed: ${detail}` : `warned of ${reason}: ${detail}`,
+  summary: ({ detail }) => detail,
+  warning: ({ reason, detail, item }) => {
+    const who = item && `item ${JSON.stringify(item)}`;
+    return reason === 'job-failed'
+      ? `${who || 'job'} failed: ${detail}`
+      : `warned of ${reason}${aside(who)}: ${detail}`;
+  },
 };
 
-function sentenceOf({ note, others, count, rowMs }: Told): string | null {
-  const text = lookUp(TEXTS, note.kind)?.(note);
+function howOften({ note, count, rowMs, hasRanges }: Told): string {
+  if (count <= 1 || note.kind === 'summary') return '';
+  if (note.kind === 'share') return `the shares changed ${count} times in ${span(rowMs)}`;
+  // Skips are noted all at once, so the time between their notes says nothing.
+  return note.kind === 'run' && note.outcome === 'skipped'
+    ? `${hasRanges ? 'more than ' : ''}${count - 1} more skipped before that`
+    : `${count} times in ${span(rowMs)}`;
+}
+
+function sentenceOf(told: Told): string | null {
+  const { note, others, remarks = [], text = lookUp(TEXTS, note.kind)?.(note) } = told;
   if (text === undefined) return null;
   const who = others.length > OTHERS_NAMED ? `${others.length} more nodes` : listed(others);
-  const row = count > 1 ? `; ${count} times in ${span(rowMs)}` : '';
-  return `${text}${row}${who && `; the same on ${who}`}`;
+  const where = who && note.kind !== 'share' && `${told.count > 1 ? 'also' : 'the same'} on ${who}`;
+  return [text, howOften(told), where, ...remarks].filter(Boolean).join('; ');
 }
 
 /** @returns Null for a kind of a later release. */
@@ -140,7 +171,8 @@ export function entryOf(told: Told): HistoryEntry | null {
   if (text === null) return null;
   const { atMs, kind, node, name } = told.note;
   const entry = { at: new Date(atMs), kind, node, name: name || null, text };
-  return Object.assign(entry, fieldsOf(told)) as HistoryEntry;
+  const common = { firstAt: new Date(firstMsOf(told)), isTrouble: isTrouble(told.note) };
+  return Object.assign(entry, fieldsOf(told), common) as HistoryEntry;
 }
 
 function fieldsOf({ note, count }: Told): object {
@@ -150,8 +182,19 @@ function fieldsOf({ note, count }: Told): object {
     case 'run': {
       const [due, manual] = [new Date(note.dueMs), note.isManual];
       const error = outcome === 'failed' ? note.detail : null;
-      return { term, due, attempt, manual, outcome, reason, durationMs: spanMs, error, count };
+      const run = { term, due, attempt, manual, outcome, reason, durationMs: spanMs, error, count };
+      const through = throughOf(note);
+      return through === null ? run : { ...run, through };
     }
+    case 'warning':
+      return {
+        reason,
+        item: note.item || null,
+        error: reason === 'job-failed' ? note.detail : null,
+        count,
+      };
+    case 'summary':
+      return { reason, count };
     case 'leader':
       if (previous === '') return { term, previous: null, reason: null, leaderlessMs: null };
       return { term, previous, reason: reason ?? 'unknown', leaderlessMs: spanMs };

@@ -121,10 +121,15 @@ export class Jobs {
   /** Only this side of the port sees all warnings, and knows which names are items and locks. */
   #noteWarning(warning: NodeEvents['warning']): void {
     const election = String(warning.details['election'] ?? '');
-    if (this.isItem(election)) return;
     if (this.isLock(election) && !this.roster.names.includes(election)) return;
     const facts = factsOfWarning(warning);
-    if (facts !== null) this.#port.note(facts);
+    if (facts === null) return;
+    for (const [name, distribution] of this.#distributions) {
+      const item = distribution.itemOf(election);
+      if (item !== undefined) return this.#port.note({ ...facts, name, item });
+    }
+    const { item } = warning.details;
+    this.#port.note(facts.name && typeof item === 'string' ? { ...facts, item } : facts);
   }
 
   get schedules(): readonly ScheduleStatus[] {

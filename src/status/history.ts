@@ -1,33 +1,27 @@
 import { ms } from '../common/clocks.ts';
-import { parseDurationUs } from '../common/text/duration.ts';
 import { BellwetherError } from '../common/errors.ts';
 import type { History, HistoryOptions, RunEntry } from '../history/entries.ts';
+import { END_OF_TIME } from '../history/note.ts';
 import { rosterOf } from '../jobs/roster/roster.ts';
-import { parseDue } from '../jobs/schedule/due-text.ts';
 import type { NodePort } from '../node/port.ts';
 import * as is from '../options/arguments.ts';
 import { optionsError, strictly } from '../options/election-options.ts';
 import type { ClusterSchedule } from './cluster-status.ts';
+import { SINCE_RULE, UNTIL_RULE, typedTimeMs } from './typed-time.ts';
 
 export const HISTORY_LIMIT = 100;
 /** A longer answer would block the event loop while it is merged, or copied between threads. */
 export const HISTORY_LIMIT_MAX = 2_000;
-export const SINCE_RULE =
-  'must be how long ago, such as 90min, 12h or 2d, or a past time with its zone, such as 2026-03-02T23:30Z';
 
 /** The voters have a copy of each failure, so `status` need not ask a large cluster. */
 const STATUS_MEMBERS = 16;
 const STATUS_RUNS = 3;
 
 /** @returns Unix milliseconds; null if it is no time. */
-export function sinceMsOf(since: unknown, nowMs: number): number | null {
-  if (typeof since !== 'string') {
-    const isTime = typeof since === 'number' || is.isDate(since);
-    return isTime && !Number.isNaN(new Date(Number(since)).getTime()) ? Number(since) : null;
-  }
-  const agoUs = parseDurationUs(since.trim());
-  const sinceMs = agoUs === null ? parseDue(since)?.getTime() : nowMs - ms(agoUs);
-  return sinceMs !== undefined && sinceMs <= nowMs ? sinceMs : null;
+function timeMsOf(time: unknown, nowMs: number): number | null {
+  if (typeof time === 'string') return typedTimeMs(time, nowMs);
+  const isTime = typeof time === 'number' || is.isDate(time);
+  return isTime && !Number.isNaN(new Date(Number(time)).getTime()) ? Number(time) : null;
 }
 
 /** Implements `ClusterNode.history`. */
@@ -35,7 +29,15 @@ export async function historyOf(port: NodePort, given?: HistoryOptions): Promise
   const nowMs = port.runtime.now().wallMs;
   const options = strictly.options<HistoryOptions>('history', given, {
     name: is.name,
-    since: is.rule((since) => sinceMsOf(since, nowMs) !== null, SINCE_RULE),
+    since: is.rule(
+      (since) =>
+        (timeMsOf(since, nowMs) ?? Infinity) <= (typeof since === 'string' ? nowMs : END_OF_TIME),
+      SINCE_RULE,
+    ),
+    until: is.rule((until) => timeMsOf(until, nowMs) !== null, UNTIL_RULE),
+    node: is.name,
+    trouble: is.flag,
+    all: is.flag,
     limit: is.rule<number>(
       (limit) => limit === Infinity || (Number.isInteger(limit) && limit >= 1),
       'must be a whole number from 1',
@@ -43,15 +45,31 @@ export async function historyOf(port: NodePort, given?: HistoryOptions): Promise
     signal: is.signal,
   });
   if (port.isClosed) throw new BellwetherError('ERR_CLOSED', 'the node is closed');
-  const { name = '', since = 0, signal } = options;
-  const sinceMs = Math.max(0, Math.floor(sinceMsOf(since, nowMs)!));
-  const limit = Math.min(options.limit ?? HISTORY_LIMIT, HISTORY_LIMIT_MAX);
-  const { entries, missing, isKnown } = await port.askHistory({ name, sinceMs, limit }, signal);
-  if (isKnown || missing.length > 0) return { entries, missing };
+  const { name = '', since = 0, until = END_OF_TIME, node, all = false, limit, signal } = options;
+  const wholeMsOf = (time: unknown): number => Math.max(0, Math.floor(timeMsOf(time, nowMs)!));
+  const question = {
+    name,
+    node,
+    sinceMs: wholeMsOf(since),
+    untilMs: wholeMsOf(until),
+    isTroubleOnly: options.trouble === true,
+    isFolded: !all,
+    limit: Math.min(limit ?? HISTORY_LIMIT, HISTORY_LIMIT_MAX),
+    // `{ name, limit: 1 }` asks what a job did last, and an old failure would be a wrong answer.
+    prefersTrouble: !all && (name === '' || limit === undefined),
+  };
+  if (question.untilMs < question.sinceMs) throw optionsError('until must not be before since');
+  const { isKnown, ...history } = await port.askHistory(question, signal);
+  const nodes = [...port.members().map((member) => member.name), ...history.missing];
+  if (node !== undefined && history.entries.length === 0 && !nodes.includes(node))
+    throw optionsError(
+      `no member is called '${node}'${is.didYouMean(node, nodes)}, and no entry was found for it`,
+    );
+  if (isKnown || history.missing.length > 0) return history;
   const jobs = port.members().flatMap((member) => [...rosterOf(member).keys()]);
-  if (jobs.includes(name)) return { entries, missing };
+  if (jobs.includes(name)) return history;
   throw optionsError(
-    `no member has an election, a schedule or a distribution '${name}'${is.didYouMean(name, jobs)}; locks and single items have no history`,
+    `no member has an election, a schedule or a distribution '${name}'${is.didYouMean(name, jobs)}; locks have no history, and items are in that of their distribution`,
   );
 }
 

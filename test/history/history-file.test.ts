@@ -34,11 +34,12 @@ it('keeps notes over restarts, appends without a sync, and writes nothing withou
 });
 
 it('reads the format of 0.6, with the fields that a later release may append', async () => {
-  const line = '[5,"run","a",true,7,"backup",3,"timeout","slow",31,"",0,"failed",4,2,true,1,3,"x"]';
+  const line =
+    '[5,"run","a",true,7,"backup",3,"timeout","slow",31,"",0,"failed",4,2,true,1,3,"x","y"]';
   expect(Object.entries((await live(new MemoryDisk({ h: `${line}\n` })))[0]).join(' ')).toBe(
     'atMs,5 kind,run node,a isOwn,true id,7 name,backup term,3 reason,timeout detail,slow ' +
       'spanMs,31 previous, previousTerm,0 outcome,failed dueMs,4 attempt,2 isManual,true ' +
-      'repeats,1 rowMs,3',
+      'repeats,1 rowMs,3 item,x',
   );
 });
 

@@ -103,7 +103,10 @@ it('pages through notes of one millisecond in datagrams that fit and decode', ()
     );
     const read = [...pagesOf(bookOf(notes))].flatMap((page) => {
       const head = { kind: HISTORY_KIND, from: long, boot: 2 ** 31, request: 2 ** 31 };
-      const datagram = datagramOf({ ...head, ...page, type: 'page', isKnown: true }, 0);
+      const datagram = datagramOf(
+        { ...head, ...page, type: 'page', isKnown: true, gapsUntilMs: NIGHT },
+        0,
+      );
       expect(datagram.length).toBeLessThanOrEqual(1_100);
       return decodeHistory(unpack(datagram.subarray(ENVELOPE_BYTES))).notes;
     });

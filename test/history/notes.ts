@@ -15,7 +15,18 @@ export const run = (name: string, afterMs: number, facts: Partial<HistoryNote> =
 export function* pagesOf(book: Notebook, name = '', sinceMs = () => 0) {
   let place = { beforeMs: END_OF_TIME, beforeSerial: 1 };
   while (place.beforeSerial > 0) {
-    const page = book.page({ ...place, type: 'ask', name, only: '', sinceMs: sinceMs() }, 1_100);
+    const page = book.page(
+      {
+        ...place,
+        bulkSinceMs: 0,
+        untilMs: END_OF_TIME,
+        type: 'ask',
+        name,
+        only: '',
+        sinceMs: sinceMs(),
+      },
+      1_100,
+    );
     yield page;
     place = page;
   }

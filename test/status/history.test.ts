@@ -112,7 +112,7 @@ describe('a change of leader', () => {
   it('names the error for which a job gave way', async () => {
     const { of } = await running((node) => void node.lead('poller', fail, { onError: 'resign' }));
     const text = expect.stringContaining('no route to pg://app:***@db');
-    expect((await of('leader'))[1]).toMatchObject({ reason: 'job-failed', text });
+    expect((await of('leader', { all: true }))[1]).toMatchObject({ reason: 'job-failed', text });
   });
 
   it('tells a routine move of a schedule from one after a failure', async () => {
@@ -189,9 +189,9 @@ describe('a run', () => {
     expect(await of('run')).toMatchObject([{ node, outcome: 'failed' }, { attempt: 2 }]);
   });
 
-  it('that keeps failing has one line for each node', async () => {
+  it('that keeps failing has one line for each node, if it is not folded', async () => {
     const { of } = await running((node) => void node.schedule('tick', '* * * * * *', fail));
-    const runs = (await of('run')).filter(({ outcome }) => outcome === 'failed');
+    const runs = (await of('run', { all: true })).filter(({ outcome }) => outcome === 'failed');
     expect(runs.map(({ node }) => node).sort()).toEqual(voters);
   });
 
@@ -254,7 +254,7 @@ it('reads many pages through the codec, for many callers at once', async () => {
   await world.run(2_000);
   const limits = [undefined, Infinity, ...Array.from({ length: 10 }, (_, i) => i + 1)];
   const answers = await world.until(
-    Promise.all(limits.map((limit) => a.history({ limit }))),
+    Promise.all(limits.map((limit) => a.history({ limit, all: true }))),
     5_000,
   );
   expect(answers.map(({ entries }) => entries.length)).toEqual([100, 153, ...limits.slice(2)]);
@@ -279,11 +279,68 @@ it('refuses bad input with its cause', async () => {
   for (const [options, cause] of [
     [{ name: 'poler' }, /'poler' \(did you mean poller\?\)/],
     [{ name: 'two words' }, /name must be/],
-    [{ since: 'yesterday' }, /since must be how long ago/],
+    [{ since: 'lately' }, /since must be how long ago/],
+    [{ until: '12' }, /until must be how long ago/],
+    [{ since: '1h', until: '2h' }, /until must not be before since/],
+    [{ node: 'd' }, /no member is called 'd'/],
+    [{ trouble: 'yes' }, /trouble must be/],
     [{ since: '2030-01-01T00:00Z' }, /a past time/],
     [{ since: new Date(NaN) }, /since must be/],
     [{ limit: 0 }, /limit must be/],
     [{ election: 'poller' }, /no option election/],
   ])
     await expect(ask(options)).rejects.toThrow(cause);
+});
+
+it('folds an outage, and filters by time, node and trouble', async () => {
+  const { cluster, ask, of } = await running((node) => {
+    nightly(fail)(node);
+    void node.schedule('upload', '* * * * *', fail);
+    void node.schedule('tick', '* * * * *', () => {});
+  });
+  await cluster.fastForward('90min');
+  const trouble = [{ name: 'backup' }, { name: 'upload', count: 90 }];
+  expect(await ask({ trouble: true })).toMatchObject({
+    entries: trouble,
+    isCut: false,
+    isFolded: true,
+  });
+  expect(await ask({ limit: 2 })).toMatchObject({ entries: trouble, isCut: true });
+  expect(await of('run', { name: 'upload' })).toMatchObject([{ count: 90 }]);
+  expect(await ask({ all: true, limit: 50 })).toMatchObject({
+    entries: { length: 50 },
+    isCut: true,
+    isFolded: false,
+  });
+  const onB = (await ask({ node: 'b', all: true })).entries;
+  expect(new Set(onB.map(({ node, previous }) => previous === 'b' || node))).toEqual(
+    new Set(['b', true]),
+  );
+  const until = new Date('2026-03-02T03:20:30Z');
+  expect(await of('run', { until, trouble: true })).toMatchObject([{}, { count: 81 }]);
+  // No single note of that minute is left, only later ones of the same rows.
+  const early = await of('run', { since: '2026-03-02T02:07Z', until: '2026-03-02T02:08Z' });
+  expect(new Set(early.map(({ name }) => name))).toEqual(new Set(['upload', 'tick']));
+});
+
+it('accounts for each skipped due time', async () => {
+  const { cluster, of } = await running(
+    (node) => void node.schedule('tick', '* * * * *', () => {}),
+  );
+  await cluster.advance('20s');
+  await cluster.setTime('2026-03-02T03:00:30Z');
+  expect(await of('run', { trouble: true })).toMatchObject([
+    { count: 9, text: expect.stringMatching(/02:09:00Z.*; 8 more skipped before that$/) },
+    { due: new Date('2026-03-02T02:10Z'), through: new Date('2026-03-02T02:59Z') },
+  ]);
+});
+
+it('names an item that fails, without its password and within a datagram', async () => {
+  const items = ['rtsp://me:hunter2@gate', `${'倉'.repeat(150)}7`];
+  const { of } = await running((node) => void node.distribute('cameras', items, fail));
+  const failures = (await of('warning', { name: 'cameras' })).filter(({ error }) => error);
+  expect([...new Set(failures.map(({ item }) => String(item)))].sort()).toEqual([
+    'rtsp://me:***@gate',
+    expect.stringMatching(/^倉{28}…倉{27}7$/),
+  ]);
 });

@@ -8,6 +8,7 @@ import { Badge, Banner } from '../shell/widgets.tsx';
 import { zonedText } from '../timeline/format.ts';
 import { TimelineView } from '../timeline/timeline-view.tsx';
 import { DemoControls } from './demo-controls.tsx';
+import { HistoryCard } from './history-card.tsx';
 import { withPast } from './past.ts';
 import { StatusCards } from './status-cards.tsx';
 import { type Live, useLive } from './use-live.ts';
@@ -79,6 +80,7 @@ function Agent({ data, status, isLost, name }: Live & { readonly name: string })
           or older than 0.6 does not answer, so its own runs and reasons may be missing.
         </Banner>
       )}
+      {status !== null && <HistoryCard status={status} />}
       {data !== null && timeline !== null && (
         <TimelineView
           timeline={timeline}

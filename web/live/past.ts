@@ -10,6 +10,8 @@ export type EntryOf<Kind> = Extract<Entry, { kind: Kind }>;
 export interface Past {
   readonly entries: readonly Entry[];
   readonly missing: readonly string[];
+  readonly isCut?: boolean;
+  readonly gapsUntil?: string | null;
 }
 
 export const msOf = ({ at }: Entry): number => Date.parse(at);
@@ -74,7 +76,7 @@ function outagesBefore(
 
 /** Successes have their marks, and would bury the other events. */
 function noteOf(entry: Entry): TimelineEvent[] {
-  if (entry.kind === 'run' && entry.outcome === 'done') return [];
+  if (entry.kind === 'run' && entry.outcome === 'done' && !entry.isTrouble) return [];
   const { name, node, text } = entry;
   return [{ atMs: msOf(entry), text: `${name === null ? '' : `${name} · `}${node} · ${text}` }];
 }

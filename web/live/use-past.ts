@@ -43,6 +43,15 @@ export function usePast(status: ClusterStatus | null): Asked {
   });
 }
 
+/** The folded history. It reads the whole period, so a mere change of leader is no news. */
+export function useOverview(
+  { at, members, warnings }: ClusterStatus,
+  query: Record<string, string>,
+): Asked {
+  const news = [Math.floor(at / REFRESH_MS), members.map(({ state }) => state), warnings.length];
+  return useAnswer(news.join(), () => ask({ ...query, all: 'false', limit: `${ENTRIES_MAX}` }));
+}
+
 const newsOf = ({ at, verdict, members, elections, schedules, warnings }: ClusterStatus): string =>
   JSON.stringify([
     Math.floor(at / REFRESH_MS),
@@ -91,7 +100,8 @@ async function askRuns(name: string, runs: number): Promise<Past | undefined> {
 let turn: Promise<unknown> = Promise.resolve();
 
 function ask(query: Record<string, string>): Promise<Past | undefined> {
-  const path = `history?${new URLSearchParams(query).toString()}`;
+  // The timeline and the marks need each single entry.
+  const path = `history?${new URLSearchParams({ ...query, all: query['all'] ?? 'true' }).toString()}`;
   const answer = turn.then(() => get<Past>(path, TIMEOUT_MS));
   turn = answer;
   return answer;

@@ -6,7 +6,7 @@ import { sharedAnswers } from './shared-answers.ts';
 import { limitOf } from './status-view.ts';
 import { realTime } from '../../platform/real-time.ts';
 
-const PARAMETERS = ['name', 'since', 'limit'];
+const PARAMETERS = ['name', 'since', 'until', 'node', 'trouble', 'all', 'limit'];
 const share = sharedAnswers<string>('other questions');
 /** Entries serialised per turn of the event loop. Formatting their dates is slow. */
 const SLICE = 200;
@@ -17,21 +17,42 @@ export function historyView(node: ClusterNode, query: URLSearchParams): Promise<
   const unknown = [...query.keys()].find((key) => !PARAMETERS.includes(key));
   if (unknown !== undefined)
     throw optionsError(`there is no parameter ${show(unknown)}; use ${PARAMETERS.join(', ')}`);
-  const [name, since, limit] = [query.get('name'), query.get('since'), limitOf(query.get('limit'))];
+  const {
+    name,
+    node: member,
+    since,
+    until,
+    trouble,
+    all,
+  } = Object.fromEntries([...query].reverse());
+  const limit = limitOf(query.get('limit'));
   const options = {
-    ...(name !== null && { name }),
-    // In a query, the plus of a zone arrives as a space.
-    ...(since !== null && { since: since.replace(/(:\d\d(?:\.\d+)?) (?=\d\d:\d\d$)/, '$1+') }),
+    ...(name !== undefined && { name }),
+    ...(member !== undefined && { node: member }),
+    ...(since !== undefined && { since: withPlus(since) }),
+    ...(until !== undefined && { until: withPlus(until) }),
+    trouble: flagOf('trouble', trouble),
+    all: flagOf('all', all),
     ...(limit !== undefined && { limit }),
   };
   return share(node, String(query), () => node.history(options).then(jsonOf));
 }
 
-async function jsonOf({ entries, missing }: History): Promise<string> {
+/** In a query, the plus of a zone arrives as a space. */
+const withPlus = (time: string): string =>
+  time.replace(/^(\d{4}-\d\d-\d\d.\d\d:[\d:.]+ ?) (?=\d\d(?::?\d\d)?$)/, '$1+');
+
+function flagOf(name: string, value = 'false'): boolean {
+  if (['', 'true', '1'].includes(value)) return true;
+  if (['false', '0'].includes(value)) return false;
+  throw optionsError(`${name} must be true or false; it is ${show(value)}`);
+}
+
+async function jsonOf({ entries, ...rest }: History): Promise<string> {
   const parts: string[] = [];
   for (let i = 0; i < entries.length; i += SLICE) {
     await new Promise((next) => realTime.setTimeout(next, 1));
     parts.push(JSON.stringify(entries.slice(i, i + SLICE)).slice(1, -1));
   }
-  return `{"entries":[${parts.join()}],"missing":${JSON.stringify(missing)}}\n`;
+  return `{"entries":[${parts.join()}],${JSON.stringify(rest).slice(1)}\n`;
 }

@@ -147,6 +147,10 @@ export class Distribution {
     return this.#bids.queued;
   }
 
+  itemOf(election: string): string | undefined {
+    return this.#bids.itemOf(election);
+  }
+
   has(election: string): boolean {
     return this.#bids.has(election);
   }

@@ -37,7 +37,8 @@ export class ItemBids {
   #queue: string[] = [];
   /** The calls of `lead` that have not ended, by item. */
   readonly #leads = new Map<string, { readonly stop: Stop; ended: Promise<void> }>();
-  readonly #elections = new Set<string>();
+  /** The items of those calls, by election. */
+  readonly #elections = new Map<string, string>();
   /** Elections of new items whose leader is not known yet. */
   readonly #unsettled = new Set<string>();
   /** Items that could not be bid for, and were reported. */
@@ -76,6 +77,10 @@ export class ItemBids {
 
   has(election: string): boolean {
     return this.#elections.has(election);
+  }
+
+  itemOf(election: string): string | undefined {
+    return this.#elections.get(election);
   }
 
   /** Bids for new items, and tells the jobs of removed ones to stop. */
@@ -144,7 +149,7 @@ export class ItemBids {
     const election = electionOf(this.#name, item);
     const lead = { stop: new Stop(), ended: Promise.resolve() };
     this.#leads.set(item, lead);
-    this.#elections.add(election);
+    this.#elections.set(election, item);
     this.#unsettled.add(election);
     const forget = (): void => {
       this.#leads.delete(item);

@@ -43,7 +43,9 @@ export class Copies {
 
   toVoters(notes: readonly HistoryNote[]): void {
     for (const note of notes) {
-      const isFailure = note.outcome === 'failed' || note.reason === 'job-failed';
+      // Hundreds of dead devices must not crowd out the failure of a job.
+      const isFailure =
+        note.item === '' && (note.outcome === 'failed' || note.reason === 'job-failed');
       const waiting = isFailure ? this.#failures : this.#others;
       if ((isFailure || isMilestone(note)) && waiting.length < WAITING_MAX) waiting.push(note);
     }

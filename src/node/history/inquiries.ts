@@ -4,9 +4,10 @@ import { isVisitor } from '../../common/names/visitors.ts';
 import { byName } from '../../common/text/words.ts';
 import type { History, HistoryEntry } from '../../history/entries.ts';
 import { Findings, type Question } from '../../history/findings.ts';
-import { inOrder, tell } from '../../history/merge.ts';
+import { inOrder } from '../../history/merge.ts';
 import type { Body } from '../../history/messages.ts';
 import { END_OF_TIME } from '../../history/note.ts';
+import { select } from '../../history/select.ts';
 import { entryOf } from '../../history/text.ts';
 import { waitFor } from '../../waiting.ts';
 import type { NodeDriver } from '../driver.ts';
@@ -52,20 +53,27 @@ export class Inquiries {
   /** @throws BellwetherError `ERR_CLOSED`; the reason of `signal`. */
   async ask(inquiry: Inquiry, signal: AbortSignal | undefined): Promise<Answer> {
     const driver = this.#driver;
-    const { name, only = '', limit, members, withinMs = WITHIN_MS } = inquiry;
+    const { name, only = '', untilMs = END_OF_TIME, members, withinMs = WITHIN_MS } = inquiry;
     const findings = new Findings(inquiry);
     const answered = new Map<string, number>();
-    let [isKnown, isOver] = [false, false];
+    let [isKnown, isOver, gapsUntilMs] = [false, false, 0];
     const read = async (member: Member): Promise<void> => {
       let [beforeMs, beforeSerial] = [END_OF_TIME, 1];
       while (beforeSerial > 0) {
-        const ask = { type: 'ask', name, only, beforeMs, beforeSerial } as const;
+        const ask = { type: 'ask', name, only, untilMs, beforeMs, beforeSerial } as const;
         const page = await this.#inTurn(async () =>
-          isOver ? null : this.#page(member, { ...ask, sinceMs: findings.sinceMs }),
+          isOver
+            ? null
+            : this.#page(member, {
+                ...ask,
+                sinceMs: findings.sinceMs,
+                bulkSinceMs: findings.bulkSinceMs,
+              }),
         );
         if (page === null || isOver) return;
         for (const note of page.notes) findings.add(note);
         isKnown ||= page.isKnown;
+        gapsUntilMs = Math.max(gapsUntilMs, page.gapsUntilMs);
         ({ beforeMs, beforeSerial } = page);
       }
       answered.set(member.name, member.boot);
@@ -77,29 +85,34 @@ export class Inquiries {
     isOver = true;
     signal?.throwIfAborted();
     const missing = this.#expected.filter((one) => !answered.has(one));
-    const merging = this.#merged.then(() => this.#merge(findings, answered, limit));
+    const merging = this.#merged.then(() => this.#merge(findings, answered, inquiry));
     this.#merged = Promise.allSettled([merging]).then(() => {});
-    const entries = await merging;
+    const { entries, isCut, isFolded } = await merging;
     signal?.throwIfAborted();
     if (driver.isClosed) throw new BellwetherError('ERR_CLOSED', 'the node is closed');
-    return { entries, missing, isKnown };
+    const gapsUntil = gapsUntilMs > inquiry.sinceMs ? new Date(gapsUntilMs) : null;
+    return { entries, missing, isCut, isFolded, gapsUntil, isKnown };
   }
 
   async #merge(
     findings: Findings,
     answered: Map<string, number>,
-    limit: number,
-  ): Promise<HistoryEntry[]> {
+    question: Question,
+  ): Promise<Pick<History, 'entries' | 'isCut' | 'isFolded'>> {
     await this.#nextTurn();
     const notes = inOrder(findings, answered);
     await this.#nextTurn();
+    const steps = select(notes, question);
+    let step = steps.next();
+    for (; step.done !== true; step = steps.next()) await this.#nextTurn();
+    const { isCut, isFolded } = step.value;
     const entries: HistoryEntry[] = [];
-    for (const [i, told] of tell(notes).slice(-limit).entries()) {
+    for (const [i, told] of step.value.told.entries()) {
       if (i % SLICE === 0) await this.#nextTurn();
       const entry = entryOf(told);
       if (entry !== null) entries.push(entry);
     }
-    return entries;
+    return { entries, isCut: isCut || findings.isCut, isFolded };
   }
 
   /** A member that has left has handed on its notes. */

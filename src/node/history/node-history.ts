@@ -1,6 +1,7 @@
 import { RateLimit } from '../../common/rate-limit.ts';
 import { shortText } from '../../common/text/short-text.ts';
 import { isVisitor } from '../../common/names/visitors.ts';
+import { shortItem } from '../../history/facts.ts';
 import type { Body } from '../../history/messages.ts';
 import {
   END_OF_TIME,
@@ -20,6 +21,8 @@ import { MemberNotes } from './member-notes.ts';
 
 /** When thousands of leases move at once, the rest would only take time and push these out. */
 const CHANGES_PER_SECOND = 256;
+/** The same for items that fail at once. */
+const ITEMS_PER_SECOND = 256;
 
 const wholeOf = (value: number): number =>
   Math.min(Math.max(0, Math.round(value)), END_OF_TIME - 1);
@@ -36,6 +39,7 @@ export class NodeHistory {
   readonly #exchange: Exchange;
   readonly #copies: Copies;
   readonly #members: MemberNotes;
+  readonly #itemRate = new RateLimit(ITEMS_PER_SECOND);
 
   constructor(driver: NodeDriver) {
     this.#driver = driver;
@@ -45,7 +49,7 @@ export class NodeHistory {
     this.inquiries = new Inquiries(driver, this.#exchange, ask);
     const changes = new RateLimit(CHANGES_PER_SECOND);
     this.leaders = new LeaderNotes(driver, this.book, (facts) => {
-      if (changes.allow(driver.runtime.elapsedUs())) this.note(facts());
+      if (this.#admits(changes)) this.note(facts());
     });
     this.#members = new MemberNotes(
       driver,
@@ -56,6 +60,7 @@ export class NodeHistory {
 
   /** Notes something that other members cannot see, so the voters get a copy. */
   note(facts: Facts): void {
+    if (facts.item !== undefined && !this.#admits(this.#itemRate)) return;
     const note = this.#write(this.leaders.placeRun(facts));
     if (note !== null && (note.isOwn || note.kind === 'run') && this.#driver.isOpen)
       this.#copies.toVoters([note]);
@@ -89,6 +94,14 @@ export class NodeHistory {
     this.#exchange.end();
   }
 
+  #admits(rate: RateLimit): boolean {
+    const { runtime } = this.#driver;
+    if (rate.allow(runtime.elapsedUs())) return true;
+    // Rounded up, so that a flood makes one note a second.
+    this.book.markGap(wholeOf(Math.ceil(runtime.now().wallMs / 1_000) * 1_000));
+    return false;
+  }
+
   #write(facts: Facts): HistoryNote | null {
     const { settings, runtime, isClosed } = this.#driver;
     // A visitor may pause a schedule. What it sees during its short stay is no news.
@@ -113,6 +126,7 @@ export class NodeHistory {
       isManual: facts.isManual ?? false,
       repeats: 0,
       rowMs: 0,
+      item: facts.item ? shortItem(facts.item) : '',
     });
   }
 
@@ -123,7 +137,7 @@ export class NodeHistory {
       name === '' ||
       this.leaders.has(name) ||
       this.book.findLast((note) => note.name === name) !== undefined;
-    return { type: 'page', ...page, isKnown };
+    return { type: 'page', ...page, isKnown, gapsUntilMs: this.book.gapsUntilMs };
   }
 
   #keep({ notes }: Body<'keep'>): Body<'kept'> {

@@ -100,11 +100,28 @@ it('refuses bad input with its cause', LONG, async () => {
   for (const [words, cause] of [
     [['nobody'], /no member has .* 'nobody'/],
     [['--since', '12'], /such as 90min/],
+    [['--until', 'soon'], /such as yesterday/],
+    [['--node', 'nobody'], /no member is called/],
   ])
     expect(await run('history', ...words, '--socket', socket)).toMatchObject({
       code: 2,
       stderr: expect.stringMatching(cause),
     });
+  const filters = [
+    '--since',
+    'yesterday',
+    '--until',
+    'now',
+    '--node',
+    'a',
+    '--all',
+    '--socket',
+    socket,
+  ];
+  expect((await run('history', ...filters)).stdout).toContain('a  started');
+  expect((await run('history', '--trouble', ...filters)).stdout).not.toContain('a  started');
+  expect(await view(a, '/history?until=2020-01-01T01:00+0100')).toMatchObject({ entries: [] });
+  expect((await view(a, '/history?trouble=maybe')).message).toMatch(/true or false/);
   expect((await view(a, '/history?election=leader')).message).toMatch(/use name/);
   expect(await view(a, '/history?since=2020-01-01T01:00+01:00')).toMatchObject({ missing: [] });
 });

@@ -159,6 +159,12 @@ describe.skipIf(lacksBrowser)('the live page', { timeout: 90_000 }, () => {
     await told.getByText('later 11').waitFor();
     await doubt.waitFor({ state: 'detached' });
 
+    const happened = page.getByRole('region', { name: 'What happened' });
+    await happened.getByText('n1 · started').first().waitFor();
+    await happened.getByRole('button', { name: 'Trouble only' }).click();
+    await happened.getByText('n1 · started').first().waitFor({ state: 'detached' });
+    await happened.getByText(markup).first().waitFor();
+
     await page.route(/history\?/, () => {});
     await page.reload();
     await page.getByText('Reading its runs…').waitFor();

@@ -1,0 +1,118 @@
+import { groups } from '../lists.ts';
+import type { Told } from '../merge.ts';
+import type { HistoryNote } from '../note.ts';
+import { few, span } from '../text.ts';
+import { isMove } from '../trouble.ts';
+import { type Changes, changed, distinct, withRemark } from './join.ts';
+
+/** A move this close to an event of its node, and with a fitting reason, follows from it. */
+const NEAR_MS = 300_000;
+
+/** For each reason of a move, the events of the former leader's node that explain it. */
+const DEPARTURES = new Map([
+  ['shutdown', ['stopped']],
+  ['asked', ['stopped', 'cordoned']],
+  ['cordon', ['cordoned']],
+  ['failed', ['failed', 'crashed']],
+  ['no-quorum', ['lost']],
+  ['suspended', ['frozen']],
+  ['blocked', ['frozen']],
+]);
+const ARRIVALS = ['started', 'returned', 'uncordoned'];
+
+export const isOfNode = ({ note: { kind } }: Told): boolean =>
+  kind === 'member' || kind === 'cordon' || kind === 'quorum';
+
+export const formerOf = ({ kind, previous, node }: HistoryNote): string =>
+  kind === 'leader' ? previous : node;
+
+export const jobsOf = (group: readonly Told[]): string =>
+  few(distinct(group.map(({ note }) => note.name)), 'jobs');
+
+export function longestGapOf(moves: readonly Told[]): string {
+  const gaps = moves.flatMap(({ note }) => (note.kind === 'leader' ? (note.spanMs ?? []) : []));
+  return gaps.length === 0 ? '' : `; no leader for up to ${span(Math.max(...gaps))}`;
+}
+
+/** Folds moves into the shutdown, crash, cordon or start that has caused them. */
+export function foldMoves(all: readonly Told[]): Told[] {
+  const events = new Map<string, Told[]>();
+  for (const one of all.filter(isOfNode))
+    for (const node of [one.note.node, ...one.others]) append(events, node, one);
+  const nearest = (
+    atMs: number,
+    node: string,
+    reasons: readonly string[] = [],
+  ): Told | undefined => {
+    const distance = ({ note }: Told): number => Math.abs(note.atMs - atMs);
+    return events
+      .get(node)
+      ?.filter((one) => distance(one) < NEAR_MS && reasons.includes(one.note.reason))
+      .sort((a, b) => distance(a) - distance(b))[0];
+  };
+  const changes: Changes = new Map();
+  const effects = new Map<Told, Told[]>();
+  for (const one of all) {
+    const { note } = one;
+    if (!isMove(note) && (note.kind !== 'exit' || note.outcome === 'SIGKILL')) continue;
+    const isSpread = note.kind === 'leader' && (note.previous === '' || note.reason === 'routine');
+    const leftMs = note.atMs - (note.kind === 'leader' ? (note.spanMs ?? 0) : 0);
+    // A witness that misses a goodbye guesses a crash, and the note that corrects it may be gone.
+    const isGuess = note.reason === 'failed' && !note.isOwn && note.spanMs === null;
+    const cause = isSpread
+      ? nearest(note.atMs, note.node, ARRIVALS)
+      : (nearest(leftMs, formerOf(note), DEPARTURES.get(note.reason)) ??
+        (isGuess ? nearest(leftMs, formerOf(note), ['stopped']) : undefined));
+    if (cause === undefined) continue;
+    changes.set(one, null);
+    append(effects, cause, one);
+  }
+  for (const [cause, moves] of effects) {
+    const remark = ARRIVALS.includes(cause.note.reason)
+      ? `it took ${jobsOf(moves)}`
+      : `it had led ${jobsOf(moves)}${longestGapOf(moves)}`;
+    changes.set(cause, withRemark(cause, remark));
+  }
+  return changed(all, changes);
+}
+
+/** Folds the start of a node into the shutdown or crash before it. */
+export function foldRestarts(all: readonly Told[]): Told[] {
+  const changes: Changes = new Map();
+  const members = all.filter(({ note }) => note.kind === 'member');
+  for (const events of groups(members, ({ note }) => note.node)) {
+    for (const [i, start] of events.entries()) {
+      if (start.note.reason !== 'started') continue;
+      // A witness infers the crash from the new start, so that note may come just after it.
+      const near = events.slice(Math.max(0, i - 2), i + 2);
+      const last = events[i - 1]?.note;
+      const isEnd = ({ note }: Told): boolean =>
+        note.id === last?.id && ['stopped', 'failed', 'crashed'].includes(note.reason);
+      const ends = near.filter((one) => isEnd(one) && !changes.has(one));
+      if (ends.length === 0 || last?.reason === 'returned') continue;
+      for (const one of [...ends, start]) changes.set(one, null);
+      changes.set(ends[0]!, restartOf(ends, start.note));
+    }
+  }
+  return changed(all, changes);
+}
+
+function restartOf(ends: readonly Told[], start: HistoryNote): Told {
+  const { reason, atMs } = ends[0]!.note;
+  const later = `${span(start.atMs - atMs)} later`;
+  const what =
+    reason === 'stopped'
+      ? `was shut down, and restarted ${later}`
+      : reason === 'crashed'
+        ? 'restarted with no shutdown on record: probably a crash, a kill or a power cut'
+        : ends.some(({ note }) => note.reason === 'crashed')
+          ? `crashed or lost power, and restarted ${later}`
+          : `stopped answering, and restarted ${later}`;
+  const remarks = ends.flatMap((one) => one.remarks ?? []);
+  return { ...ends[0]!, text: `${what} (${start.detail})`, remarks, isRestart: true };
+}
+
+function append<K>(lists: Map<K, Told[]>, key: K, one: Told): void {
+  if (!lists.has(key)) lists.set(key, []);
+  lists.get(key)!.push(one);
+}

@@ -1,0 +1,66 @@
+import { groups } from '../lists.ts';
+import type { Told } from '../merge.ts';
+import { few, span } from '../text.ts';
+import { isBulk, isMove, isSuccess, isTrouble } from '../trouble.ts';
+import { formerOf, isOfNode, jobsOf } from './causes.ts';
+import { distinct, episodes, joinEach, joined, withRemark } from './join.ts';
+import { EPISODE_GAP_MS } from './repeats.ts';
+
+/** Planned changes to nodes that follow each other this closely are one deploy. */
+const DEPLOY_GAP_MS = 600_000;
+
+function summaryOf(group: readonly Told[], reason: string, what: (count: number) => string): Told {
+  const { note, count, rowMs } = joined(group);
+  const detail = rowMs < 1_000 ? what(count) : `${what(count)} within ${span(rowMs)}`;
+  return { note: { ...note, kind: 'summary', name: '', reason, detail }, others: [], count, rowMs };
+}
+
+/** One entry for the successes of all jobs, and one for their planned moves. */
+export function sumUpJobs(all: readonly Told[]): Told[] {
+  const bulk = all.filter(({ note }) => isBulk(note));
+  return joinEach(
+    all,
+    groups(bulk, ({ note }) => String(isSuccess(note))),
+    (group) =>
+      isSuccess(group[0]!.note)
+        ? summaryOf(
+            group,
+            'runs',
+            (count) => `${count} successful runs of ${jobsOf(group)} are on record`,
+          )
+        : summaryOf(group, 'moves', (count) => `${count} other moves of ${jobsOf(group)}`),
+  );
+}
+
+/** One entry for each kind of trouble that a node has again and again, or with many jobs. */
+export function sumUpNodes(all: readonly Told[]): Told[] {
+  const unplanned = all.filter((one) =>
+    isOfNode(one) ? !isPlanned(one) : isMove(one.note) && isTrouble(one.note),
+  );
+  const keyOf = ({ note, isRestart }: Told): string =>
+    [isMove(note) || note.kind, formerOf(note), note.reason, isRestart].join(' ');
+  return joinEach(all, episodes(unplanned, keyOf, EPISODE_GAP_MS), (group) =>
+    isMove(group[0]!.note)
+      ? withRemark({ ...joined(group), others: [] }, `this concerns ${jobsOf(group)}`)
+      : joined(group),
+  );
+}
+
+const isPlanned = ({ note: { kind, reason } }: Told): boolean =>
+  kind === 'cordon' ||
+  kind === 'voters' ||
+  (kind === 'member' && (reason === 'started' || reason === 'stopped'));
+
+/** One entry for each deploy. */
+export function sumUpDeploys(all: readonly Told[]): Told[] {
+  const verbOf = ({ note, isRestart }: Told): string => (isRestart ? 'restarted' : note.reason);
+  const clauseOf = (alike: readonly Told[]): string =>
+    alike[0]!.note.kind === 'voters'
+      ? `the voters became ${alike.at(-1)!.note.detail}`
+      : `${few(distinct(alike.map(({ note }) => note.node)), 'nodes')} ${verbOf(alike[0]!)}`;
+  return joinEach(
+    all,
+    episodes(all.filter(isPlanned), () => '', DEPLOY_GAP_MS),
+    (group) => summaryOf(group, 'members', () => groups(group, verbOf).map(clauseOf).join(', ')),
+  );
+}

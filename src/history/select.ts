@@ -1,0 +1,72 @@
+import type { Question } from './findings.ts';
+import { foldMoves, foldRestarts } from './fold/causes.ts';
+import { foldFailures, foldRepeats } from './fold/repeats.ts';
+import { sumUpDeploys, sumUpJobs, sumUpNodes } from './fold/summaries.ts';
+import { groups, inTurns } from './lists.ts';
+import { type Told, tell } from './merge.ts';
+import { type HistoryNote, ownerOf } from './note.ts';
+import { isBulk, isJobTrouble, isMove, isSuccess, isTrouble } from './trouble.ts';
+
+/** An answer with more entries is folded, and then summed up as long as it has more than a screen. */
+const SHORT = 20;
+const SCREEN = 32;
+
+export interface Selection {
+  readonly told: readonly Told[];
+  readonly isCut: boolean;
+  readonly isFolded: boolean;
+}
+
+/** Filters, folds and cuts the merged notes. It yields where the event loop should get a turn. */
+export function* select(
+  notes: readonly HistoryNote[],
+  question: Question,
+): Generator<void, Selection> {
+  const { name, node, limit, isTroubleOnly = false, prefersTrouble = false } = question;
+  const isWanted = ({ note }: Told): boolean => !isTroubleOnly || isTrouble(note);
+  const all = tell(
+    notes.filter((one) => node === undefined || [one.node, one.previous].includes(node)),
+  );
+  // The routine stays until the end, because it tells when the trouble was over.
+  let told = prefersTrouble ? all : all.filter(isWanted).slice(-limit);
+  const before = told.filter(isWanted).length;
+  if (question.isFolded === true && before > SHORT) {
+    for (const step of name === '' ? FOLDS : FOLDS_OF_ONE) {
+      yield;
+      told = step(told);
+    }
+    yield;
+    told = told.filter(isWanted);
+    for (const step of name === '' ? SUMMARIES : []) if (told.length > SCREEN) told = step(told);
+  }
+  told = told.filter(isWanted);
+  const isCut = (prefersTrouble ? told : all.filter(isWanted)).length > limit;
+  yield;
+  return { told: mostTelling(told, limit), isCut, isFolded: told.length < before };
+}
+
+type Step = (all: readonly Told[]) => Told[];
+
+const FOLDS: readonly Step[] = [
+  foldMoves,
+  foldRestarts,
+  foldFailures,
+  (all) => foldRepeats(all, (note) => isSuccess(note) || isMove(note)),
+];
+/** Who asks for one job wants to see its successes and its leaders. */
+const FOLDS_OF_ONE: readonly Step[] = [foldFailures];
+const SUMMARIES: readonly Step[] = [sumUpJobs, sumUpNodes, sumUpDeploys];
+
+const rankOf = ({ note }: Told): number =>
+  isBulk(note) ? 3 : !isTrouble(note) ? 2 : isJobTrouble(note) && note.outcome !== 'failed' ? 1 : 0;
+
+/** Drops routine before trouble, and a job's older trouble before the last of another job. */
+function mostTelling(all: readonly Told[], limit: number): readonly Told[] {
+  if (all.length <= limit) return all;
+  const ranked = [0, 1, 2, 3].flatMap((rank) => {
+    const newestFirst = all.filter((one) => rankOf(one) === rank).reverse();
+    return inTurns(groups(newestFirst, ({ note }) => (isTrouble(note) ? ownerOf(note) : '')));
+  });
+  const kept = new Set(ranked.slice(0, limit));
+  return all.filter((one) => kept.has(one));
+}
