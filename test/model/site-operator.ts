@@ -107,6 +107,11 @@ class Operator {
   async end(): Promise<void> {
     const site = this.#site;
     this.#expectNone(site.repeatedRuns, 'finished runs were repeated');
+    const { cluster, errors } = site;
+    const { entries } = await cluster.until(cluster.nodes[0]!.history({ limit: 1_000 }));
+    const told = entries.map(({ name, item, error }) => `${item ?? name}: ${error}`);
+    const thrown = [...errors].map(([job, error]) => `${job}: ${error}`);
+    this.#expectNone(without(thrown, told), 'the history omits');
     for (const name of site.up) site.cluster.kill(name);
     await site.cluster.close();
   }

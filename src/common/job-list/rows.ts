@@ -102,12 +102,16 @@ export const isTrouble = ({ kind }: Row): boolean => kind !== 'job' && kind !== 
 
 /** With the longest error and names, a row must still fit into the smallest datagram. */
 const ITEM_BYTES = 150;
+const ITEM_END = 24;
 
+/** An item can be any text. Of a long one both ends are kept, since either may tell it apart. */
 export function itemText(item: string): string {
-  const chars = Array.from(shortText(item));
-  const { length } = chars;
-  while (stringBytes(chars.join('')) > ITEM_BYTES) chars.pop();
-  return chars.join('') + (chars.length < length ? '…' : '');
+  const whole = shortText(item);
+  if (stringBytes(whole) <= ITEM_BYTES) return whole;
+  const chars = Array.from(whole);
+  const end = `…${chars.splice(-ITEM_END).join('')}`;
+  while (stringBytes(chars.join('') + end) > ITEM_BYTES) chars.pop();
+  return chars.join('') + end;
 }
 
 /** Release 0.6 tells only this of a job that throws. */

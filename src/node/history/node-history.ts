@@ -1,7 +1,7 @@
 import { RateLimit } from '../../common/rate-limit.ts';
 import { shortText } from '../../common/text/short-text.ts';
 import { isVisitor } from '../../common/names/visitors.ts';
-import { shortItem } from '../../history/facts.ts';
+import { itemText } from '../../common/job-list/rows.ts';
 import type { Body } from '../../history/messages.ts';
 import {
   END_OF_TIME,
@@ -130,7 +130,7 @@ export class NodeHistory {
       isManual: facts.isManual ?? false,
       repeats: 0,
       rowMs: 0,
-      item: facts.item ? shortItem(facts.item) : '',
+      item: facts.item ? itemText(facts.item) : '',
     });
   }
 
