@@ -1,10 +1,11 @@
 import { type ChildProcess, spawn } from 'node:child_process';
+import { shortError } from '../../src/common/text/short-text.ts';
 import { duration } from '../../src/common/text/words.ts';
 import { withoutSettings } from '../common/environment.ts';
 import { CommandProcesses } from './guard/command-processes.ts';
 
-/** How much of the end of a check's error output is kept for the log. */
-const SAID_MAX = 200;
+/** How much of the end of a check's error output is read. */
+const SAID_MAX = 4_096;
 /** How long its last words may take after it has ended. A daemon could keep the pipe open. */
 const SAID_MS = 50;
 
@@ -60,7 +61,7 @@ export class Check {
     });
     child.on('close', (code, signal) => {
       const words = said.trim().split('\n').at(-1)!;
-      const problem = `${signal ?? `exit code ${code}`}${words === '' ? '' : `: ${words}`}`;
+      const problem = `${signal ?? `exit code ${code}`}${words === '' ? '' : `: ${shortError(words)}`}`;
       resolve(code === 0 ? null : problem);
     });
   }

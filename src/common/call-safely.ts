@@ -25,7 +25,10 @@ export function callSafely(
   answered(result);
 }
 
-/** The message of whatever was thrown. `String` itself throws for some values. */
+/**
+ * The whole message of an error of ours or of the system. `String` itself throws for some values.
+ * Show what the user's code has thrown with `shortError`.
+ */
 export function messageOf(error: unknown): string {
   try {
     return String(error instanceof Error ? error.message : error);

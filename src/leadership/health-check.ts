@@ -1,3 +1,4 @@
+import { shortError } from '../common/text/short-text.ts';
 import { callSafely } from '../common/call-safely.ts';
 import type { Logger } from '../common/logger.ts';
 import { duration } from '../common/text/words.ts';
@@ -92,7 +93,7 @@ export class HealthCheck {
       this.onAnswer();
     };
     const failed = (error: unknown): void => {
-      this.#warn('threw', { err: error });
+      this.#warn(`threw "${shortError(error)}"`, { err: error });
       answered(false);
     };
     // A check that only throws when something is wrong returns nothing.

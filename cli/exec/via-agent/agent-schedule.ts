@@ -1,3 +1,4 @@
+import { shortError } from '../../../src/common/text/short-text.ts';
 import { BellwetherError } from '../../../src/common/errors.ts';
 import type { ClusterTime, ScheduleHost } from '../../../src/jobs/schedule/schedule-host.ts';
 import { Schedule } from '../../../src/jobs/schedule/schedule.ts';
@@ -77,7 +78,7 @@ export async function runOnAgentSchedule(
     elapsedMs: monoMs,
     warn: (code, details) => leases.warn(code, details),
     jobFailed: (details, error) =>
-      leases.warn('job-failed', { ...details, message: (error as Error).message }),
+      leases.warn('job-failed', { ...details, message: shortError(error) }),
     reportRun: (event) => {
       leases.write(lineOf(node, 'run', event));
       leases.notes?.add(factsOfRun(event));

@@ -1,4 +1,5 @@
-import { messageOf } from '../call-safely.ts';
+import { withoutSecrets } from './secrets.ts';
+import { chainOf, fieldsOf, kindOf, ownMessageOf, textOf } from './thrown.ts';
 
 /** In UTF-16 units, so at most 600 bytes. */
 export const SHORT_TEXT_MAX = 200;
@@ -11,52 +12,64 @@ const COLOUR = /\x1b\[[\d;]*[a-z]/gi;
 const UNPRINTABLE =
   /[\x00-\x1f\x7f-\x9f\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069\ud800-\udfff]/gu;
 // oxlint-enable no-control-regex
-/** Up to the last `@`, because people leave `@` and `/` in a password unescaped, or to the cut. */
-const URL_PASSWORD = /(:\/\/[^\s:/]*):(?:\S*@|\S{2000,}$)/g;
-const NAMED_PASSWORD = /(password=|pwd=)[^\s&;]+/gi;
+/** The frames of a stack, and the values of a query, which Drizzle appends to its message. */
+const NOT_SHOWN = /\n[ \t]+at .*|\nparams:[^]*/g;
+const GAP = ' … ';
+/** What an error keeps of its own message if its cause is long too. */
+const CONTEXT_MIN = 60;
 
 export const isShortText = (text: unknown): text is string =>
   typeof text === 'string' && text.length <= SHORT_TEXT_MAX && text.search(UNPRINTABLE) < 0;
 
+const cleaned = (text: string): string =>
+  withoutSecrets(text.replace(COLOUR, '').replace(/\s+/g, ' ').replace(UNPRINTABLE, '')).trim();
+
+const cutEnd = (line: string, max: number): string =>
+  line.length <= max ? line : `${line.slice(0, max - 1)}…`;
+
+/** A message often quotes a long statement or command, and gives the reason after it. */
+function cutMiddle(line: string, max: number): string {
+  if (line.length <= max) return line;
+  const head = Math.floor(max * 0.4);
+  return `${line.slice(0, head).trimEnd()}${GAP}${line.slice(head + GAP.length - max).trimStart()}`;
+}
+
+/** A cut may have split a surrogate pair. And in V8, a slice keeps the whole original alive. */
+const copyOf = (cut: string): string => cut.replace(UNPRINTABLE, '').split('').join('');
+
 /** The first line of a user's text, fit to be stored and shown to anybody. */
 export function shortText(text: string): string {
-  const line = /.*/
-    .exec(text.slice(0, READ_MAX).trimStart())![0]
-    .replace(COLOUR, '')
-    .replaceAll('\t', ' ')
-    .replace(UNPRINTABLE, '')
-    .replace(URL_PASSWORD, '$1:***@')
-    .replace(NAMED_PASSWORD, '$1***')
-    .trim();
-  const cut =
-    line.length <= SHORT_TEXT_MAX
-      ? line
-      : `${line.slice(0, SHORT_TEXT_MAX - 1).replace(UNPRINTABLE, '')}…`;
-  // In V8, a slice would keep the whole of the original alive.
-  return cut.split('').join('');
+  const [line] = /.*/.exec(text.slice(0, READ_MAX).trimStart())!;
+  return copyOf(cutEnd(cleaned(line), SHORT_TEXT_MAX));
 }
 
-/** Its other fields could hold a request with its credentials, and anybody may read this text. */
-function objectText(thrown: Readonly<Record<string, unknown>>): string {
-  const fields = ['code', 'status', 'statusCode', 'error']
-    .filter((name) => ['string', 'number'].includes(typeof thrown[name]))
-    .map((name) => `${name}: ${String(thrown[name])}`);
-  return fields.join(', ') || 'an object without a message';
+/** All lines of a message as one. Of a huge message, only the two ends are read. */
+function lineOf(message: string): string {
+  const read = (part: string): string => cleaned(part.replace(NOT_SHOWN, ''));
+  const head = read(message.slice(0, READ_MAX));
+  if (message.length <= READ_MAX || message.includes('\nparams:')) return head;
+  // The first words may be the rest of a secret whose name was cut off.
+  const tail = read(message.slice(-READ_MAX)).split(' ').slice(2).join(' ');
+  return tail === '' ? head : `${head}${GAP}${tail}`;
 }
 
-/** Describes a thrown value in a short text that is never empty. */
+/**
+ * Describes anything that was thrown, by its message and that of its innermost cause. The text is
+ * short, never empty, and fit to be stored and shown to anybody.
+ */
 export function shortError(error: unknown): string {
-  let text = messageOf(error);
-  try {
-    const { message, errors, cause } = Object(error) as Partial<AggregateError>;
-    const { code } = Object(cause) as { readonly code?: unknown };
-    // When all addresses of a host refuse, Node.js throws an AggregateError without a message.
-    if (typeof message === 'string') text = message || messageOf(errors?.[0] ?? '');
-    else if (text === '[object Object]') text = objectText(error as Record<string, unknown>);
-    // `fetch` says only that it has failed.
-    if (typeof code === 'string') text = `${shortText(text)} (${code})`;
-  } catch {
-    // A getter has thrown, so the plain text must do.
-  }
-  return shortText(text) || 'an error without a message';
+  const chain = chainOf(error);
+  const messages = chain.map(ownMessageOf).filter((message) => message !== '');
+  const outer =
+    lineOf(messages[0] ?? chain.map(fieldsOf).findLast(Boolean) ?? kindOf(error)) ||
+    'an error without a message';
+  const inner = messages.length > 1 ? lineOf(messages.at(-1)!) : '';
+  const root = chain.length > 1 ? chain.at(-1) : null;
+  const code = shortText(textOf(root, 'code') || textOf(root, 'status'));
+  const aside = `${outer} ${inner}`.includes(code) ? '' : ` (${cutEnd(code, CONTEXT_MIN)})`;
+  const room = SHORT_TEXT_MAX - aside.length;
+  const alone = cutMiddle(outer, room);
+  if (alone.includes(inner) || inner === outer) return copyOf(alone + aside);
+  const context = `${cutEnd(outer, Math.max(CONTEXT_MIN, room - inner.length - 2))}: `;
+  return copyOf(context + cutMiddle(inner, room - context.length) + aside);
 }

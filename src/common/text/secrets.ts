@@ -1,0 +1,59 @@
+/*
+ * Hides credentials in text that anybody may read. The text may come from a stranger's server, so
+ * each pattern begins with a fixed word, and either consumes what it scans or scans a bounded part.
+ * That keeps the time linear. Masked text may be masked again.
+ */
+
+const AFTER_SCHEME = /:\/\/((?:(?!:\/\/)\S)*)/g;
+/** A URL this long may have been cut before its `@`. */
+const CUT_URL_MIN = 2_000;
+/** Some services take a token as the user, with any password. */
+const TOKEN_AS_USER_MIN = 16;
+
+const NAME =
+  '(?:pass(?:word|wd|phrase)|[_-]pass|pwd|secret|token|signature|credentials?|session_?id|(?:api|access|account|app|auth|functions|license|private|secret|subscription)[_-]?key)';
+const QUOTE = String.raw`\\?["']`;
+const WORD = String.raw`[^\s"'\\]+`;
+/** After a bare colon or `Bearer`, a short word is probably prose, as in "bad token: expired". */
+const NO_PROSE = String.raw`(?![a-z]{1,15}[.,:;)]?(?:\s|$)|\W(?:\s|$))`;
+const ASSIGNS = `(?:${QUOTE})? ?(?:=>|[:=]) ?(?:\\[ ?)?`;
+
+/** What comes before a secret, and the secret. */
+const SECRETS = [
+  [`(?:${NAME}|authorization|cookie)${ASSIGNS}\\\\?"`, String.raw`(?:\\.|[^"\\])+`],
+  [`(?:${NAME}|authorization|cookie)${ASSIGNS}'`, `[^']+`],
+  ['authorization[:=] ?(?:basic|bearer|token|bot|api-?key) ', WORD],
+  [
+    'authorization[:=] ?',
+    String.raw`(?![\w-]{1,20} \*{3})(?:[\w-]{1,20} )?${WORD}(?:"[^"\s]{1,500}"(?:, ?\w{1,40}=)?)*`,
+  ],
+  ['bearer ', NO_PROSE + WORD],
+  ['cookie: ?', `${WORD}(?:(?<=;) ${WORD})*`],
+  [`${NAME}=`, String.raw`(?!${QUOTE})[^\s&;]+`],
+  ['[?&](?:key|sig|code|auth|jwt|pass|sid|session|appid)=', String.raw`[^\s&"']+`],
+  [`(?:-${NAME}|api[_-]?key|password): ?`, WORD],
+  [`${NAME}(?:: ?| = )`, NO_PROSE + WORD],
+  [` --[a-z-]{0,20}${NAME} ["']?`, `(?!-)${WORD}`],
+  [String.raw` (?:-u ?|--user[ =])["']?[^\s:]{0,64}:`, `(?!//)${WORD}`],
+  [String.raw`(?:mysql|mariadb)[^|;]{0,200}? -p(?![\s\d]\d{0,4}\b)["']?`, WORD],
+  [String.raw`(?:/bot\d{1,20}:|hooks\.slack\.com/services/|/api/webhooks/)`, String.raw`[\w/-]+`],
+  ['BEGIN [a-z ]{0,12}PRIVATE KEY-----', '[^-]+'],
+].map(([before, secret]) => new RegExp(`(${before})(?!\\*{3})${secret}`, 'gi'));
+
+/** Masks up to the last `@`, because people leave `@` and `/` in a password unescaped. */
+function withoutUser(url: string): string {
+  const [user] = /^[^:/?#]*/.exec(url)!;
+  if (url[user.length] !== ':' || (user.includes('@') && !url.includes('@', user.length)))
+    return user.includes('@') ? `***${url.slice(user.lastIndexOf('@'))}` : url;
+  const at = url.lastIndexOf('@');
+  if (at < 0 && url.length < CUT_URL_MIN) return url;
+  const isToken = user.length >= TOKEN_AS_USER_MIN || at === user.length + 1;
+  return `${isToken ? '***' : user}:***${at < 0 ? '@' : url.slice(at)}`;
+}
+
+/** Replaces the passwords and tokens of URLs, headers, JSON and command lines with `***`. */
+export const withoutSecrets = (line: string): string =>
+  SECRETS.reduce(
+    (text, secret) => text.replace(secret, '$1***'),
+    line.replace(AFTER_SCHEME, (_, url: string) => `://${withoutUser(url)}`),
+  );
