@@ -1,3 +1,4 @@
+import { isCordoned } from '../common/tags/cordon.ts';
 import { type Member, isRunning } from '../common/member.ts';
 import { type ReplicasWait, describeWait } from '../common/text/replica-text.ts';
 import { replicasOf, shortageOf } from '../common/replicas.ts';
@@ -89,8 +90,11 @@ function ofVoter(voter: VoterStatus, { quorum, diskless, known }: MachineFacts):
       ? []
       : [fromTable('replica-missing', { voter: voter.name })];
   const canReplace = isReplaceable(voter.name, quorum!.reachable >= quorum!.needed, diskless);
+  const member = known.find(({ name }) => name === voter.name);
   const advice =
-    voter.state === 'silent' ? adviceOnSilence(voter, known) : adviceOnVoter(voter, canReplace);
+    voter.state === 'silent'
+      ? adviceOnSilence(voter, known)
+      : adviceOnVoter(voter, canReplace, isCordoned(member));
   return [condition('voter-missing', formatVoter(voter), advice)];
 }
 

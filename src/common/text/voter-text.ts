@@ -28,10 +28,19 @@ export const isReplaceable = (
 ): boolean => hasQuorum && diskless.every((name) => name === voter);
 
 /** What to do about a voter that has failed, has left or was never seen. */
-export const adviceOnVoter = ({ name, cause }: VoterFacts, canReplace: boolean): string =>
-  cause === null
-    ? `start a node with that name (and its state directory, if it had one)${canReplace ? `, or run \`${commandLine('bellwether voters replace', [name, 'NEW'])}\`` : ''}`
-    : 'correct the name of that node, or stop all nodes and correct their list of voters';
+export function adviceOnVoter(
+  { name, state, cause }: VoterFacts,
+  canReplace: boolean,
+  isCordoned: boolean,
+): string {
+  if (cause !== null)
+    return 'correct the name of that node, or stop all nodes and correct their list of voters';
+  const start = 'start a node with that name (and its state directory, if it had one)';
+  // Somebody has stopped it on purpose. Without its vote, it would come back as a spare.
+  if (isCordoned || state === 'left')
+    return `it was ${isCordoned ? 'cordoned' : 'shut down'}, so wait if it is rebooting: it rejoins by itself. Otherwise ${start}${canReplace ? ', or see `bellwether voters --help` if it is gone for good' : ''}`;
+  return `${start}${canReplace ? `, or if it is gone for good, run \`${commandLine('bellwether voters replace', [name, 'NEW'])}\`` : ''}`;
+}
 
 /** A node without a list cannot tell whether others have given theirs up (member.J5). */
 export const NO_VOTERS_ADVICE =

@@ -1,3 +1,5 @@
+import { isRunning } from '../../common/member.ts';
+import { isCordoned } from '../../common/tags/cordon.ts';
 import { ms } from '../../common/clocks.ts';
 import { REPLICAS_FOUNDING } from '../../common/replicas.ts';
 import { isReplaceable } from '../../common/text/voter-text.ts';
@@ -41,9 +43,17 @@ export function warnOfMissingVoters(driver: NodeDriver): void {
         continue;
       }
       const canReplace = isReplaceable(name, quorum.isHeld, diskless);
-      events.warn('voter-missing', { voter: name, state, cause: cause ?? '', canReplace });
+      events.warn('voter-missing', {
+        voter: name,
+        state,
+        cause: cause ?? '',
+        canReplace,
+        isCordoned: isCordoned(driver.membership.members.get(name)),
+      });
     }
-    if (absences.size > 0) checkSoon();
+    // On an idle node, a voter that has just left counts as answering for some seconds.
+    const { members } = driver.membership;
+    if (configuration.voters.some((name) => !isRunning(members.get(name)))) checkSoon();
   };
   // While all voters run, no timer does.
   const checkSoon = (): void => {
