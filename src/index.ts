@@ -61,6 +61,7 @@ export type { WarningCode } from './common/warnings.ts';
 export type {
   ChangedEvent,
   ElectedEvent,
+  JobErrorEvent,
   LeaderEvent,
   LostEvent,
   MemberEvent,
@@ -73,6 +74,7 @@ export type {
   TakeoverRecord,
   VotersEvent,
 } from './node/events/types.ts';
+export type { DoneReason } from './common/text/run-doubts.ts';
 
 /** Functions for a resource that refuses late writes of an earlier leader. */
 export {

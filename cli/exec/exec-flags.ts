@@ -1,3 +1,4 @@
+import { warn } from '../common/flag-values.ts';
 import { BellwetherError } from '../../src/common/errors.ts';
 import { SCHEDULE_OPTIONS } from '../../src/jobs/jobs.ts';
 import { dueTimesOf } from '../../src/jobs/schedule/due-times.ts';
@@ -16,6 +17,11 @@ const shellCommand = is.rule((line) => String(line).trim() !== '', 'must be a co
 
 /** What `exec` takes both with and without `--agent`. */
 export const EXEC_FLAGS = {
+  shellCommand: text(
+    'COMMAND',
+    'run this line with /bin/sh, in place of a program after --; for pipes, redirections and variables',
+    shellCommand,
+  ),
   schedule: text(
     'EXPRESSION',
     "run the program once at each time of this cron expression, such as '0 3 * * *', and stay running",
@@ -103,13 +109,23 @@ export interface ServicePlan {
  */
 export async function planExec(
   flags: ExecFlags,
-  command: readonly string[],
-): Promise<{ schedule: SchedulePlan | null; service: ServicePlan }> {
+  words: readonly string[],
+): Promise<{ command: readonly string[]; schedule: SchedulePlan | null; service: ServicePlan }> {
   const { schedule: cron, timeZone = 'UTC', atMostOnce = false } = flags;
   const { address, check = null, checkRunning = null, resignAnyway = false } = flags;
   const problems: string[] = [];
   const values = readFlags<Converted>(EXEC_FLAGS, flags, problems);
   const { maxLateMs = Infinity, timeoutMs = Infinity, retries = 0, onError = 'resign' } = values;
+  const line = flags.shellCommand;
+  const command = line === undefined ? words : ['/bin/sh', '-c', line];
+  if (line !== undefined && words.length > 0)
+    problems.push(
+      '--shell-command takes the whole line in quotes, and no program or COMMAND beside it',
+    );
+  if (line?.includes('\\%') === true)
+    warn(
+      'the shell command has \\%, as in a crontab; write %, because in quotes the shell keeps the backslash',
+    );
   const hasProgram = command.length > 0;
   if (!hasProgram && address === undefined) problems.push('name the program to run, after --');
   if (!hasProgram && checkRunning !== null)
@@ -129,6 +145,7 @@ export async function planExec(
   const addressPlan = address === undefined ? null : await planAddress(address);
   const graceMs = values.checkGraceMs ?? GRACE_DEFAULT_MS;
   return {
+    command,
     schedule: cron === undefined ? null : { cron, options },
     service: { hasProgram, address: addressPlan, check, checkRunning, graceMs, resignAnyway },
   };

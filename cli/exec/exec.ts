@@ -15,9 +15,10 @@ import { createUdpTransport } from '../../src/platform/network/udp-socket.ts';
 import { type Line, UsageError, lineOf, neverWaitForReaders } from '../common/output.ts';
 import { codeOfSignal, exitOnStopSignal } from '../common/stop-signals.ts';
 import { checkLease, checkNotAdvertised } from './address/plan.ts';
+import { warnOfCommand } from './command-warnings.ts';
 import { warnOfIdleLeaders } from './idle-leader.ts';
 import { Program, programProblem, reporter } from './program.ts';
-import { runOnSchedule, scheduleLine } from './scheduled-command.ts';
+import { lingerMsOf, runOnSchedule, scheduleLine } from './scheduled-command.ts';
 import { watchPredecessors } from './predecessors.ts';
 import { Service } from './service.ts';
 import { EXEC_FLAGS, type ExecFlags, planExec } from './exec-flags.ts';
@@ -70,21 +71,21 @@ function checkAgentFlags({ agent }: AllFlags, parsed: Command): void {
     throw new UsageError([`with --agent, exec runs no node: leave out ${ofNode.join(', ')}`]);
 }
 
-async function runWithAgent(command: readonly string[], flags: AllFlags): Promise<number> {
+async function runWithAgent(words: readonly string[], flags: AllFlags): Promise<number> {
   const [election, ...more] = flags.election || [];
   // With a default, all programs of a machine would wait for each other.
   if (election === undefined || more.length > 0)
     throw new UsageError(['with --agent, give --election once: a name for this program']);
   const { http: _ofAgent, ...local } = flags;
-  const { schedule, service } = await planExec(flags, command);
+  const { command, schedule, service } = await planExec(flags, words);
   return execThroughAgent({ command, election, flags: local }, schedule, service);
 }
 
-async function runExec(command: readonly string[], flags: AllFlags): Promise<number> {
+async function runExec(words: readonly string[], flags: AllFlags): Promise<number> {
   const opened = exitOnStopSignal(codeOfSignal);
   let dropped = (_lines: number): void => {};
   neverWaitForReaders((lines) => dropped(lines));
-  const { schedule, service: servicePlan } = await planExec(flags, command);
+  const { command, schedule, service: servicePlan } = await planExec(flags, words);
   const plan = await planAgent(flags, { logger: await loggerOf(flags.logLevel) });
   const { leaseUs, stopBeforeUs, drainTimeoutUs } = plan.settings.election;
   const [election, ...more] = plan.elections;
@@ -106,6 +107,7 @@ async function runExec(command: readonly string[], flags: AllFlags): Promise<num
     command,
     stopBeforeMs: ms(stopBeforeUs),
     drainMs: ms(drainTimeoutUs),
+    lingerMs: lingerMsOf(schedule),
   });
   const { node, local } = await openNode(
     plan.settings,
@@ -151,6 +153,7 @@ async function runExec(command: readonly string[], flags: AllFlags): Promise<num
   // Otherwise a misspelt path would show only at a failover. It may be installed by then.
   const problem = servicePlan.hasProgram ? programProblem(command[0]!) : null;
   if (problem !== null) local.events.warn('no-program', { message: problem });
+  warnOfCommand(command, program, (code, details) => local.events.warn(code, details));
   let refusal = null as BellwetherError | null;
   onRefusal(node, (error) => {
     refusal ??= error;

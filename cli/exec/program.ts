@@ -43,6 +43,9 @@ export class Program<L extends ProgramLease> {
   readonly over = new AbortController();
   readonly guarded: GuardedCommand;
   readonly settings: ProgramSettings<L>;
+  /** Called before each run. */
+  onRun = (): void => {};
+  #hadLeftovers = false;
   #ended: CommandEnding | null = null;
   #stoppedBy: StopSignal | null = null;
   #isRunning = false;
@@ -59,6 +62,7 @@ export class Program<L extends ProgramLease> {
     }, settings.signals);
     guarded.onLeftovers = (): void => {
       const { node, election, write } = settings;
+      this.#hadLeftovers = true;
       write(lineOf(node, 'warning', { code: 'leftovers-stopped', details: { election } }));
     };
     void guarded.lost.then((outcome) => {
@@ -70,6 +74,11 @@ export class Program<L extends ProgramLease> {
   /** How the last run ended; null while the program may run again. */
   get ended(): CommandEnding | null {
     return this.#ended;
+  }
+
+  /** Whether the latest run has left processes that had to be stopped. */
+  get hadLeftovers(): boolean {
+    return this.#hadLeftovers;
   }
 
   get exitCode(): number {
@@ -109,6 +118,8 @@ export class Program<L extends ProgramLease> {
   ): Promise<CommandEnding> {
     const { node, cluster, election, drainMs, keptMs, stopMs } = this.settings;
     const { term, token } = lease;
+    this.#hadLeftovers = false;
+    this.onRun();
     let drainEndMs = Infinity;
     // The lease is renewed while the program drains. After that time the name is released, so the
     // program must be gone by then.

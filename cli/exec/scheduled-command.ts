@@ -1,3 +1,4 @@
+import { Done } from '../../src/jobs/schedule/schedule-attempt.ts';
 import type { Run, ScheduleOptions, ScheduleStatus } from '../../src/jobs/schedule/schedule.ts';
 import type { LeadOptions } from '../../src/leadership/lead.ts';
 import type { Lease } from '../../src/leadership/lease.ts';
@@ -10,6 +11,9 @@ export interface SchedulePlan {
   readonly options: ScheduleOptions;
 }
 
+/** The `tee` of `exec > >(tee log)` ends just after its script, and must not spoil the run. */
+export const lingerMsOf = (plan: SchedulePlan | null): number => (plan === null ? 0 : 1_000);
+
 /** A program that has timed out is killed after its drain, so only one that survives that is stuck. */
 export const stuckAfterMs = <L extends ProgramLease>({ settings }: Program<L>): number =>
   settings.drainMs + 5_000;
@@ -19,14 +23,15 @@ export async function runDue<L extends ProgramLease>(
   program: Program<L>,
   lease: L,
   { due, attempt, manual, signal: stop }: Run,
-): Promise<void> {
+): Promise<Done> {
   const env = {
     BELLWETHER_DUE: due.toISOString(),
     BELLWETHER_ATTEMPT: String(attempt),
     ...(manual && { BELLWETHER_MANUAL: '1' }),
   };
   const { code, signal, by, error } = await program.run(lease, env, stop);
-  if (code === 0) return;
+  if (code === 0)
+    return new Done(by !== null ? 'stopped' : program.hadLeftovers ? 'leftovers' : null);
   // The guard may have stopped the program just before a late renewal saved the lease. The run
   // counts as interrupted only if the lease is given up.
   if (by !== null && !stop.aborted) lease.resign();
@@ -41,7 +46,7 @@ export function runOnSchedule(
   lead: LeadOptions,
   program: Program<Lease>,
 ): Promise<void> {
-  const job = (run: Run, lease: Lease): Promise<void> => runDue(program, lease, run);
+  const job = (run: Run, lease: Lease): Promise<Done> => runDue(program, lease, run);
   return jobs.schedule(election, cron, job, options, {
     lead,
     drainMs: stuckAfterMs(program),

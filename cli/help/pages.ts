@@ -85,6 +85,7 @@ export const PAGES: Readonly<Record<string, HelpPage>> = {
     common: {
       '--election': "the job's name, the same everywhere (default: leader)",
       '--schedule': 'run once at each time of this cron expression, in UTC',
+      '--shell-command': 'run this line with sh, in place of a program',
       '--check': 'lead only while this shell command succeeds',
       '--address': "keep this IP address on the leader's machine",
       '--agent': "use this machine's agent, and run no node",

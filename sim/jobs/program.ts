@@ -70,10 +70,11 @@ export class Program {
     this.#tapPort();
     node.on('run', ({ election, term, due, attempt, outcome, reason, manual }) => {
       const dueMs = runKey(due, manual);
-      world.marks.hit(`run-${reason ?? outcome}`);
+      world.marks.hit(`run-${outcome === 'done' ? outcome : (reason ?? outcome)}`);
       this.#tell(`reports ${reason ?? outcome} for '${election}', due at ${due.toISOString()}`);
       if (outcome === 'failed') schedules.get(election)!.failed({ term, dueMs, attempt });
-      if (reason === null || reason === 'timeout') return;
+      if (reason === null || reason === 'timeout' || reason === 'stopped' || reason === 'leftovers')
+        return;
       const times = this.#times.get(election)!;
       schedules.get(election)?.skipped(dueMs, attempt, reason, times, world.nowUs);
     });

@@ -1,3 +1,4 @@
+import { describeDoubt } from '../common/text/run-doubts.ts';
 import { age, duration, listed } from '../common/text/words.ts';
 import type { ChangeReason, HistoryEntry } from './entries.ts';
 import type { Told } from './merge.ts';
@@ -65,6 +66,8 @@ function ofRun(note: HistoryNote): string {
   ].join(', ');
   if (outcome === 'skipped')
     return `run skipped${aside(which)}: ${lookUp(SKIPPED, reason) ?? reason}${aside(note.detail)}`;
+  if (outcome === 'done' && reason !== '')
+    return `run ended${after(note)}${aside(which)}, but ${describeDoubt(reason)}`;
   const what = reason === 'cancelled' ? reason : outcome;
   const ofLoss = spanMs === null ? 'its leader was lost before it ended' : 'the lease was ending';
   const why = note.detail || (what === 'interrupted' ? ofLoss : '');

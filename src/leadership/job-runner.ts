@@ -178,7 +178,10 @@ export function runJob<L extends JobLease>(
           break;
         }
         if (onError !== 'retry') onGiveUp?.(error);
-        if (onError === 'throw') throw error;
+        if (onError === 'throw') {
+          port.events.emitJobError({ election }, error);
+          throw error;
+        }
         const retryMs = failed(startedMs);
         failing?.add(election, nowMs() - startedMs);
         port.events.jobFailed({ election, token, retryMs }, error);

@@ -1,3 +1,4 @@
+import type { DoneReason } from '../common/text/run-doubts.ts';
 import type { Address } from '../common/address.ts';
 import type { MemberState, Tags } from '../common/member.ts';
 import type { NoLeaderReason } from '../election/host.ts';
@@ -122,6 +123,8 @@ export interface ClusterSchedule {
     readonly due: number;
     readonly attempt: number;
     readonly outcome: RunOutcome;
+    /** Present if it is `done`, but its work may be incomplete. */
+    readonly reason?: DoneReason;
     /** Present if `runSchedule` asked for the run. */
     readonly manual?: true;
     /** Where it ran and what it threw, for the first ten schedules whose last run was not done. */
@@ -129,6 +132,8 @@ export interface ClusterSchedule {
     readonly error?: string;
   } | null;
   readonly lastSuccess: number | null;
+  /** The due times of the runs that were asked for and have not begun. Missing without any. */
+  readonly requested?: readonly number[];
   /** The next attempt of a run that has failed, and when it begins. */
   readonly retry: { readonly due: number; readonly attempt: number; readonly at: number } | null;
   /** `running`: a run is still going when the next is due. `missed`: `next` passed without a run. */

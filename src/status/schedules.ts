@@ -1,17 +1,24 @@
+import { isSuccess } from '../common/text/run-doubts.ts';
 import { JOBS_TAG } from '../common/tags/reserved-tags.ts';
 import { type Member, isRunning } from '../common/member.ts';
 import { OVERRUN_MS, missedAfterMs } from '../jobs/job-watch.ts';
 import { type JobProblem, problemsIn } from '../jobs/jobs-tag.ts';
 import {
-  type Pause,
+  type Controls,
   controlsOf,
   decodeControls,
   isActive,
   isManual,
   isManualRun,
+  requestedIn,
 } from '../jobs/schedule/schedule-controls.ts';
 import { timesOf } from '../jobs/schedule/schedule-edit.ts';
-import { type RunId, type ScheduleRecord, decodeRecord } from '../jobs/schedule/schedule-record.ts';
+import {
+  type RunId,
+  type ScheduleRecord,
+  decodeRecord,
+  doneReasonOf,
+} from '../jobs/schedule/schedule-record.ts';
 import type { Survey } from '../node/elections/survey.ts';
 import type { ClusterSchedule } from './cluster-status.ts';
 import { byName } from './elections.ts';
@@ -62,11 +69,12 @@ export function schedulesOf({ elections }: Survey, context: ScheduleContext): Cl
     .flatMap(({ name, leader }) => {
       const record = decodeRecord(textOf(name));
       if (record === null) return [];
-      const { pause } = decodeControls(textOf(controlsOf(name)));
+      const controls = decodeControls(textOf(controlsOf(name)));
+      const { pause } = controls;
       // Nothing runs for the time of a pause, also if no leader has noted its end yet.
       const afterMs = Math.max(record.upToMs, pause === null ? 0 : (pause.untilMs ?? Infinity));
       const next = afterMs === Infinity ? null : nextAfter(record, afterMs);
-      return [scheduleOf({ name, leader, next }, record, pause, context)];
+      return [scheduleOf({ name, leader, next }, record, controls, context)];
     });
 }
 
@@ -82,8 +90,7 @@ export function listedOf(all: readonly ClusterSchedule[], limit: number): Cluste
 
 const manualOf = (run: RunId): { manual?: true } => (isManualRun(run) ? { manual: true } : {});
 
-export const hasFailed = ({ last }: ClusterSchedule): boolean =>
-  last !== null && last.outcome !== 'done';
+export const hasFailed = ({ last }: ClusterSchedule): boolean => last !== null && !isSuccess(last);
 
 /** Whether the last run has a due time of the expression, which may have been edited since. */
 export function canRerun({ cron, timeZone, last }: ClusterSchedule): boolean {
@@ -95,9 +102,13 @@ export function canRerun({ cron, timeZone, last }: ClusterSchedule): boolean {
 function scheduleOf(
   { name, leader, next }: Pick<ClusterSchedule, 'name' | 'leader' | 'next'>,
   { open, last, successMs, source }: ScheduleRecord,
-  pause: Pause | null,
+  controls: Controls,
   { nowMs, leaseMs, problems }: ScheduleContext,
 ): ClusterSchedule {
+  const { pause } = controls;
+  const reason = last && doneReasonOf(last);
+  const isOpened = open?.attempts === 0 && isManualRun(open) && open.isCancelled !== true;
+  const requested = [...new Set([...(isOpened ? [open.dueMs] : []), ...requestedIn(controls)])];
   const retryMs = open?.retryMs;
   const running = open !== null && open.attempts > 0 && retryMs === undefined ? open : null;
   const lateMs = nowMs - (next ?? Infinity);
@@ -113,9 +124,11 @@ function scheduleOf(
       due: last.dueMs,
       attempt: last.attempt,
       outcome: last.outcome,
+      ...(reason && { reason }),
       ...manualOf(last),
     },
     lastSuccess: successMs,
+    ...(requested.length > 0 && { requested }),
     retry:
       retryMs === undefined ? null : { due: open!.dueMs, attempt: open!.attempts + 1, at: retryMs },
     overdue: isInTheWay ? 'running' : lateMs >= missedAfterMs(leaseMs) ? 'missed' : null,

@@ -49,6 +49,7 @@ export const SCRIPTS = BLOCKS.filter(({ language }) => ['js', 'ts'].includes(lan
 
 /** The application's own asynchronous functions, which examples may call without defining them. */
 export const APPLICATION = [
+  'captureException',
   'consume',
   'flush',
   'importAll',

@@ -1,4 +1,5 @@
 import { group, rollup, sum } from 'd3-array';
+import { describeDoubt } from '../../src/common/text/run-doubts.ts';
 import { counted } from '../../sim/run/numbers.ts';
 import { namesText } from '../../sim/timeline/words.ts';
 import { isRunning } from '../../src/common/member.ts';
@@ -161,6 +162,8 @@ export function concernsOfSchedule(schedule: ClusterSchedule, nowMs: number): Co
       `the run of ${dateText(last.due)} ${how}${where}${why}${again}`,
     );
   }
+  if (last?.reason !== undefined)
+    add('warn', 'cut short', `the run of ${dateText(last.due)} ${describeDoubt(last.reason)}`);
   if (leader === null && overdue === null) add('bad', 'no leader', 'no node runs it now');
   if (paused !== null) {
     const until = paused.until === null ? '' : `, until ${dateText(paused.until)}`;

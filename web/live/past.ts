@@ -1,4 +1,5 @@
 import { group } from 'd3-array';
+import { isSuccess } from '../../src/common/text/run-doubts.ts';
 import type { HistoryEntry } from '../../src/history/entries.ts';
 import type { Fault, TimelineEvent, Tenure, Timeline } from '../../src/page/timeline.ts';
 
@@ -74,7 +75,7 @@ function outagesBefore(
 
 /** Successes have their marks, and would bury the other events. */
 function noteOf(entry: Entry): TimelineEvent[] {
-  if (entry.kind === 'run' && entry.outcome === 'done') return [];
+  if (entry.kind === 'run' && isSuccess(entry)) return [];
   const { name, node, text } = entry;
   return [{ atMs: msOf(entry), text: `${name === null ? '' : `${name} · `}${node} · ${text}` }];
 }

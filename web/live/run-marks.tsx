@@ -1,6 +1,7 @@
 import { Check, Minus, X, Zap } from 'lucide-preact';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
+import { outcomeWord } from '../../src/common/text/run-doubts.ts';
 import { namesText } from '../../sim/timeline/words.ts';
 import type { ClusterSchedule, ClusterStatus } from '../../src/status/cluster-status.ts';
 import { dateText } from '../shell/text.ts';
@@ -14,12 +15,13 @@ const MARKS = 12;
 
 export const OUTCOME_TONES = {
   done: 'good',
+  'cut short': 'warn',
   running: 'plain',
   failed: 'bad',
   interrupted: 'warn',
   skipped: 'warn',
 } as const;
-const ICONS = { done: Check, failed: X, interrupted: Zap, skipped: Minus };
+const ICONS = { done: Check, 'cut short': Zap, failed: X, interrupted: Zap, skipped: Minus };
 
 const keyOf = ({ at, due, attempt, outcome }: Run): string => [at, due, attempt, outcome].join();
 const textOf = (run: Run): string => `${dateText(msOf(run))} on ${run.node}: ${run.text}`;
@@ -47,9 +49,9 @@ export function RunMarks({ schedule, status }: Props): JSX.Element {
         <>
           <div class="marks" role="radiogroup" aria-label={`Last runs of ${schedule.name}`}>
             {runs.map((run) => {
-              const Icon = ICONS[run.outcome] ?? Minus;
+              const Icon = ICONS[outcomeWord(run)] ?? Minus;
               return (
-                <span class={`mark tone-${OUTCOME_TONES[run.outcome]}`} key={keyOf(run)}>
+                <span class={`mark tone-${OUTCOME_TONES[outcomeWord(run)]}`} key={keyOf(run)}>
                   <input
                     type="radio"
                     name={schedule.name}

@@ -1,4 +1,5 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
+import { isSuccess } from '../../src/common/text/run-doubts.ts';
 import type { ClusterSchedule, ClusterStatus } from '../../src/status/cluster-status.ts';
 import { get } from './get.ts';
 import { type Past, msOf } from './past.ts';
@@ -49,7 +50,7 @@ const newsOf = ({ at, verdict, members, elections, schedules, warnings }: Cluste
     verdict,
     members.map(({ name, state, cordon }) => [name, state, cordon]),
     elections.map(({ term }) => term),
-    schedules.map(({ last, paused }) => [last?.outcome !== 'done' && runKey(last), paused]),
+    schedules.map(({ last, paused }) => [!(last && isSuccess(last)) && runKey(last), paused]),
     warnings.map(({ code }) => code),
   ]);
 

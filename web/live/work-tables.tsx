@@ -1,4 +1,5 @@
 import type { ComponentChildren, JSX } from 'preact';
+import { outcomeWord } from '../../src/common/text/run-doubts.ts';
 import type {
   ClusterSchedule,
   ClusterStatus,
@@ -129,7 +130,7 @@ function Schedules({ status }: Props): JSX.Element {
 function lastRunOf({ running, last }: ClusterSchedule): ComponentChildren {
   const run = running ?? last;
   if (run === null) return 'none yet';
-  const outcome = running === null ? last!.outcome : 'running';
+  const outcome = running === null ? outcomeWord(last!) : 'running';
   return (
     <>
       {dateText(run.due)}{' '}

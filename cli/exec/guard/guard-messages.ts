@@ -78,6 +78,8 @@ export interface GuardOptions {
   readonly stopBeforeMs: number;
   /** How long the command may take to end after it was asked to, if the lease lasts that long. */
   readonly drainMs: number;
+  /** How long processes may outlast a command that has ended by itself. Default: 0. */
+  readonly lingerMs?: number | undefined;
 }
 
 export function send(socket: Socket, message: ToGuard | FromGuard): void {

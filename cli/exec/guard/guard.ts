@@ -70,6 +70,8 @@ let drainEndMs = Infinity;
 let stoppedBy: Ending['by'] = null;
 /** How the command's first process ended. */
 let ending: Ending | null = null;
+/** When the processes that outlast the first one are asked to end. */
+let lingerEndMs = Infinity;
 let timer: NodeJS.Timeout | undefined;
 
 // Ignores these signals, because a supervisor may send them to all processes of a service. `exec`
@@ -135,6 +137,7 @@ function askLease(): void {
 function start(env: Readonly<Record<string, string>>): void {
   toStart = null;
   drainEndMs = Infinity;
+  lingerEndMs = Infinity;
   stoppedBy = null;
   ending = null;
   const [file, ...args] = options.command;
@@ -174,10 +177,7 @@ function start(env: Readonly<Record<string, string>>): void {
 /** Called when the command's first process has ended. */
 function onExit(code: Ending['code'], signal: Ending['signal']): void {
   ending = { code, signal, by: stoppedBy };
-  if (processes?.isAlive() === true) {
-    if (stoppedBy === null) send(exec, { type: 'leftovers' });
-    askToEnd();
-  }
+  lingerEndMs = nowMs() + (options.lingerMs ?? 0);
   check();
 }
 
@@ -193,6 +193,7 @@ function check(): void {
   if ((ending !== null || mayEndUnreported) && !processes.isAlive())
     return finish(ending ?? { code: null, signal: null, by: stoppedBy });
   const now = nowMs();
+  if (now >= lingerEndMs) askToEnd();
   const killMs = Math.min(drainEndMs, leaseEndMs - KILL_AHEAD_MS);
   const stopMs = leaseEndMs - options.stopBeforeMs;
   if (now >= stopMs) {
@@ -228,6 +229,7 @@ function stop(by: 'asked'): void {
 
 function askToEnd(): void {
   if (drainEndMs < Infinity) return;
+  if (ending?.by === null) send(exec, { type: 'leftovers' });
   drainEndMs = nowMs() + options.drainMs;
   if (processes instanceof MarkedProcesses) processes.isCutShort ||= ending === null;
   processes?.askToEnd();

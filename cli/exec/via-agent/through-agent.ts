@@ -1,3 +1,4 @@
+import { formatWarning } from '../../../src/common/warnings.ts';
 import { WarningLimiter } from '../../../src/common/warnings/warning-limiter.ts';
 import { NAME_RULE, isName } from '../../../src/common/wire/read-fields.ts';
 import { millis } from '../../../src/options/arguments.ts';
@@ -21,8 +22,10 @@ import { AgentLeases } from './agent-leases.ts';
 import { runOnAgentSchedule } from './agent-schedule.ts';
 import { ServiceReports } from './service-reports.ts';
 import { NOT_FOUND, Program, programProblem, reporter } from '../program.ts';
-import type { SchedulePlan } from '../scheduled-command.ts';
-import { Service } from '../service.ts';
+import { warnOfCommand } from '../command-warnings.ts';
+import { shellSyntaxIn } from '../shell-syntax.ts';
+import { type SchedulePlan, lingerMsOf } from '../scheduled-command.ts';
+import { Service, type ServiceHost } from '../service.ts';
 import type { ServicePlan } from '../exec-flags.ts';
 import { GuardedCommand, refuseOnWindows } from '../guard/guarded-command.ts';
 import type { TerminalJob } from '../terminal/terminal-job.ts';
@@ -44,6 +47,8 @@ export interface AgentProgram {
   readonly command: readonly string[];
   readonly election: string;
   readonly flags: ThroughAgentFlags;
+  /** See `GuardOptions`. */
+  readonly lingerMs?: number;
   /** Default: all of them. */
   readonly isShown?: (line: Line) => boolean;
   /** Runs the program at the caller's terminal. Default: it gets a session of its own. */
@@ -58,7 +63,15 @@ export interface AgentProgram {
  * @returns The exit code that `use` returns.
  */
 export async function withAgent(
-  { command, election, flags, isShown = () => true, job = null, onEarlySignal }: AgentProgram,
+  {
+    command,
+    election,
+    flags,
+    lingerMs,
+    isShown = () => true,
+    job = null,
+    onEarlySignal,
+  }: AgentProgram,
   use: (leases: AgentLeases, program: Program<AgentLease>) => Promise<number>,
 ): Promise<number> {
   if (!isName(election)) throw new UsageError([`a name ${NAME_RULE}; it is "${String(election)}"`]);
@@ -81,7 +94,7 @@ export async function withAgent(
   leases.grantOptions.drainMs = Math.ceil(drainMs);
   neverWaitForReaders((lines) => leases.warn('log-dropped', { lines }));
   const { name: node, cluster, stopMs } = leases.facts;
-  const guarded = new GuardedCommand({ command, stopBeforeMs: stopMs, drainMs }, job);
+  const guarded = new GuardedCommand({ command, stopBeforeMs: stopMs, drainMs, lingerMs }, job);
   await job?.prepare(drainMs);
   opened();
   const program = new Program<AgentLease>(guarded, {
@@ -117,11 +130,19 @@ export async function execThroughAgent(
   servicePlan: ServicePlan,
 ): Promise<number> {
   const { command, election } = wanted;
-  if (servicePlan.hasProgram && isMissing(command)) return NOT_FOUND;
-  return withAgent(wanted, async (leases, program) => {
+  if (servicePlan.hasProgram && isMissing(command)) {
+    // As in `cd /srv && ./job.sh`.
+    const syntax = shellSyntaxIn(command, process.env['COMMAND']);
+    if (syntax !== null)
+      writeNow(`bellwether: ${formatWarning('needs-shell', { election, syntax })}\n`, 2);
+    return NOT_FOUND;
+  }
+  return withAgent({ ...wanted, lingerMs: lingerMsOf(plan) }, async (leases, program) => {
     leases.notes = new AgentNotes(leases.ask);
     if (process.pid === 1) leases.warn('no-init', {});
-    const service = serviceOf(servicePlan, leases, program);
+    const warnings = limitedWarnings(leases);
+    const service = serviceOf(servicePlan, leases, program, warnings);
+    warnOfCommand(command, program, warnings.warn);
     const reportEnd = reportJob(leases.ask, election);
     try {
       if (plan !== null) await runOnAgentSchedule(leases, election, plan, program);
@@ -135,11 +156,22 @@ export async function execThroughAgent(
   });
 }
 
+type Warnings = Pick<ServiceHost<AgentLease>, 'warn' | 'clearWarning'>;
+
+function limitedWarnings(leases: AgentLeases): Warnings {
+  const limiter = new WarningLimiter(monoMs);
+  return {
+    warn: (code, details) => void (limiter.admit(code, details) && leases.warn(code, details)),
+    clearWarning: (code, about) => limiter.clear(code, about),
+  };
+}
+
 /** @throws UsageError */
 function serviceOf(
   plan: ServicePlan,
   leases: AgentLeases,
   program: Program<AgentLease>,
+  warnings: Warnings,
 ): Service<AgentLease> {
   const { leaseMs } = leases.facts;
   const { election } = program.settings;
@@ -148,12 +180,10 @@ function serviceOf(
     // The address's lifetime comes out of what the last refresh has promised.
     leases.refreshEveryMs = RENEW_MS;
   }
-  const limiter = new WarningLimiter(monoMs);
   const reports = new ServiceReports(leases);
   const service = new Service(plan, program, {
     leaseMs,
-    warn: (code, details) => void (limiter.admit(code, details) && leases.warn(code, details)),
-    clearWarning: (code, about) => limiter.clear(code, about),
+    ...warnings,
     predecessor: async (lease) => {
       const [{ value, mayBeLost }, { takeover }] = await Promise.all([
         lease.inspectSaved(),

@@ -1,5 +1,5 @@
+import { shortError } from '../../common/text/short-text.ts';
 import { ms } from '../../common/clocks.ts';
-import { messageOf } from '../../common/call-safely.ts';
 import type { Campaigns } from '../../leadership/campaigns.ts';
 import { type LeadOptions, lead } from '../../leadership/lead.ts';
 import type { Lease } from '../../leadership/lease.ts';
@@ -254,6 +254,7 @@ export class Distribution {
         await this.#job(item, lease);
       } catch (error) {
         if (onError !== 'throw' || lease.signal.aborted) throw error;
+        this.#port.events.emitJobError({ election }, error);
         this.#thrown.abort([error]);
       }
     };
@@ -335,7 +336,10 @@ export class Distribution {
   }
 
   #onListProblem(error: unknown): void {
-    this.#port.events.warn('items-failed', { distribution: this.#name, message: messageOf(error) });
+    this.#port.events.warn('items-failed', {
+      distribution: this.#name,
+      message: shortError(error),
+    });
   }
 
   #logShare(): void {

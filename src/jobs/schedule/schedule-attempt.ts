@@ -1,3 +1,4 @@
+import type { DoneReason } from '../../common/text/run-doubts.ts';
 import { BellwetherError } from '../../common/errors.ts';
 import { duration } from '../../common/text/words.ts';
 import { onAbort } from '../../waiting.ts';
@@ -5,8 +6,18 @@ import type { ScheduleHost, ScheduleLease } from './schedule-host.ts';
 
 /** How the job's function has ended. `stopped`: it had timed out, or was cancelled. */
 export type AttemptResult =
-  | { readonly outcome: 'done' | 'interrupted' }
+  | { readonly outcome: 'done'; readonly reason: DoneReason | null }
+  | { readonly outcome: 'interrupted' }
   | { readonly outcome: 'failed' | 'stopped'; readonly error: unknown };
+
+/** The job of `exec` returns this, because its guard knows better than the signal how a run ended. */
+export class Done {
+  readonly reason: DoneReason | null;
+
+  constructor(reason: DoneReason | null) {
+    this.reason = reason;
+  }
+}
 
 export interface Attempt {
   readonly dueMs: number;
@@ -56,8 +67,10 @@ export async function runAttempt(
       endEarly(new BellwetherError('ERR_TIMEOUT', message, { election, due, reason: 'timeout' }));
     });
   try {
-    await job(stop.signal);
-    return verdict === null ? { outcome: 'done' } : { outcome: 'stopped', error: verdict };
+    const result = await job(stop.signal);
+    if (verdict !== null) return { outcome: 'stopped', error: verdict };
+    if (result instanceof Done) return { outcome: 'done', reason: result.reason };
+    return { outcome: 'done', reason: stop.signal.aborted ? 'stopped' : null };
   } catch (error) {
     if (verdict !== null) return { outcome: 'stopped', error: verdict };
     // `held` reads the clock. After a blocked event loop, the signal has not aborted yet.

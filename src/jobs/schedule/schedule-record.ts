@@ -1,7 +1,8 @@
+import type { DoneReason } from '../../common/text/run-doubts.ts';
 import { parseJson } from '../../common/parse.ts';
 import type { NodePort } from '../../node/port.ts';
 import { RECORD_MAX } from '../../election/messages.ts';
-import type { RunOutcome } from '../../node/events/types.ts';
+import type { RunEvent, RunOutcome } from '../../node/events/types.ts';
 
 export interface RunId {
   readonly dueMs: number;
@@ -28,6 +29,8 @@ export interface OpenRun extends RunId {
 export interface LastRun extends RunId {
   readonly attempt: number;
   readonly outcome: RunOutcome;
+  /** Saved only if it is a `DoneReason`. */
+  readonly reason?: RunEvent['reason'];
 }
 
 /** What the leaders of a schedule pass on to each other. Times are Unix milliseconds. */
@@ -66,6 +69,11 @@ const FORMAT = 'schedule';
 /** How each encoded record begins, and also the controls of a schedule. */
 export const RECORD_PREFIX = `["${FORMAT}`;
 const OUTCOMES: readonly unknown[] = ['done', 'failed', 'interrupted', 'skipped'];
+/** Saved by their index, because room is scarce. */
+const DONE_REASONS: readonly DoneReason[] = ['stopped', 'leftovers'];
+
+export const doneReasonOf = ({ reason }: LastRun): DoneReason | undefined =>
+  DONE_REASONS.find((one) => one === reason);
 
 /** Leaves out `source` if a saved value has no room for it. */
 export function encodeRecord(record: ScheduleRecord): string {
@@ -78,7 +86,7 @@ export function encodeRecord(record: ScheduleRecord): string {
         upToMs,
         formerMs,
         open && encodeOpen(open),
-        last && trimmed([last.dueMs, last.attempt, last.outcome, last.isRerun && 1]),
+        last && encodeLast(last),
         successMs,
         cron,
         timeZone,
@@ -95,6 +103,12 @@ function encodeOpen(open: OpenRun): unknown[] {
   const { dueMs, attempts, crashes, isSilent, retryMs, isRerun } = open;
   const failures = open.isCancelled === true ? CANCELLED : open.failures;
   return trimmed([dueMs, attempts, crashes, isSilent ? 1 : 0, failures, retryMs, isRerun && 1]);
+}
+
+function encodeLast(last: LastRun): unknown[] {
+  const { dueMs, attempt, outcome, isRerun } = last;
+  const reason = doneReasonOf(last);
+  return trimmed([dueMs, attempt, outcome, isRerun && 1, reason && DONE_REASONS.indexOf(reason)]);
 }
 
 /** Without the missing fields at its end. JSON writes null for the others. */
@@ -136,9 +150,16 @@ function openOf(fields: readonly unknown[]): OpenRun | null {
   };
 }
 
-function lastOf([dueMs, attempt, outcome, isRerun]: readonly unknown[]): LastRun | null {
+function lastOf([dueMs, attempt, outcome, isRerun, why]: readonly unknown[]): LastRun | null {
+  const reason = isNumber(why) ? DONE_REASONS[why] : undefined;
   return isNumber(dueMs) && isNumber(attempt) && OUTCOMES.includes(outcome)
-    ? { dueMs, attempt, outcome: outcome as RunOutcome, ...(isRerun === 1 && { isRerun: true }) }
+    ? {
+        dueMs,
+        attempt,
+        outcome: outcome as RunOutcome,
+        ...(isRerun === 1 && { isRerun: true }),
+        ...(reason && { reason }),
+      }
     : null;
 }
 

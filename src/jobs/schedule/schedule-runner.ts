@@ -203,7 +203,8 @@ export class ScheduleRunner<L extends ScheduleLease> {
     this.#manualMs = manualMsAfter(this.#record!, job, this.#manualMs, settings);
     try {
       const known = { ...settings, record: this.#record!, controls: this.#controls.latest, nowMs };
-      await this.#save(stepAtEnd(known, ended, ending.outcome));
+      const reason = ending.outcome === 'done' ? ending.reason : null;
+      await this.#save(stepAtEnd(known, ended, ending.outcome, reason));
     } finally {
       this.#job = null;
       if ('error' in ending && (ending.outcome === 'failed' || hasTimedOut))
@@ -239,6 +240,8 @@ export class ScheduleRunner<L extends ScheduleLease> {
         ...(through && { through: through.toISOString() }),
       });
     }
+    if (outcome === 'done' && reason !== null)
+      this.#host.warn('run-cut-short', { election, due: due.toISOString(), reason });
     const job = outcome === 'skipped' ? null : this.#job;
     const durationMs = job && Math.round(this.#host.elapsedMs() - job.sinceMs);
     const error = job?.error ?? null;

@@ -1,3 +1,4 @@
+import type { DoneReason } from '../../common/text/run-doubts.ts';
 import { LONGEST_DELAY_MS, backoffMs } from '../../leadership/job-runner.ts';
 import type { RunEvent, SkipReason } from '../../node/events/types.ts';
 import { type DueSpan, spansBetween } from './due-spans.ts';
@@ -363,9 +364,10 @@ export function stepAtEnd(
   situation: Omit<Situation, 'manualMs' | 'controls'> & { readonly controls: Controls },
   run: OpenRun,
   outcome: 'done' | 'interrupted' | 'failed' | 'stopped',
+  reason: DoneReason | null = null,
 ): SaveStep {
   const { record, controls, nowMs, guarantee } = situation;
-  const reports = outcome === 'stopped' ? [] : [reportOf(run, null, outcome)];
+  const reports = outcome === 'stopped' ? [] : [reportOf(run, reason, outcome)];
   if (outcome === 'done') {
     // A caller that asked for this due time meanwhile could not know that it would be done.
     const isServed = guarantee === 'at-most-once' && controls.rerunMs === run.dueMs;

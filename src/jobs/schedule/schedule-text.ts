@@ -1,3 +1,4 @@
+import { describeDoubt } from '../../common/text/run-doubts.ts';
 import type { ClusterTime } from './schedule-host.ts';
 import type { ScheduleStatus } from './schedule.ts';
 
@@ -16,7 +17,9 @@ export function explainSchedule(status: ScheduleStatus, time: ClusterTime): read
   if (last !== null) {
     const which = isLeader ? 'The last run' : 'The last run that this node knows of';
     const outcome = last.outcome === 'failed' ? 'failed' : `was ${last.outcome}`;
-    says.push(`${which} was due at ${last.due.toISOString()}, and ${outcome}.`);
+    says.push(
+      `${which} was due at ${last.due.toISOString()}, and ${last.reason ? describeDoubt(last.reason) : outcome}.`,
+    );
   } else if (running === null)
     says.push(isLeader ? 'It has not run yet.' : 'Only its leader knows when it last ran.');
   if (lastSuccess !== null && last?.outcome !== 'done')

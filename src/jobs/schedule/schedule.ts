@@ -1,3 +1,4 @@
+import type { DoneReason } from '../../common/text/run-doubts.ts';
 import { LONGEST_DELAY_MS } from '../../leadership/job-runner.ts';
 import type { LeadOptions } from '../../leadership/lead.ts';
 import type { Lease } from '../../leadership/lease.ts';
@@ -8,7 +9,7 @@ import { EarlierTenures } from './earlier-tenures.ts';
 import { Moment } from './moment.ts';
 import type { ScheduleHost, ScheduleLease, PlacedSchedule } from './schedule-host.ts';
 import { type Pause, isActive, isManualRun } from './schedule-controls.ts';
-import type { OpenRun, ScheduleRecord } from './schedule-record.ts';
+import { type OpenRun, type ScheduleRecord, doneReasonOf } from './schedule-record.ts';
 import { ScheduleRunner } from './schedule-runner.ts';
 import type { Guarantee } from './schedule-steps.ts';
 
@@ -93,7 +94,8 @@ export interface ScheduleStatus {
     readonly reason: string | null;
   } | null;
   /** The latest outcome on any node, as of this node's last tenure. */
-  readonly last: Pick<RunEvent, 'due' | 'attempt' | 'outcome'> | null;
+  readonly last:
+    (Pick<RunEvent, 'due' | 'attempt' | 'outcome'> & { readonly reason?: DoneReason }) | null;
   /** When the job last returned on any node, as of this node's last tenure. */
   readonly lastSuccess: Date | null;
   /** How many `run` events this node has emitted. */
@@ -236,6 +238,7 @@ export class Schedule<L extends ScheduleLease = ScheduleLease> {
     const afterMs = pause === null ? this.#afterPause(upToMs) : pause.untilMs;
     const nextMs = afterMs === null ? Infinity : this.#times.next(afterMs);
     const { dueMs = 0, attempts = 0, retryMs } = present?.open ?? {};
+    const reason = last && doneReasonOf(last);
     return {
       name: this.name,
       cron: this.#cron,
@@ -253,7 +256,12 @@ export class Schedule<L extends ScheduleLease = ScheduleLease> {
         until: pause.untilMs === null ? null : new Date(pause.untilMs),
         reason: pause.reason,
       },
-      last: last && { due: new Date(last.dueMs), attempt: last.attempt, outcome: last.outcome },
+      last: last && {
+        due: new Date(last.dueMs),
+        attempt: last.attempt,
+        outcome: last.outcome,
+        ...(reason && { reason }),
+      },
       lastSuccess: successMs === null ? null : new Date(successMs),
       outcomes: { ...this.#outcomes },
     };

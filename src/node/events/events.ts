@@ -1,5 +1,6 @@
+import { shortError } from '../../common/text/short-text.ts';
 import { controlledBy, isControls, isNote } from '../../common/names/controls-name.ts';
-import { callSafely, messageOf } from '../../common/call-safely.ts';
+import { callSafely } from '../../common/call-safely.ts';
 import type { VoterList } from '../../election/reconfiguration/configuration.ts';
 import type { Logger } from '../../common/logger.ts';
 import type { Runtime } from '../../common/runtime.ts';
@@ -160,12 +161,22 @@ export class Events {
   }
 
   jobFailed(facts: JobFacts, error: unknown): void {
-    const details = { ...facts, message: messageOf(error) };
+    const details = { ...facts, message: shortError(error) };
     this.jobLog.error(
       { ...details, err: error },
       `job-failed: ${formatWarning('job-failed', details)}`,
     );
     this.warn('job-failed', details);
+    this.emitJobError(facts, error, details.message);
+  }
+
+  emitJobError({ election, due }: JobFacts, error: unknown, message = shortError(error)): void {
+    this.emit('job-error', {
+      election,
+      error,
+      message,
+      due: due === undefined ? null : new Date(due),
+    });
   }
 
   /** Calls a listener. If it throws or rejects, the error is counted and logged. */

@@ -212,7 +212,7 @@ function describeRun(
   const others = through ? `, and each due time through ${through.toISOString()}` : '';
   switch (outcome) {
     case 'done':
-      return info(`${self} ran ${run}`);
+      return info(`${self} ran ${run}${reason === null ? '' : ', but perhaps not to its end'}`);
     case 'failed':
       return info(`${self} ran ${run}, and it ${reason === 'timeout' ? 'timed out' : 'failed'}`);
     case 'interrupted':

@@ -1,3 +1,4 @@
+import type { DoneReason } from '../../common/text/run-doubts.ts';
 import type { Address } from '../../common/address.ts';
 import type { Member, MemberState } from '../../common/member.ts';
 import type { WarningCode } from '../../common/warnings.ts';
@@ -135,7 +136,7 @@ export interface QuorumEvent {
 }
 
 /**
- * - `done`: the job returned.
+ * - `done`: the job returned. With a `reason`, it may not have finished its work.
  * - `failed`: the job threw or timed out. That time runs again only with `retries`.
  * - `interrupted`: the job threw after its signal had aborted, or its node was lost during the run.
  * - `skipped`: the job does not run for that time, or not again.
@@ -168,13 +169,24 @@ export interface RunEvent {
   readonly manual: boolean;
   /**
    * With `skipped`, why. With `failed`, `timeout` if `timeoutMs` had passed. With `interrupted`,
-   * `cancelled` after `cancelRun`. Otherwise null.
+   * `cancelled` after `cancelRun`. With `done`, why the work may be incomplete. Otherwise null.
    */
-  readonly reason: SkipReason | 'timeout' | null;
+  readonly reason: SkipReason | DoneReason | 'timeout' | null;
   /** For how long the job ran. Null if it was skipped, or its node was lost during the run. */
   readonly durationMs: number | null;
-  /** With `failed`, the first line of the error, in at most 200 characters. Otherwise null. */
+  /** With `failed`, the error and its cause, in at most 200 characters. Otherwise null. */
   readonly error: string | null;
+}
+
+/** A worker, a scheduled run or the job of an item has failed on this node. */
+export interface JobErrorEvent {
+  readonly election: string;
+  /** The thrown value itself. For a run that has timed out, an error with `ERR_TIMEOUT`. */
+  readonly error: unknown;
+  /** The error as `status` and the history show it. */
+  readonly message: string;
+  /** Null unless it is a scheduled run. */
+  readonly due: Date | null;
 }
 
 /** The events of a node, and what their listeners get. */
@@ -219,6 +231,7 @@ export interface NodeEvents extends DeprecatedEvents {
   voters: VotersEvent;
   partition: PartitionEvent;
   run: RunEvent;
+  'job-error': JobErrorEvent;
   warning: {
     /** Later releases add codes, so any other text is possible, too. */
     readonly code: WarningCode | (string & {});
@@ -260,6 +273,7 @@ export const EVENT_NAMES = Object.keys({
   voters: 0,
   partition: 0,
   run: 0,
+  'job-error': 0,
   warning: 0,
   closed: 0,
   elect: 0,

@@ -1,0 +1,23 @@
+/** Commands in the forms that crontabs have. They need `dump.sh`, `env.sh` and `logs/old.log`. */
+export const CRONTAB_LINES = [
+  './dump.sh | gzip -n > backup.gz',
+  './dump.sh > /dev/null 2>&1',
+  './dump.sh >> logs/job.log 2>&1',
+  './dump.sh >out 2>err',
+  './dump.sh 2>&1 | tee -a out >/dev/null',
+  'cd logs && ../dump.sh > out',
+  'test -x /no/anacron || ( cd logs && touch ran )',
+  '[ -x ./dump.sh ] && touch ran',
+  'touch first; touch second',
+  'touch backup-$(date -d @86400 +%Y).sql',
+  'touch backup-`date -d @86400 +\\%Y`.sql',
+  'cp dump.sh $HOME/copy',
+  'cp dump.sh ~/copy',
+  'rm -f ./logs/*.log',
+  'STAGE=live ./dump.sh > out',
+  '. ./env.sh; ./dump.sh > out',
+  'sort -o sorted < env.sh',
+  "find logs -name '*.log' -print0 | xargs -0 rm",
+  'for f in logs/*.log; do gzip -n "$f"; done',
+  'grep -q missing env.sh && touch found',
+];
