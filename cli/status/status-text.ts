@@ -1,3 +1,4 @@
+import { outcomeWord } from '../../src/common/text/run-doubts.ts';
 import type {
   ClusterSchedule,
   ClusterStatus,
@@ -112,7 +113,7 @@ function scheduleLines({ schedules, totals, at }: ClusterStatus): string[] {
   const lastOf = ({ running, last }: ClusterSchedule): string => {
     const run = running ?? last;
     if (run === null) return 'none yet';
-    const state = running === null ? last!.outcome : 'running';
+    const state = running === null ? outcomeWord(last!) : 'running';
     const attempt = running !== null && run.attempt > 1 ? `, attempt ${run.attempt}` : '';
     return `${timeOf(run.due)} ${state}${attempt}${(run.manual ?? isManual(run.due)) ? ', manual' : ''}`;
   };

@@ -181,7 +181,10 @@ export function runJob<L extends JobLease>(
           break;
         }
         if (onError !== 'retry') onGiveUp?.(error);
-        if (onError === 'throw') throw error;
+        if (onError === 'throw') {
+          port.events.emitJobError({ election }, error);
+          throw error;
+        }
         const retryMs = failed(election, startedMs, shortError(error));
         port.events.jobFailed({ election, token, retryMs }, error);
         const resigns = onError === 'resign' || failures >= (retries?.resignAfter ?? Infinity);

@@ -1,4 +1,4 @@
-import { commandLine } from '../common/text/shell.ts';
+import { conditionOfLastRun } from './last-run.ts';
 import type { Survey } from '../node/elections/survey.ts';
 import type {
   ClusterSchedule,
@@ -7,7 +7,7 @@ import type {
   JobCounts,
 } from './cluster-status.ts';
 import { condition, fromTable } from './conditions.ts';
-import { type ScheduleContext, canRerun, hasFailed, listedOf, schedulesOf } from './schedules.ts';
+import { type ScheduleContext, hasFailed, listedOf, schedulesOf } from './schedules.ts';
 import { brokenIn, brokenJobsOf, ofFailingItem, ofFailingWorker } from './broken-jobs.ts';
 import type { RunEntry } from '../history/entries.ts';
 
@@ -104,7 +104,7 @@ export async function jobsReport(
       ...first(ofKind('unstored'), ({ node: member, item, detail: cause }) =>
         fromTable('cordon-not-stored', { isCordoned: item === 'cordon', cause, member }),
       ),
-      ...first(failed, ofFailed),
+      ...first(failed, conditionOfLastRun),
     ],
     remarks: remarksOn(jobs, abandoned.length, workers.length),
   };
@@ -161,24 +161,3 @@ const ofDiffering = ({ name, cron, timeZone, leader, differsOn }: ClusterSchedul
     'schedules-differ',
     `'${name}' has another expression or zone on ${differsOn.join(', ')} than on its leader ${leader ?? 'of late'}, whose${cron === null ? '' : ` '${cron}' in ${timeZone}`} counts`,
   );
-
-function ofFailed(schedule: ClusterSchedule): CurrentWarning {
-  const { name, last } = schedule;
-  const due = timeOf(last!.due);
-  const run = commandLine('bellwether schedule run', [name]);
-  const again = canRerun(schedule)
-    ? `\`${commandLine(`bellwether schedule run --due ${due}`, [name])}\` runs it again`
-    : `\`${run}\` starts a new run`;
-  const { node, error } = last!;
-  const where = `${node === undefined ? '' : ` on ${node}`}${error === undefined ? '' : `: ${error}`}`;
-  const advice =
-    node === undefined
-      ? `read the log of the node that ran it; ${again}`
-      : `${again}, and \`${commandLine('bellwether history', [name])}\` shows earlier runs`;
-  return {
-    code: 'run-not-done',
-    message: `the last run of '${name}', due at ${due}, ${last!.outcome === 'failed' ? '' : 'was '}${last!.outcome}${where}`,
-    advice,
-    at: null,
-  };
-}

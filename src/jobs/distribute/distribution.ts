@@ -1,5 +1,5 @@
+import { shortError } from '../../common/text/short-text.ts';
 import { ms } from '../../common/clocks.ts';
-import { messageOf } from '../../common/call-safely.ts';
 import type { Campaigns } from '../../leadership/campaigns.ts';
 import { type LeadOptions, lead } from '../../leadership/lead.ts';
 import type { Lease } from '../../leadership/lease.ts';
@@ -258,6 +258,7 @@ export class Distribution {
         await this.#job(item, lease);
       } catch (error) {
         if (onError !== 'throw' || lease.signal.aborted) throw error;
+        this.#port.events.emitJobError({ election }, error);
         this.#thrown.abort([error]);
       }
     };
@@ -340,7 +341,10 @@ export class Distribution {
   }
 
   #onListProblem(error: unknown): void {
-    this.#port.events.warn('items-failed', { distribution: this.#name, message: messageOf(error) });
+    this.#port.events.warn('items-failed', {
+      distribution: this.#name,
+      message: shortError(error),
+    });
   }
 
   #logShare(): void {
