@@ -122,7 +122,7 @@ export class VoterMachines extends Machines {
     if (hasDisk)
       machine.local.jobList.keepIn({
         stored: this.#expectedJobs.get(name) ?? [],
-        write: (rows) => void (disk.isSound && this.#expectedJobs.set(name, rows)),
+        write: (rows) => void this.#expectedJobs.set(name, disk.isSound ? rows : []),
       });
     return machine;
   }

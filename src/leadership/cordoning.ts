@@ -26,7 +26,7 @@ export interface Cordoned {
 const CHECK_MS = 50;
 /** Jobs that are still on their way are kept after so many looks without progress. */
 const STALLS = 3;
-/** How often a node that stays cordoned asks again where its jobs are. */
+/** How often a node that stays cordoned asks again about kept jobs that it does not lead. */
 const LOOK_AGAIN_MS = 10_000;
 const CORDONS_SINCE = versionNumber('0.4.0');
 
@@ -155,7 +155,12 @@ export class Cordoning {
       const held = new Set(departure.held());
       // Each lease costs a question to the node's thread, so thousands are looked at less often.
       const stepMs = this.#renewMs + held.size;
-      for (let leftMs = LOOK_AGAIN_MS + 10 * asked.size; leftMs > 0; leftMs -= stepMs) {
+      const isAnyAway = found.kept.length > held.size;
+      for (
+        let leftMs = isAnyAway ? LOOK_AGAIN_MS + 10 * asked.size : Infinity;
+        leftMs > 0;
+        leftMs -= stepMs
+      ) {
         await rest(stepMs);
         const now = departure.held();
         // A sibling that is asked now must wait for a job that was kept, and moves after all.

@@ -34,7 +34,8 @@ export class Departure {
     const { jobs, failing } = this.#placement;
     const held = [...jobs].filter(({ tenure }) => tenure !== null);
     for (const { name, isGivingWay } of held)
-      if (!isGivingWay && !this.wasHere(name)) this.#wereHere.set(name, !failing.has(name));
+      if (!isGivingWay && !this.wasHere(name))
+        this.#wereHere.set(name, !failing.keepsFailing(name));
     return held;
   }
 

@@ -1,11 +1,11 @@
-import { itemText, rowOf } from '../common/job-list/rows.ts';
+import { type Row, isLasting, itemText, rowOf } from '../common/job-list/rows.ts';
 import { CRASH_LOOP } from '../common/restarts.ts';
 import { TRIAL_MS } from '../common/tags/cordon.ts';
 import type { TimerSource } from '../waiting.ts';
 import type { JobList } from './job-list.ts';
 
-/** A job that throws after more than this had worked, and was not waiting for a connection. */
-const START_MAX_MS = 35_000;
+/** A job that throws after more than this had worked. Linux waits 127 s for a connection. */
+const START_MAX_MS = 140_000;
 
 export interface ItemName {
   readonly distribution: string;
@@ -15,48 +15,74 @@ export interface ItemName {
 export interface Failure {
   /** How long it took to fail. Its next try proves nothing before that. */
   readonly ranMs: number;
-  readonly inARow: number;
   readonly error: string;
   readonly of: ItemName | undefined;
+}
+
+interface Failing {
+  readonly row: Row;
+  /** How long the job must run to count as working again. */
+  readonly trialMs: number | null;
+  cancel?: () => void;
 }
 
 /** The jobs and items that have thrown on this node, and have not worked here since. */
 export class FailingJobs {
   readonly #timers: TimerSource;
   readonly #list: JobList;
-  /** How long each must run to count as working again. */
-  readonly #trials = new Map<string, { readonly forMs: number; cancel?: () => void }>();
+  readonly #failing = new Map<string, Failing>();
 
   constructor(timers: TimerSource, list: JobList) {
     this.#timers = timers;
     this.#list = list;
   }
 
-  has(name: string): boolean {
-    return this.#trials.has(name);
+  keepsFailing(name: string): boolean {
+    const failing = this.#failing.get(name);
+    return failing !== undefined && isLasting(failing.row);
   }
 
-  add(name: string, { ranMs, inARow, error, of }: Failure): void {
-    this.#trials.get(name)?.cancel?.();
-    this.#trials.set(name, { forMs: TRIAL_MS + (ranMs <= START_MAX_MS ? ranMs : 0) });
-    const item = of && { distribution: of.distribution, item: itemText(of.item) };
-    // The count stops, so that a job which keeps failing in the same way costs no traffic.
-    const count = Math.min(inARow, CRASH_LOOP);
-    this.#list.set(rowOf('throws', name, { count, detail: error, ...item }));
+  add(name: string, { ranMs, error, of }: Failure): void {
+    this.endTrial(name);
+    const startMs = ranMs <= START_MAX_MS ? ranMs : 0;
+    // The figures are coarse, so that a job which keeps failing in the same way costs no traffic.
+    const row = rowOf('throws', name, {
+      count: Math.min((this.#failing.get(name)?.row.count ?? 0) + 1, CRASH_LOOP),
+      trialS: startMs < TRIAL_MS ? 0 : 5 * Math.ceil(startMs / 5_000),
+      detail: error,
+      ...(of && { distribution: of.distribution, item: itemText(of.item) }),
+    });
+    this.#set({ row, trialMs: TRIAL_MS + startMs });
+  }
+
+  /** Only a later run can show that a schedule works, so it has no trial. */
+  addRun(name: string): void {
+    if (this.#failing.get(name)?.trialMs) this.delete(name);
+    this.#set({ row: rowOf('run-failed', name), trialMs: null });
   }
 
   delete(name: string): void {
-    this.#trials.get(name)?.cancel?.();
-    if (this.#trials.delete(name)) this.#list.delete('throws', name);
+    const failing = this.#failing.get(name);
+    if (failing === undefined) return;
+    this.endTrial(name);
+    this.#failing.delete(name);
+    this.#list.delete(failing.row.kind, name);
   }
 
-  /**
-   * Call this when the job starts. Only another failure ends the trial: if a refused reboot did so
-   * by taking the job back, a repaired standby could never pass a long one.
-   */
+  /** Call this when the job starts. */
   beginTrial(name: string): void {
-    const trial = this.#trials.get(name);
-    if (trial !== undefined)
-      trial.cancel ??= this.#timers.setTimer(trial.forMs, () => this.delete(name));
+    const failing = this.#failing.get(name);
+    if (failing?.trialMs)
+      failing.cancel = this.#timers.setTimer(failing.trialMs, () => this.delete(name));
+  }
+
+  /** Call this when the job loses its lease. A try that is cut short proves nothing. */
+  endTrial(name: string): void {
+    this.#failing.get(name)?.cancel?.();
+  }
+
+  #set(failing: Failing): void {
+    this.#failing.set(failing.row.name, failing);
+    this.#list.set(failing.row);
   }
 }

@@ -137,7 +137,7 @@ export function runJob<L extends JobLease>(
   const failed = (election: string, startedMs: number, error: string): number => {
     const ranMs = nowMs() - startedMs;
     failures = ranMs > LONGEST_DELAY_MS ? 1 : failures + 1;
-    failing?.add(election, { ranMs, inARow: failures, error, of: retries?.of });
+    failing?.add(election, { ranMs, error, of: retries?.of });
     return backoffMs(failures);
   };
 
@@ -215,6 +215,7 @@ export function runJob<L extends JobLease>(
         restMs = await lead(tenure);
       } finally {
         resignNoMore();
+        failing?.endTrial(tenure.lease.name);
         // When thousands of leases are lost together, renewals must come between their releases.
         const turn = pacer?.turn('release') ?? null;
         if (turn !== null) {

@@ -190,6 +190,7 @@ export class PlacedJob {
     this.#challenger = new Challenger();
     void tenure.ended.then(() => {
       if (this.#tenure === tenure) this.#tenure = null;
+      this.#listRun();
     });
   }
 
@@ -316,6 +317,16 @@ export class PlacedJob {
     this.#cancelBackoff();
     this.#isBackingOff = isBackingOff;
     this.updateBid();
+    this.#listRun();
+  }
+
+  /** A schedule may never return to this node, so a failed run does not count for ever. */
+  #listRun(): void {
+    if (this.kind !== 'schedule' || this.#bid === null) return;
+    const { failing } = this.#placement;
+    const isRecent = this.#isBackingOff || this.#tenure !== null;
+    if (this.#failures > 0 && isRecent) failing.addRun(this.name);
+    else failing.delete(this.name);
   }
 
   /**

@@ -80,7 +80,9 @@ export async function runCordon(
       outageOf(status) ??
       (await guard.obstacle(early.kept, isStrict));
     const isMoved = obstacle === null && early.kept.length === 0;
-    const { kept } = isMoved || port.closing.signal.aborted ? early : await cordoning.look(asked);
+    const late = isMoved || port.closing.signal.aborted ? early : await cordoning.look(asked);
+    // A job that crashes again and again may be up at any one look.
+    const kept = [...new Set([...late.kept, ...guard.failing])].sort();
     if (obstacle === null) calls.isOnTrial = false;
     answer = { kept, ...verdictOf(obstacle), leadingBeside, isCordoned: !calls.isOnTrial };
   } finally {

@@ -5,7 +5,7 @@ import { majorityOf } from '../common/majority.ts';
 import { type Member, isRunning } from '../common/member.ts';
 import { isControls } from '../common/names/controls-name.ts';
 import type { Internals } from '../internals.ts';
-import { failuresByNode, failuresIn } from '../common/job-list/rows.ts';
+import { failuresByNode, failuresIn, isLasting } from '../common/job-list/rows.ts';
 import { RECORD_PREFIX } from '../jobs/schedule/schedule-record.ts';
 import type { Survey } from '../node/elections/survey.ts';
 import { NODES_AT_ONCE } from '../node/voters/reach.ts';
@@ -55,6 +55,10 @@ export class RebootGuard {
   readonly #takers = new Map<string, string>();
   /** The taker on which a job has crashed since the trial began. */
   readonly #crashedOn = new Map<string, string>();
+  /** How much longer successors need to show that an earlier, slow failure is over. */
+  #longerMs = 0;
+  /** The jobs of this machine that failed on their successors at the last look. */
+  failing: readonly string[] = [];
   /** The voters that each node has been shown to reach. */
   readonly #reach = new Map<string, ReadonlySet<string>>();
   /** The term of each lease that had too few votes at the last look; null before the first. */
@@ -73,7 +77,7 @@ export class RebootGuard {
     this.#before = view.survey;
     for (const [name, { leader }] of view.survey.elections)
       if (leader !== port.settings.name && view.here.has(leader ?? '')) this.#beside.add(name);
-    this.#failureHere = failuresIn((await port.askTroubles([...view.here])).rows);
+    this.#failureHere = failuresIn((await port.askTroubles([...view.here])).rows.filter(isLasting));
     // Schedules return by themselves, and their records are the only ones in a survey.
     for (const [name, { leader, record }] of view.survey.elections) {
       const isJob =
@@ -131,7 +135,8 @@ export class RebootGuard {
       const obstacle = await this.#missingEvidence(view);
       if (closing.signal.aborted) break;
       if (port.cordonReason() === null) return 'it was uncordoned meanwhile';
-      if (obstacle === null || (nowMs() >= untilMs && looks >= LOOKS_MIN)) return obstacle;
+      if (obstacle === null || (nowMs() >= untilMs + this.#longerMs && looks >= LOOKS_MIN))
+        return obstacle;
       await pause(port, LOOK_AGAIN_MS, closing.signal);
     }
     return 'its node is closing';
@@ -215,14 +220,23 @@ export class RebootGuard {
       if (row?.kind === 'crashed') this.#crashedOn.set(name, taker);
       if (this.#failureHere(name) || (row === undefined && this.#crashedOn.get(name) !== taker))
         return [];
-      // Every node stands by for every item, so one dead device would forbid all reboots.
-      if (row?.distribution && !cordoning.wasHere(name) && !this.#beside.has(name)) return [];
-      return [
-        `${name} fails on ${taker}${row?.detail ? `: ${row.detail}` : '; the log there says why'}`,
-      ];
+      const wasHere = cordoning.wasHere(name) || this.#beside.has(name);
+      // Every node stands by for these, so one dead device would forbid all reboots.
+      if (!wasHere && (row?.distribution || row?.kind === 'run-failed')) return [];
+      return [{ name, taker, row, wasHere }];
     });
-    if (failing.length > 0)
-      return `${failing[0]}${failing.length > 1 ? ` (and ${failing.length - 1} more)` : ''}`;
+    this.failing = failing.filter(({ wasHere }) => wasHere).map(({ name }) => name);
+    const trialsS = new Set(failing.map(({ row }) => row?.trialS ?? 0));
+    // One job that fails quickly decides at once.
+    this.#longerMs = trialsS.has(0)
+      ? 0
+      : Math.max(this.#longerMs, ...[...trialsS].map((s) => 1_000 * s));
+    const [first] = failing;
+    if (first !== undefined) {
+      const why = first.row?.detail ? `: ${first.row.detail}` : '; the log there says why';
+      const more = failing.length > 1 ? ` (and ${failing.length - 1} more)` : '';
+      return `${first.name} fails on ${first.taker}${why}${more}`;
+    }
     return silent.length === 0 ? null : `${silent[0]} has not said whether its jobs work`;
   }
 

@@ -172,6 +172,8 @@ export class LocalNode implements NodePort {
     this.#onNews = onNews;
     this.driver.dispatch.onNews = (news) => {
       this.#bids.onNews(news);
+      if (news.type === 'elected') this.jobList.unbegun.add(news.name);
+      else if (news.type === 'ended') this.jobList.unbegun.delete(news.name);
       onNews(news);
     };
     this.driver.dispatch.leaders.onChange = (name, leader) => {
@@ -484,6 +486,7 @@ export class LocalNode implements NodePort {
   }
 
   setJobRunning(name: string, term: number, isJobRunning: boolean): void {
+    if (isJobRunning) this.jobList.unbegun.delete(name);
     if (isJobRunning) this.#jobRunning.add(`${name}@${term}`);
     else this.#jobRunning.delete(`${name}@${term}`);
   }

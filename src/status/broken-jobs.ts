@@ -29,7 +29,9 @@ export function brokenIn(rows: readonly Row[], { elections }: Survey): Broken {
   const throwing = byElection('throws').flatMap(([name, all]) => {
     const leader = elections.get(name)?.leader ?? null;
     const row = all.find(({ node }) => node === (leader ?? node));
-    const failures = all.reduce((sum, { count }) => sum + count, 0);
+    // A failing item goes round the nodes, so its failures on all of them count.
+    const counted = all.filter((one) => one === row || one.distribution !== '');
+    const failures = counted.reduce((sum, { count }) => sum + count, 0);
     // Release 0.6 tells neither the name nor the error.
     return row?.detail && failures >= CRASH_LOOP ? [row] : [];
   });

@@ -116,7 +116,7 @@ function* ofCordons({ members, at }: MachineFacts): Iterable<CurrentWarning> {
     const still = leads === 0 ? '' : `; it still leads ${leads} election${leads > 1 ? 's' : ''}`;
     yield condition(
       'cordoned',
-      `${name} has been cordoned for ${age(at - since)}${why}${still}${kept ? `; not moved: ${firstOf(kept, 3)}` : ''}`,
+      `${name} has been cordoned for ${age(at - since)}${why}${still}${kept ? `; working on no other node: ${firstOf(kept, 3)}` : ''}`,
       'when its maintenance is over, run `bellwether uncordon` there, or call `node.uncordon()`',
     );
   }

@@ -90,6 +90,29 @@ it('names a failing worker and item with their errors, until they work on their 
   expect(await brokenOn(cluster, 'reader')).toEqual(['meters']);
 });
 
+it('names a worker that fails only after a long timeout', async () => {
+  const { cluster, worker } = await withWorker();
+  void worker.lead('mail', () => cluster.sleep(65_000).then(fail));
+  await cluster.run(230_000);
+  expect(await brokenOn(cluster, 'a')).toEqual(['mail']);
+});
+
+it('names a job that crashes on each of its candidates in turn', async () => {
+  const cluster = await startCluster();
+  const enter = (name) => internalsOf(cluster.node(name)).jobs.roster.enter('mail');
+  let leave = enter('a');
+  for (const name of 'bab') {
+    const next = enter(name);
+    await cluster.run(2_000);
+    leave(true);
+    leave = next;
+  }
+  await cluster.run(3_000);
+  expect(await brokenOn(cluster, 'c')).toEqual(['mail']);
+  await cluster.run(10_000);
+  expect(await brokenOn(cluster, 'c')).toEqual([]);
+});
+
 it('keeps the schedules of an unhealthy node, and lists those that no node has', async () => {
   const { cluster, worker } = await withWorker();
   const [names, stop] = [numbered(30), new AbortController()];
@@ -233,6 +256,57 @@ describe('a cordon keeps a job', () => {
     void cluster.node('a').lead('sync', work, { isHealthy: () => false });
     await cluster.run(20_000);
     expect(await keptOn(cluster, 'a')).toEqual(['mail', 'sync']);
+  });
+
+  const verdictOf = async (cluster) =>
+    (await command(cluster, 'a', 'cordon-strict')).result.verdict;
+
+  it('that has thrown here only once', async () => {
+    const blip = new AbortController();
+    const cluster = await beside(fail, (lease) =>
+      blip.signal.aborted ? work(lease) : aborted(blip.signal).then(fail),
+    );
+    await cluster.run(30_000);
+    blip.abort();
+    await cluster.run(5_000);
+    expect(await verdictOf(cluster)).toContain('mail fails on b');
+  });
+
+  it('whose last try on the standby was cut short, until it passes a long trial', async () => {
+    let isBroken = true;
+    const cluster = await beside((lease, world) =>
+      isBroken ? Promise.race([work(lease), world.sleep(10_000).then(fail)]) : work(lease),
+    );
+    cluster.node('a').leaseOf('mail').resign();
+    await cluster.run(15_000);
+    cluster.node('b').leaseOf('mail').resign();
+    await cluster.run(30_000);
+    expect(await verdictOf(cluster)).toContain('mail fails on b');
+    isBroken = false;
+    expect(await verdictOf(cluster)).toContain('may be switched off');
+  });
+
+  it('whose runs fail on the successor', async () => {
+    const cluster = await startCluster();
+    void cluster.node('a').schedule('bills', '* * * * * *', () => {}, { priority: 1 });
+    await cluster.run(1_000);
+    void cluster.node('b').schedule('bills', '* * * * * *', fail);
+    await cluster.run(1_000);
+    expect(await verdictOf(cluster)).toContain('bills fails on b');
+  });
+
+  it('that a blocked successor has not begun', async () => {
+    await using cluster = createTestCluster({
+      voters: ['a', 'b', 'c'],
+      maxBlockMs: 60_000,
+      logger: silentLogger,
+    });
+    for (const name of 'ab') {
+      void cluster.node(name).lead('mail', work);
+      await cluster.advance('1s');
+    }
+    cluster.block('b', '40s');
+    expect(await verdictOf(cluster)).toContain('mail fails on b: its event loop is blocked');
   });
 
   it('and a refused reboot brings it back', async () => {

@@ -28,11 +28,14 @@ export async function runForget(
     if (jobs.roster.has(name))
       throw new BellwetherError('ERR_BUSY', `this node still has '${name}'; stop the job first`);
   }
+  const unheard = port.hasQuorum()
+    ? ''
+    : '; this node has no quorum, so repeat this if other voters still report it';
   for (const name of names) jobs.roster.forget(name);
   for (let looks = 0; looks < LOOKS && !port.closing.signal.aborted; looks += 1) {
     const left = await abandoned();
     if (!names.some((name) => left.has(name)))
-      return `${names.length === 1 ? `'${names[0]}' is` : `${names.length} jobs are`} no longer expected to run`;
+      return `${names.length === 1 ? `'${names[0]}' is` : `${names.length} jobs are`} no longer expected to run${unheard}`;
     await pause(port, Math.max(250, ms(port.settings.election.renewUs)), port.closing.signal);
   }
   throw new BellwetherError('ERR_TIMEOUT', 'not all voters have confirmed it yet; try again');

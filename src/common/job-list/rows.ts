@@ -13,6 +13,8 @@ export const ROW_KINDS = {
   forgotten: 'the job is no longer wanted',
   dying: 'the node closes after an uncaught exception',
   throws: 'this worker or item has failed `count` times on the node, and not worked there since',
+  'run-failed': 'the last run of this schedule on the node has failed, lately or in this tenure',
+  blocked: 'the node leads the job, but its application has not begun it',
   kept: 'the job has not moved, although the node is cordoned',
   unstored: 'the node could not store its last cordon or uncordon',
   differs: 'the node gives this schedule another expression or zone than its leader',
@@ -58,6 +60,10 @@ export const ROW = new MessageTable('One fact about a job.', {
   detail: field(text, 'an error; for a job whose process has died, the lineage of that node'),
   item: field(text, 'the item, as people know it'),
   distribution: field(word, 'that of an item that throws'),
+  trialS: field(
+    wire.optional(wire.u16, 0),
+    'how much longer a slow failure makes the trial, in seconds',
+  ),
 });
 
 export type Row = ValuesOf<typeof ROW.fields>;
@@ -70,6 +76,7 @@ export const rowOf = (kind: RowKind, name: string, more: Partial<Row> = {}): Row
   detail: '',
   item: '',
   distribution: '',
+  trialS: 0,
   ...more,
 });
 
@@ -82,7 +89,7 @@ export const keyOf = ({ kind, name, node, item }: Row): string =>
 export const isSameRow = (a: Row, b: Row | undefined): boolean =>
   b === undefined
     ? a.count === 0
-    : a.count === b.count && a.detail === b.detail && a.item === b.item;
+    : a.count === b.count && a.detail === b.detail && a.item === b.item && a.trialS === b.trialS;
 
 /** The rows that turn `before` into `after`. Removals come last, as a crash must be known by then. */
 export function changesBetween(before: ReadonlyMap<string, Row>, after: Iterable<Row>): Row[] {
@@ -117,9 +124,11 @@ export function itemText(item: string): string {
 /** Release 0.6 tells only this of a job that throws. */
 export const hashedName = (election: string): string => `?${hash32(election).toString(36)}`;
 
+const FAILURES: ReadonlySet<RowKind> = new Set(['throws', 'crashed', 'run-failed', 'blocked']);
+
 /** @returns A function that finds the row by which a job does not work on that node. */
 export function failuresIn(rows: readonly Row[]): (election: string) => Row | undefined {
-  const failures = rows.filter(({ kind }) => kind === 'throws' || kind === 'crashed');
+  const failures = rows.filter(({ kind }) => FAILURES.has(kind));
   const byName = new Map(failures.map((row) => [row.name, row]));
   return (election) => byName.get(election) ?? byName.get(hashedName(election));
 }
@@ -129,3 +138,6 @@ export const failuresByNode = (
   nodes: Iterable<string>,
 ): ReadonlyMap<string, (election: string) => Row | undefined> =>
   new Map([...nodes].map((name) => [name, failuresIn(rows.filter(({ node }) => node === name))]));
+
+/** After a single error, a job may well be working again. */
+export const isLasting = ({ kind, count }: Row): boolean => kind === 'run-failed' || count > 1;

@@ -10,7 +10,7 @@ import type { Sender } from '../history/exchange.ts';
 /** How many lists are kept of processes that are not known to run. They may be cut off, or new. */
 const ASIDE_MAX = 64;
 
-/** How a job has lost its last candidate. With `died`, the whole process has gone. */
+/** How a job has lost a candidate. With `died`, the whole process has gone. */
 export type Ending = 'stopped' | 'crashed' | 'died';
 
 export interface ListsListener {
@@ -129,8 +129,9 @@ export class MemberLists {
     else jobs.delete(name);
     if (member === null) return;
     this.#count(name, count > 0 ? 1 : -1);
-    if (!this.hasCandidate(name))
-      this.#listener.onEnded(name, says(list, 'crashed', name) ? 'crashed' : 'stopped', member);
+    // A program that crashes on each node in turn always has another candidate.
+    if (count === 0 && says(list, 'crashed', name)) this.#listener.onEnded(name, 'crashed', member);
+    else if (!this.hasCandidate(name)) this.#listener.onEnded(name, 'stopped', member);
   }
 
   #onMark(member: Member, { kind, name }: Row): void {

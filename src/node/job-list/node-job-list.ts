@@ -27,6 +27,8 @@ export interface JobsStore {
 export class NodeJobList implements OwnAnswers {
   readonly inquiries: JobInquiries;
   readonly tags: JobTags;
+  /** The leases of which an application in another thread has not heard yet. */
+  readonly unbegun = new Set<string>();
   readonly #driver: NodeDriver;
   readonly #own = new RowLog();
   readonly #sender: ListSender;
@@ -88,7 +90,9 @@ export class NodeJobList implements OwnAnswers {
   }
 
   troubles(): Row[] {
-    return [...this.#own.rows.values()].filter(isTrouble);
+    const detail = 'its event loop is blocked, so the job has not begun';
+    const blocked = [...this.unbegun].map((name) => rowOf('blocked', name, { detail }));
+    return [...this.#own.rows.values(), ...blocked].filter(isTrouble);
   }
 
   findings(): Row[] {

@@ -2,7 +2,7 @@ import { ROW, type Row } from '../../common/job-list/rows.ts';
 import type { Logger } from '../../common/logger.ts';
 import { nested } from '../../common/wire/message-table.ts';
 import type { JobsStore } from '../../node/job-list/node-job-list.ts';
-import { type Disk, readText, replaceFile } from './disk.ts';
+import { type Disk, attempt, readText, replaceFile } from './disk.ts';
 
 const LINE = nested(ROW);
 
@@ -62,7 +62,9 @@ export class JobsFile implements JobsStore {
       [this.#written, this.#hasFailed] = [text, false];
     } catch (error) {
       if (!this.#hasFailed) this.#warn('written', error);
-      this.#hasFailed = true;
+      // An outdated file would report jobs that have ended since.
+      await attempt(this.#disk.unlink(this.#file));
+      [this.#written, this.#hasFailed] = ['', true];
     }
   }
 

@@ -22,7 +22,7 @@ it('keeps the rows, also before a damaged line, and warns once if it cannot writ
   expect(file.stored).toEqual(rows);
   rmSync(folder, { recursive: true });
   for (let i = 0; i < 2; i += 1) {
-    file.write([]);
+    file.write(rows);
     await written;
   }
   expect(warn.mock.calls.map(([, text]) => /cannot be (\w+)/.exec(text)[1])).toEqual([
