@@ -55,6 +55,9 @@ export class ScheduleCheck {
   #lastMs: number | null = null;
   /** When a leader with another expression was last elected. */
   #editedMs = -Infinity;
+  #wasStored = false;
+  /** The nodes that have been without a quorum since the first leader was elected. */
+  readonly #away = new Set<string>();
 
   constructor(name: string, guarantee: Guarantee, toleranceMs: number, violations: Violations) {
     this.controls = new ControlsCheck(name, violations);
@@ -70,6 +73,15 @@ export class ScheduleCheck {
     if (this.#times !== null && times.hash !== this.#times.hash)
       this.#editedMs = EPOCH_MS + nowUs / 1_000;
     this.#times = times;
+  }
+
+  /** The voters have confirmed a record, or shown one to a leader. */
+  stored(): void {
+    this.#wasStored = true;
+  }
+
+  lostQuorum(node: string): void {
+    if (this.#times !== null) this.#away.add(node);
   }
 
   /** A leader was told that the record may be lost. A loss in silence is not excused. */
@@ -164,6 +176,7 @@ export class ScheduleCheck {
   }
 
   skipped(
+    node: string,
     dueMs: number,
     attempts: number,
     reason: SkipReason,
@@ -181,9 +194,12 @@ export class ScheduleCheck {
     const isSuperseded =
       reason === 'superseded' &&
       (isOfFormer || this.#failed.has(dueMs) || this.#hasCome(times.next(dueMs), nowUs));
+    // To a node that was away, leaders that stored nothing look like a removal that it has missed.
+    const seemsRemoved = reason === 'removed' && !this.#wasStored && this.#away.has(node);
     this.#violations.check(
       'jobs.J4',
       isSuperseded ||
+        seemsRemoved ||
         (reason === 'paused' &&
           this.controls.wasPaused &&
           (attempts === 0 || this.#failed.has(dueMs))) ||

@@ -67,6 +67,12 @@ export class Program {
       world.marks.hit(`warning-${code}`);
       if (code === 'schedule-overdue' || code === 'run-stuck') this.#checks.noteOverrun(world);
     });
+    node.on('quorum', ({ held }) => {
+      if (!held) for (const check of schedules.values()) check.lostQuorum(node.name);
+    });
+    node.on('leader', ({ election, reason }) => {
+      if (reason === 'no-quorum') schedules.get(election)?.lostQuorum(node.name);
+    });
     this.#tapPort();
     node.on('run', ({ election, term, due, attempt, outcome, reason, manual }) => {
       const dueMs = runKey(due, manual);
@@ -75,7 +81,7 @@ export class Program {
       if (outcome === 'failed') schedules.get(election)!.failed({ term, dueMs, attempt });
       if (reason === null || reason === 'timeout') return;
       const times = this.#times.get(election)!;
-      schedules.get(election)?.skipped(dueMs, attempt, reason, times, world.nowUs);
+      schedules.get(election)?.skipped(node.name, dueMs, attempt, reason, times, world.nowUs);
     });
     const operator = new Operator(world, this.#workload, this.#checks, {
       node,
@@ -105,7 +111,7 @@ export class Program {
       call.catch((error: unknown) => world.observer.stepped(node.name, false, error, world.nowUs));
   }
 
-  /** Shows the checks that a record may be lost. There is no event for that. */
+  /** Shows the checks that a record is stored, or may be lost. There is no event for that. */
   #tapPort(): void {
     const { port } = internalsOf(this.#node);
     const saved = port.saved.bind(port);
@@ -115,7 +121,17 @@ export class Program {
         if (election === name) check.recordLost();
         if (election === controlsOf(name)) check.controls.lost();
       }
+      if (found.value !== null) this.#checks.schedules.get(election)?.stored();
       return found;
+    };
+    const save = port.save.bind(port);
+    port.save = (election, ...rest) => {
+      const saving = save(election, ...rest);
+      saving.then(
+        () => this.#checks.schedules.get(election)?.stored(),
+        () => {},
+      );
+      return saving;
     };
   }
 
