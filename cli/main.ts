@@ -1,4 +1,3 @@
-#!/usr/bin/env node
 import { type Command, CommanderError } from 'commander';
 import { BellwetherError } from '../src/common/errors.ts';
 import { readOwnFile } from '../src/platform/installation.ts';
@@ -9,6 +8,7 @@ import { runAsChild, wouldIgnoreSignals } from './common/first-process.ts';
 import { readFlagValues } from './common/flag-values.ts';
 import { Exit, OutputError, UsageError, writeNow } from './common/output.ts';
 import { readWords } from './common/words.ts';
+import { wordsOf } from './needs-library.ts';
 
 /** Exit codes of `sim` for bad arguments and internal errors. It uses 1 and 2 for verdicts. */
 const SIM_USAGE = 64;
@@ -19,7 +19,7 @@ const SIM_INTERNAL = 70;
 process.on('SIGUSR1', () => {});
 
 const typed = process.argv.slice(2);
-const words = typed.filter((word) => !word.startsWith('-')).map((word) => word.trimEnd());
+const words = wordsOf(typed);
 
 async function main(): Promise<number> {
   if (wouldIgnoreSignals(words[0])) return runAsChild();
@@ -83,7 +83,7 @@ function formatError(error: unknown): string {
   return error instanceof Error ? (error.stack ?? error.message) : String(error);
 }
 
-// The executable runs this file as CommonJS, which has no `await` at its top level. A command that
+// This file also runs as CommonJS, which has no `await` at its top level. A command that
 // waits for something that cannot come must still not end as a success.
 const failUnfinished = (): void => void (process.exitCode = Exit.failed);
 process.once('beforeExit', failUnfinished);

@@ -81,7 +81,7 @@ describe('the source code', () => {
       'src/admin/index.ts',
       'src/platform/metrics.ts',
       ...filesBelow('src/embedded'),
-      'cli/main.ts',
+      'cli/bin.ts',
       'cli/demo/child.ts',
       'cli/exec/guard/guard.ts',
       'web/main.tsx',

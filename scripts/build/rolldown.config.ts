@@ -1,10 +1,12 @@
 import { rmSync } from 'node:fs';
 import { type Plugin, defineConfig } from 'rolldown';
 import { chunks } from './rolldown.chunks.ts';
+import { clients } from './rolldown.clients.ts';
 import { publicDeclarations } from './rolldown.declarations.ts';
 import { mutantWorkers } from './rolldown.mutants.ts';
 import { page } from './rolldown.page.ts';
 import {
+  COMMENTS,
   ascii,
   builtIns,
   embeddedFiles,
@@ -27,9 +29,9 @@ const LIBRARY = {
   testing: 'sim/testing/index.ts',
 };
 
-/** Those in `lib` are started by a chunk, which finds them beside itself. */
+/** Other chunks start these by their paths. */
 const PROGRAMS = {
-  'cli/main': 'cli/main.ts',
+  'lib/main': 'cli/main.ts',
   'lib/child': 'cli/demo/child.ts',
   'lib/worker': 'sim/harness/worker.ts',
   'lib/explore-worker': 'sim/harness/explore-worker.ts',
@@ -66,9 +68,6 @@ const promClient: Plugin = {
 for (const folder of ['cli', 'embedded', 'lib'])
   rmSync(`dist/${folder}`, { recursive: true, force: true });
 
-/** The modules are not minified, because Node.js prints the line of an uncaught error. */
-const comments = { legal: false, jsdoc: false, annotation: true };
-
 export default defineConfig([
   page,
   mutantWorkers,
@@ -90,18 +89,19 @@ export default defineConfig([
     ],
     output: {
       dir: 'dist',
-      comments,
+      comments: COMMENTS,
       codeSplitting: chunks(),
       entryFileNames: '[name].js',
       chunkFileNames: 'lib/[name].js',
     },
   },
+  clients,
   // One guard runs beside each `exec`, so it has a copy of the little that it needs of the library.
   {
     input: 'cli/exec/guard/guard.ts',
     platform: 'node',
     plugins: [sbom('command line'), pickedBuiltIns, ascii],
-    output: { file: 'dist/lib/guard.js', comments },
+    output: { file: 'dist/lib/guard.js', comments: COMMENTS },
   },
   // For loaders that cannot require an ES module, such as Jest's. Node's own require() can.
   {

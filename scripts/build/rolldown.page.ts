@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { gzipSync } from 'node:zlib';
+import { brotliCompressSync } from 'node:zlib';
 import type { Plugin, RolldownOptions } from 'rolldown';
 import { PAGE_MODULE, licenceTexts } from './rolldown.plugins.ts';
 import { sbom } from './rolldown.sbom.ts';
@@ -63,7 +63,7 @@ const oneFile: Plugin = {
     if (bytes > PAGE_MAX_BYTES) throw new Error(`the page has ${bytes} bytes, more than 1 MB`);
     this.emitFile({ type: 'asset', fileName: 'index.html', source });
     // The package has only this form. As a module, it gets into a user's bundle.
-    const packed = `exports.source = "${gzipSync(source).toString('base64')}";\n`;
+    const packed = `exports.source = "${brotliCompressSync(source).toString('base64')}";\n`;
     mkdirSync(dirname(PAGE_MODULE), { recursive: true });
     writeFileSync(PAGE_MODULE, packed);
   },

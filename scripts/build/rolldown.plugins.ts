@@ -12,6 +12,9 @@ export const PAGE_MODULE = join(ROOT, 'dist/embedded/page.cjs');
 /** The embedded modules that are too large to be copied into each bundle. */
 const IN_FILES = ['node', 'page'];
 
+/** The modules are not minified, because Node.js prints the line of an uncaught error. */
+export const COMMENTS = { legal: false, jsdoc: false, annotation: true };
+
 /** Functions and classes keep their names for stack traces. */
 const MINIFY = {
   compress: false,

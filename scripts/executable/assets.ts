@@ -13,12 +13,13 @@ function asFunction(file: string): string {
     format: 'cjs',
     supported: { 'dynamic-import': false },
     define: {
-      'import.meta.executable': '$executable',
+      'import.meta.executable': 'module.executable',
       // No such folder exists, so nothing on the disk is taken for a file of ours.
       'import.meta.url': JSON.stringify(`file:///dev/null/${file}`),
+      __filename: JSON.stringify(`/dev/null/${file}`),
     },
   });
-  return `(function (module, exports, require, $executable) {'use strict';${code}\n})`;
+  return `(function (module, exports, require) {'use strict';${code}\n})`;
 }
 
 /** The code of the executable, by path. */

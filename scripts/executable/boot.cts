@@ -17,13 +17,13 @@ const loaded = new Map<string, { exports: unknown }>();
 function load(file: string): unknown {
   const known = loaded.get(file);
   if (known !== undefined) return known.exports;
-  const chunk = { exports: {} };
+  const chunk = { exports: {}, executable };
   loaded.set(file, chunk);
   const cachedData = files.includes(`${file}.cache`) ? bytesOf(`${file}.cache`) : undefined;
   const script = new Script(executable.read(file), { filename: file, cachedData });
   const requireHere = (id: string): unknown =>
     id.startsWith('.') ? load(posix.join(file, '..', id)) : process.getBuiltinModule(id);
-  script.runInThisContext()(chunk, chunk.exports, requireHere, executable);
+  script.runInThisContext()(chunk, chunk.exports, requireHere);
   return chunk.exports;
 }
 

@@ -1,4 +1,4 @@
-import { Agent, type IncomingMessage, request } from 'node:http';
+import type { Agent, IncomingMessage } from 'node:http';
 import { endpointOf } from './sockets/named-pipes.ts';
 
 /** Far more than the members of the largest cluster need. */
@@ -8,7 +8,7 @@ const ANSWER_MAX_BYTES = 32 * 1_024 * 1_024;
  * Refreshes keep their connection, because a new one waits behind every client that has connected
  * before it. Other requests do not, because they cannot be repeated if the connection is stale.
  */
-const refreshes = new Agent({ keepAlive: true });
+let refreshes: Agent | undefined;
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -40,6 +40,9 @@ export const isObject = (body: unknown): body is Fields =>
  * @param at The path of a socket, or `http://HOST:PORT`.
  */
 export function askAgentAt(at: string): AskAgent {
+  // Most guards never ask, and need not load the module.
+  const http = process.getBuiltinModule('node:http');
+  const kept = (refreshes ??= new http.Agent({ keepAlive: true }));
   return async (method, path, signal, body) => {
     try {
       const [url, where] = at.startsWith('http://')
@@ -47,12 +50,13 @@ export function askAgentAt(at: string): AskAgent {
         : [`http://agent${path}`, { socketPath: endpointOf(at) }];
       const send = (agent: Agent | false): Promise<IncomingMessage> =>
         new Promise((answered, failed) => {
-          request(url, { ...where, method, agent, signal }, answered)
+          http
+            .request(url, { ...where, method, agent, signal }, answered)
             .on('error', failed)
             .end(body === undefined ? undefined : JSON.stringify(body));
         });
       const isRefresh = method === 'PUT' && body === undefined;
-      const response = await (isRefresh ? send(refreshes).catch(() => send(false)) : send(false));
+      const response = await (isRefresh ? send(kept).catch(() => send(false)) : send(false));
       const status = response.statusCode!;
       const fields = status === 204 ? {} : await jsonOf(response);
       return isObject(fields) ? { status, body: fields } : noAnswer('foreign');

@@ -3,7 +3,7 @@
  * CommonJS script for `node -e` or `new Worker(source, { eval: true })`. It is a string, because a
  * user's bundler would lose a separate file. `scripts/build/rolldown.plugins.ts` makes it.
  *
- * `#embedded/page` is the page, as gzip in base64, from `scripts/build/rolldown.page.ts`.
+ * `#embedded/page` is the page, as Brotli in base64, from `scripts/build/rolldown.page.ts`.
  */
 declare module '#embedded/*' {
   export const source: string;

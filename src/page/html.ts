@@ -1,4 +1,4 @@
-import { gunzipSync, gzipSync } from 'node:zlib';
+import { brotliDecompressSync, gzipSync } from 'node:zlib';
 import { source } from '#embedded/page';
 import type { PageData, Packed } from './page-data.ts';
 
@@ -8,7 +8,7 @@ const PLAIN_MAX_BYTES = 1_000_000;
 
 /** The page as one HTML text that shows `data`. */
 export function pageWith(data: PageData): string {
-  const page = gunzipSync(Buffer.from(source, 'base64')).toString();
+  const page = brotliDecompressSync(Buffer.from(source, 'base64')).toString();
   // Without any `<`, no text in the data can end the script element or begin a comment.
   const json = JSON.stringify(data).replaceAll('<', '\\u003c');
   const isSmall = Buffer.byteLength(page) + Buffer.byteLength(json) <= PLAIN_MAX_BYTES;

@@ -1,5 +1,4 @@
 import { spawn } from 'node:child_process';
-import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
 import { constants } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -58,7 +57,11 @@ export class TerminalJob implements MarkedJob {
 
   private constructor(command: readonly string[], session: number) {
     this.#command = command;
-    this.mark = { id: randomInt(2 ** 30, 2 ** 31), session, lockPid: process.pid };
+    this.mark = {
+      id: process.getBuiltinModule('node:crypto').randomInt(2 ** 30, 2 ** 31),
+      session,
+      lockPid: process.pid,
+    };
   }
 
   /** Returns null without /proc, because the guard could not tell the command from its caller. */

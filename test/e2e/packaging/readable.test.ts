@@ -11,7 +11,7 @@ it('an uncaught error shows a line as it is in the source', () => {
   expect(stderr).toMatch(/^file:.*\n\s+.* new BellwetherError\("ERR_OPTIONS", .*problems/m);
 });
 
-it.each(['dist/lib', 'dist/cjs'])('no file in %s is minified', (folder) => {
+it.each(['dist/cli', 'dist/lib', 'dist/cjs'])('no file in %s is minified', (folder) => {
   const isMinified = (name) => /\)\{(const|let) /.test(withoutPrograms(name));
   const withoutPrograms = (name) =>
     readFileSync(join(ROOT, folder, name), 'utf8').replace(/^.* = "\(\(\)=>\{.*$/gm, '');
