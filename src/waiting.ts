@@ -31,6 +31,25 @@ const STOPPED = new Error('the wait has ended');
 
 export type StopSignal = AbortSignal | Stop;
 
+/** A `Stop` that also aborts when one of `signals` does. Abort it after use, which frees them. */
+export class LinkedStop extends Stop {
+  readonly #unlinks: readonly (() => void)[] = [];
+
+  constructor(...signals: readonly (StopSignal | undefined)[]) {
+    super();
+    const given = signals.filter((signal) => signal !== undefined);
+    const abort = this.abort.bind(this, STOPPED);
+    if (given.some(({ aborted }) => aborted)) abort();
+    else this.#unlinks = given.map((signal) => onAbort(signal, abort));
+  }
+
+  override abort(reason?: unknown): void {
+    if (this.aborted) return;
+    for (const unlink of this.#unlinks) unlink();
+    super.abort(reason);
+  }
+}
+
 /** What ends a wait early. */
 export interface WaitLimits {
   readonly signal?: StopSignal | undefined;
@@ -102,6 +121,8 @@ export function waitFor<T>(
   });
 }
 
+const NOTHING = (): void => {};
+
 /** The callbacks of `onAbort`, and the one listener that calls them. */
 const watched = new WeakMap<
   AbortSignal,
@@ -115,7 +136,7 @@ const watched = new WeakMap<
  * @returns A function that removes the callback.
  */
 export function onAbort(signal: StopSignal | undefined, callback: () => void): () => void {
-  if (signal === undefined || signal.aborted) return () => {};
+  if (signal === undefined || signal.aborted) return NOTHING;
   if (signal instanceof Stop) return signal.listen(callback);
   let watch = watched.get(signal);
   if (watch === undefined) {

@@ -1,7 +1,7 @@
 import { getEventListeners } from 'node:events';
 import { describe, expect, it, vi } from 'vitest';
 import { Timers } from '../src/node/timers.ts';
-import { waitFor } from '../src/waiting.ts';
+import { LinkedStop, waitFor } from '../src/waiting.ts';
 
 function setUp() {
   const heap = new Timers();
@@ -88,4 +88,14 @@ describe('waitFor', () => {
     stop.abort();
     expect(await Promise.all(waits)).toEqual(Array(20).fill(undefined));
   });
+});
+
+it('a LinkedStop aborts with any of its signals, and then frees the others', () => {
+  const [first, second] = [new AbortController(), new AbortController()];
+  const stop = new LinkedStop(first.signal, undefined, second.signal);
+  expect(stop.aborted).toBe(false);
+  second.abort();
+  expect(stop.aborted).toBe(true);
+  expect(new LinkedStop(first.signal, second.signal).aborted).toBe(true);
+  expect(getEventListeners(first.signal, 'abort')).toEqual([]);
 });

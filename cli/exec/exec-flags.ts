@@ -105,7 +105,7 @@ export async function planExec(
   flags: ExecFlags,
   command: readonly string[],
 ): Promise<{ schedule: SchedulePlan | null; service: ServicePlan }> {
-  const { schedule: cron, timeZone = 'UTC', atMostOnce = false } = flags;
+  const { schedule: cron, timeZone, atMostOnce = false } = flags;
   const { address, check = null, checkRunning = null, resignAnyway = false } = flags;
   const problems: string[] = [];
   const values = readFlags<Converted>(EXEC_FLAGS, flags, problems);
@@ -118,14 +118,15 @@ export async function planExec(
     problems.push('--resign-anyway needs --check, --check-running or --address');
   if (retries > 0 && atMostOnce)
     problems.push('--retries cannot be used with --at-most-once: a retry begins a run again');
-  if (cron !== undefined) problems.push(...cronProblems(cron, timeZone));
+  if (cron !== undefined) problems.push(...cronProblems(cron, timeZone ?? 'UTC'));
   if (cron !== undefined && (address !== undefined || checkRunning !== null))
     problems.push(
       '--address and --check-running are for a program that keeps running, not for --schedule',
     );
   if (problems.length > 0) throw new UsageError(problems);
   const guarantee = atMostOnce ? 'at-most-once' : 'at-least-once';
-  const options: ScheduleOptions = { timeZone, guarantee, maxLateMs, timeoutMs, retries, onError };
+  const zone = timeZone !== undefined && { timeZone };
+  const options: ScheduleOptions = { ...zone, guarantee, maxLateMs, timeoutMs, retries, onError };
   const addressPlan = address === undefined ? null : await planAddress(address);
   const graceMs = values.checkGraceMs ?? GRACE_DEFAULT_MS;
   return {

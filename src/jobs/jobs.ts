@@ -7,7 +7,7 @@ import { PlacedJob, type PlacedKind } from '../leadership/placement.ts';
 import { COMMON_JOB_OPTIONS, type LeadOptions, lead } from '../leadership/lead.ts';
 import type { Lease } from '../leadership/lease.ts';
 import type { NodePort } from '../node/port.ts';
-import { abortsWith } from '../waiting.ts';
+import { LinkedStop } from '../waiting.ts';
 import {
   type Schema,
   callable,
@@ -32,6 +32,7 @@ import {
 } from './distribute/distribution.ts';
 import type { ClusterTime, ScheduleHost } from './schedule/schedule-host.ts';
 import { QuorumWatch } from './quorum-watch.ts';
+import { TimeWatch } from './schedule/time-watch.ts';
 import { checkedTime } from './schedule/voters-time.ts';
 import { DISTRIBUTION_NAME_MAX } from './items.ts';
 import { JobWatch } from './job-watch.ts';
@@ -88,6 +89,8 @@ export class Jobs {
   readonly controls: ControlsWriter;
   /** Called for each new schedule. */
   onSchedule: (name: string) => void = () => {};
+  /** Reads `TZ`. A node in virtual time has no environment. */
+  localZone: () => string | null = () => null;
   readonly #port: NodePort;
   readonly #campaigns: Campaigns;
   readonly #locks: Locks;
@@ -95,11 +98,13 @@ export class Jobs {
   readonly #schedules = new Map<string, Schedule<Lease>>();
   readonly #distributions = new Map<string, Distribution>();
   readonly #distributionTurns: NameTurns;
+  readonly #timeWatch: TimeWatch;
 
   constructor(port: NodePort, campaigns: Campaigns) {
     this.#port = port;
     this.#campaigns = campaigns;
     this.#distributionTurns = new NameTurns(port);
+    this.#timeWatch = new TimeWatch(port, () => this.time());
     this.quorum = new QuorumWatch(port, campaigns);
     this.#locks = new Locks(port, campaigns, this.quorum);
     this.watch = new JobWatch(port);
@@ -172,7 +177,7 @@ export class Jobs {
     this.onSchedule(name);
     const run = extras === undefined ? (one: Run) => (job as (run: Run) => unknown)(one) : job;
     const hasHealth = (options.isHealthy ?? extras?.lead?.isHealthy) !== undefined;
-    await this.#campaigns.turns.take(
+    return this.#campaigns.turns.take(
       name,
       options.signal,
       () => (this.#schedules.has(name) ? busy('schedule', name) : busyElection(name)),
@@ -236,16 +241,20 @@ export class Jobs {
       leaseMs: ms(settings.election.leaseUs),
       setTimer: (afterMs, callback) => port.setTimer(afterMs, callback),
       time: () => this.time(),
+      timeWatch: this.#timeWatch,
+      takeLocalZone: () => {
+        const zone = this.localZone();
+        this.localZone = () => null;
+        return zone;
+      },
       wallMs: () => port.runtime.now().wallMs,
       elapsedMs: () => ms(port.runtime.elapsedUs()),
-      lead: async (name, runTenure, signal) => {
+      lead: (name, runTenure, signal) => {
         const candidate = { ...checkCandidacy(settings, name, options), ranking: 'hash' } as const;
-        const over = abortsWith(signal, extra?.signal);
+        const over = extra?.signal === undefined ? signal : new LinkedStop(signal, extra.signal);
         const job = (lease: Lease): unknown => runTenure(lease, placed);
-        const untilOver = { ...options, signal: over.signal };
-        await lead(port, this.#campaigns, name, job, candidate, untilOver, { placed }).finally(() =>
-          over.end(),
-        );
+        const untilOver = { ...options, signal: over };
+        return lead(port, this.#campaigns, name, job, candidate, untilOver, { placed });
       },
       withControls: (...args) => this.controls.withControls(...args),
       warn: (code, details) => events.warn(code, details),

@@ -21,6 +21,7 @@ import { loggerOf, logsDebug, printLine } from '../platform/logger.ts';
 import { startOnFreePort } from '../platform/multi-process/choose-port.ts';
 import { drawBoot } from '../platform/process/boot.ts';
 import { detectMachine } from '../platform/process/machine-id.ts';
+import { localZone } from '../platform/process/local-zone.ts';
 import { createRuntime } from '../platform/runtime.ts';
 import { printWarnings } from './print-warnings.ts';
 import { monitorExceptions } from './exit/exception-monitor.ts';
@@ -160,6 +161,7 @@ async function forApplication(
       printDeprecations(node);
       printWarnings(node, printLine);
     }
+    jobs.localZone = localZone;
     if (realTime.isFaked) port.events.warn('fake-timers', {});
     else
       jobs.onSchedule = (election) => {

@@ -144,6 +144,23 @@ describe('in summer time', () => {
     ]);
   });
 
+  it.each([
+    ['30 23 * * *', ['03-28T01:30', '03-29T01:00', '03-30T00:30']],
+    ['0,30 23 * * sat', ['03-29T01:00', '04-05T00:00', '04-05T00:30']],
+    ['0 0,23 28,29 * *', ['03-28T02:00', '03-29T01:00', '03-30T00:00']],
+    ['*/30 23 * * sat', ['04-05T00:00', '04-05T00:30', '04-12T00:00']],
+  ])('a gap that ends at midnight is like any other for %j', (cron, expected) => {
+    expect(timesOf(cron, 'America/Nuuk', '2026-03-28T00:00Z', 3)).toEqual(expected);
+  });
+
+  it.each([BERLIN, 'America/Santiago', 'America/Havana', 'America/Nuuk'])(
+    'a late job in %s is due once a day for a year',
+    (zone) => {
+      const times = timesOf('30 23 * * *', zone, '2026-01-01T12:00Z', 366);
+      expect(times.at(-1)).toBe(times[0]);
+    },
+  );
+
   it('a time that is repeated is due the first time, also if asked during the second', () => {
     expect(timesOf('30 2 * * *', BERLIN, '2026-10-25T00:00Z', 2)).toEqual([
       '10-25T00:30',

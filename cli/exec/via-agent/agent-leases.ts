@@ -2,7 +2,7 @@ import type { Tags } from '../../../src/common/member.ts';
 import type { Details, DetailsOf, WarningCode } from '../../../src/common/warnings.ts';
 import { type Unavailable, formatUnavailable } from '../../../src/jobs/locks/wait-limit.ts';
 import { hostTimers } from '../../../src/platform/host-timers.ts';
-import { abortsWith, onAbort, pause } from '../../../src/waiting.ts';
+import { type StopSignal, abortsWith, onAbort, pause } from '../../../src/waiting.ts';
 import { AgentClient, type ClientFlags } from '../../client/agent-client.ts';
 import { type Line, UsageError, lineOf, monoMs } from '../../common/output.ts';
 import { type AgentFacts, WAIT_MAX_MS } from '../../../src/admin/leases/lease-api.ts';
@@ -141,7 +141,7 @@ export class AgentLeases {
   async askForGrant(
     name: string,
     waitMs: number,
-    signal: AbortSignal,
+    signal: StopSignal,
     options = this.grantOptions,
   ): Promise<AgentAnswer> {
     const giveUp = abortsWith(signal);

@@ -2,7 +2,7 @@ import { BellwetherError } from '../../../src/common/errors.ts';
 import type { PlacedSchedule, UseControls } from '../../../src/jobs/schedule/schedule-host.ts';
 import type { Schedule } from '../../../src/jobs/schedule/schedule.ts';
 import { hostTimers } from '../../../src/platform/host-timers.ts';
-import { abortsWith, pause, untilAborted } from '../../../src/waiting.ts';
+import { type StopSignal, abortsWith, pause, untilAborted } from '../../../src/waiting.ts';
 import { lineOf } from '../../common/output.ts';
 import type { ScheduleAdvice, ScheduleReport } from '../../../src/admin/leases/client-schedules.ts';
 import { WAIT_MAX_MS } from '../../../src/admin/leases/lease-api.ts';
@@ -69,14 +69,14 @@ export class AgentPlacedJob implements PlacedSchedule {
   }
 
   /** See `ScheduleHost.withControls`. */
-  async withControls(name: string, use: UseControls, signal: AbortSignal): Promise<void> {
+  async withControls(name: string, use: UseControls, signal: StopSignal): Promise<void> {
     const leases = this.#leases;
     if (this.#isAgentOld) throw new BellwetherError('ERR_VERSION', 'the agent knows no controls');
     const { status, body } = await leases.askForGrant(name, WAIT_MAX_MS, signal, { lock: true });
     if (status !== 201)
       throw new BellwetherError(status === 400 ? 'ERR_OPTIONS' : 'ERR_TIMEOUT', 'no grant');
     const lease = new AgentLease(leases.ask, body as unknown as Granted, leases.facts.leaseMs);
-    const untilWanted = async (over: AbortSignal): Promise<void> => {
+    const untilWanted = async (over: StopSignal): Promise<void> => {
       const wanted = abortsWith(over, lease.signal);
       this.#wanted = wanted.abort;
       await untilAborted(wanted.signal);

@@ -2,7 +2,8 @@ import { BellwetherError } from '../../../src/common/errors.ts';
 import type { ClusterTime, ScheduleHost } from '../../../src/jobs/schedule/schedule-host.ts';
 import { Schedule } from '../../../src/jobs/schedule/schedule.ts';
 import { hostTimers } from '../../../src/platform/host-timers.ts';
-import { pause } from '../../../src/waiting.ts';
+import { localZone } from '../../../src/platform/process/local-zone.ts';
+import { abortsWith, pause } from '../../../src/waiting.ts';
 import { lineOf, monoMs } from '../../common/output.ts';
 import type { AgentLease } from './agent-lease.ts';
 import type { AgentLeases } from './agent-leases.ts';
@@ -53,7 +54,7 @@ export async function runOnAgentSchedule(
         if (!(error instanceof BellwetherError && error.code === 'ERR_NOT_LEADER')) throw error;
       }
     };
-    return leases.serve(name, job, over);
+    return leases.serve(name, job, abortsWith(over).signal);
   };
 
   const host: ScheduleHost<AgentLease> = {
@@ -73,6 +74,7 @@ export async function runOnAgentSchedule(
         latestMs: Math.floor(latestMs + sinceMs),
       };
     },
+    takeLocalZone: localZone,
     wallMs: () => Date.now(),
     elapsedMs: monoMs,
     warn: (code, details) => leases.warn(code, details),

@@ -1,6 +1,7 @@
 import { isControls } from '../../common/names/controls-name.ts';
 import { BellwetherError } from '../../common/errors.ts';
 import type { Campaigns } from '../../leadership/campaigns.ts';
+import type { Stoppable } from '../../leadership/job-runner.ts';
 import type { PlacedJob } from '../../leadership/placement.ts';
 import { type Job, type LeadOverrides, lead } from '../../leadership/lead.ts';
 import type { Lease } from '../../leadership/lease.ts';
@@ -27,7 +28,7 @@ export interface LockPacing extends Pick<LeadOverrides, 'lane'> {
   readonly waitedMs?: number;
 }
 
-type OwnOptions = LockOptions & Pick<CandidateOptions, 'isChore'> & LockPacing;
+type OwnOptions = Stoppable<LockOptions> & Pick<CandidateOptions, 'isChore'> & LockPacing;
 
 /** After these, the lease goes on while the function ends. */
 export const VOLUNTARY: readonly unknown[] = ['shutdown', 'released', 'handover'];
@@ -67,7 +68,7 @@ export class Locks {
     placed: PlacedJob | null = null,
   ): Promise<Awaited<T>> {
     const port = this.#port;
-    signal?.throwIfAborted();
+    if (signal?.aborted === true) throw signal.reason;
     if (port.closing.signal.aborted) throw closed(name);
     // Its reason is the caller's error, unless `fn` has run.
     const stop = new Stop();
@@ -85,7 +86,7 @@ export class Locks {
         place.isFirst,
       ),
     ];
-    const endWait = (): void => stopsOfWait.forEach((end) => end());
+    const endWait = (): void => stopsOfWait.splice(0).forEach((end) => end());
     let result = null as Promise<Awaited<T>> | null;
     // As a job of `lead`, so that `close` waits for it.
     const job = async (lease: Lease): Promise<void> => {

@@ -1,5 +1,5 @@
 import { BellwetherError } from '../../common/errors.ts';
-import { abortsWith, pause, waitFor } from '../../waiting.ts';
+import { LinkedStop, type StopSignal, pause, waitFor } from '../../waiting.ts';
 import type { ControlsLock, ScheduleHost, UseControls } from './schedule-host.ts';
 import {
   type Controls,
@@ -61,7 +61,7 @@ export class ControlsKeeper {
   }
 
   /** Resolves when `over` has aborted, and the lock is released. */
-  async keep(over: AbortSignal): Promise<void> {
+  async keep(over: StopSignal): Promise<void> {
     const hold: UseControls = (lock, untilWanted) => this.#hold(lock, untilWanted, over);
     while (!over.aborted) {
       try {
@@ -95,22 +95,21 @@ export class ControlsKeeper {
   async #hold(
     lock: ControlsLock,
     untilWanted: Parameters<UseControls>[1],
-    over: AbortSignal,
+    over: StopSignal,
   ): Promise<void> {
     this.#isUnsupported = this.#isRefused = false;
     const { value, mayBeLost } = await lock.inspectSaved();
     this.#latest = { ...decodeControls(value), mayBeLost };
     this.#lock = lock;
-    const hold = abortsWith(over);
+    const hold = new LinkedStop(over);
     this.#endHold = () => {
       this.#lock = null;
       hold.abort();
-      hold.end();
     };
     this.#onChange();
-    await untilWanted(hold.signal);
+    await untilWanted(hold);
     if (this.#isPinned && lock.held)
-      await waitFor(this.#host, { signal: hold.signal }, (done) => void (this.#onUnpinned = done));
+      await waitFor(this.#host, { signal: hold }, (done) => void (this.#onUnpinned = done));
     this.#endHold();
   }
 }

@@ -1,6 +1,6 @@
 import type { Lease } from '../../leadership/lease.ts';
 import type { NodePort } from '../../node/port.ts';
-import { onAbort, waitFor } from '../../waiting.ts';
+import { type StopSignal, onAbort, waitFor } from '../../waiting.ts';
 import type { Locks } from '../locks/locks.ts';
 import { type Controls, decodeControls, encodeControls, requestedIn } from './schedule-controls.ts';
 import type { UseControls } from './schedule-host.ts';
@@ -68,7 +68,7 @@ export class ControlsWriter {
   }
 
   /** See `ScheduleHost.withControls`. */
-  withControls(name: string, use: UseControls, signal: AbortSignal): Promise<void> {
+  withControls(name: string, use: UseControls, signal: StopSignal): Promise<void> {
     const hold = (lock: Lease): Promise<void> => use(lock, (over) => this.#untilWanted(lock, over));
     return this.#locks.withLock(name, hold, { signal });
   }
@@ -119,7 +119,7 @@ export class ControlsWriter {
     for (const write of batch.writes) write.done('stored');
   }
 
-  #untilWanted({ name, signal }: Lease, over: AbortSignal): Promise<void> {
+  #untilWanted({ name, signal }: Lease, over: StopSignal): Promise<void> {
     if (signal.aborted || this.#locks.isAwaited(name)) return Promise.resolve();
     return waitFor(this.#port, { signal: over }, (wanted) => {
       const stopListening = onAbort(signal, wanted);

@@ -51,3 +51,29 @@ const PLAIN_ZONES = 'UTC UCT GMT CET EET MET WET CAT EAT HST JST PRC ROC ROK'.sp
 /** Whether ICU takes the name, but perhaps for another place, or without its summer time. */
 export const isZoneAbbreviation = (timeZone: string): boolean =>
   /^[a-z]{3}$/i.test(timeZone) && !PLAIN_ZONES.includes(timeZone.toUpperCase());
+
+/**
+ * Advice for a star that was probably meant as 0: one before a step, or for the second of a fixed
+ * minute. A star before a range of hours is usual. @returns Null if there is no such star.
+ */
+export function strayStarIn(fields: readonly string[]): string | null {
+  const time = fields.slice(0, -3);
+  const stars = time.findIndex((field) => field !== '*');
+  if (stars < 1) return null;
+  const hasSeconds = fields.length === 6;
+  const hasStep = Number(time[stars]!.split('/')[1]) > 1;
+  const isFixedMinute = hasSeconds && stars === 1 && /^[\d,]+$/.test(time[1]!);
+  if (!hasStep && !isFixedMinute) return null;
+  const once = fields.map((field, index) => (index < stars ? '0' : field)).join(' ');
+  return `the first * means every ${hasSeconds ? 'second' : 'minute'}; write "${once}" to run once each time, or begin with */1 if you mean it`;
+}
+
+/** Whether the expression names hours or days, which begin at other times in another zone. */
+export const dependsOnZone = (fields: readonly string[]): boolean =>
+  fields.slice(-4).some((field) => !/^([*?](\/1)?|@hourly)$/.test(field));
+
+/** Advice for a schedule without a zone, where `TZ` is `zone`. That may also be a path or a rule. */
+export function localZoneAdvice(zone: string): string {
+  const name = /(?:^:?|\/)((?:[A-Z][\w+-]*\/)+[A-Z][\w+-]*)$/.exec(zone)?.[1];
+  return `schedules without a zone run in UTC, although TZ is ${zone}; set timeZone (--time-zone for exec) to ${name ?? 'a name such as Europe/Berlin'}, or to UTC if you mean it`;
+}

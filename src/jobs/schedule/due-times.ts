@@ -1,8 +1,16 @@
-import { Cron, type CronOptions } from 'croner';
+import { Cron } from 'croner';
 import { hash32 } from '../../common/hash.ts';
 import { optionsError } from '../../options/election-options.ts';
-import { adviceFor, isZoneAbbreviation, otherMeaningOf } from './cron-dialects.ts';
+import {
+  adviceFor,
+  dependsOnZone,
+  isZoneAbbreviation,
+  localZoneAdvice,
+  otherMeaningOf,
+  strayStarIn,
+} from './cron-dialects.ts';
 import { fieldAt, rewriteFields } from './cron-fields.ts';
+import { midnightGapAfter } from './midnight-gap.ts';
 
 /** croner knows only the first three letters of these. */
 const LONG_NAMES =
@@ -13,7 +21,12 @@ export class DueTimes {
   /** The same on every node and in every release, for the same expression and zone. */
   readonly hash: string;
   readonly source: { readonly cron: string; readonly timeZone: string };
-  readonly #cron: Cron;
+  readonly dependsOnZone: boolean;
+  /** The expression as croner gets it. */
+  readonly #pattern: string;
+  readonly #needsBothDays: boolean;
+  /** Whether it has a zone, and a fixed time in the last hour of the day. */
+  readonly #mayMeetGap: boolean;
   readonly #otherMeaning: string | null;
   /** A leader asks the same question each second, and an answer takes 0.1 ms. */
   #last = { afterMs: NaN, nextMs: NaN };
@@ -24,13 +37,12 @@ export class DueTimes {
     const pattern = fields.join(' ');
     const [dayOfMonth = '', , dayOfWeek = ''] = fields.slice(-3);
     const rewritten = fields.length === 1 ? { fields, isNewSyntax: false } : rewriteFields(fields);
+    checkZone(timeZone);
+    this.#pattern = rewritten.fields.join(' ');
+    // As in a crontab, one of the two days is enough only if neither begins with a star.
+    this.#needsBothDays = dayOfMonth.startsWith('*') || dayOfWeek.startsWith('*');
     try {
-      this.#cron = sharedCron(rewritten.fields.join(' '), {
-        ...zoneOf(timeZone),
-        fixedTimeRule: 'no-wildcard',
-        // As in a crontab, one of the two days is enough only if neither begins with a star.
-        domAndDow: dayOfMonth.startsWith('*') || dayOfWeek.startsWith('*'),
-      });
+      this.#cronIn(timeZone);
     } catch (error) {
       if (!(error instanceof Error) || !error.message.startsWith('CronPattern: ')) throw error;
       throw wrong(expression, problemOf(error, fields), adviceFor(fields));
@@ -39,18 +51,27 @@ export class DueTimes {
     // No program relies on our reading of it, so it need not run at the wrong times.
     if (this.#otherMeaning !== null && rewritten.isNewSyntax)
       throw wrong(expression, 'it is ambiguous', this.#otherMeaning);
+    this.#otherMeaning ??= strayStarIn(fields);
+    this.dependsOnZone = dependsOnZone(fields);
+    const time = rewritten.fields.slice(0, -3);
+    this.#mayMeetGap =
+      timeZone !== 'UTC' && !/[*?/]/.test(time.join()) && time.at(-1)?.includes('23') === true;
     this.source = { cron: pattern, timeZone };
     const text = `${pattern} ${timeZone.toLowerCase()}`;
     this.hash = hash32(text).toString(36) + hash32(text, 1).toString(36);
   }
 
-  /** What we may read otherwise than its author meant it, each with our reading and advice. */
-  warnings(nowMs: number): readonly string[] {
+  /**
+   * What we may read otherwise than its author meant it, each with our reading and advice.
+   *
+   * @param localZone The zone that the author may have taken for the default.
+   */
+  warnings(nowMs: number, localZone: string | null = null): readonly string[] {
     const { cron, timeZone } = this.source;
     const next = (): string => `next due at ${new Date(this.next(nowMs)).toISOString()}`;
     const warnings: string[] = [];
     if (this.#otherMeaning !== null) {
-      const reading = this.#cron.describe()?.replace(/\.$/, '');
+      const reading = this.#cronIn(timeZone).describe()?.replace(/\.$/, '');
       warnings.push(`"${cron}" is read as "${reading}", ${next()}: ${this.#otherMeaning}`);
     }
     if (isZoneAbbreviation(timeZone)) {
@@ -59,16 +80,20 @@ export class DueTimes {
         `the time zone ${timeZone} is read as ${place}, so "${cron}" is ${next()}: an abbreviation may mean another place, or have no summer time; write a name such as Europe/London`,
       );
     }
+    if (localZone !== null) warnings.push(`"${cron}" is ${next()}: ${localZoneAdvice(localZone)}`);
     return warnings;
   }
 
   /** The first due time after `afterMs`; Infinity if there is none. */
   next(afterMs: number): number {
-    if (afterMs !== this.#last.afterMs) {
-      const nextMs = this.#cron.nextRun(new Date(afterMs))?.getTime() ?? Infinity;
-      this.#last = { afterMs, nextMs };
-    }
-    return this.#last.nextMs;
+    if (this.#last.afterMs <= afterMs && afterMs < this.#last.nextMs) return this.#last.nextMs;
+    const { timeZone } = this.source;
+    const nextMs = Math.min(
+      this.#cronIn(timeZone).nextRun(new Date(afterMs))?.getTime() ?? Infinity,
+      this.#mayMeetGap ? midnightGapAfter(this.#cronIn('UTC'), timeZone, afterMs) : Infinity,
+    );
+    this.#last = { afterMs, nextMs };
+    return nextMs;
   }
 
   /** The last due time after `afterMs` and until `untilMs`; null if there is none. */
@@ -85,6 +110,10 @@ export class DueTimes {
     }
     return dueMs;
   }
+
+  #cronIn(timeZone: string): Cron {
+    return sharedCron(this.#pattern, timeZone, this.#needsBothDays);
+  }
 }
 
 /** @throws BellwetherError `ERR_OPTIONS` also if the expression is never due after `nowMs`. */
@@ -95,13 +124,16 @@ export function dueTimesOf(expression: string, timeZone: string, nowMs: number):
   return times;
 }
 
-const SHARED_MAX = 16;
+const SHARED_MAX = 8;
 const shared = new Map<string, Cron>();
 
-/** A parsed expression takes 80 kB, and thousands of schedules often have the same one. */
-function sharedCron(pattern: string, options: CronOptions): Cron {
-  const key = JSON.stringify([pattern, options]);
-  const cron = shared.get(key) ?? new Cron(pattern, options);
+/** A parsed expression takes 80 kB, so no schedule keeps its own. It is needed only around a run. */
+function sharedCron(pattern: string, timezone: string, domAndDow: boolean): Cron {
+  const key = `${pattern} ${timezone} ${domAndDow}`;
+  // An offset needs no time zone data, whose first use blocks the event loop.
+  const zone = timezone === 'UTC' ? { utcOffset: 0 } : { timezone };
+  const cron =
+    shared.get(key) ?? new Cron(pattern, { ...zone, domAndDow, fixedTimeRule: 'no-wildcard' });
   shared.set(key, cron);
   if (shared.size > SHARED_MAX) shared.delete(shared.keys().next().value!);
   return cron;
@@ -135,9 +167,11 @@ function problemOf(error: Error & { readonly field?: unknown }, fields: readonly
   return `the ${field.name} cannot be "${field.text}": it takes ${field.takes}${step}`;
 }
 
-function zoneOf(timeZone: string): { readonly utcOffset: 0 } | { readonly timezone: string } {
-  // An offset needs no time zone data, whose first use blocks the event loop.
-  if (timeZone === 'UTC') return { utcOffset: 0 };
+/** Each check leaves a formatter outside the heap, which the garbage collector is slow to free. */
+const checkedZones = new Set(['UTC']);
+
+function checkZone(timeZone: string): void {
+  if (checkedZones.has(timeZone)) return;
   if (typeof Intl === 'undefined')
     throw optionsError(`timeZone must be 'UTC', because this Node.js was built without ICU`);
   try {
@@ -147,7 +181,7 @@ function zoneOf(timeZone: string): { readonly utcOffset: 0 } | { readonly timezo
       `timeZone must be an IANA name such as 'Europe/Berlin'; it is ${JSON.stringify(timeZone)}`,
     );
   }
-  return { timezone: timeZone };
+  checkedZones.add(timeZone);
 }
 
 const wrong = (expression: string, why: string, advice: string | null = null): Error =>

@@ -2,7 +2,7 @@ import type { DetailsOf, JobFacts, Warn } from '../../common/warnings.ts';
 import type { PlacedJob } from '../../leadership/placement.ts';
 import type { Lease } from '../../leadership/lease.ts';
 import type { RunEvent } from '../../node/events/types.ts';
-import type { TimerSource } from '../../waiting.ts';
+import type { StopSignal, TimerSource } from '../../waiting.ts';
 
 /** The time by which schedules run: see `votersTime`. */
 export interface ClusterTime {
@@ -42,7 +42,7 @@ export type ControlsLock = Pick<Lease, 'held' | 'save' | 'inspectSaved'>;
 /** @param untilWanted Resolves when another waits for the lock, it is lost, or `over` aborts. */
 export type UseControls = (
   lock: ControlsLock,
-  untilWanted: (over: AbortSignal) => Promise<void>,
+  untilWanted: (over: StopSignal) => Promise<void>,
 ) => Promise<void>;
 
 /** What a schedule needs. A node provides it, and so does a program with leases from an agent. */
@@ -50,11 +50,11 @@ export interface ScheduleHost<L extends ScheduleLease = ScheduleLease> extends T
   /** How long a job may take to end after its signal has aborted. */
   readonly drainMs: number;
   readonly leaseMs: number;
-  /** Runs `job` in each tenure, as `ClusterNode.lead` does. */
+  /** Runs `job` in each tenure, as `ClusterNode.lead` does. `signal` aborts at the latest afterwards. */
   lead(
     name: string,
     job: (lease: L, placed: PlacedSchedule) => unknown,
-    signal: AbortSignal,
+    signal: StopSignal,
   ): Promise<void>;
   /**
    * Waits for a controls lock, and holds it while `use` runs.
@@ -62,12 +62,16 @@ export interface ScheduleHost<L extends ScheduleLease = ScheduleLease> extends T
    * @throws As `withLock` does. `ERR_OPTIONS` means that there is no room for the lock, and
    * `ERR_VERSION` that this host has no controls.
    */
-  withControls(name: string, use: UseControls, signal: AbortSignal): Promise<void>;
+  withControls(name: string, use: UseControls, signal: StopSignal): Promise<void>;
   /** The lease is lost and no job works under it, although a save may still wait for the voters. */
   onWorkEnded?(lease: L): void;
   /** A job has ignored its timeout or its cancellation for `drainMs`. */
   onStuck(details: DetailsOf<'run-stuck'>): void;
   time(): ClusterTime;
+  /** Without it, an idle schedule reads the time by itself. */
+  readonly timeWatch?: { add(listener: (time: ClusterTime) => void): () => void };
+  /** The zone in `TZ`, for a warning. Null if that is UTC, or if another schedule has warned. */
+  takeLocalZone(): string | null;
   /** The machine's own wall clock, in Unix milliseconds. No run is early by it. */
   wallMs(): number;
   /** A monotonic clock. */

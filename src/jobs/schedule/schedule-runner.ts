@@ -1,7 +1,8 @@
 import { shortError } from '../../common/text/short-text.ts';
 import type { RunEvent } from '../../node/events/types.ts';
-import { abortsWith, onAbort, waitFor } from '../../waiting.ts';
+import { LinkedStop, onAbort, waitFor } from '../../waiting.ts';
 import { ControlsKeeper } from './controls-keeper.ts';
+import { type IdleSpan, idleSpanOf, isWithin } from './idle-span.ts';
 import { manualMsAfter } from './late-turns.ts';
 import { runAttempt } from './schedule-attempt.ts';
 import { type Pause, isManualRun } from './schedule-controls.ts';
@@ -103,14 +104,13 @@ export class ScheduleRunner<L extends ScheduleLease> {
     const { signal } = this.#lease;
     onAbort(signal, () => this.#reportIfIdle());
     await this.#load();
-    const over = abortsWith(signal);
-    void this.#controls.keep(over.signal);
+    const over = new LinkedStop(signal);
+    void this.#controls.keep(over);
     try {
       while (!signal.aborted)
         await (this.#placed.moveIfDue() ? this.#wait(CHECK_MS) : this.#step());
     } finally {
       over.abort();
-      over.end();
     }
   }
 
@@ -137,7 +137,7 @@ export class ScheduleRunner<L extends ScheduleLease> {
     const [controls, manualMs] = [this.#controls.held, this.#manualMs];
     const state = { record, mayBeLost, controls, time, waitedMs, manualMs };
     const step = nextStep(state, this.#settings);
-    if (step.type === 'wait') return this.#wait(step.forMs);
+    if (step.type === 'wait') return this.#wait(step.forMs, idleSpanOf(state, this.#settings));
     this.#controls.pin();
     if (step.type === 'change-controls') return this.#controls.change(step.change);
     return step.type === 'save' ? this.#save(step) : this.#attempt(step, time.nowMs!);
@@ -246,14 +246,23 @@ export class ScheduleRunner<L extends ScheduleLease> {
     this.#settings.report({ ...event, ...(through && { through }) });
   }
 
-  /** Ends early when the lease's signal aborts, or the controls have been read. */
-  #wait(timeoutMs: number): Promise<void> {
+  /**
+   * Ends early when the lease's signal aborts, or the controls have been read.
+   *
+   * @param idle The wait may go on for as long as the time is within this span.
+   */
+  #wait(forMs: number, idle: IdleSpan | null = null): Promise<void> {
+    const watch = idle === null ? undefined : this.#host.timeWatch;
+    const timeoutMs = watch === undefined ? forMs : Infinity;
     this.#controls.unpin();
     return waitFor(this.#host, { signal: this.#lease.signal, timeoutMs }, (wake) => {
       this.#onControls = () => {
         this.#controls.pin();
         wake();
       };
+      return watch?.add((time) => {
+        if (!isWithin(idle!, time) || this.#placed.moveIfDue()) wake();
+      });
     });
   }
 }

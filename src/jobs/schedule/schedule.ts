@@ -1,7 +1,7 @@
 import { LONGEST_DELAY_MS } from '../../leadership/job-runner.ts';
 import type { LeadOptions } from '../../leadership/lead.ts';
 import type { Lease } from '../../leadership/lease.ts';
-import { abortsWith } from '../../waiting.ts';
+import { LinkedStop } from '../../waiting.ts';
 import type { RunEvent, RunOutcome } from '../../node/events/types.ts';
 import { type DueTimes, dueTimesOf } from './due-times.ts';
 import { EarlierTenures } from './earlier-tenures.ts';
@@ -137,7 +137,9 @@ export class Schedule<L extends ScheduleLease = ScheduleLease> {
     this.#called = this.#unled = new Moment(host);
     this.#leaderlessMs = this.#nowMs();
     this.#times = dueTimesOf(cron, timeZone, this.#leaderlessMs);
-    for (const message of this.#times.warnings(this.#leaderlessMs))
+    const mayMeanLocal = options.timeZone === undefined && this.#times.dependsOnZone;
+    const localZone = mayMeanLocal ? host.takeLocalZone() : null;
+    for (const message of this.#times.warnings(this.#leaderlessMs, localZone))
       host.warn('doubtful-argument', { message: `schedule '${name}': ${message}` });
   }
 
@@ -168,7 +170,7 @@ export class Schedule<L extends ScheduleLease = ScheduleLease> {
   async run(job: (run: Run, lease: L) => unknown): Promise<void> {
     const { guarantee, maxLateMs = Infinity, timeoutMs = Infinity, retries = 0 } = this.#options;
     const { signal, onError = 'resign' } = this.#options;
-    const over = abortsWith(signal);
+    const over = new LinkedStop(signal);
     const errors: unknown[] = [];
     const settings = {
       times: this.#times,
@@ -206,7 +208,11 @@ export class Schedule<L extends ScheduleLease = ScheduleLease> {
         }
       }
     };
-    await this.#host.lead(this.name, leadTenure, over.signal).finally(() => over.end());
+    try {
+      await this.#host.lead(this.name, leadTenure, over);
+    } finally {
+      over.abort();
+    }
     if (errors.length > 0) throw errors[0];
   }
 

@@ -1,0 +1,30 @@
+import type { ClusterTime } from './schedule-host.ts';
+import { CHECK_MS, type ScheduleState, type StepSettings, nextStep } from './schedule-steps.ts';
+
+/** The end of a span is noticed up to `CHECK_MS` late, and a timer of its own then begins the run. */
+const MARGIN_MS = 2 * CHECK_MS;
+/** A shorter span would save too few steps to pay for itself. */
+const SHORTEST_MS = 5 * CHECK_MS;
+
+/** The readings of the voters' time at which a leader has nothing to do, unless its controls change. */
+export interface IdleSpan {
+  readonly fromMs: number;
+  readonly untilMs: number;
+  readonly isAgreed: boolean;
+}
+
+/** @param state One in which the next step is to wait. @returns Null if work may come soon. */
+export function idleSpanOf(state: ScheduleState, settings: StepSettings): IdleSpan | null {
+  const { record, controls, time } = state;
+  if (record === null || controls === null || time.nowMs === null) return null;
+  const workMs = Math.min(settings.times.next(record.upToMs), controls.pause?.untilMs ?? Infinity);
+  const untilMs = workMs - MARGIN_MS;
+  if (untilMs <= time.nowMs + SHORTEST_MS || untilMs === Infinity) return null;
+  // Work that has come up stays until it is done, so the step at the end speaks for the whole span.
+  const last = nextStep({ ...state, time: { ...time, nowMs: untilMs + CHECK_MS } }, settings);
+  if (last.type !== 'wait') return null;
+  return { fromMs: time.nowMs - CHECK_MS, untilMs, isAgreed: time.isAgreed };
+}
+
+export const isWithin = (span: IdleSpan, { nowMs, isAgreed }: ClusterTime): boolean =>
+  nowMs !== null && span.fromMs <= nowMs && nowMs < span.untilMs && isAgreed === span.isAgreed;

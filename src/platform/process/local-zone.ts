@@ -1,0 +1,8 @@
+/** The value of `TZ`, if it puts this process into another zone than UTC; otherwise null. */
+export function localZone(): string | null {
+  const zone = process.env['TZ'];
+  if (!zone) return null;
+  // UTC has many names, and London differs from it only in summer.
+  const year = new Date().getUTCFullYear();
+  return [0, 6].some((month) => new Date(year, month).getTimezoneOffset() !== 0) ? zone : null;
+}
