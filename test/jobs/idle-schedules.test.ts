@@ -45,7 +45,7 @@ it('an idle schedule follows clocks that are set back by hours', async () => {
 
 it('an idle schedule runs on time after a pause has ended', async () => {
   const { cluster, runs } = await idleCluster('1 * * * *');
-  await cluster.until(cluster.node('a').pauseSchedule('job', { forMs: 15_000 }));
+  await cluster.until(cluster.node('a').pauseSchedule('job', { forMs: 15_000 }), 5_000);
   await cluster.runUntil(61);
   expect(runs).toEqual([{ dueS: 60, atS: expect.closeTo(60, 1) }]);
 });
