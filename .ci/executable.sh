@@ -36,10 +36,11 @@ expect 'Node.js is licensed' cat usr/share/doc/bellwether/copyright
   --state-dir state --http 127.0.0.1:0 >agent.log 2>&1 &
 started+=($!)
 await 'takes commands' agent.log
-"${alone[@]}" bellwether exec --agent --election job -- sh -c 'echo "has $NODE_OPTIONS"; sleep 60' >exec.log 2>&1 &
+"${alone[@]}" bellwether exec --agent --election job -- sh -c 'echo "has $NODE_OPTIONS"; sleep 600' >exec.log 2>&1 &
 started=($! "${started[@]}")
 await 'has --require' exec.log
 expect "a leads 'job'" bellwether leader job
+expect locked bellwether lock once -- sh -c 'echo locked'
 expect '"verdict":"pass"' bellwether sim run crash-leader --json --html report.html
 expect '' bellwether sim sweep crash-leader --seeds 1..2 --jobs 2
 expect '"$schema"' bellwether sim list --schema
