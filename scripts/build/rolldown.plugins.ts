@@ -1,6 +1,7 @@
 import { readFileSync, readdirSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
 import { join } from 'node:path';
+import { brotliCompressSync } from 'node:zlib';
 import { type Plugin, build } from 'rolldown';
 import { ROOT } from './root.ts';
 
@@ -137,6 +138,10 @@ export function embedded(within: readonly string[] = []) {
   };
 }
 
+/** An expression for this text. The node's thread is a third copy of the protocols, which few load. */
+const packed = (text: string): string =>
+  `process.getBuiltinModule('node:zlib').brotliDecompressSync(Buffer.from('${brotliCompressSync(text).toString('base64')}', 'base64')).toString()`;
+
 const NAMES = readdirSync(FOLDER)
   .filter((file) => !file.endsWith('.d.ts'))
   .map((file) => file.replace(/\.ts$/, ''));
@@ -161,7 +166,8 @@ export function embeddedFiles({ writes }: { readonly writes: boolean }): Plugin 
     async generateBundle() {
       if (!writes) return;
       for (const name of NAMES) {
-        const source = `exports.source = ${JSON.stringify((await programOf(name)).source)};\n`;
+        const text = (await programOf(name)).source;
+        const source = `exports.source = ${IN_FILES.includes(name) ? packed(text) : JSON.stringify(text)};\n`;
         this.emitFile({ type: 'asset', fileName: `embedded/${name}.cjs`, source });
       }
     },
