@@ -10,7 +10,7 @@ it('keeps the rows, also before a damaged line, and warns once if it cannot writ
   const folder = mkdtempSync(join(tmpdir(), 'jobs-'));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
   const [path, warn] = [join(folder, 'a.jobs'), vi.fn()];
-  let written;
+  let written = Promise.resolve();
   const file = new JobsFile(systemDisk, path, { warn }, (write) => (written = write()));
   const rows = [rowOf('abandoned', 'mail', { node: 'w', count: 3, detail: 'w' })];
   await file.load();
