@@ -7,20 +7,26 @@
 const AFTER_SCHEME = /:\/\/((?:(?!:\/\/)\S)*)/g;
 /** A URL this long may have been cut before its `@`. */
 const CUT_URL_MIN = 2_000;
+/** An `@` behind these is in an email address or the scope of a package. */
+const PORT_AND_PATH = /^[^:@]{1,255}:\d{1,5}\/(?:[^@]{0,500}(?:\/|\?[^@]{0,200}))?@/;
 /** Some services take a token as the user, with any password. */
 const TOKEN_AS_USER_MIN = 16;
 
 const NAME =
-  '(?:pass(?:word|wd|phrase)|[_-]pass|pwd|secret|token|signature|credentials?|session_?id|(?:api|access|account|app|auth|functions|license|private|secret|subscription)[_-]?key)';
+  '(?:pass(?:word|wd|phrase)|[_"-]pass|pwd|key_base|secret|token|signature|credentials?|session_?id|(?:api|access|account|app|auth|encryption|signing|master|functions|license|private|secret|subscription)[_-]?key)';
 const QUOTE = String.raw`\\?["']`;
 const WORD = String.raw`[^\s"'\\]+`;
 /** After a bare colon or `Bearer`, a short word is probably prose, as in "bad token: expired". */
 const NO_PROSE = String.raw`(?![a-z]{1,15}[.,:;)]?(?:\s|$)|\W(?:\s|$))`;
+/** What validators, the system and servers say about a secret. */
+const COMPLAINT = String.raw`(?:required|invalid|expected|too|must|no|not|missing|permission|string|[45]\d\d)(?:[\s;]|$)`;
 const ASSIGNS = `(?:${QUOTE})? ?(?:=>|[:=]) ?(?:\\[ ?)?`;
 
 /** What comes before a secret, and the secret. */
 const SECRETS = [
-  [`(?:${NAME}|authorization|cookie)${ASSIGNS}\\\\?"`, String.raw`(?:\\.|[^"\\])+`],
+  // In JSON within JSON, an escaped quote ends the value.
+  [`(?:${NAME}|authorization|cookie)${ASSIGNS}\\\\"`, String.raw`(?:\\{3}"|\\(?!")|[^"\\])+`],
+  [`(?:${NAME}|authorization|cookie)${ASSIGNS}"`, String.raw`(?:\\.|[^"\\])+`],
   [`(?:${NAME}|authorization|cookie)${ASSIGNS}'`, `[^']+`],
   ['authorization[:=] ?(?:basic|bearer|token|bot|api-?key) ', WORD],
   [
@@ -29,13 +35,18 @@ const SECRETS = [
   ],
   ['bearer ', NO_PROSE + WORD],
   ['cookie: ?', `${WORD}(?:(?<=;) ${WORD})*`],
-  [`${NAME}=`, String.raw`(?!${QUOTE})[^\s&;]+`],
+  [`(?:${NAME}|_key)=`, String.raw`(?!${QUOTE})[^\s&;]+`],
   ['[?&](?:key|sig|code|auth|jwt|pass|sid|session|appid)=', String.raw`[^\s&"']+`],
-  [`(?:-${NAME}|api[_-]?key|password): ?`, WORD],
-  [`${NAME}(?:: ?| = )`, NO_PROSE + WORD],
+  [`(?:-${NAME}|api[_-]?key|password): ?`, `(?!${COMPLAINT})${WORD}`],
+  [`${NAME}(?:: ?| = )`, `(?!${COMPLAINT})${NO_PROSE}${WORD}`],
   [` --[a-z-]{0,20}${NAME} ["']?`, `(?!-)${WORD}`],
   [String.raw` (?:-u ?|--user[ =])["']?[^\s:]{0,64}:`, `(?!//)${WORD}`],
   [String.raw`(?:mysql|mariadb)[^|;]{0,200}? -p(?![\s\d]\d{0,4}\b)["']?`, WORD],
+  [
+    String.raw`(?:redis-cli[^|;]{0,200}? -a|(?:sshpass|mongo|mosquitto_)[^|;]{0,200}? -p(?! \d{1,5}\b)) ["']?`,
+    WORD,
+  ],
+  [':', String.raw`[^\s:@]{1,100}(?=@(?:tcp|unix)\()`],
   [String.raw`(?:/bot\d{1,20}:|hooks\.slack\.com/services/|/api/webhooks/)`, String.raw`[\w/-]+`],
   ['BEGIN [a-z ]{0,12}PRIVATE KEY-----', '[^-]+'],
 ].map(([before, secret]) => new RegExp(`(${before})(?!\\*{3})${secret}`, 'gi'));
@@ -45,6 +56,7 @@ function withoutUser(url: string): string {
   const [user] = /^[^:/?#]*/.exec(url)!;
   if (url[user.length] !== ':' || (user.includes('@') && !url.includes('@', user.length)))
     return user.includes('@') ? `***${url.slice(user.lastIndexOf('@'))}` : url;
+  if (PORT_AND_PATH.test(url)) return url;
   const at = url.lastIndexOf('@');
   if (at < 0 && url.length < CUT_URL_MIN) return url;
   const isToken = user.length >= TOKEN_AS_USER_MIN || at === user.length + 1;

@@ -13,7 +13,7 @@ const UNPRINTABLE =
   /[\x00-\x1f\x7f-\x9f\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069\ud800-\udfff]/gu;
 // oxlint-enable no-control-regex
 /** The frames of a stack, and the values of a query, which Drizzle appends to its message. */
-const NOT_SHOWN = /\n[ \t]+at .*|\nparams:[^]*/g;
+const NOT_SHOWN = /\n[ \t]+at (?!least |most ).*|\nparams:[^]*/g;
 const GAP = ' … ';
 /** What an error keeps of its own message if its cause is long too. */
 const CONTEXT_MIN = 60;

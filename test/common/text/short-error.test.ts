@@ -134,3 +134,24 @@ it('always makes a text that the history accepts', () => {
     }),
   );
 });
+
+it.each([
+  '{"pass":"%"}',
+  'SECRET_KEY_BASE=% STRIPE_KEY=% ./job',
+  'redis-cli -h cache -a % ping',
+  'sshpass -p % ssh host',
+  'mosquitto_pub -p 1883 -P % -t a',
+  'root:%@tcp(db:3306)/shop',
+  String.raw`{"body":"{\"token\":\"%\",\"why\":\"quota exceeded\"}"}`,
+  'https://billing.internal.test:8443/users?email=bob@customer.test',
+  'http://localhost:4873/@scope/name',
+  'password: Required',
+  'open db-password: no such file',
+  'token: 503 Service Unavailable',
+])('masks no more and no less than the secret in %s', (form) => {
+  expect(shortError(form.replaceAll('%', 'hunter2'))).toBe(form.replaceAll('%', '***'));
+});
+
+it('takes no prose for a stack', () => {
+  expect(shortError('Invalid:\n  at least one is needed')).toBe('Invalid: at least one is needed');
+});
