@@ -1,6 +1,6 @@
 import type { Warn } from '../../src/common/warnings.ts';
 import type { Program, ProgramLease } from './program.ts';
-import { shellSyntaxIn } from './shell-syntax.ts';
+import { changesDirectory, shellSyntaxIn } from './shell-syntax.ts';
 import { watchDirectory } from './working-directory.ts';
 
 /** Warns, now and with each run, if the program may succeed without doing what was meant. */
@@ -16,7 +16,7 @@ export function warnOfCommand<L extends ProgramLease>(
     if (syntax !== null) warn('needs-shell', { election, syntax });
     const findMoved = await watching;
     const path = await findMoved();
-    if (path !== null) warn('directory-moved', { election, path });
+    if (path !== null && !changesDirectory(command)) warn('directory-moved', { election, path });
   };
   program.onRun = (): void => void check();
   void check();

@@ -1,4 +1,5 @@
 import { warn } from '../common/flag-values.ts';
+import { AWAIT_COMMAND, hasUncheckedPipe } from './shell-syntax.ts';
 import { BellwetherError } from '../../src/common/errors.ts';
 import { SCHEDULE_OPTIONS } from '../../src/jobs/jobs.ts';
 import { dueTimesOf } from '../../src/jobs/schedule/due-times.ts';
@@ -117,7 +118,7 @@ export async function planExec(
   const values = readFlags<Converted>(EXEC_FLAGS, flags, problems);
   const { maxLateMs = Infinity, timeoutMs = Infinity, retries = 0, onError = 'resign' } = values;
   const line = flags.shellCommand;
-  const command = line === undefined ? words : ['/bin/sh', '-c', line];
+  const command = line === undefined ? words : ['/bin/sh', '-c', AWAIT_COMMAND + line];
   if (line !== undefined && words.length > 0)
     problems.push(
       '--shell-command takes the whole line in quotes, and no program or COMMAND beside it',
@@ -125,6 +126,10 @@ export async function planExec(
   if (line?.includes('\\%') === true)
     warn(
       'the shell command has \\%, as in a crontab; write %, because in quotes the shell keeps the backslash',
+    );
+  if (cron !== undefined && line !== undefined && hasUncheckedPipe(line))
+    warn(
+      "a pipeline has the exit code of its last command, so a run is done even if an earlier one fails; to see that, use -- bash -o pipefail -c 'LINE'",
     );
   const hasProgram = command.length > 0;
   if (!hasProgram && address === undefined) problems.push('name the program to run, after --');

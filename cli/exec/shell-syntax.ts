@@ -36,3 +36,13 @@ export function shellSyntaxIn(command: readonly string[], line = ''): string | n
   }
   return null;
 }
+
+/** Begins a shell command. Otherwise SIGTERM would end the shell, and hide how its command ends. */
+export const AWAIT_COMMAND = "trap 'exit $?' TERM; ";
+
+export const hasUncheckedPipe = (line: string): boolean =>
+  !line.includes('pipefail') && /(?<!\|)\|(?!\|)/.test(line.replace(QUOTED, ''));
+
+/** Whether a shell goes to its directory anew with each run, and so follows a link that has moved. */
+export const changesDirectory = ([, flag, line = '']: readonly string[]): boolean =>
+  flag === '-c' && /^\s*cd\s+["']?[/~]/.test(line.replace(AWAIT_COMMAND, ''));

@@ -12,7 +12,6 @@ it('the flags of exec become the options of its schedule', async () => {
   expect((await planExec(flags, ['true'])).schedule).toEqual({
     cron: '@daily',
     options: {
-      timeZone: 'UTC',
       guarantee: 'at-least-once',
       maxLateMs: Infinity,
       timeoutMs: 1_500,

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { planExec } from '../../cli/exec/exec-flags.ts';
-import { shellSyntaxIn } from '../../cli/exec/shell-syntax.ts';
+import { changesDirectory, hasUncheckedPipe, shellSyntaxIn } from '../../cli/exec/shell-syntax.ts';
 import { CRONTAB_LINES } from '../support/crontab.ts';
 
 const wordsOf = (line: string) =>
@@ -38,4 +38,11 @@ it('refuses a program beside --shell-command', async () => {
   await expect(planExec({ shellCommand: 'dump' }, ['shop'])).rejects.toMatchObject({
     problems: [expect.stringContaining('the whole line in quotes')],
   });
+});
+
+it('tells a pipeline that hides failures, and a line that finds its own directory', async () => {
+  const lines = ['dump | gzip', 'a || b', "grep 'a|b'", 'set -o pipefail; a | b'];
+  expect(lines.filter(hasUncheckedPipe)).toEqual(['dump | gzip']);
+  const { command } = await planExec({ shellCommand: 'cd /srv/current && ./job' }, []);
+  expect([command, ['sh', '-c', 'cd bin && ./job']].map(changesDirectory)).toEqual([true, false]);
 });
