@@ -7,7 +7,7 @@ import { HISTORY_LIMIT, HISTORY_LIMIT_MAX } from '../../src/status/history.ts';
 import { SINCE_RULE, UNTIL_RULE, agoMsOf, typedTimeMs } from '../../src/status/typed-time.ts';
 import { AgentClient, type ClientFlags, clientCommand } from '../client/agent-client.ts';
 import { print } from '../client/client.ts';
-import { writeLine } from '../common/output.ts';
+import { UsageError, writeLine } from '../common/output.ts';
 import { historyLines } from './history-text.ts';
 import { type VisitFlags, addVisitOptions, wantsVisit } from './visit-flags.ts';
 
@@ -59,7 +59,14 @@ async function askAgent(flags: ClientFlags, asked: Asked): Promise<History> {
     Object.entries(asked).map(([key, value]): [string, string] => [key, String(value)]),
   );
   const agent = await AgentClient.find(flags);
-  const history = await agent.view<History>(`/history?${String(query)}`, isHistory, TIMEOUT_MS);
+  const history = await agent
+    .view<History>(`/history?${String(query)}`, isHistory, TIMEOUT_MS)
+    .catch((error: Error) => {
+      const [, flag] = /there is no parameter "(\w+)"/.exec(error.message) ?? [];
+      throw flag === undefined
+        ? error
+        : new UsageError([`--${flag} needs release 0.7 in the agent; upgrade it, or use --join`]);
+    });
   const entries = history.entries.map((one) => ({ ...one, at: new Date(one.at) }));
   // An agent of 0.6 does not say whether it has cut its answer.
   const { isCut = entries.length >= (asked.limit ?? HISTORY_LIMIT) } = history as Partial<History>;

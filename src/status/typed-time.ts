@@ -82,7 +82,10 @@ export function typedTimeMs(typed: string, nowMs: number): number | null {
 function withNumericDate(text: string, nowMs: number): string {
   const parts = WITH_MONTH.map((form) => form.exec(text)?.groups).find(Boolean);
   if (parts === undefined) return text;
-  const { year = new Date(nowMs).getFullYear(), month = '', day = '', rest = '' } = parts;
+  const { month = '', day = '', rest = '' } = parts;
+  const now = new Date(nowMs);
+  // A log's `Dec 31` is of the last year when it is read in January.
+  const { year = now.getFullYear() - Number(MONTHS.indexOf(month) > now.getMonth() + 6) } = parts;
   return `${year}-${String(MONTHS.indexOf(month) + 1).padStart(2, '0')}-${day.padStart(2, '0')}${rest}`;
 }
 

@@ -341,6 +341,6 @@ it('names an item that fails, without its password and within a datagram', async
   const failures = (await of('warning', { name: 'cameras' })).filter(({ error }) => error);
   expect([...new Set(failures.map(({ item }) => String(item)))].sort()).toEqual([
     'rtsp://me:***@gate',
-    expect.stringMatching(/^倉{28}…倉{27}7$/),
+    expect.stringMatching(/^倉{25}…倉{23}7$/),
   ]);
 });
