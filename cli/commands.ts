@@ -17,6 +17,10 @@ const TASKS: Readonly<Record<string, Commands>> = {
         return (await import('./demo/demo.ts')).demoCommand();
       },
     ],
+    sim: [
+      'try crashes and partitions on a simulated cluster',
+      async () => (await import('./sim/sim.ts')).simCommand(),
+    ],
   },
   Run: {
     agent: [
@@ -106,12 +110,6 @@ const TASKS: Readonly<Record<string, Commands>> = {
     keys: [
       'show which keys the members have, to change them without downtime',
       async () => (await import('./client/keys.ts')).keysCommand(),
-    ],
-  },
-  Simulate: {
-    sim: [
-      'try crashes and partitions on a simulated cluster',
-      async () => (await import('./sim/sim.ts')).simCommand(),
     ],
   },
 };

@@ -86,7 +86,7 @@ describe.each(paths)('the help of %s', (path) => {
 
 it('the commands are grouped by task', async () => {
   const headings = (await type('--help')).text.match(/^\w+(?=:$)/gm);
-  expect(headings).toEqual(['Examples', 'Try', 'Run', 'Look', 'Operate', 'Simulate']);
+  expect(headings).toEqual(['Examples', 'Try', 'Run', 'Look', 'Operate']);
 });
 
 it.each([
