@@ -7,7 +7,7 @@ const BUGS: readonly Omit<Mutant, 'workload'>[] = [
   {
     id: 'run-not-saved',
     bug: 'a run begins before the voters have it as open',
-    seed: 6,
+    seed: 3,
     file: RUNNER,
     find: 'await this.#save(step);',
     replace: 'this.#record = step.record; await this.#lease.verify();',
@@ -15,7 +15,7 @@ const BUGS: readonly Omit<Mutant, 'workload'>[] = [
   {
     id: 'run-record-ignored',
     bug: 'a new leader of a schedule does not read its record',
-    seed: 3,
+    seed: 1,
     file: RUNNER,
     find: 'await this.#load();',
     replace: '',
@@ -47,7 +47,7 @@ const BUGS: readonly Omit<Mutant, 'workload'>[] = [
   {
     id: 'run-given-up-at-once',
     bug: 'a run is given up after its first crash',
-    seed: 9,
+    seed: 3,
     file: STEPS,
     find: 'crashes >= CRASHES_MAX',
     replace: 'crashes >= 1',
@@ -80,7 +80,7 @@ const BUGS: readonly Omit<Mutant, 'workload'>[] = [
   {
     id: 'run-ignores-pause',
     bug: 'a leader goes by the controls that it read first',
-    seed: 6,
+    seed: 107,
     file: 'src/jobs/schedule/controls-keeper.ts',
     find: 'this.#latest = { ...decodeControls(value), mayBeLost };',
     replace: 'this.#latest = { ...decodeControls(value), pause: this.#latest.pause, mayBeLost };',

@@ -1,6 +1,7 @@
 import { createServer } from 'node:net';
 
-const FIRST = 10_000;
+/** `fetch` refuses some ports, the highest of which is 10,080. */
+const FIRST = 10_100;
 const RANGE = 1_000;
 const RANGES = 22;
 
