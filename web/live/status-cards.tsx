@@ -67,7 +67,7 @@ function Verdict({ status }: Props): JSX.Element {
 const sentence = (text: string): string => (/[.!?]$/.test(text) ? text : `${text}.`);
 
 /** The cards above have these facts. The warnings add only advice. */
-const ANSWERED = /^(cordoned$|run-not-done$|job-failing$|job-abandoned$|more$|items?-|schedules?-)/;
+const ANSWERED = /^(cordoned$|run-not-done$|more$|items?-|schedules?-)/;
 const WARNINGS_SHOWN = 4;
 
 function Warnings({ status: { warnings, node } }: Props): JSX.Element {
