@@ -78,7 +78,7 @@ it('the README has the figures of docs/benchmarks.md', async () => {
     line('CPU of an idle candidate with these leases', FAST, 'Idle CPU of a candidate', STORES),
     group(`A cron job under ${count(CRON, /is killed (\d+) times/)} kills`),
     cron('Runs missed, at most once', 'Runs missed'),
-    cron('The latest run, at most once', 'Latest run'),
+    cron('Longest delay of an at-most-once run', 'Latest run'),
     `| Runs missed, and completed twice, at least once (the default) | ${ofGuarantee('Runs missed', 'at-least-once')} and ${ofGuarantee('Runs completed twice', 'at-least-once')} | That lock never repeats a run. |`,
     group('An idle voter, beside a member of Serf, which elects nobody'),
     idle('CPU, with the defaults of each', 'CPU'),
