@@ -4,10 +4,11 @@ import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterAll, describe, expect, it } from 'vitest';
+import { afterAll, describe, expect, it, vi } from 'vitest';
 import { serveAdmin } from '../../../src/admin/index.ts';
 import { areSiblings, siblingName, siblingPorts } from '../../../src/common/names/siblings.ts';
 import { type ClusterNode, type NodeOptions, createNode, initCluster } from '../../../src/index.ts';
+import { isPortTaken } from '../../../src/platform/network/free-port.ts';
 import { freePorts } from '../../support/ports.ts';
 import { Started, endAll, run, socketOf } from '../../support/processes.ts';
 import { ROOMY, ROOMY_FLAGS } from '../../support/roomy.ts';
@@ -237,6 +238,11 @@ describe.concurrent('nodes with multiProcess', () => {
       await service.line('works', { pid: second['pid'] });
       const events = service.lines.map(({ event }) => event).filter((event) => event !== 'open');
       expect(events).toEqual(['works', 'stops', 'works']);
+      // Until the second has taken over the port, a new process could get it first.
+      await vi.waitFor(async () => {
+        expect(() => process.kill(Number(first['pid']), 0)).toThrow('ESRCH');
+        expect(await isPortTaken(options)).toBe(true);
+      }, WAIT_MS);
       const third = await fork(`a~${port + 11}`);
       process.kill(Number(second['pid']), 'SIGKILL');
       await service.line('works', { pid: third['pid'] });
