@@ -3,6 +3,7 @@ import { mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { brotliCompressSync } from 'node:zlib';
+import { transformSync } from 'esbuild';
 import type { Plugin, RolldownOptions } from 'rolldown';
 import { PAGE_MODULE, licenceTexts } from './rolldown.plugins.ts';
 import { sbom } from './rolldown.sbom.ts';
@@ -18,13 +19,15 @@ const filesIn = (folder: string, ending: string): string[] =>
     .sort()
     .map((file) => readFileSync(join(folder, file), 'utf8'));
 
+const FOR_EDITORS = /"\$schema": ".+",/g;
+
 /** Provides `#embedded/scenarios`, so that the playground needs no files beside it. */
 const scenarios: Plugin = {
   name: 'scenarios',
   resolveId: (id) => (id === '#embedded/scenarios' ? '\0scenarios' : null),
   load: (id) =>
     id === '\0scenarios'
-      ? `export const scenarios = [${filesIn(SCENARIOS, '.json').join()}]`
+      ? `export const scenarios = [${filesIn(SCENARIOS, '.json').join().replace(FOR_EDITORS, '')}]`
       : null,
 };
 
@@ -35,7 +38,10 @@ const FONT = fileURLToPath(
 function styles(): string {
   const font = `url(data:font/woff2;base64,${readFileSync(FONT, 'base64')})`;
   const fontFace = `@font-face { font-family: Inter; font-weight: 100 900; src: ${font}; }`;
-  return fontFace + filesIn(WEB, '.css').join('').replace(/\n\s*/g, ' ');
+  return (
+    fontFace +
+    transformSync(filesIn(WEB, '.css').join(''), { loader: 'css', minifyWhitespace: true }).code
+  );
 }
 
 /** Replaces the bundle by one HTML file with the script, all styles and the licences in it. */

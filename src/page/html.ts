@@ -14,6 +14,6 @@ export function pageWith(data: PageData): string {
   const isSmall = Buffer.byteLength(page) + Buffer.byteLength(json) <= PLAIN_MAX_BYTES;
   const text = isSmall
     ? json
-    : JSON.stringify({ gzip: gzipSync(json).toString('base64') } satisfies Packed);
+    : JSON.stringify({ gzip: gzipSync(json, { level: 9 }).toString('base64') } satisfies Packed);
   return page.replace(DATA, (_, start: string) => start + text);
 }
