@@ -1,4 +1,3 @@
-import { hasList } from '../common/job-list/messages.ts';
 import { type Row, type RowKind, hashedName, rowOf } from '../common/job-list/rows.ts';
 import { type Member, isRunning } from '../common/member.ts';
 import { readCordon } from '../common/tags/cordon.ts';
@@ -50,7 +49,3 @@ export function rowsInTags({ tags }: Member): Row[] {
     ...(readCordon(tags)?.kept ?? []).map((name) => rowOf('kept', name)),
   ];
 }
-
-/** Whether a member may have this job without a series for it in its metrics. */
-export const mayHide = (member: Member, job: string): boolean =>
-  !hasList(member) && !rowsInTags(member).some(({ name }) => name === job);

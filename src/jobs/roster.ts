@@ -20,6 +20,8 @@ export class Roster {
   readonly #candidates = new Map<string, number>();
   /** Each function takes the end of a job out of the list. */
   readonly #ended = new Map<string, () => void>();
+  /** What the leaders of this node's jobs have answered. */
+  readonly #leaders = new Map<string, { readonly term: number; readonly hasJob: boolean }>();
 
   constructor(port: NodePort, list: JobList) {
     this.#port = port;
@@ -36,6 +38,25 @@ export class Roster {
 
   has(name: string): boolean {
     return this.#candidates.has(name);
+  }
+
+  /**
+   * Whether another node holds the name without having the job, as for a client before 0.6. This
+   * asks that node, so the answer is that of an earlier call.
+   */
+  isLedByLease(name: string): boolean {
+    const { name: leader, term } = this.#port.knownLeader(name);
+    if (leader === null || leader === this.#port.settings.name) return false;
+    const known = this.#leaders.get(name);
+    if (known?.term !== term || !known.hasJob)
+      this.#port.askForJob(name, leader).then(
+        ({ rows }) => {
+          const hasJob = rows.some(({ kind }) => kind === 'job');
+          if (this.has(name)) this.#leaders.set(name, { term, hasJob });
+        },
+        () => {}, // the node has closed
+      );
+    return known?.hasJob === false;
   }
 
   /** @returns A function to call when this candidate has gone. */
@@ -81,6 +102,7 @@ export class Roster {
     const count = this.#candidates.get(name)! - 1;
     if (count > 0) return void this.#candidates.set(name, count);
     this.#candidates.delete(name);
+    this.#leaders.delete(name);
     if (hasCrashed) this.#mark(name, 'crashed');
     else this.#ended.get(name)?.();
     this.#list.delete('job', name);

@@ -716,8 +716,8 @@ export class LocalNode implements NodePort {
     return this.jobList.inquiries.troubles(members);
   }
 
-  askForJob(name: string): Promise<JobsAnswer> {
-    return this.jobList.inquiries.named(name);
+  askForJob(name: string, only?: string): Promise<JobsAnswer> {
+    return this.jobList.inquiries.named(name, only);
   }
 
   reclaim(holder: string, to: string, names: readonly string[]): Promise<boolean> {

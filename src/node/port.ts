@@ -179,8 +179,8 @@ export const REQUESTS = {
   askFindings: call<(voters: readonly string[]) => Promise<JobsAnswer>>(),
   /** Asks these members what is wrong with their own jobs. */
   askTroubles: call<(members: readonly string[]) => Promise<JobsAnswer>>(),
-  /** Asks all running members whether they have or miss a job. */
-  askForJob: call<(name: string) => Promise<JobsAnswer>>(),
+  /** Asks all running members, or only one, whether they have or miss a job. */
+  askForJob: call<(name: string, only?: string) => Promise<JobsAnswer>>(),
   /** Asks `holder` to hand jobs over. @returns False if it cannot, or does not answer. */
   reclaim: call<(holder: string, to: string, names: readonly string[]) => Promise<boolean>>(),
   /** Tests which of these voters, which must answer this node, each of the nodes reaches. */

@@ -2,7 +2,6 @@ import { Counter, Gauge, type Registry } from 'prom-client';
 import type { ClusterNode } from '../cluster-node.ts';
 import { BellwetherError } from '../common/errors.ts';
 import { EventLoopLateness } from './process/event-loop-lateness.ts';
-import { mayHide } from '../deprecated/job-tags.ts';
 import { internalsOf } from '../internals.ts';
 
 const DROPPED = 'wire.dropped.';
@@ -49,7 +48,7 @@ export function registerMetrics(node: ClusterNode, registry: Registry | MetricsR
       },
     });
   // There may be thousands of items and lock names, and a lock's leader is meant to keep changing.
-  const { jobs, port, placement } = internalsOf(node);
+  const { jobs, port } = internalsOf(node);
   port.abandonedJobs(); // from now on, the node follows them
   const hasSeries = (name: string): boolean =>
     jobs.watch.has(name) || (!jobs.isItem(name) && !jobs.isLock(name));
@@ -58,14 +57,8 @@ export function registerMetrics(node: ClusterNode, registry: Registry | MetricsR
     const own = [...all.values()].filter(({ name }) => hasSeries(name));
     const ownNames = new Set([...own, ...node.distributions].map(({ name }) => name));
     // If the leader's agent has no series, a 0 here would say that nobody leads.
-    const isHidden = (name: string): boolean => {
-      const leader = port.knownLeader(name).name;
-      return node.members.some((member) => member.name === leader && mayHide(member, name));
-    };
-    // An `exec` before 0.6 reports no job, so only its lease shows it.
-    const lent = placement.names.filter((name) => jobs.isLock(name) && node.isHeld(name));
-    const ofClients = [...new Set([...jobs.roster.names, ...lent])]
-      .filter((name) => !ownNames.has(name) && !isHidden(name))
+    const ofClients = jobs.roster.names
+      .filter((name) => !ownNames.has(name) && !jobs.roster.isLedByLease(name))
       .map((name) => all.get(name) ?? { name, remainingMs: null });
     return [...own, ...ofClients];
   };

@@ -134,7 +134,6 @@ const MAY_IMPORT: Readonly<
   'src/platform/': {
     // The files in the state directory have the same fields and limits as the messages of voters.
     any: [
-      'src/deprecated/job-tags.ts',
       'src/common/',
       'src/waiting.ts',
       'src/transport/',

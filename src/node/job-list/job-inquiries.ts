@@ -62,8 +62,9 @@ export class JobInquiries {
   }
 
   /** Asks all running members whether they have this job, or miss it. */
-  async named(job: string): Promise<JobsAnswer> {
-    const answer = await this.#askEach(this.#running, this.#own.named(job), (member) =>
+  async named(job: string, only?: string): Promise<JobsAnswer> {
+    const asked = this.#running.filter(({ name }) => name === (only ?? name));
+    const answer = await this.#askEach(asked, this.#own.named(job), (member) =>
       this.#reader.lookUp(member, job),
     );
     return { ...answer, rows: answer.rows.filter(({ name }) => name === job) };
