@@ -137,6 +137,7 @@ async function startOne(
 
   const given = [...(hooks === null ? [] : [hooks.seed]), ...(options.seeds ?? [])];
   const seeds = new Seeds(given, directory?.peers ?? null, logger);
+  seeds.own = hooks?.seed;
   hooks?.keepRejoin?.(() => node.join(seeds.addresses, seeds.unresolved));
   const isDiscovering =
     options.discover ??
@@ -147,7 +148,7 @@ async function startOne(
   const lookUp: LookUp | null =
     (options.seeds ?? []).length === 0
       ? null
-      : (done, family) => void seeds.list(hooks?.seed, family).then(done);
+      : (done, family) => void seeds.list(family).then(done);
   node.search = { lookUp, isDiscovering };
   // A look-up through `seeds` would hide a new address from its `follow`.
   const probed = new Seeds(options.seeds ?? [], null, logger);

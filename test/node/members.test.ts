@@ -293,6 +293,17 @@ describe('seeds', () => {
     expect(seeds.unresolved).toEqual([]);
   });
 
+  it('include a failed member that was forgotten, so that a long partition heals without a disk', async () => {
+    const { joined, node } = nodeOf({ state: 'alive' });
+    const listeners = new Map();
+    node.events.on = (event, listener) => listeners.set(event, listener);
+    new Seeds([], null, silentLogger).follow(node);
+    listeners.get('forgotten')({ member: { state: 'left', address: '10.0.0.4:1' } });
+    listeners.get('forgotten')({ member: { state: 'failed', address: '10.0.0.5:1' } });
+    await vi.advanceTimersByTimeAsync(60_000);
+    expect(joined).toEqual([['10.0.0.5:1']]);
+  });
+
   it('with numeric addresses need no timer if there are no remembered peers', () => {
     new Seeds(['10.0.0.1:1'], null, silentLogger).follow(nodeOf(others).node);
     expect(vi.getTimerCount()).toBe(0);

@@ -33,6 +33,8 @@ const SERVICE_HOSTS_MAX = 64;
 
 export type { NameService };
 
+type Followed = Pick<LocalNode, 'name' | 'members' | 'join' | 'events'>;
+
 /**
  * The addresses at which to look for the cluster: the given seeds, remembered members, and nodes
  * found on the local network.
@@ -43,6 +45,8 @@ export type { NameService };
  * other one.
  */
 export class Seeds {
+  /** A seed on this machine, which the user did not give. It is the first. */
+  own: Address | undefined;
   readonly #given: readonly string[];
   readonly #remembered: Pick<PeerCache, 'read'> | null;
   readonly #logger: Logger;
@@ -59,6 +63,8 @@ export class Seeds {
   #family: 4 | 6 | undefined;
   #found: readonly Address[] = [];
   #formerMembers: readonly Address[] = [];
+  /** Without a state directory: the failed members that the membership has forgotten. */
+  #lost: readonly Address[] = [];
   /** Addresses found on the local network; null if discovery is off. */
   #proposed: readonly Address[] | null = null;
 
@@ -119,21 +125,21 @@ export class Seeds {
   async find(): Promise<readonly Address[]> {
     const found = await Promise.all(this.#given.map((seed) => this.#resolve(seed)));
     this.#found = found.flat();
-    this.#formerMembers = this.#remembered?.read() ?? [];
+    const first = this.own === undefined ? 0 : 1;
+    this.#formerMembers =
+      this.#remembered?.read(this.#given.slice(first), found.slice(first).flat()) ?? this.#lost;
     return this.addresses;
   }
 
   /**
    * Looks up all seeds for a replica. Unlike `find`, it waits for each answer, because an earlier
    * one may lack running replicas. Never rejects.
-   *
-   * @param own A seed on this machine, which the user did not give.
    */
-  async list(own: Address | undefined, family?: 4 | 6): Promise<SeedAnswer> {
+  async list(family?: 4 | 6): Promise<SeedAnswer> {
     this.#family = family;
     const found = await Promise.all(this.#given.map((seed) => this.#resolve(seed, Infinity)));
     this.#found = found.flat();
-    const listed = found.slice(own === undefined ? 0 : 1).flat();
+    const listed = found.slice(this.own === undefined ? 0 : 1).flat();
     const others = this.addresses.filter((address) => !listed.includes(address));
     const [reason] = this.#failures.values();
     const isFresh = this.#given.every((seed) => this.#isFresh.get(seed) ?? numeric(seed) !== null);
@@ -141,8 +147,18 @@ export class Seeds {
   }
 
   /** Passes new addresses to the node until it is closed. */
-  follow(node: Pick<LocalNode, 'name' | 'members' | 'join' | 'events'>): void {
-    if (this.#given.every((seed) => numeric(seed) !== null) && this.#remembered === null) return;
+  follow(node: Followed): void {
+    const mayChange =
+      this.#given.some((seed) => numeric(seed) === null) || this.#remembered !== null;
+    if (mayChange) this.#keepFinding(node);
+    node.events.on('forgotten', ({ member: { state, address } }) => {
+      if (state !== 'failed') return;
+      if (!mayChange && this.#lost.length === 0) this.#keepFinding(node);
+      this.#lost = [...new Set([address, ...this.#lost])].slice(0, REMEMBERED_MAX);
+    });
+  }
+
+  #keepFinding(node: Followed): void {
     let passedMs = 0;
     const timer = realTime.setInterval(() => {
       passedMs += ALONE_MS;

@@ -25,6 +25,11 @@ export class PeerCache {
   readonly #logger: Logger;
   readonly #enqueue: (operation: () => Promise<void>) => Promise<void>;
   #kept: readonly Address[] = [];
+  /** The seeds with which those addresses were learnt; null if they are not known. */
+  #keptFor: readonly unknown[] | null = null;
+  #seeds: readonly string[] = [];
+  /** The addresses may be those of another cluster than the one that the seeds mean. */
+  #areForeign = false;
   #written: string | null = null;
   /** A write waits for its turn. It takes the latest addresses, so no second one need wait. */
   #isQueued = false;
@@ -51,6 +56,8 @@ export class PeerCache {
       const text = this.#written ?? (await readText(this.#disk, earlier.peers)) ?? '[]';
       const kept: unknown = JSON.parse(text);
       if (!Array.isArray(kept)) return;
+      const seeds: unknown = Object(kept.at(-1)).seeds;
+      if (Array.isArray(seeds)) this.#keptFor = seeds;
       this.#kept = kept
         .flatMap((address: unknown) =>
           typeof address === 'string' ? (parseAddress(address) ?? []) : [],
@@ -61,8 +68,27 @@ export class PeerCache {
     }
   }
 
-  read(): readonly Address[] {
-    return this.#kept;
+  /**
+   * A copy of a machine that gets other seeds, as for staging, must not return to the original's
+   * cluster. So after a change of the seeds, the addresses count only if a seed is among them.
+   *
+   * @param found The addresses of the `seeds`.
+   */
+  read(seeds: readonly string[] = [], found: readonly Address[] = []): readonly Address[] {
+    this.#seeds = [...new Set(seeds)].sort();
+    const mayBeNew =
+      this.#keptFor === null
+        ? found.length > 0
+        : seeds.length > 0 && this.#seeds.join() !== this.#keptFor.join();
+    const areForeign =
+      mayBeNew && this.#kept.length > 0 && !found.some((address) => this.#kept.includes(address));
+    if (areForeign && !this.#areForeign)
+      this.#logger.info(
+        { file: this.#files.peers },
+        `no seed leads to a member that this node remembers, so it asks only its seeds; to return to that cluster, add a seed such as ${this.#kept[0]}`,
+      );
+    this.#areForeign = areForeign;
+    return areForeign ? [] : this.#kept;
   }
 
   /** Keeps the file up to date. Former members stay in it until their place is needed. */
@@ -93,6 +119,12 @@ export class PeerCache {
       .members()
       .filter((member) => member.name !== node.name && isRunning(member))
       .map(({ address }) => address);
+    // Until the new seeds have led somewhere, they may be a typo.
+    if (running.length > 0) {
+      if (this.#areForeign) this.#kept = [];
+      this.#areForeign = false;
+      this.#keptFor = this.#seeds;
+    }
     this.#kept = [...new Set([...running, ...this.#kept])].slice(0, REMEMBERED_MAX);
     if (this.#isQueued) return;
     this.#isQueued = true;
@@ -101,7 +133,9 @@ export class PeerCache {
 
   async #write(): Promise<void> {
     this.#isQueued = false;
-    const text = JSON.stringify(this.#kept);
+    // Every release skips an entry that is no text.
+    const seeds = this.#keptFor?.length ? [{ seeds: this.#keptFor }] : [];
+    const text = JSON.stringify([...this.#kept, ...seeds]);
     if (text === this.#written) return; // most updates are about tags
     const { peers: file, earlier } = this.#files;
     try {

@@ -77,6 +77,43 @@ describe('remembered peers', () => {
     }
   });
 
+  describe('and the seeds', () => {
+    const [PRODUCTION, STAGING] = ['10.0.0.1:1', '10.9.0.1:1'];
+    async function runWith(seeds, members) {
+      const { directory, update } = await following(members);
+      directory.peers.read(seeds, members);
+      await update();
+    }
+    const readWith = async (seeds, found) => (await started()).peers.read(seeds, found);
+
+    it.each([
+      ['the same in another order, without DNS', ['n2', 'n1'], [], [PRODUCTION]],
+      ['none', [], [], [PRODUCTION]],
+      ['others in the same cluster', ['n3'], [PRODUCTION], [PRODUCTION]],
+      ['those of another cluster', ['s2'], [STAGING], []],
+      ['others, without DNS', ['s2'], [], []],
+      ['only the node itself', ['n1'], ['10.9.0.9:1'], []],
+    ])('which are now %s', async (_, seeds, found, expected) => {
+      await runWith(['n1', 'n2'], [PRODUCTION]);
+      expect(await readWith(seeds, found)).toEqual(expected);
+    });
+
+    it('survive a typo, and are replaced once the new seeds have led to a member', async () => {
+      await runWith(['n2'], [PRODUCTION]);
+      await runWith(['typo'], []);
+      expect(await readWith(['typo'], [])).toEqual([]);
+      expect(await readWith(['n2'], [])).toEqual([PRODUCTION]);
+      await runWith(['s2'], [STAGING]);
+      expect(await readWith(['s2'], [])).toEqual([STAGING]);
+    });
+
+    it('of an earlier release count unless the seeds lead elsewhere', async () => {
+      disk.put(FILE, JSON.stringify([PRODUCTION]));
+      expect(await readWith(['n2'], [])).toEqual([PRODUCTION]);
+      expect(await readWith(['s2'], [STAGING])).toEqual([]);
+    });
+  });
+
   it('move out of the file of an earlier release', async () => {
     disk.put(`${FILE}.json`, '["10.0.0.1:1"]');
     await (await following([])).update();
