@@ -1,6 +1,6 @@
 import { BellwetherError } from '../common/errors.ts';
 import { hash32 } from '../common/hash.ts';
-import { refuseIfNested } from './nesting.ts';
+import { ownTransactions, refuseIfNested } from './nesting.ts';
 import {
   type SqlClient,
   clientTimeoutMs,
@@ -22,6 +22,9 @@ import {
 /** How long a transaction of an earlier term may keep a later one waiting. */
 export const FORMER_LEADER_WAIT_MS = 3_000;
 
+/** Longer than the keepalives need to end the session of a dead machine. */
+export const LONGEST_WAIT_MS = 30_000;
+
 export interface Term {
   readonly name: string;
   readonly term: number;
@@ -39,6 +42,13 @@ export function stale(fence: Term, seen: number | null): BellwetherError {
     },
   );
 }
+
+export const rowLocked = (name: string, term: number, waitedMs: number): BellwetherError =>
+  new BellwetherError(
+    'ERR_TIMEOUT',
+    `another transaction has kept the fence of '${name}' locked for ${waitedMs} ms; do not nest fenced transactions, or set a longer lock_timeout`,
+    { election: name, term, reason: 'row-locked' },
+  );
 
 /** The same throughout a transaction and its savepoints, and in no other. */
 export const TRANSACTION_ID = 'SELECT txid_current()::text AS id';
@@ -106,7 +116,7 @@ export async function raiseTerm(
     (await client.query(text, [name, term, ...more]))?.rowCount === 1;
   const keys = [keyOf(name), term];
   const mostMs = longestWaitMs(client);
-  for (;;) {
+  for (let waitedMs = FORMER_LEADER_WAIT_MS; ; waitedMs += FORMER_LEADER_WAIT_MS) {
     if (!isPostgres || withoutAnnouncement.has(client) || !Number.isSafeInteger(term))
       return { isRaised: await raise(RAISE) };
     const announced = await client.query(ANNOUNCE, [...keys, mostMs]).catch((error: unknown) => {
@@ -131,7 +141,11 @@ export async function raiseTerm(
       if (!isLockTimeout && !isCancelled(error)) throw error;
       await rollBack(client);
       const hasEnded = await endEarlier(client, keys);
-      if (!hasEnded && isOurTimeout) refuseIfNested(name, term);
+      if (!hasEnded && isOurTimeout) {
+        refuseIfNested(name, term);
+        if (ownTransactions().exist && waitedMs >= LONGEST_WAIT_MS)
+          throw rowLocked(name, term, waitedMs);
+      }
       // The caller's own timeout stands.
       if (!isLockTimeout || (!hasEnded && !isOurTimeout)) throw error;
       await client.query('BEGIN');

@@ -2,6 +2,7 @@ import * as is from '../options/arguments.ts';
 import * as rules from '../options/method-rules.ts';
 import { optionsError } from '../options/election-options.ts';
 import { stale } from './fence-row.ts';
+import { ownTransactions } from './nesting.ts';
 import { refuseOrm } from './one-connection.ts';
 import { passFenceInside } from './own-transaction.ts';
 import { type PooledSqlClient, type SqlClient, type SqlPool, isPool } from './sql-client.ts';
@@ -138,6 +139,7 @@ export async function checkFence(
   // The term becomes part of the SQL.
   if (!Number.isSafeInteger(term))
     throw optionsError('checkFence needs a whole number as the term');
+  ownTransactions().exist = true;
   await passFenceInside(send, name, term);
 }
 

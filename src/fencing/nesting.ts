@@ -28,6 +28,10 @@ interface Call {
 const shared = (): { context: AsyncLocalStorage<readonly Call[]>; running: Set<Call> } =>
   sharedByCopies('nesting', () => ({ context: new AsyncLocalStorage(), running: new Set() }));
 
+/** Whether this process uses `checkFence`. It has no callback, so any call may be nested in it. */
+export const ownTransactions = (): { exist: boolean } =>
+  sharedByCopies('own-transactions', () => ({ exist: false }));
+
 function outerCalls(): Call[] {
   const { context, running } = shared();
   return (context.getStore() ?? []).filter((call) => running.has(call));

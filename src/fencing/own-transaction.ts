@@ -1,12 +1,13 @@
-import { BellwetherError } from '../common/errors.ts';
 import { optionsError } from '../options/election-options.ts';
 import {
   ANNOUNCE,
   END_EARLIER,
   FORMER_LEADER_WAIT_MS,
+  LONGEST_WAIT_MS,
   RAISE,
   TRANSACTION_ID,
   keyOf,
+  rowLocked,
   stale,
 } from './fence-row.ts';
 import { refuseIfNested } from './nesting.ts';
@@ -21,9 +22,6 @@ import { rowsOf } from './sql-client.ts';
 
 /** Sends one statement inside a transaction, and resolves with the result of the driver or ORM. */
 export type SendSql = (sql: string) => PromiseLike<unknown>;
-
-/** Longer than the keepalives need to end the session of a dead machine. */
-const LONGEST_WAIT_MS = 30_000;
 
 const fill = (text: string, ...values: readonly string[]): string =>
   text.replace(/\$(\d)/g, (_, position: string) => `(${values[Number(position) - 1]})`);
@@ -97,11 +95,6 @@ async function takeRow(send: SendSql, name: string, term: number): Promise<void>
     waitedMs += Number(waited);
     if (outcome === 'freed') continue;
     refuseIfNested(name, term);
-    if (waitedMs >= Number(allowed ?? LONGEST_WAIT_MS))
-      throw new BellwetherError(
-        'ERR_TIMEOUT',
-        `another transaction has kept the fence of '${name}' locked for ${waitedMs} ms; do not nest fenced transactions, or set a longer lock_timeout`,
-        { election: name, term, reason: 'row-locked' },
-      );
+    if (waitedMs >= Number(allowed ?? LONGEST_WAIT_MS)) throw rowLocked(name, term, waitedMs);
   }
 }

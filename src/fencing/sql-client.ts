@@ -10,6 +10,13 @@ export interface SqlClient {
   }>;
 }
 
+/** The method of a client that has its own way to begin a transaction. */
+export const BEGIN = Symbol.for('bellwether.fencing.begin');
+
+export const begin = (
+  client: SqlClient & { [BEGIN]?(): Promise<undefined> },
+): Promise<{ readonly command?: string } | undefined> => client[BEGIN]?.() ?? client.query('BEGIN');
+
 /** A connection that was taken from a pool. */
 export interface PooledSqlClient extends SqlClient {
   release(isBroken?: boolean): void;

@@ -1,5 +1,8 @@
+import { messageOf } from '../common/call-safely.ts';
 import { optionsError } from '../options/election-options.ts';
-import { type SqlClient, sharedByCopies } from './sql-client.ts';
+import { hostTimers } from '../platform/host-timers.ts';
+import { pause } from '../waiting.ts';
+import { BEGIN, type SqlClient, sharedByCopies } from './sql-client.ts';
 import { codeIn } from './sql-text.ts';
 import { IS_FENCED, transactionEnded } from './transaction-guard.ts';
 
@@ -34,6 +37,7 @@ export function sqliteClient(database: SqliteDatabase): SqlClient {
     );
   const client = {
     [IS_FENCED]: false,
+    [BEGIN]: (): Promise<void> => beginWriting(database),
     async query(text: string, values: readonly unknown[] = []): ReturnType<SqlClient['query']> {
       if (client[IS_FENCED] && isOpen() !== true) throw transactionEnded();
       const statement = database.prepare(text) as Statement;
@@ -49,6 +53,36 @@ export function sqliteClient(database: SqliteDatabase): SqlClient {
   const clients = sharedByCopies('sqlite', () => new WeakMap<SqliteDatabase, SqlClient>());
   if (!clients.has(database)) clients.set(database, client);
   return clients.get(database)!;
+}
+
+/** Pauses between tries for the lock begin at 1 ms, and double up to this. */
+const RETRY_MAX_MS = 50;
+
+/**
+ * Takes the write lock within the database's busy timeout. SQLite's own wait would block the event
+ * loop, and cost the node its leases. Between the tries no transaction is open, so other users of
+ * the connection are not drawn into one.
+ */
+async function beginWriting(database: SqliteDatabase): Promise<void> {
+  const prepare = (text: string): Statement => database.prepare(text) as Statement;
+  const tryToBegin = (waitedMs: number): boolean => {
+    const timeoutMs = Number(prepare('PRAGMA busy_timeout').all()[0]?.['timeout'] ?? 0);
+    prepare('PRAGMA busy_timeout = 0').all();
+    try {
+      prepare('BEGIN IMMEDIATE').run();
+      return true;
+    } catch (error) {
+      if (waitedMs >= timeoutMs || !messageOf(error).includes('database is locked')) throw error;
+      return false;
+    } finally {
+      prepare(`PRAGMA busy_timeout = ${timeoutMs}`).all();
+    }
+  };
+  for (let waitedMs = 0; !tryToBegin(waitedMs);) {
+    const pauseMs = Math.min(waitedMs + 1, RETRY_MAX_MS);
+    await pause(hostTimers, pauseMs);
+    waitedMs += pauseMs;
+  }
 }
 
 /** To SQLite, `$1` is a name and no position. */

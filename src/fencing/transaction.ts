@@ -10,6 +10,7 @@ import {
   type SqlClient,
   type SqlPool,
   abandon,
+  begin,
   checkUsable,
   isClientTimeout,
   isDriver,
@@ -125,7 +126,7 @@ async function transact<T>(
     await checkUsable(client);
     const isAdapted = pooled === null && (await refuseHiddenPool(client));
     // Only `pg` and its like name the command.
-    isPostgres = (await client.query('BEGIN'))?.command === 'BEGIN' || isAdapted;
+    isPostgres = (await begin(client))?.command === 'BEGIN' || isAdapted;
     hasBegun = true;
     const result = await body(client, isPostgres, turn);
     // If a statement has failed and `work` went on, PostgreSQL reports no error at COMMIT, but

@@ -335,6 +335,17 @@ describe.skipIf(!hasPostgres)(`in PostgreSQL${postgresMissing}`, () => {
       },
     );
 
+    it(
+      'ends a fencedTransaction that waits inside it',
+      { ...RELEASE, timeout: 90_000 },
+      async () => {
+        const outer = await begin();
+        await check(outer, 1);
+        await expect(fencedTransaction(pool(), fence(1), write(1))).rejects.toThrow('do not nest');
+        await outer.query('ROLLBACK');
+      },
+    );
+
     it('says what is wrong with its use, and raises no term', async () => {
       for (const outside of [pool(), await connect()])
         await expect(check(outside, 1)).rejects.toThrow('outside a transaction');
