@@ -248,12 +248,14 @@ export class RebootGuard {
     let obstacle: string | null = null;
     for (const [name, { leader, term, backers }] of survey.elections) {
       if (leader === null || here.has(leader)) continue;
-      const missing = voters.filter((one) => survey.backed.has(one) && !backers.includes(one));
+      const missing = voters.filter(
+        (one) => !survey.tooOld.includes(one) && !backers.includes(one),
+      );
       if (voters.length - missing.length >= needed) continue;
       short.set(name, term);
       // A lease that begins or ends during a survey also lacks votes, but only in that one.
       if (before === null || before.get(name) === term)
-        obstacle ??= `without it, ${leader} would lose ${name} (no vote yet from: ${missing.join(', ')}); try again shortly`;
+        obstacle ??= `without it, ${leader} would lose ${name} (no vote ${missing.every((one) => survey.backed.has(one)) ? 'yet from' : 'confirmed in time by'}: ${missing.join(', ')}); try again shortly`;
     }
     return obstacle;
   }

@@ -77,3 +77,17 @@ it('locks that come and go do not prevent a reboot', async () => {
   expect((await ask('b')).maySwitchOff).toBe(true);
   expect(taken).toBeGreaterThan(300);
 });
+
+it('a voter that does not list its votes cannot vouch for a lease', async () => {
+  const { world, a, ask } = await cluster(0);
+  void a.lead('job', ({ signal }) => untilAborted(signal));
+  await world.run(1_000);
+  const { election } = world.machine('b').local.driver;
+  const survey = election.survey.bind(election);
+  const lost = vi
+    .spyOn(election, 'survey')
+    .mockImplementation((to, what) => to !== 'c' && survey(to, what));
+  expect((await ask('b')).verdict).toContain('no vote confirmed in time by: c');
+  lost.mockRestore();
+  expect((await ask('b')).maySwitchOff).toBe(true);
+});

@@ -31,6 +31,8 @@ export interface Survey {
   readonly unclaimed: ReadonlyMap<string, Readonly<Surveyed>>;
   /** For each voter that has listed all its names: the nodes that lead with a grant of it. */
   readonly backed: ReadonlyMap<string, ReadonlySet<string>>;
+  /** The voters that answer, but whose release cannot list its names. */
+  readonly tooOld: readonly string[];
   /** Why those without a leader have none. */
   readonly reason: NoLeaderReason;
   /** A majority has listed all its names. Each leader holds a grant of one of these voters. */
@@ -109,6 +111,7 @@ export class Surveyor {
       elections,
       unclaimed,
       backed: new Map(listed.map(([voter, { leaders }]) => [voter, leaders])),
+      tooOld: reachable.filter((voter) => !cursors.has(voter)),
       reason: hasNoVoters ? 'unknown' : reason,
       isComplete: isComplete(),
       isBlocked,
