@@ -4,6 +4,7 @@ import type { ClusterNode } from '../../src/cluster-node.ts';
 import { NOTES } from '../../src/common/names/controls-name.ts';
 import { internalsOf } from '../../src/internals.ts';
 import { noteException } from '../../src/jobs/distribute/crashes/exceptions.ts';
+import { stopRequests } from '../../src/jobs/distribute/crashes/stop-requests.ts';
 import { electionOf } from '../../src/jobs/items.ts';
 import { aborted } from './cluster.ts';
 
@@ -74,6 +75,12 @@ function service({
         if (work === undefined || now() < work.sinceMs + crashMs) continue;
         seen.crashes += 1;
         if (handler === 'exception') noteException(internalsOf(cluster.node(work.node)).port);
+        if (handler === 'seen rejection')
+          stopRequests.set(internalsOf(cluster.node(work.node)).port, {
+            watch() {},
+            hasJustCome: false,
+            hasJustRejected: true,
+          });
         (handler === 'none' ? kill : close)(work.node);
       }
       for (const [name, atMs] of down)
@@ -98,6 +105,7 @@ describe('an item that crashes its process', () => {
     [{ poisons: ['Küche 1/2', 'other'] }, 24],
     [{ good: 60 }, 14],
     [{ handler: 'exception' }, 14],
+    [{ handler: 'seen rejection', crashMs: 40_000 }, 14],
     [{ handler: 'exception', crashMs: 40_000 }, 14],
     [{ handler: 'exception', drainMs: 1_500 }, 14],
     [{ handler: 'rejection' }, 20],

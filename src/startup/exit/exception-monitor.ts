@@ -9,7 +9,7 @@ const noteAll = (): void => ports.forEach(noteException);
 
 /**
  * Lets a node tell a `close` after an uncaught exception from a deploy. A monitor does not change
- * how the process handles the exception. A listener for `unhandledRejection` would, so there is none.
+ * how the process handles the exception.
  */
 export function monitorExceptions(port: NodePort): void {
   if (ports.size === 0) process.on('uncaughtExceptionMonitor', noteAll);

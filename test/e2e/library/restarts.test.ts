@@ -44,6 +44,21 @@ it('no item is delayed by restarts that a signal asks for', async () => {
   expect(suspected.mock.calls.length).toBe(0);
 });
 
+it('a rejection that the application handles is noticed', () => {
+  const ofRunner = process.listeners('unhandledRejection');
+  const count = vi.fn(() => process.listenerCount('unhandledRejection'));
+  process.removeAllListeners('unhandledRejection').once('unhandledRejection', count);
+  onTestFinished(() => {
+    signalMonitor.end();
+    for (const listener of ofRunner) process.on('unhandledRejection', listener);
+  });
+  signalMonitor.watch();
+  expect(signalMonitor.hasJustRejected).toBe(false);
+  process.emit('unhandledRejection', new Error('bad item'));
+  expect(signalMonitor.hasJustRejected).toBe(true);
+  expect(count).toHaveLastReturnedWith(0);
+});
+
 it('a signal has our listener only beside another, which does not see it', () => {
   onTestFinished(() => signalMonitor.end());
   const count = vi.fn(() => process.listenerCount('SIGUSR2'));

@@ -248,7 +248,9 @@ export class CrashGuard {
   /** Whether this process ends in good order, but more likely of a fault than for a deploy. */
   #isDying(record: CrashRecord): boolean {
     if (hasJustThrown(this.#port)) return this.#stopping?.aborted === true;
-    if (stopRequests.get(this.#port)?.hasJustCome) return false;
+    const requests = stopRequests.get(this.#port);
+    if (requests?.hasJustCome) return false;
+    if (requests?.hasJustRejected) return this.#port.closing.signal.aborted;
     const isLooping = this.#quickRestarts + 1 >= SHORT_LIVES;
     return this.#port.closing.signal.aborted && (isLooping || isSuspected(record));
   }

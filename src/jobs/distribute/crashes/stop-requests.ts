@@ -5,6 +5,8 @@ export interface StopRequests {
   /** Requests before this call may go unnoticed. */
   watch(): void;
   readonly hasJustCome: boolean;
+  /** The application has just handled an `unhandledRejection`, and may close because of it. */
+  readonly hasJustRejected?: boolean;
 }
 
 /** A simulated node has no entry. */
