@@ -9,6 +9,7 @@ import {
   causesText,
   endingText,
   fitted,
+  gapText,
   isUnseen,
   kindOf,
   timeText,
@@ -149,7 +150,7 @@ interface MarkProps {
 /** A thin line for the whole failover, and a thick one for its margin. */
 function FailoverMark({ at, x, middle, roomPx, roomBeforePx }: MarkProps): JSX.Element {
   const { lengthMs, marginMs, from, to } = at.item;
-  const length = isUnseen(at.item) ? '' : lengthText(lengthMs);
+  const length = isUnseen(at.item) ? '' : gapText(at.item);
   const isOverlap = marginMs !== null && marginMs < 0;
   const margin = marginMs === null ? '' : marginText(marginMs);
   const whole = [lengthMs === 0 && isOverlap ? '' : length, margin].filter(Boolean).join(' · ');

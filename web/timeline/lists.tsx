@@ -7,7 +7,15 @@ import type { TimelineEvent, Timeline } from '../../src/page/timeline.ts';
 import { lengthText } from '../../sim/timeline/words.ts';
 import { zoneAt } from '../shell/text.ts';
 import { Badge, Button, Card, Scrolls } from '../shell/widgets.tsx';
-import { causesText, dayBefore, endingText, isUnseen, kindOf, timeText } from './format.ts';
+import {
+  causesText,
+  dayBefore,
+  endingText,
+  gapText,
+  isUnseen,
+  kindOf,
+  timeText,
+} from './format.ts';
 import type { Viewport } from './viewport.ts';
 
 const ROWS = 8;
@@ -112,7 +120,7 @@ export function FailoverList(props: ListProps & { readonly history: History }): 
           </thead>
           <tbody>
             {rows.map((failover) => {
-              const { startMs, from, to, causes, lengthMs, marginMs } = failover;
+              const { startMs, from, to, causes, marginMs } = failover;
               return (
                 <tr>
                   <td>
@@ -126,7 +134,7 @@ export function FailoverList(props: ListProps & { readonly history: History }): 
                   <td class="cause muted">
                     {causesText(causes) || endingText(from.reason) || 'not seen'}
                   </td>
-                  <td class="number">{isUnseen(failover) ? 'not seen' : lengthText(lengthMs)}</td>
+                  <td class="number">{isUnseen(failover) ? 'not seen' : gapText(failover)}</td>
                   <td class={`number${(marginMs ?? 0) < 0 ? ' toned tone-bad' : ''}`}>
                     {marginMs === null
                       ? 'not seen'
@@ -151,7 +159,7 @@ function Change({
   timeline,
   viewport,
 }: ListProps & { readonly change: Failover }): JSX.Element {
-  const { from, to, causes, lengthMs } = change;
+  const { from, to, causes } = change;
   const kind = kindOf(change);
   return (
     <li>
@@ -166,7 +174,7 @@ function Change({
           {endingText(from.reason).replace(/^it(s?) /, (_, s) => `${from.node}${s && '’s'} `) ||
             causesText(causes) ||
             'the reason is not known'}
-          {!isUnseen(change) && `; no leader for ${lengthText(lengthMs)}`}
+          {!isUnseen(change) && `; no leader for ${gapText(change)}`}
         </span>
       </span>
     </li>
