@@ -96,7 +96,7 @@ const TASKS: Readonly<Record<string, Commands>> = {
       async () => (await import('./client/client.ts')).forgetCommand(),
     ],
     dismiss: [
-      'stop missing a machine that is gone for good',
+      'stop reporting a machine that is gone for good',
       async () => (await import('./client/client.ts')).dismissCommand(),
     ],
     leave: [

@@ -302,7 +302,7 @@ export class ClusterNode implements AsyncDisposable {
     job: (run: Run) => unknown,
     options?: ScheduleOptions,
   ): Promise<void> {
-    return this.#jobs.schedule(name, cron, job, options);
+    return this.#handOut('schedule', name, options, this.#jobs.schedule(name, cron, job, options));
   }
 
   /**
@@ -386,7 +386,8 @@ export class ClusterNode implements AsyncDisposable {
     job: (item: string, lease: Lease) => unknown,
     options?: DistributeOptions,
   ): Promise<void> {
-    return this.#jobs.distribute(name, items, job, options);
+    const ended = this.#jobs.distribute(name, items, job, options);
+    return this.#handOut('distribute', name, options, ended);
   }
 
   /**
@@ -396,7 +397,8 @@ export class ClusterNode implements AsyncDisposable {
    * @returns What `fn` returns.
    * @throws What `fn` throws. BellwetherError `ERR_LEASE_LOST` if the lock was lost before `fn`
    * returned. If `fn` never ran: `ERR_TIMEOUT`, `ERR_CLOSED`, `ERR_OPTIONS`, `ERR_NOT_CANDIDATE`,
-   * `ERR_BUSY` if this node uses `name` for another method; the reason of `options.signal`.
+   * `ERR_BUSY` if this node uses `name` for another method, or the lock's holder awaits this call;
+   * the reason of `options.signal`.
    * @example
    * ```ts
    * await node.withLock('migrations', ({ signal }) => migrate({ signal }), { waitMs: 60_000 });
@@ -435,7 +437,21 @@ export class ClusterNode implements AsyncDisposable {
    * });
    * ```
    */
-  async lead(name: string, job: Job, options: LeadOptions = {}): Promise<void> {
+  lead(name: string, job: Job, options: LeadOptions = {}): Promise<void> {
+    return this.#handOut('lead', name, options, this.#lead(name, job, options));
+  }
+
+  #handOut(
+    method: string,
+    name: string,
+    options: { readonly signal?: AbortSignal } | undefined,
+    ended: Promise<void>,
+  ): Promise<void> {
+    const isEndless = typeof name === 'string' && options?.signal === undefined;
+    return isEndless ? this.#jobs.handOut(method, name, ended) : ended;
+  }
+
+  async #lead(name: string, job: Job, options: LeadOptions): Promise<void> {
     this.#port.check.one('lead', 'job', job, is.callable);
     options = this.#port.check.options('lead', options, LEAD_OPTIONS);
     const candidate = checkCandidacy(this.#port.settings, name, options);

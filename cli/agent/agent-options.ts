@@ -66,7 +66,7 @@ export function addAgentOptions(
   addFlags(command, { ...(control ? NODE_FLAGS : ofExec), ...LEAD_FLAGS })
     .option(
       '--http <HOST:PORT>',
-      'answer /status, /members, /leader, /leading/NAME, /voters, /explain, /health, /live, /rollout and /metrics to everybody who can reach this address',
+      'answer /ui, /status, /history, /members, /leader, /leading/NAME, /voters, /explain, /health, /live, /rollout and /metrics to everybody who can reach this address',
     )
     .option('--json', 'one JSON object per line')
     .addOption(

@@ -9,7 +9,8 @@ import { untrustedOwner } from '../../src/admin/sockets/socket-owner.ts';
 const IN_SERVICE = "call serveAdmin from 'bellwether/admin' in your service";
 const WITHOUT_AGENT =
   '`status`, `history` and `schedule` need neither, with --join HOST --key-file FILE. ' +
-  'For `voters` and `keys`, an agent with --role observer will do';
+  'For `voters` and `keys`, an agent with --role observer will do. ' +
+  'To move the program of an `exec`, stop it: only `exec --agent` can be cordoned';
 
 /** The name of the node, and its cluster's if that is not `default`. */
 function partsOf(name: string): readonly [node: string, cluster: string] {

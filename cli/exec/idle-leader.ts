@@ -1,4 +1,5 @@
 import type { Member } from '../../src/common/member.ts';
+import { idleElectionsOf } from '../../src/common/tags/idle-tag.ts';
 import { IDLE_TAG } from '../../src/common/tags/reserved-tags.ts';
 import type { AgentNode } from '../../src/admin/agent-node.ts';
 
@@ -8,8 +9,7 @@ export function isIdleLeader(
   leader: string,
   election: string,
 ): boolean {
-  const elections = members.find(({ name }) => name === leader)?.tags[IDLE_TAG];
-  return elections?.split(' ').includes(election) === true;
+  return idleElectionsOf(members.find(({ name }) => name === leader)).includes(election);
 }
 
 /** Warns once for each tenure of an idle agent. The program runs nowhere for that time. */

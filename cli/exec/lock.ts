@@ -19,6 +19,7 @@ import type { AgentLeases } from './via-agent/agent-leases.ts';
 /** EX_TEMPFAIL of sysexits.h, and the code after it. Programs rarely use these. */
 const NOT_ACQUIRED = 75;
 const LOST = 76;
+const NESTED_MS = 3_000;
 const WAIT_MAX_MS = 30 * 86_400_000;
 
 const LOCK_FLAGS = {
@@ -79,6 +80,17 @@ async function runLock(
   });
 }
 
+/** A command that runs under this very lock may be waiting for itself. @returns Ends the watch. */
+function watchNesting(leases: AgentLeases, election: string): () => void {
+  if (process.env['BELLWETHER_ELECTION'] !== election || !process.env['BELLWETHER_TOKEN'])
+    return () => {};
+  const timer = setTimeout(
+    () => leases.warn('lock-nested', { election, waitedMs: NESTED_MS }),
+    NESTED_MS,
+  );
+  return () => clearTimeout(timer);
+}
+
 /** Waits for the lock, and runs the command under it. @returns The exit code. */
 async function runOnce(
   leases: AgentLeases,
@@ -88,9 +100,11 @@ async function runOnce(
 ): Promise<number> {
   leases.grantOptions.lock = true;
   const { signal } = program.over;
+  const { election } = program.settings;
   const untilMs = monoMs() + waitMs;
   for (;;) {
-    const lease = await leases.acquire(program.settings.election, signal, untilMs);
+    const stopWatching = watchNesting(leases, election);
+    const lease = await leases.acquire(election, signal, untilMs).finally(stopWatching);
     if (lease === null) return signal.aborted ? program.exitCode : NOT_ACQUIRED;
     job?.useLease({ lease, socket: leases.socket, guarded: program.guarded });
     const { outcome, isLost } = await leases.hold(lease, signal, async () => {

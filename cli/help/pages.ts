@@ -136,7 +136,7 @@ export const PAGES: Readonly<Record<string, HelpPage>> = {
     },
     notes: [
       'Shows members, voters, how many more machines may fail, elections, schedules and warnings.',
-      'Exit code 0 if all voters answer, 3 if a quorum does but not all, 1 without a quorum, 2 if nobody could be asked.',
+      'Exit code 0 if all voters work, 3 if a voter, its disk or a link fails, 1 without a quorum, 2 if nobody could be asked.',
     ],
   },
   'bellwether history': {

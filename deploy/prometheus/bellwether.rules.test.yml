@@ -241,7 +241,7 @@ tests:
             exp_annotations:
               summary: Items of 'meters' keep failing
               description: >-
-                `bellwether status` names the nodes, and their logs have the errors.
+                `bellwether status` names the items, with their nodes and errors.
               runbook: docs/guides/monitoring.md#bellwetheritemsfailing
       - { alertname: BellwetherSchedulesDiffer, eval_time: 5m }
       - alertname: BellwetherSchedulesDiffer

@@ -10,7 +10,7 @@ groups:
         annotations:
           summary: Items of '{{ $labels.distribution }}' keep failing
           description: >-
-            `bellwether status` names the nodes, and their logs have the errors.
+            `bellwether status` names the items, with their nodes and errors.
           runbook: docs/guides/monitoring.md#bellwetheritemsfailing
 
       - alert: BellwetherSchedulesDiffer

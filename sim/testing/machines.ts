@@ -40,6 +40,8 @@ interface Waiter {
 export class Machines {
   /** Whether a datagram gets from one machine to another, by their labels. */
   link: (from: string, to: string) => boolean = () => true;
+  /** Called when time begins to pass, and when it stops. */
+  onTime: (isPassing: boolean) => void = () => {};
   /** What nodes left when they closed in good order, by name. It holds for the next start only. */
   readonly shutdowns = new Map<string, ShutdownState>();
   readonly #advanceTimers: (ms: number) => unknown;
@@ -182,6 +184,7 @@ export class Machines {
   /** The only loop that advances time, for all waiting callers together. */
   async #tick(): Promise<void> {
     this.#isTicking = true;
+    this.onTime(true);
     try {
       for (;;) {
         // Lets the test's own code run: promises, and events from outside.
@@ -203,6 +206,7 @@ export class Machines {
       this.#waiters.clear();
     } finally {
       this.#isTicking = false;
+      this.onTime(false);
     }
   }
 

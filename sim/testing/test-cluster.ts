@@ -12,6 +12,7 @@ import type { DiskFault } from '../world/disk.ts';
 import { type DegradeOptions, degradedOf } from './degrade.ts';
 import type { Duration } from './duration.ts';
 import { ReplicaMachines } from './replica-machines.ts';
+import { Standstill } from './standstill.ts';
 import { VoterMachines } from './voter-machines.ts';
 import { WallTime } from './wall-time.ts';
 
@@ -157,7 +158,9 @@ export function createTestCluster(options: TestClusterOptions | TestReplicasOpti
   const Kind = minReplicas === undefined ? VoterMachines : ReplicaMachines;
   const machines = new Kind(nodeOptions, advanceTimers, startMs);
   const replicas = Array.from({ length: minReplicas ?? 0 }, (_, i) => `r${i + 1}`);
-  for (const name of [...voters, ...replicas]) machines.start(name);
+  const standstill = new Standstill();
+  machines.onTime = (isPassing) => standstill.onTime(isPassing);
+  for (const name of [...voters, ...replicas]) standstill.watch(machines.start(name).node);
   machines.settle(2 * us(nodeOptions.seedsCacheMs ?? 0));
   const wallTime = new WallTime(machines);
 
@@ -199,6 +202,7 @@ export function createTestCluster(options: TestClusterOptions | TestReplicasOpti
         checkOptions({ ...checked, ...own });
       }
       const { node } = machines.start(name, own);
+      standstill.watch(node);
       await machines.find(() => (node.health().ready ? node : null), TIMEOUT_MS);
       return node;
     },

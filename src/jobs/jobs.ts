@@ -88,6 +88,8 @@ export class Jobs {
   readonly controls: ControlsWriter;
   /** Called for each new schedule. */
   onSchedule: (name: string) => void = () => {};
+  /** Makes the application's promise for a job that has no signal to end it. */
+  handOut = (_method: string, _name: string, ended: Promise<void>): Promise<void> => ended;
   /** Reads `TZ`. A node in virtual time has no environment. */
   localZone: () => string | null = () => null;
   readonly #port: NodePort;
@@ -303,6 +305,12 @@ export class Jobs {
       () => this.#room() + replaced(),
     );
     checkCandidacy(this.#port.settings, name, {});
+    const { priority } = this.#port.settings;
+    if (priority !== 0 && options.priority === undefined)
+      this.#port.logger.info(
+        { distribution: name, priority },
+        `this node takes an even share of '${name}' in spite of its priority ${priority}; to keep nodes on standby, pass priority to distribute`,
+      );
     const run = async (): Promise<void> => {
       this.#distributions.set(name, distribution);
       const stopWatching = this.watch.addSource(distribution);

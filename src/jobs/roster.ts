@@ -3,6 +3,7 @@ import type { JobList } from '../leadership/job-list.ts';
 import type { NodePort } from '../node/port.ts';
 import { onAbort } from '../waiting.ts';
 import { hasJustThrown } from './distribute/crashes/exceptions.ts';
+import { IdleLeaders } from './idle-leaders.ts';
 
 /** The end of a job stays in the list for longer than the trial of a cordon. */
 const ENDED_MS = 5_000;
@@ -16,6 +17,7 @@ type Ending = 'crashed' | 'forgotten';
 export class Roster {
   readonly #port: NodePort;
   readonly #list: JobList;
+  readonly #idleLeaders: IdleLeaders;
   /** An agent may have several candidates for one name. */
   readonly #candidates = new Map<string, number>();
   /** Each function takes the end of a job out of the list. */
@@ -26,6 +28,7 @@ export class Roster {
   constructor(port: NodePort, list: JobList) {
     this.#port = port;
     this.#list = list;
+    this.#idleLeaders = new IdleLeaders(port, list, (name) => this.has(name));
     onAbort(port.closing.signal, () => {
       if (hasJustThrown(port) && this.#candidates.size > 0) list.set(rowOf('dying', ''));
       list.flush();
@@ -63,6 +66,7 @@ export class Roster {
   enter(name: string): (hasCrashed?: boolean) => void {
     this.#candidates.set(name, (this.#candidates.get(name) ?? 0) + 1);
     this.#list.set(rowOf('job', name));
+    this.#idleLeaders.check(name);
     let isListed = true;
     return (hasCrashed = false) => {
       if (isListed) this.#leave(name, hasCrashed);
@@ -103,6 +107,7 @@ export class Roster {
     if (count > 0) return void this.#candidates.set(name, count);
     this.#candidates.delete(name);
     this.#leaders.delete(name);
+    this.#idleLeaders.check(name);
     if (hasCrashed) this.#mark(name, 'crashed');
     else this.#ended.get(name)?.();
     this.#list.delete('job', name);

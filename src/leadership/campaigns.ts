@@ -279,6 +279,12 @@ export class Campaigns {
       ),
       ...withJobs.map(({ ended }) => ended),
     ]);
+    const [first, ...others] = [...withJobs, ...overdue].filter((one) => one.isJobRunning);
+    if (first !== undefined && !this.#port.isClosed)
+      this.#port.events.warn('job-not-drained', {
+        election: first.lease.name,
+        others: others.length,
+      });
     for (const { lease, term, isJobRunning } of inHand)
       if (isJobRunning)
         this.#port.events.warn('lease-not-released', { election: lease.name, term });

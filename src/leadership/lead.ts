@@ -17,6 +17,7 @@ import {
 import type { Lease, Tenure } from './lease.ts';
 import { priorityOf } from './rank.ts';
 import { STEP_DOWN_OPTIONS, type StepDownOptions, StepDownPolicy } from './step-down-policy.ts';
+import { watchUnhealthyWait } from './unhealthy-wait.ts';
 import { type StopSignal, pause } from '../waiting.ts';
 import { shortError } from '../common/text/short-text.ts';
 
@@ -133,7 +134,17 @@ function leadReserved(
     }
   };
 
-  const campaign = watch === null ? bid : (over: StopSignal) => watch.bid(bid, over);
+  // Schedules and distributions report by themselves that no node is healthy.
+  const isWorker = placed?.kind === 'lead' && retries === undefined;
+  const bidWhenHealthy = (over: StopSignal): Promise<Tenure | null> => {
+    const endWait = isWorker ? watchUnhealthyWait(port, campaigns.placement.list, name) : null;
+    return watch!.bid((signal) => {
+      endWait?.();
+      return bid(signal);
+    }, over);
+  };
+
+  const campaign = watch === null ? bid : bidWhenHealthy;
   return runJob(port, job, options, campaign, {
     pacer: campaigns.pacer,
     // Schedules and locks stop at once. A schedule could begin a run while its stop waits, and no

@@ -36,11 +36,20 @@ export function quorumStatus(
   return { total: voters.length, needed, reachable, mayFail, critical: [...critical] };
 }
 
-export function formatQuorum(quorum: QuorumStatus | null): string {
+/** @param starting The voters that answer, but do not vote yet. */
+export function formatQuorum(
+  quorum: QuorumStatus | null,
+  starting: readonly string[] = [],
+): string {
   if (quorum === null) return 'no voters are known, so nobody can lead';
   const { total, needed, reachable, mayFail } = quorum;
-  const answer = `${reachable} of ${total} ${total === 1 ? 'voter answers' : 'voters answer'}`;
-  if (reachable < needed) return `no quorum: ${answer}, ${needed} needed`;
+  const answering = (count: number): string =>
+    `${count} of ${total} ${total === 1 ? 'voter answers' : 'voters answer'}`;
+  if (reachable < needed) {
+    const rest = starting.length === 0 ? '' : `; still starting: ${starting.join(', ')}`;
+    return `no quorum: ${answering(reachable + starting.length)}, ${needed} needed${rest}`;
+  }
+  const answer = answering(reachable);
   if (mayFail > 0) return `${answer}; ${mayFail} more machine${mayFail > 1 ? 's' : ''} may fail`;
   return `${answer}; 0 more machines may fail: the quorum needs ${quorum.critical.join(', ')}`;
 }

@@ -94,7 +94,7 @@ export class StatusReporter {
     const report = await jobsReport(survey, context, (schedule) => lastRunOf(port, schedule));
     const { schedules, failingItems, jobs, total, brokenJobs, leftoverSchedules, ...ofJobs } =
       report;
-    const ofServices = servicesReport(survey, known);
+    const ofServices = servicesReport(survey, known, lists.rows);
     const hasCompany = known.some(
       ({ name, state }) => state === 'alive' && name !== port.settings.name,
     );
@@ -115,7 +115,10 @@ export class StatusReporter {
       summary: [
         survey.isBlocked
           ? 'nobody can be elected, because too few voters can write to their state directories'
-          : formatQuorum(quorum),
+          : formatQuorum(
+              quorum,
+              voters.flatMap(({ name, state }) => (state === 'starting' ? name : [])),
+            ),
         ...ofServices.remarks,
         ...ofJobs.remarks,
       ].join('; '),

@@ -1,24 +1,30 @@
 import { type Member, isRunning } from '../common/member.ts';
+import type { Row } from '../common/job-list/rows.ts';
+import { idleElectionsOf } from '../common/tags/idle-tag.ts';
 import { SERVICES_TAG } from '../common/tags/reserved-tags.ts';
 import { type ServiceState, servicesIn } from '../common/tags/services-tag.ts';
 import { listed } from '../common/text/words.ts';
 import type { Survey } from '../node/elections/survey.ts';
 import type { CurrentWarning } from './cluster-status.ts';
-import { condition } from './conditions.ts';
+import { condition, fromTable } from './conditions.ts';
 
 /** How many conditions of one kind, and how many nodes in one, are spelt out. */
 const NAMED_MAX = 10;
 
 type MemberService = ServiceState & { readonly node: string };
 
-/** The part of the status report that is about the addresses and checks of `exec`. */
+/** The part of the status report that is about addresses, health checks and idle leaders. */
 export interface ServicesReport {
   readonly conditions: readonly CurrentWarning[];
   /** What the first line says about them; empty if nothing needs attention. */
   readonly remarks: readonly string[];
 }
 
-export function servicesReport(survey: Survey, members: readonly Member[]): ServicesReport {
+export function servicesReport(
+  survey: Survey,
+  members: readonly Member[],
+  rows: readonly Row[],
+): ServicesReport {
   const byName = new Map<string, MemberService[]>();
   for (const { name: node, tags } of members.filter(isRunning))
     for (const state of servicesIn(tags[SERVICES_TAG])) {
@@ -40,15 +46,44 @@ export function servicesReport(survey: Survey, members: readonly Member[]): Serv
     const failing = deciding.filter((one) => one.isCheckFailing).map(({ node }) => node);
     if (failing.length > 0) checks.push(ofCheck(name, failing, leader));
   }
+  const ofWorkers = rows.filter(({ name }) => !byName.has(name));
+  checks.push(...ofUnhealthyWorkers(survey, ofWorkers));
+  const idle = ofIdleLeaders(survey, members, rows);
   const say = ({ length }: readonly unknown[], one: string, many: string): string[] =>
     length === 0 ? [] : [`${length} ${length === 1 ? one : many}`];
   return {
-    conditions: [...addresses.slice(0, NAMED_MAX), ...checks.slice(0, NAMED_MAX)],
+    conditions: [addresses, checks, idle].flatMap((all) => all.slice(0, NAMED_MAX)),
     remarks: [
       ...say(addresses, 'address is served by no machine', 'addresses are served by no machine'),
       ...say(checks, 'program has no healthy leader', 'programs have no healthy leader'),
+      ...say(idle, 'job is led by an idle agent', 'jobs are led by idle agents'),
     ],
   };
+}
+
+function ofUnhealthyWorkers({ elections }: Survey, rows: readonly Row[]): CurrentWarning[] {
+  const nodes = new Map<string, string[]>();
+  for (const { kind, name, node } of rows)
+    if (kind === 'unhealthy' && !elections.get(name)?.leader)
+      nodes.set(name, [...(nodes.get(name) ?? []), node]);
+  return [...nodes].map(([election, all]) =>
+    fromTable('no-healthy-leader', { election, members: listed(all.sort().slice(0, NAMED_MAX)) }),
+  );
+}
+
+function ofIdleLeaders(
+  { elections }: Survey,
+  members: readonly Member[],
+  rows: readonly Row[],
+): CurrentWarning[] {
+  const leaders = new Map<string, string>();
+  for (const { kind, name, node, item: leader } of rows) {
+    if (kind !== 'idle' || elections.get(name)?.leader !== leader) continue;
+    // An agent has the job a moment before it says that it is idle itself.
+    if (!idleElectionsOf(members.find((one) => one.name === node)).includes(name))
+      leaders.set(name, leader);
+  }
+  return [...leaders].map(([election, leader]) => fromTable('idle-leader', { election, leader }));
 }
 
 const ofAddress = (name: string, address: string, leader: string | null): CurrentWarning =>

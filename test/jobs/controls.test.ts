@@ -274,11 +274,3 @@ it('at-most-once begins no time twice after a doubtful record and with one slow 
   expect(dues.length).toBeGreaterThan(before);
   expect(dues).toEqual([...new Set(dues)]);
 });
-
-it('a lock that waits a minute for its own node is reported once', async () => {
-  const cluster = await startCluster();
-  const a = cluster.node('a');
-  a.withLock('ledger', () => a.withLock('ledger', () => {})).catch(() => {});
-  await cluster.run(62_000);
-  expect(cluster.warned('lock-nested')).toMatchObject([{ election: 'ledger' }]);
-});

@@ -100,3 +100,10 @@ it.each([
   await returnAt('2026-03-02T03:10:00Z', cron);
   expect(events.map(brief)).toEqual(expected);
 });
+
+it('an edit reports the run that it drops, also if the expression was too long to save', async () => {
+  const list = (length) => Array.from({ length }, (_, i) => i).join();
+  const { events, returnAt } = await start(`${list(60)} ${list(30)} 3 * * *`);
+  await returnAt('2026-03-02T04:00:00Z', '0 5 * * *');
+  expect(events.map(brief)).toEqual(['03:00 superseded']);
+});

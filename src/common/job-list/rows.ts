@@ -19,6 +19,8 @@ export const ROW_KINDS = {
   unstored: 'the node could not store its last cordon or uncordon',
   differs: 'the node gives this schedule another expression or zone than its leader',
   leaderless: 'a due time of this schedule has passed, and nobody leads it',
+  unhealthy: 'the node is not healthy, and no other leads this worker',
+  idle: 'the node waits for the agent `item`, which leads the job and runs nothing',
   failing: '`count` items of this distribution keep failing on the node',
   unserved: 'the node is not healthy, and no other holds items of this distribution',
   crashing: 'the node holds back `item`, which has crashed `count` processes',

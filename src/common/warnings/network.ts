@@ -111,7 +111,7 @@ export const NETWORK = {
     repeat: EACH_MINUTE,
     per: ['member', 'item'],
   }),
-  /** The voters answer so slowly that one lost datagram can cost a lease. `preset` is one that bears it. */
+  /** The voters answer so slowly that one lost datagram can cost a lease. `details.preset` names a preset that tolerates this delay. */
   'slow-network': warning<{ rttMs: number; allowedMs: number } & Fitting>({
     message: ({ rttMs, allowedMs, ...fitting }) =>
       `a majority of the voters takes ${duration(rttMs)} to answer; above ${duration(allowedMs)} one lost packet can cost a leader its lease; ${adviceOnPreset(fitting)}`,

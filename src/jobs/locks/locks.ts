@@ -6,10 +6,11 @@ import type { PlacedJob } from '../../leadership/placement.ts';
 import { type Job, type LeadOverrides, lead } from '../../leadership/lead.ts';
 import type { Lease } from '../../leadership/lease.ts';
 import { LAST } from '../../leadership/rank.ts';
-import { Stop, onAbort } from '../../waiting.ts';
+import { Stop, onAbort, waitFor } from '../../waiting.ts';
 import type { NodePort } from '../../node/port.ts';
 import { type CandidateOptions, checkCandidacy } from '../../options/election-options.ts';
 import type { QuorumWatch } from '../quorum-watch.ts';
+import { awaitAs, isAwaitedAs } from './awaiters.ts';
 import { type Unavailable, limitWait, formatUnavailable } from './wait-limit.ts';
 
 export interface LockOptions {
@@ -33,6 +34,8 @@ type OwnOptions = Stoppable<LockOptions> & Pick<CandidateOptions, 'isChore'> & L
 /** After these, the lease goes on while the function ends. */
 export const VOLUNTARY: readonly unknown[] = ['shutdown', 'released', 'handover'];
 
+/** A holder that awaits its own lock gets this long, because it may race that with a timeout. */
+const DEADLOCK_MS = 10_000;
 /** A caller that has waited this long for one other caller in its node may be inside that one. */
 const NESTED_MS = 60_000;
 
@@ -76,7 +79,6 @@ export class Locks {
     const stopsOfWait = [
       onAbort(signal, () => stop.abort(signal!.reason)),
       onAbort(port.closing.signal, () => stop.abort(closed(name))),
-      placed === null ? this.#watchNesting(name) : () => {},
       limitWait(
         port,
         this.#quorum,
@@ -99,6 +101,8 @@ export class Locks {
       stop.abort();
     };
     try {
+      const holder = placed === null && !isControls(name) ? this.#held.get(name) : undefined;
+      if (holder !== undefined) await this.#waitBehind(holder, place.turn, waitMs === Infinity);
       await place.turn;
       if (lane === undefined) lane = isChore ? 'call' : this.#campaigns.pacer.laneOfLock(waitMs);
       if (!stop.aborted) await this.#lead(name, job, stop, { placed, lane }, isChore);
@@ -128,20 +132,30 @@ export class Locks {
     return lead(port, this.#campaigns, name, job, { ...candidate, ranking }, { signal }, overrides);
   }
 
-  /** Warns once if the function that holds the lock now still does later. @returns Ends this. */
-  #watchNesting(election: string): () => void {
-    const lease = this.#held.get(election);
-    if (lease === undefined || isControls(election)) return () => {};
-    return this.#port.setTimer(NESTED_MS, () => {
-      if (this.#held.get(election) !== lease) return;
-      this.#held.delete(election);
-      this.#port.events.warn('lock-nested', { election, waitedMs: NESTED_MS });
+  /**
+   * Waits while a function of this node holds the lock, which the caller may be a part of.
+   *
+   * @throws BellwetherError `ERR_BUSY` if the two would wait for each other for ever.
+   */
+  async #waitBehind(holder: Lease, turn: Promise<void>, isEndless: boolean): Promise<void> {
+    const { name: election, token } = holder;
+    let wake = (): void => {};
+    let hasTurn = false;
+    void turn.then(() => {
+      hasTurn = true;
+      wake();
     });
+    for (let waitedMs = DEADLOCK_MS; !hasTurn; waitedMs += DEADLOCK_MS) {
+      await waitFor(this.#port, { timeoutMs: DEADLOCK_MS }, (done) => void (wake = done));
+      if (hasTurn || this.#held.get(election) !== holder) return;
+      if (isEndless && isAwaitedAs(token)) throw nested(election);
+      if (waitedMs >= NESTED_MS) this.#port.events.warn('lock-nested', { election, waitedMs });
+    }
   }
 
   /** @throws What `fn` throws; `ERR_LEASE_LOST` if another node may have had the lock meanwhile. */
   async #hold<T>(lease: Lease, fn: (lease: Lease) => T): Promise<Awaited<T>> {
-    const value = await fn(lease);
+    const value = await awaitAs(lease.token, () => fn(lease));
     if (lease.held) return value;
     const lost: unknown = lease.signal.reason;
     const reason = lost instanceof BellwetherError ? (lost.details['reason'] ?? null) : null;
@@ -182,6 +196,13 @@ export class Locks {
 
 const closed = (election: string): BellwetherError =>
   new BellwetherError('ERR_CLOSED', 'the node is closing', { election });
+
+const nested = (election: string): BellwetherError =>
+  new BellwetherError(
+    'ERR_BUSY',
+    `the function that holds the lock '${election}' waits for the same lock, which is not reentrant; pass its lease to the inner function`,
+    { election },
+  );
 
 export const timedOut = (election: string, waitMs: number, why: Unavailable): BellwetherError =>
   new BellwetherError(

@@ -4,6 +4,9 @@ import { duration } from '../../common/text/words.ts';
 import { onAbort } from '../../waiting.ts';
 import type { ScheduleHost, ScheduleLease } from './schedule-host.ts';
 
+/** Any timer may be this late. */
+const TIMER_LATE_MS = 50;
+
 /** How the job's function has ended. `stopped`: it had timed out, or was cancelled. */
 export type AttemptResult =
   | { readonly outcome: 'done'; readonly reason: DoneReason | null }
@@ -33,7 +36,7 @@ export interface Attempt {
 
 /** Calls the job once, before this function returns. @returns Resolves when the job has ended. */
 export async function runAttempt(
-  host: Pick<ScheduleHost, 'setTimer' | 'drainMs' | 'onStuck'>,
+  host: Pick<ScheduleHost, 'setTimer' | 'drainMs' | 'onStuck' | 'elapsedMs' | 'warn'>,
   lease: ScheduleLease,
   { dueMs, timeoutMs, job, cancelled, onStop, onTimeout }: Attempt,
 ): Promise<AttemptResult> {
@@ -60,8 +63,11 @@ export async function runAttempt(
         endEarly(new BellwetherError('ERR_CANCELLED', 'the run was cancelled', details));
     }),
   ];
+  const beganMs = host.elapsedMs();
+  let hasTimerFired = false;
   if (timeoutMs < Infinity)
     clearTimer = host.setTimer(timeoutMs, () => {
+      hasTimerFired = true;
       if (!lease.held) return; // it was told to stop, and is repeated
       const message = `the run did not end within ${duration(timeoutMs)}`;
       endEarly(new BellwetherError('ERR_TIMEOUT', message, { election, due, reason: 'timeout' }));
@@ -70,6 +76,10 @@ export async function runAttempt(
     const result = await job(stop.signal);
     if (verdict !== null) return { outcome: 'stopped', error: verdict };
     if (result instanceof Done) return { outcome: 'done', reason: result.reason };
+    // The work is complete, so a failure would only make a retry do it twice.
+    const tookMs = Math.round(host.elapsedMs() - beganMs);
+    if (!hasTimerFired && tookMs > timeoutMs + TIMER_LATE_MS)
+      host.warn('timeout-missed', { election, due, tookMs });
     return { outcome: 'done', reason: stop.signal.aborted ? 'stopped' : null };
   } catch (error) {
     if (verdict !== null) return { outcome: 'stopped', error: verdict };

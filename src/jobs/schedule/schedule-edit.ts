@@ -33,9 +33,12 @@ export function droppedByEdit(
   nowMs: number,
 ): DueSpan[] {
   const former = timesOf(record);
-  if (former === null) return [];
   const isDropped = ({ dueMs, throughMs }: DueSpan): boolean =>
     throughMs !== undefined || times.next(dueMs - 1) !== dueMs;
+  if (former === null) {
+    const first = { dueMs: record.nextMs ?? Infinity };
+    return first.dueMs <= nowMs && isDropped(first) ? [first] : [];
+  }
   return [
     ...spansBetween(former, record.upToMs, upToMs),
     ...spansBetween(former, upToMs, nowMs).filter(isDropped),

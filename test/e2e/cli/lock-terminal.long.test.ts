@@ -268,6 +268,12 @@ describe.skipIf(!hasTools)('lock at a terminal', { timeout: 180_000 }, () => {
     expect(await screenOf(true)).toBe(plain);
   });
 
+  it('says so if it waits for the lock that it runs under', async () => {
+    const terminal = new Terminal(`$L bash -c '$L true'`);
+    await terminal.at('not reentrant', CTRL_C);
+    expect(await terminal.ended()).toContain('lock-nested');
+  });
+
   it('stops a script at Ctrl-C while it waits', async () => {
     const terminal = new Terminal(`$L bash -c '$L true; echo next'; echo next`);
     await terminal.at('waiting for', CTRL_C);
