@@ -93,13 +93,13 @@ describe('the documents', () => {
     return [...body.matchAll(/^\s*\|? ?'([A-Za-z_-]+)'/gm)].map(([, name]) => name!);
   };
   it.each([
-    ['src/common/errors.ts', 'ErrorCode'],
-    ['src/election/host.ts', 'LostReason'],
-    ['src/election/host.ts', 'NoLeaderReason'],
-  ])('explain every name of %s %s', (file, type) => {
+    ['src/common/errors.ts', 'ErrorCode', 'reference/errors'],
+    ['src/election/host.ts', 'LostReason', 'guides/history'],
+    ['src/election/host.ts', 'NoLeaderReason', 'reference/errors'],
+  ])('explain every name of %s %s in %s', (file, type, where) => {
     const names = union(file, type);
     expect(names.length).toBeGreaterThan(2);
-    const page = read('docs/reference/errors.md');
+    const page = read(`docs/${where}.md`);
     expect(names.filter((name) => !page.includes(`\n| \`${name}\` |`))).toEqual([]);
   });
 
