@@ -10,21 +10,25 @@ export function blockOf(page: string, mark: string): string {
   return blocks[0]![1]!;
 }
 
+const CONTAINERS = 'guides/containers.md';
+const deployShop = blockOf(CONTAINERS, '--no-recreate');
+
 /** Commands and files from the manual, so that the suite runs the same ones as a reader. */
 export const MANUAL = {
   installDeb: blockOf('guides/deploying.md', '# 1. Install the package.'),
   execUnit: blockOf('guides/other-languages.md', 'enable --now bellwether-exec@mail'),
   execDropIn: blockOf('guides/deploying.md', 'ExecStart=bellwether exec'),
-  tryAgents: blockOf('guides/deploying.md', 'docker build -t bellwether'),
-  deployReplicas: blockOf('guides/replicas.md', '--no-recreate'),
+  tryAgents: blockOf(CONTAINERS, 'docker build -t bellwether'),
+  // The same deploy for the agent's replicas, whose image is already built.
+  deployReplicas: deployShop.replace('docker compose build\n', '').replaceAll('shop', 'app'),
   installShop: blockOf('getting-started.md', 'mkdir shop'),
-  startShop: blockOf('getting-started.md', 'docker compose up --build'),
-  deployShop: blockOf('getting-started.md', '--no-recreate'),
+  startShop: blockOf(CONTAINERS, 'docker compose logs --follow'),
+  deployShop,
   shopFiles: {
     'server.mjs': blockOf('getting-started.md', '```js server.mjs'),
-    'cluster.mjs': blockOf('getting-started.md', '```js cluster.mjs'),
-    Dockerfile: blockOf('getting-started.md', '```dockerfile'),
-    'compose.yaml': blockOf('getting-started.md', '```yaml'),
+    'cluster.mjs': blockOf(CONTAINERS, '```js cluster.mjs'),
+    Dockerfile: blockOf(CONTAINERS, 'WORKDIR /shop'),
+    'compose.yaml': blockOf(CONTAINERS, '```yaml'),
   },
 };
 

@@ -12,17 +12,19 @@ import { BLOCKS, read } from '../../support/manual.ts';
 import { MAIN, run } from '../../support/processes.ts';
 import { ROOT } from '../../support/source.ts';
 
-const PAGE = 'docs/getting-started.md';
-const LINES = read(PAGE).split('\n');
+const OPERATIONS = 'docs/guides/maintenance.md';
+const PAGES = ['docs/getting-started.md', 'docs/guides/containers.md', OPERATIONS];
 const PATIENCE = { timeout: 40_000, interval: 200 };
 
 /** The blocks between a heading and the next one. */
 function blocksOf(heading: string, language: string) {
   const found = BLOCKS.filter(
     (block) =>
-      block.page === PAGE &&
+      PAGES.includes(block.page) &&
       block.language === language &&
-      LINES.slice(0, block.line)
+      read(block.page)
+        .split('\n')
+        .slice(0, block.line)
         .findLast((line) => line.startsWith('##'))
         .endsWith(heading),
   );
@@ -34,6 +36,14 @@ const startOf = (heading: string): string =>
   blocksOf(heading, 'sh')
     .flatMap(({ text }) => text.split('\n'))
     .find((line) => line.endsWith('node server.mjs'));
+
+/** A command of a recipe for agents, as it is typed for the shop. */
+function commandOf(heading: string, command: string): string {
+  const [line] = new RegExp(`^bellwether ${command} [^&\n]*`, 'm').exec(
+    blocksOf(heading, 'sh')[0].text,
+  );
+  return `npx ${line.replace('n3', 'app-3')}`;
+}
 
 /** A line without what differs between runs: ids, times, and which machine has which part. */
 const shapeOf = (line: string): string =>
@@ -105,6 +115,8 @@ async function setUp(context: TestContext, count: number) {
     hosts,
     key: key.trim(),
     stop,
+    setOptions: (host: Host, text: string) =>
+      writeFileSync(join(root, host.name, 'cluster.mjs'), text),
     emptyDisk: (host: Host) => rmSync(join(root, host.name, 'state'), { recursive: true }),
     /** Runs a command of the page once. @throws If it fails. */
     enter: (line: string, { host, hostname }: Service) =>
@@ -136,7 +148,7 @@ async function setUp(context: TestContext, count: number) {
       for (const { text } of blocksOf(heading, 'console'))
         for (const [, line, shown] of text.matchAll(/^\$ (.*)\n([^$]*)/gm)) {
           const command = line
-            .replace(/^.*npx bellwether/, `node '${MAIN}'`)
+            .replace(/^(.*npx )?bellwether/, `node '${MAIN}'`)
             .replace(
               /^curl -s (.*)/,
               `node -e "fetch('http://$1').then(async (r) => console.log(await r.text()))"`,
@@ -170,7 +182,10 @@ it.concurrent('the tutorial runs on a laptop', { timeout: 120_000 }, async (cont
 });
 
 it.concurrent('the tutorial runs on three machines', { timeout: 180_000 }, async (context) => {
-  const { hosts, start, stop, emptyDisk, enter, poller, logs, types } = await setUp(context, 3);
+  const { hosts, start, stop, emptyDisk, setOptions, enter, poller, logs, types } = await setUp(
+    context,
+    3,
+  );
   for (const host of hosts) host.writeHostsFile(hosts.map((one) => `${one.address} ${one.name}`));
   const services = hosts.map((host) => start(host, startOf('Run it on three machines')));
   await logs('Run it on three machines');
@@ -185,17 +200,22 @@ it.concurrent('the tutorial runs on three machines', { timeout: 180_000 }, async
   await types('Run it on three machines', other);
 
   const cordoned = poller();
-  await types('Take a machine out for maintenance', cordoned);
+  await types('Cordon a machine', cordoned);
   await vi.waitFor(() => context.expect(poller()).toBeOneOf(services), PATIENCE);
   context.expect(poller()).not.toBe(cordoned);
 
+  await enter(commandOf('Reboot a machine', 'cordon'), cordoned);
+  await enter(commandOf('Reboot a machine', 'uncordon'), cordoned);
+
   await stop(services[2], 'SIGKILL');
   emptyDisk(hosts[2]);
-  const [remove, , add] = blocksOf('Replace a machine', 'sh');
-  await enter(remove.text, services[0]);
-  const fresh = start(hosts[2], startOf('Replace a machine'));
+  await enter(commandOf('Replace a disk', 'voters remove'), services[0]);
+  const [, voters, variable] = /write `(voters: .+?)`, and set `(.+?)`/.exec(read(OPERATIONS));
+  const [, options] = blocksOf('Write the service', 'js');
+  setOptions(hosts[2], options.text.replace('voters: machines', voters));
+  const fresh = start(hosts[2], `${variable} ${startOf('Run it on three machines')}`);
   await vi.waitFor(() => mustHave(fresh.printed, 'app-3 is a member of the cluster'), PATIENCE);
-  await enter(add.text, services[0]);
+  await enter(commandOf('Replace a disk', 'voters add'), services[0]);
   await types('Run it on three machines', fresh);
   context
     .expect([...services, fresh].flatMap(({ printed }) => printed).join('\n'))
@@ -203,8 +223,12 @@ it.concurrent('the tutorial runs on three machines', { timeout: 180_000 }, async
 });
 
 it.concurrent('the tutorial runs on three replicas', { timeout: 120_000 }, async (context) => {
-  const { hosts, key, start, stop, poller, logs, types, enter } = await setUp(context, 3);
-  const SECTION = 'Or run it in three containers';
+  const { hosts, key, start, stop, setOptions, poller, logs, types, enter } = await setUp(
+    context,
+    3,
+  );
+  const SECTION = 'Your service in Compose';
+  for (const host of hosts) setOptions(host, blocksOf(SECTION, 'js')[0].text);
   const compose = parse(blocksOf(SECTION, 'yaml')[0].text);
   const [name] = Object.keys(compose.services);
   const { environment, healthcheck } = compose.services[name];

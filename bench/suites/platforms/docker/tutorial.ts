@@ -40,7 +40,7 @@ async function makeShop(): Promise<string> {
   return folder;
 }
 
-/** The shop of docs/getting-started.md. */
+/** The shop of docs/getting-started.md, run as docs/guides/containers.md says. */
 export async function runTutorial(guest: Guest, steps: Steps): Promise<void> {
   const { startShop, deployShop } = MANUAL;
   const run = (script: string): Promise<string> =>
