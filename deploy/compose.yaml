@@ -1,4 +1,4 @@
-# Three nodes on one machine, to try out. They need an image and a key: see docs/guides/deploying.md.
+# Three nodes on one machine, to try out. They need an image and a key: see docs/guides/containers.md.
 name: bellwether
 x-node: &node
   image: bellwether

@@ -1,4 +1,4 @@
-# Three nodes. They need an image and a key: see docs/guides/deploying.md.
+# Three nodes. They need an image and a key: see docs/guides/containers.md.
 apiVersion: v1
 kind: Service
 metadata: { name: bellwether }
