@@ -7,7 +7,7 @@ describe('a call of withLock inside the same lock', () => {
   it.each([
     ['directly', (take) => take()],
     ['through 50 functions', (take) => deep(50, take)],
-    ['with Promise.all', async (take) => void (await Promise.all([take(), 1]))],
+    ['with Promise.all', async (take) => void (await Promise.all([take(), Promise.resolve()]))],
   ])('fails if it is awaited %s, and frees the lock', async (_, body) => {
     const cluster = await startCluster();
     const [a, inner] = [cluster.node('a'), vi.fn()];
