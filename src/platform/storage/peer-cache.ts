@@ -1,6 +1,7 @@
 import { type Address, parseAddress } from '../../common/address.ts';
 import type { Logger } from '../../common/logger.ts';
 import { isRunning } from '../../common/member.ts';
+import { areSiblings } from '../../common/names/siblings.ts';
 import type { LocalNode } from '../../node/local-node.ts';
 import { type Disk, attempt, readText, replaceFile } from './disk.ts';
 import type { StateFiles } from './state-files.ts';
@@ -76,12 +77,9 @@ export class PeerCache {
    */
   read(seeds: readonly string[] = [], found: readonly Address[] = []): readonly Address[] {
     this.#seeds = [...new Set(seeds)].sort();
-    const mayBeNew =
-      this.#keptFor === null
-        ? found.length > 0
-        : seeds.length > 0 && this.#seeds.join() !== this.#keptFor.join();
+    const areNew = seeds.length > 0 && this.#seeds.join() !== (this.#keptFor ?? this.#seeds).join();
     const areForeign =
-      mayBeNew && this.#kept.length > 0 && !found.some((address) => this.#kept.includes(address));
+      areNew && this.#kept.length > 0 && !found.some((address) => this.#kept.includes(address));
     if (areForeign && !this.#areForeign)
       this.#logger.info(
         { file: this.#files.peers },
@@ -115,16 +113,17 @@ export class PeerCache {
   #update(): void {
     this.#timer = null;
     const node = this.#node!;
-    const running = node
+    const others = node
       .members()
-      .filter((member) => member.name !== node.name && isRunning(member))
-      .map(({ address }) => address);
-    // Until the new seeds have led somewhere, they may be a typo.
-    if (running.length > 0) {
+      .filter((member) => member.name !== node.name && isRunning(member));
+    const running = others.map(({ address }) => address);
+    // Until the new seeds have led to another machine, they may be a typo.
+    if (others.some(({ name }) => !areSiblings(name, node.name))) {
       if (this.#areForeign) this.#kept = [];
       this.#areForeign = false;
       this.#keptFor = this.#seeds;
     }
+    if (this.#areForeign) return;
     this.#kept = [...new Set([...running, ...this.#kept])].slice(0, REMEMBERED_MAX);
     if (this.#isQueued) return;
     this.#isQueued = true;
@@ -134,7 +133,7 @@ export class PeerCache {
   async #write(): Promise<void> {
     this.#isQueued = false;
     // Every release skips an entry that is no text.
-    const seeds = this.#keptFor?.length ? [{ seeds: this.#keptFor }] : [];
+    const seeds = this.#keptFor === null ? [] : [{ seeds: this.#keptFor }];
     const text = JSON.stringify([...this.#kept, ...seeds]);
     if (text === this.#written) return; // most updates are about tags
     const { peers: file, earlier } = this.#files;

@@ -70,7 +70,7 @@ describe('remembered peers', () => {
 
   it('are written when the node closes, and malformed entries of the file are ignored', async () => {
     await (await following(['10.0.0.1:1'])).directory.close();
-    expect(String(disk.files[FILE])).toBe('["10.0.0.1:1"]');
+    expect(String(disk.files[FILE])).toBe('["10.0.0.1:1",{"seeds":[]}]');
     for (const text of ['', '{}', '[1, "x", null, "10.0.0.1:1"]']) {
       disk.put(FILE, text);
       expect(await remembered()).toEqual(text.includes('x') ? ['10.0.0.1:1'] : []);
@@ -107,10 +107,23 @@ describe('remembered peers', () => {
       expect(await readWith(['s2'], [])).toEqual([STAGING]);
     });
 
-    it('of an earlier release count unless the seeds lead elsewhere', async () => {
+    it('of an earlier release are taken to be the same', async () => {
       disk.put(FILE, JSON.stringify([PRODUCTION]));
+      expect(await readWith(['floating'], ['10.0.0.100:1'])).toEqual([PRODUCTION]);
+    });
+
+    it('have changed if there were none', async () => {
+      await runWith([], [PRODUCTION]);
+      expect(await readWith(['s2'], [])).toEqual([]);
+    });
+
+    it('are not proved right by a sibling', async () => {
+      await runWith(['n2'], [PRODUCTION]);
+      const { directory, members, update } = await following(['10.0.0.9:2']);
+      members[0].name = 'n1~7956';
+      directory.peers.read(['typo'], []);
+      await update();
       expect(await readWith(['n2'], [])).toEqual([PRODUCTION]);
-      expect(await readWith(['s2'], [STAGING])).toEqual([]);
     });
   });
 
