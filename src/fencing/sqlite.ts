@@ -64,24 +64,37 @@ const RETRY_MAX_MS = 50;
  * the connection are not drawn into one.
  */
 async function beginWriting(database: SqliteDatabase): Promise<void> {
-  const prepare = (text: string): Statement => database.prepare(text) as Statement;
-  const tryToBegin = (waitedMs: number): boolean => {
-    const timeoutMs = Number(prepare('PRAGMA busy_timeout').all()[0]?.['timeout'] ?? 0);
-    prepare('PRAGMA busy_timeout = 0').all();
+  const timeoutMs = busyTimeoutMs(database);
+  for (let waitedMs = 0; ;) {
     try {
-      prepare('BEGIN IMMEDIATE').run();
-      return true;
+      return beginAtOnce(database);
     } catch (error) {
-      if (waitedMs >= timeoutMs || !messageOf(error).includes('database is locked')) throw error;
-      return false;
-    } finally {
-      prepare(`PRAGMA busy_timeout = ${timeoutMs}`).all();
+      // During a pause, the application may have begun to use the connection itself.
+      const passes = waitedMs === 0 ? /is locked/ : /is locked|is busy|within a transaction/;
+      if (waitedMs >= timeoutMs || !passes.test(messageOf(error))) throw error;
     }
-  };
-  for (let waitedMs = 0; !tryToBegin(waitedMs);) {
     const pauseMs = Math.min(waitedMs + 1, RETRY_MAX_MS);
     await pause(hostTimers, pauseMs);
     waitedMs += pauseMs;
+  }
+}
+
+const busyTimeoutMs = (database: SqliteDatabase): number =>
+  Number((database.prepare('PRAGMA busy_timeout') as Statement).all()[0]?.['timeout'] ?? 0);
+
+function beginAtOnce(database: SqliteDatabase): void {
+  const prepare = (text: string): Statement => database.prepare(text) as Statement;
+  const timeoutMs = busyTimeoutMs(database);
+  prepare('BEGIN').run();
+  try {
+    prepare('PRAGMA busy_timeout = 0').all();
+    // BEGIN IMMEDIATE would also lock every attached database.
+    prepare('UPDATE bellwether_fence SET term = term WHERE 0').run();
+  } catch (error) {
+    if (database.isTransaction ?? database.inTransaction) prepare('ROLLBACK').run();
+    throw error;
+  } finally {
+    prepare(`PRAGMA busy_timeout = ${timeoutMs}`).all();
   }
 }
 
