@@ -39,7 +39,7 @@ export class Standstill {
     for (const method of CALLS) {
       const value = (...args: unknown[]): Promise<unknown> => {
         const result: Promise<unknown> = Object.getPrototypeOf(node)[method].apply(node, args);
-        if (!this.#isTimePassing) this.#expect(method, result);
+        if (!this.#isTimePassing && !node.isClosed) this.#expect(method, result);
         return result;
       };
       Object.defineProperty(node, method, { value, configurable: true, writable: true });

@@ -1,12 +1,15 @@
 import type { Logger } from '../common/logger.ts';
 import type { Jobs } from '../jobs/jobs.ts';
 
+/** The global one may be Bluebird, which forbids subclasses. */
+const NativePromise = (async (): Promise<void> => {})().constructor as PromiseConstructor;
+
 /** `await` calls the `then` of a subclass, but not that of a plain promise. */
-class Watched<T> extends Promise<T> {
+class Watched<T> extends NativePromise<T> {
   onAwait: (() => void) | undefined;
 
   static override get [Symbol.species](): PromiseConstructor {
-    return Promise;
+    return NativePromise;
   }
 
   // oxlint-disable-next-line unicorn/no-thenable -- it is a promise
@@ -33,7 +36,7 @@ export function logAwaitedJobs(logger: Logger, closing: AbortSignal): Jobs['hand
       hasSaid = true;
       logger.info(
         { election },
-        `the code after \`await node.${method}('${election}', …)\` runs only when the node closes; if it should run now, write void in place of await`,
+        `the promise of node.${method}('${election}', …) resolves only when the node closes; if an await of it holds up your start, write void instead`,
       );
     };
     return watched;

@@ -39,6 +39,16 @@ describe('a call of withLock inside the same lock', () => {
     expect(await cluster.until(inner, 1_000)).toBe('ran');
   });
 
+  it('is left to its own signal', async () => {
+    const cluster = await startCluster();
+    const [a, stop] = [cluster.node('a'), new AbortController()];
+    const outer = a.withLock('ledger', () =>
+      a.withLock('ledger', () => {}, { signal: stop.signal }),
+    );
+    void cluster.sleep(25_000).then(() => stop.abort('enough'));
+    await expect(cluster.until(outer, 30_000)).rejects.toBe('enough');
+  });
+
   it('keeps its own waitMs', async () => {
     const cluster = await startCluster();
     const a = cluster.node('a');

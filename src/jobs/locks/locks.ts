@@ -102,7 +102,8 @@ export class Locks {
     };
     try {
       const holder = placed === null && !isControls(name) ? this.#held.get(name) : undefined;
-      if (holder !== undefined) await this.#waitBehind(holder, place.turn, waitMs === Infinity);
+      const isEndless = waitMs === Infinity && (signal === undefined || signal === holder?.signal);
+      if (holder !== undefined) await this.#waitBehind(holder, place.turn, isEndless);
       await place.turn;
       if (lane === undefined) lane = isChore ? 'call' : this.#campaigns.pacer.laneOfLock(waitMs);
       if (!stop.aborted) await this.#lead(name, job, stop, { placed, lane }, isChore);

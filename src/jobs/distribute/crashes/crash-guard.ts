@@ -250,7 +250,7 @@ export class CrashGuard {
     if (hasJustThrown(this.#port)) return this.#stopping?.aborted === true;
     const requests = stopRequests.get(this.#port);
     if (requests?.hasJustCome) return false;
-    if (requests?.hasJustRejected) return this.#port.closing.signal.aborted;
+    if (requests?.hasJustRejected) return this.#stopping?.aborted === true;
     const isLooping = this.#quickRestarts + 1 >= SHORT_LIVES;
     return this.#port.closing.signal.aborted && (isLooping || isSuspected(record));
   }
