@@ -94,7 +94,7 @@ export class StatusReporter {
     const report = await jobsReport(survey, context, (schedule) => lastRunOf(port, schedule));
     const { schedules, failingItems, jobs, total, brokenJobs, leftoverSchedules, ...ofJobs } =
       report;
-    const ofServices = servicesReport(survey, known, lists.rows);
+    const ofServices = servicesReport(survey, known, lists.rows, limit);
     const hasCompany = known.some(
       ({ name, state }) => state === 'alive' && name !== port.settings.name,
     );

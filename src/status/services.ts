@@ -8,7 +8,7 @@ import type { Survey } from '../node/elections/survey.ts';
 import type { CurrentWarning } from './cluster-status.ts';
 import { condition, fromTable } from './conditions.ts';
 
-/** How many conditions of one kind, and how many nodes in one, are spelt out. */
+/** How many conditions of one kind, and how many nodes in one, are spelt out at any limit. */
 const NAMED_MAX = 10;
 
 type MemberService = ServiceState & { readonly node: string };
@@ -24,6 +24,7 @@ export function servicesReport(
   survey: Survey,
   members: readonly Member[],
   rows: readonly Row[],
+  limit: number,
 ): ServicesReport {
   const byName = new Map<string, MemberService[]>();
   for (const { name: node, tags } of members.filter(isRunning))
@@ -52,7 +53,9 @@ export function servicesReport(
   const say = ({ length }: readonly unknown[], one: string, many: string): string[] =>
     length === 0 ? [] : [`${length} ${length === 1 ? one : many}`];
   return {
-    conditions: [addresses, checks, idle].flatMap((all) => all.slice(0, NAMED_MAX)),
+    conditions: [addresses, checks, idle].flatMap((all) =>
+      all.slice(0, Math.max(NAMED_MAX, limit)),
+    ),
     remarks: [
       ...say(addresses, 'address is served by no machine', 'addresses are served by no machine'),
       ...say(checks, 'program has no healthy leader', 'programs have no healthy leader'),

@@ -25,6 +25,16 @@ describe('the live page', () => {
     expect(concernsOf(status)).toEqual([]);
   });
 
+  it('names every worker that has no healthy node', async () => {
+    await using cluster = createTestCluster({ voters });
+    const node = cluster.node('n2');
+    for (let i = 0; i < 30; i += 1)
+      void node.lead(`line-${i}`, () => {}, { isHealthy: () => false });
+    await cluster.advance('15s');
+    const concerns = concernsOf(await cluster.until(cluster.node('n1').status()));
+    expect(concerns.map(({ label }) => label)).toEqual(Array(30).fill('unhealthy'));
+  });
+
   it('says which machine may be rebooted', async () => {
     await using cluster = createTestCluster({ voters, preset: 'loopback' });
     const answers = async () => {

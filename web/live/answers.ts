@@ -86,6 +86,9 @@ export interface Concern {
 const UNLISTED: ReadonlyMap<string, string> = new Map([
   ['schedule-overdue', 'overdue'],
   ['items-unserved', 'unserved'],
+  ['address-unserved', 'unserved'],
+  ['no-healthy-leader', 'unhealthy'],
+  ['idle-leader', 'idle'],
 ]);
 
 function concernOfBroken({ name, item, problem, node, error }: BrokenJob): Concern {

@@ -30,7 +30,7 @@ export function PlacesCard({ status }: Props): JSX.Element | null {
       {families.length > 0 && (
         <Table
           name="Distributions"
-          head={['Distribution', 'Items', 'Shares']}
+          head={['Distribution or group', 'Jobs', 'Shares']}
           rows={families.map(familyRow)}
         />
       )}
