@@ -13,6 +13,7 @@ const RELEASES = [
   { release: '0.4', LAST_MS: 1_798_313_677_000, INTERRUPTED_MS: 1_798_313_674_000, tookMs: 9 },
   { release: '0.5', LAST_MS: 1_798_369_476_000, INTERRUPTED_MS: 1_798_369_473_000, tookMs: 11 },
   { release: '0.6', LAST_MS: 1_798_492_951_000, INTERRUPTED_MS: 1_798_492_948_000, tookMs: 21 },
+  { release: '0.7', LAST_MS: 1_798_685_207_000, INTERRUPTED_MS: 1_798_685_204_000, tookMs: 27 },
 ];
 
 /** Starts the voters on the journals, and then the schedule, when their clocks show `atMs`. */

@@ -42,6 +42,9 @@ describe.concurrent('nodes that start on the directories of an earlier release',
     ['0.6-changed', first, ['n1', 'n2', 'n4'], 'größe "0.2"\n'],
     ['0.6-process', first, ['n1', 'n2', 'n3'], 'größe'],
     ['0.6-mixed-leases', { ...first, maxLeaseMs: 3_000 }, ['n1', 'n2', 'n3'], 'größe'],
+    ['0.7-changed', first, ['n1', 'n2', 'n4'], 'größe "0.2"\n'],
+    ['0.7-process', first, ['n1', 'n2', 'n3'], 'größe'],
+    ['0.7-mixed-leases', { ...first, maxLeaseMs: 3_000 }, ['n1', 'n2', 'n3'], 'größe'],
   ] as const)(
     'keep their voters, terms and records: %s',
     async ([story, options, voters, note], { expect }) => {
@@ -67,8 +70,20 @@ describe.concurrent('nodes that start on the directories of an earlier release',
     },
   );
 
-  it('tell the history that release 0.6 told', async ({ expect }) => {
-    const stateDir = copyOf('0.6-history');
+  it('report the job that had crashed under release 0.7', async ({ expect }) => {
+    const stateDir = copyOf('0.7-jobs');
+    const nodes: ClusterNode[] = [];
+    try {
+      for (const name of first.voters) await addNode(nodes, { name, stateDir, ...first });
+      const brokenJobs = [{ name: 'mailer', problem: 'crashed', node: 'n2' }];
+      await expect.poll(() => nodes[0]!.status()).toMatchObject({ brokenJobs });
+    } finally {
+      await Promise.all(nodes.map((node) => node.close()));
+    }
+  });
+
+  it.for(['0.6', '0.7'])('tell the history that release %s told', async (release, { expect }) => {
+    const stateDir = copyOf(`${release}-history`);
     const told = JSON.parse(readFileSync(join(stateDir, 'history.json'), 'utf8'));
     const nodes: ClusterNode[] = [];
     try {

@@ -104,6 +104,13 @@ async function makeHistory([n1, n2]) {
   writeFileSync(file, `${JSON.stringify(entries, null, 2)}\n`);
 }
 
+/** Leaves the report of a job whose only candidate has crashed. */
+async function abandonJob([n1, n2]) {
+  const job = () => sleep(1_000).then(() => Promise.reject(new Error('the job fails')));
+  await Promise.allSettled([n2.lead('mailer', job, { onError: 'throw' })]);
+  while ((await n1.status()).brokenJobs.length === 0) await sleep(1_000);
+}
+
 /** Only n1 and n2 grant the lease of n2, and the ceiling of n1 is not its own lease. */
 const MIXED_LEASES = { n1: { leaseMs: 1_000, maxLeaseMs: 3_000 }, n2: { leaseMs: 3_000 } };
 
@@ -149,5 +156,6 @@ if (release === '0.1') {
     await record('process', 3, { voters, releaseOnExit: true, crashDrainMs: 150 }, saveNote);
     await record('mixed-leases', 3, { voters, each: MIXED_LEASES }, saveNote);
     if (release !== '0.5') await record('history', 3, { voters }, makeHistory);
+    if (!['0.5', '0.6'].includes(release)) await record('jobs', 3, { voters }, abandonJob);
   }
 }
