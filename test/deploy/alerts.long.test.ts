@@ -66,7 +66,7 @@ const TROUBLES = {
   'a power cut': { start: onTwo, later: kill('a', 'b', 'c'), fire: ['NoLeader', 'NodeDown'] },
   'an unhealthy candidate': {
     start: ({ a }) => lead(a, { isHealthy: () => false }),
-    fire: ['NoLeader'],
+    fire: ['NoLeader', 'Warning'],
   },
   'a client whose check fails': {
     start: ({ a }) => client(a, () => 'candidate'),
