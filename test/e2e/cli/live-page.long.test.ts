@@ -197,7 +197,7 @@ describe.skipIf(lacksBrowser)('the live page', { timeout: 90_000 }, () => {
 
   it('of the demo kills, pauses, cuts and heals, but not for another site', async () => {
     vi.stubEnv('BROWSER', 'no-such-browser');
-    const demo = new Started(['demo', '--open', '--json', '--nodes', '3']);
+    const demo = new Started(['demo', '--open', '--json', '--nodes', '3', '--preset', 'lan']);
     vi.unstubAllEnvs();
     const url = String((await demo.line('page'))['url']);
     const page = await browser.open(url, { expectedErrors: /net::ERR_/ });

@@ -3,6 +3,7 @@ import { afterEach, expect, it } from 'vitest';
 import * as present from '../../../src/index.ts';
 import { freePorts } from '../../support/ports.ts';
 import { releaseFolder, tagsOf, unpackLibrary } from '../../support/releases.ts';
+import { ROOMY } from '../../support/roomy.ts';
 
 const SOON = { timeout: 20_000, interval: 50 };
 const LEAP_DAY = '0 0 29 2 *';
@@ -23,7 +24,14 @@ it(
     const [newer, older] = await Promise.all(
       [present, former].map(({ createNode }, i) => {
         const name = voters[i]!;
-        return createNode({ name, bind: seeds[i], seeds, voters, stateDir: join(dir, name) });
+        return createNode({
+          name,
+          bind: seeds[i],
+          seeds,
+          voters,
+          stateDir: join(dir, name),
+          ...ROOMY,
+        });
       }),
     );
     nodes.push(newer, older);
@@ -38,7 +46,7 @@ it(
     const stop = new AbortController();
     void newer.schedule('job', LEAP_DAY, jobOf('new'), { priority: 1, signal: stop.signal });
     // Until there is a leader, the old node may become it, so a rerun would be refused.
-    await expect.poll(() => newer.schedules[0]?.isLeader, SOON).toBe(true);
+    await expect.poll(() => newer.status(), SOON).toMatchObject({ schedules: [{ leader: 'new' }] });
     await newer.runSchedule('job', { due: EARLIER });
     await expect.poll(() => runs, SOON).toEqual(['new 2020']);
     void older.schedule('job', LEAP_DAY, jobOf('old'));
