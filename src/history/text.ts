@@ -3,7 +3,7 @@ import { age, duration, listed } from '../common/text/words.ts';
 import type { ChangeReason, HistoryEntry } from './entries.ts';
 import { throughOf } from './facts.ts';
 import { firstMsOf } from './fold/join.ts';
-import type { Told } from './merge.ts';
+import type { MergedNote } from './merge.ts';
 import type { HistoryNote } from './note.ts';
 import { isTrouble } from './trouble.ts';
 
@@ -149,7 +149,7 @@ const TEXTS: Readonly<Record<HistoryEntry['kind'], (note: HistoryNote) => string
   },
 };
 
-function howOften({ note, count, rowMs, hasRanges }: Told): string {
+function howOften({ note, count, rowMs, hasRanges }: MergedNote): string {
   if (count <= 1 || note.kind === 'summary') return '';
   if (note.kind === 'share') return `the shares changed ${count} times in ${span(rowMs)}`;
   // Skips are noted all at once, so the time between their notes says nothing.
@@ -158,7 +158,7 @@ function howOften({ note, count, rowMs, hasRanges }: Told): string {
     : `${count} times in ${span(rowMs)}`;
 }
 
-function sentenceOf(told: Told): string | null {
+function sentenceOf(told: MergedNote): string | null {
   const { note, others, remarks = [], text = lookUp(TEXTS, note.kind)?.(note) } = told;
   if (text === undefined) return null;
   const who = others.length > OTHERS_NAMED ? `${others.length} more nodes` : listed(others);
@@ -167,7 +167,7 @@ function sentenceOf(told: Told): string | null {
 }
 
 /** @returns Null for a kind of a later release. */
-export function entryOf(told: Told): HistoryEntry | null {
+export function entryOf(told: MergedNote): HistoryEntry | null {
   const text = sentenceOf(told);
   if (text === null) return null;
   const { atMs, kind, node, name } = told.note;
@@ -176,7 +176,7 @@ export function entryOf(told: Told): HistoryEntry | null {
   return Object.assign(entry, fieldsOf(told), common) as HistoryEntry;
 }
 
-function fieldsOf({ note, count }: Told): object {
+function fieldsOf({ note, count }: MergedNote): object {
   const { term, outcome, attempt, spanMs, previous } = note;
   const reason = note.reason || null;
   switch (note.kind) {

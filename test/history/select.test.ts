@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { Findings } from '../../src/history/findings.ts';
+import { CollectedNotes } from '../../src/history/collected-notes.ts';
 import { inOrder } from '../../src/history/merge.ts';
 import { Notebook } from '../../src/history/notebook.ts';
 import { select } from '../../src/history/select.ts';
@@ -20,7 +20,7 @@ function answer(notes, asked = {}) {
     prefersTrouble: true,
     ...asked,
   };
-  const findings = new Findings(question);
+  const findings = new CollectedNotes(question);
   for (const one of notes.toReversed()) findings.add(one);
   const steps = select(inOrder(findings, new Map()), question);
   let step = steps.next();

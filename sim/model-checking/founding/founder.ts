@@ -91,7 +91,7 @@ export class Founder {
         configuration: this.#configuration,
         forceVoters: (voters: string[]) => (this.#forced = bitsOf(voters.map(indexOf))),
         announceVoters: () => {},
-        isAskingForList: () => false,
+        isAskingForVoterList: () => false,
       },
       run: (act: (at: object) => void) => act(now()),
       setTimer: (_: number, act: () => void) => act(),

@@ -5,7 +5,7 @@ export const FRAME_BYTES = 128;
 export const PAGE_ROWS = 256;
 /** A log is compacted when it has this many entries more than twice its rows. */
 const SLACK = 1_024;
-/** Four for each election that a node can have. A copy of a longer list never becomes whole. */
+/** Maximum rows in a copy: four per election. A copy of a longer list never becomes whole. */
 const ROWS_MAX = 262_144;
 
 /** A part of a log. The entries from `base` to `end` make the whole list. */

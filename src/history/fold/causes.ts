@@ -1,5 +1,5 @@
 import { groups } from '../lists.ts';
-import type { Told } from '../merge.ts';
+import type { MergedNote } from '../merge.ts';
 import type { HistoryNote } from '../note.ts';
 import { few, span } from '../text.ts';
 import { isMove } from '../trouble.ts';
@@ -20,38 +20,38 @@ const DEPARTURES = new Map([
 ]);
 const ARRIVALS = ['started', 'returned', 'uncordoned'];
 
-export const isOfNode = ({ note: { kind } }: Told): boolean =>
+export const isOfNode = ({ note: { kind } }: MergedNote): boolean =>
   kind === 'member' || kind === 'cordon' || kind === 'quorum';
 
 export const formerOf = ({ kind, previous, node }: HistoryNote): string =>
   kind === 'leader' ? previous : node;
 
-export const jobsOf = (group: readonly Told[]): string =>
+export const jobsOf = (group: readonly MergedNote[]): string =>
   few(distinct(group.map(({ note }) => note.name)), 'jobs');
 
-export function longestGapOf(moves: readonly Told[]): string {
+export function longestGapOf(moves: readonly MergedNote[]): string {
   const gaps = moves.flatMap(({ note }) => (note.kind === 'leader' ? (note.spanMs ?? []) : []));
   return gaps.length === 0 ? '' : `; no leader for up to ${span(Math.max(...gaps))}`;
 }
 
 /** Folds moves into the shutdown, crash, cordon or start that has caused them. */
-export function foldMoves(all: readonly Told[]): Told[] {
-  const events = new Map<string, Told[]>();
+export function foldMoves(all: readonly MergedNote[]): MergedNote[] {
+  const events = new Map<string, MergedNote[]>();
   for (const one of all.filter(isOfNode))
     for (const node of [one.note.node, ...one.others]) append(events, node, one);
   const nearest = (
     atMs: number,
     node: string,
     reasons: readonly string[] = [],
-  ): Told | undefined => {
-    const distance = ({ note }: Told): number => Math.abs(note.atMs - atMs);
+  ): MergedNote | undefined => {
+    const distance = ({ note }: MergedNote): number => Math.abs(note.atMs - atMs);
     return events
       .get(node)
       ?.filter((one) => distance(one) < NEAR_MS && reasons.includes(one.note.reason))
       .sort((a, b) => distance(a) - distance(b))[0];
   };
   const changes: Changes = new Map();
-  const effects = new Map<Told, Told[]>();
+  const effects = new Map<MergedNote, MergedNote[]>();
   for (const one of all) {
     const { note } = one;
     if (!isMove(note) && (note.kind !== 'exit' || note.outcome === 'SIGKILL')) continue;
@@ -77,7 +77,7 @@ export function foldMoves(all: readonly Told[]): Told[] {
 }
 
 /** Folds the start of a node into the shutdown or crash before it. */
-export function foldRestarts(all: readonly Told[]): Told[] {
+export function foldRestarts(all: readonly MergedNote[]): MergedNote[] {
   const changes: Changes = new Map();
   const members = all.filter(({ note }) => note.kind === 'member');
   for (const events of groups(members, ({ note }) => note.node)) {
@@ -86,7 +86,7 @@ export function foldRestarts(all: readonly Told[]): Told[] {
       // A witness infers the crash from the new start, so that note may come just after it.
       const near = events.slice(Math.max(0, i - 2), i + 2);
       const last = events[i - 1]?.note;
-      const isEnd = ({ note }: Told): boolean =>
+      const isEnd = ({ note }: MergedNote): boolean =>
         note.id === last?.id && ['stopped', 'failed', 'crashed'].includes(note.reason);
       const ends = near.filter((one) => isEnd(one) && !changes.has(one));
       if (ends.length === 0 || last?.reason === 'returned') continue;
@@ -97,7 +97,7 @@ export function foldRestarts(all: readonly Told[]): Told[] {
   return changed(all, changes);
 }
 
-function restartOf(ends: readonly Told[], start: HistoryNote): Told {
+function restartOf(ends: readonly MergedNote[], start: HistoryNote): MergedNote {
   const { reason, atMs } = ends[0]!.note;
   const later = `${span(start.atMs - atMs)} later`;
   const what =
@@ -112,7 +112,7 @@ function restartOf(ends: readonly Told[], start: HistoryNote): Told {
   return { ...ends[0]!, text: `${what} (${start.detail})`, remarks, isRestart: true };
 }
 
-function append<K>(lists: Map<K, Told[]>, key: K, one: Told): void {
+function append<K>(lists: Map<K, MergedNote[]>, key: K, one: MergedNote): void {
   if (!lists.has(key)) lists.set(key, []);
   lists.get(key)!.push(one);
 }

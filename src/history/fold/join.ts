@@ -1,19 +1,19 @@
 import { groups } from '../lists.ts';
-import type { Told } from '../merge.ts';
+import type { MergedNote } from '../merge.ts';
 
 /** What a step of folding makes of some entries. Null: another entry now stands for this one. */
-export type Changes = Map<Told, Told | null>;
+export type Changes = Map<MergedNote, MergedNote | null>;
 
-export const changed = (all: readonly Told[], changes: Changes): Told[] =>
+export const changed = (all: readonly MergedNote[], changes: Changes): MergedNote[] =>
   all.map((one) => (changes.has(one) ? changes.get(one)! : one)).filter(Boolean);
 
 export const distinct = <T>(items: readonly T[]): T[] => [...new Set(items)];
 
-export const firstMsOf = ({ note, count, rowMs }: Told): number =>
+export const firstMsOf = ({ note, count, rowMs }: MergedNote): number =>
   note.atMs - (count > 1 ? rowMs : 0);
 
 /** The last entry of the group, with the count, the time span and the nodes of all. */
-export function joined(group: readonly Told[]): Told {
+export function joined(group: readonly MergedNote[]): MergedNote {
   const { note } = group.at(-1)!;
   const nodes = distinct(group.flatMap((one) => [one.note.node, ...one.others]));
   return {
@@ -26,12 +26,12 @@ export function joined(group: readonly Told[]): Told {
 
 /** Groups the entries by key. A group ends where nothing happens for `gapMs`. */
 export function episodes(
-  all: readonly Told[],
-  keyOf: (one: Told) => string,
+  all: readonly MergedNote[],
+  keyOf: (one: MergedNote) => string,
   gapMs: number,
-): Told[][] {
+): MergedNote[][] {
   return groups(all, keyOf).flatMap((group) => {
-    const found: Told[][] = [];
+    const found: MergedNote[][] = [];
     // Backwards, because a row is listed at its end and can span the entries before it.
     let firstMs = Infinity;
     for (const one of group.toReversed()) {
@@ -45,10 +45,10 @@ export function episodes(
 
 /** Puts one entry in the place of the last of each group, and drops the rest of the group. */
 export function joinEach(
-  all: readonly Told[],
-  found: readonly Told[][],
-  join: (group: readonly Told[]) => Told,
-): Told[] {
+  all: readonly MergedNote[],
+  found: readonly MergedNote[][],
+  join: (group: readonly MergedNote[]) => MergedNote,
+): MergedNote[] {
   const changes: Changes = new Map();
   for (const group of found.filter(({ length }) => length > 1)) {
     for (const one of group) changes.set(one, null);
@@ -57,7 +57,7 @@ export function joinEach(
   return changed(all, changes);
 }
 
-export const withRemark = (one: Told, remark: string): Told => ({
+export const withRemark = (one: MergedNote, remark: string): MergedNote => ({
   ...one,
   remarks: [...(one.remarks ?? []), remark],
 });

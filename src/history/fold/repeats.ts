@@ -1,6 +1,6 @@
 import { throughOf } from '../facts.ts';
 import { groups } from '../lists.ts';
-import type { Told } from '../merge.ts';
+import type { MergedNote } from '../merge.ts';
 import type { HistoryNote } from '../note.ts';
 import { isJobTrouble, isMove, isSuccess } from '../trouble.ts';
 import { distinct, episodes, joinEach, joined, withRemark } from './join.ts';
@@ -10,13 +10,13 @@ export const EPISODE_GAP_MS = 12 * 3_600_000;
 /** Maximum entries for the different errors of one job. */
 const ERRORS_MAX = 5;
 
-const errorOf = ({ note }: Told): string => (note.outcome === 'failed' ? note.detail : '');
-const withoutIds = (one: Told): string => errorOf(one).replace(/\b[a-z]*\d[\w-]*/gi, '#');
+const errorOf = ({ note }: MergedNote): string => (note.outcome === 'failed' ? note.detail : '');
+const withoutIds = (one: MergedNote): string => errorOf(one).replace(/\b[a-z]*\d[\w-]*/gi, '#');
 
-const subjectOf = ({ note: { kind, name, item, outcome, reason } }: Told): string =>
+const subjectOf = ({ note: { kind, name, item, outcome, reason } }: MergedNote): string =>
   [kind, name, outcome, reason, item].join(' ');
 
-function byError(episode: readonly Told[]): Told[][] {
+function byError(episode: readonly MergedNote[]): MergedNote[][] {
   const exact = groups(episode, errorOf);
   if (exact.length <= ERRORS_MAX) return exact;
   const apart = groups(episode, withoutIds).slice(0, ERRORS_MAX - 1);
@@ -24,7 +24,7 @@ function byError(episode: readonly Told[]): Told[][] {
   return [...apart, episode.filter((one) => !taken.has(one))];
 }
 
-function joinRepeats(group: readonly Told[]): Told {
+function joinRepeats(group: readonly MergedNote[]): MergedNote {
   const hasRanges = group.slice(0, -1).some(({ note }) => throughOf(note) !== null);
   const one = { ...joined(group), hasRanges };
   const { length } = distinct(group.map(errorOf));
@@ -32,7 +32,10 @@ function joinRepeats(group: readonly Told[]): Told {
 }
 
 /** Gives one entry to what happens to a job again and again, on whichever node. */
-export function foldRepeats(all: readonly Told[], may: (note: HistoryNote) => boolean): Told[] {
+export function foldRepeats(
+  all: readonly MergedNote[],
+  may: (note: HistoryNote) => boolean,
+): MergedNote[] {
   const repeating = all.filter(({ note }) => may(note));
   return joinEach(
     all,
@@ -42,18 +45,18 @@ export function foldRepeats(all: readonly Told[], may: (note: HistoryNote) => bo
 }
 
 /** Folds the failures of each job, and drops the entries that only follow from them. */
-export function foldFailures(all: readonly Told[]): Told[] {
+export function foldFailures(all: readonly MergedNote[]): MergedNote[] {
   const notes = all.map(({ note }) => note);
   const namesOf = (is: (note: HistoryNote) => boolean): Set<string> =>
     new Set(notes.filter(is).map(({ name }) => name));
   const failed = namesOf(({ kind, outcome }) => kind === 'exit' || outcome === 'failed');
   const withItems = namesOf(({ item, outcome }) => item !== '' && outcome === 'failed');
-  const follows = ({ note }: Told): boolean =>
+  const follows = ({ note }: MergedNote): boolean =>
     isMove(note)
       ? failed.has(note.name) && (note.reason === 'job-failed' || note.reason === 'exited')
       : note.reason === 'items-failing' && withItems.has(note.name);
   const doneMs = new Map(notes.filter(isSuccess).map(({ name, atMs }) => [name, atMs]));
-  const isOver = ({ note }: Told): boolean =>
+  const isOver = ({ note }: MergedNote): boolean =>
     note.kind === 'run' && isJobTrouble(note) && (doneMs.get(note.name) ?? 0) > note.atMs;
   return foldRepeats(
     all.filter((one) => !follows(one)),

@@ -1,5 +1,5 @@
 import { groups } from '../lists.ts';
-import type { Told } from '../merge.ts';
+import type { MergedNote } from '../merge.ts';
 import { few, span } from '../text.ts';
 import { isBulk, isMove, isSuccess, isTrouble } from '../trouble.ts';
 import { formerOf, isOfNode, jobsOf } from './causes.ts';
@@ -9,14 +9,18 @@ import { EPISODE_GAP_MS } from './repeats.ts';
 /** Planned changes to nodes that follow each other this closely are one deploy. */
 const DEPLOY_GAP_MS = 600_000;
 
-function summaryOf(group: readonly Told[], reason: string, what: (count: number) => string): Told {
+function summaryOf(
+  group: readonly MergedNote[],
+  reason: string,
+  what: (count: number) => string,
+): MergedNote {
   const { note, count, rowMs } = joined(group);
   const detail = rowMs < 1_000 ? what(count) : `${what(count)} within ${span(rowMs)}`;
   return { note: { ...note, kind: 'summary', name: '', reason, detail }, others: [], count, rowMs };
 }
 
 /** One entry for the successes of all jobs, and one for their planned moves. */
-export function sumUpJobs(all: readonly Told[]): Told[] {
+export function sumUpJobs(all: readonly MergedNote[]): MergedNote[] {
   const bulk = all.filter(({ note }) => isBulk(note));
   return joinEach(
     all,
@@ -33,11 +37,11 @@ export function sumUpJobs(all: readonly Told[]): Told[] {
 }
 
 /** One entry for each kind of trouble that a node has again and again, or with many jobs. */
-export function sumUpNodes(all: readonly Told[]): Told[] {
+export function sumUpNodes(all: readonly MergedNote[]): MergedNote[] {
   const unplanned = all.filter((one) =>
     isOfNode(one) ? !isPlanned(one) : isMove(one.note) && isTrouble(one.note),
   );
-  const keyOf = ({ note, isRestart }: Told): string =>
+  const keyOf = ({ note, isRestart }: MergedNote): string =>
     [isMove(note) || note.kind, formerOf(note), note.reason, isRestart].join(' ');
   return joinEach(all, episodes(unplanned, keyOf, EPISODE_GAP_MS), (group) =>
     isMove(group[0]!.note)
@@ -46,15 +50,16 @@ export function sumUpNodes(all: readonly Told[]): Told[] {
   );
 }
 
-const isPlanned = ({ note: { kind, reason } }: Told): boolean =>
+const isPlanned = ({ note: { kind, reason } }: MergedNote): boolean =>
   kind === 'cordon' ||
   kind === 'voters' ||
   (kind === 'member' && (reason === 'started' || reason === 'stopped'));
 
 /** One entry for each deploy. */
-export function sumUpDeploys(all: readonly Told[]): Told[] {
-  const verbOf = ({ note, isRestart }: Told): string => (isRestart ? 'restarted' : note.reason);
-  const clauseOf = (alike: readonly Told[]): string =>
+export function sumUpDeploys(all: readonly MergedNote[]): MergedNote[] {
+  const verbOf = ({ note, isRestart }: MergedNote): string =>
+    isRestart ? 'restarted' : note.reason;
+  const clauseOf = (alike: readonly MergedNote[]): string =>
     alike[0]!.note.kind === 'voters'
       ? `the voters became ${alike.at(-1)!.note.detail}`
       : `${few(distinct(alike.map(({ note }) => note.node)), 'nodes')} ${verbOf(alike[0]!)}`;

@@ -49,7 +49,7 @@ class Horizon {
 }
 
 /** Collects the members' answers to one question, and keeps the best note of each event. */
-export class Findings {
+export class CollectedNotes {
   readonly notes = new Map<string, HistoryNote>();
   readonly #question: Question;
   readonly #all: Horizon;
