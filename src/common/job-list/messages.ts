@@ -3,11 +3,11 @@ import { versionNumber } from '../version.ts';
 import { MessageTable, field, nested } from '../wire/message-table.ts';
 import * as wire from '../wire/wire-types.ts';
 import { PAGE_ROWS } from './row-log.ts';
-import { POSITION, ROW } from './rows.ts';
+import { POSITION, ROW } from './wire-row.ts';
 
 const LISTS_SINCE = versionNumber('0.7.0');
 
-/** An earlier release would count these messages as malformed. */
+/** Whether a member keeps a list. An earlier release would count these messages as malformed. */
 export const hasList = ({ version }: Member): boolean =>
   versionNumber(version ?? '0') >= LISTS_SINCE;
 
@@ -18,10 +18,10 @@ const page = {
   rows: field(wire.listOf(nested(ROW, 'row'), PAGE_ROWS), 'as many as fit'),
 };
 
-/** So many of the longest names fit into the smallest datagram. */
+/** Maximum names in a `reclaim`: so many of the longest fit into the smallest datagram. */
 export const NAMES_AT_ONCE = 13;
 
-/** These travel as messages of the history. */
+/** The messages about lists. They travel as messages of the history. */
 export const jobListTables = {
   list: new MessageTable('Tells a voter of changes to the sender’s list of jobs.', page),
   listed: new MessageTable('Answers `list`.', {

@@ -1,4 +1,5 @@
-import { ROW, type Row, changesBetween, isSameRow, keyOf } from './rows.ts';
+import { type Row, changesBetween, fromWire, isSameRow, keyOf, toWire } from './rows.ts';
+import { ROW, type WireRow } from './wire-row.ts';
 
 /** Room for the envelope, the head with the longest name, and the fields beside the rows. */
 export const FRAME_BYTES = 128;
@@ -13,7 +14,7 @@ export interface RowPage {
   readonly base: number;
   readonly at: number;
   readonly end: number;
-  readonly rows: readonly Row[];
+  readonly rows: readonly WireRow[];
 }
 
 function apply(rows: Map<string, Row>, row: Row): void {
@@ -50,9 +51,10 @@ export class RowLog {
   page(from: number, packetBudget: number): RowPage {
     const [base, end] = [this.#base, this.end];
     const at = Math.min(end, Math.max(base, from));
-    const rows: Row[] = [];
+    const rows: WireRow[] = [];
     let bytes = FRAME_BYTES;
-    for (const row of this.#entries.slice(at - base, at - base + PAGE_ROWS)) {
+    for (const entry of this.#entries.slice(at - base, at - base + PAGE_ROWS)) {
+      const row = toWire(entry);
       bytes += 1 + ROW.bytesOf(row);
       if (bytes > packetBudget && rows.length > 0) break;
       rows.push(row);
@@ -64,7 +66,7 @@ export class RowLog {
 /** Follows one log. Pages may be lost, repeated or late. */
 export class RowCopy {
   readonly #rows = new Map<string, Row>();
-  /** A log that is read from its base counts only as a whole, because its past is no news. */
+  /** The rows so far of a log that is read from its base. It counts only as a whole, because its past is no news. */
   #next: Map<string, Row> | null = new Map();
   #base = 0;
   #position = 0;
@@ -99,7 +101,7 @@ export class RowCopy {
     if (base > this.#base) [this.#base, this.#position, this.#next] = [base, base, new Map()];
     this.#end = Math.max(this.#end, end);
     if (at > this.#position) return;
-    for (const row of rows.slice(this.#position - at)) {
+    for (const row of rows.slice(this.#position - at).map(fromWire)) {
       if (row.count > 0 && (this.#next ?? this.#rows).size >= ROWS_MAX) return;
       this.#position += 1;
       if (this.#next === null) this.#set(row);

@@ -49,9 +49,10 @@ export function encodeJobsTag(digest: string | null, rows: readonly Row[]): stri
   const problems = KINDS.flatMap((kind) => rows.filter((row) => row.kind === kind));
   if (digest === null && problems.length === 0) return null;
   let text = digest ?? '-';
-  for (const { kind, name, count, item, node } of problems.slice(0, TAG_CHARS)) {
-    const hasItem = kind === 'crashing' || kind === 'abandoned';
-    const suffix = hasItem ? `/${encodeURIComponent(itemLabel(node || item))}` : '';
+  for (const row of problems.slice(0, TAG_CHARS)) {
+    const { kind, name, count } = row;
+    const subject = kind === 'crashing' ? row.item : kind === 'abandoned' ? row.node : null;
+    const suffix = subject === null ? '' : `/${encodeURIComponent(itemLabel(subject))}`;
     const word = ` ${kind[0]}${count}:${name}${suffix}`;
     if (text.length + word.length <= TAG_CHARS) text += word;
   }
