@@ -1,0 +1,65 @@
+import { describe, expect, it } from 'vitest';
+import { agentNodeOf } from '../../src/admin/agent-node.ts';
+import { runControl } from '../../src/admin/commands/control.ts';
+import { aborted, startCluster } from '../jobs/cluster.ts';
+
+const work = ({ signal }) => aborted(signal);
+const fail = () => Promise.reject(new Error('no password'));
+const command = async (cluster, name, line) =>
+  (await cluster.until(runControl(agentNodeOf(cluster.node(name)), line), 90_000)).result;
+
+describe('a reboot after failed runs', () => {
+  it.each([
+    ['the last retry has succeeded', 3],
+    ['the run has failed for good on the other nodes', 1],
+  ])('is allowed if %s', async (_, retries) => {
+    const cluster = await startCluster((node) =>
+      node.schedule('bills', '0 3 1 * *', ({ attempt }) => attempt < 4 && fail(), { retries }),
+    );
+    await cluster.until(cluster.node('a').runSchedule('bills'), 5_000);
+    await cluster.run(15_000);
+    expect(cluster.warned('job-failed').length).toBeGreaterThan(1);
+    expect(await command(cluster, cluster.leader('bills'), 'cordon-strict')).toMatchObject({
+      maySwitchOff: true,
+      kept: [],
+    });
+  });
+
+  it('is refused while they fail on each successor in turn', async () => {
+    const cluster = await startCluster();
+    void cluster.node('a').schedule('bills', '* * * * * *', () => {}, { priority: 1 });
+    await cluster.run(1_000);
+    for (const name of 'bc') void cluster.node(name).schedule('bills', '* * * * * *', fail);
+    await cluster.run(1_000);
+    expect((await command(cluster, 'a', 'cordon-strict')).verdict).toContain('bills fails on');
+  });
+});
+
+describe.each(['w', 'w~2'])('a cordon of w with a deadline, while %s leads', (leader) => {
+  it.each([
+    ['resolves if the job has moved', work, work, { kept: [] }],
+    [
+      'names a job that has failed by then',
+      work,
+      (_, cluster) => cluster.sleep(500).then(fail),
+      { kept: ['mail'] },
+    ],
+    ['rejects if the job still stops', () => new Promise(() => {}), work, 'late'],
+  ])('%s', async (_, job, standby, outcome) => {
+    const cluster = await startCluster();
+    for (const name of new Set(['w', leader])) cluster.boot(name);
+    await cluster.run(2_000);
+    void cluster.node(leader).lead('mail', job);
+    await cluster.run(1_000);
+    void cluster.node('b').lead('mail', (lease) => standby(lease, cluster));
+    await cluster.run(1_000);
+    const deadline = new AbortController();
+    const call = cluster
+      .node('w')
+      .cordon({ signal: deadline.signal })
+      .catch((error) => error);
+    await cluster.run(1_900);
+    deadline.abort('late');
+    expect(await cluster.until(call, 100)).toEqual(outcome);
+  });
+});
