@@ -141,3 +141,30 @@ it.each(['retry', 'resign', 'throw'])(
     }
   },
 );
+
+it.each([
+  ['never looks', () => {}, undefined],
+  ['reads its due time', ({ due, term }) => [due, term], undefined],
+  ['reads its signal late', (run) => run.signal.aborted, 'stopped'],
+  ['copies its argument', (run) => ({ ...run }), 'stopped'],
+  ['wraps its signal', (run) => (run.signal = AbortSignal.any([run.signal])), 'stopped'],
+  ['catches assertHeld', (run) => expect(run.assertHeld).toThrow('not held'), 'stopped'],
+  ['catches verify', (run) => expect(run.verify()).rejects.toThrow('not held'), 'stopped'],
+])(
+  'a drained run is in doubt only if it could know of the stop: it %s',
+  async (_, last, reason) => {
+    let finish;
+    const { cluster, status } = await running(
+      nightly((run) => new Promise((done) => (finish = done)).then(() => last(run))),
+    );
+    const closed = cluster.node(await cluster.leader('bills')).close();
+    await cluster.advance('1s');
+    finish();
+    await cluster.until(closed);
+    await cluster.advance('5s');
+    const { schedules, summary } = await status();
+    expect([schedules[0]!.last!.outcome, schedules[0]!.last!.reason]).toEqual(['done', reason]);
+    expect(summary.includes('may be incomplete')).toBe(reason !== undefined);
+    expect(summary).not.toContain('did not succeed');
+  },
+);

@@ -5,8 +5,8 @@ import type { Guarantee } from './schedule-steps.ts';
 const SAVED_AFTER_LEASES = 2;
 
 /**
- * What a node knows of a schedule's earlier leaders. If it then finds no record, either the schedule
- * was removed, or its first leader was lost before its first save. The voters cannot say which.
+ * What a node knows of a schedule's earlier leaders. If it then finds no record, the schedule was
+ * removed, the voters have lost all disks, or its first leader was lost before its first save.
  */
 export class EarlierTenures {
   readonly #host: Pick<ScheduleHost, 'elapsedMs' | 'leaseMs'>;
@@ -40,7 +40,7 @@ export class EarlierTenures {
     this.#expectsRecord ||= isStored;
   }
 
-  /** Whether a missing record counts as removed. At-most-once takes no chance of a second run. */
+  /** Whether a missing record may mean a removal. At-most-once takes no chance of a second run. */
   suggestRemoval(guarantee: Guarantee): boolean {
     if (guarantee === 'at-most-once') return this.#wasLed;
     return this.#expectsRecord || (this.#wasAway && (this.#wasLedLong || this.#hasLedLong));
