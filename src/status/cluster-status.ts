@@ -184,7 +184,7 @@ export interface BrokenJob {
 
 export interface JobCounts {
   readonly overdue: number;
-  /** Schedules whose last run did not succeed. */
+  /** Schedules whose last run did not succeed, or may be incomplete. */
   readonly failed: number;
   readonly paused: number;
   /** Schedules to which the members give different expressions or zones. */

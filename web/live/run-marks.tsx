@@ -15,13 +15,19 @@ const MARKS = 12;
 
 export const OUTCOME_TONES = {
   done: 'good',
-  'cut short': 'warn',
+  'may be incomplete': 'warn',
   running: 'plain',
   failed: 'bad',
   interrupted: 'warn',
   skipped: 'warn',
 } as const;
-const ICONS = { done: Check, 'cut short': Zap, failed: X, interrupted: Zap, skipped: Minus };
+const ICONS = {
+  done: Check,
+  'may be incomplete': Zap,
+  failed: X,
+  interrupted: Zap,
+  skipped: Minus,
+};
 
 const keyOf = ({ at, due, attempt, outcome }: Run): string => [at, due, attempt, outcome].join();
 const textOf = (run: Run): string => `${dateText(msOf(run))} on ${run.node}: ${run.text}`;

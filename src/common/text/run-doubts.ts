@@ -25,5 +25,8 @@ export const isSuccess = ({ outcome, reason }: Ended<string>): boolean =>
   outcome === 'done' && !reason;
 
 /** The outcome for a table or a badge. */
-export const outcomeWord = <O extends string>({ outcome, reason }: Ended<O>): O | 'cut short' =>
-  outcome === 'done' && reason ? 'cut short' : outcome;
+export const outcomeWord = <O extends string>({
+  outcome,
+  reason,
+}: Ended<O>): O | 'may be incomplete' =>
+  outcome === 'done' && reason ? 'may be incomplete' : outcome;
