@@ -22,6 +22,12 @@ const programOf = (worker) => `
   if (cluster.isPrimary) {
     const worker = cluster.fork().on('message', () => worker.disconnect());
     worker.on('exit', (code) => console.log('exit', code));
+    worker.on('message', async ({ seed }) => {
+      if (seed === undefined) return;
+      const standby = await createNode({ ...options, name: 'b', seeds: [seed] });
+      void standby.lead('job', () => {});
+      worker.on('exit', () => standby.close());
+    });
   } else {
     setTimeout(() => process.exit(9), 80_000).unref();
     ${worker};
@@ -37,6 +43,14 @@ it.concurrent.for([
     `${START}; process.on('disconnect', () => {});
     node.on('warning', ({ code }) => code === 'worker-disconnected' && (console.log(code), node.close()))`,
     'worker-disconnected\n',
+  ],
+  [
+    'hands its jobs over if its listener leaves the node open',
+    `${START}; process.on('disconnect', () => {});
+    await new Promise((leads) => node.lead('job', leads));
+    node.on('lost', ({ reason }) => (console.log(reason), node.close()));
+    process.send({ seed: node.self.address })`,
+    'handover\n',
   ],
   ['drains in a later listener', `${START}; process.on('disconnect', drain)`, 'saved\n'],
   ['drains in an earlier one', `process.once('disconnect', drain); ${START}`, 'saved\n'],
