@@ -77,3 +77,13 @@ it('a node that receives nothing warns once each time it is isolated', async () 
     expect(nodes[2]!.state).toBe('joined');
   }
 });
+
+it('a node that has dropped its remembered peers says so, and how to return', async () => {
+  const world = new TestMachines();
+  const names = { given: ['typo:7946'], unresolved: () => [], dropped: () => '10.0.0.7:7946' };
+  const { node } = world.start('a', {}, undefined, ['10.0.0.9:7946'], names);
+  const hints: unknown[] = [];
+  node.on('warning', ({ details }) => hints.push(details['hint']));
+  await world.run(10_000);
+  expect(hints).toEqual([expect.stringMatching(/^the seeds have changed.*such as 10.0.0.7:7946/)]);
+});

@@ -13,6 +13,11 @@ const UNREACHED_BY_IPV6 = `${UNREACHED}. If a node there also has IPv4, give it 
 const NOBODY_HERE =
   'either no other node of this cluster runs there, or multicast does not reach it; in the second case, name it as a seed';
 
+const changedSeedsText = (dropped: string | undefined): string =>
+  dropped === undefined
+    ? ''
+    : `the seeds have changed and lead to no member that this node remembers, so it does not ask those members. To return to their cluster, restart with the former seeds or add a seed such as ${dropped}. Otherwise, `;
+
 /**
  * Warns if this node should take part in elections, but nobody has told it of any voters.
  *
@@ -46,6 +51,8 @@ export interface SeedNames {
   readonly areRemembered?: boolean;
   /** Returns the names that could not be looked up. */
   unresolved(): readonly string[];
+  /** Returns the address of a remembered member that is not asked, because the seeds have changed. */
+  dropped?(): string | undefined;
 }
 
 /**
@@ -80,7 +87,8 @@ export function warnOfSilence(driver: NodeDriver, names: SeedNames, cacheMs: () 
           unknown.length > 0
             ? `these names cannot be looked up: ${unknown.join(', ')}`
             : (whyUnsent ?? (seeds.join() === LOCAL_NETWORK ? NOBODY_HERE : unreached));
-        events.warn('silent-seeds', { seeds: seeds.join(', '), hint });
+        const cause = changedSeedsText(names.dropped?.());
+        events.warn('silent-seeds', { seeds: seeds.join(', '), hint: cause + hint });
       } else if (grown('received') === 0 && driver.received === received && whyUnsent === null) {
         events.warn('nothing-received', {
           hint: 'this node sends datagrams but receives none: all others have stopped, or a firewall drops incoming UDP datagrams',

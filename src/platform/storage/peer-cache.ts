@@ -89,6 +89,11 @@ export class PeerCache {
     return areForeign ? [] : this.#kept;
   }
 
+  /** A remembered address that the last `read` has left out, because the seeds have changed. */
+  get dropped(): Address | undefined {
+    return this.#areForeign ? this.#kept[0] : undefined;
+  }
+
   /** Keeps the file up to date. Former members stay in it until their place is needed. */
   follow(node: Followed): void {
     this.#node = node;
