@@ -10,6 +10,8 @@ export interface Question {
   readonly node?: string | undefined;
   readonly isTroubleOnly?: boolean;
   readonly isFolded?: boolean;
+  /** Folds only an answer that the limit would cut. */
+  readonly foldsOnlyToFit?: boolean;
   readonly limit: number;
   /** The limit drops routine before trouble. Otherwise it drops the oldest entries. */
   readonly prefersTrouble?: boolean;

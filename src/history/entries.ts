@@ -12,11 +12,14 @@ export interface HistoryOptions {
   readonly node?: string;
   /** Only what went wrong. */
   readonly trouble?: boolean;
-  /** Does not fold a long answer. */
+  /**
+   * `true` never folds, and `false` folds an answer of more than 20 entries. By default, an answer is
+   * folded only if it has no `limit` and more than 100 entries.
+   */
   readonly all?: boolean;
   /**
-   * Maximum entries, up to 2,000. Default: 100. Routine is dropped before trouble, but `all`, or
-   * `name` together with `limit`, keeps the newest.
+   * Maximum entries, up to 2,000. Default: 100. A limit that you set keeps the newest entries. The
+   * default, and `all: false` without a `name`, drop routine before trouble.
    */
   readonly limit?: number;
   readonly signal?: AbortSignal;

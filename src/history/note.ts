@@ -1,4 +1,4 @@
-import { isShortText } from '../common/text/short-text.ts';
+import { isShortText, maskedAgain } from '../common/text/short-text.ts';
 import { MessageTable, type ValuesOf, field } from '../common/wire/message-table.ts';
 import { Malformed } from '../common/wire/read-fields.ts';
 import { stringBytes } from '../common/wire/wire-size.ts';
@@ -20,6 +20,10 @@ const text: wire.WireType<string> = {
   },
   bytesOf: stringBytes,
 };
+const maskedText: wire.WireType<string> = {
+  ...text,
+  read: (...args) => maskedAgain(text.read(...args)),
+};
 
 /** Datagrams and the history file both have this form, so fields may only be appended. */
 export const NOTE = new MessageTable('One thing that a node did or saw.', {
@@ -31,7 +35,10 @@ export const NOTE = new MessageTable('One thing that a node did or saw.', {
   name: field(word, 'the election, schedule or distribution'),
   term: field(number, 'for a member its incarnation'),
   reason: field(word, 'as in its entry'),
-  detail: field(wire.optional(text, ''), 'an error or another text, of at most 200 characters'),
+  detail: field(
+    wire.optional(maskedText, ''),
+    'an error or another text, of at most 200 characters',
+  ),
   spanMs: field(wire.optional(wire.orNull(whole), null), 'how long it lasted, or nobody led'),
   previous: field(word, 'the former leader'),
   previousTerm: field(number, 'its term'),

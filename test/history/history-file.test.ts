@@ -77,3 +77,11 @@ it('says that the disk is full, and keeps what it had', async () => {
   expect(logger.warn.mock.calls.map(([{ error }]) => error)).toEqual(['Error: ENOSPC: injected']);
   expect(await live(disk)).toEqual([first]);
 });
+
+it('masks what 0.6 has stored, and keeps the text within its limit', async () => {
+  const lineOf = (id, text) => `[5,"run","a",true,${id},"job-${id}",3,"","${text}"]\n`;
+  const h = lineOf(1, 'GET /?token=MADEUP failed') + lineOf(2, 'token=1 '.repeat(25));
+  const [short, long] = (await live(new MemoryDisk({ h }))).map(({ detail }) => detail);
+  expect(short).toBe('GET /?token=*** failed');
+  expect(long).toHaveLength(200);
+});

@@ -59,7 +59,7 @@ it(
       }
     };
     const expectEachFailure = async (count: number): Promise<string[]> => {
-      const asked = { since: '12h', limit: 1_000 };
+      const asked = { since: '12h', limit: 1_000, all: false };
       const history = await cluster.until(cluster.nodes[0]!.history(asked));
       const lines = historyLines(history, asked);
       expect([thrown.size, history.isCut]).toEqual([count, false]);

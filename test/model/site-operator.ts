@@ -108,7 +108,9 @@ class Operator {
     const site = this.#site;
     this.#expectNone(site.repeatedRuns, 'finished runs were repeated');
     const { cluster, errors } = site;
-    const { entries } = await cluster.until(cluster.nodes[0]!.history({ limit: 1_000 }));
+    const { entries } = await cluster.until(
+      cluster.nodes[0]!.history({ limit: 1_000, all: false }),
+    );
     const told = entries.map(({ name, item, error }) => `${item ?? name}: ${error}`);
     const thrown = [...errors].map(([job, error]) => `${job}: ${error}`);
     this.#expectNone(without(thrown, told), 'the history omits');

@@ -300,13 +300,13 @@ it('folds an outage, and filters by time, node and trouble', async () => {
   });
   await cluster.fastForward('90min');
   const trouble = [{ name: 'backup' }, { name: 'upload', count: 90 }];
-  expect(await ask({ trouble: true })).toMatchObject({
+  expect(await ask({ trouble: true, all: false })).toMatchObject({
     entries: trouble,
     isCut: false,
     isFolded: true,
   });
-  expect(await ask({ limit: 2 })).toMatchObject({ entries: trouble, isCut: true });
-  expect(await of('run', { name: 'upload' })).toMatchObject([{ count: 90 }]);
+  expect(await ask({ limit: 2, all: false })).toMatchObject({ entries: trouble, isCut: true });
+  expect(await of('run', { name: 'upload', all: false })).toMatchObject([{ count: 90 }]);
   expect(await ask({ all: true, limit: 50 })).toMatchObject({
     entries: { length: 50 },
     isCut: true,
@@ -317,7 +317,7 @@ it('folds an outage, and filters by time, node and trouble', async () => {
     new Set(['b', true]),
   );
   const until = new Date('2026-03-02T03:20:30Z');
-  expect(await of('run', { until, trouble: true })).toMatchObject([{}, { count: 81 }]);
+  expect(await of('run', { until, trouble: true, all: false })).toMatchObject([{}, { count: 81 }]);
   // No single note of that minute is left, only later ones of the same rows.
   const early = await of('run', { since: '2026-03-02T02:07Z', until: '2026-03-02T02:08Z' });
   expect(new Set(early.map(({ name }) => name))).toEqual(new Set(['upload', 'tick']));
@@ -340,7 +340,7 @@ it('names an item that fails, without its password and within a datagram', async
   const { of } = await running((node) => void node.distribute('cameras', items, fail));
   const failures = (await of('warning', { name: 'cameras' })).filter(({ error }) => error);
   expect([...new Set(failures.map(({ item }) => String(item)))].sort()).toEqual([
-    'rtsp://me:***@gate',
-    expect.stringMatching(/^倉{25}…倉{23}7$/),
+    expect.stringMatching(/^rtsp:\/\/me:\*{3}@gate #\w+$/),
+    expect.stringMatching(/^倉{22}…倉{23}7 #\w+$/),
   ]);
 });

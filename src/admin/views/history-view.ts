@@ -32,7 +32,7 @@ export function historyView(node: ClusterNode, query: URLSearchParams): Promise<
     ...(since !== undefined && { since: withPlus(since) }),
     ...(until !== undefined && { until: withPlus(until) }),
     trouble: flagOf('trouble', trouble),
-    all: flagOf('all', all),
+    ...(all !== undefined && { all: flagOf('all', all) }),
     ...(limit !== undefined && { limit }),
   };
   return share(node, String(query), () => node.history(options).then(jsonOf));

@@ -43,6 +43,12 @@ export function shortText(text: string): string {
   return copyOf(cutEnd(cleaned(line), SHORT_TEXT_MAX));
 }
 
+/** Masks a short text from a file or another member. Release 0.6 masked less. */
+export function maskedAgain(text: string): string {
+  const masked = text && withoutSecrets(text);
+  return masked === text ? text : copyOf(cutEnd(masked, SHORT_TEXT_MAX));
+}
+
 /** All lines of a message as one. Of a huge message, only the two ends are read. */
 function lineOf(message: string): string {
   const read = (part: string): string => cleaned(part.replace(NOT_SHOWN, ''));
