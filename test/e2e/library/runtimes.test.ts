@@ -5,15 +5,10 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { READ_ONLY, maySync } from '../../support/permissions.ts';
 import { WAIT_MS } from '../../support/wait.ts';
 
 const SERVICE = fileURLToPath(new URL('../fixtures/restricted.mjs', import.meta.url));
-const isKnown = (flag: string) => process.allowedNodeEnvironmentFlags.has(flag);
-const READ_ONLY = [
-  isKnown('--permission') ? '--permission' : '--experimental-permission',
-  '--allow-fs-read=*',
-  ...['--allow-net'].filter(isKnown),
-];
 
 let stateDir: string;
 beforeEach(() => void (stateDir = realpathSync(mkdtempSync(join(tmpdir(), 'runtime-')))));
@@ -27,9 +22,11 @@ async function run(flags: string[], options: object, quirk = '') {
 describe("under Node's permission model, a voter with a state directory", () => {
   const writable = () => [...READ_ONLY, `--allow-fs-write=${stateDir}`];
 
-  // Node.js 24 forbids fsync.
-  it.skipIf(process.versions.node.startsWith('24.'))('leads if it may write there', async () => {
-    expect(await run(writable(), { stateDir })).toBe('runs\n');
+  it('leads if it may write there, unless this Node.js forbids fsync', async () => {
+    const expected = maySync(writable(), join(stateDir, 'probe'))
+      ? /^runs\n$/
+      : /^ERR_STATE: .*fsync/;
+    expect(await run(writable(), { stateDir })).toMatch(expected);
   });
 
   it('does not start if it may not, and names the flag', async () => {

@@ -67,7 +67,7 @@ describe.concurrent('a service with maxBlockMs', () => {
   });
 
   it('is refused, with the cause, where no thread can start', async () => {
-    const { stdout } = await run(['--experimental-permission', '--allow-fs-read=*', SERVICE]);
+    const { stdout } = await run([...READ_ONLY, SERVICE]);
     expect(stdout).toMatch(
       /^ERR_OPTIONS: Bad option: maxBlockMs cannot be used here, because .*start: \w/,
     );

@@ -6,6 +6,7 @@ import { fileURLToPath } from 'node:url';
 import * as esbuild from 'esbuild';
 import * as rolldown from 'rolldown';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { READ_ONLY } from '../../support/permissions.ts';
 import { WAIT_MS } from '../../support/wait.ts';
 
 const SERVICE = fileURLToPath(new URL('../fixtures/blocked.mjs', import.meta.url));
@@ -65,7 +66,7 @@ describe.concurrent('a service in a bundle', () => {
 
 it('a node that cannot start the thread of `onOverrun` refuses to start and says why', async () => {
   // Without `--allow-worker`, the thread cannot start.
-  const { stdout } = await run('--experimental-permission', '--allow-fs-read=*', SERVICE);
+  const { stdout } = await run(...READ_ONLY, SERVICE);
   expect(stdout).toMatch(
     /^ERR_OPTIONS: Bad option: onOverrun cannot be "exit" here, because its thread does not start: /,
   );

@@ -1,5 +1,5 @@
 import { readFile as readWithCallback } from 'node:fs';
-import { readFile } from 'node:fs/promises';
+import { readFile, stat } from 'node:fs/promises';
 import { setTimeout as realSleep } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
 import { type SimulatedLeadership, fencedStore, plainStore, simulate } from '../../../sim/index.ts';
@@ -137,7 +137,13 @@ describe('a job that was not exercised is not safe', () => {
       }),
       'real timer',
     ],
-    ['a file', afterWrite(() => readFile(import.meta.filename)), 'real I/O'],
+    ['a request to the disk', afterWrite(() => stat(import.meta.filename)), 'real I/O'],
+    // Node.js 26 reads a whole file with a callback request, as loggers write, so only the hang shows.
+    [
+      'a file',
+      afterWrite(() => readFile(import.meta.filename)),
+      /real I\/O|outside the simulation/,
+    ],
     [
       'a callback',
       afterWrite(() => new Promise((end) => readWithCallback(import.meta.filename, end))),
