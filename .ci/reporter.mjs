@@ -1,6 +1,7 @@
 // A reporter for vitest that records each file for the summary. It fails a test that was skipped
 // without leave or passed only on a second try, since either could hide a broken guarantee.
 import { appendFileSync } from 'node:fs';
+import { PREFIX } from './released/copies.mjs';
 
 /** The only tests that CI may skip, as `PROJECT FILE > NAME`. */
 const MAY_SKIP = [
@@ -10,15 +11,14 @@ const MAY_SKIP = [
   // These two cannot happen across a thread. `npm test` runs them.
   /^unit-thread \S+ > the timer is set again after an exception inside the node$/,
   /^unit-thread \S+ > .*the election is won at the moment when the signal aborts$/,
-  // The permission model of Node.js 24 forbids fsync.
-  ...(process.version.startsWith('v24.') ? [/runtimes\.test\.ts > .* may write there$/] : []),
 ];
 
 /** @returns Why a test fails although vitest does not say so, or null. */
 function objectionTo(test, name) {
   const { state, note } = test.result();
   if (state === 'passed') return test.diagnostic().retryCount > 0 ? 'needed a second try' : null;
-  if (state === 'failed' || MAY_SKIP.some((allowed) => allowed.test(name))) return null;
+  if (state === 'failed' || MAY_SKIP.some((allowed) => allowed.test(name.replace(PREFIX, ''))))
+    return null;
   return note === undefined ? 'was skipped' : `was skipped: ${note}`;
 }
 

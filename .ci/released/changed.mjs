@@ -1,0 +1,44 @@
+// Reads the list of released tests that may fail, and holds a run against it.
+export const LIST = 'test/compat/changed.txt';
+
+/**
+ * @param {string} text The list.
+ * @param {string} changelog Each entry for a corrected result must quote its newest section.
+ * @returns {{ commit: string, names: string[] }} Each name is a file, or `FILE > TEST`.
+ */
+export function readList(text, changelog) {
+  const [first = '', ...entries] = text
+    .replace(/^#.*/gm, '')
+    .trim()
+    .split(/\n+(?=\S)/);
+  const [, commit] = /^since ([\da-f]{40})$/.exec(first) ?? [];
+  if (commit === undefined) throw new Error(`${LIST} must begin with "since COMMIT"`);
+  const [, news = ''] = changelog.split(/^## /m);
+  const names = entries.map((entry) => {
+    const [, name, kind, why] = /^(.+)\n +(internal|added|corrected): (\S.*)$/.exec(entry) ?? [];
+    if (name === undefined)
+      throw new Error(`${LIST}: give internal, added or corrected, and a reason, for ${entry}`);
+    if (kind === 'corrected' && !news.includes(why))
+      throw new Error(`${LIST}: the newest section of the changelog does not say "${why}"`);
+    return name;
+  });
+  return { commit, names };
+}
+
+/**
+ * @param {string[]} names The entries of the list.
+ * @param {string[]} failures In the same form.
+ * @param {string[]} postponed Files that this run has left out, whole or in part.
+ * @returns {string[]} What is wrong.
+ */
+export function judge(names, failures, postponed) {
+  const covers = (whole, part) => part === whole || part.startsWith(`${whole} > `);
+  const broken = failures.filter((failure) => !names.some((name) => covers(name, failure)));
+  const stale = names
+    .filter((name) => !failures.some((failure) => covers(name, failure)))
+    .filter((name) => !postponed.some((file) => covers(file, name)));
+  return [
+    ...broken.map((name) => `fails as it was released: ${name}`),
+    ...stale.map((name) => `does not fail, so remove it from ${LIST}: ${name}`),
+  ];
+}

@@ -1,0 +1,42 @@
+// Finds the behaviour tests that were edited since a release, and gives their released text.
+import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { basename, dirname, join, relative } from 'node:path';
+
+export const PREFIX = 'as-released.';
+
+const BEHAVIOUR =
+  /^test\/(api\.|(admin|deploy|e2e|fencing|guest|history|jobs|leadership|maintenance|sim\/app|status|testing)\/)/;
+const IMPORT = /^import\s[^;]*;$/gm;
+
+/** Whether `now` has all lines of `released` in their order, so that it still makes each assertion. */
+export function hasOnlyGrown(released, now) {
+  const linesOf = (text) => text.replace(IMPORT, '').split('\n').filter(Boolean);
+  const lines = linesOf(now);
+  let next = 0;
+  return linesOf(released).every((line) => (next = lines.indexOf(line, next) + 1) > 0);
+}
+
+/**
+ * @param {string} commit The release.
+ * @returns {{ file: string, copy: string, text: string }[]} `copy` lies beside the present `file`.
+ */
+export function editedTests(commit) {
+  const git = (...args) => execFileSync('git', args, { encoding: 'utf8', maxBuffer: 2 ** 28 });
+  const changes = git('diff', '-M', '--name-status', '--diff-filter=MRD', commit, '--')
+    .split('\n')
+    .filter(Boolean)
+    .map((line) => line.split('\t'));
+  const moves = new Map(changes.map(([, old, file = old]) => [old, file]));
+  return changes.flatMap(([status, old, file = old]) => {
+    if (!old.endsWith('.test.ts') || !BEHAVIOUR.test(old)) return [];
+    const released = git('show', `${commit}:${old}`);
+    if (status !== 'D' && hasOnlyGrown(released, readFileSync(file, 'utf8'))) return [];
+    const text = released.replace(/'(\.\.?\/[^']+\.(?:tsx?|mjs))'/g, (same, path) => {
+      const target = join(dirname(old), path);
+      const now = moves.get(target) ?? target;
+      return now === target && file === old ? same : `'./${relative(dirname(file), now)}'`;
+    });
+    return [{ file, copy: join(dirname(file), PREFIX + basename(file)), text }];
+  });
+}

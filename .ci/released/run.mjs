@@ -1,0 +1,62 @@
+// node .ci/released/run.mjs [--release]
+// Runs the released version of each behaviour test that was edited since. Without `--release`, it
+// runs only those in virtual time.
+import { spawnSync } from 'node:child_process';
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname, resolve } from 'node:path';
+import { LIST, judge, readList } from './changed.mjs';
+import { PREFIX, editedTests } from './copies.mjs';
+
+const isRelease = process.argv.includes('--release');
+const read = (file) => readFileSync(file, 'utf8');
+
+/** Writes a file that is removed at the exit. */
+function writeScratch(file, text) {
+  process.on('exit', () => rmSync(file, { force: true }));
+  mkdirSync(dirname(file), { recursive: true });
+  writeFileSync(file, text);
+}
+
+/** Runs the copies. @returns The reporter's record of each, and what vitest has printed. */
+function run(tests) {
+  if (tests.length === 0) return { records: [], output: '', status: 0 };
+  const record = resolve('build/released-tests.jsonl');
+  writeScratch(record, '');
+  for (const { copy, text } of tests) writeScratch(copy, text);
+  const args = ['vitest', 'run', ...tests.map(({ copy }) => copy), '--project=!unit-thread'];
+  args.push('--reporter=default', '--reporter=./.ci/reporter.mjs');
+  if (!isRelease) args.push('--tags-filter=!release');
+  const env = { ...process.env, TEST_RECORD: record, LEFT_FOR_RELEASE: String(!isRelease) };
+  const { stdout, stderr, status } = spawnSync('npx', args, {
+    env,
+    encoding: 'utf8',
+    maxBuffer: 2 ** 28,
+  });
+  const lines = read(record).split('\n').filter(Boolean);
+  return { records: lines.map((line) => JSON.parse(line)), output: stdout + stderr, status };
+}
+
+process.setMaxListeners(0);
+for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(1));
+const { commit, names } = readList(read(LIST), read('CHANGELOG.md'));
+if (spawnSync('git', ['cat-file', '-e', commit]).status !== 0)
+  throw new Error(`this check needs the commit ${commit}; use a clone with its whole history`);
+
+const edited = editedTests(commit);
+const chosen = edited.filter(({ file }) => isRelease || !file.startsWith('test/e2e/'));
+const { records, output, status } = run(chosen);
+const nameOf = (ofCopy) => ofCopy.replace(/^\S+ /, '').replace(PREFIX, '');
+const failures = records.flatMap((record) => record.failures.map(nameOf));
+const problems = judge(names, failures, [
+  ...edited.filter((test) => !chosen.includes(test)).map(({ file }) => file),
+  ...records.filter(({ left }) => left > 0).map(({ file }) => nameOf(file)),
+]);
+if (records.length < chosen.length || (status !== 0 && failures.length === 0))
+  problems.push('vitest has failed outside the tests');
+
+const passed = records.reduce((sum, record) => sum + record.passed, 0);
+if (problems.length > 0) console.log([output, ...problems].join('\n'));
+console.log(
+  `${chosen.length} edited files as released: ${passed} tests hold, ${failures.length} differ`,
+);
+process.exitCode = problems.length > 0 ? 1 : 0;

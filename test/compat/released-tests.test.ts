@@ -1,0 +1,32 @@
+import { expect, it } from 'vitest';
+import { judge, readList } from '../../.ci/released/changed.mjs';
+import { hasOnlyGrown } from '../../.ci/released/copies.mjs';
+
+const SINCE = `# a comment\nsince ${'a'.repeat(40)}\n\n`;
+const CHANGELOG = '# Changelog\n## 2\n- Sums were wrong.\n## 1\n- Dates were wrong.';
+
+it('a test counts as edited if it has lost a line that is no import', () => {
+  const released = "import {\n  a,\n} from './a.ts';\n\nfirst();\nsecond();\n";
+  expect(hasOnlyGrown(released, "import { a } from './b.ts';\nfirst();\nmore();\nsecond();")).toBe(
+    true,
+  );
+  for (const now of ['first();', 'first();\nsecond(1);', 'second();\nfirst();'])
+    expect(hasOnlyGrown(released, now)).toBe(false);
+});
+
+it('each entry needs one of the three reasons, and a correction quotes the changelog', () => {
+  const read = (text) => readList(SINCE + text, CHANGELOG).names;
+  expect(read('')).toEqual([]);
+  expect(read('a > b\n  corrected: Sums were wrong\nc\n  added: a field')).toEqual(['a > b', 'c']);
+  for (const entry of ['a', 'a\n  break: it had to be', 'a\n  added: '])
+    expect(() => read(entry)).toThrow('give internal, added or corrected');
+  expect(() => read('a\n  corrected: Dates were wrong')).toThrow('does not say');
+});
+
+it('a failure without an entry fails the run, and so does an entry without a failure', () => {
+  expect(judge(['a', 'b > x', 'c > y'], ['a > x', 'b > x'], ['c'])).toEqual([]);
+  expect(judge(['b > x'], ['b > xy'], [])).toEqual([
+    'fails as it was released: b > xy',
+    expect.stringMatching(/^does not fail.*b > x$/),
+  ]);
+});
