@@ -49,6 +49,14 @@ describe('a call of withLock inside the same lock', () => {
     await expect(cluster.until(outer, 30_000)).rejects.toBe('enough');
   });
 
+  it('is called nested if it is awaited for a minute', async () => {
+    const cluster = await startCluster();
+    const a = cluster.node('a');
+    void a.withLock('ledger', () => a.withLock('ledger', () => {}, { waitMs: 600_000 }));
+    await cluster.run(62_000);
+    expect(cluster.warned('lock-nested')).toMatchObject([{ election: 'ledger' }]);
+  });
+
   it('keeps its own waitMs', async () => {
     const cluster = await startCluster();
     const a = cluster.node('a');
@@ -64,10 +72,10 @@ describe('a call of withLock inside the same lock', () => {
     const a = cluster.node('a');
     void a.withLock('ledger', () => body(a));
     await cluster.run(62_000);
-    expect(cluster.warned('lock-nested')).toMatchObject([{ election: 'ledger' }]);
+    expect(cluster.warned('lock-wait')).toMatchObject([{ election: 'ledger' }]);
     await cluster.run(310_000);
     const { warnings } = await cluster.until(a.status(), 5_000);
-    expect(warnings.map(({ code }) => code)).toContain('lock-nested');
+    expect(warnings.map(({ code }) => code)).toContain('lock-wait');
   });
 });
 
