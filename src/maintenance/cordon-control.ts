@@ -72,13 +72,16 @@ export async function runCordon(
   calls.count += 1;
   try {
     const options = hasReason ? { reason: words.join(' ') } : {};
-    const [early] = await Promise.all([cordoning.cordon(options, 0), begun]);
+    const [early] = await Promise.all([cordoning.cordon(options, false), begun]);
     const status = await node.status({ limit: 0 });
     const leadingBeside = leadingBesideOf(status);
-    const obstacle =
-      neighbourObstacle(status, leadingBeside) ??
-      outageOf(status) ??
-      (await guard.obstacle(early.kept, isStrict));
+    const ofMachines = neighbourObstacle(status, leadingBeside) ?? outageOf(status);
+    let obstacle = ofMachines ?? (await guard.obstacle(early.kept, isStrict));
+    // A refusal that no other standby can cure is given at once: another machine may wait for it.
+    const isCurable = guard.failing.length + cordoning.rescued.size > 0;
+    if (!calls.isOnTrial || obstacle === null || isCurable) await cordoning.afterTrial();
+    if (ofMachines === null && cordoning.rescued.size > 0 && !port.closing.signal.aborted)
+      obstacle = await guard.obstacleAfterRescue((await cordoning.look(asked)).kept, isStrict);
     const isMoved = obstacle === null && early.kept.length === 0;
     const late = isMoved || port.closing.signal.aborted ? early : await cordoning.look(asked);
     // A job that crashes again and again may be up at any one look.
@@ -123,7 +126,7 @@ function membersHere({ node, members }: ClusterStatus): readonly MemberStatus[] 
   return members.filter((member) => member.machine === machine && isRunning(member));
 }
 
-/** An incomplete report may hide what a node leads. What a sibling has kept is in `kept`. */
+/** The other nodes on this machine that lead, or may. What a sibling has kept is in `kept`. */
 const leadingBesideOf = (status: ClusterStatus): readonly string[] =>
   membersHere(status)
     .filter(
@@ -133,7 +136,7 @@ const leadingBesideOf = (status: ClusterStatus): readonly string[] =>
     .filter(({ name, cordon }) => cordon === null || !areSiblings(name, status.node))
     .map(({ name }) => name);
 
-/** A voter needs a cordon of its own even if it leads nothing: the other machines count on it. */
+/** The refusal for other nodes on this machine. An idle voter counts too: others rely on it. */
 function neighbourObstacle(status: ClusterStatus, leading: readonly string[]): string | null {
   const voting = membersHere(status).filter(({ isVoter, cordon }) => isVoter && cordon === null);
   const names = [...new Set([...leading, ...voting.map(({ name }) => name)])];

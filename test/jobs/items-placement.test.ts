@@ -34,11 +34,11 @@ async function distributed(
 const fail = () => Promise.reject(new Error('no database'));
 
 describe('items', () => {
-  it('leave a node after three failures, and other nodes are told', async () => {
+  it('leave a node after three failures, and then count as working', async () => {
     const { cluster, shares, status } = await distributed((_, __, node) => node === 'a' && fail());
     await cluster.runUntil(40);
     await cluster.find(() => (shares()[0] === 0 ? true : null), 5_000);
-    expect(await status()).toMatchObject({ failingItems: [{ distribution: 'work', node: 'a' }] });
+    expect(await status()).toMatchObject({ failingItems: [] });
     expect(shares().toSorted((a, b) => a - b)).toEqual([0, 4, 5]);
   });
 

@@ -63,3 +63,54 @@ describe.each(['w', 'w~2'])('a cordon of w with a deadline, while %s leads', (le
     expect(await cluster.until(call, 100)).toEqual(outcome);
   });
 });
+
+describe.each([
+  ['a worker', (node, run) => node.lead('mail', run)],
+  ['a worker that resigns', (node, run) => node.lead('mail', run, { onError: 'resign' })],
+  [
+    'an item',
+    (node, run) => node.distribute('mail', ['x'], (_, lease) => run(lease), { onError: 'retry' }),
+  ],
+])('%s beside broken standbys', (_, start) => {
+  /** It works on `a`, and throws on the first `count` other nodes that it reaches. */
+  async function site(count) {
+    const cluster = await startCluster();
+    const state = { on: null, starts: 0, broken: new Set() };
+    const app = (name) =>
+      void start(cluster.node(name), async (lease) => {
+        state.starts += 1;
+        if (name !== 'a' && !state.broken.has(name) && (count -= 1) >= 0) state.broken.add(name);
+        if (state.broken.has(name)) return fail();
+        state.on = name;
+        await work(lease);
+        state.on = null;
+      });
+    for (const name of 'abc') {
+      app(name);
+      await cluster.run(1_000);
+    }
+    return { cluster, state, app };
+  }
+
+  it.each(['cordon', 'cordon-strict'])('goes on to the healthy one with %s', async (line) => {
+    const { cluster, state } = await site(1);
+    expect(await command(cluster, 'a', line)).toMatchObject({ kept: [], maySwitchOff: true });
+    expect(['b', 'c']).toContain(state.on);
+  });
+
+  it('comes back if there is none, and stays until one is restarted', async () => {
+    const { cluster, state, app } = await site(2);
+    expect((await cluster.until(cluster.node('a').cordon(), 30_000)).kept).toHaveLength(1);
+    const { starts } = state;
+    await cluster.run(15_000);
+    expect(state).toMatchObject({ on: 'a', starts });
+    state.broken.clear();
+    for (const name of 'bc') {
+      await cluster.until(cluster.node(name).close(), 5_000);
+      await cluster.restart(name);
+      app(name);
+      await cluster.run(5_000);
+    }
+    expect(['b', 'c']).toContain(state.on);
+  });
+});

@@ -42,8 +42,8 @@ export const jobListTables = {
     name: field(wire.optionalName, 'the job, for `name`'),
   }),
   rows: new MessageTable('Answers `read`.', page),
-  reclaim: new MessageTable('Asks for the jobs that a refused reboot has moved.', {
-    to: field(wire.name, 'the node that had them'),
+  reclaim: new MessageTable('Asks to hand over jobs that a cordon has moved.', {
+    to: field(wire.name, 'the node that had them, or another standby'),
     names: field(wire.listOf(wire.name, NAMES_AT_ONCE), 'their elections'),
   }),
   reclaimed: new MessageTable('Answers `reclaim`.', {}),

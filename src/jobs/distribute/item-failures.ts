@@ -4,11 +4,9 @@ import type { LeaderEvent } from '../../node/events/types.ts';
 import type { NodePort } from '../../node/port.ts';
 import { STEADY_MS } from './balancer.ts';
 
-/** By default, an item moves after this many failures in a row. From then on it is reported. */
+/** By default, an item moves after this many failures in a row. */
 export const FAILURES_MAX = 3;
-/** An item that has not failed again for this long is no longer reported. */
-const REPORTED_MS = 2 * LONGEST_DELAY_MS;
-/** After this time it is not expected to fail again. It may have gone round all nodes by then. */
+/** For how long an item is expected to fail again. It may have gone round all nodes by then. */
 const FORGET_MS = 5 * LONGEST_DELAY_MS;
 /** An item works when it has run for twice as long as it took to fail, and for this time more. */
 const MARGIN_MS = 500;
@@ -27,22 +25,23 @@ export interface Visit {
 }
 
 interface Failure {
-  readonly inARow: number;
   readonly atMs: number;
   /** For how long the job must run to count as working. */
   readonly proofMs: number;
   /** This node has resigned the item. */
   readonly isGivenUp: boolean;
-  /** Another node has led the item since the failure. */
+  /** When this node bids for it again. */
+  readonly bidsMs: number;
+  /** Another node has led the item since then. */
   wasLedElsewhere: boolean;
   /** The visit in which the job has begun again. */
   retry: Visit | null;
 }
 
 /**
- * The items of one distribution whose jobs have failed on this node lately. Tells a bad node from
- * a bad item: nodes hand over only items that work, so only the failure of an item that may have
- * been handed over counts against this node.
+ * The items of one distribution whose jobs have failed on this node lately, for placement.
+ * Tells a bad node from a bad item: nodes hand over only items that work, so only the failure of an
+ * item that may have been handed over counts against this node.
  */
 export class ItemFailures {
   readonly #port: NodePort;
@@ -68,14 +67,6 @@ export class ItemFailures {
     return [...this.#failures.keys()].filter((election) => this.isFailing(election));
   }
 
-  /** How many items keep failing. */
-  get lasting(): number {
-    const sinceMs = this.#nowMs - REPORTED_MS;
-    return [...this.#failures.values()].filter(
-      ({ inARow, atMs }) => inARow >= FAILURES_MAX && atMs >= sinceMs,
-    ).length;
-  }
-
   isFailing(election: string): boolean {
     const failure = this.#failures.get(election);
     if (failure === undefined) return false;
@@ -93,9 +84,10 @@ export class ItemFailures {
     return isGivenUp && retry?.kind !== 'probe';
   }
 
-  onLeader({ election, leader }: LeaderEvent): void {
+  onLeader({ election, leader, previous }: LeaderEvent): void {
     const failure = this.#failures.get(election);
-    if (failure !== undefined && leader !== null && leader !== this.#port.settings.name)
+    if (failure === undefined || this.#nowMs < failure.bidsMs) return;
+    if ([leader, previous].some((one) => one !== null && one !== this.#port.settings.name))
       failure.wasLedElsewhere = true;
   }
 
@@ -120,13 +112,13 @@ export class ItemFailures {
   }
 
   /** See `Retries.onFailures`. */
-  failed(election: string, visit: Visit, inARow: number, restMs: number): void {
+  failed(election: string, visit: Visit, restMs: number): void {
     const atMs = this.#nowMs;
     this.#failures.set(election, {
-      inARow,
       atMs,
       proofMs: Math.min(2 * (atMs - visit.beganMs) + MARGIN_MS, LONGEST_DELAY_MS),
       isGivenUp: restMs > 0,
+      bidsMs: atMs + restMs,
       wasLedElsewhere: false,
       retry: null,
     });
