@@ -37,6 +37,8 @@ export interface ClusterStatus {
   readonly failingItems: readonly FailingItems[];
   /** Each job that runs nowhere, and each worker and item that keeps failing, whatever `limit` is. */
   readonly brokenJobs: readonly BrokenJob[];
+  /** The errors with which several jobs fail, the most common first, whatever `limit` is. */
+  readonly sharedFailures: readonly SharedFailure[];
   /** Schedules that the voters remember and no node has, for `removeSchedule`. At most 1,000 names. */
   readonly leftoverSchedules: { readonly count: number; readonly names: readonly string[] };
   /**
@@ -141,11 +143,13 @@ export interface ClusterSchedule {
     readonly reason?: DoneReason;
     /** Present if `runSchedule` asked for the run. */
     readonly manual?: true;
-    /** Where it ran and what it threw, for the first ten schedules whose last run was not done. */
+    /** Where it ran and what it threw, if it was not done and the history has told in time. */
     readonly node?: string;
     readonly error?: string;
   } | null;
   readonly lastSuccess: number | null;
+  /** Present if no run has been done since one failed, unless the schedule is paused. */
+  readonly isFailing?: true;
   /** The due times of the runs that were asked for and have not begun. Missing without any. */
   readonly requested?: readonly number[];
   /** The next attempt of a run that has failed, and when it begins. */
@@ -165,7 +169,7 @@ export interface ClusterSchedule {
 export interface FailingItems {
   readonly distribution: string;
   readonly node: string;
-  /** How many items have failed there three times in a row, or more often. */
+  /** How many items have failed there three times in a row, and work on no other node. */
   readonly count: number;
 }
 
@@ -180,6 +184,17 @@ export interface BrokenJob {
   readonly node: string;
   /** What it last threw; null after a crash. */
   readonly error: string | null;
+}
+
+/** Jobs that fail with one error. */
+export interface SharedFailure {
+  /** Null for schedules whose errors are not known. Errors that differ only in numbers may count as one. */
+  readonly error: string | null;
+  readonly workers: readonly string[];
+  readonly schedules: readonly string[];
+  /** The items of each distribution. */
+  readonly distributions: readonly { readonly name: string; readonly items: readonly string[] }[];
+  readonly nodes: readonly string[];
 }
 
 export interface JobCounts {
@@ -200,4 +215,6 @@ export interface CurrentWarning {
   readonly advice: string | null;
   /** When the node last gave this warning. Null for a condition that was checked just now. */
   readonly at: number | null;
+  /** Present if an entry of `sharedFailures` covers this warning. */
+  readonly isShared?: true;
 }

@@ -1,6 +1,7 @@
 import type { ComponentChildren, JSX } from 'preact';
 import type { MemberState } from '../../src/common/member.ts';
 import type { ClusterStatus, MemberStatus } from '../../src/status/cluster-status.ts';
+import { foldedWarnings, hasFailingJobs } from '../../src/status/failure-text.ts';
 import { byName, dateText } from '../shell/text.ts';
 import { Badge, Banner, Card, type Tone, WithCode } from '../shell/widgets.tsx';
 import { RebootCard, WorkCard } from './answer-cards.tsx';
@@ -8,11 +9,13 @@ import { concernsOf } from './answers.ts';
 import { Table, useFirst } from './table.tsx';
 import { PlacesCard } from './work-tables.tsx';
 
-/** These messages have a user's text, whose backticks mark nothing. */
+/** The codes whose messages have a user's text, whose backticks mark nothing. */
 const QUOTE_ERRORS: readonly string[] = [
   'job-failed',
   'job-failing',
+  'jobs-failing',
   'item-failing',
+  'items-failing',
   'run-not-done',
   'items-failed',
 ];
@@ -54,7 +57,9 @@ function Verdict({ status }: Props): JSX.Element {
   // The verdict is about the voters. A green "OK" above a failing job would mislead.
   const isMixed = status.verdict === 'ok' && concernsOf(status).length > 0;
   const [tone, word] = isMixed
-    ? (['warn', 'The voters are fine, but some jobs need attention.'] as const)
+    ? hasFailingJobs(status)
+      ? (['bad', 'Jobs are failing.'] as const)
+      : (['warn', 'The voters are fine, but some jobs need attention.'] as const)
     : VERDICTS[status.verdict];
   const { summary } = status;
   return (
@@ -66,11 +71,13 @@ function Verdict({ status }: Props): JSX.Element {
 
 const sentence = (text: string): string => (/[.!?]$/.test(text) ? text : `${text}.`);
 
-/** The cards above have these facts. The warnings add only advice. */
+/** The codes whose facts the cards above have. These warnings add only advice. */
 const ANSWERED = /^(cordoned$|run-not-done$|more$|items?-|schedules?-)/;
 const WARNINGS_SHOWN = 4;
 
-function Warnings({ status: { warnings, node } }: Props): JSX.Element {
+function Warnings({ status }: Props): JSX.Element {
+  const { node } = status;
+  const warnings = foldedWarnings(status);
   const isRepeated = ({ code }: { readonly code: string }): boolean => ANSWERED.test(code);
   const fresh = warnings.filter((warning) => !isRepeated(warning));
   const all = [...fresh, ...warnings.filter(isRepeated)];
