@@ -63,11 +63,11 @@ tests:
       - alertname: BellwetherNoLeader
         eval_time: 7m
         exp_alerts:
-          - exp_labels: { severity: critical, job: bellwether, election: leader }
+          - exp_labels: { severity: critical, job: bellwether }
             exp_annotations:
-              summary: Nobody leads 'leader'
+              summary: Nobody leads any job, because the cluster has no quorum
               description: >-
-                The job of 'leader' has not run anywhere for a minute.
+                No job has run anywhere for a minute.
                 Run `bellwether status --http HOST:7947`, with any node as HOST: it says why.
               runbook: docs/guides/monitoring.md#bellwethernoleader
 
@@ -253,3 +253,44 @@ tests:
               description: >-
                 Only the leader's expression runs. A deploy has stopped half way, or two jobs have one name.
               runbook: docs/guides/monitoring.md#bellwetherschedulesdiffer
+
+  - name: a lost quorum pages once, however many jobs are overdue
+    interval: 1m
+    input_series:
+      - series: 'bellwether_ready{job="app", instance="a"}'
+        values: 1 0x9 1x5
+      - series: 'bellwether_is_leader{job="app", instance="a", node="a", election="mail"}'
+        values: 1 0x9 1x5
+      - series: 'bellwether_is_leader{job="app", instance="a", node="a", election="bills"}'
+        values: 1 0x9 1x5
+      - series: 'bellwether_schedule_next_due_timestamp_seconds{job="app", instance="a", election="bills"}'
+        values: 60x10 900x5
+    promql_expr_test:
+      - expr: count(max_over_time(ALERTS{severity="critical", alertstate="firing"}[1h]))
+        eval_time: 15m
+        exp_samples: [{ value: 1 }]
+      - { expr: ALERTS, eval_time: 12m }
+
+  - name: a failing worker stays reported while a deploy moves it
+    interval: 1m
+    input_series:
+      - series: 'bellwether_job_failing{job="app", instance="a", election="mail", kind="worker"}'
+        values: 1x7 stale
+      - series: 'bellwether_job_failing{job="app", instance="b", election="mail", kind="worker"}'
+        values: _x9 1x3 stale
+    promql_expr_test:
+      - { expr: 'count(ALERTS{alertstate="firing"})', eval_time: 10m, exp_samples: [{ value: 1 }] }
+      - { expr: ALERTS, eval_time: 15m }
+
+  - name: many changes of the leader count only with crashes, and one is not enough
+    interval: 1m
+    input_series:
+      - series: 'bellwether_is_leader{job="app", instance="a", node="a", election="mail"}'
+        values: 1 0 1 0 1 0 1 0 1x6
+      - series: 'bellwether_crashes_total{job="app", instance="a"}'
+        values: 0x4 1x5 2x3
+    promql_expr_test:
+      - { expr: ALERTS, eval_time: 10m }
+      - expr: count(ALERTS{alertname="BellwetherLeaderKeepsChanging"})
+        eval_time: 12m
+        exp_samples: [{ value: 1 }]

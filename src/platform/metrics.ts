@@ -3,6 +3,7 @@ import type { ClusterNode } from '../cluster-node.ts';
 import { BellwetherError } from '../common/errors.ts';
 import { EventLoopLateness } from './process/event-loop-lateness.ts';
 import { internalsOf } from '../internals.ts';
+import { Mishaps } from './mishaps.ts';
 
 const DROPPED = 'wire.dropped.';
 const WARNINGS = 'warnings.';
@@ -127,6 +128,22 @@ export function registerMetrics(node: ClusterNode, registry: Registry | MetricsR
           set({ election: name }, takeovers.get(name)!);
     },
   });
+  const mishaps = new Mishaps(node, (name) => hasSeries(name) || jobs.roster.has(name));
+  counter({
+    name: 'bellwether_unplanned_losses_total',
+    aggregator: 'sum',
+    help: 'How often this node has stopped leading the election because something went wrong.',
+    labelNames: ['election'],
+    read: (set) => {
+      for (const { name } of elections()) set({ election: name }, mishaps.losses.get(name) ?? 0);
+    },
+  });
+  counter({
+    name: 'bellwether_crashes_total',
+    aggregator: 'max',
+    help: 'Crashes of members and their jobs that this node has seen.',
+    read: (set) => set({}, mishaps.crashes),
+  });
   counter({
     name: 'bellwether_datagrams_dropped_total',
     aggregator: 'sum',
@@ -182,8 +199,9 @@ type Define = (metric: Metric) => void;
 
 /** Adds the metrics of a node's schedules and distributions. */
 function registerJobMetrics(node: ClusterNode, gauge: Define, counter: Define): void {
-  const { watch } = internalsOf(node).jobs;
-  /** Also those of an agent's clients. Of several with one name, the leader's comes last, and counts. */
+  const { jobs, placement } = internalsOf(node);
+  const { watch, roster } = jobs;
+  /** The schedules, also of an agent's clients. Of namesakes, the leader's comes last, and counts. */
   const schedules = () =>
     [...watch.schedules]
       .sort(([a], [b]) => Number(a.isLeader) - Number(b.isLeader))
@@ -259,6 +277,19 @@ function registerJobMetrics(node: ClusterNode, gauge: Define, counter: Define): 
     },
   });
   gauge({
+    name: 'bellwether_job_failing',
+    aggregator: 'max',
+    help: 'Is 1 for each worker that keeps failing, and each schedule with no success since a failed run.',
+    labelNames: ['election', 'kind'],
+    read: (set) => {
+      const throwing = placement.failing.reported.filter(({ distribution }) => distribution === '');
+      const schedulesFailing = [...watch.schedules.keys()].filter(({ isFailing }) => isFailing);
+      const names = [...throwing, ...schedulesFailing].map(({ name }) => name);
+      for (const election of [...names, ...roster.ledByIdle])
+        set({ election, kind: watch.has(election) ? 'schedule' : 'worker' }, 1);
+    },
+  });
+  gauge({
     name: 'bellwether_job_abandoned',
     aggregator: 'max',
     help: 'Is 1 for each job whose last candidate has crashed, or keeps crashing.',
@@ -280,7 +311,7 @@ function registerJobMetrics(node: ClusterNode, gauge: Define, counter: Define): 
   gauge({
     name: 'bellwether_distribution_failing_items',
     aggregator: 'max',
-    help: 'Items of the distribution that keep failing on this node, or that no healthy node takes.',
+    help: 'Items of the distribution that keep failing on this node and work on no other, or that no healthy node takes.',
     labelNames: ['distribution'],
     read: (set) => {
       for (const { name, failing } of node.distributions) set({ distribution: name }, failing);

@@ -89,7 +89,28 @@ const TROUBLES = {
   },
   'short tenures': {
     start: ({ a, b }) => [a, b].forEach((node) => lead(node, { maxTenureMs: 20_000 })),
+    fire: [],
+  },
+  'health that comes and goes': {
+    start: ({ a, b }) =>
+      [a, b].forEach((node, i) => {
+        const isHealthy = () =>
+          Math.floor(internalsOf(node).port.runtime.elapsedUs() / 20e6) % 2 === i;
+        lead(node, { isHealthy, resignAnyway: true });
+      }),
     fire: ['LeaderKeepsChanging'],
+  },
+  'a worker that throws': {
+    start: ({ a }) => void a.lead('mail', fail),
+    minutes: 6,
+    fire: ['JobsFailing', 'Warning'],
+  },
+  'a nightly run that has failed': {
+    start: ({ a, b }) =>
+      [a, b].forEach((node) => void node.schedule('mail', '0 3 * * *', fail, { retries: 2 })),
+    later: ({ a }) => void a.runSchedule('mail'),
+    minutes: 12,
+    fire: ['JobsFailing'],
   },
   'a run that hangs': {
     start: ({ a }) => void a.schedule('mail', '*/10 * * * * *', () => new Promise(() => {})),

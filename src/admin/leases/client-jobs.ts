@@ -54,5 +54,6 @@ export class ClientJobs {
       leave: known?.leave ?? jobs.roster.enter(name),
       cancelExpiry: port.setTimer(SILENT_MS, () => this.take({ ...report, state: 'crashed' })),
     });
+    jobs.roster.askLeader(name);
   }
 }

@@ -23,8 +23,8 @@ const KINDS = [
   'differs',
   'leaderless',
 ] as const;
-/** Tags have 512 bytes in all. */
-const TAG_CHARS = 160;
+/** Maximum length of the tag. Tags have 512 bytes in all. */
+export const TAG_CHARS = 160;
 const ITEM_CHARS = 80;
 
 /** As much of an item as fits into the tag. */
