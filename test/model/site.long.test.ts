@@ -1,14 +1,26 @@
-import fc from 'fast-check';
-import { expect, it } from 'vitest';
-import { type Story, play, stories } from './site-operator.ts';
+import { beforeEach, expect, it } from 'vitest';
+import { hasPromtool } from './site-alerts.ts';
+import { DECK_SEEDS, STEPS, type Story, play, storyOf } from './site-operator.ts';
 
 const first = Number(process.env['FUZZ_SEED'] ?? 1);
-const seeds = Array.from({ length: Number(process.env['FUZZ_RUNS'] ?? 3) }, (_, i) => first + i);
+const seeds = Array.from(
+  { length: Number(process.env['FUZZ_RUNS'] ?? DECK_SEEDS) },
+  (_, i) => first + i,
+);
 const timeout = 300_000;
 
+beforeEach(({ skip }) =>
+  skip(!hasPromtool(), 'needs promtool (on Debian: apt-get install prometheus)'),
+);
+
+it('the default seeds draw every kind of event', () => {
+  const steps = Array.from({ length: DECK_SEEDS }, (_, i) => storyOf(i + 1).steps).flat();
+  expect(new Set(steps.map(([step]) => step))).toEqual(new Set(STEPS));
+});
+
 it.for(seeds)('a site tells the truth about its jobs (seed %i)', { timeout }, async (seed) => {
-  const [story] = fc.sample(stories, { seed, numRuns: 1, unbiased: true });
-  expect(await play(story!), JSON.stringify(story)).toEqual([]);
+  const story = storyOf(seed);
+  expect(await play(story), JSON.stringify(story)).toEqual([]);
 });
 
 // A short search may miss these.
@@ -32,3 +44,12 @@ it.for<[string, Story['steps']]>([
 ])('and after %s', { timeout }, async ([, steps]) => {
   expect(await play({ tagBytes: 0, onError: 'retry', steps })).toEqual([]);
 });
+
+// On a healthy site, the guard must say yes and planned moves must raise no alert.
+it.for(['outage', 'healed run', 'rollback'] as const)(
+  'a healthy site passes: %s',
+  { timeout, tags: 'release' },
+  async (step) => {
+    expect(await play({ tagBytes: 0, onError: undefined, steps: [[step, 0]] })).toEqual([]);
+  },
+);

@@ -1,38 +1,59 @@
+import { Registry } from 'prom-client';
 import { createTestCluster } from '../../sim/testing/index.ts';
 import { agentNodeOf } from '../../src/admin/agent-node.ts';
 import { runControl } from '../../src/admin/commands/control.ts';
 import { silentLogger } from '../../src/common/logger.ts';
+import { registerMetrics } from '../../src/platform/metrics.ts';
+import { scraped } from '../support/scrape.ts';
 
+/** A smaller site lets a search try more stories. */
+const scaled = (count: number) => Math.ceil(count * Number(process.env['SITE_SCALE'] ?? 1));
 const numbered = (count: number, nameOf: (number: string) => string) =>
   Array.from({ length: count }, (_, i) => nameOf(String(i).padStart(3, '0')));
 
 export const MACHINES = ['hall-a', 'hall-b', 'hall-c', 'hall-d', 'hall-e'];
-export const WORKERS = numbered(30, (n) => `publish-the-outbox-of-production-line-${n}`);
-export const SCHEDULES = numbered(200, (n) => `send-the-invoices-of-business-customer-${n}`);
+export const WORKERS = numbered(
+  Math.max(10, scaled(30)),
+  (n) => `publish-the-outbox-of-production-line-${n}`,
+);
+export const SCHEDULES = numbered(
+  scaled(200),
+  (n) => `send-the-invoices-of-business-customer-${n}`,
+);
 export const ITEMS = numbered(
-  200,
+  scaled(200),
   (n) => `modbus://north-building.plant.example/floor-2/energy-meter-${n}`,
 );
 /** These run every minute, and the others at night. */
 export const FREQUENT = SCHEDULES.slice(0, 3);
 /** Only the last machine has these. */
-const LOCAL = [...WORKERS.slice(-6), ...SCHEDULES.slice(-12)];
+const LOCAL = [...WORKERS.slice(-scaled(6)), ...SCHEDULES.slice(-scaled(12))];
+export const NIGHTLY = SCHEDULES[3]!;
+/** The worker and the schedule that each release calls differently. */
+export const renamedIn = (release: number) => [`sync-v${release}`, `tidy-v${release}`];
+const RETRIES = 2;
+const START = new Date('2026-03-02T12:00:10Z');
 
 /** Five machines, whose jobs themselves note what works. */
 export class Site {
   readonly cluster = createTestCluster({
     voters: MACHINES,
     stateDir: 'state',
-    now: '2026-03-02T12:00:10Z',
+    now: START,
     logger: silentLogger,
   });
   /** The machine on which each worker and item is at work. */
   readonly working = new Map<string, string>();
   /** Machines on which no worker can start, devices that do not answer, and schedules that throw. */
   readonly broken = new Set<string>();
+  /** The release that a machine gets when it starts. */
+  release = 0;
+  isDatabaseDown = false;
   /** What each job has ever thrown. */
   readonly errors = new Map<string, string>();
   readonly repeatedRuns: string[] = [];
+  readonly #attempts = new Map<string, number>();
+  readonly #registries = new Map<string, Registry>();
   readonly #finishedRuns = new Set<string>();
   readonly #lastRunFailed = new Set<string>();
   readonly #interrupts = new Map<string, () => void>();
@@ -58,6 +79,41 @@ export class Site {
     ].sort();
   }
 
+  /** The due runs that have neither succeeded nor had all their retries, although there was time. */
+  get missedRuns(): string[] {
+    const runs: string[] = [];
+    for (
+      let due = START.getTime() + 50_000;
+      due < this.cluster.now.getTime() - 15_000;
+      due += 60_000
+    )
+      runs.push(...FREQUENT.map((job) => `${job} ${new Date(due).toISOString()}`));
+    return runs.filter(
+      (run) => !this.#finishedRuns.has(run) && (this.#attempts.get(run) ?? 0) <= RETRIES,
+    );
+  }
+
+  /** The series of each machine that is up. Timestamps count from now. */
+  async scrape() {
+    const values = new Map<string, number>();
+    for (const machine of MACHINES) {
+      const all = this.up.includes(machine)
+        ? { up: 1, ...scraped(await this.#registries.get(machine)!.metrics()) }
+        : { up: 0 };
+      for (const [series, value] of Object.entries(all)) {
+        const [metric, labels = '}'] = series.split('{');
+        const zero = metric!.includes('_timestamp_') ? this.cluster.now.getTime() / 1_000 : 0;
+        values.set(`${metric}{instance="${machine}",${labels}`, Math.round(value - zero));
+      }
+    }
+    return values;
+  }
+
+  stopDatabase(): void {
+    this.isDatabaseDown = true;
+    for (const interrupt of this.#interrupts.values()) interrupt();
+  }
+
   break(what: string): void {
     this.broken.add(what);
     this.#interrupts.get(what)?.();
@@ -77,21 +133,28 @@ export class Site {
     const { tagBytes, onError } = this.#options;
     const index = MACHINES.indexOf(node.name);
     const has = (job: string, isShared: boolean) => (LOCAL.includes(job) ? index === 4 : isShared);
+    registerMetrics(node, this.#registries.set(node.name, new Registry()).get(node.name)!);
+    const [worker, schedule] = renamedIn(this.release);
+    void node.lead(worker, () => {});
+    void node.schedule(schedule, '0 4 * * *', () => {});
     node.setTags({ rack: 'r'.repeat(tagBytes / 2), owner: 'o'.repeat(tagBytes / 2) });
     for (const [i, job] of WORKERS.entries())
       if (has(job, (i + index) % 5 < 2 + (i % 2)))
         void node.lead(job, ({ signal }) => this.#work(job, node.name, node.name, signal));
     for (const [i, job] of SCHEDULES.entries())
       if (has(job, true))
-        void node.schedule(job, FREQUENT.includes(job) ? '* * * * *' : `${i % 4} 3 * * *`, (run) =>
-          this.#run(job, run),
+        void node.schedule(
+          job,
+          FREQUENT.includes(job) ? '* * * * *' : `${i % 4} 3 * * *`,
+          (run) => this.#run(job, run),
+          { retries: job === NIGHTLY ? MACHINES.length : RETRIES },
         );
     const read = (item, { signal }) => this.#work(item, node.name, item, signal);
     void node.distribute('energy-meters', ITEMS, read, onError && { onError });
   }
 
   async #work(job: string, machine: string, needs: string, signal: AbortSignal): Promise<void> {
-    if (!this.broken.has(needs)) {
+    if (!this.broken.has(needs) && !this.isDatabaseDown) {
       this.working.set(job, machine);
       await new Promise<void>((end) => {
         signal.addEventListener('abort', () => end());
@@ -105,14 +168,16 @@ export class Site {
 
   #run(job: string, { due }): void {
     this.#lastRunFailed.add(job);
-    if (this.broken.has(job)) this.#fail(job, 'the mail server is down');
-    this.#lastRunFailed.delete(job);
     const run = `${job} ${due.toISOString()}`;
+    this.#attempts.set(run, (this.#attempts.get(run) ?? 0) + 1);
+    if (this.broken.has(job) || this.isDatabaseDown) this.#fail(job, 'the mail server is down');
+    this.#lastRunFailed.delete(job);
     if (this.#finishedRuns.has(run)) this.repeatedRuns.push(run);
     this.#finishedRuns.add(run);
   }
 
   #fail(job: string, message: string): never {
+    if (this.isDatabaseDown) throw new Error('the database is down');
     this.errors.set(job, message);
     throw new Error(message);
   }
