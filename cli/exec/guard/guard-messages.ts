@@ -80,6 +80,11 @@ export interface GuardOptions {
   readonly drainMs: number;
   /** How long processes may outlast a command that has ended by itself. Default: 0. */
   readonly lingerMs?: number | undefined;
+  /**
+   * Whether the command should run until it is stopped, so that an exit code other than 0 is a
+   * crash. A script may fail and still mean to leave a daemon.
+   */
+  readonly isService?: boolean | undefined;
 }
 
 export function send(socket: Socket, message: ToGuard | FromGuard): void {

@@ -41,7 +41,7 @@ export abstract class ProcessSet {
   protected abstract askWithoutSearch(): void;
 
   /** Whether a process belongs to the command, whatever its parent and its session are. */
-  protected isKnown(_process: Process): boolean {
+  protected isKnown(_process: Process, _all: readonly Process[]): boolean {
     return false;
   }
 
@@ -103,7 +103,7 @@ export abstract class ProcessSet {
   protected find(): readonly Process[] | null {
     const all = readProcesses();
     if (all === null) return null;
-    const ours = new Set(all.filter((one) => this.isKnown(one)).map(({ pid }) => pid));
+    const ours = new Set(all.filter((one) => this.isKnown(one, all)).map(({ pid }) => pid));
     for (let before = -1; before < ours.size + this.#sessions.size;) {
       before = ours.size + this.#sessions.size;
       for (const { pid, parent, session } of all) {

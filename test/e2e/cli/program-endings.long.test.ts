@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { readProcess, signal } from '../../../cli/exec/guard/process-table.ts';
 import { askAgentAt } from '../../../src/admin/ask-agent.ts';
 import { Started, addressOf, agent, endAll, run, socketOf } from '../../support/processes.ts';
 
@@ -52,4 +53,82 @@ it('lock says that it stops what the command has left', async () => {
     'sleep 60 &',
   );
   expect([code, stderr]).toEqual([0, expect.stringContaining('has left processes running')]);
+});
+
+const SCHEDULE = ['--schedule', '* * * * * *'];
+const wordsOf = (kind, name) => {
+  const client = ['exec', '--agent', '--socket', socket, '--election', name];
+  const node = ['--name', 'own', '--voters', 'own', '--bind', '127.0.0.1:0', '--preset', 'lan'];
+  return {
+    lock: ['lock', name, '--verbose', '--socket', socket],
+    exec: ['exec', ...node],
+    'exec --schedule': ['exec', ...node, ...SCHEDULE],
+    'exec --agent': client,
+    'exec --agent --schedule': [...client, ...SCHEDULE],
+    agent: ['agent', ...node, '--json', '--socket', `${socket}.own`],
+  }[kind];
+};
+let names = 0;
+
+it.for([
+  ['exec', 'exit 1', 'stopped'],
+  ['exec --agent', 'exit 1', 'stopped'],
+  ['exec --agent', 'exit 0', 'kept'],
+  ['lock', 'kill -9 $$', 'stopped'],
+  ['lock', 'exit 1', 'kept'],
+  ['exec --agent --schedule', 'kill -9 $$', 'stopped'],
+  ['exec --agent --schedule', 'exit 1', 'kept'],
+])('under %s, after %s, a detached child is %s', async ([kind, end, fate], { onTestFinished }) => {
+  const script = `pid=$(setsid -f sh -c 'echo $$; exec sleep 60 >&- 2>&-')
+    printf '{"event":"child","pid":%s}\\n' $pid; ${end}`;
+  const words = [...wordsOf(kind, `job${(names += 1)}`), '--json', '--', 'sh', '-c', script];
+  const command = new Started(words, ['setsid']); // without the terminal of whoever runs the tests
+  onTestFinished(async () => {
+    command.kill('SIGTERM');
+    await command.ended();
+    for (const { pid } of command.lines) signal(pid, 'SIGKILL');
+  });
+  const { pid } = await command.line('child');
+  await expect.poll(() => command.stderr, SOON).toContain('"action":"ended"');
+  expect(readProcess(pid) === null ? 'stopped' : 'kept').toBe(fate);
+  expect(command.stderr.includes('leftovers-stopped')).toBe(fate === 'stopped');
+});
+
+/** Node's option that sends SIGTERM just before the listener of the start is removed. */
+const SIGNAL_AT_START = `--import=data:text/javascript,${encodeURIComponent(`
+  delete process.env.NODE_OPTIONS;
+  const { off } = process;
+  process.off = (name, listener) => {
+    if (name === 'SIGTERM') process.kill(process.pid, name), (process.off = off);
+    return off.call(process, name, listener);
+  };`)}`;
+
+it.for([
+  ['agent', 0],
+  ['exec', 143],
+  ['exec --schedule', 0],
+  ['exec --agent', 143],
+  ['exec --agent --schedule', 0],
+  ['lock', 143],
+])('%s obeys a stop signal that comes while it starts', async ([kind, code]) => {
+  const words = [
+    ...wordsOf(kind, `job${(names += 1)}`),
+    ...(kind === 'agent' ? [] : ['--', 'sleep', '60']),
+  ];
+  const command = new Started(words, ['setsid', 'env', `NODE_OPTIONS=${SIGNAL_AT_START}`]);
+  expect(await command.ended(), command.stderr).toEqual({ code, signal: null });
+});
+
+it.skipIf(process.getuid?.() !== 0)('so does process 1 of a container while it loads', async () => {
+  // `main.ts` listens for SIGUSR1 before it loads a command.
+  const early = encodeURIComponent(
+    `process.on('newListener', (name) => name === 'SIGUSR1' && process.kill(process.pid, 'SIGTERM'))`,
+  );
+  const container = ['unshare', '--pid', '--kill-child', '--mount-proc'];
+  const command = new Started(wordsOf('agent', ''), [
+    ...container,
+    'env',
+    `NODE_OPTIONS=--import=data:text/javascript,${early}`,
+  ]);
+  expect((await command.ended()).code).toBeOneOf([0, 143]);
 });
