@@ -7,6 +7,7 @@ it('the package exports exactly these values, so that nobody adds one by acciden
   expect(Object.keys(library).sort()).toEqual([
     'BellwetherError',
     'FENCE_HEADER',
+    'FENCE_SETUP',
     'FENCE_TABLE',
     'FencingGate',
     'PRESETS',

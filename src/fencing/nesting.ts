@@ -14,14 +14,19 @@ import {
  * holds. It is not refused at once, because the outer one need not be waiting for it.
  */
 
-/** How long a nested call waits for a connection of the outer call's pool. */
-export const NESTED_CONNECT_MS = 10_000;
+/**
+ * How long a nested call waits for the outer call's row. It is below `LONGEST_WAIT_MS`, so that the
+ * error which names the nesting comes first.
+ */
+export const NESTED_WAIT_MS = 24_000;
+/** How long it waits for a connection of that call's pool, which other nested calls may fill. */
+export const NESTED_CONNECT_MS: number = NESTED_WAIT_MS;
 
 interface Call {
   readonly database: object;
   readonly name: string;
   readonly connection: SqlClient;
-  /** What its callback has got. */
+  /** The client that its callback has got. */
   readonly given: SqlClient;
 }
 
@@ -60,12 +65,12 @@ const nested = (name: string, term: number, what: string): BellwetherError =>
     { election: name, term },
   );
 
-/** For a call that has waited for its row in vain. @throws BellwetherError `ERR_BUSY` */
+/** Ends the wait for a row that an outer call holds. @throws BellwetherError `ERR_BUSY` */
 export function refuseIfNested(name: string, term: number): void {
   if (outerCalls().some((call) => call.name === name)) throw nested(name, term, 'its row locked');
 }
 
-/** @throws BellwetherError `ERR_BUSY` */
+/** Takes a connection. @throws BellwetherError `ERR_BUSY` if a nested call gets none in time. */
 export async function connectTo(
   pool: SqlPool,
   name: string,

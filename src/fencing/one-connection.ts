@@ -11,11 +11,12 @@ import { IS_FENCED } from './transaction-guard.ts';
 export const ORM_ADVICE =
   'with an ORM or a query builder, call checkFence(lease, (sql) => …) inside its own transaction';
 
-/** Sequelize and TypeORM have a `query`, too, and are known by these methods. */
+/** Methods that identify Sequelize and TypeORM, which have a `query` as a connection does. */
 const WITH_QUERY = ['getQueryInterface', 'createQueryBuilder', 'createForeignKeys'];
+/** Methods that identify the other ORMs and their transactions. */
 const WITHOUT_QUERY = ['transaction', '$transaction', 'unsafe', 'afterCommit'];
 
-/** @throws BellwetherError `ERR_OPTIONS` */
+/** Refuses an ORM or a bare SQLite database. @throws BellwetherError `ERR_OPTIONS` */
 export function refuseOrm(database: unknown): void {
   const has = (name: string): boolean => typeof Reflect.get(Object(database), name) === 'function';
   if (!has('query') && has('prepare') && has('exec'))
@@ -28,7 +29,7 @@ const SESSION = 'SELECT pg_backend_pid() AS pid';
 const PAUSE = `SELECT extract(epoch FROM statement_timestamp()) AS began,
   extract(epoch FROM clock_timestamp()) AS ended FROM pg_sleep(0.25)`;
 
-/** What has answered through an adapter before. */
+/** The kind of server behind each adapter that has been tested. */
 const known = new WeakMap<SqlClient, 'postgres' | 'proxy' | 'other'>();
 
 /**

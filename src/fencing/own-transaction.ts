@@ -10,7 +10,7 @@ import {
   rowLocked,
   stale,
 } from './fence-row.ts';
-import { refuseIfNested } from './nesting.ts';
+import { NESTED_WAIT_MS, refuseIfNested } from './nesting.ts';
 import { rowsOf } from './sql-client.ts';
 
 /*
@@ -26,7 +26,7 @@ export type SendSql = (sql: string) => PromiseLike<unknown>;
 const fill = (text: string, ...values: readonly string[]): string =>
   text.replace(/\$(\d)/g, (_, position: string) => `(${values[Number(position) - 1]})`);
 
-/** In hex, a name has nothing that an ORM could take for a placeholder. */
+/** A text as a SQL expression. It is in hex, so that no ORM takes a part for a placeholder. */
 const literal = (text: string): string =>
   `convert_from(decode('${Buffer.from(text).toString('hex')}', 'hex'), 'UTF8')`;
 
@@ -35,10 +35,13 @@ const block = (body: string): string => `DO '${body.replaceAll("'", "''")}'`;
 const settingMs = (name: string): string =>
   `NULLIF(extract(epoch FROM current_setting('${name}')::interval) * 1000, 0)`;
 
-/** A statement that times out cannot end a former leader's session, so the wait ends before. */
+/** One wait for the row. It ends before `statement_timeout`, to leave time to end a session. */
 const WAIT_MS = `ceil(LEAST(${FORMER_LEADER_WAIT_MS}, ${settingMs('statement_timeout')} * 0.75))`;
 
-/** Its outcome is the row's term, or a word. The setting lasts only as long as the transaction. */
+/**
+ * The statement that tries once to take the row. It leaves the row's term, or a word for the
+ * failure, in a setting that lasts as long as the transaction.
+ */
 const attempt = (name: string, term: number, id: string): string =>
   block(`DECLARE outcome text; BEGIN
     IF txid_current()::text <> ${literal(id)} THEN RETURN; END IF;
@@ -61,7 +64,7 @@ const outcomeAndRestore = (lockTimeout: string): string => `${TRANSACTION_ID},
 
 const FAIL = block("BEGIN RAISE 'bellwether: this transaction has not passed the fence'; END");
 
-/** If this throws, the transaction has failed, so a caller who catches it still commits nothing. */
+/** Passes the fence, or fails the transaction: a caller who catches the error commits nothing. */
 export async function passFenceInside(send: SendSql, name: string, term: number): Promise<void> {
   try {
     await takeRow(send, name, term);
@@ -89,12 +92,12 @@ async function takeRow(send: SendSql, name: string, term: number): Promise<void>
     if (outcome === String(term)) return;
     if (outcome === 'no-table')
       throw optionsError(
-        'the table bellwether_fence is missing; run the statement FENCE_TABLE once',
+        'the table bellwether_fence is missing; run the statement FENCE_SETUP at the start, or FENCE_TABLE in a migration',
       );
     if (outcome !== 'locked' && outcome !== 'freed') throw stale({ name, term }, Number(outcome));
     waitedMs += Number(waited);
     if (outcome === 'freed') continue;
-    refuseIfNested(name, term);
+    if (waitedMs >= Number(allowed ?? NESTED_WAIT_MS)) refuseIfNested(name, term);
     if (waitedMs >= Number(allowed ?? LONGEST_WAIT_MS)) throw rowLocked(name, term, waitedMs);
   }
 }

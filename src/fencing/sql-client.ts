@@ -15,7 +15,9 @@ export const BEGIN = Symbol.for('bellwether.fencing.begin');
 
 export const begin = (
   client: SqlClient & { [BEGIN]?(): Promise<undefined> },
-): Promise<{ readonly command?: string } | undefined> => client[BEGIN]?.() ?? client.query('BEGIN');
+  readWrite = false,
+): Promise<{ readonly command?: string } | undefined> =>
+  client[BEGIN]?.() ?? client.query(readWrite ? 'BEGIN READ WRITE' : 'BEGIN');
 
 /** A connection that was taken from a pool. */
 export interface PooledSqlClient extends SqlClient {
@@ -30,7 +32,7 @@ export interface SqlPool<Client extends PooledSqlClient = PooledSqlClient> {
   connect(callback: never): void;
 }
 
-/** A Client of `pg` has `connect`, too, so the count of connections tells them apart. */
+/** Whether this is a pool. A Client of `pg` has `connect` too, but no count of connections. */
 export function isPool(database: SqlClient | SqlPool): database is SqlPool {
   const { totalCount, connect } = database as Partial<SqlPool>;
   return typeof totalCount === 'number' && typeof connect === 'function';
@@ -70,11 +72,11 @@ export function clientTimeoutMs(client: PgClient): number | null {
   return timeoutMs > 0 ? timeoutMs : null;
 }
 
-/** This error of `pg` has no code. */
+/** Whether the `query_timeout` of `pg` has passed. That error has no code. */
 export const isClientTimeout = (error: unknown): boolean =>
   /Query read timeout/.test(String((error as Partial<Error> | null)?.message));
 
-/** A connection that cannot be closed has no other way out of its transaction, so it tries on. */
+/** Rolls back. After a timeout it tries again, unless the connection can be closed instead. */
 export async function rollBack(client: PgClient): Promise<void> {
   for (;;)
     try {
@@ -126,11 +128,11 @@ export const isDriver = (client: SqlClient): boolean => 'connectionParameters' i
 export const codeOf = (error: unknown): unknown =>
   (error as { readonly code?: unknown } | null)?.code;
 
-/** PostgreSQL's answer after a failed statement. An adapter may drop the code. */
+/** Whether PostgreSQL says that an earlier statement has failed. An adapter may drop the code. */
 export const isAborted = (error: unknown): boolean =>
   codeOf(error) === '25P02' || /transaction is aborted/.test(String(error));
 
-/** Drivers and ORMs answer with `{ rows }`, with the rows, or with `[rows, metadata]`. */
+/** The rows of a result, which may be `{ rows }`, the rows themselves, or `[rows, metadata]`. */
 export function rowsOf(result: unknown): readonly Record<string, unknown>[] {
   const { rows, 0: first } = Object(result) as Record<string, unknown>;
   return ([rows, first, result].find(Array.isArray) ?? []) as Record<string, unknown>[];

@@ -46,7 +46,7 @@ const READS = /^(SELECT|SHOW)\b/i;
 const OPENS_BODY =
   /^CREATE\b([^]*\bBEGIN\s+ATOMIC\b(?!\s+END$)|\s+(TEMP\w*\s+)?TRIGGER\b[^]*\bBEGIN\s+(SELECT|INSERT|UPDATE|DELETE|REPLACE|WITH|VALUES)\b)/i;
 
-/** @param code A text without quotes and comments. */
+/** The kind of each statement in `code`, which is a text without quotes and comments. */
 export function kindsIn(code: string): StatementKind[] {
   const kinds: StatementKind[] = [];
   let isInBody = false;

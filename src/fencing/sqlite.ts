@@ -98,7 +98,7 @@ function beginAtOnce(database: SqliteDatabase): void {
   }
 }
 
-/** To SQLite, `$1` is a name and no position. */
+/** The values as the driver takes them. To SQLite, `$1` is a name and no position. */
 function bind(text: string, values: readonly unknown[]): readonly unknown[] {
   const names = codeIn(text).match(/(?<=(?<![\w$])\$)\d+\b/g);
   if (names === null) return values;

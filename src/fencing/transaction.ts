@@ -1,6 +1,7 @@
 import { messageOf } from '../common/call-safely.ts';
 import type { BellwetherError } from '../common/errors.ts';
 import { optionsError } from '../options/election-options.ts';
+import { connectionOf } from './client-proxy.ts';
 import { TRANSACTION_ID, type Term, isImitation, raiseTerm, stale } from './fence-row.ts';
 import { connectTo, outerClientOn, runAsOuter } from './nesting.ts';
 import { ORM_ADVICE, refuseHiddenPool } from './one-connection.ts';
@@ -21,7 +22,6 @@ import {
 import { onlyReads } from './sql-text.ts';
 import {
   type Refencing,
-  connectionOf,
   guardTransaction,
   statementFailed,
   transactionEnded,
@@ -106,7 +106,7 @@ function lateSender(
 /** Runs `body` between BEGIN and COMMIT, on a connection that no other call uses meanwhile. */
 async function transact<T>(
   database: Database,
-  { name, term, signal }: Caller,
+  { name, term, signal, readWrite }: Caller,
   body: (client: SqlClient, isPostgres: boolean, turn: Turn) => Promise<T>,
 ): Promise<T> {
   const pooled = isPool(database) ? await connectTo(database, name, term) : null;
@@ -126,7 +126,7 @@ async function transact<T>(
     await checkUsable(client);
     const isAdapted = pooled === null && (await refuseHiddenPool(client));
     // Only `pg` and its like name the command.
-    isPostgres = (await begin(client))?.command === 'BEGIN' || isAdapted;
+    isPostgres = (await begin(client, readWrite))?.command === 'BEGIN' || isAdapted;
     hasBegun = true;
     const result = await body(client, isPostgres, turn);
     // If a statement has failed and `work` went on, PostgreSQL reports no error at COMMIT, but
@@ -158,13 +158,15 @@ const faultyAdapter = (problem: string): BellwetherError =>
   );
 
 /**
+ * Raises the term as the first step of our own transaction.
+ *
  * @returns The answer to `TRANSACTION_ID`, if the database has one.
  * @throws BellwetherError `ERR_STALE_TERM` only if the database shows a higher term.
  */
 async function passFence(client: SqlClient, fence: Term, isPostgres: boolean): Promise<unknown> {
   const { name, term } = fence;
   try {
-    const { isRaised, id } = await raiseTerm(client, name, term, isPostgres);
+    const { isRaised, id } = await raiseTerm(client, fence, isPostgres);
     if (isRaised) return id;
   } catch (error) {
     if ((isPostgres && !isImitation(client)) || !UNBOUND.test(messageOf(error))) throw error;

@@ -72,6 +72,118 @@ describe.skipIf(!hasPostgres)(`in PostgreSQL${postgresMissing}`, () => {
     },
   );
 
+  it.for([
+    ['CREATE TEMP TABLE t () ON COMMIT DROP', pool],
+    ['SAVEPOINT s; ROLLBACK TO s', pool],
+    ['COMMIT AND CHAIN', pool],
+    ['SELECT 1', adapter],
+  ])('reads the insides of values at once after %s', async ([text, open]) => {
+    const values = () => ({ a: [1, 2], b: { c: [3] }, d: Buffer.from('e'), f: new Date(0) });
+    const { rows } = await fencedTransaction(await open(), fence(1), async (client) => {
+      await client.query(text);
+      const { a, b, d, f } = values();
+      const sent = client.query('SELECT $1::int[] a, $2::json b, $3::bytea d, $4::timestamptz f', [
+        a,
+        b,
+        d,
+        f,
+      ]);
+      a.length = b.c.length = d[0] = 0;
+      f.setTime(1);
+      return sent;
+    });
+    expect(rows).toEqual([values()]);
+  });
+
+  it.for(['CREATE TEMP TABLE t () ON COMMIT DROP', 'SAVEPOINT s; ROLLBACK TO s', 'COMMIT; BEGIN'])(
+    'ends although a cursor or a stream is given up at once after %s',
+    RELEASE,
+    async (text, { skip }) => {
+      needPeers(skip);
+      const run = (kind, use) =>
+        fencedTransaction(pool(), fence(1), async (client) => {
+          await client.query(text);
+          await use(client.query(new (peer(kind))('SELECT generate_series(1, 999)')));
+          await write(1)(client);
+        });
+      await run('pg-cursor', (cursor) => cursor.close());
+      await run('pg-query-stream', (stream) => stream.destroy());
+      await run('pg-query-stream', (stream) => stream.read() ?? stream.destroy());
+      await expect(run('pg-cursor', () => Promise.reject(new Error('503')))).rejects.toThrow('503');
+      expect(await written()).toEqual([1, 1, 1]);
+    },
+  );
+
+  it('runs and fences the methods of a subclass with private state', async () => {
+    const hidden = new WeakMap();
+    class Base extends pg.Client {
+      #one = 1;
+      one() {
+        return this.#one;
+      }
+    }
+    class Client extends Base {
+      constructor(config) {
+        super(config);
+        hidden.set(this, { zero: 0 });
+      }
+      async add() {
+        await this.query('SELECT 1');
+        return this.query(insert(super.one() + hidden.get(this).zero));
+      }
+      twice(work) {
+        return work().then(work);
+      }
+    }
+    const one = pool({ Client, max: 1 });
+    const kept = await fencedTransaction(one, fence(1), async (client) => {
+      await client.twice(() => client.add());
+      return client;
+    });
+    await takeOver();
+    await expect(kept.add()).rejects.toMatchObject(STALE);
+    await write(3)(one);
+    expect(await written()).toEqual([1, 1, 2, 3]);
+  });
+
+  it('fences a helper of an adapter that is a plain object', async () => {
+    const db = Object.freeze({
+      ...(await adapter()),
+      add() {
+        return this.query(insert(1));
+      },
+    });
+    const kept = await fencedTransaction(db, fence(1), (client) => client.add().then(() => client));
+    await takeOver();
+    await expect(kept.add()).rejects.toMatchObject(STALE);
+    expect(await written()).toEqual([1, 2]);
+  });
+
+  it('lets inner calls that nobody awaits follow a slow outer one', async () => {
+    const [shared, own] = [pool(), await connect()];
+    await own.query('BEGIN');
+    let inner!: Promise<unknown>;
+    await fencedTransaction(shared, fence(1), async (client) => {
+      inner = Promise.all([
+        fencedTransaction(shared, fence(1), write(1)),
+        checkFence(fence(1), (text) => own.query(text)).then(() =>
+          own.query(`${insert(2)}; COMMIT`),
+        ),
+      ]);
+      await client.query('SELECT pg_sleep(3.5)');
+    });
+    await inner;
+    expect(await written()).toEqual([1, 2]);
+  });
+
+  it('overrides a read-only default only if it is told to', async () => {
+    const db = pool({ options: '-c default_transaction_read_only=on' });
+    await expect(fencedTransaction(db, fence(1), write(1))).rejects.toThrow('read-only');
+    await fencedTransaction(db, fence(1), write(2), { readWrite: true });
+    await expect(write(3)(db)).rejects.toThrow('read-only');
+    expect(await written()).toEqual([2]);
+  });
+
   it('lets a later callback use a client that was kept on the connection', async () => {
     const one = pool({ max: 1 });
     const save = (value) =>
