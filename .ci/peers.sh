@@ -4,12 +4,15 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 mkdir -p build/peers
-cp .ci/peers/package*.json build/peers
+cp .ci/peers/{package*.json,schema.prisma} build/peers
 cd build/peers
 npm ci --no-audit --no-fund --ignore-scripts
 # With optimisation, SQLite takes minutes to compile.
 CFLAGS='-O0 -w' CXXFLAGS='-O0 -w' \
   npm run --silent --prefix node_modules/better-sqlite3 build-release >/dev/null
+
+# Prisma's client is generated. That needs no schema engine, which Prisma would otherwise download.
+CHECKPOINT_DISABLE=1 PRISMA_SCHEMA_ENGINE_BINARY=/bin/false npx prisma generate >/dev/null
 
 rm -rf runtime
 if node -e 'new (require("node:sqlite").DatabaseSync)(":memory:").isTransaction.valueOf()' 2>/dev/null; then

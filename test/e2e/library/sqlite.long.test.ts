@@ -23,3 +23,19 @@ it.for([
   expect(status, String(stdout) + String(stderr)).toBe(0);
   expect(String(stdout)).toMatch(/^# pass [1-9]\d$/m);
 });
+
+it(
+  'the recipe starts while another process sets the database up',
+  { tags: 'release' },
+  ({ skip }) => {
+    needPeers(skip);
+    const main = `import { DatabaseSync } from 'node:sqlite';
+    globalThis.other = new DatabaseSync('shop.db');
+    other.exec('BEGIN IMMEDIATE');
+    await import('./recipe.mjs');`;
+    const recipe = text.replace('database.exec(FENCE_TABLE)', "other.exec('COMMIT'); $&");
+    const cwd = project({ 'main.mjs': main, 'recipe.mjs': recipe });
+    const { status, stderr } = spawnSync(NODE_WITH_SQLITE, ['main.mjs'], { cwd, timeout: 25_000 });
+    expect(status, String(stderr)).toBe(0);
+  },
+);

@@ -1,0 +1,227 @@
+import { fork } from 'node:child_process';
+import { once } from 'node:events';
+import { createRequire } from 'node:module';
+import pg from 'pg';
+import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { BLOCKS, read } from '../../support/manual.ts';
+import { PEERS, needPeers, project } from '../../support/peers.ts';
+import { freePorts } from '../../support/ports.ts';
+import { hasPostgres, postgresMissing, startPostgres } from '../../support/postgres.ts';
+import {
+  hasMariaDb,
+  hasPgBouncer,
+  startMariaDb,
+  startPgBouncer,
+} from '../../support/sql-servers.ts';
+
+/*
+ * Each recipe of the manual against each way to write late. Term N updates invoice N, and a trigger
+ * logs that, so the log shows the order in which terms have written.
+ */
+
+const RELEASE = { tags: 'release', timeout: 120_000 };
+const PACKAGES = [
+  'pg',
+  'drizzle-orm',
+  'knex',
+  'kysely',
+  '@prisma',
+  'sequelize',
+  'typeorm',
+  'postgres',
+  'postgres-3',
+  'mysql2',
+];
+const RECIPES = [
+  'pg',
+  'drizzle',
+  'knex',
+  'kysely',
+  'prisma',
+  'sequelize',
+  'typeorm',
+  'postgres-js',
+  'postgres-js 3',
+];
+const WAYS = [
+  'stale term',
+  'failed Promise.all',
+  'kept handle',
+  'own COMMIT',
+  'ended session',
+  'savepoint after the check',
+  'frozen leader',
+];
+const UNDONE = 'savepoint before the check';
+
+const block = (folder, kind) =>
+  BLOCKS.find(
+    ({ page, label, language }) =>
+      page === `docs/${folder}/fencing.md` && (label || language) === kind,
+  ).text;
+const recipe = (name) =>
+  name === 'postgres-js 3'
+    ? recipe('postgres-js').replace("'postgres'", "'postgres-3'")
+    : block('guides', `${name}.mjs`);
+const withoutDefault = (text) => text.replace("'-c default_transaction_read_only=on'", 'undefined');
+
+/** Adds the calls that `late-writer.mjs` needs. */
+function withHooks(text) {
+  const send = `async ${/checkFence\(lease, (.*)\);/.exec(text)?.[1] ?? '(text) => client.query(text)'}`;
+  return `await hooks.loaded();\n${text}`
+    .replace(
+      /await (.*invoices.*);/,
+      (_, write) => `await hooks.work(async () => ${write}, ${send});`,
+    )
+    .replace('await checkFence', (check) => `await hooks.beforeCheck?.(${send}); ${check}`);
+}
+
+async function startReplica(cwd, url) {
+  const child = fork('main.mjs', { cwd, env: { DATABASE_URL: url }, execArgv: [], silent: true });
+  onTestFinished(() => void child.kill('SIGKILL'));
+  let errors = '';
+  child.stderr.on('data', (text) => (errors += text));
+  const crashed = once(child, 'close').then(() => [`crashed: ${errors.slice(-900)}`]);
+  const next = async () => (await Promise.race([once(child, 'message'), crashed]))[0];
+  expect(await next()).toBe('loaded');
+  const ask = (order = {}) => {
+    child.send(order, () => {}); // `next` reports a crash
+    return next();
+  };
+  return { child, ask };
+}
+
+/** Starts three replicas at once. @returns The ways in which a former leader's write has landed. */
+async function lateWrites(text, { url, rows, endSession }, ways = WAYS) {
+  const files = {
+    'recipe.mjs': withHooks(text),
+    'main.mjs': read('test/e2e/fixtures/late-writer.mjs'),
+  };
+  const cwd = project(files, PACKAGES);
+  const replicas = await Promise.all([1, 2, 3].map(() => startReplica(cwd, url)));
+  expect(await Promise.all(replicas.map(({ ask }) => ask()))).toEqual(['ready', 'ready', 'ready']);
+  let [former] = replicas;
+  const successor = replicas[1];
+  // The manual warns of this crash, which may come at any time after the end of a session.
+  const mayCrash = text.includes('postgres-3');
+  const refused = mayCrash ? /^refused|^crashed.*null \(reading 'write'\)/s : /^refused/;
+  const late = [];
+  for (const [i, way] of ways.entries()) {
+    const term = 2 * i + 1;
+    expect(await former.ask({ way: 'in time', term }), way).toBe('written');
+    expect(await former.ask({ way, term }), way).toBe('paused');
+    if (way === 'frozen leader') former.child.kill('SIGSTOP');
+    if (way === 'ended session') await endSession();
+    expect(await successor.ask({ way: 'in time', term: term + 1 }), way).toBe('written');
+    const resumed = former.ask();
+    former.child.kill('SIGCONT');
+    const outcome = await resumed;
+    const terms = (await rows(`SELECT term FROM log WHERE term >= ${term} ORDER BY position`)).map(
+      (row) => row.term,
+    );
+    expect(terms.slice(0, 2), way).toEqual([term, term + 1]);
+    if (terms.length > 2) late.push(way);
+    else expect(outcome, way).toMatch(refused);
+    if (mayCrash) {
+      former = await startReplica(cwd, url);
+      expect(await former.ask()).toBe('ready');
+    }
+  }
+  expect(await former.ask({ way: 'in time', term: 99 })).toBe('written');
+  return late;
+}
+
+beforeEach(({ skip }) => needPeers(skip));
+
+describe.skipIf(!hasPostgres)(`on PostgreSQL${postgresMissing}`, RELEASE, () => {
+  let server, port, admin;
+  let databases = 0;
+  const urlOf = (name) => `postgres://postgres@127.0.0.1:${port}/${name}`;
+  beforeAll(async () => {
+    server = await startPostgres((port = freePorts()));
+    admin = new pg.Client(urlOf('postgres'));
+    await admin.connect();
+    await admin.query(`CREATE ROLE job LOGIN; ${block('reference', 'sql')}`);
+  });
+  afterAll(async () => {
+    await admin.end();
+    await server.stop();
+  });
+
+  /** @param lockTimeoutMs Shortens the successor's wait for a former leader; 0 keeps the default. */
+  async function database(lockTimeoutMs = 500) {
+    const name = `shop${(databases += 1)}`;
+    await admin.query(`CREATE DATABASE ${name} OWNER job`);
+    const client = new pg.Client(urlOf(name));
+    await client.connect();
+    onTestFinished(() => client.end());
+    await client.query(`ALTER DATABASE ${name} SET lock_timeout = ${lockTimeoutMs}; SET LOCAL ROLE job;
+      CREATE TABLE invoices AS SELECT generate_series(1, 99) AS id, false AS sent;
+      CREATE TABLE log (position serial, term int);
+      CREATE FUNCTION logged() RETURNS trigger LANGUAGE plpgsql AS
+        'BEGIN INSERT INTO log (term) VALUES (NEW.id); RETURN NULL; END';
+      CREATE TRIGGER logged AFTER UPDATE ON invoices FOR EACH ROW EXECUTE FUNCTION logged()`);
+    const rows = async (text) => (await client.query(text)).rows;
+    const end = `SELECT pg_terminate_backend(pid, 9000) FROM pg_stat_activity
+      WHERE datname = '${name}' AND state = 'idle in transaction'`;
+    return {
+      name,
+      url: urlOf(name),
+      rows,
+      endSession: async () => expect(await rows(end)).toHaveLength(1),
+    };
+  }
+
+  describe.for(RECIPES)('%s writes nothing late', (name) => {
+    it('as printed', async () => {
+      expect(await lateWrites(recipe(name), await database(0))).toEqual([]);
+    });
+
+    it('with the trigger alone', async () => {
+      const db = await database();
+      await db.rows(read('deploy/fence-trigger.sql') + block('guides', 'sql'));
+      // Nothing can come before the check of `fencedTransaction`.
+      const ways = name === 'pg' ? WAYS : [UNDONE, ...WAYS];
+      expect(await lateWrites(withoutDefault(recipe(name)), db, ways)).toEqual([]);
+    });
+
+    it.skipIf(!hasPgBouncer)('behind PgBouncer', async () => {
+      const db = await database();
+      const url = `postgres://job@127.0.0.1:${await startPgBouncer(port)}/${db.name}`;
+      const text = withoutDefault(recipe(name)).replace(
+        'connection: { options }',
+        'prepare: false',
+      );
+      expect(await lateWrites(text, { ...db, url })).toEqual([]);
+    });
+  });
+
+  it('late writes do land with neither the read-only default nor the trigger', async () => {
+    const ways = ['failed Promise.all', 'kept handle', 'own COMMIT', UNDONE];
+    expect(await lateWrites(withoutDefault(recipe('drizzle')), await database(), ways)).toEqual(
+      ways,
+    );
+  });
+});
+
+it.skipIf(!hasMariaDb)('mysql2 writes nothing late on MariaDB', RELEASE, async () => {
+  const url = `mysql://root@127.0.0.1:${await startMariaDb()}/test`;
+  const admin = await createRequire(`${PEERS}/`)('mysql2/promise').createConnection(url);
+  onTestFinished(() => admin.end());
+  const rows = async (text) => (await admin.query(text))[0];
+  await rows('CREATE TABLE invoices (id int PRIMARY KEY, sent bool)');
+  await rows(
+    `INSERT INTO invoices (id) VALUES ${Array.from({ length: 100 }, (_, i) => `(${i})`).join()}`,
+  );
+  await rows('CREATE TABLE log (position serial, term int)');
+  await rows(
+    'CREATE TRIGGER logged AFTER UPDATE ON invoices FOR EACH ROW INSERT INTO log (term) VALUES (NEW.id)',
+  );
+  const endSession = async () => {
+    const [{ id }] = await rows(
+      'SELECT trx_mysql_thread_id AS id FROM information_schema.innodb_trx',
+    );
+    await rows(`KILL ${id}`);
+  };
+  expect(await lateWrites(recipe('mysql'), { url, rows, endSession })).toEqual([]);
+});
