@@ -1,4 +1,4 @@
-import type { History, HistoryEntry } from '../../history/entries.ts';
+import type { HistoryEntry } from '../../history/entries.ts';
 import { pause } from '../../waiting.ts';
 import type { ScheduleHost, ScheduleLease } from './schedule-host.ts';
 
@@ -6,8 +6,6 @@ import type { ScheduleHost, ScheduleLease } from './schedule-host.ts';
 const WITHIN_LEASES = 3;
 /** Entries to read. Changes of leader may have followed the last run. */
 export const PAST_ENTRIES = 100;
-
-export type Past = Pick<History, 'entries' | 'missing'>;
 
 /** What the history says of a schedule whose record is missing. */
 export interface Fate {

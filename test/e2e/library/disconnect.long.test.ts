@@ -49,7 +49,7 @@ it.concurrent.for([
     `${START}; process.on('disconnect', () => {});
     await new Promise((leads) => node.lead('job', leads));
     node.on('lost', ({ reason }) => (console.log(reason), node.close()));
-    process.send({ seed: node.self.address })`,
+    process.send({ seed: node.self.address }); await once(process, 'disconnect')`,
     'handover\n',
   ],
   ['drains in a later listener', `${START}; process.on('disconnect', drain)`, 'saved\n'],

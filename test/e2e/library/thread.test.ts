@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import * as esbuild from 'esbuild';
 import { afterAll, describe, expect, it } from 'vitest';
+import { READ_ONLY } from '../../support/permissions.ts';
 
 const SERVICE = fileURLToPath(new URL('../fixtures/threaded.mjs', import.meta.url));
 /** A folder from which neither node_modules nor this package can be found. */
