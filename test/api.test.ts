@@ -17,6 +17,7 @@ it('the package exports exactly these values, so that nobody adds one by acciden
     'fenceHeaders',
     'fencedTransaction',
     'initCluster',
+    'nextRuns',
     'sqliteClient',
   ]);
   expect(Object.keys(simulator).sort()).toEqual([

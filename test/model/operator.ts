@@ -53,6 +53,8 @@ export const stories = fc.record({
     ),
     { maxLength: 20, size: 'max' },
   ),
+  /** Each is due on the hour. */
+  expression: fc.constantFrom('0 * * * *', '@every 1h', '@every 60m from 2026-01-05T05:30+05:30'),
 });
 export type Story = typeof stories extends fc.Arbitrary<infer T> ? T : never;
 
@@ -84,7 +86,7 @@ export async function play(story: Story, create: typeof createTestCluster) {
     const { signal } = stops.set(node.name, new AbortController()).get(node.name)!;
     void node.schedule(
       JOB,
-      '0 * * * *',
+      story.expression,
       async (run) => {
         note(`${node.name} begins ${run.due.toISOString()}${run.manual ? ', manual' : ''}`);
         ledger.began(run);

@@ -52,6 +52,7 @@ it.each<[string, (Step | Step[0])[], Partial<Story>?]>([
     rules: { guarantee: 'at-least-once', retries: 0 },
     isDiskless: false,
     isSlow: true,
+    expression: '0 * * * *',
     steps: steps.map((step) => (typeof step === 'string' ? [step, 0, 4_000] : step)),
     ...given,
   });

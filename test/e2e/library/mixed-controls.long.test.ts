@@ -143,3 +143,33 @@ it(
     }
   },
 );
+
+it(
+  'release 0.7 controls an interval, and takes over its record after a rollback',
+  { timeout: 60_000, tags: tagsOf('0.7') },
+  async () => {
+    const dir = releaseFolder();
+    const former = await import(unpackLibrary('0.7', dir));
+    const options = { voters: ['old'], bind: '127.0.0.1:0', ...ROOMY };
+    const older = await former.createNode({ ...options, name: 'old', stateDir: join(dir, 'old') });
+    const newer = await present.createNode({
+      ...options,
+      name: 'new',
+      seeds: [older.self.address],
+    });
+    nodes.push(older, newer);
+    const runs: number[] = [];
+    const job = ({ due }) => runs.push(due.getTime());
+    void newer.schedule('job', '@every 1s', job);
+    await expect.poll(() => runs.length, SOON).toBeGreaterThan(0);
+    await older.pauseSchedule('job');
+    expect(await older.status()).toMatchObject({ schedules: [{ cron: '@every 1s', paused: {} }] });
+    await newer.close();
+
+    const before = runs.length;
+    void older.schedule('job', '* * * * * *', job);
+    await older.resumeSchedule('job');
+    await expect.poll(() => runs.length, SOON).toBeGreaterThan(before);
+    expect(new Set(runs).size).toBe(runs.length);
+  },
+);
