@@ -87,3 +87,24 @@ it('a node that has dropped its remembered peers says so, and how to return', as
   await world.run(10_000);
   expect(hints).toEqual([expect.stringMatching(/^the seeds have changed.*such as 10.0.0.7:7946/)]);
 });
+
+it.for([
+  [['a'], 'a', []],
+  [['a'], 'a:7000', ['a:7000']],
+  [['a', 'b', 'c'], 'a', ['10.0.0.9:7946']],
+] as const)(
+  'with the voters %j and its own name as the seed %s, a node calls %j silent',
+  async ([voters, seed, silent]) => {
+    const world = new TestMachines();
+    const addresses = ['10.0.0.9:7946'];
+    const names = { given: [seed], addresses: () => addresses, unresolved: () => [] };
+    const { node } = world.start('a', { voters }, undefined, addresses, names);
+    const named: unknown[] = [];
+    node.on(
+      'warning',
+      ({ code, details }) => code === 'silent-seeds' && named.push(details['seeds']),
+    );
+    await world.run(20_000);
+    expect(named).toEqual(silent);
+  },
+);

@@ -1,4 +1,4 @@
-import { LOCAL_NETWORK, familyOf } from '../../common/address.ts';
+import { LOCAL_NETWORK, familyOf, portOf, withDefaultPort } from '../../common/address.ts';
 import { ms } from '../../common/clocks.ts';
 import { FIRST_VOTERS_MS, replicasOf } from '../../common/replicas.ts';
 import type { SelfState } from '../../membership/host.ts';
@@ -49,6 +49,8 @@ export interface SeedNames {
   readonly given: readonly string[];
   /** Whether the user gave no seeds, so that the node tries only the members of earlier runs. */
   readonly areRemembered?: boolean;
+  /** Returns all addresses that the node tries, also those of remembered members. */
+  addresses?(): readonly string[];
   /** Returns the names that could not be looked up. */
   unresolved(): readonly string[];
   /** Returns the address of a remembered member that is not asked, because the seeds have changed. */
@@ -63,7 +65,15 @@ export interface SeedNames {
  */
 export function warnOfSilence(driver: NodeDriver, names: SeedNames, cacheMs: () => number): void {
   const { events, settings, wire } = driver;
-  const seeds = names.given.filter((seed) => seed.replace(/:\d+$/, '') !== settings.name);
+  const ownSeed = `${settings.name}:${portOf(driver.membership.self.address)}`;
+  const seeds = names.given.filter((seed) => withDefaultPort(seed) !== ownSeed);
+  const hasOtherSeeds = seeds.length > 0 && names.areRemembered !== true;
+  const silentSeeds = (): readonly string[] =>
+    seeds.length > 0
+      ? seeds
+      : [...(names.addresses?.() ?? names.given), ...names.unresolved()].filter(
+          (seed) => seed !== driver.membership.self.address,
+        );
   let cancel = (): void => {};
   const onState = (state: SelfState): void => {
     cancel();
@@ -72,7 +82,7 @@ export function warnOfSilence(driver: NodeDriver, names: SeedNames, cacheMs: () 
     const isSole = driver.election.configuration.voters.join() === settings.name;
     if (state === 'isolated' && settings.replicas !== undefined && isSole) return;
     // A sole voter does not need the members of earlier runs, which may have left for good.
-    if (state === 'alone' && names.areRemembered === true && isSole) return;
+    if (state === 'alone' && !hasOtherSeeds && isSole) return;
     const [before, received] = [{ ...wire.counters }, driver.received];
     const grown = (counter: string): number =>
       (wire.counters[counter] ?? 0) - (before[counter] ?? 0);
@@ -88,7 +98,7 @@ export function warnOfSilence(driver: NodeDriver, names: SeedNames, cacheMs: () 
             ? `these names cannot be looked up: ${unknown.join(', ')}`
             : (whyUnsent ?? (seeds.join() === LOCAL_NETWORK ? NOBODY_HERE : unreached));
         const cause = changedSeedsText(names.dropped?.());
-        events.warn('silent-seeds', { seeds: seeds.join(', '), hint: cause + hint });
+        events.warn('silent-seeds', { seeds: silentSeeds().join(', '), hint: cause + hint });
       } else if (grown('received') === 0 && driver.received === received && whyUnsent === null) {
         events.warn('nothing-received', {
           hint: 'this node sends datagrams but receives none: all others have stopped, or a firewall drops incoming UDP datagrams',
