@@ -1,0 +1,60 @@
+import { type Address, familyOf } from '../../src/common/address.ts';
+import { silentLogger } from '../../src/common/logger.ts';
+import { SystemNames } from '../../src/platform/network/name-service.ts';
+import { type NameService, Seeds } from '../../src/platform/network/seeds.ts';
+
+/** How long to wait for the first address. A look-up of a `.local` name often takes 5 s. */
+const LOOK_UP_WITHIN_MS = 12_000;
+/** A name that takes longer than this is not looked up again by the visitor's node. */
+const QUICK_MS = 500;
+
+export interface VisitSeeds {
+  /** The seeds for the visitor's node. Empty if no name has an address. */
+  readonly seeds: readonly string[];
+  /** Returns a sentence for each name that has had no address in time. */
+  problems(): readonly string[];
+  /** Ends the look-ups that still wait. */
+  close(): void;
+}
+
+/**
+ * Waits until one of the seeds of `--join` has an address. A node does not wait for a slow name,
+ * because it can join later, but a visitor would have given up by then.
+ */
+export async function lookUpSeeds(
+  given: readonly string[],
+  names: NameService = new SystemNames(),
+): Promise<VisitSeeds> {
+  const startMs = performance.now();
+  const failures = new Map(given.map((seed) => [seed, 'the name service is too slow']));
+  let timer: NodeJS.Timeout | undefined;
+  let isWaiting = true;
+  const seeds = await new Promise<readonly string[]>((resolve) => {
+    timer = setTimeout(resolve, LOOK_UP_WITHIN_MS, []);
+    const lookUps = given.map(async (seed) => {
+      const { listed, reason } = await new Seeds([seed], null, silentLogger, names).list();
+      if (listed.length === 0) return void failures.set(seed, reason ?? 'it has no address');
+      const isQuick = performance.now() - startMs < QUICK_MS;
+      if (isQuick || isWaiting) failures.delete(seed);
+      resolve(isQuick ? given : given.flatMap((one) => (one === seed ? preferIPv4(listed) : one)));
+    });
+    void Promise.all(lookUps).then(() => resolve([]));
+  });
+  isWaiting = false;
+  clearTimeout(timer);
+  return {
+    seeds,
+    problems: () =>
+      [...failures].map(
+        ([seed, why]) =>
+          `the name ${seed} cannot be looked up (${why}); check it, or give --join an IP address`,
+      ),
+    close: () => names.cancel?.(),
+  };
+}
+
+/** Members listen on IPv4 by default, and a seed that is an IPv6 address turns a node to IPv6. */
+function preferIPv4(addresses: readonly Address[]): readonly Address[] {
+  const ipv4 = addresses.filter((address) => familyOf(address) === 4);
+  return ipv4.length > 0 ? ipv4 : addresses;
+}

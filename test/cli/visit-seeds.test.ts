@@ -1,0 +1,32 @@
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { lookUpSeeds } from '../../cli/status/visit-seeds.ts';
+
+beforeEach(() => void vi.useFakeTimers());
+afterEach(() => void vi.useRealTimers());
+
+const DELAYS_MS = { quick: 10, typo: 10, slow: 5_200, dead: 60_000 };
+const names = {
+  services: async () => [],
+  async addresses(host) {
+    await new Promise((done) => setTimeout(done, DELAYS_MS[host]));
+    if (host === 'typo') throw new Error('ENOTFOUND');
+    return { records: ['10.0.0.1', 'fd00::1'], failure: null };
+  },
+};
+
+it.each([
+  [[], 0, [], []],
+  [['quick'], 10, ['quick'], []],
+  [['slow:7000'], 5_200, ['10.0.0.1:7000'], []],
+  [['typo'], 10, [], [/typo cannot be looked up \(ENOTFOUND\).*IP address/]],
+  [['dead'], 12_000, [], [/dead .*too slow/]],
+  [['slow', '10.0.0.2'], 0, ['slow', '10.0.0.2'], [/slow .*too slow/]],
+  [['typo', 'slow'], 5_200, ['typo', '10.0.0.1:7946'], [/typo/]],
+])('--join %j goes on after %i ms with %j', async (given, afterMs, seeds, problems) => {
+  let found;
+  void lookUpSeeds(given, names).then((result) => (found = result));
+  await vi.advanceTimersByTimeAsync(afterMs);
+  expect(found.seeds).toEqual(seeds);
+  await vi.runAllTimersAsync();
+  expect(found.problems()).toEqual(problems.map((text) => expect.stringMatching(text)));
+});
