@@ -1,3 +1,4 @@
+import { PRESETS } from '../../src/options/presets.ts';
 import type { Line } from '../common/output.ts';
 
 /** The time for which one node led one election, in milliseconds on the host's monotonic clock. */
@@ -153,7 +154,9 @@ function takeoversOf(lines: readonly Line[], tenures: readonly Tenure[]): Takeov
 export function summaryText(summary: Summary, leaseMs: number): string {
   const start = summary.tenures[0]?.from ?? 0;
   const seconds = (mono: number): string => `${((mono - start) / 1000).toFixed(2)} s`.padStart(9);
-  const lines = ['', '  Who led when (from the first leader on):'];
+  const hasLed = summary.tenures.length > 0;
+  const heading = hasLed ? ['Who led when (from the first leader on):'] : nobodyLedText(leaseMs);
+  const lines = ['', ...heading.map((line) => `  ${line}`)];
   for (const t of summary.tenures)
     lines.push(
       `    ${t.node.padEnd(6)} term ${t.term}  ${seconds(t.from)} to ${seconds(t.to)}   ${t.why}`,
@@ -161,14 +164,26 @@ export function summaryText(summary: Summary, leaseMs: number): string {
   if (summary.takeovers.length > 0) lines.push('', '  Takeovers:');
   for (const t of summary.takeovers)
     lines.push(`    ${t.from} to ${t.to}  ${Math.round(t.ms)} ms after ${formatCause(t.cause)}`);
-  lines.push(
-    '',
-    summary.promisesHeld
-      ? `  Every promise held: never two leaders, and terms only rose. (A lease is ${leaseMs} ms.)`
-      : '  BROKEN:',
-  );
+  if (!summary.promisesHeld) lines.push('', '  BROKEN:');
+  else if (hasLed)
+    lines.push(
+      '',
+      `  Every promise held: never two leaders, and terms only rose. (A lease is ${leaseMs} ms.)`,
+    );
   for (const promise of summary.broken) lines.push(`    ${promise}`);
   return `${lines.join('\n')}\n`;
+}
+
+/** What to say of a run without any leader, in lines. */
+function nobodyLedText(leaseMs: number): readonly string[] {
+  const [slower] = Object.entries(PRESETS).find(([, its]) => its.leaseMs >= 2 * leaseMs) ?? [];
+  const longerLease = slower === undefined ? '' : `a longer lease with --preset ${slower}, or `;
+  return [
+    'Nobody was elected, so this run shows nothing.',
+    `A majority of the voters must be up for one lease of ${leaseMs} ms, and then answer well within that time.`,
+    `If this machine is busy, try ${longerLease}fewer processes with --nodes.`,
+    'If the demo ended too early, give it more time with --seconds.',
+  ];
 }
 
 export function formatCause(cause: string): string {

@@ -122,3 +122,19 @@ describe('the summary of a run', () => {
     expect(text).toContain('Every promise held');
   });
 });
+
+it.each([
+  [400, '--preset lan'],
+  [600, '--preset lan'],
+  [2_000, '--preset edge'],
+  [10_000, 'try fewer processes'],
+])('a run without a leader says so, and with a lease of %i ms advises %s', (leaseMs, advice) => {
+  const summary = summarize([], 1_000);
+  expect(summary).toMatchObject({ promisesHeld: true, broken: [] });
+  const text = summaryText(summary, leaseMs);
+  expect(text).toContain('Nobody was elected');
+  expect(text).toContain(advice);
+  expect(text).not.toMatch(/Every promise|Who led|BROKEN/);
+  const failed = { ...summary, promisesHeld: false, broken: ['a step failed'] };
+  expect(summaryText(failed, leaseMs)).toMatch(/Nobody was elected.*BROKEN:\s+a step failed/s);
+});
