@@ -1,5 +1,6 @@
 import * as v from 'valibot';
 import { DURATION_PATTERN } from '../../src/common/text/duration.ts';
+import { nearest } from '../../src/options/describe.ts';
 
 /* The building blocks of the scenario schema, and its error messages. */
 
@@ -76,8 +77,12 @@ export const strict = <const Entries extends v.ObjectEntries>(entries: Entries) 
       return v.safeParse(entries[at.key as string]!, undefined, { message: messageOf }).issues![0]
         .message;
     const unknown = Object.keys(at.input as object).filter((key) => !Object.hasOwn(entries, key));
-    return `there is no ${unknown.map((key) => `"${key}"`).join(', ')}`;
+    return unknown.map((key) => unknownKeyText(key, Object.keys(entries))).join(', ');
   });
+function unknownKeyText(key: string, known: readonly string[]): string {
+  const meant = nearest(key, known);
+  return `unknown key "${key}" (${meant === null ? 'remove it' : `did you mean "${meant}"?`})`;
+}
 export const isUnknownKey = (issue: v.BaseIssue<unknown>): boolean =>
   issue.type === 'strict_object' && issue.expected === 'never';
 export const allOf = <const Entries extends v.ObjectEntries>(entries: Entries) =>

@@ -74,7 +74,11 @@ describe('the language of scenarios', () => {
       return '';
     };
     expect(read({})).toBe('');
-    expect(read({ duratoin: '3s', duration: '10 parsecs' })).toContain('there is no "duratoin"');
+    expect(read({ duratoin: '3s', duration: '10 parsecs' })).toContain(
+      'unknown key "duratoin" (did you mean "duration"?)',
+    );
+    expect(read({ remarks: 'mine' })).toMatch(/^the file: unknown key "remarks" /);
+    expect(read({ comment: 'mine' })).toBe('the file: unknown key "comment" (remove it)');
     expect(read({ duratoin: '3s', duration: '10 parsecs' })).toContain(
       'duration: must be a duration',
     );
