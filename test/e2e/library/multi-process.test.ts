@@ -249,3 +249,18 @@ describe.concurrent('nodes with multiProcess', () => {
     },
   );
 });
+
+it('a second node with the same options in one process warns, also from its thread', async () => {
+  const { options } = machine({ maxBlockMs: 60_000 });
+  await open(options);
+  const warnings: unknown[] = [];
+  (await open(options)).on('warning', (warning) => warnings.push(warning));
+  const details = { nodes: 2, bind: options.bind };
+  await expect.poll(() => warnings).toContainEqual({ code: 'stacked-nodes', details });
+});
+
+it('a script with multiProcess takes a lock beside a service without it', async () => {
+  const { options } = machine();
+  await open({ ...options, multiProcess: false });
+  expect(await (await open(options)).withLock('seed', ({ held }) => held)).toBe(true);
+});

@@ -82,5 +82,5 @@ it('`ERR_BIND` says if another copy of the library in this process holds the por
     socket.close();
     return [whileOpen, afterwards];`);
   expect(whileOpen).toContain('another node in this process holds the port');
-  expect(afterwards).toMatch(/: EADDRINUSE$/);
+  expect(afterwards).toMatch(/: EADDRINUSE: another process .* multiProcess: true.*127.0.0.1:0/);
 });
