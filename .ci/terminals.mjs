@@ -3,7 +3,7 @@
 // Usage: node terminals.mjs PAGE FILE FIRST-WORD-OF-ITS-WORK
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -11,12 +11,13 @@ import { setTimeout as sleep } from 'node:timers/promises';
 const [page, file, word] = process.argv.slice(2);
 const [, source] = readFileSync(page, 'utf8').split(`Save this as \`${file}\`:\n\n\`\`\`js\n`);
 writeFileSync(file, source.split('```')[0]);
-rmSync('state', { recursive: true, force: true });
+// The program keeps its state in the home directory.
+const env = { ...process.env, HOME: process.cwd() };
 
 const log = [];
 const working = new Set();
 const terminals = [1, 2, 3].map((number) => {
-  const child = spawn(process.execPath, [file, hostname()]);
+  const child = spawn(process.execPath, [file, hostname()], { env });
   for (const input of [child.stdout, child.stderr])
     createInterface({ input }).on('line', (line) => {
       log.push(`${number}: ${line}`);

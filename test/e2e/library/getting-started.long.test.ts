@@ -108,7 +108,7 @@ async function setUp(context: TestContext, count: number) {
       ['netns', 'exec', host.namespace, 'unshare', '--uts', '--mount', 'sh', '-ec'].concat(
         `mount --bind run /run; hostname ${hostname}; ${command}`,
       ),
-      { cwd: join(root, host.name) },
+      { cwd: join(root, host.name), env: { ...process.env, HOME: join(root, host.name) } },
     ] as const;
 
   return {
@@ -117,7 +117,8 @@ async function setUp(context: TestContext, count: number) {
     stop,
     setOptions: (host: Host, text: string) =>
       writeFileSync(join(root, host.name, 'cluster.mjs'), text),
-    emptyDisk: (host: Host) => rmSync(join(root, host.name, 'state'), { recursive: true }),
+    emptyDisk: (host: Host) =>
+      rmSync(join(root, host.name, '.local/state/shop'), { recursive: true }),
     /** Runs a command of the page once. @throws If it fails. */
     enter: (line: string, { host, hostname }: Service) =>
       promisify(execFile)(

@@ -63,7 +63,11 @@ class Machine {
     this.process = spawn(
       'ip',
       ['netns', 'exec', namespace, 'unshare', '--uts', 'sh', '-c', command],
-      { cwd: this.folder, stdio: ['ignore', 'pipe', 'pipe'] },
+      {
+        cwd: this.folder,
+        env: { ...process.env, HOME: this.folder },
+        stdio: ['ignore', 'pipe', 'pipe'],
+      },
     );
     for (const stream of [this.process.stdout!, this.process.stderr!])
       createInterface({ input: stream }).on('line', (line) => {
@@ -155,7 +159,7 @@ it('the service in the README works on one machine at a time, even during a cras
   // A new machine with an empty disk replaces the first one. Then all are restarted one after the
   // other.
   first.host.plug(true);
-  rmSync(join(first.folder, 'state'), { recursive: true });
+  rmSync(join(first.folder, '.local/state/job'), { recursive: true });
   first.printed.length = 0;
   first.start();
   await until('the new machine is a member', () => isMember(first));

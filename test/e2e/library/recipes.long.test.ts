@@ -19,7 +19,7 @@ const placed = (text, port = 0) =>
 
 async function start(files) {
   const cwd = project({ ...files, 'cluster.key': (await run('keygen')).stdout });
-  const env = { ...process.env, PORT: '0' };
+  const env = { ...process.env, PORT: '0', HOME: cwd };
   const child = spawn(process.execPath, ['main.mjs'], { cwd, env });
   // Its workers share its pipes, and may write to the folder until they have closed them.
   const closed = new Promise((done) => child.once('close', done));
@@ -78,10 +78,10 @@ it(
 
 it('so does NestJS', { tags: 'release', timeout: 60_000 }, ({ skip }) => {
   needPeers(skip);
-  const source = `${placed(recipe('guides/production.md', 'src/cluster.service.ts'))}
+  const source = `${placed(recipe('guides/frameworks.md', 'src/cluster.service.ts'))}
     import { Module } from '@nestjs/common';
     import { NestFactory } from '@nestjs/core';
-    const voters = ['${NAME}'], seeds = [], sendReports = () => {};
+    const sendReports = () => {};
     @Module({ providers: [ClusterService] })
     class Shop {}
     const nest = (await NestFactory.create(Shop)).enableShutdownHooks();
@@ -93,7 +93,10 @@ it('so does NestJS', { tags: 'release', timeout: 60_000 }, ({ skip }) => {
     ${ROUTES}
     console.log('listening at', await nest.getUrl());`;
   const tsconfigRaw = { compilerOptions: { experimentalDecorators: true } };
-  return stopUnderLoad({ 'main.mjs': transformSync(source, { loader: 'ts', tsconfigRaw }).code });
+  return stopUnderLoad({
+    'main.mjs': transformSync(source, { loader: 'ts', tsconfigRaw }).code,
+    'cluster-options.js': `exports.clusterOptions = () => ({ voters: ['${NAME}'] });`,
+  });
 });
 
 it.each([true, false])(
@@ -119,3 +122,31 @@ it.each([true, false])(
   },
   60_000,
 );
+
+it("a run outlasts a breakpoint with the tutorial's options for a laptop", async () => {
+  const { says, output } = await start({
+    'cluster.mjs': recipe('getting-started.md', 'cluster.mjs').replace('7946', freePorts()),
+    'main.mjs': `
+      import { Session } from 'node:inspector';
+      import { createNode } from 'bellwether';
+      import { clusterOptions } from './cluster.mjs';
+      process.env.DEV = '1';
+      const session = new Session();
+      session.connect();
+      session.post('Debugger.enable');
+      session.on('Debugger.paused', () => {
+        Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 5_000);
+        console.log('resumed');
+      });
+      const node = await createNode({ ...clusterOptions(), logger: console });
+      void node.schedule('report', '* * * * * *', async ({ signal }) => {
+        debugger;
+        session.disconnect();
+        await new Promise((done) => setTimeout(done, 100));
+        console.log('aborted:', signal.aborted);
+      });`,
+  });
+  await says("dev ran 'report'");
+  expect(output()).toMatch(/resumed.*aborted: false/s);
+  expect(output()).not.toMatch(/aborted: true|stops leading/);
+}, 60_000);

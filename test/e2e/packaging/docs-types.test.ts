@@ -15,6 +15,9 @@ declare const vi: typeof import('vitest').vi;
 declare const createTestCluster: typeof import('bellwether/testing').createTestCluster;
 declare const voters: string[], seeds: string[], meters: string[], sheets: string[];
 declare module '@nestjs/common';
+declare module '$app/env';
+declare module 'nitropack/runtime';
+interface ImportMeta { prerender?: boolean }
 declare module 'node:sqlite';
 declare module 'drizzle-orm';
 declare module 'drizzle-orm/node-postgres';
