@@ -57,8 +57,7 @@ function callHelper(proxy: SqlClient, key: PropertyKey, call: (self: object) => 
   if (!isDriver(client)) return call(prototypes.length <= 1 ? proxy : client);
   const ofPg = prototypes.findLastIndex((one) => Object.hasOwn(one, 'query'));
   if (!prototypes.some((one, i) => i < ofPg && Object.hasOwn(one, key))) return call(proxy);
-  routeQuery(client);
-  return route.run(proxy, () => call(client));
+  return route.run({ router: routerOf(client), proxy }, () => call(client));
 }
 
 function prototypesOf(object: object): object[] {
@@ -66,19 +65,31 @@ function prototypesOf(object: object): object[] {
   return prototype === null ? [] : [prototype, ...prototypesOf(prototype)];
 }
 
-/** The proxy through which the running method of a subclass of pg's Client was called. */
-const route = new AsyncLocalStorage<SqlClient | undefined>();
-const routed = new WeakSet<SqlClient>();
+/** The proxy through which the running method of a subclass was called, and its connection's router. */
+const route = new AsyncLocalStorage<{ router: object; proxy: SqlClient } | undefined>();
+const routers = new WeakSet<object>();
 
-/** Sends the `this.query` of such a method to its proxy. Other callers notice no change. */
-function routeQuery(client: SqlClient): void {
-  if (routed.has(client)) return;
-  routed.add(client);
-  const bare = client.query.bind(client);
-  client.query = (...call): ReturnType<SqlClient['query']> => {
-    const proxy = route.getStore();
-    return proxy && connectionOf(proxy) === client ? proxy.query(...call) : bare(...call);
+/**
+ * The getter of `query` that sends the statements of such a method to its proxy. A plain wrapper
+ * would be lost when a query logger puts the original back.
+ */
+function routerOf(client: SqlClient): object {
+  const own = Reflect.getOwnPropertyDescriptor(client, 'query');
+  if (own?.get !== undefined && routers.has(own.get)) return own.get;
+  // Not `client.query`: through a logger's own proxy, that would lead back here.
+  let assigned = own?.value ?? own?.get?.call(client);
+  const router = (): SqlClient['query'] => {
+    const bare = assigned ?? Reflect.get(Reflect.getPrototypeOf(client) as SqlClient, 'query');
+    if (route.getStore()?.router !== router) return bare;
+    return (...call) => {
+      const now = route.getStore(); // a logger may have kept this function
+      return now?.router === router ? now.proxy.query(...call) : bare.apply(client, call);
+    };
   };
+  const set = (query: SqlClient['query']): void => void (assigned = query);
+  Object.defineProperty(client, 'query', { get: router, set, configurable: true });
+  routers.add(router);
+  return router;
 }
 
 /** Runs our own code, whose statements must reach the connection even inside such a method. */

@@ -146,6 +146,41 @@ describe.skipIf(!hasPostgres)(`in PostgreSQL${postgresMissing}`, () => {
     expect(await written()).toEqual([1, 1, 2, 3]);
   });
 
+  it.for(['patch', 'proxy'])('fences a method of a subclass behind a logging %s', async (how) => {
+    class Client extends pg.Client {
+      async add(ready) {
+        await ready;
+        return this.query(insert(1));
+      }
+    }
+    const inner = pool({ Client, max: 1 });
+    const logged: string[] = [];
+    const log = (send) => (text, values) => (logged.push(text), send(text, values));
+    const checkOut = async () => {
+      const client = await inner.connect();
+      if (how === 'proxy') {
+        const query = log((text, values) => client.query(text, values));
+        return new Proxy(client, { get: (_, key) => (key === 'query' ? query : client[key]) });
+      }
+      const { query, release } = client;
+      client.query = log(query.bind(client));
+      client.release = (error) => Object.assign(client, { query, release }).release(error);
+      return client;
+    };
+    const db = { totalCount: 0, query: (text) => inner.query(text), connect: checkOut };
+    await fencedTransaction(db, fence(1), (client) => client.add());
+    let late, resume;
+    await fencedTransaction(db, fence(1), async (client) => {
+      late = client.add(new Promise((resolve) => (resume = resolve)));
+    });
+    await takeOver();
+    resume();
+    await expect(late).rejects.toMatchObject(STALE);
+    expect(await written()).toEqual([1, 2]);
+    // A proxy also sees both statements on their way to the guard.
+    expect(logged.filter((text) => text === insert(1))).toHaveLength(how === 'proxy' ? 3 : 1);
+  });
+
   it('fences a helper of an adapter that is a plain object', async () => {
     const db = Object.freeze({
       ...(await adapter()),
