@@ -10,6 +10,8 @@ import { NETWORK_SCRIPTS } from './election/network.ts';
 import { LEADER_CLOCK_SCRIPTS } from './election/leader-clock.ts';
 import { MEMBERSHIP_SCRIPTS } from './membership/membership.ts';
 import { STORM_SCRIPTS } from './membership/storms.ts';
+import { LAG_SCRIPTS } from './election/lag.ts';
+import { LATE_MEMBER_SCRIPTS } from './membership/lag.ts';
 import { NUMBER_SCRIPTS } from './election/numbers.ts';
 import { PARTITION_SCRIPTS } from './election/partitions.ts';
 import { MACHINE_SCRIPTS } from './election/machines.ts';
@@ -46,6 +48,8 @@ export const DIRECTED: readonly Directed[] = [
   ...PARTITION_SCRIPTS,
   ...MEMBERSHIP_SCRIPTS,
   ...STORM_SCRIPTS,
+  ...LAG_SCRIPTS,
+  ...LATE_MEMBER_SCRIPTS,
 ];
 
 /** Runs all scripts, or the one with that id. Returns the first that is broken, or null. */

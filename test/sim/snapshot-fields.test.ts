@@ -35,6 +35,8 @@ const LEFT_OUT = {
     'Session.#ownAheadMs Session.#sleptUs Session.#steppedUs Session.#wallAheadMs',
   'it has an effect only with over a hundred names, and the model has two': `
     Candidacies.#review Link.#backlogWindow Link.#halvedAtSeq Voter.#sweeps`,
+  'it only leaves out repeats, which the model can lose; each step begins without a lag':
+    'Link.patienceUs Session.lag',
   'the members of the model never change': 'MessageSender.#members',
   'it only delays the write of stamps, which the model makes at once': 'DurableState.#stampsUs',
 };

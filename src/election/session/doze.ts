@@ -1,7 +1,12 @@
 import type { Now } from '../../common/clocks.ts';
+import { hash32 } from '../../common/hash.ts';
 import { DOZE_RENEWALS, type ElectionConfig, reliedOnUs } from '../settings.ts';
 import type { Snapshot } from '../snapshot.ts';
 import { TIMEOUT } from './idle-polling.ts';
+
+/** Where in each period a node renews. The model checker's short doze is the same for all nodes. */
+export const dozeOffsetUs = (node: string, { renewUs, dozeRenewals }: ElectionConfig): number =>
+  dozeRenewals === undefined ? (hash32(node) % DOZE_RENEWALS) * renewUs : 0;
 
 /**
  * The rare renewals of a session in which the node holds nothing (session.S13). A doze keeps the
@@ -31,6 +36,16 @@ export class Doze {
   get periodUs(): number {
     const { renewUs, dozeRenewals = DOZE_RENEWALS } = this.#config;
     return this.#isOn ? dozeRenewals * renewUs : renewUs;
+  }
+
+  /**
+   * When the renewal after `sentUs` is due.
+   *
+   * @param offsetUs A multiple of R. Without it, all nodes that started together would poll at once.
+   */
+  renewalUs(sentUs: number, offsetUs: number): number {
+    const { periodUs } = this;
+    return offsetUs + (Math.floor((sentUs - offsetUs) / periodUs) + 1) * periodUs;
   }
 
   get reachableUntilUs(): number {

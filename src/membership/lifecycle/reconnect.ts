@@ -54,7 +54,7 @@ export class Reconnect {
     if (table.left.size > 0 && (table.failed.size === 0 || this.#turns % LEFT_PERIODS === 0))
       return this.#pingLeft();
     const peer = this.#next();
-    if (peer === null) return;
+    if (peer === null || this.#prober.isQueuedAt(peer.update.name)) return;
     const { address } = peer;
     const { name, boot } = peer.update;
     // The ping carries the update, so the member can refute it at once.

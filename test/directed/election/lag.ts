@@ -1,0 +1,104 @@
+import type { Directed } from '../directed.ts';
+import {
+  at,
+  type ElectionWorld,
+  expectLeader,
+  type Flight,
+  sent,
+  worldWithoutLeader,
+} from './world.ts';
+
+const ledByX = (): ElectionWorld => worldWithoutLeader('x').campaign('x').run(500);
+const patienceUs = (world: ElectionWorld): number =>
+  world.election('x').patienceUs('a', world.nowUs);
+
+/** Lets a read everything late. @returns What it is sent in the 8 s after `settleMs`. */
+function sentToA(world: ElectionWorld, lateMs: number, settleMs = 4_000): readonly Flight[] {
+  const flights: Flight[] = [];
+  world.network = (flight) => {
+    if (flight.to === 'a') flights.push(flight);
+    return at(flight.to === 'a' ? lateMs : 1);
+  };
+  const fromUs = world.run(settleMs).nowUs;
+  world.run(8_000);
+  return flights.filter(({ sentUs }) => sentUs >= fromUs);
+}
+
+/** Scripts about voters whose answers are late. */
+export const LAG_SCRIPTS: readonly Directed[] = [
+  {
+    id: 'late-voter',
+    says: 'a leader sends a late voter two packets in R, however late it is (session.S14)',
+    run: () => {
+      for (const lateMs of [200, 600]) {
+        const world = ledByX();
+        const { length } = sentToA(world, lateMs).filter(sent('xa'));
+        if (length < 60 || length > 68) return `${length} datagrams in 32 R at ${lateMs} ms`;
+        if (world.terms.length !== 1) return 'x has lost its lease';
+      }
+      return null;
+    },
+  },
+  {
+    id: 'voter-far-behind',
+    says: 'a voter that is too late for any session gets less than the renewals (session.S14)',
+    run: () => {
+      const world = ledByX();
+      const { length } = sentToA(world, 1_500).filter(sent('xa'));
+      if (length > 16) return `${length} datagrams in 32 R`;
+      return expectLeader(world.drop().run(3_000).kill('b').run(2_000), 'x');
+    },
+  },
+  {
+    id: 'pause-is-no-lag',
+    says: 'the late answers of a voter that wakes from a pause delay no repeat (session.S14)',
+    run: () => {
+      const world = ledByX().pause('a').run(300).drop(sent('xa')).run(300).resume('a').run(5);
+      return patienceUs(world) === 0 ? null : 'x waits longer for a';
+    },
+  },
+  {
+    id: 'loss-is-no-lag',
+    says: 'on a link that becomes slow and loses answers, a node repeats as ever (session.S14)',
+    run: () => {
+      const world = ledByX();
+      let answers = 0;
+      world.network = (flight) => (sent('ax')(flight) && ++answers % 8 === 0 ? null : at(100));
+      return patienceUs(world.run(3_000)) === 0 ? null : 'x waits longer for a';
+    },
+  },
+  {
+    id: 'distance-is-no-lag',
+    says: 'on a link that was always slow, a node repeats as ever (session.S14)',
+    run: () => {
+      const world = worldWithoutLeader('');
+      world.network = () => at(100);
+      world.start('x').campaign('x').run(2_000);
+      return patienceUs(world) === 0 ? expectLeader(world, 'x') : 'x waits longer for a';
+    },
+  },
+  {
+    id: 'dozers-take-turns',
+    says: 'standbys that started together do not renew together (session.S13)',
+    run: () => {
+      const standbys = 'klmnopqrstuv';
+      const world = worldWithoutLeader(standbys).campaign(...standbys.split(''));
+      const times = sentToA(world, 1)
+        .filter(({ message }) => message.type === 'packet' && message.dozeMs > 0)
+        .map(({ sentUs }) => sentUs);
+      const most = Math.max(...times.map((us) => times.filter((other) => other === us).length));
+      return most >= 1 && most <= 5 ? null : `${most} dozing nodes renew at once`;
+    },
+  },
+  {
+    id: 'outsider-registers-slowly',
+    says: 'a node without a vote soon repeats its registration only every R (restart.R6)',
+    run: () => {
+      const world = worldWithoutLeader('', { isDurable: true }).pause('a').pause('b').start('x');
+      const { length } = sentToA(world, 1, 500).filter(
+        ({ message }) => message.type === 'register',
+      );
+      return length >= 31 && length <= 33 ? null : `${length} registrations in 32 R`;
+    },
+  },
+];
