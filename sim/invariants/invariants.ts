@@ -66,6 +66,8 @@ export const INVARIANTS = {
   'live.L13': 'voters with lost state or other settings did not recover, although all of them ran',
   'live.L14': 'a rolling deploy without faults stalled, was too slow, or began a new cluster',
   'live.L15': 'replicas with `seedsListAll` had no leader in time, although the platform was calm',
+  'live.L16':
+    'slow voters stalled once, and leaders or the quiet rate of traffic did not come back',
   'resource.R1': 'a process sent something after its end',
   'resource.R3': 'a received message made a node throw an error',
   'resource.R4': 'nothing went wrong, and still nodes sent more than their timers explain',

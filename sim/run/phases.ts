@@ -65,7 +65,7 @@ export function checkSteady(world: World, observer: Observer): void {
   );
 }
 
-const isChangingVoters = ({ process }: Machine): boolean =>
+export const isChangingVoters = ({ process }: Machine): boolean =>
   (process?.node.election.change.requested ?? null) !== null;
 
 /**

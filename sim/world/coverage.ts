@@ -92,6 +92,7 @@ const NAMES = [
   'stop-killed',
   'slow-partition',
   'slow-processor',
+  'slow-voters-stall',
   'suspended',
   'tag-change',
   'terms-from-clock',

@@ -6,6 +6,7 @@ import { DURABILITY_BUGS } from './durability.ts';
 import { ELECTION_BUGS } from './election.ts';
 import { FORCED_LIST_BUGS } from './forced-lists.ts';
 import { JOB_BUGS } from './jobs.ts';
+import { LAG_BUGS } from './lag.ts';
 import { LEAVE_BUGS } from './leave.ts';
 import { MAINTENANCE_BUGS } from './maintenance.ts';
 import { MEMBERSHIP_BUGS } from './membership.ts';
@@ -35,6 +36,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...FORCED_LIST_BUGS,
   ...MEMBERSHIP_BUGS,
   ...STORM_BUGS,
+  ...LAG_BUGS,
   ...LEAVE_BUGS,
   ...PARTITION_BUGS,
   ...THREAD_BUGS,
