@@ -31,17 +31,17 @@ it('the README has the figures of docs/benchmarks.md', async () => {
     const others = peers.map((peer) => `${peer}: ${figure(heading, row, peer)}`);
     return `| ${label} | ${ours ?? figure(heading, row, 'Bellwether')} | ${others.join(' · ')} |`;
   };
-  const THREE = 'Failover on three machines';
+  const FAILOVER = 'Failover';
   const STORES = ['etcd', 'ZooKeeper'];
-  const cuts = /at once, of (\d+)/.exec(sectionOf(THREE))![1]!;
+  const cuts = /at once, of (\d+)/.exec(sectionOf(FAILOVER))![1]!;
   const CRON = 'A cron job under kills';
   const table = [
     '| | Bellwether | In the same run |',
     '|---|---|---|',
-    line('Failover after a partition', THREE, 'Failover after a cut', STORES),
+    line('Failover after a partition', FAILOVER, 'Failover after a cut', STORES),
     line(
       `Partitions in which two clients said they led, of ${cuts}`,
-      THREE,
+      FAILOVER,
       'Cuts with two',
       STORES,
     ),
@@ -60,6 +60,13 @@ it('the README has the figures of docs/benchmarks.md', async () => {
       'Resident memory, 8 members',
       ['Serf'],
       figure('Idle cost of a voter', 'Resident memory', '8 members'),
+    ),
+    line(
+      'CPU of an idle voter',
+      'Idle cost of a member',
+      'CPU, 8 members',
+      ['Serf'],
+      figure('Idle cost of a voter', 'CPU', '8 members'),
     ),
   ].join('\n');
   await expect(withSection(read('README.md'), 'figures', table)).toMatchFileSnapshot(
