@@ -42,12 +42,19 @@ export function jobsText({ workers, schedules, distributions }: SharedFailure): 
 export const failureText = ({ error, nodes }: SharedFailure): string =>
   `fail${nodes.length === 0 ? '' : ` on ${firstOf(nodes, NAMES_MAX)}`}${error === null ? ', with errors that are not known here' : `: ${error}`}`;
 
-/** The warnings, with one for each shared failure in place of those of its jobs. */
-export function foldedWarnings({ warnings, sharedFailures = [] }: Report): CurrentWarning[] {
+/**
+ * The warnings, with one for each shared failure in place of those of its jobs.
+ *
+ * @param listAll How the reader gets the single warnings.
+ */
+export function foldedWarnings(
+  { warnings, sharedFailures = [] }: Report,
+  listAll: string,
+): CurrentWarning[] {
   const shared = sharedFailures.map((failure) => ({
     code: 'jobs-failing',
     message: `${sizeOf(failure)} jobs ${failureText(failure)}. They are ${jobsText(failure)}`,
-    advice: `repair the cause; \`bellwether status --all\` has the advice for each job${failure.schedules.length > 0 ? ', such as how to repeat its run' : ''}`,
+    advice: `repair the cause; ${listAll} has the advice for each job${failure.schedules.length > 0 ? ', such as how to repeat its run' : ''}`,
     at: null,
   }));
   const first = Math.max(

@@ -77,7 +77,7 @@ const WARNINGS_SHOWN = 4;
 
 function Warnings({ status }: Props): JSX.Element {
   const { node } = status;
-  const warnings = foldedWarnings(status);
+  const warnings = foldedWarnings(status, '`bellwether status --all`');
   const isRepeated = ({ code }: { readonly code: string }): boolean => ANSWERED.test(code);
   const fresh = warnings.filter((warning) => !isRepeated(warning));
   const all = [...fresh, ...warnings.filter(isRepeated)];
