@@ -40,7 +40,7 @@ export const isObject = (body: unknown): body is Fields =>
  * @param at The path of a socket, or `http://HOST:PORT`.
  */
 export function askAgentAt(at: string): AskAgent {
-  // Most guards never ask, and need not load the module.
+  // Load `node:http` only here, because most guards never ask an agent.
   const http = process.getBuiltinModule('node:http');
   const kept = (refreshes ??= new http.Agent({ keepAlive: true }));
   return async (method, path, signal, body) => {

@@ -7,7 +7,7 @@ import { didYouMean } from '../../options/arguments.ts';
 import { pause } from '../../waiting.ts';
 import type { AgentNode } from '../agent-node.ts';
 
-/** How often `forget` looks whether the voters have heard it. */
+/** Maximum times that `forget` checks whether the voters have stopped reporting the jobs. */
 const LOOKS = 10;
 
 const refusal = (why: string): BellwetherError => new BellwetherError('ERR_OPTIONS', why);
@@ -58,7 +58,8 @@ export function runDismiss({ port }: AgentNode, name: string): string {
       `this node knows no member '${name}'${didYouMean(name, known)}; run this where \`status\` lists it`,
     );
   }
-  // Behind a partition it may run and have got a vote, and replicas trust a voter's leave.
+  // Refuse without a quorum: behind a partition, the member may still run and have become a voter,
+  // and replicas trust a voter's leave.
   if (voters.length > 0 && !port.hasQuorum())
     throw new BellwetherError(
       'ERR_BUSY',

@@ -13,7 +13,8 @@ const SLICE = 200;
 
 /** The answer to `GET /history`, as JSON. */
 export function historyView(node: ClusterNode, query: URLSearchParams): Promise<string> {
-  // Other views call the name `election`, and an unfiltered answer would pass for a filtered one.
+  // Reject unknown parameters. Other views say `election` for `name`, and an unfiltered answer
+  // would be mistaken for a filtered one.
   const unknown = [...query.keys()].find((key) => !PARAMETERS.includes(key));
   if (unknown !== undefined)
     throw optionsError(`there is no parameter ${show(unknown)}; use ${PARAMETERS.join(', ')}`);
@@ -38,7 +39,7 @@ export function historyView(node: ClusterNode, query: URLSearchParams): Promise<
   return share(node, String(query), () => node.history(options).then(jsonOf));
 }
 
-/** In a query, the plus of a zone arrives as a space. */
+/** Restores the `+` of a time's UTC offset, which a query string decodes as a space. */
 const withPlus = (time: string): string =>
   time.replace(/^(\d{4}-\d\d-\d\d.\d\d:[\d:.]+ ?) (?=\d\d(?::?\d\d)?$)/, '$1+');
 

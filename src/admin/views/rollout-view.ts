@@ -5,12 +5,18 @@ import type { Viewed } from '../commands/control.ts';
 import type { Reply } from '../reply.ts';
 import { sharedAnswers } from './shared-answers.ts';
 
-/** With the 2 s of a look-up, well below the 10 s that our manifests give the probe. */
+/**
+ * How long to wait for another node's `/health`. With the 2 s of a DNS look-up, this stays well
+ * below the 10 s that our manifests give the probe.
+ */
 const ANSWER_WITHIN_MS = 3_000;
 /** Maximum nodes asked, because each takes a file descriptor. */
 const ASKED_MAX = 64;
 
-/** While a working node restarts, the others can lack a quorum for a moment. */
+/**
+ * How long a rollout stays halted after another node was last seen ready. While a working node
+ * restarts, the others can lack a quorum for a moment.
+ */
 const OUTAGE_MS = 60_000;
 
 /** When each node has last found another one ready. */
@@ -31,7 +37,7 @@ const shared = sharedAnswers<Verdict>('probes');
  */
 export async function rolloutView(on: Viewed, httpPort: number | null): Promise<Reply> {
   const { live, ready, reasons, votes } = on.node.health();
-  // Without a job, a node is ready even if it has not found the cluster.
+  // Require known voters too: a node without a job is ready even if it has not found the cluster.
   if ((ready && votes !== null) || !live)
     return [ready ? 200 : 503, { proceed: ready, ready, reasons }];
   const { proceed, reason } = await shared(on.node, String(httpPort), () =>
@@ -40,7 +46,10 @@ export async function rolloutView(on: Viewed, httpPort: number | null): Promise<
   return [proceed ? 200 : 503, { proceed, ready, reasons: [reason, ...reasons] }];
 }
 
-/** Asks over HTTP, because a node with a wrong key gets no answer to a datagram. */
+/**
+ * Decides on the rollout by asking the seeds whether they are ready. It uses HTTP, because a node
+ * with a wrong key gets no answer to a datagram.
+ */
 async function askSeeds(
   { port }: Viewed,
   httpPort: number | null,
