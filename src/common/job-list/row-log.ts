@@ -1,7 +1,10 @@
 import { type Row, changesBetween, fromWire, isSameRow, keyOf, toWire } from './rows.ts';
 import { ROW, type WireRow } from './wire-row.ts';
 
-/** Room for the envelope, the head with the longest name, and the fields beside the rows. */
+/**
+ * Bytes of a datagram that rows cannot use: the envelope, the head with the longest name, and the
+ * page's other fields.
+ */
 export const FRAME_BYTES = 128;
 export const PAGE_ROWS = 256;
 /** A log is compacted when it has this many entries more than twice its rows. */
@@ -22,7 +25,7 @@ function apply(rows: Map<string, Row>, row: Row): void {
   else rows.set(keyOf(row), row);
 }
 
-/** A list, and its changes in their order. So one number says what a copy lacks. */
+/** A list of rows with a log of its changes, so that one position says what a copy lacks. */
 export class RowLog {
   readonly #rows = new Map<string, Row>();
   #entries: Row[] = [];
@@ -63,7 +66,7 @@ export class RowLog {
   }
 }
 
-/** Follows one log. Pages may be lost, repeated or late. */
+/** A copy of one `RowLog`, built from pages that may be lost, repeated or late. */
 export class RowCopy {
   readonly #rows = new Map<string, Row>();
   /** The rows so far of a log that is read from its base. It counts only as a whole, because its past is no news. */
@@ -91,7 +94,7 @@ export class RowCopy {
     return this.#next === null && this.#position >= this.#end;
   }
 
-  /** Also the rows of a list that has not fully arrived. */
+  /** All rows received so far, including those of a list that has not fully arrived. */
   get soFar(): Row[] {
     return [...new Map([...this.#rows, ...(this.#next ?? [])]).values()];
   }

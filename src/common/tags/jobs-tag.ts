@@ -13,7 +13,7 @@ export interface JobProblem {
   readonly item?: string;
 }
 
-/** The most important first. */
+/** The kinds of row that the tag carries, the most important first. */
 const KINDS = [
   'watch',
   'crashing',
@@ -63,7 +63,7 @@ export const isInJobsTag = ({ kind }: Row): boolean => (KINDS as readonly string
 
 export const digestIn = (tag: string | undefined): string => tag?.split(' ', 1)[0] ?? '-';
 
-/** The tag does not show which. */
+/** Whether the member has any schedules. Its tag does not show which. */
 export const hasSchedules = ({ tags }: Member): boolean => digestIn(tags[JOBS_TAG]) !== '-';
 
 export function problemsIn(tag: string | undefined): JobProblem[] {

@@ -1,7 +1,7 @@
 /** A member that gets a node's small datagrams, but not its large ones. */
 export type SizeLoss = {
   readonly peer: string;
-  /** The UDP payload that gets lost. */
+  /** The size of the UDP payload that gets lost. */
   readonly lostBytes: number;
   /** A value of `packetBudgetBytes` that helps; 0 if none does. */
   readonly budgetBytes: number;

@@ -11,7 +11,7 @@ const DOUBTS: ReadonlyMap<string, string> = new Map<DoneReason, string>([
   ['leftovers', 'it left processes running, which had to be stopped'],
 ]);
 
-/** A later release may have other reasons. */
+/** Puts a `DoneReason` into words. An unknown one, from a later release, is shown as it is. */
 export const describeDoubt = (reason: string): string =>
   `may be incomplete: ${DOUBTS.get(reason) ?? reason}`;
 

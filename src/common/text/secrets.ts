@@ -5,20 +5,26 @@
  */
 
 const AFTER_SCHEME = /:\/\/((?:(?!:\/\/)\S)*)/g;
-/** A URL this long may have been cut before its `@`. */
+/** Length from which a URL is masked even without an `@`, which may have been cut off. */
 const CUT_URL_MIN = 2_000;
-/** An `@` behind these is in an email address or the scope of a package. */
+/** Matches `host:port/…@` where the `@` is in an email address or a package's scope. */
 const PORT_AND_PATH = /^[^:@]{1,255}:\d{1,5}\/(?:[^@]{0,500}(?:\/|\?[^@]{0,200}))?@/;
-/** Some services take a token as the user, with any password. */
+/**
+ * Length from which a URL's user is masked too. Some services take a token as the user, with any
+ * password.
+ */
 const TOKEN_AS_USER_MIN = 16;
 
 const NAME =
   '(?:pass(?:word|wd|phrase)|[_"-]pass|pwd|key_base|secret|token|signature|credentials?|session_?id|(?:api|access|account|app|auth|encryption|signing|master|functions|license|private|secret|subscription)[_-]?key)';
 const QUOTE = String.raw`\\?["']`;
 const WORD = String.raw`[^\s"'\\]+`;
-/** After a bare colon or `Bearer`, a short word is probably prose, as in "bad token: expired". */
+/**
+ * A lookahead that spares a short word after a bare colon or `Bearer`. Such a word is probably
+ * prose, as in "bad token: expired".
+ */
 const NO_PROSE = String.raw`(?![a-z]{1,15}[.,:;)]?(?:\s|$)|\W(?:\s|$))`;
-/** What validators, the system and servers say about a secret. */
+/** Words that begin a complaint about a secret, as in "password: required". They stay visible. */
 const COMPLAINT = String.raw`(?:required|invalid|expected|too|must|no|not|missing|permission|string|[45]\d\d)(?:[\s;]|$)`;
 const ASSIGNS = `(?:${QUOTE})? ?(?:=>|[:=]) ?(?:\\[ ?)?`;
 
@@ -51,7 +57,10 @@ const SECRETS = [
   ['BEGIN [a-z ]{0,12}PRIVATE KEY-----', '[^-]+'],
 ].map(([before, secret]) => new RegExp(`(${before})(?!\\*{3})${secret}`, 'gi'));
 
-/** Masks up to the last `@`, because people leave `@` and `/` in a password unescaped. */
+/**
+ * Masks the credentials in a URL without its scheme. It masks up to the last `@`, because people
+ * leave `@` and `/` in a password unescaped.
+ */
 function withoutUser(url: string): string {
   const [user] = /^[^:/?#]*/.exec(url)!;
   if (url[user.length] !== ':' || (user.includes('@') && !url.includes('@', user.length)))

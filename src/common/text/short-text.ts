@@ -1,21 +1,21 @@
 import { withoutSecrets } from './secrets.ts';
 import { chainOf, fieldsOf, kindOf, ownMessageOf, textOf } from './thrown.ts';
 
-/** In UTF-16 units, so at most 600 bytes. */
+/** Maximum length of a short text, in UTF-16 units. That is at most 600 bytes. */
 export const SHORT_TEXT_MAX = 200;
-/** No pattern runs over more than this, however long the text is. */
+/** Maximum characters that a pattern scans, however long the text is. */
 const READ_MAX = 4_096;
 
 // oxlint-disable no-control-regex -- these patterns are there to find control characters
 const COLOUR = /\x1b\[[\d;]*[a-z]/gi;
-/** Also the marks that reverse the direction of text, and halves of surrogate pairs. */
+/** Control characters, marks that reverse the direction of text, and halves of surrogate pairs. */
 const UNPRINTABLE =
   /[\x00-\x1f\x7f-\x9f\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069\ud800-\udfff]/gu;
 // oxlint-enable no-control-regex
 /** The frames of a stack, and the values of a query, which Drizzle appends to its message. */
 const NOT_SHOWN = /\n[ \t]+at (?!least |most ).*|\nparams:[^]*/g;
 const GAP = ' … ';
-/** What an error keeps of its own message if its cause is long too. */
+/** Characters reserved for an error's own message when that of its cause is long too. */
 const CONTEXT_MIN = 60;
 
 export const isShortText = (text: unknown): text is string =>
@@ -27,14 +27,20 @@ const cleaned = (text: string): string =>
 const cutEnd = (line: string, max: number): string =>
   line.length <= max ? line : `${line.slice(0, max - 1)}…`;
 
-/** A message often quotes a long statement or command, and gives the reason after it. */
+/**
+ * Shortens a line by cutting out its middle. A message often quotes a long statement or command,
+ * and gives the reason after it.
+ */
 function cutMiddle(line: string, max: number): string {
   if (line.length <= max) return line;
   const head = Math.floor(max * 0.4);
   return `${line.slice(0, head).trimEnd()}${GAP}${line.slice(head + GAP.length - max).trimStart()}`;
 }
 
-/** A cut may have split a surrogate pair. And in V8, a slice keeps the whole original alive. */
+/**
+ * Copies a cut text, because in V8 a slice keeps the whole original alive. It also drops the rest
+ * of a surrogate pair that the cut has split.
+ */
 const copyOf = (cut: string): string => cut.replace(UNPRINTABLE, '').split('').join('');
 
 /** The first line of a user's text, fit to be stored and shown to anybody. */
@@ -54,7 +60,7 @@ function lineOf(message: string): string {
   const read = (part: string): string => cleaned(part.replace(NOT_SHOWN, ''));
   const head = read(message.slice(0, READ_MAX));
   if (message.length <= READ_MAX || message.includes('\nparams:')) return head;
-  // The first words may be the rest of a secret whose name was cut off.
+  // Drop the tail's first two words: they may be the rest of a secret whose name was cut off.
   const tail = read(message.slice(-READ_MAX)).split(' ').slice(2).join(' ');
   return tail === '' ? head : `${head}${GAP}${tail}`;
 }

@@ -2,13 +2,13 @@ import { messageOf } from '../call-safely.ts';
 
 /* Reads thrown values. Any of their properties may throw, be huge, or lead in a circle. */
 
-/** A getter can make up a new cause each time. */
+/** Maximum length of a chain of causes, because a getter can make up a new cause each time. */
 const CAUSES_MAX = 100;
 const ISSUES_MAX = 3;
 const PATH_MAX = 8;
 /** Where Node.js, Sequelize, GraphQL and the bodies of HTTP APIs keep the underlying error. */
 const CAUSE_FIELDS = ['cause', 'original', 'originalError', 'error', 'err'];
-/** Other fields could hold a request with its credentials. */
+/** The fields shown for a value without a message. Others could hold a request's credentials. */
 const SHOWN_FIELDS = ['code', 'errno', 'status', 'statusCode', 'statusText', 'reason', 'error'];
 
 function fieldOf(value: unknown, name: string | number): unknown {
@@ -52,7 +52,10 @@ export function chainOf(error: unknown): unknown[] {
   return chain;
 }
 
-/** Validators such as Zod and Valibot list `issues`. Zod's own message is that list as JSON. */
+/**
+ * Describes the first `issues` of an error from a validator such as Zod or Valibot. Zod's own
+ * message is only that list as JSON.
+ */
 function issuesOf(error: unknown): string {
   return firstOf(fieldOf(error, 'issues'), ISSUES_MAX)
     .filter((issue) => textOf(issue, 'message') !== '')
@@ -78,9 +81,9 @@ export function fieldsOf(error: unknown): string {
   return fields.map((name) => `${name}: ${textOf(error, name)}`).join(', ');
 }
 
-/** The last resort, for a value with neither a message nor known fields. */
+/** Names a value that has neither a message nor known fields, as a last resort. */
 export function kindOf(error: unknown): string {
-  // The text of a list or a buffer could take long to make.
+  // Do not convert a list or a buffer to text, which could take long.
   const text = textOf(error, 'name') || (fieldOf(error, 'length') ? '' : messageOf(error));
   if (text === '[object Object]') return 'an object without a message';
   return text === 'Error' ? '' : text;

@@ -36,7 +36,8 @@ export function adviceOnVoter(
   if (cause !== null)
     return 'correct the name of that node, or stop all nodes and correct their list of voters';
   const start = 'start a node with that name (and its state directory, if it had one)';
-  // Somebody has stopped it on purpose. Without its vote, it would come back as a spare.
+  // Advise waiting for a voter that was stopped on purpose: if it were replaced, it would come back
+  // only as a spare.
   if (isCordoned || state === 'left')
     return `it was ${isCordoned ? 'cordoned' : 'shut down'}, so wait if it is rebooting: it rejoins by itself. Otherwise ${start}${canReplace ? ', or see `bellwether voters --help` if it is gone for good' : ''}`;
   return `${start}${canReplace ? `, or if it is gone for good, run \`${commandLine('bellwether voters replace', [name, 'NEW'])}\`` : ''}`;
