@@ -4,8 +4,8 @@ import { drawId } from '../session/offers.ts';
 import type { Snapshot } from '../snapshot.ts';
 
 /**
- * This node's question for a tentative list. Only its answer proves that a holder of that list
- * still ran a moment ago, because any other datagram can be of any age (config.F3).
+ * This node's request for a tentative list of voters. Only the answer to it proves that a holder of
+ * that list still ran a moment ago, because any other datagram can be of any age (config.F3).
  */
 export class ListQuestion {
   readonly #random: Random;
@@ -22,7 +22,10 @@ export class ListQuestion {
     return now.elapsedUs < this.#untilUs;
   }
 
-  /** @returns The nonce. An open question keeps it, or no answer would count on a slow link. */
+  /**
+   * Opens the question, and returns its nonce. A question that is already open keeps its nonce, or
+   * no answer would count on a slow link.
+   */
   open(now: Now): number {
     if (!this.isOpen(now)) {
       this.#nonce = drawId(this.#random);

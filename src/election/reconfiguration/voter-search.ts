@@ -8,7 +8,10 @@ import type { Snapshot } from '../snapshot.ts';
 const FAN_OUT = 5;
 /** The pause is doubled at most this many times: from R/8 to 32 R. */
 const SLOWER_MAX = 8;
-/** When more members start together, their searches would be a quarter of all traffic. */
+/**
+ * Cluster size above which a node that awaits its voters searches less. If more members started
+ * together, their searches would be a quarter of all traffic.
+ */
 const FEW_MEMBERS = 16;
 
 interface Options {

@@ -52,12 +52,15 @@ export class Doze {
     return this.#dueUs + TIMEOUT * this.#config.renewUs;
   }
 
-  /** Until when the session stays open. The leader's clock counts a suspend, as the voter does. */
+  /**
+   * Until when the session stays open, on the leader's clock. That clock counts a suspend, as the
+   * voter does.
+   */
   get keptUntilUs(): number {
     return this.#keptUntilUs;
   }
 
-  /** Call this for each packet, whose answer is then due as soon as without a doze. */
+  /** Call this for each packet sent. A doze does not extend the time allowed for its answer. */
   onSend(isPossible: boolean, now: Now): void {
     this.#isOn = this.isAllowed && isPossible;
     this.#dueUs = Math.min(this.#dueUs, now.elapsedUs);
@@ -70,7 +73,7 @@ export class Doze {
     this.#keptUntilUs = this.#dueUs - now.elapsedUs + now.leaderUs + reliedOnUs(this.#config);
   }
 
-  /** No earlier answer shows any more that the voter is reachable. */
+  /** Ends the doze, so that no earlier answer counts as proof that the voter is reachable. */
   reset(): void {
     this.isPolled = false;
     this.#isOn = false;

@@ -66,7 +66,10 @@ export class IdlePolling {
     this.#isOn = false;
   }
 
-  /** A session takes a second round trip after its offer, which gets as long as the first. */
+  /**
+   * Restarts the poll's timeout when the voter offers a session. Opening it takes a second round
+   * trip, which gets as long as the first.
+   */
   offered(now: Now): void {
     if (now.elapsedUs < this.reachableUntilUs) this.#pollUs = now.elapsedUs;
   }

@@ -49,7 +49,8 @@ export class CatchUp {
   received(session: Session, states: readonly NodeState[]): void {
     const names = this.#behind.get(session)?.names;
     if (names === undefined) return;
-    // A leader counts a vote only when it has heard that the voter holds the name for it.
+    // Tick off a name only once its leader has heard that this voter holds it for that leader.
+    // Until then, the leader does not count the vote.
     for (const name of names) {
       if (!this.#options.holds(session, name) || session.link.isPending(name)) break;
       names.delete(name);
@@ -65,8 +66,9 @@ export class CatchUp {
     const { leaseUs, hasQuorum, members } = this.#options;
     for (const [session, { sinceUs, names }] of this.#behind) {
       const { hasEnded, link, instance } = session;
-      // Each new name gets an answer, so a quiet link has carried them all. A busy one is never
-      // quiet, but a node with many names sends its leases first.
+      // Whether the node has sent all its leases. Each new name gets an answer, so a quiet link has
+      // carried them all. A busy one is never quiet, so it gets one lease time: a node with many
+      // names sends its leases first.
       const hasToldAll = link.received > 0 && (!link.hasPending || elapsedUs >= sinceUs + leaseUs);
       if (hasEnded) this.#endedUs = elapsedUs;
       else if (hasToldAll && names.size === 0) this.#caughtUp.add(instance.name);
@@ -80,7 +82,8 @@ export class CatchUp {
     this.#sinceUs = Math.min(this.#sinceUs, elapsedUs);
     if (elapsedUs >= this.#sinceUs + LEASES_MAX * leaseUs) return true;
     if (this.#behind.size > 0) return false;
-    // A member that begins no session for a whole lease is idle, or cannot reach this voter.
+    // Stop waiting for members that begin no session for a whole lease. They are idle, or cannot
+    // reach this voter.
     if (elapsedUs >= Math.max(this.#sinceUs, this.#endedUs) + leaseUs) return true;
     for (const member of members()) if (!this.#caughtUp.has(member)) return false;
     return true;

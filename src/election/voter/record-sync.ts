@@ -88,7 +88,8 @@ export class RecordSync {
     const { ticket, changes } = source.pass;
     // The other voter takes `since` as proof that its tombstones are stored here (record.D8).
     if (ticket !== null && this.#options.durable.has(ticket)) source.since = changes;
-    // Asked for everything, the other voter cannot say that it has dropped a tombstone (record.D9).
+    // Forget the names received before a full pass. When it is asked for everything, the other
+    // voter cannot say that it has dropped a tombstone (record.D9).
     if (source.since === 0) source.names.clear();
     source.pass = this.#newPass(source.since, now);
   }
