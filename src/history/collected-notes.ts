@@ -88,7 +88,7 @@ export class CollectedNotes {
 
   add(note: HistoryNote): void {
     const { name, node = note.node, untilMs = END_OF_TIME } = this.#question;
-    // Only the merge can tell from which node a lease has moved.
+    // Keep the moves of all nodes, because only the merge can tell which node a lease has left.
     if ((note.node !== node && !isMove(note)) || note.atMs - note.rowMs > untilMs) return;
     if (note.atMs > untilMs) return this.#addLate(note);
     if (untilMs < END_OF_TIME && canRepeat(note)) {
@@ -106,7 +106,10 @@ export class CollectedNotes {
     this.#bulk.add(note, known);
   }
 
-  /** Only the end of a long row is kept, so a later note may be all that tells of its start. */
+  /**
+   * Keeps a row's earliest note after `untilMs`, if it has none before. Members store only the end
+   * of a long row, so that note may be all that tells of its start.
+   */
   #addLate(note: HistoryNote): void {
     const knownMs = this.notes.get(lateKey(note))?.atMs ?? Infinity;
     if (note.atMs < knownMs && !this.#rowsInTime.has(rowOf(note)))

@@ -1,7 +1,9 @@
 import { listed } from '../common/text/words.ts';
 import { groups } from './lists.ts';
 
-/** With its closing remarks, a printed history then has at most 40 lines. */
+/**
+ * Maximum entries before jobs share lines. With the closing remarks, they fill 40 lines at most.
+ */
 const LINES_MAX = 36;
 
 /** The fields that an entry has both in the library and as JSON. */

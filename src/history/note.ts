@@ -116,7 +116,10 @@ export function keyOf(note: HistoryNote): string {
 /** Whether equal notes of this kind form rows. */
 export const canRepeat = ({ kind }: HistoryNote): boolean => kind === 'run' || kind === 'warning';
 
-/** The same for all notes of a row. Single skips and a range, which has a detail, begin together. */
+/**
+ * The key that all notes of a row share. It includes whether there is a detail, because single
+ * skips and a range of skips, which has one, can begin at the same time.
+ */
 export const rowOf = ({
   node,
   name,

@@ -152,7 +152,7 @@ const TEXTS: Readonly<Record<HistoryEntry['kind'], (note: HistoryNote) => string
 function howOften({ note, count, rowMs, hasRanges }: MergedNote): string {
   if (count <= 1 || note.kind === 'summary') return '';
   if (note.kind === 'share') return `the shares changed ${count} times in ${span(rowMs)}`;
-  // Skips are noted all at once, so the time between their notes says nothing.
+  // Give no time span for skips, because they are noted all at once.
   return note.kind === 'run' && note.outcome === 'skipped'
     ? `${hasRanges ? 'more than ' : ''}${count - 1} more skipped before that`
     : `${count} times in ${span(rowMs)}`;

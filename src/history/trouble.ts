@@ -13,7 +13,10 @@ const UNPLANNED = new Set([
 
 export const isMove = ({ kind }: HistoryNote): boolean => kind === 'leader' || kind === 'lost';
 
-/** A run that is done but has a reason was cut short, and may not have done its work. */
+/**
+ * Whether the note is of a successful run. A run that is `done` but has a reason was cut short, and
+ * may not have done its work.
+ */
 export const isSuccess = ({ kind, outcome, reason }: HistoryNote): boolean =>
   kind === 'run' && outcome === 'done' && reason === '';
 
@@ -42,6 +45,6 @@ export function isTrouble(note: HistoryNote): boolean {
 export const isJobTrouble = (note: HistoryNote): boolean =>
   note.name !== '' && !isMove(note) && isTrouble(note);
 
-/** The routine that grows with the number of jobs. */
+/** Whether the note is routine of a kind that grows with the number of jobs. */
 export const isBulk = (note: HistoryNote): boolean =>
   isSuccess(note) || note.kind === 'share' || (isMove(note) && !isTrouble(note));

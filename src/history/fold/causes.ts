@@ -5,7 +5,7 @@ import { few, span } from '../text.ts';
 import { isMove } from '../trouble.ts';
 import { type Changes, changed, distinct, withRemark } from './join.ts';
 
-/** A move this close to an event of its node, and with a fitting reason, follows from it. */
+/** Maximum time between a move and the event of its node that is taken as its cause. */
 const NEAR_MS = 300_000;
 
 /** For each reason of a move, the events of the former leader's node that explain it. */
@@ -57,7 +57,8 @@ export function foldMoves(all: readonly MergedNote[]): MergedNote[] {
     if (!isMove(note) && (note.kind !== 'exit' || note.outcome === 'SIGKILL')) continue;
     const isSpread = note.kind === 'leader' && (note.previous === '' || note.reason === 'routine');
     const leftMs = note.atMs - (note.kind === 'leader' ? (note.spanMs ?? 0) : 0);
-    // A witness that misses a goodbye guesses a crash, and the note that corrects it may be gone.
+    // Whether the crash is only a guess by a witness, which may have missed the goodbye. The note
+    // that corrects it may be gone.
     const isGuess = note.reason === 'failed' && !note.isOwn && note.spanMs === null;
     const cause = isSpread
       ? nearest(note.atMs, note.node, ARRIVALS)
@@ -83,7 +84,7 @@ export function foldRestarts(all: readonly MergedNote[]): MergedNote[] {
   for (const events of groups(members, ({ note }) => note.node)) {
     for (const [i, start] of events.entries()) {
       if (start.note.reason !== 'started') continue;
-      // A witness infers the crash from the new start, so that note may come just after it.
+      // Look just after the start too, because a witness infers the crash from the new start.
       const near = events.slice(Math.max(0, i - 2), i + 2);
       const last = events[i - 1]?.note;
       const isEnd = ({ note }: MergedNote): boolean =>

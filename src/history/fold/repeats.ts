@@ -5,7 +5,10 @@ import type { HistoryNote } from '../note.ts';
 import { isJobTrouble, isMove, isSuccess } from '../trouble.ts';
 import { distinct, episodes, joinEach, joined, withRemark } from './join.ts';
 
-/** An hourly job gets one entry for a night, and a nightly job one for each night. */
+/**
+ * The quiet time that ends an episode of repeats. With this value, an hourly job gets one entry for
+ * a night, and a nightly job one for each night.
+ */
 export const EPISODE_GAP_MS = 12 * 3_600_000;
 /** Maximum entries for the different errors of one job. */
 const ERRORS_MAX = 5;
