@@ -1,7 +1,7 @@
 /*
- * V8 extends a stack trace by the async functions that await the present one. That shows a
- * deadlock, where an async context would show only which call has started the code, and would slow
- * every promise of the process before Node.js 24.
+ * Finds out who awaits a call, from V8's async stack trace. That reveals a deadlock. An async
+ * context would show only which call has started the code, and would slow every promise of the
+ * process before Node.js 24.
  */
 
 const FRAMES_MAX = 200;

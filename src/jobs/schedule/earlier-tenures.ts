@@ -1,7 +1,10 @@
 import type { ScheduleHost } from './schedule-host.ts';
 import type { Guarantee } from './schedule-steps.ts';
 
-/** A leader that dies at once is known for about one lease. One known for longer has renewed. */
+/**
+ * Lease times after which a leader is assumed to have saved a record. One that dies at once is
+ * known for about one lease, so one that is known for longer has renewed.
+ */
 const SAVED_AFTER_LEASES = 2;
 
 /**
@@ -13,7 +16,10 @@ export class EarlierTenures {
   #wasLed = false;
   #expectsRecord = false;
   #wasLedLong = false;
-  /** A removal overlooks only a node that is out of touch. */
+  /**
+   * Whether this node may have been out of touch since it knew a leader. A removal overlooks only
+   * such a node.
+   */
   #wasAway = false;
   /** Since when another node leads, on the monotonic clock; Infinity while none does. */
   #ledSinceMs = Infinity;
@@ -29,7 +35,7 @@ export class EarlierTenures {
     this.#ledSinceMs = isOther ? Math.min(this.#ledSinceMs, this.#host.elapsedMs()) : Infinity;
   }
 
-  /** The others may go on without this node, and a removal overlooks it. */
+  /** Notes that this node may miss a removal, because the others can go on without it. */
   onQuorumLost(): void {
     this.#expectsRecord ||= this.#wasLed;
   }

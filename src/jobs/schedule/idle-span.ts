@@ -1,9 +1,12 @@
 import type { ClusterTime } from './schedule-host.ts';
 import { CHECK_MS, type ScheduleState, type StepSettings, nextStep } from './schedule-steps.ts';
 
-/** The end of a span is noticed up to `CHECK_MS` late, and a timer of its own then begins the run. */
+/**
+ * How long before the next work an idle span ends. Its end is noticed up to `CHECK_MS` late, and
+ * the schedule's own timer then begins the run.
+ */
 const MARGIN_MS = 2 * CHECK_MS;
-/** A shorter span would save too few steps to pay for itself. */
+/** Minimum length of an idle span. A shorter one would save too few steps to pay for itself. */
 const SHORTEST_MS = 5 * CHECK_MS;
 
 /** The readings of the voters' time at which a leader has nothing to do, unless its controls change. */
@@ -13,14 +16,18 @@ export interface IdleSpan {
   readonly isAgreed: boolean;
 }
 
-/** @param state One in which the next step is to wait. @returns Null if work may come soon. */
+/**
+ * The span in which the leader has nothing to do; null if work may come soon.
+ *
+ * @param state A state whose next step is to wait.
+ */
 export function idleSpanOf(state: ScheduleState, settings: StepSettings): IdleSpan | null {
   const { record, controls, time } = state;
   if (record === null || controls === null || time.nowMs === null) return null;
   const workMs = Math.min(settings.times.next(record.upToMs), controls.pause?.untilMs ?? Infinity);
   const untilMs = workMs - MARGIN_MS;
   if (untilMs <= time.nowMs + SHORTEST_MS || untilMs === Infinity) return null;
-  // Work that has come up stays until it is done, so the step at the end speaks for the whole span.
+  // Checking the end of the span is enough, because work that has come up stays until it is done.
   const last = nextStep({ ...state, time: { ...time, nowMs: untilMs + CHECK_MS } }, settings);
   if (last.type !== 'wait') return null;
   return { fromMs: time.nowMs - CHECK_MS, untilMs, isAgreed: time.isAgreed };

@@ -2,7 +2,7 @@ import type { TimerSource } from '../../waiting.ts';
 import type { ClusterTime } from './schedule-host.ts';
 import { CHECK_MS } from './schedule-steps.ts';
 
-/** One timer serves at most this many, because a cordon makes each of them hand a lease over. */
+/** Maximum schedules per timer, because a cordon makes each of them hand a lease over. */
 const GROUP_MAX = 128;
 
 type Listener = (time: ClusterTime) => void;

@@ -4,8 +4,8 @@ const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
 
 /**
- * croner moves a time that the clocks skip to the end of the gap, but drops it if that is on the
- * next day. In Greenland, summer time skips from 23:00 to midnight.
+ * Finds a due time that croner drops. It moves a time that the clocks skip to the end of the gap,
+ * but not if that is on the next day. In Greenland, summer time skips from 23:00 to midnight.
  *
  * @param inUtc The expression without its zone, so that it gives the times on the clock's face.
  * @returns The end of such a gap, if the first time after `afterMs` is in it; otherwise Infinity.
