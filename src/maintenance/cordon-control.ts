@@ -84,7 +84,7 @@ export async function runCordon(
       obstacle = await guard.obstacleAfterRescue((await cordoning.look(asked)).kept, isStrict);
     const isMoved = obstacle === null && early.kept.length === 0;
     const late = isMoved || port.closing.signal.aborted ? early : await cordoning.look(asked);
-    // A job that crashes again and again may be up at any one look.
+    // Add the failures that the guard saw, because a job in a crash loop may be up at any one look.
     const kept = [...new Set([...late.kept, ...guard.failing])].sort();
     if (obstacle === null) calls.isOnTrial = false;
     answer = { kept, ...verdictOf(obstacle), leadingBeside, isCordoned: !calls.isOnTrial };
