@@ -24,7 +24,7 @@ export interface MembershipConfig {
   readonly retentionUs: number;
   /** Largest datagram sent, in bytes. */
   readonly packetBudget: number;
-  /** Only datagrams arrive that a holder of the key has just sealed for this process. */
+  /** Whether each datagram that arrives was just sealed for this process by a holder of the key. */
   readonly isSealed?: boolean;
   /** Most members known at once, including this node. */
   readonly membersMax: number;

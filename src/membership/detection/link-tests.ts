@@ -2,7 +2,10 @@ import type { Context } from '../context.ts';
 import { packetBytes } from '../wire/codec.ts';
 import { type Ack, Kind } from '../wire/messages.ts';
 
-/** From this length on, the head of a binary has its full size. */
+/**
+ * The padding used to measure a ping's overhead. From this length on, the head of a binary has its
+ * full size.
+ */
 const LONG_PADDING = 256;
 
 interface Test {

@@ -94,7 +94,7 @@ export class Suspicion {
     return this.#startUs + Math.max(usualUs, this.#leastUs);
   }
 
-  /** However many confirm the silence, the suspect gets this long. */
+  /** Sets a minimum timeout, which no number of confirmations can shorten. */
   allow(us: number): void {
     this.#leastUs = Math.max(this.#leastUs, us);
   }

@@ -159,7 +159,8 @@ export class SelfMonitor {
    */
   #isLinkDown(): boolean {
     const { unreachable, unreachableUs, nowUs, config, table } = this.#ctx;
-    // Behind a firewall that only forbids sending, members are still heard. Only an ack is proof.
+    // After a relapse, only an ack proves that the link is up. Behind a firewall that only forbids
+    // sending, members are still heard.
     const isRecent = nowUs - this.#linkDownUs < config.pauseToleranceUs;
     if (this.#isRelapse && isRecent && !this.#hasAckSinceLinkDown()) return true;
     if (nowUs - unreachableUs < config.directTimeoutMinUs) return false;
