@@ -51,7 +51,8 @@ export function warnOfMissingVoters(driver: NodeDriver): void {
         isCordoned: isCordoned(driver.membership.members.get(name)),
       });
     }
-    // On an idle node, a voter that has just left counts as answering for some seconds.
+    // Keep checking while a voter is down. On an idle node, one that has just left counts as
+    // answering for some seconds.
     const { members } = driver.membership;
     if (configuration.voters.some((name) => !isRunning(members.get(name)))) checkSoon();
   };

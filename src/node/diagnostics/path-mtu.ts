@@ -13,7 +13,10 @@ const PAUSE_MS = 3_000;
 const PASSED_MS = 60_000;
 const ROUND_MS = 500;
 const ROUNDS_MAX = 40;
-/** Answers to small pings before any to a large one. Loss by chance does that once in 65,536. */
+/**
+ * How many small pings must be answered, and no large one, for a path to count as broken. Random
+ * loss does that once in 65,536 tests.
+ */
 const SMALL_ANSWERS = 16;
 
 interface Path {
@@ -31,7 +34,7 @@ export class PathMtuWatch {
   readonly #takeLargest: () => ReadonlyMap<Address, number>;
   readonly #sealBytes: number;
   #passed: (Path & { readonly atMs: number })[] = [];
-  /** Tested again until it works, or its member is gone. */
+  /** The path that was found broken. It is tested again until it works, or its member is gone. */
   #broken: Path | null = null;
 
   /** @param takeLargest See `DatagramMessageTransport.takeLargest`. */
@@ -81,7 +84,8 @@ export class PathMtuWatch {
   async #test({ peer, bytes }: Path): Promise<SizeLoss | null> {
     const driver = this.#driver;
     const seal = this.#sealBytes;
-    // A long list of voters exceeds the budget, so a lower one would not help.
+    // The lower budgets to try. None would help if the datagram exceeded even the present budget,
+    // as a long list of voters does.
     const budgets = [PACKET_BUDGET_BYTES - seal, PACKET_BUDGET_MIN].filter(
       (budget) => budget < bytes && bytes <= driver.settings.membership.packetBudget,
     );

@@ -1,7 +1,10 @@
 import type { Address } from '../../common/address.ts';
 import type { Events } from '../events/events.ts';
 
-/** A firewall that reloads forbids sending too, but not this often and this long. */
+/**
+ * How often and for how long sending must be forbidden before the node warns. A firewall that
+ * reloads forbids it too, but only briefly.
+ */
 const FORBIDDEN_TIMES = 5;
 const FORBIDDEN_MS = 2_000;
 /** After this time without a failure, counting begins anew. */

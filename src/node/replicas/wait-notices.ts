@@ -6,8 +6,8 @@ import type { NodeDriver } from '../driver.ts';
 const WARN_AFTER_MS = 10_000;
 
 /**
- * For how many cache times an obstacle is usual. Outdated answers last for one, and the quiet
- * period for one more, which a replica that starts late begins again.
+ * How long each obstacle normally lasts, in cache times. Outdated answers last for one, and the
+ * quiet period for one more, which a replica that starts late begins again.
  */
 const CACHE_TIMES: Readonly<Record<Obstacle['why'], number>> = {
   voters: 0,

@@ -2,7 +2,10 @@ import type { Election } from '../../election/election.ts';
 import { type Configuration, isFinal } from '../../election/reconfiguration/configuration.ts';
 import { namedAtFirst, votersAtFirst } from '../diagnostics/join-errors.ts';
 
-/** A change that was broken off is closed under a new term, so its last list has version 0. */
+/**
+ * Whether the list ends a change that ran to completion. One that was broken off is closed under a
+ * new term, so its last list has version 0.
+ */
 const isCompleted = (list: Configuration): boolean => isFinal(list) && list.version > 0;
 
 /**
@@ -38,15 +41,17 @@ export class RemovalWatch {
         this.#votedIn = { epoch, size: Math.max(voters.length, firstSize) };
       if (isRemoved === true) election.setRemoved(false);
     } else if (this.#votedIn === null) {
-      // Without a note, the next start would take a new disk for one of release 0.6.
+      // Store "not removed", or the next start would take this new disk for one of release 0.6.
       if (isFounder && isRemoved === undefined) election.setRemoved(false);
     } else if (election.isUnused || voters.length === 0 || epoch !== this.#votedIn.epoch) {
-      // It has only been given an outdated list, or was believed lost when voters were forced.
+      // No removal: this node was only given an outdated list, or was believed lost when voters
+      // were forced.
       this.#decide(election, false);
     } else if (isCompleted(configuration)) {
       this.#decide(election, voters.length < this.#votedIn.size);
     } else if (isFinal(configuration)) {
-      // A replacement that was broken off leaves the cluster only one voter short.
+      // The change was broken off. One voter fewer proves no removal, as a replacement does that
+      // too.
       this.#decide(election, isRemoved === true || voters.length < this.#votedIn.size - 1);
     } else if (election.quorum.isHeld) {
       election.setRemoved(true); // it may be stopped before the change ends
