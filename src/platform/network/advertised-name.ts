@@ -13,7 +13,10 @@ export class AdvertisedName {
   readonly name: string;
   /** Its addresses as a host name. Their ports have no meaning. */
   addresses: readonly Address[] = [];
-  /** A bare word may be an interface that is not up yet, for which a wildcard in DNS answers. */
+  /**
+   * Whether the name may resolve to an address that this host lacks. A bare word may not: it could
+   * be an interface that is not up yet, for which a wildcard in DNS answers.
+   */
   readonly #mayBeElsewhere: boolean;
   readonly #lookUps: Seeds;
   #isInterface = false;
@@ -30,7 +33,7 @@ export class AdvertisedName {
     this.#isInterface ||= Object.hasOwn(interfaces, this.name);
     if (this.#isInterface) this.addresses = [];
     if (this.#isInterface || realTime.monotonicMs() < this.#nextMs) return;
-    // Debian gives a host's own name the address 127.0.1.1.
+    // Skip loopback addresses, because Debian gives a host's own name the address 127.0.1.1.
     const found = (await this.#lookUps.find()).filter(
       (address) => !isUnspecified(address) && (!isLoopback(address) || this.name === 'localhost'),
     );

@@ -201,7 +201,7 @@ export class OwnAddress {
     });
   }
 
-  /** Whether IPv4 cannot serve the advertised address, or a seed, or without seeds this host. */
+  /** Whether the advertised address or a seed needs IPv6, or, without seeds, this host does. */
   async #needsIPv6(given: readonly Address[]): Promise<boolean> {
     if (hasOnlyIPv6(given)) return true;
     const hasRoute = async (to: Address): Promise<boolean> =>
@@ -288,7 +288,10 @@ export class OwnAddress {
 
 const isIPv6 = (address: Address): boolean => familyOf(address) === 6;
 
-/** A link-local address does not count: an interface has one also while it waits for DHCP. */
+/**
+ * Whether all addresses are IPv6. Link-local ones alone do not count, because an interface has one
+ * even while it waits for DHCP.
+ */
 const hasOnlyIPv6 = (addresses: readonly Address[]): boolean =>
   addresses.every(isIPv6) && !addresses.every(isLinkLocal);
 

@@ -70,8 +70,9 @@ export class PeerCache {
   }
 
   /**
-   * A copy of a machine that gets other seeds, as for staging, must not return to the original's
-   * cluster. So after a change of the seeds, the addresses count only if a seed is among them.
+   * Returns the remembered addresses. After a change of the seeds, they count only if a seed is
+   * among them: a copy of a machine that gets other seeds, as for staging, must not return to the
+   * original's cluster.
    *
    * @param found The addresses of the `seeds`.
    */
@@ -122,7 +123,7 @@ export class PeerCache {
       .members()
       .filter((member) => member.name !== node.name && isRunning(member));
     const running = others.map(({ address }) => address);
-    // Until the new seeds have led to another machine, they may be a typo.
+    // Adopt new seeds only once they have led to another machine, because they may be a typo.
     if (others.some(({ name }) => !areSiblings(name, node.name))) {
       if (this.#areForeign) this.#kept = [];
       this.#areForeign = false;
@@ -137,7 +138,7 @@ export class PeerCache {
 
   async #write(): Promise<void> {
     this.#isQueued = false;
-    // Every release skips an entry that is no text.
+    // Store the seeds as an object among the addresses: every release skips a non-string entry.
     const seeds = this.#keptFor === null ? [] : [{ seeds: this.#keptFor }];
     const text = JSON.stringify([...this.#kept, ...seeds]);
     if (text === this.#written) return; // most updates are about tags
