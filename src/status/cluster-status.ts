@@ -80,7 +80,7 @@ export interface MemberStatus {
   readonly cordon: {
     readonly reason: string | null;
     readonly since: number;
-    /** What `cordon` answers there, unless that is empty. */
+    /** The jobs that this member keeps, as `cordon` reports them there. Missing without any. */
     readonly kept?: readonly string[];
   } | null;
   /** The application's tags. */
@@ -176,7 +176,7 @@ export interface FailingItems {
 export interface BrokenJob {
   /** The worker, schedule or distribution. */
   readonly name: string;
-  /** Null unless it is about one item. A long one is cut. */
+  /** The item, if the problem is about one; otherwise null. A long name is cut. */
   readonly item: string | null;
   /** `crashed`: its last candidate has crashed, or the item keeps ending its process. */
   readonly problem: 'failing' | 'crashed';

@@ -8,7 +8,7 @@ export const UNTIL_RULE = `${AGO}, or a time, ${TIMES}`;
 const TEXT_MAX = 100;
 const DAY_MS = 86_400_000;
 
-/** As in systemd, `M` is a month and `m` a minute. */
+/** The units of a duration, in milliseconds. As in systemd, `M` is a month and `m` a minute. */
 const UNITS: readonly (readonly [RegExp, number])[] = [
   [/^(M|[Mm]onths?)$/, 30.44 * DAY_MS],
   [/^(us|usec)$/i, 0.001],
@@ -45,7 +45,7 @@ export function agoMsOf(typed: string): number | null {
   return text === '' || rest !== '' || Number.isNaN(agoMs) ? null : agoMs;
 }
 
-/** A time without a zone is local. @returns Unix milliseconds; null if it is no time. */
+/** Parses a time, local unless it has a zone. @returns Unix milliseconds; null if it is no time. */
 export function typedTimeMs(typed: string, nowMs: number): number | null {
   if (typed.length > TEXT_MAX) return null;
   const agoMs = agoMsOf(typed);
@@ -102,7 +102,10 @@ function dayOf(date: string, todayMs: number): Date | null {
   return day.getUTCDate() === Number(date.slice(-2)) ? day : null;
 }
 
-/** Abbreviations such as CST are ambiguous, so only this machine's own is taken. */
+/**
+ * Whether `zone` abbreviates this machine's time zone. No other is accepted, because abbreviations
+ * such as CST are ambiguous.
+ */
 const isLocalZone = (zone: string, at: Date): boolean =>
   ['en-US', 'en-GB', 'en-AU', 'en-IN', 'ja'].some((locale) =>
     at.toLocaleTimeString(locale, { timeZoneName: 'short' }).toLowerCase().endsWith(` ${zone}`),
