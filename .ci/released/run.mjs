@@ -2,8 +2,9 @@
 // Runs the released version of each behaviour test that was edited since. Without `--release`, it
 // runs only those in virtual time.
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { dirname, resolve } from 'node:path';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { homedir, tmpdir } from 'node:os';
+import { dirname, join, resolve } from 'node:path';
 import { LIST, judge, readList } from './changed.mjs';
 import { PREFIX, editedTests } from './copies.mjs';
 
@@ -26,7 +27,16 @@ function run(tests) {
   const args = ['vitest', 'run', ...tests.map(({ copy }) => copy), '--project=!unit-thread'];
   args.push('--reporter=default', '--reporter=./.ci/reporter.mjs');
   if (!isRelease) args.push('--tags-filter=!release');
-  const env = { ...process.env, TEST_RECORD: record, LEFT_FOR_RELEASE: String(!isRelease) };
+  // The present manual's samples keep state in the home directory, which a released test may not know.
+  const HOME = mkdtempSync(join(tmpdir(), 'home-'));
+  process.on('exit', () => rmSync(HOME, { recursive: true, force: true }));
+  const env = {
+    npm_config_userconfig: join(homedir(), '.npmrc'),
+    ...process.env,
+    HOME,
+    TEST_RECORD: record,
+    LEFT_FOR_RELEASE: String(!isRelease),
+  };
   const { stdout, stderr, status } = spawnSync('npx', args, {
     env,
     encoding: 'utf8',
