@@ -9,12 +9,19 @@ const BEHAVIOUR =
   /^test\/(api\.|(admin|deploy|e2e|fencing|guest|history|jobs|leadership|maintenance|sim\/app|status|testing)\/)/;
 const IMPORT = /^import\s[^;]*;$/gm;
 
-/** Whether `now` has all lines of `released` in their order, so that it still makes each assertion. */
+/**
+ * Whether `now` has each paragraph of `released`, whole and in order. Single lines would not do: one
+ * that is inserted can give an old assertion to another test.
+ */
 export function hasOnlyGrown(released, now) {
-  const linesOf = (text) => text.replace(IMPORT, '').split('\n').filter(Boolean);
-  const lines = linesOf(now);
+  const paragraphsOf = (text) =>
+    text
+      .replace(IMPORT, '')
+      .trim()
+      .split(/\n{2,}/);
+  const present = paragraphsOf(now);
   let next = 0;
-  return linesOf(released).every((line) => (next = lines.indexOf(line, next) + 1) > 0);
+  return paragraphsOf(released).every((one) => (next = present.indexOf(one, next) + 1) > 0);
 }
 
 /**

@@ -5,12 +5,17 @@ import { hasOnlyGrown } from '../../.ci/released/copies.mjs';
 const SINCE = `# a comment\nsince ${'a'.repeat(40)}\n\n`;
 const CHANGELOG = '# Changelog\n## 2\n- Sums were wrong.\n## 1\n- Dates were wrong.';
 
-it('a test counts as edited if it has lost a line that is no import', () => {
+it('a test counts as edited unless only its imports or new paragraphs differ', () => {
   const released = "import {\n  a,\n} from './a.ts';\n\nfirst();\nsecond();\n";
-  expect(hasOnlyGrown(released, "import { a } from './b.ts';\nfirst();\nmore();\nsecond();")).toBe(
-    true,
-  );
-  for (const now of ['first();', 'first();\nsecond(1);', 'second();\nfirst();'])
+  expect(
+    hasOnlyGrown(released, "import { a } from './b.ts';\nmore();\n\nfirst();\nsecond();"),
+  ).toBe(true);
+  for (const now of [
+    'first();',
+    'first();\nreturn;\nsecond();',
+    'first();\nsecond(1);',
+    'second();\nfirst();',
+  ])
     expect(hasOnlyGrown(released, now)).toBe(false);
 });
 
