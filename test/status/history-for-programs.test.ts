@@ -1,11 +1,12 @@
 import { expect, it } from 'vitest';
 import { createTestCluster } from '../../sim/testing/index.ts';
+import { silentLogger as logger } from '../../src/common/logger.ts';
 import { voters } from '../support/machines.ts';
 
 const fail = () => Promise.reject(new Error('no'));
 
 async function night(jobs: number) {
-  const cluster = createTestCluster({ voters, now: '2026-03-02T02:59:40Z' });
+  const cluster = createTestCluster({ voters, logger, now: '2026-03-02T02:59:40Z' });
   const node = cluster.node('a');
   void node.schedule('early', '50 59 2 * * *', fail);
   for (let i = 0; i < jobs; i += 1) void node.schedule(`job-${i}`, '0 3 * * *', () => {});
@@ -34,7 +35,7 @@ it.each([
   ['masked', (code) => `https://rates.example/v1?code=${code}`],
   ['cut', (code) => `${'x'.repeat(300)}${code}`],
 ])('items that are %s alike stay apart, under one name each', async (_, itemOf) => {
-  const cluster = createTestCluster({ voters });
+  const cluster = createTestCluster({ voters, logger });
   const node = cluster.node('a');
   void node.distribute('rates', ['EUR', 'USD', 'GBP'].map(itemOf), fail);
   await cluster.advance('60s');
