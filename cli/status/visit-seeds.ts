@@ -20,10 +20,13 @@ export interface VisitSeeds {
 /**
  * Waits until one of the seeds of `--join` has an address. A node does not wait for a slow name,
  * because it can join later, but a visitor would have given up by then.
+ *
+ * @param family The IP version to prefer. Members listen on IPv4 by default.
  */
 export async function lookUpSeeds(
   given: readonly string[],
   names: NameService = new SystemNames(),
+  family: 4 | 6 = 4,
 ): Promise<VisitSeeds> {
   const startMs = performance.now();
   const failures = new Map(given.map((seed) => [seed, 'the name service is too slow']));
@@ -36,7 +39,9 @@ export async function lookUpSeeds(
       if (listed.length === 0) return void failures.set(seed, reason ?? 'it has no address');
       const isQuick = performance.now() - startMs < QUICK_MS;
       if (isQuick || isWaiting) failures.delete(seed);
-      resolve(isQuick ? given : given.flatMap((one) => (one === seed ? preferIPv4(listed) : one)));
+      resolve(
+        isQuick ? given : given.flatMap((one) => (one === seed ? prefer(family, listed) : one)),
+      );
     });
     void Promise.all(lookUps).then(() => resolve([]));
   });
@@ -53,8 +58,8 @@ export async function lookUpSeeds(
   };
 }
 
-/** Members listen on IPv4 by default, and a seed that is an IPv6 address turns a node to IPv6. */
-function preferIPv4(addresses: readonly Address[]): readonly Address[] {
-  const ipv4 = addresses.filter((address) => familyOf(address) === 4);
-  return ipv4.length > 0 ? ipv4 : addresses;
+/** The addresses of one IP version, if there are any. A single IPv6 seed turns a node to IPv6. */
+function prefer(family: 4 | 6, addresses: readonly Address[]): readonly Address[] {
+  const fitting = addresses.filter((address) => familyOf(address) === family);
+  return fitting.length > 0 ? fitting : addresses;
 }

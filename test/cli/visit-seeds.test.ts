@@ -30,3 +30,9 @@ it.each([
   await vi.runAllTimersAsync();
   expect(found.problems()).toEqual(problems.map((text) => expect.stringMatching(text)));
 });
+
+it('keeps the IPv6 address of a slow name for a visitor that binds to IPv6', async () => {
+  const found = lookUpSeeds(['slow'], names, 6);
+  await vi.runAllTimersAsync();
+  expect((await found).seeds).toEqual(['[fd00::1]:7946']);
+});
