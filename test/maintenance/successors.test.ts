@@ -1,6 +1,8 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { createTestCluster } from '../../sim/testing/test-cluster.ts';
 import { agentNodeOf } from '../../src/admin/agent-node.ts';
 import { runControl } from '../../src/admin/commands/control.ts';
+import { silentLogger } from '../../src/common/logger.ts';
 import { aborted, startCluster } from '../jobs/cluster.ts';
 
 const work = ({ signal }) => aborted(signal);
@@ -113,4 +115,41 @@ describe.each([
     }
     expect(['b', 'c']).toContain(state.on);
   });
+});
+
+it.each(['cordon', 'cordon-strict'])(
+  '%s leaves a worker on a successor where its second retry works',
+  async (line) => {
+    const cluster = await startCluster();
+    const workedOn = [];
+    let isSlotTaken = false;
+    for (const name of 'abc') {
+      void cluster.node(name).lead('feed', async (lease) => {
+        if (isSlotTaken) throw new Error('the slot is in use');
+        isSlotTaken = true;
+        workedOn.push(name);
+        await work(lease);
+        void cluster.sleep(2_000).then(() => (isSlotTaken = false));
+      });
+      await cluster.run(1_000);
+    }
+    expect(await command(cluster, 'a', line)).toMatchObject({ kept: [], maySwitchOff: true });
+    expect(workedOn).toHaveLength(2);
+  },
+);
+
+it('many workers return from a broken standby without a round trip for each', async () => {
+  const cluster = createTestCluster({ voters: ['a', 'b', 'c'], logger: silentLogger });
+  onTestFinished(() => cluster.close());
+  const jobs = Array.from({ length: 60 }, (_, i) => `mail${i}`);
+  for (const name of 'ab') {
+    for (const job of jobs) void cluster.node(name).lead(job, name === 'a' ? work : fail);
+    await cluster.advance('2s');
+  }
+  cluster.degrade('a', { delay: 150 });
+  await cluster.advance('5s');
+  const call = cluster.node('a').cordon();
+  await cluster.advance('15s');
+  for (const job of jobs) expect(await cluster.leader(job)).toBe('a');
+  expect((await cluster.until(call)).kept).toHaveLength(jobs.length);
 });
