@@ -59,7 +59,11 @@ interface Scope<R extends Resources> {
 
 const REQUEST_MEAN_US = 3_000;
 
-/** Calls the user's job with the simulator's additions to its lease, and records each run. */
+/**
+ * Calls the user's job with the simulator's additions to its lease, and records each run.
+ *
+ * @internal
+ */
 export class Jobs<R extends Resources> {
   readonly all: Work[] = [];
   /** The runs whose function has not ended, in a process that still exists. */

@@ -1,6 +1,5 @@
 import type { InvariantId, Violation } from '../invariants/invariants.ts';
 import type { CloseCall } from '../invariants/leases.ts';
-import type { Observer } from '../invariants/observer.ts';
 import type { StoryLine } from '../kernel/trace.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { Outage } from '../timeline/outages.ts';
@@ -49,7 +48,11 @@ export interface RunResult {
    * When every election had had a leader, the longest time without a leader that works, and the sum
    * of all such times, with `outages`.
    */
-  readonly gaps: Observer['gaps'];
+  readonly gaps: {
+    readonly firstUs: number | null;
+    readonly longestUs: number;
+    readonly leaderlessUs: number;
+  };
   /** The times without a leader before the first one and after the last, but for a cold start. */
   readonly outages: readonly Outage[];
   /** The shortest time between a lease that ran out and the next leader; null if none ran out. */

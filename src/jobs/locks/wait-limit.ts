@@ -24,6 +24,7 @@ export interface Unavailable {
  * @param giveUp Called once, unless the wait was ended before.
  * @param isBidding False while the caller waits behind another one in this node.
  * @returns A function that ends the wait.
+ * @internal
  */
 export function limitWait(
   port: NodePort,

@@ -1,5 +1,5 @@
 import type { ScheduleHost } from './schedule-host.ts';
-import type { Guarantee } from './schedule-steps.ts';
+import type { Guarantee } from './run.ts';
 
 /**
  * Lease times after which a leader is assumed to have saved a record. One that dies at once is

@@ -17,6 +17,7 @@ export const NODES_AT_ONCE = 16;
  * Tests the links between `nodes` and `voters`. It takes two round trips if all of them work.
  *
  * @param voters They answer this node, so they serve as the relays.
+ * @internal
  */
 export async function testReach(
   driver: NodeDriver,

@@ -19,6 +19,7 @@ export interface VoterStatus {
   readonly cause: string | null;
 }
 
+/** @internal */
 export function voterStates({ election, membership, runtime }: NodeDriver): readonly VoterStatus[] {
   const now = runtime.now();
   const { voters } = election.configuration;
@@ -38,6 +39,10 @@ export function voterStates({ election, membership, runtime }: NodeDriver): read
   });
 }
 
-/** The voters that are no running members. Unlike a silent one, these do not come and go. */
+/**
+ * The voters that are no running members. Unlike a silent one, these do not come and go.
+ *
+ * @internal
+ */
 export const missingVoters = (driver: NodeDriver): readonly VoterStatus[] =>
   voterStates(driver).filter(({ state }) => ['failed', 'left', 'never-seen'].includes(state));
