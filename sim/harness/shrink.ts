@@ -95,6 +95,7 @@ function simplifications(plan: Plan): ((plan: Plan) => Plan)[] {
     (p) => ({ ...p, lyingView: false }),
     ({ disaster: _, ...p }) => p,
     ({ otherVoters: _, ...p }) => p,
+    ({ slowVoters: _, ...p }) => p,
     ({ handOn: _, ...p }) => p,
     ({ earlierGrantUs: _, ...p }) => p,
     ({ mixedLeasesUs: _, ...p }) => p,

@@ -1,4 +1,4 @@
-import { Dice } from '../kernel/keyed-random.ts';
+import { Dice, Domain, keyed } from '../kernel/keyed-random.ts';
 import {
   type ApplicationPlan,
   CALM_APPLICATION,
@@ -136,6 +136,7 @@ export function planOf(seed: number, wanted: Wanted = {}): Plan {
     ...(queues ? { queues } : {}),
     ...(stateDirs ? { stateDirs: true } : {}),
     ...more,
+    ...(keyed(seed, Domain.ending, 60, 0) % 2 === 1 && { slowVoters: true }),
     ...(turns === null ? {} : { turns }),
     lyingView: present.has('lying-view'),
     silentHosts: present.has('silent-hosts'),

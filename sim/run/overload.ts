@@ -1,7 +1,6 @@
 import { seconds } from '../invariants/invariants.ts';
 import { missingLeaders, missingViews } from '../invariants/liveness.ts';
 import { Domain, keyed } from '../kernel/keyed-random.ts';
-import { isScenario } from '../plan/plan.ts';
 import { convergenceUs, timingOf } from '../plan/timings.ts';
 import type { World } from '../world/world.ts';
 import { isChangingVoters, until } from './phases.ts';
@@ -22,7 +21,7 @@ export function checkOverload(world: World): void {
   const { plan, machines, network } = world;
   const draw = (what: number, least: number, most: number): number =>
     least + (keyed(plan.seed, Domain.ending, 60, what) % (most - least + 1));
-  if (isScenario(plan) || machines.length < NODES_MIN || draw(0, 0, 1) === 0) return;
+  if (plan.slowVoters !== true || machines.length < NODES_MIN) return;
   world.marks.hit('slow-voters-stall');
   const { membership: m, election: e } = timingOf(plan);
   const voters = machines.filter(({ name }) => world.voters().voters.includes(name));

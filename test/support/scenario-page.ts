@@ -19,7 +19,7 @@ const FIELDS_HEAD = ['| field | default | meaning |', '|---|---|---|'];
 
 /** Switches for the project's own tests, and second spellings. Users need none of them. */
 const OWN_FIELDS = [
-  'lyingView|otherVoters|ownSeeds|handOn|disaster|order|queues|records|earlierLease|mixedLeases',
+  'lyingView|otherVoters|slowVoters|ownSeeds|handOn|disaster|order|queues|records|earlierLease|mixedLeases',
   'maxBlock|replacesVoters|previousLeaseMs|crashDrainMs|source|jobs|parts|saves|marks',
   'nodes\\[\\]\\.(uptimeTick|witness|wallTick|wallDrifts|wrongAddress|noStateDir)',
   'replicas\\.lookUp|network\\.(offset|damage|lateTimers)',
