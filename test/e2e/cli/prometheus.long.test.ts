@@ -32,11 +32,12 @@ function boardQueries(): readonly (readonly [title: string, query: string])[] {
   );
 }
 
-/** A cluster of one node with a schedule and a distribution. @returns Where its metrics are. */
+/** A cluster of one node with each kind of job, of which one fails. @returns Where its metrics are. */
 async function serviceWithJobs(): Promise<string> {
   const node = await createNode({ name: 'app', voters: ['app'], bind: '127.0.0.1:0' });
   void node.schedule('report', '* * * * * *', () => {});
   void node.distribute('meters', ['hall'], () => {});
+  void node.lead('mail', () => Promise.reject(new Error('no mail server')));
   const registry = new Registry();
   registerMetrics(node, registry);
   const server = createServer((_, response) => {

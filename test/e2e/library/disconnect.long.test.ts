@@ -31,7 +31,7 @@ const programOf = (worker) => `
   } else {
     setTimeout(() => process.exit(9), 80_000).unref();
     ${worker};
-    if (process.connected) process.send('up');
+    if (!cluster.worker.exitedAfterDisconnect) process.send('up');
   }`;
 
 const START = 'node = await createNode(options)';
