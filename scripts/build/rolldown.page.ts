@@ -44,6 +44,17 @@ function styles(): string {
   );
 }
 
+/** Lists the packages and copyright notices that have the same terms above one copy of those. */
+function withSharedTerms(licences: readonly string[]): string[] {
+  const notices = new Map<string, string>();
+  for (const licence of licences) {
+    const [notice = '', ...terms] = licence.split(/^(?=Permission (?:is hereby|to use))/m);
+    const text = terms.join('').replace(/(?<=\S)\n(?=\S)/g, ' ');
+    notices.set(text, (notices.get(text) ?? '') + notice);
+  }
+  return [...notices].map(([terms, notice]) => notice + terms);
+}
+
 /** Replaces the bundle by one HTML file with the script, all styles and the licences in it. */
 const oneFile: Plugin = {
   name: 'one-file',
@@ -57,7 +68,7 @@ const oneFile: Plugin = {
       SCRIPT_HASH: createHash('sha256').update(script).digest('base64'),
       STYLES: `<style>${styles()}</style>`,
       SCRIPT: `<script type="module">${script}</script>`,
-      LICENCES: `<!--\n${licenceTexts([...chunk.moduleIds, FONT])
+      LICENCES: `<!--\n${withSharedTerms(licenceTexts([...chunk.moduleIds, FONT]))
         .join('\n')
         .replace(/--!?>/g, '->')}-->`,
     };
