@@ -104,7 +104,7 @@ export interface ExitEntry extends Entry<'exit'> {
   readonly signal: string | null;
 }
 
-/** `docs/guides/history.md` lists the reasons of each kind. Later releases may add kinds. */
+/** `docs/reference/history.md` lists the reasons of each kind. Later releases may add kinds. */
 export interface OtherEntry extends Entry<
   'member' | 'quorum' | 'voters' | 'cordon' | 'pause' | 'share' | 'warning' | 'summary'
 > {
