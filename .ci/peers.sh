@@ -14,13 +14,4 @@ CFLAGS='-O0 -w' CXXFLAGS='-O0 -w' \
 # Prisma's client is generated. That needs no schema engine, which Prisma would otherwise download.
 CHECKPOINT_DISABLE=1 PRISMA_SCHEMA_ENGINE_BINARY=/bin/false npx prisma generate >/dev/null
 
-rm -rf runtime
-if node -e 'new (require("node:sqlite").DatabaseSync)(":memory:").isTransaction.valueOf()' 2>/dev/null; then
-  mkdir -p runtime/bin
-  ln -s "$(command -v node)" runtime/bin/node
-elif command -v micromamba >/dev/null; then
-  micromamba create --quiet --yes --prefix "$PWD/runtime" --channel conda-forge 'nodejs=24'
-else
-  echo 'node:sqlite needs Node.js 22.16 or later; run this with one, or install micromamba'
-  exit 1
-fi
+../../.ci/runtime.sh # for node:sqlite
