@@ -1,4 +1,4 @@
-// Reads the list of released tests that may fail, and holds a run against it.
+// Reads the list of released tests that may fail, and checks a run against it.
 export const LIST = 'test/compat/changed.txt';
 
 /**
@@ -29,7 +29,7 @@ export function readList(text, changelog) {
  * @param {string[]} names The entries of the list.
  * @param {string[]} failures In the same form.
  * @param {string[]} postponed Files that this run has left out, whole or in part.
- * @returns {string[]} What is wrong.
+ * @returns {string[]} The problems found.
  */
 export function judge(names, failures, postponed) {
   const covers = (whole, part) => part === whole || part.startsWith(`${whole} > `);

@@ -10,8 +10,8 @@ const BEHAVIOUR =
 const IMPORT = /^import\s[^;]*;$/gm;
 
 /**
- * Whether `now` has each paragraph of `released`, whole and in order. Single lines would not do: one
- * that is inserted can give an old assertion to another test.
+ * Whether `now` has each paragraph of `released`, whole and in order. Single lines would not do:
+ * one that is inserted can give an old assertion to another test.
  */
 export function hasOnlyGrown(released, now) {
   const paragraphsOf = (text) =>

@@ -27,7 +27,7 @@ function run(tests) {
   const args = ['vitest', 'run', ...tests.map(({ copy }) => copy), '--project=!unit-thread'];
   args.push('--reporter=default', '--reporter=./.ci/reporter.mjs');
   if (!isRelease) args.push('--tags-filter=!release');
-  // The present manual's samples keep state in the home directory, which a released test may not know.
+  // Use a scratch home: the manual's samples keep state there, and a released test may not know.
   const HOME = mkdtempSync(join(tmpdir(), 'home-'));
   process.on('exit', () => rmSync(HOME, { recursive: true, force: true }));
   const env = {

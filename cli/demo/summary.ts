@@ -174,7 +174,7 @@ export function summaryText(summary: Summary, leaseMs: number): string {
   return `${lines.join('\n')}\n`;
 }
 
-/** What to say of a run without any leader, in lines. */
+/** The lines that explain a run in which nobody was elected. */
 function nobodyLedText(leaseMs: number): readonly string[] {
   const [slower] = Object.entries(PRESETS).find(([, its]) => its.leaseMs >= 2 * leaseMs) ?? [];
   const longerLease = slower === undefined ? '' : `a longer lease with --preset ${slower}, or `;

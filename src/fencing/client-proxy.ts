@@ -49,7 +49,8 @@ export function withQuery(client: SqlClient, guarded: (...call: Statement) => un
 
 /**
  * Chooses `this` for a method. The proxy guards its `this.query`, but a method of the user's class
- * needs the real object, because that alone has the private fields.
+ * needs the real object, because that alone has the private fields. If it hands `this` out,
+ * later calls look like those of the connection's owner, and only the database can refuse them.
  */
 function callHelper(proxy: SqlClient, key: PropertyKey, call: (self: object) => unknown): unknown {
   const client = connectionOf(proxy);
@@ -65,7 +66,7 @@ function prototypesOf(object: object): object[] {
   return prototype === null ? [] : [prototype, ...prototypesOf(prototype)];
 }
 
-/** The proxy through which the running method of a subclass was called, and its connection's router. */
+/** While a subclass's method runs: the proxy it was called on, and its connection's router. */
 const route = new AsyncLocalStorage<{ router: object; proxy: SqlClient } | undefined>();
 const routers = new WeakSet<object>();
 

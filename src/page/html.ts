@@ -5,7 +5,7 @@ import type { PageData, Packed } from './page-data.ts';
 const DATA = /(<script type="application\/json" id="data">)[^<]*/;
 /** The data of a larger page is compressed, to about a tenth. */
 const PLAIN_MAX_BYTES = 1_000_000;
-/** Short blocks suit a timeline, whose numbers drift. They save 4 %. */
+/** Compression with short blocks, which saves 4 % because a timeline's numbers drift. */
 const GZIP = { level: 9, memLevel: 6, strategy: constants.Z_FILTERED };
 
 /** The page as one HTML text that shows `data`. */

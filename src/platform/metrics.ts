@@ -201,7 +201,10 @@ type Define = (metric: Metric) => void;
 function registerJobMetrics(node: ClusterNode, gauge: Define, counter: Define): void {
   const { jobs, placement } = internalsOf(node);
   const { watch, roster } = jobs;
-  /** The schedules, also of an agent's clients. Of namesakes, the leader's comes last, and counts. */
+  /**
+   * The schedules, including those of an agent's clients. If several share a name, the leader's
+   * comes last, so that its values count.
+   */
   const schedules = () =>
     [...watch.schedules]
       .sort(([a], [b]) => Number(a.isLeader) - Number(b.isLeader))

@@ -18,7 +18,7 @@ const isTime = (time: unknown): boolean =>
   (typeof time === 'number' || is.isDate(time)) && !Number.isNaN(new Date(Number(time)).getTime());
 
 /**
- * The next due times of an expression, without a node. Use it to check and preview what a user types.
+ * The next due times of an expression, without a node. Use it to check and preview user input.
  *
  * @throws BellwetherError `ERR_OPTIONS`, as `schedule` would for this expression and zone.
  */

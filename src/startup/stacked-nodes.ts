@@ -1,11 +1,11 @@
 import { type Address, portOf } from '../common/address.ts';
 import type { NodePort } from '../node/port.ts';
 
-/** A hot reload may evaluate another copy of this module, so the open nodes are kept globally. */
+/** The global key of the open nodes. A hot reload may evaluate another copy of this module. */
 const OPEN_NODES = Symbol.for('bellwether.open-nodes');
 const shared = globalThis as { [OPEN_NODES]?: Set<{ readonly bind: Address }> };
 
-/** How long two nodes may overlap, for a program that closes the old one once the new one is open. */
+/** How long two nodes may overlap, because a program may open the new one first. */
 const OVERLAP_MS = 2_000;
 
 /**

@@ -15,7 +15,7 @@ const keyOf = ({ name, last }: ClusterSchedule): string =>
 /** Finds the nodes and errors of failed runs in the history. A record has only the outcome. */
 export class RunErrors {
   readonly #port: NodePort;
-  /** What the last reports have looked up. An open page asks every two seconds. */
+  /** A cache of the runs last looked up, because an open page asks every two seconds. */
   #known = new Map<string, RunEntry | undefined>();
 
   constructor(port: NodePort) {

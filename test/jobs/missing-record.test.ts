@@ -2,7 +2,9 @@ import { expect, it } from 'vitest';
 import { voters } from '../support/machines.ts';
 import { aborted, startCluster } from './cluster.ts';
 
-/** Two workers have a run due at second 20. The voters die at `downAt`, and return with empty disks. */
+/**
+ * Two workers have a run due at second 20. The voters die at `downAt`, and return with empty disks.
+ */
 async function outage(downAt: number, options = {}, job = (_run): unknown => null) {
   const cluster = await startCluster(undefined, { stateDir: 'state' });
   const runs: number[] = [];

@@ -8,7 +8,9 @@ export const INSTALLED = join(ROOT, 'build/frameworks');
 export const printed = (name: string): string =>
   BLOCKS.find(({ page, label }) => page === 'docs/guides/frameworks.md' && label === name).text;
 
-/** The application's own job. With HOLD, it lasts until it is stopped, and then cleans up slowly. */
+/**
+ * The application's own job. With HOLD, it lasts until it is stopped, and then cleans up slowly.
+ */
 export const job = (version: number): string => `
   export async function sendReports(due: Date, signal: AbortSignal) {
     console.log('version ${version} reports for ' + due.toISOString());

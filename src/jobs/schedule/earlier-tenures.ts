@@ -8,7 +8,7 @@ import type { Guarantee } from './run.ts';
 const SAVED_AFTER_LEASES = 2;
 
 /**
- * What a node knows of a schedule's earlier leaders. If it then finds no record, the schedule was
+ * Tracks a schedule's earlier leaders. If this node then finds no record, the schedule was
  * removed, the voters have lost all disks, or its first leader was lost before its first save.
  */
 export class EarlierTenures {

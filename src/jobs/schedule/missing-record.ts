@@ -2,12 +2,12 @@ import type { HistoryEntry } from '../../history/entries.ts';
 import { pause } from '../../waiting.ts';
 import type { ScheduleHost, ScheduleLease } from './schedule-host.ts';
 
-/** How long to keep asking for silent members. After a partition, gossip heals later than the lease. */
+/** How long to wait for silent members. After a partition, the lease returns before they do. */
 const WITHIN_LEASES = 3;
 /** Entries to read. Changes of leader may have followed the last run. */
 export const PAST_ENTRIES = 100;
 
-/** What the history says of a schedule whose record is missing. */
+/** The state of a schedule whose record is missing, according to the history. */
 export interface Fate {
   readonly isRemoved: boolean;
   /** The latest due time that is known to have ended; null if there is none. */

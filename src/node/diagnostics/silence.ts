@@ -53,7 +53,7 @@ export interface SeedNames {
   addresses?(): readonly string[];
   /** Returns the names that could not be looked up. */
   unresolved(): readonly string[];
-  /** Returns the address of a remembered member that is not asked, because the seeds have changed. */
+  /** Returns a remembered address that is not tried, because the seeds have changed. */
   dropped?(): string | undefined;
 }
 

@@ -9,8 +9,8 @@ import {
 } from '../../common/address.ts';
 
 /**
- * Takes the addresses of one name. If they lead to the IPv4 socket at `bind`, it leaves out this
- * host's IPv6 addresses: they mean the same node, and would count as seeds that never answer.
+ * Drops this host's IPv6 addresses from those of a name that leads to the IPv4 socket at `bind`.
+ * They mean the same node, and would count as seeds that never answer.
  */
 export function withoutOwnIPv6(addresses: readonly Address[], bind: Address): readonly Address[] {
   const ipv4 = addresses.filter((address) => familyOf(address) === 4);

@@ -32,7 +32,7 @@ function boardQueries(): readonly (readonly [title: string, query: string])[] {
   );
 }
 
-/** A cluster of one node with each kind of job, of which one fails. @returns Where its metrics are. */
+/** A single node with each kind of job, of which one fails. @returns Where its metrics are. */
 async function serviceWithJobs(): Promise<string> {
   const node = await createNode({ name: 'app', voters: ['app'], bind: '127.0.0.1:0' });
   void node.schedule('report', '* * * * * *', () => {});

@@ -148,7 +148,7 @@ describe.skipIf(!hasPostgres)(`on PostgreSQL${postgresMissing}`, RELEASE, () => 
     await server.stop();
   });
 
-  /** @param lockTimeoutMs Shortens the successor's wait for a former leader; 0 keeps the default. */
+  /** @param lockTimeoutMs Shortens the wait for a former leader; 0 keeps the default. */
   async function database(lockTimeoutMs = 500) {
     const name = `shop${(databases += 1)}`;
     await admin.query(`CREATE DATABASE ${name} OWNER job`);

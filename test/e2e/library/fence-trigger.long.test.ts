@@ -84,7 +84,7 @@ describe.skipIf(!hasPostgres)(`the SQL of the fence${postgresMissing}`, () => {
       expect((await as('meters', text)).rowCount).toBe(1);
   });
 
-  it('survives that another process creates the table at the same time', async () => {
+  it('FENCE_SETUP succeeds while another process creates the table at the same time', async () => {
     await other.query(
       'CREATE SCHEMA fresh; SET search_path = fresh; SET default_transaction_read_only = on',
     );

@@ -138,7 +138,7 @@ describe('a job that was not exercised is not safe', () => {
       'real timer',
     ],
     ['a request to the disk', afterWrite(() => stat(import.meta.filename)), 'real I/O'],
-    // Node.js 26 reads a whole file with a callback request, as loggers write, so only the hang shows.
+    // Node.js 26 reads a file with a callback request, as loggers write, so only the hang shows.
     [
       'a file',
       afterWrite(() => readFile(import.meta.filename)),

@@ -54,14 +54,14 @@ export class IntervalTimes implements Times {
   }
 }
 
-/** @returns NaN if the text is no sum of durations. */
+/** Parses a sum of durations, such as `1h30m`. @returns NaN for any other text. */
 function intervalMsOf(text: string): number {
   const parts: readonly string[] = text.match(PART) ?? [];
   if (parts.join('') !== text) return NaN;
   return parts.reduce((sum, part) => sum + (parseDurationUs(part.trim()) ?? NaN), 0) / 1_000;
 }
 
-/** @returns NaN if the text is no time that all machines read alike. */
+/** Parses the time after `from`. @returns NaN unless all machines read it alike. */
 function startMsOf(text: string): number {
   const [, day = ''] = START.exec(text) ?? [];
   // `Date` reads 30 February as a day in March.

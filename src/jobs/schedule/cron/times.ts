@@ -7,7 +7,7 @@ export interface Times {
   readonly source: { readonly cron: string; readonly timeZone: string };
   readonly dependsOnZone: boolean;
   /**
-   * What we may read otherwise than its author meant it, each with our reading and advice.
+   * Warnings about parts that the author may have meant differently, with our reading and advice.
    *
    * @param localZone The zone that the author may have taken for the default.
    */
