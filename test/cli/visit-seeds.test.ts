@@ -1,5 +1,7 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { lookUpSeeds } from '../../cli/status/visit-seeds.ts';
+import { visit } from '../../cli/status/visit.ts';
+import { SystemNames } from '../../src/platform/network/name-service.ts';
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
@@ -35,4 +37,14 @@ it('keeps the IPv6 address of a slow name for a visitor that binds to IPv6', asy
   const found = lookUpSeeds(['slow'], names, 6);
   await vi.runAllTimersAsync();
   expect((await found).seeds).toEqual(['[fd00::1]:7946']);
+});
+
+it('a failed look-up is blamed on neither the key nor the firewall', async ({ onTestFinished }) => {
+  const lookUp = vi
+    .spyOn(SystemNames.prototype, 'addresses')
+    .mockRejectedValue(new Error('ENOTFOUND'));
+  onTestFinished(() => lookUp.mockRestore());
+  const visited = visit({ join: ['typo'] }, async () => {});
+  await expect(visited).rejects.toThrow('the name typo cannot be looked up (ENOTFOUND)');
+  await expect(visited).rejects.not.toThrow(/key|firewall/);
 });

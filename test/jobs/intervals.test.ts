@@ -85,6 +85,7 @@ it('nextRuns reads cron in its zone, and gives the error of schedule', async () 
     const error = await node
       .schedule('job', cron, () => {}, { timeZone })
       .catch((thrown) => thrown);
+    expect(error).toMatchObject({ code: 'ERR_OPTIONS' });
     expect(() => nextRuns(cron, { timeZone })).toThrow(error);
   }
   for (const wrong of [{ count: 0 }, { count: 1_001 }, { from: new Date(NaN) }, { zone: 'UTC' }])

@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { readProcess, signal } from '../../../cli/exec/guard/process-table.ts';
 import { askAgentAt } from '../../../src/admin/ask-agent.ts';
+import { needsHosts } from '../../support/hosts.ts';
 import { Started, addressOf, agent, endAll, run, socketOf } from '../../support/processes.ts';
 
 const SOON = { timeout: 20_000, interval: 100 };
@@ -75,6 +76,7 @@ it.for([
   ['exec --agent', 'exit 1', 'stopped'],
   ['exec --agent', 'exit 0', 'kept'],
   ['lock', 'kill -9 $$', 'stopped'],
+  ['lock', 'exit 0', 'kept'],
   ['lock', 'exit 1', 'kept'],
   ['exec --agent --schedule', 'kill -9 $$', 'stopped'],
   ['exec --agent --schedule', 'exit 1', 'kept'],
@@ -119,7 +121,8 @@ it.for([
   expect(await command.ended(), command.stderr).toEqual({ code, signal: null });
 });
 
-it.skipIf(process.getuid?.() !== 0)('so does process 1 of a container while it loads', async () => {
+it('process 1 of a container obeys a stop signal while it loads', async (context) => {
+  needsHosts(context);
   // `main.ts` listens for SIGUSR1 before it loads a command.
   const early = encodeURIComponent(
     `process.on('newListener', (name) => name === 'SIGUSR1' && process.kill(process.pid, 'SIGTERM'))`,

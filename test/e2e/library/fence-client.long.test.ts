@@ -146,6 +146,24 @@ describe.skipIf(!hasPostgres)(`in PostgreSQL${postgresMissing}`, () => {
     expect(await written()).toEqual([1, 1, 2, 3]);
   });
 
+  it('a read-only pool refuses a late write on a connection that a helper handed out', async () => {
+    class Client extends pg.Client {
+      repository() {
+        return { add: () => this.query(insert(1)) };
+      }
+    }
+    const db = pool({ Client, options: '-c default_transaction_read_only=on' });
+    const work = async (client) => {
+      const repository = client.repository();
+      await repository.add();
+      return repository;
+    };
+    const kept = await fencedTransaction(db, fence(1), work, { readWrite: true });
+    await takeOver();
+    await expect(kept.add()).rejects.toThrow('read-only');
+    expect(await written()).toEqual([1, 2]);
+  });
+
   it.for(['patch', 'proxy'])('fences a method of a subclass behind a logging %s', async (how) => {
     class Client extends pg.Client {
       async add(ready) {

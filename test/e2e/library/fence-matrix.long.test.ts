@@ -63,7 +63,12 @@ const recipe = (name) =>
   name === 'postgres-js 3'
     ? recipe('postgres-js').replace("'postgres'", "'postgres-3'")
     : block('guides', `${name}.mjs`);
-const withoutDefault = (text) => text.replace("'-c default_transaction_read_only=on'", 'undefined');
+
+function withoutDefault(text) {
+  const readOnly = "'-c default_transaction_read_only=on'";
+  expect(text).toContain(readOnly);
+  return text.replace(readOnly, 'undefined');
+}
 
 /** Adds the calls that `late-writer.mjs` needs. */
 function withHooks(text) {
