@@ -1,11 +1,15 @@
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
+import { groupBy } from '../../src/common/group-by.ts';
 import { read } from '../support/manual.ts';
 import { project } from '../support/peers.ts';
 import { ROOT } from '../support/source.ts';
 import { ITEMS, WORKERS } from './site.ts';
 
-const RULES = 'deploy/prometheus/bellwether.rules.yml';
+export const RULES = 'deploy/prometheus/bellwether.rules.yml';
+/** The metrics that the rules read. */
+export const METRICS = [...new Set(read(RULES).match(/\bbellwether_\w+/g))];
+const ELECTION = /election="(.*?)"/;
 const STEP_S = 60;
 /** The last scrape of a scene is repeated this often, which outlasts the wait of an alert. */
 const HELD = 6;
@@ -20,20 +24,40 @@ export interface Scene {
 
 export const hasPromtool = () => spawnSync('promtool', ['--version']).error === undefined;
 
+interface Input {
+  readonly series: string;
+  readonly values: string;
+}
+
 /** The labels of each alert above `info` that the shipped rules raise at any time. */
 function alertsOf({ scrapes }: Scene): Record<string, string>[] {
-  const used = new Set(read(RULES).match(/\w+/g));
   const all = [...scrapes, ...Array(HELD).fill(scrapes.at(-1))];
-  const input_series = [...new Set(scrapes.flatMap((one) => [...one.keys()]))]
-    .filter((series) => used.has(series.split('{')[0]!))
-    .map((series) => {
-      const stepS = series.includes('_timestamp_') ? STEP_S : 0;
-      const values = all.map((one, i) => (one.has(series) ? one.get(series) + i * stepS : 'stale'));
-      return { series: series.replace('{', '{job="bellwether",'), values: values.join(' ') };
-    });
+  const inputs = [...new Set(scrapes.flatMap((one) => [...one.keys()]))].map((series) => {
+    const stepS = series.includes('_timestamp_') ? STEP_S : 0;
+    const values = all.map((one, i) => (one.has(series) ? one.get(series) + i * stepS : 'stale'));
+    return { series: series.replace('{', '{job="bellwether",'), values: values.join(' ') };
+  });
+  // Elections with equal series get equal alerts, and promtool is slow. So it sees one of each sort.
+  const elections = groupBy(inputs, ({ series }) => ELECTION.exec(series)?.[1]);
+  const sorts = groupBy([...elections.keys()], (name) =>
+    elections
+      .get(name)!
+      .map(({ series, values }) => series.replace(ELECTION, '') + values)
+      .join(),
+  );
+  const equals = new Map([...sorts.values()].map((names) => [names[0], names]));
+  const shown = [...equals.keys()].flatMap((name) => elections.get(name)!);
+  return evaluate(shown, all.length).flatMap((alert) =>
+    'election' in alert
+      ? equals.get(alert['election'])!.map((election) => ({ ...alert, election: election! }))
+      : [alert],
+  );
+}
+
+function evaluate(input_series: readonly Input[], steps: number): Record<string, string>[] {
   // A test that expects no samples makes promtool list them.
   const expr = 'max_over_time(ALERTS{alertstate="firing",severity!="info"}[1d])';
-  const [interval, eval_time] = [`${STEP_S}s`, `${(all.length - 1) * STEP_S}s`];
+  const [interval, eval_time] = [`${STEP_S}s`, `${(steps - 1) * STEP_S}s`];
   const tests = [{ interval, input_series, promql_expr_test: [{ expr, eval_time }] }];
   const file = { rule_files: [join(ROOT, RULES)], evaluation_interval: interval, tests };
   const cwd = project({ 'test.yml': JSON.stringify(file) });

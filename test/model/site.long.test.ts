@@ -1,5 +1,6 @@
 import { beforeEach, expect, it } from 'vitest';
-import { hasPromtool } from './site-alerts.ts';
+import { read } from '../support/manual.ts';
+import { RULES, hasPromtool } from './site-alerts.ts';
 import { DECK_SEEDS, STEPS, type Story, play, storyOf } from './site-operator.ts';
 
 const first = Number(process.env['FUZZ_SEED'] ?? 1);
@@ -7,7 +8,7 @@ const seeds = Array.from(
   { length: Number(process.env['FUZZ_RUNS'] ?? DECK_SEEDS) },
   (_, i) => first + i,
 );
-const timeout = 300_000;
+const timeout = Number(process.env['SITE_TIMEOUT_MS'] ?? 300_000);
 
 beforeEach(({ skip }) =>
   skip(!hasPromtool(), 'needs promtool (on Debian: apt-get install prometheus)'),
@@ -16,6 +17,16 @@ beforeEach(({ skip }) =>
 it('the default seeds draw every kind of event', () => {
   const steps = Array.from({ length: DECK_SEEDS }, (_, i) => storyOf(i + 1).steps).flat();
   expect(new Set(steps.map(([step]) => step))).toEqual(new Set(STEPS));
+});
+
+// Promtool sees only one of all elections with equal series.
+it('no alert depends on the number of elections', () => {
+  const totals = read(RULES).match(
+    /\b(sum|count|avg)(?! by \(job, election\))( by| without)? ?\(.*/g,
+  )!;
+  expect(totals.filter((line) => !line.includes('bellwether_warnings_total'))).toEqual([
+    expect.stringMatching(/^count [^<=>]*bellwether_job_failing[^<=>]*$/),
+  ]);
 });
 
 it.for(seeds)('a site tells the truth about its jobs (seed %i)', { timeout }, async (seed) => {

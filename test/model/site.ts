@@ -34,6 +34,15 @@ export const renamedIn = (release: number) => [`sync-v${release}`, `tidy-v${rele
 const RETRIES = 2;
 const START = new Date('2026-03-02T12:00:10Z');
 
+/** An error without frames. Vitest would look each one up in a source map. */
+function errorOf(message: string): Error {
+  const { stackTraceLimit } = Error;
+  Error.stackTraceLimit = 0;
+  const error = new Error(message);
+  Error.stackTraceLimit = stackTraceLimit;
+  return error;
+}
+
 /** Five machines, whose jobs themselves note what works. */
 export class Site {
   readonly cluster = createTestCluster({
@@ -93,13 +102,14 @@ export class Site {
     );
   }
 
-  /** The series of each machine that is up. Timestamps count from now. */
-  async scrape() {
+  /** Those metrics of each machine that is up. Timestamps count from now. */
+  async scrape(metrics: readonly string[]) {
     const values = new Map<string, number>();
     for (const machine of MACHINES) {
-      const all = this.up.includes(machine)
-        ? { up: 1, ...scraped(await this.#registries.get(machine)!.metrics()) }
-        : { up: 0 };
+      const all = { up: Number(this.up.includes(machine)) };
+      const registry = this.#registries.get(machine)!;
+      for (const metric of all.up ? metrics : [])
+        Object.assign(all, scraped(await registry.getSingleMetricAsString(metric)));
       for (const [series, value] of Object.entries(all)) {
         const [metric, labels = '}'] = series.split('{');
         const zero = metric!.includes('_timestamp_') ? this.cluster.now.getTime() / 1_000 : 0;
@@ -177,8 +187,8 @@ export class Site {
   }
 
   #fail(job: string, message: string): never {
-    if (this.isDatabaseDown) throw new Error('the database is down');
+    if (this.isDatabaseDown) throw errorOf('the database is down');
     this.errors.set(job, message);
-    throw new Error(message);
+    throw errorOf(message);
   }
 }
