@@ -37,21 +37,21 @@ export class Lag {
   record(tripUs: number, nowUs: number): void {
     this.#shortestUs = Math.min(this.#shortestUs ?? Infinity, tripUs);
     const delayUs = tripUs - this.#shortestUs;
-    if (delayUs > this.#leastUs) this.#onLate(delayUs, nowUs);
+    if (delayUs > this.#leastUs) this.onLate(delayUs, nowUs);
     else this.clear();
   }
 
   /** Takes an answer that does not say which try it answers. @param tripUs Since the last try. */
   recordAtLeast(tripUs: number, nowUs: number): void {
     const delayUs = tripUs - (this.#shortestUs ?? 0);
-    if (delayUs > this.#leastUs) this.#onLate(Math.max(delayUs, this.patienceUs(nowUs) / 2), nowUs);
+    if (delayUs > this.#leastUs) this.onLate(Math.max(delayUs, this.patienceUs(nowUs) / 2), nowUs);
   }
 
   clear(): void {
     this.#untilUs = -Infinity;
   }
 
-  #onLate(delayUs: number, nowUs: number): void {
+  protected onLate(delayUs: number, nowUs: number): void {
     const countedUs = Math.min(delayUs, this.#mostUs);
     if (nowUs >= this.#untilUs) this.#sinceUs = nowUs;
     // A peer that wakes from a pause answers everything at once, and has no queue after that.

@@ -26,6 +26,14 @@ export const LAG_BUGS: readonly Mutant[] = [
     replace: '',
   },
   {
+    id: 'jitter-counts-as-overload',
+    bug: 'a leader repeats less on a link with jitter (session.S14)',
+    script: 'jitter-is-no-overload',
+    file: 'src/election/session/session.ts',
+    find: 'if (!this.lag.wasOverloaded(elapsedUs)) return 0;',
+    replace: '',
+  },
+  {
     id: 'hellos-ignore-lag',
     bug: 'a late voter gets a hello every R/2 (session.S14)',
     script: 'voter-far-behind',

@@ -28,15 +28,26 @@ function sentToA(world: ElectionWorld, lateMs: number, settleMs = 4_000): readon
 export const LAG_SCRIPTS: readonly Directed[] = [
   {
     id: 'late-voter',
-    says: 'a leader sends a late voter two packets in R, however late it is (session.S14)',
+    says: 'a leader sends an overloaded voter two packets in R, also while its queue shrinks (session.S14)',
     run: () => {
-      for (const lateMs of [200, 600]) {
-        const world = ledByX();
+      const world = ledByX();
+      for (const lateMs of [600, 400, 200]) {
         const { length } = sentToA(world, lateMs).filter(sent('xa'));
         if (length < 60 || length > 68) return `${length} datagrams in 32 R at ${lateMs} ms`;
         if (world.terms.length !== 1) return 'x has lost its lease';
       }
       return null;
+    },
+  },
+  {
+    id: 'jitter-is-no-overload',
+    says: 'a leader repeats every R/4 to a voter that has been only a little late for long (session.S14)',
+    run: () => {
+      const world = ledByX();
+      const before = sentToA(world, 200).filter(sent('xa')).length;
+      sentToA(world, 600);
+      const after = sentToA(world, 200, 32_000).filter(sent('xa')).length;
+      return Math.min(before, after) >= 120 ? null : `${before} and ${after} datagrams in 32 R`;
     },
   },
   {
