@@ -10,9 +10,11 @@ const cellsOf = (line: string): string[] =>
     .slice(1, -1)
     .map((cell) => cell.trim());
 
+const PAGES = read('docs/benchmarks.md') + read('docs/internals/benchmarks.md');
+
 /** Empty if the suite has no published result. */
 const sectionOf = (heading: string): string =>
-  read('docs/benchmarks.md').split(`\n### ${heading}\n`)[1]?.split('\n#')[0] ?? '';
+  PAGES.split(`\n### ${heading}\n`)[1]?.split('\n#')[0] ?? '';
 
 /** A figure of the benchmarks' page, without its worst case. Of several rows, the last counts. */
 function figure(heading: string, row: string, column: string): string {
@@ -23,6 +25,22 @@ function figure(heading: string, row: string, column: string): string {
   const cell = rows.findLast(([label]) => label!.startsWith(row))?.[head!.indexOf(column)];
   expect(cell, `${heading}: ${row} of ${column}`).toMatch(/\d/);
   return cell!.replaceAll('*', '').replace(/ \(.*/, '');
+}
+
+/** The two options for a faster failover, each with its price. */
+function fasterFailover(): string {
+  const KILL = 'Failover after `kill -9`';
+  const released = (column: string) => figure('Failover with releaseOnExit', KILL, column);
+  const fast = (row: string, column = 'Bellwether') => figure('The fastest settings', row, column);
+  const beside = (row: string) =>
+    `(etcd: ${fast(row, 'etcd')}, ZooKeeper: ${fast(row, 'ZooKeeper')})`;
+  const [CUT, CPU, LOST] = ['Failover after a cut', 'Idle CPU of a candidate', 'Leases lost in 20'];
+  return [
+    `- With [\`releaseOnExit\`](docs/reference/options.md#releaseonexit), a failover after \`kill -9\` takes ${released('With `releaseOnExit`')} instead of ${released('Without')}. ` +
+      'It needs a small companion process, and is safe only if no work outlives your process. It does not help in a partition.',
+    `- With the preset [\`fast\`](docs/guides/tuning.md#the-preset-fast), a failover after a partition takes ${fast(CUT)} ${beside(CUT)}. The lease is then 0.4 s, and 1 s for etcd, which has no shorter one. ` +
+      `An idle candidate then uses ${fast(CPU)} of a core ${beside(CPU)}, and 20 minutes of overload cost ${fast(LOST)} leases ${beside(LOST)}.`,
+  ].join('\n');
 }
 
 /** To update the README, run `npx vitest run test/docs-figures.test.ts --update`. */
@@ -69,7 +87,6 @@ it('the README has the figures of docs/benchmarks.md', async () => {
       figure('Idle cost of a voter', 'CPU', '8 members'),
     ),
   ].join('\n');
-  await expect(withSection(read('README.md'), 'figures', table)).toMatchFileSnapshot(
-    join(ROOT, 'README.md'),
-  );
+  const readme = withSection(read('README.md'), 'faster', fasterFailover());
+  await expect(withSection(readme, 'figures', table)).toMatchFileSnapshot(join(ROOT, 'README.md'));
 });
