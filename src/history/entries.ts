@@ -13,13 +13,14 @@ export interface HistoryOptions {
   /** Only what went wrong. */
   readonly trouble?: boolean;
   /**
-   * `true` never folds, and `false` folds an answer of more than 20 entries. By default, an answer is
-   * folded only if it has no `limit` and more than 100 entries.
+   * `true` never folds, and `false` folds an answer of more than 20 entries. By default, an answer
+   * is folded only if it has no `limit` and more than 100 entries.
    */
   readonly all?: boolean;
   /**
    * Maximum entries, up to 2,000. Default: 100. A limit that you set keeps the newest entries. The
-   * default, and `all: false` without a `name`, drop routine before trouble.
+   * default drops routine before trouble. Without a `name`, so does `all: false`, or `since` with a
+   * limit above 20.
    */
   readonly limit?: number;
   readonly signal?: AbortSignal;

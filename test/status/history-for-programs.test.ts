@@ -31,6 +31,14 @@ it('the default limit folds, and a given one keeps the newest entries', async ()
   expect(await ask({ limit: 1 })).toEqual({ done: 1, failed: 0, isFolded: false, isCut: true });
 });
 
+it('a limit that cuts the report on a period spares its failures', async () => {
+  const ask = await night(60);
+  const cut = { isFolded: false, isCut: true };
+  expect(await ask({ since: '12h', limit: 50 })).toMatchObject({ failed: 1, ...cut });
+  expect(await ask({ since: '12h', limit: 5 })).toEqual({ done: 5, failed: 0, ...cut });
+  expect(await ask({ since: '12h', limit: 50, all: true })).toMatchObject({ failed: 0, ...cut });
+});
+
 it.each([
   ['masked', (code) => `https://rates.example/v1?code=${code}`],
   ['cut', (code) => `${'x'.repeat(300)}${code}`],
