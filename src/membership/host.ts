@@ -79,7 +79,9 @@ export interface MembershipHost {
   notify(change: MembershipChange): void;
   /** Whether the node knows of no change of the voters that its cluster was created with. */
   hasFirstVoters?(): boolean;
-  /** The election's least wait for this member. It hears from voters far more often than probes do. */
+  /**
+   * The election's least wait for this member. It hears from voters far more often than probes do.
+   */
   patienceUs?(member: string, nowUs: number): number;
   /** The voters in force. */
   voters?(): readonly string[];

@@ -188,7 +188,10 @@ export interface BrokenJob {
 
 /** Jobs that fail with one error. */
 export interface SharedFailure {
-  /** Null for schedules whose errors are not known. Errors that differ only in numbers may count as one. */
+  /**
+   * Null for schedules whose errors are not known. Errors that differ only in numbers may count as
+   * one.
+   */
   readonly error: string | null;
   readonly workers: readonly string[];
   readonly schedules: readonly string[];

@@ -69,7 +69,10 @@ export class RowLog {
 /** A copy of one `RowLog`, built from pages that may be lost, repeated or late. */
 export class RowCopy {
   readonly #rows = new Map<string, Row>();
-  /** The rows so far of a log that is read from its base. It counts only as a whole, because its past is no news. */
+  /**
+   * The rows so far of a log that is read from its base. It counts only as a whole, because its
+   * past is no news.
+   */
   #next: Map<string, Row> | null = new Map();
   #base = 0;
   #position = 0;

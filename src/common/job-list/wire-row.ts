@@ -19,7 +19,10 @@ const text = wire.optional<string>(
   '',
 );
 
-/** A row in datagrams and in the file of a voter. Earlier releases read both, so fields may only be appended. */
+/**
+ * A row in datagrams and in the file of a voter. Earlier releases read both, so fields may only be
+ * appended.
+ */
 export const ROW = new MessageTable('One fact about a job.', {
   kind: field(wire.name, 'what the row says'),
   name: field(word, 'the job, or the election of an item'),

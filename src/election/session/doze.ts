@@ -41,7 +41,7 @@ export class Doze {
   /**
    * When the renewal after `sentUs` is due.
    *
-   * @param offsetUs A multiple of R. Without it, all nodes that started together would poll at once.
+   * @param offsetUs A multiple of R. Without it, nodes that started together would poll at once.
    */
   renewalUs(sentUs: number, offsetUs: number): number {
     const { periodUs } = this;
