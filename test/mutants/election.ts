@@ -92,7 +92,7 @@ export const ELECTION_BUGS: readonly Mutant[] = [
   {
     id: 'release-unnumbered',
     bug: 'a voter ignores the number up to which a node has given up its grants (link.K2)',
-    seed: 19,
+    seed: 5,
     file: NAME_STATE,
     find: 'grant.number <= state.done ||',
     replace: '',

@@ -12,7 +12,7 @@ const BUGS: readonly Omit<Mutant, 'workload'>[] = [
   {
     id: 'item-starves-node',
     bug: 'an item that fails everywhere makes an empty node look sick for good',
-    seed: 4,
+    seed: 2,
     file: 'src/jobs/distribute/item-failures.ts',
     find: "|| visit.kind === 'stray'",
     replace: '',
@@ -52,7 +52,7 @@ const BUGS: readonly Omit<Mutant, 'workload'>[] = [
   {
     id: 'item-never-moves',
     bug: 'no node hands over its surplus',
-    seed: 1,
+    seed: 2,
     file: 'src/jobs/distribute/balancer.ts',
     find: 'moves.length > toleratedSurplus',
     replace: 'false',

@@ -7,7 +7,7 @@ const BUGS: readonly Omit<Mutant, 'workload'>[] = [
   {
     id: 'run-not-saved',
     bug: 'a run begins before the voters have it as open',
-    seed: 3,
+    seed: 6,
     file: RUNNER,
     find: 'await this.#save(step);',
     replace: 'this.#record = step.record; await this.#lease.verify();',
@@ -15,7 +15,7 @@ const BUGS: readonly Omit<Mutant, 'workload'>[] = [
   {
     id: 'run-record-ignored',
     bug: 'a new leader of a schedule does not read its record',
-    seed: 1,
+    seed: 2,
     file: RUNNER,
     find: 'await this.#load();',
     replace: '',
@@ -31,7 +31,7 @@ const BUGS: readonly Omit<Mutant, 'workload'>[] = [
   {
     id: 'run-stopped-is-finished',
     bug: 'a job that throws after its signal has aborted counts as finished',
-    seed: 41,
+    seed: 9,
     file: STEPS,
     find: 'save(record, { open: run }, reports)',
     replace: 'save(record, { open: null }, reports)',
@@ -47,7 +47,7 @@ const BUGS: readonly Omit<Mutant, 'workload'>[] = [
   {
     id: 'run-given-up-at-once',
     bug: 'a run is given up after its first crash',
-    seed: 3,
+    seed: 6,
     file: STEPS,
     find: 'crashes >= CRASHES_MAX',
     replace: 'crashes >= 1',
@@ -64,7 +64,7 @@ const BUGS: readonly Omit<Mutant, 'workload'>[] = [
   {
     id: 'run-never-goes-back',
     bug: 'after all clocks were ahead, a schedule waits for the time that they showed',
-    seed: 93,
+    seed: 17,
     file: STEPS,
     find: 'isAgreed && record.upToMs > nowMs + AHEAD_MS',
     replace: 'false',
@@ -80,7 +80,7 @@ const BUGS: readonly Omit<Mutant, 'workload'>[] = [
   {
     id: 'run-ignores-pause',
     bug: 'a leader goes by the controls that it read first',
-    seed: 107,
+    seed: 40,
     file: 'src/jobs/schedule/controls/controls-keeper.ts',
     find: 'this.#latest = { ...decodeControls(value), mayBeLost };',
     replace: 'this.#latest = { ...decodeControls(value), pause: this.#latest.pause, mayBeLost };',
