@@ -19,6 +19,10 @@ export const etcd: ElectionSystem = {
     ...['--initial-cluster', servers.map((server) => `${server.name}=${peerUrl(server)}`).join()],
     ...['--logger', 'zap', '--log-level', 'error'],
   ],
+  storeLeader: {
+    ask: (host) => ['etcdctl', '--endpoints', clientUrl(host), 'endpoint', 'status', '-w', 'json'],
+    yes: /"member_id":(\d+),.*"leader":\1,/,
+  },
   candidate: (place) => [
     ...['etcdctl', '--endpoints', serversFor(place).map(clientUrl).join()],
     ...['lock', 'bench', `--ttl=${LEASE_MS / 1_000}`],

@@ -36,6 +36,8 @@ export interface ElectionSystem extends System {
   /** Whether a candidate that shares a host with a server is that server. */
   readonly isEmbedded?: boolean;
   server?(place: Place): Command;
+  /** For a store that has a leader of its own: how to ask a server, and the answer if it leads. */
+  readonly storeLeader?: { ask(host: Host): Command; readonly yes: RegExp };
   candidate(place: Place): Command;
   /** For a candidate that does not print each belief as a line. */
   read?(line: string): Belief | null;

@@ -36,6 +36,14 @@ const zookeeperWith = ({ tickMs, sessionMs }: Times, settings: string): Election
     const main = 'org.apache.zookeeper.server.quorum.QuorumPeerMain';
     return ['java', '-Xmx256m', '-cp', CLASS_PATH.join(':'), main, config];
   },
+  storeLeader: {
+    ask: ({ address }) => [
+      'bash',
+      '-c',
+      `exec 3<>/dev/tcp/${address}/2181; echo srvr >&3; cat <&3`,
+    ],
+    yes: /^Mode: leader$/m,
+  },
   candidate(place) {
     const addresses = serversFor(place).map(({ address }) => address);
     const script = programSource('zookeeper.py');

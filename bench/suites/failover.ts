@@ -10,7 +10,7 @@ import { Contest, type Fault, type Layout, type Outcome, WATCH_MS } from './fail
 /**
  * Failover beside etcd, ZooKeeper, a Redis lock, node-discover and keepalived. Needs root.
  *
- * `[--systems bellwether,etcd] [--faults kill,cut,term,pause] [--layouts apart,shared]
+ * `[--systems bellwether,etcd] [--faults kill,cut,store-cut,term,pause] [--layouts apart,shared]
  * [--rounds 15] [--verbose]`
  */
 const { values } = parseArgs({
@@ -25,6 +25,7 @@ const { values } = parseArgs({
 const FAULT_LABELS: Readonly<Record<Fault, string>> = {
   kill: 'Failover after `kill -9`',
   cut: 'Failover after a cut',
+  'store-cut': "Failover if the cut takes the store's leader too",
   term: 'Failover after SIGTERM',
   pause: 'Failover after SIGSTOP',
 };
@@ -32,6 +33,7 @@ const systems = chosen('--systems', values.systems, ELECTION_SYSTEMS);
 const faults = chosen<Fault>('--faults', values.faults, {
   kill: 'kill',
   cut: 'cut',
+  'store-cut': 'store-cut',
   term: 'term',
   pause: 'pause',
 });
@@ -39,9 +41,9 @@ const layouts = chosen<Layout>('--layouts', values.layouts, { apart: 'apart', sh
 const rounds = countOf('--rounds', values.rounds);
 const versions = versionsOf(systems);
 
-/** A pause is the same in both layouts for a client, and the shared layout's rounds take longer. */
+/** A pause is the same in both layouts, and a cut takes a server only in the shared one. */
 const faultsIn = (layout: Layout): readonly Fault[] =>
-  faults.filter((fault) => layout === 'apart' || fault !== 'pause');
+  faults.filter((fault) => fault !== (layout === 'apart' ? 'store-cut' : 'pause'));
 
 interface Measured {
   readonly contest: Contest;
@@ -102,8 +104,10 @@ const INTRODUCTIONS: Readonly<Record<Layout, Pick<Table, 'title' | 'method'>>> =
     method:
       'The same with three hosts in all. Each Bellwether candidate is also a voter, so every ' +
       'fault costs a voter too. Each client of etcd or ZooKeeper uses the server on its host. A ' +
-      'kill or SIGTERM hits only the client; a cut also hits that server, which may be the ' +
-      "store's leader.",
+      'kill or SIGTERM hits only the client; a cut also hits that server. Before each cut, ' +
+      "the lease is handed on until its holder is on the host of one of the store's followers or, " +
+      "for the row that says so, of its leader. Bellwether's voters have no leader, so its two " +
+      'rows measure the same fault.',
   },
 };
 

@@ -12,13 +12,14 @@ import type { Figure, Row } from '../support/table.ts';
 /**
  * CPU, memory and traffic of an idle member beside memberlist, Serf and node-discover. Needs root.
  *
- * `[--systems bellwether,serf] [--sizes 8,24] [--warm-up 40] [--seconds 60]`
+ * `[--systems bellwether,serf] [--sizes 8,24] [--warm-up 600] [--seconds 60]`
  */
 const { values } = parseArgs({
   options: {
     systems: { type: 'string' },
     sizes: { type: 'string', default: '8,24' },
-    'warm-up': { type: 'string', default: '40' },
+    // V8 takes minutes to optimise code that runs only a few times a second.
+    'warm-up': { type: 'string', default: '600' },
     seconds: { type: 'string', default: '60' },
   },
 });

@@ -19,7 +19,8 @@ const QUIET_MS = 150;
 
 /** `apart`: servers and candidates have hosts of their own. `shared`: three hosts have both. */
 export type Layout = 'apart' | 'shared';
-export type Fault = 'kill' | 'cut' | 'term' | 'pause';
+/** A `cut` spares the store's own leader, and a `store-cut` takes it too. */
+export type Fault = 'kill' | 'cut' | 'store-cut' | 'term' | 'pause';
 
 export interface Outcome {
   readonly failoverMs: number;
@@ -66,12 +67,13 @@ export class Contest {
 
   /** @param delayMs Sets the fault's phase in the system's period of renewal. */
   async measure(fault: Fault, delayMs: number): Promise<Outcome> {
+    const isCut = fault === 'cut' || fault === 'store-cut';
     let leader: Candidate;
     do {
-      leader = await this.#settle();
+      leader = await (isCut ? this.#placeLeader(fault === 'store-cut') : this.#settle());
       await sleep(delayMs);
     } while (!leader.leads);
-    if (fault === 'cut') return this.#cut(leader);
+    if (isCut) return this.#cut(leader);
     if (fault === 'pause') return this.#pause(leader);
     const atMs = await inTurn(async () => {
       const nowMs = monoMs();
@@ -123,6 +125,25 @@ export class Contest {
   stop(): void {
     for (const program of [...this.#servers, ...this.#candidates.map((it) => it.program)])
       program.killWithChildren('SIGKILL');
+  }
+
+  /** Hands the lease on until its holder is with the store's leader, or apart from it. */
+  async #placeLeader(isWithStore: boolean): Promise<Candidate> {
+    const { storeLeader } = this.system;
+    if (storeLeader === undefined || this.layout === 'apart') return this.#settle();
+    for (const endMs = monoMs() + TIMEOUT_MS; monoMs() < endMs;) {
+      const leader = await this.#settle();
+      const hosts = await inTurn(async () => {
+        const answers = this.#places.map(({ host }) => new Program(storeLeader.ask(host), host));
+        await Promise.all(answers.map(({ ended }) => ended));
+        return this.#places.filter((_, i) => storeLeader.yes.test(answers[i]!.tail));
+      });
+      if (hosts.length !== 1) continue;
+      if ((hosts[0] === leader.place) === isWithStore) return leader;
+      leader.program.kill('SIGTERM');
+      await leader.program.ended;
+    }
+    throw this.#failure(`the leader is ${isWithStore ? 'with' : 'apart from'} that of the store`);
   }
 
   async #cut(leader: Candidate): Promise<Outcome> {
