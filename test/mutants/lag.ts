@@ -54,7 +54,15 @@ export const LAG_BUGS: readonly Mutant[] = [
     bug: 'a node repeats less on a link that loses answers (session.S14)',
     script: 'loss-is-no-lag',
     file: 'src/election/session/session.ts',
-    find: 'if (link.hasGaps) this.lag.clear();',
+    find: 'if (link.hasGaps) this.lag.reset();',
+    replace: '',
+  },
+  {
+    id: 'dropout-counts-as-overload',
+    bug: 'the late answers around a dropout slow the repeats for 30 T (session.S14)',
+    script: 'dropout-is-no-overload',
+    file: 'src/election/session/voter-lag.ts',
+    find: 'this.#overloadedUs = -Infinity;',
     replace: '',
   },
   {

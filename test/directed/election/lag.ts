@@ -79,6 +79,18 @@ export const LAG_SCRIPTS: readonly Directed[] = [
     },
   },
   {
+    id: 'dropout-is-no-overload',
+    says: 'once answers are lost, earlier late ones no longer count as an overload (session.S14)',
+    run: () => {
+      const world = ledByX();
+      sentToA(world, 400);
+      sentToA(world, 200);
+      world.network = (flight) => (sent('ax')(flight) ? null : at(flight.to === 'a' ? 200 : 1));
+      const { length } = sentToA(world.run(200), 200).filter(sent('xa'));
+      return length >= 120 ? null : `${length} datagrams in 32 R`;
+    },
+  },
+  {
     id: 'distance-is-no-lag',
     says: 'on a link that was always slow, a node repeats as ever (session.S14)',
     run: () => {
