@@ -158,10 +158,14 @@ export const LEADER_SCRIPTS: readonly Directed[] = [
     id: 'lease-short',
     says: 'if a path is so slow that a lease would end almost as soon as it begins, the candidate is not elected (candidate.C3)',
     run: () => {
-      const world = worldWithoutLeader('x');
-      world.network = ({ from, to }) => at(from === 'x' || to === 'x' ? 445 : 1);
-      world.campaign('x').run(5_000);
-      return world.terms.length === 0 ? null : 'x is elected for less than 100 ms';
+      // A path that turns slow looks like an overload, so its sessions end before any grant.
+      for (const wasQuick of [true, false]) {
+        const world = worldWithoutLeader(wasQuick ? 'x' : '');
+        world.network = ({ from, to }) => at(from === 'x' || to === 'x' ? 445 : 1);
+        (wasQuick ? world : world.start('x')).campaign('x').run(10_000);
+        if (world.terms.length > 0) return 'x is elected for less than 100 ms';
+      }
+      return null;
     },
   },
   {
