@@ -74,6 +74,22 @@ export const LAG_BUGS: readonly Mutant[] = [
     replace: 'tripUs;',
   },
   {
+    id: 'slow-path-counts-as-queue',
+    bug: 'on a link that has become very slow, each session ends before its second answer (session.S14)',
+    script: 'path-turns-slow',
+    file: 'src/election/session/session.ts',
+    find: 'if (this.#slowPath.isLikely) return 0;',
+    replace: '',
+  },
+  {
+    id: 'queue-counts-as-slow-path',
+    bug: 'a delay that changes is still taken for the path (session.S14)',
+    script: 'queue-is-no-path',
+    file: 'src/election/session/slow-path.ts',
+    find: '> this.#renewUs / 2',
+    replace: '> Infinity',
+  },
+  {
     id: 'dozers-in-step',
     bug: 'all dozing nodes renew at the same moment (session.S13)',
     script: 'dozers-take-turns',

@@ -101,6 +101,31 @@ export const LAG_SCRIPTS: readonly Directed[] = [
     },
   },
   {
+    id: 'path-turns-slow',
+    says: 'on a link that becomes so slow that only repeats keep a session, a node is elected and stays so (session.S14)',
+    run: () => {
+      for (const ms of [300, 340, 370]) {
+        const world = worldWithoutLeader('x');
+        world.network = ({ from, to }) => at(from === 'x' || to === 'x' ? ms : 1);
+        const problem = expectLeader(world.campaign('x').run(10_000), 'x');
+        if (problem !== null) return `${problem} at ${ms} ms`;
+        if (world.run(10_000).terms.length !== 1) return `x loses its lease at ${ms} ms`;
+      }
+      return null;
+    },
+  },
+  {
+    id: 'queue-is-no-path',
+    says: 'a node is patient again when a delay that seemed to be the path changes (session.S14)',
+    run: () => {
+      const world = ledByX();
+      sentToA(world, 1_500);
+      const steady = sentToA(world, 700, 10_000).filter(sent('xa')).length;
+      const changed = sentToA(world, 500).filter(sent('xa')).length;
+      return steady >= 120 && changed <= 68 ? null : `${steady} and ${changed} datagrams in 32 R`;
+    },
+  },
+  {
     id: 'dozers-take-turns',
     says: 'standbys that started together do not renew together (session.S13)',
     run: () => {

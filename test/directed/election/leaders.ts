@@ -158,7 +158,6 @@ export const LEADER_SCRIPTS: readonly Directed[] = [
     id: 'lease-short',
     says: 'if a path is so slow that a lease would end almost as soon as it begins, the candidate is not elected (candidate.C3)',
     run: () => {
-      // A path that turns slow looks like an overload, so its sessions end before any grant.
       for (const wasQuick of [true, false]) {
         const world = worldWithoutLeader(wasQuick ? 'x' : '');
         world.network = ({ from, to }) => at(from === 'x' || to === 'x' ? 445 : 1);
