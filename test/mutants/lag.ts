@@ -90,6 +90,22 @@ export const LAG_BUGS: readonly Mutant[] = [
     replace: '> Infinity',
   },
   {
+    id: 'handshake-ignored',
+    bug: 'in each new session, a voter repeats to a late node after 20 ms (link.K6)',
+    script: 'late-candidate',
+    file: 'src/election/voter/voter.ts',
+    find: 'if (number === 1) session.link',
+    replace: 'if (number === 0) session.link',
+  },
+  {
+    id: 'handshake-remembered',
+    bug: 'one slow handshake delays the repeats of the whole session (link.K6)',
+    script: 'slow-handshake-is-forgotten',
+    file: 'src/election/session/link.ts',
+    find: 'this.#isTripAssumed = true;',
+    replace: '',
+  },
+  {
     id: 'dozers-in-step',
     bug: 'all dozing nodes renew at the same moment (session.S13)',
     script: 'dozers-take-turns',

@@ -5,6 +5,7 @@ import {
   expectLeader,
   type Flight,
   sent,
+  states,
   worldWithoutLeader,
 } from './world.ts';
 
@@ -123,6 +124,39 @@ export const LAG_SCRIPTS: readonly Directed[] = [
       const steady = sentToA(world, 700, 10_000).filter(sent('xa')).length;
       const changed = sentToA(world, 500).filter(sent('xa')).length;
       return steady >= 120 && changed <= 68 ? null : `${steady} and ${changed} datagrams in 32 R`;
+    },
+  },
+  {
+    id: 'late-candidate',
+    says: 'after a slow handshake, a voter does not repeat its first states early (link.K6)',
+    run: () => {
+      const world = worldWithoutLeader('');
+      const times: number[] = [];
+      world.network = (flight) => {
+        if (states('ax')(flight)) times.push(flight.sentUs);
+        // Each repeat of the bid would get an answer of its own.
+        const { message } = flight;
+        if (sent('xa')(flight) && message.type === 'packet' && message.number > 1) return null;
+        return at(sent('ax')(flight) ? 400 : 1);
+      };
+      world.start('x').campaign('x').run(3_000);
+      const { length } = times.filter((us) => us < times[0]! + 400_000);
+      return length === 1 ? null : `the states are sent ${length} times in one round trip`;
+    },
+  },
+  {
+    id: 'slow-handshake-is-forgotten',
+    says: 'a voter repeats early to a node that was late only in the handshake (link.K6)',
+    run: () => {
+      const world = worldWithoutLeader('y').campaign('y').run(500);
+      world.network = ({ message }) => at(message.type === 'offer' ? 600 : 1);
+      world.start('x').campaign('x').run(2_000);
+      world
+        .drop(states('ax', 'bx', 'cx'))
+        .resign('y')
+        .endJob('y')
+        .run(10);
+      return expectLeader(world.drop().run(60), 'x');
     },
   },
   {
