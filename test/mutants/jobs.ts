@@ -12,7 +12,7 @@ const BUGS: readonly Omit<Mutant, 'workload'>[] = [
   {
     id: 'item-starves-node',
     bug: 'an item that fails everywhere makes an empty node look sick for good',
-    seed: 2,
+    seed: 10,
     file: 'src/jobs/distribute/item-failures.ts',
     find: "|| visit.kind === 'stray'",
     replace: '',

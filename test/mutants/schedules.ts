@@ -23,7 +23,7 @@ const BUGS: readonly Omit<Mutant, 'workload'>[] = [
   {
     id: 'run-repeats-at-most-once',
     bug: 'an interrupted run is repeated under at-most-once',
-    seed: 13,
+    seed: 6,
     file: STEPS,
     find: "attempts > 0 && guarantee === 'at-most-once'",
     replace: 'false',
@@ -31,7 +31,7 @@ const BUGS: readonly Omit<Mutant, 'workload'>[] = [
   {
     id: 'run-stopped-is-finished',
     bug: 'a job that throws after its signal has aborted counts as finished',
-    seed: 9,
+    seed: 17,
     file: STEPS,
     find: 'save(record, { open: run }, reports)',
     replace: 'save(record, { open: null }, reports)',
