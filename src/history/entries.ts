@@ -20,7 +20,7 @@ export interface HistoryOptions {
   /**
    * Maximum entries, up to 2,000. Default: 100. A limit that you set keeps the newest entries. The
    * default drops routine before trouble. Without a `name`, so does `all: false`, or `since` with a
-   * limit above 20.
+   * limit above 20. These and `trouble` keep the last failure of each job longest.
    */
   readonly limit?: number;
   readonly signal?: AbortSignal;

@@ -53,3 +53,24 @@ it.each([
   expect([...names].join()).not.toContain('EUR');
   expect(namesIn((await cluster.until(node.history())).entries)).toEqual(names);
 });
+
+it('a limit on trouble keeps the failure of a job behind many of another', async () => {
+  const cluster = createTestCluster({
+    voters: ['a'],
+    logger,
+    leaseMs: 30_000,
+    now: '2026-03-01T12:00:00Z',
+  });
+  const node = cluster.node('a');
+  const failAnew = ({ due }) => Promise.reject(new Error(`no answer at ${due.getTime()}`));
+  void node.schedule('backup', '2 12 * * *', failAnew);
+  void node.schedule('poll', '5-20 12 * * *', failAnew);
+  await cluster.fastForward('30m');
+  const names = async (options) =>
+    (await cluster.until(node.history({ trouble: true, ...options }))).entries.map(
+      ({ name }) => name,
+    );
+  expect(await names({ limit: 5 })).toContain('backup');
+  expect(await names({ limit: 5, all: true })).not.toContain('backup');
+  expect(await names({ limit: 1 })).toEqual(['poll']);
+});
