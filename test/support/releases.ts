@@ -11,7 +11,7 @@ export const frozen = (version: string, file: string): Buffer =>
   readFileSync(join(ROOT, 'test/compat/releases', version, file));
 
 /** The newest release that users have, and so the one that they will upgrade from. */
-const LAST_RELEASE = '0.7';
+const LAST_RELEASE = '0.8';
 
 /** The tags of a test that runs this release. Only `.ci/run --release` runs the older ones. */
 export const tagsOf = (version: string): string[] => (version === LAST_RELEASE ? [] : ['release']);

@@ -6,7 +6,7 @@ import { askAgentAt } from '../../../src/admin/ask-agent.ts';
 import { MAIN, Started, addressOf, endAll, socketOf } from '../../support/processes.ts';
 import { frozen, releaseFolder, tagsOf, unpackCommands } from '../../support/releases.ts';
 
-const RELEASES = ['0.3', '0.4', '0.5', '0.6', '0.7'];
+const RELEASES = ['0.3', '0.4', '0.5', '0.6', '0.7', '0.8'];
 const SOON = { timeout: 20_000, interval: 25 };
 
 // Not in the repository, whose path may be too long for a socket.

@@ -45,6 +45,9 @@ describe.concurrent('nodes that start on the directories of an earlier release',
     ['0.7-changed', first, ['n1', 'n2', 'n4'], 'größe "0.2"\n'],
     ['0.7-process', first, ['n1', 'n2', 'n3'], 'größe'],
     ['0.7-mixed-leases', { ...first, maxLeaseMs: 3_000 }, ['n1', 'n2', 'n3'], 'größe'],
+    ['0.8-changed', first, ['n1', 'n2', 'n4'], 'größe "0.2"\n'],
+    ['0.8-process', first, ['n1', 'n2', 'n3'], 'größe'],
+    ['0.8-mixed-leases', { ...first, maxLeaseMs: 3_000 }, ['n1', 'n2', 'n3'], 'größe'],
   ] as const)(
     'keep their voters, terms and records: %s',
     async ([story, options, voters, note], { expect }) => {
@@ -70,29 +73,35 @@ describe.concurrent('nodes that start on the directories of an earlier release',
     },
   );
 
-  it('report the job that had crashed under release 0.7', async ({ expect }) => {
-    const stateDir = copyOf('0.7-jobs');
-    const nodes: ClusterNode[] = [];
-    try {
-      for (const name of first.voters) await addNode(nodes, { name, stateDir, ...first });
-      const brokenJobs = [{ name: 'mailer', problem: 'crashed', node: 'n2' }];
-      await expect.poll(() => nodes[0]!.status()).toMatchObject({ brokenJobs });
-    } finally {
-      await Promise.all(nodes.map((node) => node.close()));
-    }
-  });
+  it.for(['0.7', '0.8'])(
+    'report the job that had crashed under release %s',
+    async (release, { expect }) => {
+      const stateDir = copyOf(`${release}-jobs`);
+      const nodes: ClusterNode[] = [];
+      try {
+        for (const name of first.voters) await addNode(nodes, { name, stateDir, ...first });
+        const brokenJobs = [{ name: 'mailer', problem: 'crashed', node: 'n2' }];
+        await expect.poll(() => nodes[0]!.status()).toMatchObject({ brokenJobs });
+      } finally {
+        await Promise.all(nodes.map((node) => node.close()));
+      }
+    },
+  );
 
-  it.for(['0.6', '0.7'])('tell the history that release %s told', async (release, { expect }) => {
-    const stateDir = copyOf(`${release}-history`);
-    const told = JSON.parse(readFileSync(join(stateDir, 'history.json'), 'utf8'));
-    const nodes: ClusterNode[] = [];
-    try {
-      for (const name of first.voters) await addNode(nodes, { name, stateDir, ...first });
-      const history = async () =>
-        JSON.parse(JSON.stringify(await nodes[0]!.history({ name: 'nightly' })));
-      await expect.poll(history).toMatchObject({ entries: told, missing: [] });
-    } finally {
-      await Promise.all(nodes.map((node) => node.close()));
-    }
-  });
+  it.for(['0.6', '0.7', '0.8'])(
+    'tell the history that release %s told',
+    async (release, { expect }) => {
+      const stateDir = copyOf(`${release}-history`);
+      const told = JSON.parse(readFileSync(join(stateDir, 'history.json'), 'utf8'));
+      const nodes: ClusterNode[] = [];
+      try {
+        for (const name of first.voters) await addNode(nodes, { name, stateDir, ...first });
+        const history = async () =>
+          JSON.parse(JSON.stringify(await nodes[0]!.history({ name: 'nightly' })));
+        await expect.poll(history).toMatchObject({ entries: told, missing: [] });
+      } finally {
+        await Promise.all(nodes.map((node) => node.close()));
+      }
+    },
+  );
 });

@@ -171,7 +171,7 @@ it(
   },
 );
 
-for (const release of ['0.4', '0.5', '0.6', '0.7'])
+for (const release of ['0.4', '0.5', '0.6', '0.7', '0.8'])
   it(
     `a cluster of ${release} with a paused schedule, a distribution and a cordoned node is upgraded and rolled back`,
     { timeout: 180_000, tags: tagsOf(release) },

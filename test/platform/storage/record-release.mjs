@@ -111,6 +111,12 @@ async function abandonJob([n1, n2]) {
   while ((await n1.status()).brokenJobs.length === 0) await sleep(1_000);
 }
 
+/** Leaves the record of an interval that has not been due yet. */
+async function awaitInterval([n1]) {
+  const options = { timeZone: 'Europe/Berlin', signal: AbortSignal.timeout(2_500) };
+  await n1.schedule('payroll', '@every 14d from 2032-01-05T09:00+01:00', nothing, options);
+}
+
 /** Only n1 and n2 grant the lease of n2, and the ceiling of n1 is not its own lease. */
 const MIXED_LEASES = { n1: { leaseMs: 1_000, maxLeaseMs: 3_000 }, n2: { leaseMs: 3_000 } };
 
@@ -157,5 +163,7 @@ if (release === '0.1') {
     await record('mixed-leases', 3, { voters, each: MIXED_LEASES }, saveNote);
     if (release !== '0.5') await record('history', 3, { voters }, makeHistory);
     if (!['0.5', '0.6'].includes(release)) await record('jobs', 3, { voters }, abandonJob);
+    if (!['0.5', '0.6', '0.7'].includes(release))
+      await record('interval', 3, { voters }, awaitInterval);
   }
 }
