@@ -36,7 +36,7 @@ const LEFT_OUT = {
   'it has an effect only with over a hundred names, and the model has two': `
     Candidacies.#review Link.#backlogWindow Link.#halvedAtSeq Voter.#sweeps`,
   'it only leaves out repeats, which the model can lose; each step begins without a lag':
-    'Link.patienceUs Session.lag',
+    'Link.patienceUs Session.lag Session.#slowPath',
   'the members of the model never change': 'MessageSender.#members',
   'it only delays the write of stamps, which the model makes at once': 'DurableState.#stampsUs',
 };
