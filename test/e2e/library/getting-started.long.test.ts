@@ -216,7 +216,8 @@ it.concurrent('the tutorial runs on three machines', { timeout: 180_000 }, async
   setOptions(hosts[2], options.text.replace('voters: machines', voters));
   const fresh = start(hosts[2], `${variable} ${startOf('Run it on three machines')}`);
   await vi.waitFor(() => mustHave(fresh.printed, 'app-3 is a member of the cluster'), PATIENCE);
-  await enter(commandOf('Replace a disk', 'voters add'), services[0]);
+  await vi.waitFor(() => enter('npx bellwether health', fresh), PATIENCE);
+  await enter(commandOf('Replace a disk', 'voters add'), fresh);
   await types('Run it on three machines', fresh);
   context
     .expect([...services, fresh].flatMap(({ printed }) => printed).join('\n'))
