@@ -16,7 +16,6 @@ import type { Steps } from './steps.ts';
 
 /** Longer than CoreDNS keeps an answer. */
 const PAST_CACHE_S = 2 * DNS_CACHE_S;
-const DRY_RUN = { dryRun: ['All'] };
 
 /** Judges the job of these pods from now on. */
 function watch({ name }: Workload, steps: Steps): void {
@@ -53,8 +52,7 @@ async function operate(app: Workload, steps: Steps, guest: Guest): Promise<void>
   await step('roll out a release', () => app.rollOut('faulty'));
   await step('it crashes in all pods; roll out a fix', async () => {
     await app.crash();
-    const [pod] = await app.pods();
-    assert(await app.evict(pod!, DRY_RUN), 'the budget blocks a drain');
+    assert(await app.allowsDrain(), 'the budget blocks a drain');
     await app.rollOut('fixed');
   });
   await step('evict the holder', async () => {
@@ -88,8 +86,7 @@ async function checkDns(app: Workload, guest: Guest): Promise<string> {
 /** Shows that the step with the crashing release can fail: 0.5 asked for a quorum in its probe. */
 async function checkDeadEnd(old: Workload, steps: Steps): Promise<string> {
   await old.crash();
-  const [pod] = await old.pods();
-  assert(!(await old.evict(pod!, DRY_RUN)), 'the budget allows a drain');
+  assert(!(await old.allowsDrain()), 'the budget allows a drain');
   await assert.rejects(old.rollOut('fixed'), /exceeded its progress deadline/);
   const fixed = (await old.pods()).filter(
     ({ spec }) => spec.containers[0]!.image === imageOf('fixed'),

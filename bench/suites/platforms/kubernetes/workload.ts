@@ -127,6 +127,18 @@ export class Workload {
     return code === 201;
   }
 
+  /**
+   * Whether a drain could evict the first pod. Like `kubectl drain`, this asks again after 5 s:
+   * the API server also answers 429 if the status of an unready pod changes during the request.
+   */
+  async allowsDrain(): Promise<boolean> {
+    const [pod] = await this.pods();
+    const ask = (): Promise<boolean> => this.evict(pod!, { dryRun: ['All'] });
+    if (await ask()) return true;
+    await this.#guest.run('sleep 5');
+    return ask();
+  }
+
   /** The addresses that CoreDNS gives for the Service. */
   async listed(): Promise<readonly string[]> {
     const name = `${this.#service}.default.svc.cluster.local`;
