@@ -15,13 +15,14 @@ import { Contest, type Outcome, WATCH_MS } from './failover/contest.ts';
 /**
  * The preset `fast` beside etcd, ZooKeeper and keepalived at their fastest. Needs root.
  *
- * `[--systems bellwether,etcd] [--rounds 15] [--idle-seconds 30] [--minutes 20]`. The systems run
- * side by side: first the faults, then the idle time, then the minutes of load.
+ * `[--systems bellwether,etcd] [--rounds 15] [--warm-up 600] [--idle-seconds 30] [--minutes 20]`.
+ * The systems run side by side: first the faults, then the idle time, then the minutes of load.
  */
 const { values } = parseArgs({
   options: {
     systems: { type: 'string' },
     rounds: { type: 'string', default: '15' },
+    'warm-up': { type: 'string', default: '600' },
     'idle-seconds': { type: 'string', default: '30' },
     minutes: { type: 'string', default: '20' },
   },
@@ -33,6 +34,7 @@ const systems = chosen('--systems', values.systems, {
   keepalived: keepalivedFastest,
 });
 const rounds = countOf('--rounds', values.rounds);
+const warmUpSeconds = countOf('--warm-up', values['warm-up'], 0);
 const idleSeconds = countOf('--idle-seconds', values['idle-seconds']);
 const minutes = Number(values.minutes);
 if (!(minutes > 0)) refuse(`--minutes must be above 0, not "${values.minutes}"`);
@@ -65,7 +67,9 @@ const inAll = <T>(phase: string, work: (contest: Contest) => Promise<T>): Promis
 
 await inAll('started', (contest) => contest.start());
 const outcomes = await inAll('had its faults', faults);
-const idle = await inAll('idled', (contest) => contest.idle(idleSeconds * 1_000));
+const idle = await inAll('idled', (contest) =>
+  contest.idle(warmUpSeconds * 1_000, idleSeconds * 1_000),
+);
 const cores = availableParallelism();
 const busy = Array.from(
   { length: cores },
@@ -94,7 +98,8 @@ report(
       method:
         'As [failover](#failover), but each system is tuned for speed, and all run side by side. ' +
         `The leader gets each fault ${rounds} times. CPU is the mean share of one core over ` +
-        `${idleSeconds} s. For the last row, ${cores} processes keep all cores busy, and ` +
+        `${idleSeconds} s, after ${warmUpSeconds} s without a fault. ` +
+        `For the last row, ${cores} processes keep all cores busy, and ` +
         "Bellwether's leader also replaces a heap of two million live objects as fast as it can. " +
         "The other systems' candidates are processes without an application, so its garbage " +
         `collection does not reach them.\n\n${settingsOf(systems)}`,

@@ -17,11 +17,16 @@ import type { Figure, Table } from '../support/table.ts';
 /**
  * Traffic and CPU of three nodes with one job, for each preset and beside 0.6. Needs root.
  *
- * `[--seconds 96]`
+ * `[--warm-up 600] [--seconds 96]`
  */
-const { values } = parseArgs({ options: { seconds: { type: 'string', default: '96' } } });
+const { values } = parseArgs({
+  options: {
+    'warm-up': { type: 'string', default: '600' },
+    seconds: { type: 'string', default: '96' },
+  },
+});
 const seconds = countOf('--seconds', values.seconds);
-const WARM_UP_SECONDS = 30;
+const warmUpSeconds = countOf('--warm-up', values['warm-up'], 0);
 const LABELS = ['Sent by all three in a day', 'CPU of the leader', 'CPU of a standby'];
 
 /** @returns A function that gives the totals so far: bytes of all, and CPU time by role. */
@@ -46,7 +51,7 @@ const meters = await Promise.all([
   ...presets.map((preset) => start(preset, ours)),
   ...compared.map((preset) => start(preset, release)),
 ]);
-await sleep(WARM_UP_SECONDS * 1_000);
+await sleep(warmUpSeconds * 1_000);
 const before = meters.map((read) => read());
 await sleep(seconds * 1_000);
 const figures = meters.map((read, i): Figure[] => {
@@ -63,7 +68,7 @@ const own: Table = {
   title: 'Idle cost of each preset',
   method:
     'Three voters with state directories and a key are candidates for one job, each a process on ' +
-    `a host of its own. All clusters run together for ${seconds} s, after ${WARM_UP_SECONDS} s ` +
+    `a host of its own. All clusters run together for ${seconds} s, after ${warmUpSeconds} s ` +
     "of warm-up. Traffic is the kernel's count, with IPv4 headers. CPU is a share of one core.",
   columns: presets.map((preset) => `\`${preset}\``),
   rows: LABELS.map((label, j) => ({ label, cells: presets.map((_, i) => figures[i]![j]!) })),

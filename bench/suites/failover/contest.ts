@@ -90,8 +90,12 @@ export class Contest {
   }
 
   /** The mean share of a core, in percent, that a process takes while nothing happens. */
-  async idle(forMs: number): Promise<{ server: number | null; candidate: number }> {
+  async idle(
+    warmUpMs: number,
+    forMs: number,
+  ): Promise<{ server: number | null; candidate: number }> {
     await this.#settle();
+    await sleep(warmUpMs);
     const programs = [...this.#servers, ...this.#candidates.map(({ program }) => program)];
     // A candidate that has lost its session has ended, and its time cannot be read any more.
     const usedMs = (it: Program): number =>
