@@ -15,7 +15,7 @@ import type { Cell, Row } from '../support/table.ts';
 /**
  * Failure detection and false failures beside memberlist, Serf and node-discover. Needs root.
  *
- * `[--systems bellwether,serf,0.6] [--size 16] [--rounds 7] [--loss 25,40] [--seconds 60]`
+ * `[--systems bellwether,serf,0.7] [--size 16] [--rounds 7] [--loss 25,40] [--seconds 60]`
  */
 const { values } = parseArgs({
   options: {
@@ -26,11 +26,11 @@ const { values } = parseArgs({
     seconds: { type: 'string', default: '60' },
   },
 });
-const former = { ...bellwetherAt(pathToFileURL(unpackRelease('0.6')).href), title: 'Release 0.6' };
+const former = { ...bellwetherAt(pathToFileURL(unpackRelease('0.7')).href), title: 'Release 0.7' };
 const names = values.systems ?? Object.keys(MEMBERSHIP_SYSTEMS).join();
 const systems = chosen<MembershipSystem>('--systems', names, {
   ...MEMBERSHIP_SYSTEMS,
-  '0.6': former,
+  '0.7': former,
 });
 const size = countOf('--size', values.size, SEEDS + 1);
 const rounds = countOf('--rounds', values.rounds);

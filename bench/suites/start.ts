@@ -16,9 +16,9 @@ import { mean } from '../support/statistics.ts';
 import type { Cell, Row, Table } from '../support/table.ts';
 
 /**
- * All members start at once, as when the power returns, beside Serf and 0.6. Needs root.
+ * All members start at once, as when the power returns, beside Serf and 0.7. Needs root.
  *
- * `[--systems bellwether,serf,0.6] [--size 140] [--seconds 120]`. A member takes about 70 MB.
+ * `[--systems bellwether,serf,0.7] [--size 140] [--seconds 120]`. A member takes about 70 MB.
  */
 const { values } = parseArgs({
   options: {
@@ -29,10 +29,10 @@ const { values } = parseArgs({
 });
 const ours = bellwetherWithoutVoters();
 const former = {
-  ...bellwetherWithoutVoters(pathToFileURL(unpackRelease('0.6')).href),
-  title: 'Release 0.6',
+  ...bellwetherWithoutVoters(pathToFileURL(unpackRelease('0.7')).href),
+  title: 'Release 0.7',
 };
-const systems = chosen('--systems', values.systems, { bellwether: ours, serf, '0.6': former });
+const systems = chosen('--systems', values.systems, { bellwether: ours, serf, '0.7': former });
 const size = countOf('--size', values.size, SEEDS + 1);
 const seconds = countOf('--seconds', values.seconds);
 const versions = versionsOf(systems);
@@ -106,7 +106,7 @@ const method =
 const tables = [tableOf('All start at once', method, former)];
 if (systems.includes(former))
   tables.push(
-    tableOf('All start at once, beside 0.6', 'The [same run](#all-start-at-once).', serf),
+    tableOf('All start at once, beside 0.7', 'The [same run](#all-start-at-once).', serf),
   );
 report(tables, { versions });
 process.exit();
