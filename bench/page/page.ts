@@ -100,7 +100,7 @@ export function filesOf(
   const names = [...placed, ...others];
   const tablesOf = (name: string): readonly Table[] => results.get(name)?.tables ?? [];
   const tables = names.flatMap(tablesOf);
-  const losses = tables.flatMap(lossesOf);
+  const losses = tables.filter((table) => !isBesideRelease(table)).flatMap(lossesOf);
   const blocksOf = (key: string, page: string): string[] => {
     if (key === 'settings') return tables.map(settingsOf);
     if (key === 'losses')

@@ -68,6 +68,9 @@ describe('the page of benchmarks', () => {
     expect(files.get(PAGE)).toContain('(internals/benchmarks.md#race-settings)');
     expect(files.get(PAGE)).toContain('| [Walk](internals/benchmarks.md#walk) | lap |');
     expect(files.get(DETAILS)).toContain('(../charts/walk.svg)');
+
+    // An earlier release is no rival, and its table has a section of its own.
+    expect(files.get(PAGE)).not.toContain('| [Then]');
   });
 
   it('leaves out a suite that has no result', () => {
