@@ -39,7 +39,7 @@ function fasterFailover(): string {
     `- With [\`releaseOnExit\`](docs/reference/options.md#releaseonexit), a failover after \`kill -9\` takes ${released('With `releaseOnExit`')} instead of ${released('Without')}. ` +
       'It needs a small companion process, and is safe only if no work outlives your process. It does not help in a partition.',
     `- With the preset [\`fast\`](docs/guides/tuning.md#the-preset-fast), a failover after a partition takes ${fast(CUT)} ${beside(CUT)}. The lease is then 0.4 s, and 1 s for etcd, which has no shorter one. ` +
-      `An idle candidate then uses ${fast(CPU)} of a core ${beside(CPU)}, and 20 minutes of overload cost ${fast(LOST)} leases ${beside(LOST)}.`,
+      `An idle candidate then uses ${fast(CPU)} of a core ${beside(CPU)}, and 20 minutes of overload cost ${fast(LOST)} of its leases ${beside(LOST)}.`,
   ].join('\n');
 }
 

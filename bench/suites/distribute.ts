@@ -227,7 +227,7 @@ async function besideRelease(items: number): Promise<Table> {
     return { label, cells };
   });
   return {
-    title: 'Items beside the last release',
+    title: 'Items beside 0.5',
     method:
       `The same five processes share ${formatNumber(items)} items, and then a sixth joins. A block ` +
       'is the CPU time of a main thread between two ticks of a timer that is due every 20 ms.',
