@@ -3,7 +3,7 @@ import { countOf } from '../support/arguments.ts';
 import { report } from '../support/results.ts';
 import { formatFigure } from '../support/table.ts';
 import { heapBytes } from './day/heap.ts';
-import { LASTING_RECORDS, LOCKS, Service, TENANTS } from './day/service.ts';
+import { CRASHES, LASTING_RECORDS, LOCKS, Service, TENANTS } from './day/service.ts';
 import { Site, VOTERS } from './day/site.ts';
 
 /**
@@ -77,7 +77,8 @@ report([
       `Three voters and two workers run for ${hours} h of virtual time. In each of ${ROUNDS} ` +
       `rounds, ${TENANTS} tenants with a schedule and an item come and go, and ` +
       `${LOCKS} locks are taken under new names. A voter and a worker are deployed, and then a ` +
-      'voter and a worker crash. One voter and one worker never restart. Workers return under ' +
+      `voter and ${CRASHES} workers crash. ` +
+      'One voter and one worker never restart. Workers return under ' +
       `new names, which members remember for ${hours / 4} h here, and otherwise for a day. ` +
       'Heap and disk are measured when the tenants have gone, the heap without compiled code. ' +
       'The disks are simulated, and a record is a deletion or a value of at most 256 bytes. ' +

@@ -7,6 +7,11 @@ export const TENANTS = 20;
  * size after twice as many. With these, that is within the first half.
  */
 export const LOCKS = 320;
+/**
+ * The workers that crash in each round. A voter keeps the job lists of the last 64 that have
+ * failed. With these, it has that many within the first half.
+ */
+export const CRASHES = 3;
 /** The leader's value, and the 16 notes in which a distribution counts the starts of processes. */
 export const LASTING_RECORDS = 17;
 /** A restart would hide a leak, so this worker and the first voter run all day. */
@@ -40,8 +45,9 @@ export class Service {
   async round(): Promise<void> {
     await this.#addTenants();
     await this.#takeLocks();
-    await this.#replaceProcesses('v2', 'close');
-    await this.#replaceProcesses('v3', 'crash');
+    await this.#replaceProcesses(['v2'], 'close');
+    await this.#replaceProcesses(['v3'], 'crash');
+    for (let i = 1; i < CRASHES; i += 1) await this.#replaceProcesses([], 'crash');
   }
 
   async removeTenants(): Promise<void> {
@@ -101,10 +107,11 @@ export class Service {
     await this.#site.wait(Promise.all(Array.from({ length: LOCKS }, take)));
   }
 
-  async #replaceProcesses(voter: string, how: 'close' | 'crash'): Promise<void> {
+  /** Replaces the newest worker, and restarts these voters. */
+  async #replaceProcesses(voters: readonly string[], how: 'close' | 'crash'): Promise<void> {
     const site = this.#site;
-    for (const name of [this.#workers.pop()!.node.name, voter]) await site.stop(name, how);
-    await site.start(voter);
+    for (const name of [this.#workers.pop()!.node.name, ...voters]) await site.stop(name, how);
+    for (const voter of voters) await site.start(voter);
     await this.#startWorker(this.#newName('app'));
     await site.pass(RECOVER_MS);
   }
