@@ -4,7 +4,7 @@ import type { Guest } from '../guest.ts';
 import { cached, onHost, quoted, say } from '../host.ts';
 
 /** The release that the suite upgrades from. */
-export const EARLIER = { version: '0.7', commit: 'dfa162cb0266433da3ca103e579cc9c690e5a6be' };
+export const EARLIER = { version: '0.8', commit: 'ac7eb2a1f5d4eadd8987d52c63612979df499fa7' };
 
 /** The usual compression would take minutes. */
 const BUILD = 'DPKG_DEB_COMPRESSOR_LEVEL=0 npm run --silent deb -- --arch x64';
