@@ -4,6 +4,7 @@ import type { Machine, Process } from '../world/machine.ts';
 import type { Violations } from './invariants.ts';
 
 const PPM = 1_000_000;
+const ROUNDING_US = 1_000;
 
 /**
  * Checks the rules of `maxBlockMs`: what the application reads from shared memory (thread.T1 and
@@ -18,7 +19,8 @@ export class BlockCheck {
   readonly #shortUs: number;
   readonly #noticedUs: number;
 
-  constructor(plan: Plan, maxBlockUs: number, violations: Violations) {
+  /** @param beatUs The time between two heartbeats of the application. */
+  constructor(plan: Plan, maxBlockUs: number, beatUs: number, violations: Violations) {
     const { renewUs, stopBeforeUs, driftPpm } = timingOf(plan).election;
     const { latenessUs } = plan.noise;
     this.#elections = plan.elections;
@@ -26,8 +28,10 @@ export class BlockCheck {
     this.#amplyUs = stopBeforeUs + renewUs + latenessUs;
     this.#shortUs = (maxBlockUs * PPM) / (PPM + driftPpm);
     // A node that is late by more than a heartbeat's period does not count that time.
-    const isPunctual = latenessUs < Math.min(renewUs, maxBlockUs / 4) / 2;
-    const boundUs = ((maxBlockUs + 2 * renewUs) * PPM) / (PPM - driftPpm) + latenessUs;
+    const isPunctual = latenessUs < beatUs / 2;
+    // A block that begins just after a heartbeat looks like one that begins just before the next.
+    // To give up any sooner would break thread.T3 for the second.
+    const boundUs = ((maxBlockUs + beatUs + ROUNDING_US) * PPM) / (PPM - driftPpm) + latenessUs;
     this.#noticedUs = isPunctual ? boundUs : Infinity;
   }
 

@@ -1,3 +1,5 @@
+import { ms, us } from '../../src/common/clocks.ts';
+import { beatPeriodMs } from '../../src/node/elections/block-watch.ts';
 import type { ElectionChange } from '../../src/election/host.ts';
 import type { PartitionChange } from '../../src/election/per-partition/partition-claim.ts';
 import type { MembershipChange } from '../../src/membership/host.ts';
@@ -35,8 +37,8 @@ export class Blocks implements ApplicationPort {
     this.#world = world;
     this.#application = application;
     this.#maxBlockUs = maxBlockUs;
-    this.#periodUs = Math.min(timingOf(world.plan).election.renewUs, maxBlockUs / 4);
-    this.checks = new BlockCheck(world.plan, maxBlockUs, world.observer.violations);
+    this.#periodUs = us(beatPeriodMs(timingOf(world.plan).election.renewUs, ms(maxBlockUs)));
+    this.checks = new BlockCheck(world.plan, maxBlockUs, this.#periodUs, world.observer.violations);
   }
 
   setupFor(process: Process): ThreadSetup {

@@ -77,7 +77,7 @@ class RemoteNode {
     this.#memory = memory;
     this.#remote = remote;
     this.#calls = remote.calls;
-    this.#beatUs = us(beatPeriodMs(settings, maxBlockMs));
+    this.#beatUs = us(beatPeriodMs(settings.election.renewUs, maxBlockMs));
     this.#pulse();
   }
 

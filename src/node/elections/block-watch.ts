@@ -1,6 +1,5 @@
 import { ms, us } from '../../common/clocks.ts';
 import { duration } from '../../common/text/words.ts';
-import type { NodeSettings } from '../../options/options.ts';
 import type { ApplicationState, Bids } from './bids.ts';
 import type { NodeDriver } from '../driver.ts';
 
@@ -12,8 +11,8 @@ const LATE = 0.25;
 const BEAT_MIN_MS = 250;
 
 /** The time between two heartbeats of the application's event loop. */
-export const beatPeriodMs = ({ election }: NodeSettings, maxBlockMs: number): number =>
-  Math.min(Math.max(ms(election.renewUs), BEAT_MIN_MS), maxBlockMs / 4);
+export const beatPeriodMs = (renewUs: number, maxBlockMs: number): number =>
+  Math.min(Math.max(ms(renewUs), BEAT_MIN_MS), maxBlockMs / 4);
 
 /** Tells from the application's heartbeat whether its event loop turns, is blocked, or hangs. */
 export class BlockWatch {
@@ -35,7 +34,7 @@ export class BlockWatch {
     this.#driver = driver;
     this.#bids = bids;
     this.#maxBlockMs = maxBlockMs;
-    this.#periodUs = us(beatPeriodMs(driver.settings, maxBlockMs));
+    this.#periodUs = us(beatPeriodMs(driver.settings.election.renewUs, maxBlockMs));
     this.#lastBeatUs = lastBeatUs;
     this.#dueUs = driver.runtime.elapsedUs();
     driver.setTimer(0, () => this.#check());
