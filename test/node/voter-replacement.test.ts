@@ -323,3 +323,17 @@ it('a change that a crash has interrupted is finished, so that deletions are dro
   expect(world.log('a')).not.toContain('warning records-full');
   expect(stored().before!.voters).toEqual(['a', 'b', 'c']);
 });
+
+it('a change that an operator awaits outlasts a suspicion of the new voter', async () => {
+  const options = { pauseToleranceMs: 5_000, votersWanted: 3 };
+  const [a] = ['a', 'b'].map((name) => start(name, { ...options, voters: ['a', 'b'] }));
+  await world.run(3_000);
+  start('c', options);
+  await world.find(() => a!.voters.waitsFor, 5_000);
+  const added = a!.changeVoters({ add: ['c'] });
+  world.pause('c');
+  await world.run(1_500);
+  expect(a!.members.find(({ name }) => name === 'c')!.state).toBe('suspect');
+  world.resume('c');
+  expect((await world.until(added, 10_000)).after.voters).toEqual(['a', 'b', 'c']);
+});
