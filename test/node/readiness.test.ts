@@ -72,3 +72,41 @@ it.for([
   await world.run(1);
   expect(nodes.map(({ node }) => node.health().ready)).toEqual([ready, ready]);
 });
+
+it.for(['1ms', '40ms'])(
+  'nodes stay ready while a dead voter is removed, %s apart',
+  async (delay) => {
+    const cluster = createTestCluster({ voters, stateDir: '/state' });
+    for (const node of cluster.nodes) void node.lead('uplink', job);
+    cluster.degrade('a', { delay });
+    cluster.kill('c');
+    await cluster.advance('12s');
+    const change = cluster.node('a').changeVoters({ remove: ['c'] });
+    const reports = [];
+    for (let ms = 0; ms < 6_000; ms += 10) {
+      await cluster.advance(10);
+      for (const node of cluster.nodes) {
+        expect([node.health().ready, internalsOf(node).port.hasQuorum()]).toEqual([true, true]);
+        reports.push(node.status());
+      }
+    }
+    await cluster.until(change);
+    for (const { quorum } of await cluster.until(Promise.all(reports)))
+      expect(quorum.reachable).toBe(2);
+    await cluster.close();
+  },
+);
+
+it('a node that is cut off as the voters change is ready for two renewals at most', async () => {
+  const cluster = createTestCluster({ voters, stateDir: '/state' });
+  const node = cluster.node('b');
+  const changed = new Promise((done) => node.on('voters', done));
+  const change = cluster.node('a').changeVoters({ remove: ['c'] });
+  await cluster.until(changed);
+  cluster.disconnect('b');
+  await cluster.advance(1_050);
+  expect(node.health().ready).toBe(false);
+  cluster.heal();
+  await cluster.until(change);
+  await cluster.close();
+});
