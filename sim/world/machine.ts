@@ -90,6 +90,8 @@ export class Machine {
    */
   eachUs = 0;
   busyUntilUs = 0;
+  /** See `Runtime.hasIdled`. */
+  hasIdled = true;
   /** Number of datagrams that wait for the processor. */
   backlog = 0;
   slowSpell = 0;

@@ -295,6 +295,11 @@ export class Processes {
       random: createRandom(keyed(plan.seed, Domain.dice, machine.index, machine.boots)),
       boot,
       wakeAt: (localUs, wake) => timer.set(localUs, wake),
+      hasIdled: () => {
+        const { hasIdled } = machine;
+        machine.hasIdled = false;
+        return hasIdled;
+      },
     };
   }
 

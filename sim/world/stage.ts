@@ -75,6 +75,7 @@ export class Stage {
   /** Keeps the machine busy for the time of one datagram or timer. */
   occupy(machine: Machine): void {
     const { eachUs } = machine;
+    if (eachUs === 0 || this.nowUs > machine.busyUntilUs) machine.hasIdled = true;
     const isShared = eachUs > 0 && this.plan.sharedCpuUs !== undefined;
     machine.busyUntilUs = isShared ? this.#cpu.take(eachUs, this.nowUs) : this.nowUs + eachUs;
   }

@@ -22,4 +22,9 @@ export interface Runtime {
    * `wake`. Otherwise the node would suspect members whose answers it has not read yet.
    */
   wakeAt(atElapsedUs: number, wake: () => void): void;
+  /**
+   * Whether the event loop has run out of work since the last call, which proves that the socket
+   * was empty. A runtime in which work takes no time can leave it out.
+   */
+  hasIdled?(): boolean;
 }

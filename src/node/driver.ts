@@ -25,6 +25,7 @@ import type { ChangeObserver } from './change-observer.ts';
 import { type Cores, createCores } from './cores.ts';
 import { Dispatch } from './dispatch.ts';
 import { Events } from './events/events.ts';
+import { Backlog } from './backlog.ts';
 import { Overload } from './overload.ts';
 import { PendingChanges } from './pending-changes.ts';
 import { SendFailures } from './diagnostics/send-failures.ts';
@@ -86,6 +87,7 @@ export class NodeDriver {
   readonly #pending = new PendingChanges();
   readonly #slowHost: SlowHostWatch;
   readonly #overload: Overload;
+  readonly #backlog: Backlog;
   readonly #afterRun = new Set<() => void>();
   readonly #afterAdvance = new Set<() => void>();
   /** A step has run that the callbacks of `afterAdvance` have not seen. */
@@ -135,6 +137,7 @@ export class NodeDriver {
           'short of CPU, or a listener is slow: sending bids and saves more slowly',
         ),
     });
+    this.#backlog = new Backlog(settings.election.renewUs);
     this.#slowHost = new SlowHostWatch(settings.election, (code, details) => {
       // A visitor never leads, and its start is no news of the cluster that it reports on.
       if (!isVisitor(settings.name)) this.events.warn(code, details);
@@ -219,6 +222,7 @@ export class NodeDriver {
       this.#lateUs = 0;
       this.#wakeAtUs = elapsedUs;
       if (lateUs > this.settings.election.leaseUs) this.onFrozen(ms(lateUs));
+      this.#backlog.onTimer(elapsedUs, lateUs, this.runtime.hasIdled?.() ?? true);
       this.#slowHost.record(lateUs, elapsedUs, election, (voter) =>
         voter === this.settings.name ? 0 : membership.roundTripUs(voter),
       );
@@ -305,6 +309,7 @@ export class NodeDriver {
         this.#pending.push(() => this.dispatch.partition(change));
       },
       windowTo: (peer, nowUs) => this.#overload.windowTo(peer, nowUs),
+      hasBacklog: () => this.#backlog.isPossible,
       persist: (change) =>
         this.#write(change, (failure) => {
           if (!this.#isClosed) this.run((now) => cores.election.persisted(failure, now));

@@ -1,5 +1,6 @@
 import { AsyncResource } from 'node:async_hooks';
 import { randomBytes } from 'node:crypto';
+import { performance } from 'node:perf_hooks';
 import { createRandom } from '../common/random.ts';
 import type { Runtime } from '../common/runtime.ts';
 import { LeaderClock } from '../common/leader-clock.ts';
@@ -22,6 +23,17 @@ export function createRuntime(boot: number, clocks: Clocks = ownClocks()): Runti
     random: createRandom(randomBytes(4).readInt32LE(0)),
     boot,
     wakeAt: createTimer(() => clocks.elapsedUs()),
+    hasIdled: createIdleCheck(),
+  };
+}
+
+/** In a runtime that does not measure the idle time, the loop never counts as idle. */
+function createIdleCheck(): () => boolean {
+  let idleMs = 0;
+  return () => {
+    const beforeMs = idleMs;
+    idleMs = (performance as Partial<typeof performance>).nodeTiming?.idleTime ?? 0;
+    return idleMs > beforeMs;
   };
 }
 

@@ -10,7 +10,7 @@ it('a state with a role of a later release costs no other state, and no lease', 
     const fields = encodeElection(flight.message);
     fields.findLast(Array.isArray).unshift(['later', 99, 0, 0]);
     if (flight.message.dozeMs === 0) fields.push(0);
-    fields.push('a later field');
+    fields.push(false, 'a later field');
     const message = decodeElection(fields);
     expect(message).toEqual(flight.message);
     world.send({ ...flight, message });

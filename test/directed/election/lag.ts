@@ -9,7 +9,14 @@ import {
   worldWithoutLeader,
 } from './world.ts';
 
-const ledByX = (): ElectionWorld => worldWithoutLeader('x').campaign('x').run(500);
+/** Lets these nodes report a backlog, so that their delays may count as lag. */
+function busy(nodes: string, world: ElectionWorld): ElectionWorld {
+  for (const name of nodes) world.backlogs.add(name);
+  return world;
+}
+
+const ledByX = (busyNodes = 'abc'): ElectionWorld =>
+  busy(busyNodes, worldWithoutLeader('x')).campaign('x').run(500);
 const patienceUs = (world: ElectionWorld): number =>
   world.election('x').patienceUs('a', world.nowUs);
 
@@ -25,6 +32,21 @@ function sentToA(world: ElectionWorld, lateMs: number, settleMs = 4_000): readon
   return flights.filter(({ sentUs }) => sentUs >= fromUs);
 }
 
+/** How often a sends its first states within one round trip, after a slow handshake. */
+function firstStatesSent(busyNodes: string): number {
+  const world = busy(busyNodes, worldWithoutLeader(''));
+  const times: number[] = [];
+  world.network = (flight) => {
+    if (states('ax')(flight)) times.push(flight.sentUs);
+    // Each repeat of the bid would get an answer of its own.
+    const { message } = flight;
+    if (sent('xa')(flight) && message.type === 'packet' && message.number > 1) return null;
+    return at(sent('ax')(flight) ? 400 : 1);
+  };
+  world.start('x').campaign('x').run(3_000);
+  return times.filter((us) => us < times[0]! + 400_000).length;
+}
+
 /** Scripts about voters whose answers are late. */
 export const LAG_SCRIPTS: readonly Directed[] = [
   {
@@ -38,6 +60,29 @@ export const LAG_SCRIPTS: readonly Directed[] = [
         if (world.terms.length !== 1) return 'x has lost its lease';
       }
       return null;
+    },
+  },
+  {
+    id: 'no-backlog-no-lag',
+    says: 'a delay counts as lag only if one end has a backlog (session.S15)',
+    run: () => {
+      const [idle, here, there] = ['', 'x', 'a'].map(
+        (nodes) => sentToA(ledByX(nodes), 500).filter(sent('xa')).length,
+      ) as [number, number, number];
+      if (idle >= 120 && Math.max(here, there) <= 68) return null;
+      return `${idle}, ${here} and ${there} datagrams in 32 R`;
+    },
+  },
+  {
+    id: 'overload-ends-on-slow-link',
+    says: 'an overload outlasts the backlog by 30 T, but a slow link does not prolong it (session.S15)',
+    run: () => {
+      const world = ledByX();
+      sentToA(world, 500);
+      world.backlogs.clear();
+      const soon = sentToA(world, 500).filter(sent('xa')).length;
+      const later = sentToA(world, 500, 20_000).filter(sent('xa')).length;
+      return soon <= 68 && later >= 120 ? null : `${soon} and ${later} datagrams in 32 R`;
     },
   },
   {
@@ -95,7 +140,7 @@ export const LAG_SCRIPTS: readonly Directed[] = [
     id: 'distance-is-no-lag',
     says: 'on a link that was always slow, a node repeats as ever (session.S14)',
     run: () => {
-      const world = worldWithoutLeader('');
+      const world = busy('abc', worldWithoutLeader(''));
       world.network = () => at(100);
       world.start('x').campaign('x').run(2_000);
       return patienceUs(world) === 0 ? expectLeader(world, 'x') : 'x waits longer for a';
@@ -106,7 +151,7 @@ export const LAG_SCRIPTS: readonly Directed[] = [
     says: 'on a link that becomes so slow that only repeats keep a session, a node is elected and stays so (session.S14)',
     run: () => {
       for (const ms of [300, 340, 370]) {
-        const world = worldWithoutLeader('x');
+        const world = busy('abc', worldWithoutLeader('x'));
         world.network = ({ from, to }) => at(from === 'x' || to === 'x' ? ms : 1);
         const problem = expectLeader(world.campaign('x').run(10_000), 'x');
         if (problem !== null) return `${problem} at ${ms} ms`;
@@ -128,27 +173,18 @@ export const LAG_SCRIPTS: readonly Directed[] = [
   },
   {
     id: 'late-candidate',
-    says: 'after a slow handshake, a voter does not repeat its first states early (link.K6)',
+    says: 'after a slow handshake, a voter repeats its first states early only if neither end has a backlog (link.K6)',
     run: () => {
-      const world = worldWithoutLeader('');
-      const times: number[] = [];
-      world.network = (flight) => {
-        if (states('ax')(flight)) times.push(flight.sentUs);
-        // Each repeat of the bid would get an answer of its own.
-        const { message } = flight;
-        if (sent('xa')(flight) && message.type === 'packet' && message.number > 1) return null;
-        return at(sent('ax')(flight) ? 400 : 1);
-      };
-      world.start('x').campaign('x').run(3_000);
-      const { length } = times.filter((us) => us < times[0]! + 400_000);
-      return length === 1 ? null : `the states are sent ${length} times in one round trip`;
+      const [idle, ...others] = ['', 'x', 'a'].map(firstStatesSent);
+      if (idle! > 1 && others.every((count) => count === 1)) return null;
+      return `the states are sent ${idle}, ${others.join(' and ')} times in one round trip`;
     },
   },
   {
     id: 'slow-handshake-is-forgotten',
     says: 'a voter repeats early to a node that was late only in the handshake (link.K6)',
     run: () => {
-      const world = worldWithoutLeader('y').campaign('y').run(500);
+      const world = busy('x', worldWithoutLeader('y')).campaign('y').run(500);
       world.network = ({ message }) => at(message.type === 'offer' ? 600 : 1);
       world.start('x').campaign('x').run(2_000);
       world

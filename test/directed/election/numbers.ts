@@ -81,6 +81,7 @@ export const NUMBER_SCRIPTS: readonly Directed[] = [
         forge(to, {
           type: 'packet',
           dozeMs: 0,
+          hasBacklog: false,
           id,
           number: 0,
           received: 0,

@@ -128,6 +128,8 @@ export class ElectionWorld {
   /** The contents of the state directories. */
   readonly disks = new Map<string, PersistentState>();
   readonly shutdowns = new Map<string, ShutdownState>();
+  /** These nodes say that datagrams may be queuing at their sockets. */
+  readonly backlogs = new Set<string>();
   /** No node can write. */
   isDiskFull = false;
   /** These nodes cannot write. */
@@ -341,6 +343,7 @@ export class ElectionWorld {
       createRandom(boot),
       {
         send: (to, message) => this.#onSend({ from: name, to, message, sentUs: this.nowUs }),
+        hasBacklog: () => this.backlogs.has(name),
         persist: (written) => {
           this.writes += 1;
           process.write = { change: written, sinceUs: this.nowUs };
