@@ -72,6 +72,13 @@ export interface Ending {
   readonly by: 'deadline' | 'asked' | null;
 }
 
+/**
+ * Whether a script that has ended with this signal counts as killed. SIGPIPE is a failed write of
+ * its own, as under `| grep -q`, and so counts as an exit with an error.
+ */
+export const isKillSignal = (signal: Ending['signal']): boolean =>
+  signal !== null && signal !== 'SIGPIPE';
+
 export interface GuardOptions {
   readonly command: readonly string[];
   /** How long before the end of the lease the command is asked to end. */

@@ -5,6 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../../../src/common/call-safely.ts';
 import { withoutSettings } from '../../common/environment.ts';
 import { monoMs } from '../../common/output.ts';
+import { isKillSignal } from '../guard/guard-messages.ts';
 import type { CommandEnding, GuardedCommand, MarkedJob } from '../guard/guarded-command.ts';
 import { MARKS_VARIABLE, type Mark, type MarkedProcesses } from '../guard/marked-processes.ts';
 import {
@@ -113,7 +114,7 @@ export class TerminalJob implements MarkedJob {
       await signals.catchUp();
       signals.commandPid = null;
       const got = signals.endingSignalsSince(monoMs() - this.#drainMs);
-      this.isCutShort = signal !== null || got.length > 0;
+      this.isCutShort = isKillSignal(signal) || got.length > 0;
       await this.#waitForCleanUp(processes, got);
       return { code, signal };
     } catch (error) {

@@ -233,6 +233,12 @@ describe.skipIf(!hasTools)('lock at a terminal', { timeout: 180_000 }, () => {
       /sleeping/,
     ],
     [
+      'a daemon whose starter writes to a closed pipe',
+      `$L sh -c 'setsid sleep 300 & echo $! >daemon; sleep 1; exec yes' | grep -q y; grep State /proc/$(cat daemon)/status; kill $(cat daemon)`,
+      {},
+      /sleeping/,
+    ],
+    [
       'a daemon at Ctrl-C',
       `trap : INT; $L sh -c '(setsid sleep 300 & echo $! >daemon); sleep 3; echo ready; read a'; grep State /proc/$(cat daemon)/status; kill $(cat daemon)`,
       { ready: CTRL_C },

@@ -80,6 +80,9 @@ it.for([
   ['lock', 'exit 1', 'kept'],
   ['exec --agent --schedule', 'kill -9 $$', 'stopped'],
   ['exec --agent --schedule', 'exit 1', 'kept'],
+  ['lock', 'kill -PIPE $$', 'kept'],
+  ['exec --agent --schedule', 'kill -PIPE $$', 'kept'],
+  ['exec --agent', 'kill -PIPE $$', 'stopped'],
 ])('under %s, after %s, a detached child is %s', async ([kind, end, fate], { onTestFinished }) => {
   const script = `pid=$(setsid -f sh -c 'echo $$; exec sleep 60 >&- 2>&-')
     printf '{"event":"child","pid":%s}\\n' $pid; ${end}`;
