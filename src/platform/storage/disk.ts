@@ -1,4 +1,6 @@
+import { fdatasync, fsync } from 'node:fs';
 import { open, rename, stat, unlink, readdir } from 'node:fs/promises';
+import { promisify } from 'node:util';
 
 /** The part of a `FileHandle` that the state directory uses. */
 export interface OpenFile {
@@ -25,8 +27,21 @@ export interface Disk {
   inode(path: string): Promise<bigint>;
 }
 
+/**
+ * Yarn's Plug'n'Play replaces `FileHandle` with a class whose syncs only throw, so there we sync by
+ * descriptor. Not elsewhere, because Node's permission model can forbid that and allow the methods.
+ */
+async function openFile(path: string, flags: string): Promise<OpenFile> {
+  const file = await open(path, flags, 0o600);
+  if (process.versions['pnp'] === undefined) return file;
+  return Object.assign(file, {
+    sync: () => promisify(fsync)(file.fd),
+    datasync: () => promisify(fdatasync)(file.fd),
+  });
+}
+
 export const systemDisk: Disk = {
-  open: (path, flags) => open(path, flags, 0o600),
+  open: openFile,
   rename: (from, to) => rename(from, to),
   unlink: (path) => unlink(path),
   list: (directory) => readdir(directory),
