@@ -6,7 +6,12 @@
 --
 -- See docs/reference/fencing.md#the-trigger
 
-CREATE TABLE IF NOT EXISTS bellwether_fence (name text PRIMARY KEY, term bigint NOT NULL);
+-- IF NOT EXISTS looks only in the first schema of the search path.
+DO $$ BEGIN
+  IF to_regclass('bellwether_fence') IS NULL THEN
+    CREATE TABLE IF NOT EXISTS bellwether_fence (name text PRIMARY KEY, term bigint NOT NULL);
+  END IF;
+END $$;
 
 -- Lists the fences that this transaction has passed. A local setting lasts exactly as long as the
 -- lock on the fence's row: until the transaction ends, or returns to an earlier savepoint.
@@ -40,4 +45,20 @@ BEGIN
     MESSAGE = format('bellwether: this write to %s has not passed the fence of %s',
       TG_TABLE_NAME, array_to_string(TG_ARGV, ' or ')),
     HINT = 'Write inside fencedTransaction, or after checkFence. In the transaction of a migration, first run SET LOCAL bellwether.unfenced = on.';
+END $$;
+
+-- Protects a partitioned table: CALL bellwether_fence_partitions('readings', 'meters').
+-- Partitions inherit only row triggers, and TRUNCATE fires none, so each needs its own for that.
+CREATE OR REPLACE PROCEDURE bellwether_fence_partitions(parent regclass, VARIADIC jobs text[])
+LANGUAGE plpgsql AS $$
+DECLARE
+  arguments text := (SELECT string_agg(quote_literal(job), ', ') FROM unnest(jobs) AS job);
+  part regclass;
+BEGIN
+  EXECUTE format('CREATE OR REPLACE TRIGGER bellwether_rows BEFORE INSERT OR UPDATE OR DELETE ON %s
+    FOR EACH ROW EXECUTE FUNCTION bellwether_require_fence(%s)', parent, arguments);
+  FOR part IN SELECT parent UNION SELECT relid FROM pg_partition_tree(parent) LOOP
+    EXECUTE format('CREATE OR REPLACE TRIGGER bellwether_truncate BEFORE TRUNCATE ON %s
+      EXECUTE FUNCTION bellwether_require_fence(%s)', part, arguments);
+  END LOOP;
 END $$;

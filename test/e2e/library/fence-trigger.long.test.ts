@@ -84,6 +84,21 @@ describe.skipIf(!hasPostgres)(`the SQL of the fence${postgresMissing}`, () => {
       expect((await as('meters', text)).rowCount).toBe(1);
   });
 
+  it('refuses TRUNCATE at each level of a partitioned table', async () => {
+    const protect = `CALL bellwether_fence_partitions('"All years"', 'it''s', 'meters')`;
+    await db.query(`CREATE TABLE "All years" (year int) PARTITION BY LIST (year);
+      CREATE TABLE early PARTITION OF "All years" FOR VALUES IN (1) PARTITION BY LIST (year);
+      ${protect}; CREATE TABLE added PARTITION OF early DEFAULT`);
+    await expect(db.query('INSERT INTO added VALUES (1)')).rejects.toMatchObject(REFUSED);
+    await db.query(protect);
+    for (const table of ['"All years"', 'early', 'added']) {
+      expect((await as('meters', `INSERT INTO ${table} VALUES (1)`)).rowCount).toBe(1);
+      for (const verb of ['TRUNCATE', 'DELETE FROM'])
+        await expect(db.query(`${verb} ${table}`)).rejects.toMatchObject(REFUSED);
+      await as('meters', `TRUNCATE ${table}`);
+    }
+  });
+
   it('FENCE_SETUP succeeds while another process creates the table at the same time', async () => {
     await other.query(
       'CREATE SCHEMA fresh; SET search_path = fresh; SET default_transaction_read_only = on',
