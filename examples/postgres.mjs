@@ -3,7 +3,7 @@
 // The leader writes to PostgreSQL. If its process is paused in the middle of a write, and resumes while another node
 // leads, PostgreSQL refuses the write.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { FENCE_SETUP, createNode, fencedTransaction } from 'bellwether';
+import { FENCE_SETUP, REQUIRE_READ_ONLY, createNode, fencedTransaction } from 'bellwether';
 import pg from 'pg';
 
 const ports = { a: 4001, b: 4002, c: 4003 }; // here, all three nodes run on one machine
@@ -19,7 +19,9 @@ const node = await createNode({
 for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => node.close());
 
 // The host and the user come from PGHOST, PGUSER and so on. Only a fenced transaction may write.
-const pool = new pg.Pool({ options: '-c default_transaction_read_only=on' });
+// With a URL, pass `{ connectionString: readOnlyUrl(url) }` instead.
+const options = `${process.env.PGOPTIONS ?? ''} -c default_transaction_read_only=on`;
+const pool = new pg.Pool({ options });
 // Without a listener, an idle connection that breaks would end the process.
 pool.on('error', (error) => console.error(`${name} lost a connection: ${error.message}`));
 
@@ -28,6 +30,7 @@ pool.on('error', (error) => console.error(`${name} lost a connection: ${error.me
 await node.lead('invoices', async (lease) => {
   const write = (text, values) =>
     fencedTransaction(pool, lease, (client) => client.query(text, values), { readWrite: true });
+  await pool.query(REQUIRE_READ_ONLY);
   await pool.query(FENCE_SETUP);
   await write('CREATE TABLE IF NOT EXISTS invoices (id serial, term bigint)');
   while (!lease.signal.aborted) {

@@ -11,6 +11,7 @@ it('the package exports exactly these values, so that nobody adds one by acciden
     'FENCE_TABLE',
     'FencingGate',
     'PRESETS',
+    'REQUIRE_READ_ONLY',
     'checkFence',
     'checkFenceHeader',
     'createNode',
@@ -18,6 +19,7 @@ it('the package exports exactly these values, so that nobody adds one by acciden
     'fencedTransaction',
     'initCluster',
     'nextRuns',
+    'readOnlyUrl',
     'sqliteClient',
   ]);
   expect(Object.keys(simulator).sort()).toEqual([

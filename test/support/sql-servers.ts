@@ -5,13 +5,16 @@ import { connect } from 'node:net';
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished, vi } from 'vitest';
+import { PEERS } from './peers.ts';
 import { freePorts } from './ports.ts';
 
-/* Servers from Debian's packages, which listen on 127.0.0.1 for as long as the test lasts. */
+/* Servers from Debian and conda-forge, which listen on 127.0.0.1 for as long as the test lasts. */
 
 const MARIADB = '/usr/sbin/mariadbd';
+const MYSQL = join(PEERS, 'mysql/bin/mysqld');
 const PGBOUNCER = '/usr/sbin/pgbouncer';
 export const hasMariaDb = existsSync(MARIADB);
+export const hasMySql = existsSync(MYSQL);
 export const hasPgBouncer = existsSync(PGBOUNCER);
 
 /** The user of the servers, which refuse to run as root. */
@@ -21,11 +24,12 @@ const USER = userInfo().uid === 0 ? { uid: 65_534, gid: 65_534 } : {};
 async function serve(
   program: string,
   prepare: (dir: string, port: number) => string[],
+  user: typeof USER = USER,
 ): Promise<number> {
   const dir = mkdtempSync(join(tmpdir(), 'sql-server-'));
-  if (USER.uid !== undefined) chownSync(dir, USER.uid, USER.gid);
+  if (user.uid !== undefined) chownSync(dir, user.uid, user.gid);
   const port = freePorts();
-  const server = spawn(program, prepare(dir, port), { ...USER, cwd: dir, stdio: 'ignore' });
+  const server = spawn(program, prepare(dir, port), { ...user, cwd: dir, stdio: 'ignore' });
   const ended = once(server, 'exit');
   onTestFinished(async () => {
     server.kill('SIGKILL');
@@ -40,22 +44,35 @@ async function serve(
   return port;
 }
 
-/** MariaDB with the database `test`, which admits any user. */
+/** MariaDB with the database `test`, and `root` without a password. */
 export const startMariaDb = (): Promise<number> =>
   serve(MARIADB, (dir, port) => {
     const data = ['--no-defaults', `--datadir=${dir}/data`, '--innodb-log-file-size=8M'];
-    execFileSync('mariadb-install-db', data, { ...USER, cwd: dir, stdio: 'pipe' });
-    return [
-      ...data,
-      `--socket=${dir}/socket`,
-      '--bind-address=127.0.0.1',
-      `--port=${port}`,
-      '--skip-grant-tables',
-    ];
+    const install = [...data, '--auth-root-authentication-method=normal'];
+    execFileSync('mariadb-install-db', install, { ...USER, cwd: dir, stdio: 'pipe' });
+    return [...data, `--socket=${dir}/socket`, '--bind-address=127.0.0.1', `--port=${port}`];
   });
 
+/** MySQL, with `root` without a password. It runs as the caller, who alone may reach the clone. */
+export const startMySql = (): Promise<number> =>
+  serve(
+    MYSQL,
+    (dir, port) => {
+      const data = ['--no-defaults', `--datadir=${dir}/data`, `--user=${userInfo().username}`];
+      execFileSync(MYSQL, [...data, '--initialize-insecure'], { cwd: dir, stdio: 'pipe' });
+      return [
+        ...data,
+        `--socket=${dir}/socket`,
+        '--bind-address=127.0.0.1',
+        `--port=${port}`,
+        '--mysqlx=OFF',
+      ];
+    },
+    {},
+  );
+
 /** PgBouncer in transaction mode, for the role `job`. */
-export const startPgBouncer = (postgresPort: number): Promise<number> =>
+export const startPgBouncer = (postgresPort: number, settings: string[] = []): Promise<number> =>
   serve(PGBOUNCER, (dir, port) => {
     const lines = [
       '[databases]',
@@ -67,6 +84,7 @@ export const startPgBouncer = (postgresPort: number): Promise<number> =>
       'unix_socket_dir =',
       'auth_type = trust',
       'auth_file = users',
+      ...settings,
     ];
     writeFileSync(join(dir, 'users'), '"job" ""\n');
     writeFileSync(join(dir, 'pgbouncer.ini'), lines.join('\n'));

@@ -1,6 +1,7 @@
-import { fork } from 'node:child_process';
+import { execFile, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { createRequire } from 'node:module';
+import { promisify } from 'node:util';
 import pg from 'pg';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { BLOCKS, read } from '../../support/manual.ts';
@@ -9,8 +10,10 @@ import { freePorts } from '../../support/ports.ts';
 import { hasPostgres, postgresMissing, startPostgres } from '../../support/postgres.ts';
 import {
   hasMariaDb,
+  hasMySql,
   hasPgBouncer,
   startMariaDb,
+  startMySql,
   startPgBouncer,
 } from '../../support/sql-servers.ts';
 
@@ -52,6 +55,7 @@ const WAYS = [
   'savepoint after the check',
   'frozen leader',
 ];
+const DEADLOCK = 'retry after a deadlock';
 const UNDONE = 'savepoint before the check';
 
 const block = (folder, kind) =>
@@ -64,11 +68,19 @@ const recipe = (name) =>
     ? recipe('postgres-js').replace("'postgres'", "'postgres-3'")
     : block('guides', `${name}.mjs`);
 
-function withoutDefault(text) {
-  const readOnly = "'-c default_transaction_read_only=on'";
-  expect(text).toContain(readOnly);
-  return text.replace(readOnly, 'undefined');
+function replaced(text, part, replacement) {
+  expect(text).toMatch(part);
+  return text.replace(part, replacement);
 }
+const withPlainUrl = (text) => replaced(text, /readOnlyUrl\((.*?)\)/, '$1');
+const withoutDefault = (text) => replaced(withPlainUrl(text), /await .*REQUIRE_READ_ONLY.*/, '');
+
+/** Runs only the start of a recipe. */
+const load = (text, env) =>
+  promisify(execFile)(process.execPath, ['recipe.mjs'], {
+    cwd: project({ 'recipe.mjs': `${text}process.exit();` }, PACKAGES),
+    env,
+  });
 
 /** Adds the calls that `late-writer.mjs` needs. */
 function withHooks(text) {
@@ -97,7 +109,7 @@ async function startReplica(cwd, url) {
 }
 
 /** Starts three replicas at once. @returns The ways in which a former leader's write has landed. */
-async function lateWrites(text, { url, rows, endSession }, ways = WAYS) {
+async function lateWrites(text, { url, rows, endSession, deadlock }, ways = WAYS) {
   const files = {
     'recipe.mjs': withHooks(text),
     'main.mjs': read('test/e2e/fixtures/late-writer.mjs'),
@@ -114,7 +126,8 @@ async function lateWrites(text, { url, rows, endSession }, ways = WAYS) {
   for (const [i, way] of ways.entries()) {
     const term = 2 * i + 1;
     expect(await former.ask({ way: 'in time', term }), way).toBe('written');
-    expect(await former.ask({ way, term }), way).toBe('paused');
+    const state = await former.ask({ way, term });
+    expect(way === DEADLOCK ? await deadlock(former.ask) : state, way).toBe('paused');
     if (way === 'frozen leader') former.child.kill('SIGSTOP');
     if (way === 'ended session') await endSession();
     expect(await successor.ask({ way: 'in time', term: term + 1 }), way).toBe('written');
@@ -157,6 +170,8 @@ describe.skipIf(!hasPostgres)(`on PostgreSQL${postgresMissing}`, RELEASE, () => 
   async function database(lockTimeoutMs = 500) {
     const name = `shop${(databases += 1)}`;
     await admin.query(`CREATE DATABASE ${name} OWNER job`);
+    // Deleting the files of all databases at the end would outlast the hook's timeout.
+    onTestFinished(() => admin.query(`DROP DATABASE ${name} WITH (FORCE)`));
     const client = new pg.Client(urlOf(name));
     await client.connect();
     onTestFinished(() => client.end());
@@ -182,6 +197,19 @@ describe.skipIf(!hasPostgres)(`on PostgreSQL${postgresMissing}`, RELEASE, () => 
       expect(await lateWrites(recipe(name), await database(0))).toEqual([]);
     });
 
+    it('with options in the URL, which it keeps', async () => {
+      const db = await database();
+      await db.rows('CREATE SCHEMA own');
+      const url = `${db.url}?options=-c%20search_path%3Down,public`;
+      expect(await lateWrites(recipe(name), { ...db, url }, ['own COMMIT'])).toEqual([]);
+      expect(await db.rows('SELECT term FROM own.bellwether_fence')).toEqual([{ term: '99' }]);
+    });
+
+    it('on a writable pool, where it does not start', async () => {
+      const started = load(withPlainUrl(recipe(name)), { DATABASE_URL: urlOf('postgres') });
+      await expect(started).rejects.toThrow('this pool is not read-only');
+    });
+
     it('with the trigger alone', async () => {
       const db = await database();
       await db.rows(read('deploy/fence-trigger.sql') + block('guides', 'sql'));
@@ -193,12 +221,31 @@ describe.skipIf(!hasPostgres)(`on PostgreSQL${postgresMissing}`, RELEASE, () => 
     it.skipIf(!hasPgBouncer)('behind PgBouncer', async () => {
       const db = await database();
       const url = `postgres://job@127.0.0.1:${await startPgBouncer(port)}/${db.name}`;
-      const text = withoutDefault(recipe(name)).replace(
-        'connection: { options }',
-        'prepare: false',
+      const text = withPlainUrl(recipe(name)).replace(
+        'postgres(process.env.DATABASE_URL',
+        '$&, { prepare: false }',
       );
       expect(await lateWrites(text, { ...db, url })).toEqual([]);
     });
+  });
+
+  it.for(['pg', 'postgres-js', 'postgres-js 3'])('%s starts without a URL', async (name) => {
+    const db = await database();
+    await load(recipe(name), {
+      PGHOST: '127.0.0.1',
+      PGPORT: port,
+      PGUSER: 'postgres',
+      PGDATABASE: db.name,
+    });
+    expect(await db.rows('SELECT FROM bellwether_fence')).toEqual([]);
+  });
+
+  it.skipIf(!hasPgBouncer)('a recipe does not start if PgBouncer drops its options', async () => {
+    const { name, rows } = await database();
+    await rows(`ALTER ROLE job IN DATABASE ${name} SET default_transaction_read_only = off`);
+    const pooler = await startPgBouncer(port, ['ignore_startup_parameters = options']);
+    const env = { DATABASE_URL: `postgres://job@127.0.0.1:${pooler}/${name}` };
+    await expect(load(recipe('pg'), env)).rejects.toThrow('this pool is not read-only');
   });
 
   it('late writes do land with neither the read-only default nor the trigger', async () => {
@@ -209,24 +256,50 @@ describe.skipIf(!hasPostgres)(`on PostgreSQL${postgresMissing}`, RELEASE, () => 
   });
 });
 
-it.skipIf(!hasMariaDb)('mysql2 writes nothing late on MariaDB', RELEASE, async () => {
-  const url = `mysql://root@127.0.0.1:${await startMariaDb()}/test`;
-  const admin = await createRequire(`${PEERS}/`)('mysql2/promise').createConnection(url);
-  onTestFinished(() => admin.end());
-  const rows = async (text) => (await admin.query(text))[0];
-  await rows('CREATE TABLE invoices (id int PRIMARY KEY, sent bool)');
-  await rows(
-    `INSERT INTO invoices (id) VALUES ${Array.from({ length: 100 }, (_, i) => `(${i})`).join()}`,
-  );
-  await rows('CREATE TABLE log (position serial, term int)');
-  await rows(
-    'CREATE TRIGGER logged AFTER UPDATE ON invoices FOR EACH ROW INSERT INTO log (term) VALUES (NEW.id)',
-  );
-  const endSession = async () => {
-    const [{ id }] = await rows(
-      'SELECT trx_mysql_thread_id AS id FROM information_schema.innodb_trx',
+it.for([
+  ['MariaDB', hasMariaDb, startMariaDb],
+  ['MySQL', hasMySql, startMySql],
+])(
+  'mysql2 writes nothing late on %s',
+  { ...RELEASE, timeout: 240_000 },
+  async ([name, isInstalled, start], { skip }) => {
+    skip(!isInstalled, 'needs that server');
+    const host = `127.0.0.1:${await start()}`;
+    const mysql = createRequire(`${PEERS}/`)('mysql2/promise');
+    const admin = await mysql.createConnection(`mysql://root@${host}/?multipleStatements=true`);
+    onTestFinished(() => admin.end());
+    const rows = async (text) => (await admin.query(text))[0];
+    await rows(`CREATE DATABASE shop; USE shop;
+    CREATE USER job@localhost; GRANT SELECT, INSERT, UPDATE ON shop.* TO job@localhost;
+    CREATE TABLE invoices (id int PRIMARY KEY, sent bool);
+    INSERT INTO invoices (id) VALUES ${Array.from({ length: 100 }, (_, i) => `(${i})`).join()};
+    CREATE TABLE accounts (id int PRIMARY KEY) SELECT id FROM invoices;
+    CREATE TABLE log (position serial, term int);
+    CREATE TRIGGER logged AFTER UPDATE ON invoices FOR EACH ROW INSERT INTO log (term) VALUES (NEW.id)`);
+    const endSession = async () => {
+      const [{ id }] = await rows(
+        'SELECT trx_mysql_thread_id AS id FROM information_schema.innodb_trx',
+      );
+      await rows(`KILL ${id}`);
+    };
+    const deadlock = async (resume) => {
+      // InnoDB rolls back the transaction that has changed fewer rows.
+      await rows(`BEGIN; DELETE FROM accounts WHERE id = 2;
+      INSERT INTO accounts SELECT id + 100 FROM invoices`);
+      return (
+        await Promise.all([resume(), rows('DELETE FROM accounts WHERE id = 1; ROLLBACK')])
+      )[0];
+    };
+    // These create the table of terms, which `job` may not.
+    const asRoot = { DATABASE_URL: `mysql://root@${host}/shop` };
+    await Promise.all([1, 2, 3].map(() => load(recipe('mysql'), asRoot)));
+    const db = { url: `mysql://job@${host}/shop`, rows, endSession, deadlock };
+    expect(await lateWrites(recipe('mysql'), db, [...WAYS, 'own BEGIN', DEADLOCK])).toEqual([]);
+    if (name === 'MySQL') await rows('SET GLOBAL xa_detach_on_prepare = OFF');
+    const temporary = "(client) => client.query('CREATE TEMPORARY TABLE batch (id int)')";
+    await load(
+      `${recipe('mysql')}await fenced({ name: 'import', term: 1 }, ${temporary});`,
+      asRoot,
     );
-    await rows(`KILL ${id}`);
-  };
-  expect(await lateWrites(recipe('mysql'), { url, rows, endSession })).toEqual([]);
-});
+  },
+);
