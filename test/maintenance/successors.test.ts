@@ -153,3 +153,65 @@ it('many workers return from a broken standby without a round trip for each', as
   for (const job of jobs) expect(await cluster.leader(job)).toBe('a');
   expect((await cluster.until(call)).kept).toHaveLength(jobs.length);
 });
+
+describe('a repeated cordon', () => {
+  /** The worker works on `home`, and elsewhere if `mayStart` says so, given its seconds of rest. */
+  async function site(mayStart, home = 'w') {
+    const cluster = await startCluster();
+    for (const name of new Set(['w', home])) cluster.boot(name);
+    await cluster.run(2_000);
+    const state = { on: null, downS: 0 };
+    for (const name of [home, 'b', 'c']) {
+      void cluster.node(name).lead('feed', async (lease) => {
+        if (name !== home && !mayStart(state.downS, name)) return fail();
+        state.on = name;
+        await work(lease);
+        state.on = null;
+      });
+      await cluster.run(1_000);
+    }
+    /** Cordons `w`, and returns for how many of the next seconds the worker was down. */
+    const cordon = async (forS) => {
+      const call = cluster.node('w').cordon();
+      for (state.downS = 0; forS > 0; forS -= 1) {
+        await cluster.run(1_000);
+        if (state.on === null) state.downS += 1;
+      }
+      await cluster.until(call, 100);
+      return state.downS;
+    };
+    await cordon(12);
+    expect(state.on).toBe(home);
+    return { cluster, state, cordon };
+  }
+
+  it.each(['w', 'w~2'])('moves a worker from %s that is slow to take over', async (home) => {
+    const { cluster, state, cordon } = await site((downS) => downS >= 20, home);
+    await cordon(35);
+    expect(['b', 'c']).toContain(state.on);
+    expect(await cluster.until(cluster.node('w').cordon(), 5_000)).toEqual({ kept: [] });
+  });
+
+  it.each(['b', 'c'])('finds the repaired standby %s without a long trial', async (name) => {
+    let repaired = null;
+    const { state, cordon } = await site((_, node) => node === repaired);
+    repaired = name;
+    expect(await cordon(12)).toBeLessThan(6);
+    expect(state.on).toBe(name);
+  });
+
+  it('has only one long trial beside broken standbys', async () => {
+    const { state, cordon } = await site(() => false);
+    expect(await cordon(80)).toBeGreaterThan(60);
+    expect(state.on).toBe('w');
+    expect(await cordon(12)).toBeLessThan(10);
+  });
+
+  it('takes the worker back if it is lifted during the long trial', async () => {
+    const { cluster, state, cordon } = await site(() => false);
+    expect(await cordon(18)).toBe(18);
+    await cluster.until(cluster.node('w').uncordon(), 5_000);
+    await cluster.run(1_000);
+    expect(state.on).toBe('w');
+  });
+});

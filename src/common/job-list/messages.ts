@@ -43,7 +43,10 @@ export const jobListTables = {
   }),
   rows: new MessageTable('Answers `read`.', page),
   reclaim: new MessageTable('Asks to hand over jobs that a cordon has moved.', {
-    to: field(wire.name, 'the node that had them, or another standby'),
+    to: field(
+      wire.name,
+      'the node that had them, or another standby; if the receiver, it repeats its cordon',
+    ),
     names: field(wire.listOf(wire.name, NAMES_AT_ONCE), 'their elections'),
   }),
   reclaimed: new MessageTable('Answers `reclaim`.', {}),
