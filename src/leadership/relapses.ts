@@ -4,7 +4,9 @@ import { CRASH_LOOP } from '../common/restarts.ts';
 import { TRIAL_MS } from '../common/tags/cordon.ts';
 import type { NodePort } from '../node/port.ts';
 import type { JobList } from './job-list.ts';
-import { LONGEST_DELAY_MS } from './job-runner.ts';
+
+/** A job that has run this long has worked, and its backoff begins anew too. */
+const RECOVERY_MAX_MS = 60_000;
 
 interface Relapsing {
   readonly row: Row<'throws'>;
@@ -65,7 +67,7 @@ export class Relapses {
     if (spreadMs < TRIAL_MS) return this.delete(row.name);
     const job: Relapsing = {
       row: { ...row, count: CRASH_LOOP },
-      recoveryMs: Math.min(longestMs + spreadMs / 2, LONGEST_DELAY_MS),
+      recoveryMs: Math.min(longestMs + spreadMs / 2, RECOVERY_MAX_MS),
       recoveredMs: Infinity,
       leader: this.#port.settings.name,
       resigns,
