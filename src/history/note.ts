@@ -4,6 +4,7 @@ import { Malformed } from '../common/wire/read-fields.ts';
 import { stringBytes } from '../common/wire/wire-size.ts';
 import * as wire from '../common/wire/wire-types.ts';
 import type { HistoryEntry } from './entries.ts';
+import { isJobFilter, jobCountOf } from './job-filter.ts';
 
 /** Later than any note. It is also the limit of `Date`. */
 export const END_OF_TIME = 8.64e15;
@@ -23,6 +24,11 @@ const text: wire.WireType<string> = {
 const maskedText: wire.WireType<string> = {
   ...text,
   read: (...args) => maskedAgain(text.read(...args)),
+};
+/** A filter of an unknown form counts as none, and the rest of its note still holds. */
+const jobFilter: wire.WireType<string> = {
+  ...text,
+  read: (plain) => (isJobFilter(plain) ? plain : ''),
 };
 
 /** Datagrams and the history file both have this form, so fields may only be appended. */
@@ -49,6 +55,10 @@ export const NOTE = new MessageTable('One thing that a node did or saw.', {
   repeats: field(number, 'how many equal notes came before it in a row'),
   rowMs: field(number, 'how long before it that row began'),
   item: field(wire.optional(text, ''), 'the item that a warning is about'),
+  jobs: field(
+    wire.optional(jobFilter, ''),
+    'at a start or stop, the jobs that the process has had',
+  ),
 });
 
 /** A note never changes. Several nodes may have notes of one event. */
@@ -78,6 +88,7 @@ export const compact = (note: HistoryNote): HistoryNote => ({
   repeats: note.repeats,
   rowMs: note.rowMs,
   item: note.item,
+  jobs: note.jobs,
 });
 
 /** A template would stay in memory as a tree of its parts. */
@@ -135,7 +146,11 @@ export const rowOf = ({
 /** Whether `note` tells an event better than `other`. Of two equally good ones, the first does. */
 export function isBetter(note: HistoryNote, other: HistoryNote): boolean {
   if (note.kind === GAP) return note.atMs > other.atMs;
-  return (weightOf(note) - weightOf(other) || other.atMs - note.atMs) > 0;
+  return (
+    (weightOf(note) - weightOf(other) ||
+      jobCountOf(note.jobs) - jobCountOf(other.jobs) ||
+      other.atMs - note.atMs) > 0
+  );
 }
 
 /** The election knows only that a lease was given up. The job may know why. */

@@ -39,7 +39,7 @@ it('reads the format of 0.6, with the fields that a later release may append', a
   expect(Object.entries((await live(new MemoryDisk({ h: `${line}\n` })))[0]).join(' ')).toBe(
     'atMs,5 kind,run node,a isOwn,true id,7 name,backup term,3 reason,timeout detail,slow ' +
       'spanMs,31 previous, previousTerm,0 outcome,failed dueMs,4 attempt,2 isManual,true ' +
-      'repeats,1 rowMs,3 item,x',
+      'repeats,1 rowMs,3 item,x jobs,',
   );
 });
 

@@ -1,4 +1,8 @@
 import { expect, it } from 'vitest';
+import { jobFilterOf, mayHaveJob } from '../../src/history/job-filter.ts';
+import { inOrder } from '../../src/history/merge.ts';
+import { NOTE, keyOf } from '../../src/history/note.ts';
+import { NIGHT, note } from './notes.ts';
 import { aborted, startCluster } from '../jobs/cluster.ts';
 
 it.each([
@@ -48,4 +52,100 @@ it.each([
   expect(await showingGap()).toEqual(
     filters.filter(({ node = next, trouble }) => node === next && !trouble),
   );
+});
+
+it.each([
+  ['unhealthy', 1],
+  ['removed', 0],
+])(
+  'a job that is %s until a rollback has had %i gaps, on a node without a disk',
+  async (bad, gaps) => {
+    const cluster = await startCluster();
+    cluster.boot('w');
+    await cluster.run(1_000);
+    for (const release of ['good', bad, 'good']) {
+      await cluster.until(cluster.node('w').close(), 5_000);
+      await cluster.restart('w');
+      const options = { isHealthy: () => release === 'good' };
+      if (release !== 'removed')
+        void cluster.node('w').lead('mail', ({ signal }) => aborted(signal), options);
+      await cluster.run(10_000);
+    }
+    const { entries } = await cluster.until(cluster.node('a').history({ name: 'mail' }), 10_000);
+    expect(entries.filter(({ kind }) => kind === 'leader')).toHaveLength(2);
+    expect(entries.filter(({ leaderlessMs }) => leaderlessMs >= 10_000)).toHaveLength(gaps);
+  },
+);
+
+it.each([
+  ['ran without the job', [['a', 0, 60, []]], null],
+  [
+    'was deployed twice without it',
+    [
+      ['a', 0, 2, []],
+      ['a', 2, 60, []],
+    ],
+    null,
+  ],
+  ['has left no record', [['a', 0, 60, null]], 60],
+  ['was down while another ran without it', [['b', 0, 60, []]], 60],
+  [
+    'had it for ten minutes',
+    [
+      ['a', 0, 10, ['mail']],
+      ['a', 10, 60, []],
+    ],
+    10,
+  ],
+  [
+    'ran without it while another had it',
+    [
+      ['a', 0, 60, []],
+      ['b', -5, 20, ['mail']],
+    ],
+    20,
+  ],
+  ['restarted each minute', Array.from({ length: 60 }, (_, i) => ['a', i, i + 1, []]), 60],
+])('the outage in an hour without a leader, if its node %s', (_, lives, outageMin) => {
+  const at = (min, facts) => note({ atMs: NIGHT + 60_000 * min, ...facts });
+  const all = [
+    at(0, { kind: 'lost', name: 'mail', term: 1, reason: 'shutdown' }),
+    at(60, { kind: 'leader', name: 'mail', term: 2, id: 0 }),
+    ...[['a', 60, 70, ['mail']], ...lives].flatMap(([node, fromMin, toMin, names], id) => {
+      const facts = { kind: 'member', node, id, jobs: names ? jobFilterOf(new Set(names)) : '' };
+      return [
+        at(fromMin, { ...facts, reason: 'started' }),
+        at(toMin, { ...facts, reason: 'stopped' }),
+      ];
+    }),
+  ];
+  const notes = new Map(all.map((one) => [keyOf(one), one]));
+  const merged = inOrder({ notes, sinceMs: 0, bulkSinceMs: 0 }, new Map());
+  expect(merged.find(({ kind }) => kind === 'leader').spanMs).toBe(outageMin && 60_000 * outageMin);
+});
+
+it.each([
+  [0, 0],
+  [200, 2],
+  [500, 30],
+  [2_500, 1_000],
+])('a record of %i jobs fits a page, and claims at most %i of 1,000 others', (count, most) => {
+  const names = (stem, length) => Array.from({ length }, (_, i) => `${stem}${i}`);
+  const jobs = jobFilterOf(new Set(names('job', count)));
+  expect(names('job', count).filter((name) => !mayHaveJob(jobs, name))).toEqual([]);
+  expect(names('new', 1_000).filter((name) => mayHaveJob(jobs, name)).length).toBeLessThanOrEqual(
+    most,
+  );
+  const start = note({
+    kind: 'member',
+    reason: 'started',
+    node: 'n'.repeat(64),
+    detail: 'at '.repeat(40),
+    jobs,
+  });
+  const fields = [];
+  NOTE.write(start, fields);
+  expect(NOTE.read(fields, 0, {})).toEqual(start);
+  const frameBytes = 130;
+  expect(frameBytes + NOTE.bytesOf(start)).toBeLessThan(1_100);
 });
