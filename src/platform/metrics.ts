@@ -112,6 +112,15 @@ export function registerMetrics(node: ClusterNode, registry: Registry | MetricsR
         if (remainingMs !== null) set({ election: name }, remainingMs / 1_000);
     },
   });
+  gauge({
+    name: 'bellwether_max_tenure_seconds',
+    aggregator: 'min',
+    help: 'After how long this node hands the election over, if its worker has maxTenureMs.',
+    labelNames: ['election'],
+    read: (set) => {
+      for (const [election, tenureMs] of jobs.maxTenuresMs) set({ election }, tenureMs / 1_000);
+    },
+  });
   const takeovers = new Map<string, number>();
   node.on('elected', ({ election, takeover: { leaderlessMs } }) => {
     if (leaderlessMs !== null) takeovers.set(election, leaderlessMs / 1_000);

@@ -192,6 +192,19 @@ describe('the metrics of a node', () => {
   });
 });
 
+it('the metrics have the maxTenureMs of a worker while it is a candidate', async () => {
+  const { world, nodes, read } = await cluster();
+  const tenures = async () =>
+    Object.entries(await read('a')).filter(([series]) => series.includes('max_tenure'));
+  const stop = new AbortController();
+  void nodes['a']!.lead('turns', untilAborted, { maxTenureMs: 90_000, signal: stop.signal });
+  await world.run(1_000);
+  expect(await tenures()).toEqual([['bellwether_max_tenure_seconds{election="turns"}', 90]]);
+  stop.abort();
+  await world.run(1_000);
+  expect(await tenures()).toEqual([]);
+});
+
 describe('docs/reference/metrics.md, the dashboard and the alerts', () => {
   it('use only metrics that exist, and the first two use all of them', async () => {
     const registry = new Registry();

@@ -38,6 +38,7 @@ async function serviceWithJobs(): Promise<string> {
   void node.schedule('report', '* * * * * *', () => {});
   void node.distribute('meters', ['hall'], () => {});
   void node.lead('mail', () => Promise.reject(new Error('no mail server')));
+  void node.lead('rotation', () => {}, { maxTenureMs: 60_000 });
   const registry = new Registry();
   registerMetrics(node, registry);
   const server = createServer((_, response) => {
