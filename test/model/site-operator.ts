@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { statusLines } from '../../cli/status/status-text.ts';
-import { METRICS, faultsOfAlerts } from './site-alerts.ts';
+import { faultsOfAlerts } from './site-alerts.ts';
 import { FREQUENT, ITEMS, MACHINES, NIGHTLY, SCHEDULES, Site, WORKERS, renamedIn } from './site.ts';
 
 const JOBS = [...WORKERS, ...SCHEDULES, ...ITEMS, ...renamedIn(0), ...renamedIn(1)];
@@ -32,7 +32,7 @@ export interface Story {
   readonly steps: readonly (readonly [(typeof STEPS)[number], number])[];
 }
 
-const sample = <T>(from: fc.Arbitrary<T>, seed: number): T =>
+export const sample = <T>(from: fc.Arbitrary<T>, seed: number): T =>
   fc.sample(from, { seed, numRuns: 1, unbiased: true })[0]!;
 
 export function storyOf(seed: number): Story {
@@ -136,7 +136,7 @@ class Operator {
     await cluster.advance('20s');
     await this.#passDueTime();
     const truth = site.notWorking;
-    const scrapes = [...this.#scrapes.splice(0), await site.scrape(METRICS)];
+    const scrapes = [...this.#scrapes.splice(0), await site.scrape()];
     const isAllUp = site.up.length === MACHINES.length;
     this.faults.push(...faultsOfAlerts({ after, scrapes, notWorking: truth, isAllUp }));
     const reports = await cluster.until(
@@ -175,12 +175,12 @@ class Operator {
     site.release = release;
     // Where something is broken, a deploy may start or end an alert.
     const isHealthy = site.broken.size + site.notWorking.length === 0;
-    if (isHealthy) this.#scrapes.push(await site.scrape(METRICS));
+    if (isHealthy) this.#scrapes.push(await site.scrape());
     for (const name of up) {
       await cluster.until(cluster.node(name).close());
       await site.start(name);
       await cluster.advance('3s');
-      if (isHealthy) this.#scrapes.push(await site.scrape(METRICS));
+      if (isHealthy) this.#scrapes.push(await site.scrape());
     }
   }
 

@@ -4,7 +4,7 @@ import { agentNodeOf } from '../../src/admin/agent-node.ts';
 import { runControl } from '../../src/admin/commands/control.ts';
 import { silentLogger } from '../../src/common/logger.ts';
 import { registerMetrics } from '../../src/platform/metrics.ts';
-import { scraped } from '../support/scrape.ts';
+import { scrapeOf } from '../support/promtool.ts';
 
 /** A smaller site lets a search try more stories. */
 const scaled = (count: number) => Math.ceil(count * Number(process.env['SITE_SCALE'] ?? 1));
@@ -35,7 +35,7 @@ const RETRIES = 2;
 const START = new Date('2026-03-02T12:00:10Z');
 
 /** An error without frames. Vitest would look each one up in a source map. */
-function errorOf(message: string): Error {
+export function errorOf(message: string): Error {
   const { stackTraceLimit } = Error;
   Error.stackTraceLimit = 0;
   const error = new Error(message);
@@ -102,19 +102,14 @@ export class Site {
     );
   }
 
-  /** Those metrics of each machine that is up. Timestamps count from now. */
-  async scrape(metrics: readonly string[]) {
+  /** The metrics of each machine that is up. Timestamps count from now. */
+  async scrape() {
     const values = new Map<string, number>();
+    const nowS = this.cluster.now.getTime() / 1_000;
     for (const machine of MACHINES) {
-      const all = { up: Number(this.up.includes(machine)) };
-      const registry = this.#registries.get(machine)!;
-      for (const metric of all.up ? metrics : [])
-        Object.assign(all, scraped(await registry.getSingleMetricAsString(metric)));
-      for (const [series, value] of Object.entries(all)) {
-        const [metric, labels = '}'] = series.split('{');
-        const zero = metric!.includes('_timestamp_') ? this.cluster.now.getTime() / 1_000 : 0;
-        values.set(`${metric}{instance="${machine}",${labels}`, Math.round(value - zero));
-      }
+      const registry = this.up.includes(machine) ? this.#registries.get(machine) : undefined;
+      for (const [series, value] of await scrapeOf(machine, registry, nowS))
+        values.set(series, value);
     }
     return values;
   }
