@@ -10,14 +10,18 @@ const LINGER_S = 270;
 const FLAPPING = { takeovers: 16, withinS: 1_800 };
 const KEEPS_CHANGING = 'BellwetherLeaderKeepsChanging';
 const NAMES = Object.keys(JOBS) as Job[];
+/** One alert counts all failing jobs of a kind. It says nothing of a job that it does not count. */
+const ALERTS_BY_JOB = `
+  max by (kind, election) (max_over_time(bellwether_job_failing[2m]))
+    * on (kind) group_left (alertname) ALERTS{alertstate="firing",kind!=""}
+  or on (alertname, kind) ${FIRING}`;
 
 type Labels = Record<string, string>;
 
-function saysJobStands({ alertname, election, kind }: Labels, job: Job): boolean {
+function saysJobStands({ alertname, election }: Labels, job: Job): boolean {
   if (alertname === 'BellwetherNoLeader') return (election ?? job) === job;
-  if (alertname === 'BellwetherJobOverdue') return election === job;
   if (alertname === 'BellwetherItemsFailing') return JOBS[job] === 'item';
-  return kind === JOBS[job];
+  return election === job && /JobOverdue|JobsFailing/.test(alertname!);
 }
 
 /**
@@ -31,7 +35,7 @@ export function faultsOfAlerts(
   troubleFromS: number,
 ): string[] {
   const questions = Array.from({ length: site.nowS / evaluationS }, (_, i) => ({
-    expr: FIRING,
+    expr: ALERTS_BY_JOB,
     atS: i * evaluationS,
   }));
   const input = [...site.scrapes.values()].flatMap(seriesOf);
@@ -70,7 +74,16 @@ export function faultsOfAlerts(
   }
 
   const hasCause = (alert: Labels, atS: number): boolean => {
-    const { alertname } = alert;
+    const { alertname, election } = alert;
+    // The limit for which the guide sets `evaluation_interval`: both looks have met a handover.
+    const meetsHandover = (lookS: number) =>
+      takeoversOf(election as Job, lookS + SCRAPE_S, SCRAPE_S + 5) > 0;
+    if (
+      evaluationS === 60 &&
+      /NoLeader|TwoLeaders/.test(alertname!) &&
+      [atS - 60, atS].every(meetsHandover)
+    )
+      return true;
     if (atS < troubleFromS) return false;
     // The record has only work: neither machines, nor leaders that never get to work.
     if (alertname === KEEPS_CHANGING || alertname!.startsWith('BellwetherNode')) return true;
@@ -82,5 +95,7 @@ export function faultsOfAlerts(
   };
   for (const { labels, atS } of alerts.filter((alert) => !hasCause(alert.labels, alert.atS)))
     note(`${labels['alertname']} is false for ${labels['election'] ?? 'the site'}`, atS);
-  return [...faults].map(([fault, atS]) => `at ${atS} s, ${fault}`);
+  return [...faults].map(
+    ([fault, atS]) => `at ${atS} s, with rules every ${evaluationS} s, ${fault}`,
+  );
 }

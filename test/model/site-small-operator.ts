@@ -29,7 +29,10 @@ export async function play(seed: number): Promise<string[]> {
   const troubleFromS = PLANNED.includes(event) ? Infinity : site.nowS;
   await operator.act(event);
   await site.pass(330);
-  const faults = [...operator.faults, ...faultsOfAlerts(site, operator.pick(15, 60), troubleFromS)];
+  const faults = [
+    ...operator.faults,
+    ...[15, 60].flatMap((evaluationS) => faultsOfAlerts(site, evaluationS, troubleFromS)),
+  ];
   await site.until(Promise.all(site.cluster.nodes.map((node) => node.close())));
   return faults;
 }
