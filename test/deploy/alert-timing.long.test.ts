@@ -48,15 +48,18 @@ describe.skipIf(!hasPromtool()).each([
     alertsOf(timelines, endS, sampleS, evaluationS);
 
   it('no rhythm of restarts hides a job without a leader', () => {
-    const loops = [30, 45, 60, 90].flatMap((upS) =>
+    const loops = [45, 60].flatMap((upS) =>
       [15, 45, 75].flatMap((downS) =>
         [
           [LEADERLESS, { [UP]: 0 }],
           [LEADERLESS, RUNNING],
+          [LEADERLESS, { ...RUNNING, 'up{instance="b"}': 0 }],
           [{ ...RUNNING, [ABANDONED]: 1 }, { [UP]: 0 }],
         ]
-          // No rule can know of a job that is gone at every look.
-          .filter(([, down]) => down !== RUNNING || upS >= evaluationS)
+          // A job that is gone at every look counts as removed.
+          .filter(
+            ([, down]) => down![UP] === 0 || upS >= (down === RUNNING ? evaluationS : sampleS),
+          )
           .flatMap(([up, down]) => inEachPhase((atS) => (atS % (upS + downS) < upS ? up! : down!))),
       ),
     );

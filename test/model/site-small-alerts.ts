@@ -77,7 +77,9 @@ export function faultsOfAlerts(
     const { alertname, election } = alert;
     // The limit for which the guide sets `evaluation_interval`: both looks have met a handover.
     const meetsHandover = (lookS: number) =>
-      takeoversOf(election as Job, lookS + SCRAPE_S, SCRAPE_S + 5) > 0;
+      secondsBefore(lookS + SCRAPE_S, SCRAPE_S + 5).some(({ elected }) =>
+        elected.includes(election!),
+      );
     if (
       evaluationS === 60 &&
       /NoLeader|TwoLeaders/.test(alertname!) &&
@@ -85,7 +87,7 @@ export function faultsOfAlerts(
     )
       return true;
     if (atS < troubleFromS) return false;
-    // The record has only work: neither machines, nor leaders that never get to work.
+    // These do not claim that work has stopped, so any trouble excuses them.
     if (alertname === KEEPS_CHANGING || alertname!.startsWith('BellwetherNode')) return true;
     return NAMES.some(
       (job) =>

@@ -67,6 +67,8 @@ class Operator {
       case 'slow takeover':
         site.sessionS = this.draw(5, 20);
         await this.#cordonConsumer();
+        // The alert takes failures that are under two minutes apart for one outage.
+        await site.pass(150);
         return this.#deploy();
       case 'outage with a restart loop': {
         const machines = this.pick(MACHINES, MACHINES, MACHINES.slice(1), MACHINES.slice(2));

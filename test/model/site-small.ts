@@ -32,7 +32,10 @@ export type Job = keyof typeof JOBS;
 /** What the jobs themselves have noted in one second. */
 export interface Second {
   readonly working: ReadonlySet<Job>;
+  /** The jobs that have begun to work on another machine. */
   readonly takenOver: readonly Job[];
+  /** The elections that have got a leader, even one that cannot work. */
+  readonly elected: readonly string[];
 }
 
 /** A site with one job of each sort, which is cheap enough to be scraped for an hour. */
@@ -53,6 +56,7 @@ export class SmallSite {
   readonly #registries = new WeakMap<ClusterNode, Registry>();
   readonly #lastWork = new Map<Job, { readonly machine: string; readonly atS: number }>();
   readonly #takenOver: Job[] = [];
+  readonly #elected: string[] = [];
   readonly #sleepers: (() => void)[] = [];
   #reportedS = 0;
   #cameraTries = 0;
@@ -103,7 +107,13 @@ export class SmallSite {
     const second = this.seconds.length;
     const working = new Set(this.working.keys());
     if (second - this.#reportedS < 62) working.add('report');
-    this.seconds.push({ working, takenOver: this.#takenOver.splice(0) });
+    // A slow try looks like work from outside, and an item fails only from its third error.
+    if (this.cameraFailsAfterS.length > 0 && this.#cameraTries < 3) working.add('gate');
+    this.seconds.push({
+      working,
+      takenOver: this.#takenOver.splice(0),
+      elected: this.#elected.splice(0),
+    });
     // Prometheus spreads its targets over the interval, so a handover can look like no leader or two.
     const machine = MACHINES[((second % SCRAPE_S) * MACHINES.length) / SCRAPE_S];
     if (machine === undefined) return;
@@ -114,6 +124,7 @@ export class SmallSite {
 
   #program(node: ClusterNode): void {
     registerMetrics(node, this.#registries.set(node, new Registry()).get(node)!);
+    node.on('elected', ({ election }) => this.#elected.push(election));
     const hasPassword = !this.isReleaseBad;
     const isHealthy = (): boolean => hasPassword && !this.isDatabaseDown;
     const useDatabase = (): void => {
