@@ -1,5 +1,5 @@
 import { ms } from '../common/clocks.ts';
-import { type FailureRow, type Row, failuresByNode } from '../common/job-list/rows.ts';
+import { type FailureRow, type Row, failuresByNode } from '../job-list/rows.ts';
 import { CRASH_LOOP } from '../common/restarts.ts';
 import { TRIAL_MS } from '../common/tags/cordon.ts';
 import type { NodePort } from '../node/port.ts';
