@@ -44,7 +44,12 @@ export async function withNote(
   const candidate = { priority: 0, group: '' };
   const options = { signal: stop.signal, onError: 'throw' } as const;
   try {
-    await lead(port, campaigns, electionOf(NOTES, subject), job, candidate, options, {
+    await lead(port, campaigns, {
+      kind: 'lock',
+      name: electionOf(NOTES, subject),
+      job,
+      candidate,
+      options,
       placed: null,
     });
   } catch (error) {
