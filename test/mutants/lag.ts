@@ -98,6 +98,14 @@ export const LAG_BUGS: readonly Mutant[] = [
     replace: 'true ||',
   },
   {
+    id: 'congestion-ignored',
+    bug: 'repeats keep the queue of a narrow link full (session.S15)',
+    script: 'congested-link',
+    file: 'src/election/session/voter-lag.ts',
+    find: '|| this.wasCongested(nowUs)',
+    replace: '',
+  },
+  {
     id: 'own-backlog-ignored',
     bug: 'a node that is behind itself repeats as ever (session.S15)',
     script: 'no-backlog-no-lag',

@@ -74,6 +74,19 @@ export const LAG_SCRIPTS: readonly Directed[] = [
     },
   },
   {
+    id: 'congested-link',
+    says: 'after a delay that no lease survives, a node repeats less also without a backlog (session.S15)',
+    run: () => {
+      const world = ledByX('');
+      const { length } = sentToA(world, 1_500).filter(sent('xa'));
+      if (length > 16) return `${length} datagrams in 32 R`;
+      const isTold = sentToA(world, 1).some(
+        ({ message }) => message.type === 'packet' && message.hasBacklog,
+      );
+      return isTold ? null : 'the voter is not told';
+    },
+  },
+  {
     id: 'overload-ends-on-slow-link',
     says: 'an overload outlasts the backlog by 30 T, but a slow link does not prolong it (session.S15)',
     run: () => {
