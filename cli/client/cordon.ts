@@ -54,8 +54,14 @@ async function askToCordon(
 }
 
 function linesOf(answer: CordonAnswer): string[] {
-  const { kept, verdict, leadingBeside = [], isCordoned = true, notBack = [] } = answer;
+  const { verdict, leadingBeside = [], isCordoned = true, notBack = [], onTrial = [] } = answer;
+  const kept = answer.kept.filter((job) => !onTrial.includes(job));
   const facts = [
+    ...(onTrial.length > 0
+      ? [
+          `kept, but down while a standby tries for a minute: ${firstOf(onTrial, KEPT_SHOWN)} (ask again then, or end the trial with \`bellwether uncordon\`)`,
+        ]
+      : []),
     ...(kept.length > 0
       ? [`kept, because no other node can take over: ${firstOf(kept, KEPT_SHOWN)}`]
       : []),

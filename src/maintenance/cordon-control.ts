@@ -25,6 +25,8 @@ export interface CordonAnswer extends Cordoned {
   readonly isCordoned?: boolean;
   /** The jobs that such a refusal has moved, and that have not come back yet. */
   readonly notBack?: readonly string[];
+  /** The kept jobs that fail on a standby, which has a minute to take them over. */
+  readonly onTrial?: readonly string[];
 }
 
 /** The calls that are under way in one agent. They share its cordon. */
@@ -72,7 +74,7 @@ export async function runCordon(
   calls.count += 1;
   try {
     const options = hasReason ? { reason: words.join(' ') } : {};
-    const [early] = await Promise.all([cordoning.cordon(options, false), begun]);
+    const [early] = await Promise.all([cordoning.cordon(options, false, isStrict), begun]);
     const status = await node.status({ limit: 0 });
     const leadingBeside = leadingBesideOf(status);
     const ofMachines = neighbourObstacle(status, leadingBeside) ?? outageOf(status);
@@ -88,6 +90,8 @@ export async function runCordon(
     const kept = [...new Set([...late.kept, ...guard.failing])].sort();
     if (obstacle === null) calls.isOnTrial = false;
     answer = { kept, ...verdictOf(obstacle), leadingBeside, isCordoned: !calls.isOnTrial };
+    const onTrial = kept.filter((job) => cordoning.isInLongTrial(job));
+    if (onTrial.length > 0) answer = { ...answer, onTrial };
   } finally {
     calls.count -= 1;
     if (calls.count === 0 && calls.isOnTrial) {

@@ -207,6 +207,17 @@ describe('a repeated cordon', () => {
     expect(await cordon(12)).toBeLessThan(10);
   });
 
+  it('gives no long trial for a strict call, and names the trial of a plain one', async () => {
+    const { cluster, state } = await site(() => false);
+    expect(await command(cluster, 'w', 'cordon-strict')).not.toHaveProperty('onTrial');
+    await cluster.run(1_000);
+    expect(state.on).toBe('w');
+    expect(await command(cluster, 'w', 'cordon')).toMatchObject({
+      kept: ['feed'],
+      onTrial: ['feed'],
+    });
+  });
+
   it('takes the worker back if it is lifted during the long trial', async () => {
     const { cluster, state, cordon } = await site(() => false);
     expect(await cordon(18)).toBe(18);
