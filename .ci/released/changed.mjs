@@ -4,17 +4,16 @@ export const LIST = 'test/compat/changed.txt';
 /**
  * @param {string} text The list.
  * @param {string} changelog Each entry for a corrected result must quote its newest section.
- * @returns {{ commit: string, names: string[] }} Each name is a file, or `FILE > TEST`.
+ * @returns {string[]} The entries' names. Each is a file, or `FILE > TEST`.
  */
 export function readList(text, changelog) {
-  const [first = '', ...entries] = text
+  const entries = text
     .replace(/^#.*/gm, '')
     .trim()
-    .split(/\n+(?=\S)/);
-  const [, commit] = /^since ([\da-f]{40})$/.exec(first) ?? [];
-  if (commit === undefined) throw new Error(`${LIST} must begin with "since COMMIT"`);
+    .split(/\n+(?=\S)/)
+    .filter(Boolean);
   const [, news = ''] = changelog.split(/^## /m);
-  const names = entries.map((entry) => {
+  return entries.map((entry) => {
     const [, name, kind, why] = /^(.+)\n +(internal|added|corrected): (\S.*)$/.exec(entry) ?? [];
     if (name === undefined)
       throw new Error(`${LIST}: give internal, added or corrected, and a reason, for ${entry}`);
@@ -22,7 +21,6 @@ export function readList(text, changelog) {
       throw new Error(`${LIST}: the newest section of the changelog does not say "${why}"`);
     return name;
   });
-  return { commit, names };
 }
 
 /**

@@ -5,6 +5,8 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
+import { requireCommit } from '../../scripts/releases/cache.mjs';
+import { LAST_RELEASE } from '../../scripts/releases/list.mjs';
 import { LIST, judge, readList } from './changed.mjs';
 import { PREFIX, editedTests } from './copies.mjs';
 
@@ -48,11 +50,10 @@ function run(tests) {
 
 process.setMaxListeners(0);
 for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(1));
-const { commit, names } = readList(read(LIST), read('CHANGELOG.md'));
-if (spawnSync('git', ['cat-file', '-e', commit]).status !== 0)
-  throw new Error(`this check needs the commit ${commit}; use a clone with its whole history`);
+const names = readList(read(LIST), read('CHANGELOG.md'));
+requireCommit(LAST_RELEASE);
 
-const edited = editedTests(commit);
+const edited = editedTests(LAST_RELEASE.commit);
 const chosen = edited.filter(({ file }) => isRelease || !file.startsWith('test/e2e/'));
 const { records, output, status } = run(chosen);
 const nameOf = (ofCopy) => ofCopy.replace(/^\S+ /, '').replace(PREFIX, '');

@@ -28,7 +28,6 @@ const PARTS: Record<string, Record<string, run.Situation>> = {
   close: { 'Closing 1,500 schedules': run.closing },
   lose: { 'Losing 10,000 leases': run.losing },
 };
-const RELEASE_COMMIT = 'f131efc22778ada3fa77c3a3b782ff04086e3d6a';
 
 const { positionals, values } = parseArgs({
   allowPositionals: true,
@@ -42,7 +41,7 @@ const rounds = countOf('--rounds', values.rounds);
 const parts = chosen('The list of parts', positionals.join() || undefined, PARTS);
 const flags =
   values.profile === undefined ? [] : ['--cpu-prof', `--cpu-prof-dir=${values.profile}`];
-const builds = [join(ROOT, 'dist'), ...(values.alone ? [] : [buildRelease(RELEASE_COMMIT)])];
+const builds = [join(ROOT, 'dist'), ...(values.alone ? [] : [join(buildRelease('0.5'), 'dist')])];
 
 const rows: Row[] = [];
 for (const [title, situation] of parts.flatMap((part) => Object.entries(part))) {

@@ -1,5 +1,4 @@
 import { execFileSync } from 'node:child_process';
-import { symlinkSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
@@ -9,8 +8,8 @@ import { GossipingCluster, SEEDS } from '../adapters/gossiping-cluster.ts';
 import { chosen, countOf } from '../support/arguments.ts';
 import { install, installedMb, pack } from '../support/installation.ts';
 import { cpuMs } from '../support/process-figures.ts';
+import { buildRelease } from '../support/release.ts';
 import { ROOT, report } from '../support/results.ts';
-import { temporaryFolder } from '../support/scratch.ts';
 import { mean, median } from '../support/statistics.ts';
 import type { Row } from '../support/table.ts';
 import { Contest } from './failover/contest.ts';
@@ -33,20 +32,12 @@ const parts = chosen('--parts', values.parts, { start, handover, idle });
 const rounds = countOf('--rounds', values.rounds);
 const seconds = countOf('--seconds', values.seconds);
 
-const RELEASE_0_5 = 'f131efc2';
 const MEMBERS = 8;
 
-function buildRelease(): string {
-  const folder = temporaryFolder();
-  const archive = join(temporaryFolder(), 'source.tar');
-  execFileSync('git', ['archive', '--output', archive, RELEASE_0_5], { cwd: ROOT });
-  execFileSync('tar', ['-xf', archive], { cwd: folder });
-  symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
-  execFileSync('npm', ['run', '--silent', 'build'], { cwd: folder });
-  return folder;
-}
-
-const checkouts = [ROOT, values.release === undefined ? buildRelease() : resolve(values.release)];
+const checkouts = [
+  ROOT,
+  values.release === undefined ? buildRelease('0.5') : resolve(values.release),
+];
 const projects = checkouts.map((checkout) => install(pack(checkout)));
 const systems = projects.map((project) =>
   bellwetherAt(pathToFileURL(join(project, 'node_modules/bellwether/dist/index.js')).href),

@@ -4,13 +4,13 @@ import { ROOT } from './results.ts';
 import { temporaryFolder } from './scratch.ts';
 
 /**
- * Packs the built library as that of `unpackRelease` was packed, so that their memory compares.
+ * Packs a built library into one file. `unpackRelease` does the same, so their memory compares.
  *
  * @returns Its file.
  */
-export function bundleLikeRelease(): string {
+export function bundleLikeRelease(checkout: string = ROOT): string {
   const outfile = join(temporaryFolder(), 'library.mjs');
-  const entryPoints = [join(ROOT, 'dist/index.js')];
+  const entryPoints = [join(checkout, 'dist/index.js')];
   buildSync({ entryPoints, outfile, bundle: true, minify: true, format: 'esm', platform: 'node' });
   return outfile;
 }

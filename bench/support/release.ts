@@ -1,30 +1,20 @@
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { gunzipSync } from 'node:zlib';
+import releases from '../../test/compat/releases.json' with { type: 'json' };
+import { bundleLikeRelease } from './bundle.ts';
 import { ROOT } from './results.ts';
-import { temporaryFolder } from './scratch.ts';
 
-/** @returns The file of that release's library, which the compatibility tests keep. */
-export function unpackRelease(version: string): string {
-  const file = join(temporaryFolder(), 'library.mjs');
-  const packed = readFileSync(join(ROOT, 'test/compat/releases', version, 'library.mjs.gz'));
-  writeFileSync(file, gunzipSync(packed));
-  return file;
+/** The newest release that has a commit. */
+export const LAST_RELEASE = releases.findLast(({ commit }) => commit !== null) as {
+  readonly version: string;
+  readonly commit: string;
+};
+
+/** Builds a release, unless the tests' cache has it. @returns The folder of its package. */
+export function buildRelease(version: string): string {
+  const script = join(ROOT, 'scripts/releases/build.mjs');
+  return execFileSync(process.execPath, [script, version], { encoding: 'utf8' }).trim();
 }
 
-/**
- * Builds a commit once, for a suite that also needs the command line of a release.
- *
- * @returns Its folder `dist`.
- */
-export function buildRelease(commit: string): string {
-  const kept = join(ROOT, 'node_modules/.cache', `bellwether-${commit}`);
-  const script = `git -C "$0" archive ${commit} | tar -x
-    npm ci --no-audit --ignore-scripts; npm run build; mv dist package.json "$1"`;
-  if (!existsSync(join(kept, 'package.json'))) {
-    mkdirSync(kept, { recursive: true });
-    execFileSync('sh', ['-ec', script, ROOT, kept], { cwd: temporaryFolder() });
-  }
-  return join(kept, 'dist');
-}
+/** @returns That release's library as one file. */
+export const unpackRelease = (version: string): string => bundleLikeRelease(buildRelease(version));

@@ -6,7 +6,7 @@ import { DatagramMessageTransport, datagramOf } from '../../src/transport/messag
 import { open, readHeader, sessionKey } from '../../src/transport/sealing/seal.ts';
 import { clusterKey } from '../../src/transport/sealing/secret.ts';
 
-/** `scripts/record-release.mjs` writes these folders. */
+/** `npm run record-release` writes these folders. */
 const RELEASES = new URL('releases/', import.meta.url);
 /** The names of fields are not on the wire, and releases had others for these. */
 const RENAMED = {

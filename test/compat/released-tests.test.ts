@@ -2,7 +2,6 @@ import { expect, it } from 'vitest';
 import { judge, readList } from '../../.ci/released/changed.mjs';
 import { hasOnlyGrown } from '../../.ci/released/copies.mjs';
 
-const SINCE = `# a comment\nsince ${'a'.repeat(40)}\n\n`;
 const CHANGELOG = '# Changelog\n## 2\n- Sums were wrong.\n## 1\n- Dates were wrong.';
 
 it('a test counts as edited unless only its imports or new paragraphs differ', () => {
@@ -20,7 +19,7 @@ it('a test counts as edited unless only its imports or new paragraphs differ', (
 });
 
 it('each entry needs one of the three reasons, and a correction quotes the changelog', () => {
-  const read = (text) => readList(SINCE + text, CHANGELOG).names;
+  const read = (text) => readList(`# a comment\n\n${text}`, CHANGELOG);
   expect(read('')).toEqual([]);
   expect(read('a > b\n  corrected: Sums were wrong\nc\n  added: a field')).toEqual(['a > b', 'c']);
   for (const entry of ['a', 'a\n  break: it had to be', 'a\n  added: '])

@@ -4,9 +4,14 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { askAgentAt } from '../../../src/admin/ask-agent.ts';
 import { MAIN, Started, addressOf, endAll, socketOf } from '../../support/processes.ts';
-import { frozen, releaseFolder, tagsOf, unpackCommands } from '../../support/releases.ts';
+import {
+  frozen,
+  recordedSince,
+  runnableSince,
+  tagsOf,
+  unpackCommands,
+} from '../../support/releases.ts';
 
-const RELEASES = ['0.3', '0.4', '0.5', '0.6', '0.7', '0.8'];
 const SOON = { timeout: 20_000, interval: 25 };
 
 // Not in the repository, whose path may be too long for a socket.
@@ -17,7 +22,7 @@ afterEach(async () => {
   rmSync(dir, { recursive: true });
 });
 
-/** As `scripts/record-commands.mjs` starts it. */
+/** As `scripts/releases/record-lease-api.mjs` starts it. */
 function startAgent(main: string): Started {
   const flags = [
     '--name',
@@ -33,7 +38,7 @@ function startAgent(main: string): Started {
   return new Started(['agent', '--json', ...flags, ...paths], [], main);
 }
 
-it.each(RELEASES)(
+it.each(recordedSince('0.3'))(
   'a client of the lease API of %s gets every status and field that it got then',
   async (release) => {
     const ask = askAgentAt(await socketOf(startAgent(MAIN)));
@@ -53,7 +58,7 @@ it.each(RELEASES)(
   },
 );
 
-for (const release of RELEASES)
+for (const release of runnableSince('0.3'))
   it.each([
     [release, 'this release'],
     ['this release', release],
@@ -61,7 +66,7 @@ for (const release of RELEASES)
     'exec --agent of %s works with an agent of %s, and goes on when that is replaced by its own',
     { timeout: 90_000, tags: tagsOf(release) },
     async (ofExec) => {
-      const former = unpackCommands(release, releaseFolder());
+      const former = unpackCommands(release);
       const [own, other] = ofExec === release ? [former, MAIN] : [MAIN, former];
       const agent = startAgent(other);
       const socket = await socketOf(agent);
@@ -103,15 +108,27 @@ for (const release of RELEASES)
     },
   );
 
-it.each(RELEASES)('an agent of %s that a replica refuses names the cause', async (release) => {
-  const agent = (name: string, flags: string[], main: string) => {
-    const own = ['--name', name, '--bind', '127.0.0.1:0', '--socket', join(dir, `${name}.sock`)];
-    return new Started(['agent', '--json', ...own, ...flags], [], main);
-  };
-  const replica = agent('app', ['--min-replicas', '1'], MAIN);
-  const address = await addressOf(replica);
-  const former = unpackCommands(release, releaseFolder());
-  const old = agent('n1', ['--voters', 'n1,n2,n3', '--join', address], former);
-  await expect.poll(() => old.stderr, SOON).toMatch(/(has|consists of) replicas/);
-  expect(old.stderr).not.toContain('bellwether init');
-});
+for (const release of runnableSince('0.3'))
+  it(
+    `an agent of ${release} that a replica refuses names the cause`,
+    { timeout: 90_000, tags: tagsOf(release) },
+    async () => {
+      const agent = (name: string, flags: string[], main: string) => {
+        const own = [
+          '--name',
+          name,
+          '--bind',
+          '127.0.0.1:0',
+          '--socket',
+          join(dir, `${name}.sock`),
+        ];
+        return new Started(['agent', '--json', ...own, ...flags], [], main);
+      };
+      const replica = agent('app', ['--min-replicas', '1'], MAIN);
+      const address = await addressOf(replica);
+      const former = unpackCommands(release);
+      const old = agent('n1', ['--voters', 'n1,n2,n3', '--join', address], former);
+      await expect.poll(() => old.stderr, SOON).toMatch(/(has|consists of) replicas/);
+      expect(old.stderr).not.toContain('bellwether init');
+    },
+  );

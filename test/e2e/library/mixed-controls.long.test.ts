@@ -17,7 +17,7 @@ it(
   { timeout: 60_000, tags: tagsOf('0.4') },
   async () => {
     const dir = releaseFolder();
-    const former = await import(unpackLibrary('0.4', dir));
+    const former = await import(unpackLibrary('0.4'));
     const port = freePorts();
     const voters = ['new', 'old'];
     const seeds = voters.map((_, i) => `127.0.0.1:${port + i}`);
@@ -75,7 +75,7 @@ it(
   { timeout: 60_000, tags: tagsOf('0.5') },
   async () => {
     const dir = releaseFolder();
-    const former = await import(unpackLibrary('0.5', dir));
+    const former = await import(unpackLibrary('0.5'));
     const port = freePorts();
     const voters = ['worker', 'caller'];
     const seeds = voters.map((_, i) => `127.0.0.1:${port + i}`);
@@ -149,7 +149,7 @@ it(
   { timeout: 60_000, tags: tagsOf('0.7') },
   async () => {
     const dir = releaseFolder();
-    const former = await import(unpackLibrary('0.7', dir));
+    const former = await import(unpackLibrary('0.7'));
     const options = { voters: ['old'], bind: '127.0.0.1:0', ...ROOMY };
     const older = await former.createNode({ ...options, name: 'old', stateDir: join(dir, 'old') });
     const newer = await present.createNode({

@@ -6,6 +6,7 @@ import type { ClusterNode } from '../../../src/cluster-node.ts';
 import { silentLogger } from '../../../src/common/logger.ts';
 import { createNode } from '../../../src/startup/create-node.ts';
 import { RELEASED } from '../../platform/storage/helpers.ts';
+import { recordedSince } from '../../support/releases.ts';
 import { ROOMY } from '../../support/roomy.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'released-'));
@@ -33,21 +34,18 @@ describe.concurrent('nodes that start on the directories of an earlier release',
     ['0.1-changed', first, ['n1', 'n2', 'n4'], null],
     ['0.1-forced', first, ['n1', 'n2'], null],
     ['0.1-found', { bootstrapExpect: 3 }, ['n1', 'n2', 'n3'], null],
-    ['0.2-changed', first, ['n1', 'n2', 'n4'], 'größe "0.2"\n'],
-    ['0.3-changed', first, ['n1', 'n2', 'n4'], 'größe "0.2"\n'],
-    ['0.4-changed', first, ['n1', 'n2', 'n4'], 'größe "0.2"\n'],
-    ['0.5-changed', first, ['n1', 'n2', 'n4'], 'größe "0.2"\n'],
-    ['0.5-process', first, ['n1', 'n2', 'n3'], 'größe'],
-    ['0.5-mixed-leases', { ...first, maxLeaseMs: 3_000 }, ['n1', 'n2', 'n3'], 'größe'],
-    ['0.6-changed', first, ['n1', 'n2', 'n4'], 'größe "0.2"\n'],
-    ['0.6-process', first, ['n1', 'n2', 'n3'], 'größe'],
-    ['0.6-mixed-leases', { ...first, maxLeaseMs: 3_000 }, ['n1', 'n2', 'n3'], 'größe'],
-    ['0.7-changed', first, ['n1', 'n2', 'n4'], 'größe "0.2"\n'],
-    ['0.7-process', first, ['n1', 'n2', 'n3'], 'größe'],
-    ['0.7-mixed-leases', { ...first, maxLeaseMs: 3_000 }, ['n1', 'n2', 'n3'], 'größe'],
-    ['0.8-changed', first, ['n1', 'n2', 'n4'], 'größe "0.2"\n'],
-    ['0.8-process', first, ['n1', 'n2', 'n3'], 'größe'],
-    ['0.8-mixed-leases', { ...first, maxLeaseMs: 3_000 }, ['n1', 'n2', 'n3'], 'größe'],
+    ...recordedSince('0.2').map(
+      (release) => [`${release}-changed`, first, ['n1', 'n2', 'n4'], 'größe "0.2"\n'] as const,
+    ),
+    ...recordedSince('0.5').flatMap((release) => [
+      [`${release}-process`, first, ['n1', 'n2', 'n3'], 'größe'] as const,
+      [
+        `${release}-mixed-leases`,
+        { ...first, maxLeaseMs: 3_000 },
+        ['n1', 'n2', 'n3'],
+        'größe',
+      ] as const,
+    ]),
   ] as const)(
     'keep their voters, terms and records: %s',
     async ([story, options, voters, note], { expect }) => {
@@ -73,7 +71,7 @@ describe.concurrent('nodes that start on the directories of an earlier release',
     },
   );
 
-  it.for(['0.7', '0.8'])(
+  it.for(recordedSince('0.7'))(
     'report the job that had crashed under release %s',
     async (release, { expect }) => {
       const stateDir = copyOf(`${release}-jobs`);
@@ -88,7 +86,7 @@ describe.concurrent('nodes that start on the directories of an earlier release',
     },
   );
 
-  it.for(['0.6', '0.7', '0.8'])(
+  it.for(recordedSince('0.6'))(
     'tell the history that release %s told',
     async (release, { expect }) => {
       const stateDir = copyOf(`${release}-history`);

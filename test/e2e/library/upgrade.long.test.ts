@@ -1,9 +1,9 @@
 import { join } from 'node:path';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { VERSION } from '../../../src/common/version.ts';
 import { freePorts } from '../../support/ports.ts';
 import { Started, endAll } from '../../support/processes.ts';
-import { releaseFolder, tagsOf, unpackLibrary } from '../../support/releases.ts';
+import { releaseFolder, runnableSince, tagsOf, unpackLibrary } from '../../support/releases.ts';
 import { ROOT } from '../../support/source.ts';
 
 const SERVICE = join(ROOT, 'test/e2e/fixtures/counter.mjs');
@@ -40,14 +40,14 @@ function expectUnbrokenWork(all: Started[]): void {
   expect(all.map(({ stderr }) => stderr).join('')).toBe('');
 }
 
-/** Three nodes that begin with a frozen release. */
+/** Three nodes that begin with an earlier release. */
 async function clusterOf(
   release: string,
   more: { tags?: object; items?: string[]; hasSecondSchedule?: boolean },
 ) {
   const dir = releaseFolder();
   const former = {
-    library: unpackLibrary(release, dir),
+    library: unpackLibrary(release),
     version: release === '0.2' ? null : `${release}.0`,
   };
   const present = { library: 'bellwether', version: VERSION };
@@ -171,7 +171,7 @@ it(
   },
 );
 
-for (const release of ['0.4', '0.5', '0.6', '0.7', '0.8'])
+for (const release of runnableSince('0.4'))
   it(
     `a cluster of ${release} with a paused schedule, a distribution and a cordoned node is upgraded and rolled back`,
     { timeout: 180_000, tags: tagsOf(release) },
@@ -200,7 +200,8 @@ it(
   'replicas of 0.5 hand all votes to this release, take them back, and lose nothing',
   { timeout: 180_000, tags: tagsOf('0.5') },
   async () => {
-    const former = unpackLibrary('0.5', releaseFolder());
+    const former = unpackLibrary('0.5');
+    onTestFinished(endAll);
     const port = freePorts();
     const addresses = Array.from({ length: 9 }, (_, i) => `127.0.0.1:${port + i}`);
     const all: Started[] = [];

@@ -1,4 +1,4 @@
-// Lets a built release write the state directories in `released/`. Run it once for each release:
+// Lets a built release write the state directories in `released/`. `npm run record-release` runs it:
 //   node test/platform/storage/record-release.mjs 0.2 path/to/its/dist/index.js
 // The nodes of one cluster share a directory there. `term.txt` is the last term that a leader had.
 // A directory that exists is left as it is.

@@ -1,10 +1,11 @@
 import { join } from 'node:path';
+import { LAST_RELEASE } from '../../../support/release.ts';
 import { ROOT } from '../../../support/results.ts';
 import type { Guest } from '../guest.ts';
 import { cached, onHost, quoted, say } from '../host.ts';
 
 /** The release that the suite upgrades from. */
-export const EARLIER = { version: '0.8', commit: 'ac7eb2a1f5d4eadd8987d52c63612979df499fa7' };
+export const EARLIER = LAST_RELEASE;
 
 /** The usual compression would take minutes. */
 const BUILD = 'DPKG_DEB_COMPRESSOR_LEVEL=0 npm run --silent deb -- --arch x64';

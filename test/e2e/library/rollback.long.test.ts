@@ -1,14 +1,17 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { silentLogger } from '../../../src/common/logger.ts';
 import { createNode } from '../../../src/startup/create-node.ts';
 import { releaseFolder, unpackLibrary } from '../../support/releases.ts';
 import { ROOMY } from '../../support/roomy.ts';
 
+// The nodes have the slow timings of `ROOMY`, so these limits only end a test that hangs.
+vi.setConfig({ testTimeout: 600_000, expect: { poll: { timeout: 120_000 } } });
+
 it('a voter goes back to 0.3 and forward again with its directory, and nobody takes that for a restore', async () => {
   const stateDir = releaseFolder();
-  const released = await import(unpackLibrary('0.3', stateDir));
+  const released = await import(unpackLibrary('0.3'));
   const voters = ['n1', 'n2', 'n3'];
   const nodes = [];
   const warnings = [];

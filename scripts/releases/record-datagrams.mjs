@@ -1,18 +1,14 @@
-// Freezes a release for the tests of compatibility: node scripts/record-release.mjs VERSION DIR
+// A step of record.mjs: node scripts/releases/record-datagrams.mjs VERSION BUILT_CHECKOUT
 //
-// DIR is a checkout of the release, after `npm ci`. The files go to test/compat/releases/VERSION, so
-// that the tests need neither the history of the repository nor the network:
-// - library.mjs.gz: the library in one file, without its dependencies.
-// - datagrams.json: the shortest and the longest datagram of each type that its nodes sent, each
-//   with the message that the release itself reads from it, and one sealed datagram.
+// Writes test/compat/releases/VERSION/datagrams.json: the shortest and the longest datagram of each
+// type that the release's nodes sent, each with the message that the release itself reads from it,
+// and one sealed datagram.
 import { Socket } from 'node:dgram';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
-import { gzipSync } from 'node:zlib';
-import { build } from 'esbuild';
 import { format, resolveConfig } from 'prettier';
 
 const CLUSTER = 'recorded';
@@ -20,12 +16,10 @@ const FIRST_PORT = 17_940;
 const KEY = Buffer.alloc(32, 7);
 
 const [version, checkout] = process.argv.slice(2);
-if (checkout === undefined) throw new Error('usage: record-release.mjs VERSION DIR');
-const { exports, dependencies = {} } = JSON.parse(
-  readFileSync(join(checkout, 'package.json'), 'utf8'),
-);
+if (checkout === undefined) throw new Error('usage: record-datagrams.mjs VERSION BUILT_CHECKOUT');
+const { exports } = JSON.parse(readFileSync(join(checkout, 'package.json'), 'utf8'));
 const load = (file) => import(pathToFileURL(resolve(checkout, file)).href);
-const target = join(import.meta.dirname, '../test/compat/releases', version);
+const target = join(import.meta.dirname, '../../test/compat/releases', version);
 /** 0.1 has no keys and cannot talk to later releases, so only its plain datagrams are of use. */
 const isFirst = version === '0.1';
 
@@ -127,15 +121,3 @@ const withHex = function (key, value) {
 const json = JSON.stringify({ cluster: CLUSTER, sealed, plain }, withHex);
 const file = join(target, 'datagrams.json');
 writeFileSync(file, await format(json, { ...(await resolveConfig(file)), filepath: file }));
-if (!isFirst) {
-  const { outputFiles } = await build({
-    entryPoints: [resolve(checkout, exports['.'].default)],
-    bundle: true,
-    minify: true,
-    write: false,
-    format: 'esm',
-    platform: 'node',
-    external: Object.keys(dependencies),
-  });
-  writeFileSync(join(target, 'library.mjs.gz'), gzipSync(outputFiles[0].contents, { level: 9 }));
-}

@@ -1,57 +1,22 @@
-// Freezes a release's command line and lease API: node scripts/record-commands.mjs VERSION DIR
+// A step of record.mjs: node scripts/releases/record-lease-api.mjs VERSION BUILT_CHECKOUT
 //
-// DIR is a checkout of the release, after `npm ci`. The files go to test/compat/releases/VERSION:
-// - commands.json.gz: the files of its command line by path, without the simulator and the demo.
-// - lease-api.json: the requests of one client from grant to revoke, with its agent's answers.
+// Writes test/compat/releases/VERSION/lease-api.json: the requests of one client from grant to
+// revoke, with the answers of the release's agent.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { request } from 'node:http';
 import { tmpdir } from 'node:os';
-import { join, relative, resolve } from 'node:path';
+import { join, resolve } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { gzipSync } from 'node:zlib';
-import { build } from 'esbuild';
 import { format, resolveConfig } from 'prettier';
 
 const [version, checkout] = process.argv.slice(2);
-if (checkout === undefined) throw new Error('usage: record-commands.mjs VERSION DIR');
+if (checkout === undefined) throw new Error('usage: record-lease-api.mjs VERSION BUILT_CHECKOUT');
 const manifest = JSON.parse(readFileSync(join(checkout, 'package.json'), 'utf8'));
 const main = resolve(checkout, manifest.bin.bellwether);
-const guard = resolve(checkout, 'dist/lib/guard.js');
-const target = join(import.meta.dirname, '../test/compat/releases', version);
-
-/** Only their own imports stay out: a chunk of the same name may hold code that the agent needs. */
-function leaveOutCommands(bundler) {
-  bundler.onResolve({ filter: /\/(sim|demo)\d*\.js$/ }, ({ kind }) =>
-    kind === 'dynamic-import' ? { external: true } : null,
-  );
-}
-
-async function commandFiles() {
-  const { outputFiles } = await build({
-    entryPoints: [main, guard],
-    // The files keep their paths, because the command line looks for its guard in dist/lib.
-    outbase: checkout,
-    outdir: checkout,
-    allowOverwrite: true,
-    bundle: true,
-    logLevel: 'error',
-    minify: true,
-    write: false,
-    format: 'esm',
-    platform: 'node',
-    external: Object.keys(manifest.dependencies ?? {}),
-    plugins: [{ name: 'without-sim-and-demo', setup: leaveOutCommands }],
-  });
-  // The command line reads its version from the package that it lies in.
-  const own = { name: manifest.name, version: manifest.version, type: 'module' };
-  return {
-    'package.json': JSON.stringify({ ...own, exports: { './package.json': './package.json' } }),
-    ...Object.fromEntries(outputFiles.map((file) => [relative(checkout, file.path), file.text])),
-  };
-}
+const target = join(import.meta.dirname, '../../test/compat/releases', version);
 
 /** `ID` in a path stands for the lease that was granted last. */
 const REQUESTS = [
@@ -100,8 +65,6 @@ async function exchanges() {
   return recorded;
 }
 
-const files = JSON.stringify(await commandFiles());
-writeFileSync(join(target, 'commands.json.gz'), gzipSync(files, { level: 9 }));
 const file = join(target, 'lease-api.json');
 const options = { ...(await resolveConfig(file)), filepath: file };
 writeFileSync(file, await format(JSON.stringify(await exchanges()), options));
