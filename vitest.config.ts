@@ -129,5 +129,12 @@ export default defineConfig({
       plugins: [embedded(), uncachedPrograms, plainExports],
       test: { ...test, tags, experimental: { fsModuleCache: true } },
     })),
+    // Counts what runs in the tests' own processes, and not in the programs or threads they start.
+    coverage: {
+      include: ['{src,cli,sim}/**/*.ts'],
+      exclude: ['**/*.d.ts'],
+      reporter: ['text-summary', 'html', 'json'],
+      reportOnFailure: true,
+    },
   },
 });
