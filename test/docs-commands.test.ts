@@ -76,7 +76,7 @@ function sectionOf(command: Command, base?: Command): string {
 const load = async (name: string): Promise<Command> =>
   (await programFor([name])).commands.find((command) => command.name() === name)!;
 
-/** To update the page, run this file with `--update`. */
+/** To update the page, run `npm run generate`. */
 it(`${PAGE} describes every command as its help does`, async () => {
   const commands = await Promise.all(Object.keys(COMMANDS).map(load));
   const agent = await load('agent');

@@ -43,7 +43,7 @@ function fasterFailover(): string {
   ].join('\n');
 }
 
-/** To update the README, run `npx vitest run test/docs-figures.test.ts --update`. */
+/** To update the README, run `npm run generate`. */
 it('the README has the figures of docs/benchmarks.md', async () => {
   const line = (label: string, heading: string, row: string, peers: string[], ours?: string) => {
     const others = peers.map((peer) => `${peer}: ${figure(heading, row, peer)}`);

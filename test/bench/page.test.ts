@@ -17,7 +17,7 @@ function generate(template, rows) {
 }
 
 describe('the page of benchmarks', () => {
-  it('is what the committed results give: run `npm run bench -- page` otherwise', () => {
+  it('is what the committed results give: run `npm run generate` otherwise', () => {
     const charts = readdirSync(join(ROOT, CHARTS)).map((name) => `${CHARTS}/${name}`);
     const committed = [PAGE, DETAILS, ...charts].map((path) => [
       path,

@@ -7,7 +7,7 @@ import { ROOT } from '../support/source.ts';
 
 const sentence = (text: string): string => `${text[0]!.toUpperCase()}${text.slice(1)}.`;
 
-/** To update the page, run `npx vitest run test/election/docs.test.ts --update`. */
+/** To update the page, run `npm run generate`. */
 it('docs/internals/wire-format.md shows every election message as it is on the wire', async () => {
   const path = join(ROOT, 'docs/internals/wire-format.md');
   const { head, messages, parts } = electionTables;

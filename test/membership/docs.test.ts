@@ -6,7 +6,7 @@ import { Kind, MEMBERSHIP_TABLES } from '../../src/membership/wire/messages.ts';
 import { section, withSection } from '../support/protocol-page.ts';
 import { ROOT } from '../support/source.ts';
 
-/** To update the page, run `npx vitest run test/membership/docs.test.ts --update`. */
+/** To update the page, run `npm run generate`. */
 it('docs/internals/wire-format.md shows every membership message as it is on the wire', async () => {
   const path = join(ROOT, 'docs/internals/wire-format.md');
   const messages = Object.entries(Kind).map(([name, kind]) =>

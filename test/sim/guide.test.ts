@@ -10,7 +10,7 @@ import { ROOT } from '../support/source.ts';
 const GUIDE = `${ROOT}/docs/guides/simulator.md`;
 const SAMPLE = /(npx bellwether sim run (\S+)\n```\n\n```text\n)[^`]*/g;
 
-/** After a change of the protocol, run this file with `--update`. */
+/** After a change of the protocol, run `npm run generate`. */
 it('the guide shows what `sim run` prints', async () => {
   const page = readFileSync(GUIDE, 'utf8');
   expect(page.match(SAMPLE)).toHaveLength(1);

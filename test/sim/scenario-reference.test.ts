@@ -13,7 +13,7 @@ import { ROOT } from '../support/source.ts';
 // `output` leaves out the custom checks of `noList` and `pair`, which JSON Schema cannot express.
 const schema = toJsonSchema(scenarioSchema, { target: 'draft-2020-12', typeMode: 'output' });
 
-/** After a change of the schema, run this file with `--update`. */
+/** After a change of the schema, run `npm run generate`. */
 describe('what is generated from the schema', () => {
   it('the JSON Schema', async () => {
     const filepath = ownPath(SCHEMA);
