@@ -117,6 +117,8 @@ describe('the rules for the source code', () => {
       'imports src/transport/message-transport.ts',
     ],
     ['src/election/x.ts', `const dice = Math.random();`, 'uses Math.random'],
+    ['src/history/x.ts', `const atMs = Date.now();`, 'uses Date.now'],
+    ['src/history/x.ts', `const at = new Date();`, 'uses Date()'],
     ['src/common/x.ts', `export const f = async () => 1;`, 'uses async'],
     [
       'src/common/x.ts',
@@ -156,6 +158,7 @@ it('the linter finds a planted violation of each of its rules for imports and gl
     ['src/common/b.ts', `export type { A } from './a.ts';`, 'no-cycle'],
     ['src/common/default.ts', 'export default 1;', 'no-default-export'],
     ['src/election/now.ts', 'Date.now();', 'no-restricted-globals'],
+    ['src/history/timer.ts', 'setTimeout(() => {});', 'no-restricted-globals'],
     ['sim/world/timer.ts', 'setTimeout(() => {});', 'no-restricted-globals'],
     ['sim/invariants/file.ts', `import 'node:fs';`, 'no-nodejs-modules'],
     ['src/node/host.ts', `await import('node:os');`, 'no-nodejs-modules'],

@@ -23,7 +23,7 @@ export interface Source {
   readonly imports: readonly Import[];
   /**
    * The names that the code uses, not those in comments and strings. Members are written like
-   * `Math.random`.
+   * `Math.random`, and calls without arguments like `Date()`, also after `new`.
    */
   readonly words: readonly { readonly word: string; readonly line: number }[];
 }
@@ -106,6 +106,13 @@ export function parseSource(path: string, text: string): Source {
       case 'AwaitExpression':
         words.push({ word: 'await', line: lineOf(node) });
         break;
+      case 'CallExpression':
+      case 'NewExpression': {
+        const callee = node['callee'] as Node;
+        if (callee.type === 'Identifier' && (node['arguments'] as Node[]).length === 0)
+          words.push({ word: `${String(callee['name'])}()`, line: lineOf(node) });
+        break;
+      }
       case 'MemberExpression': {
         const [object, property] = [node['object'] as Node, node['property'] as Node];
         if (
