@@ -71,7 +71,7 @@ describe.concurrent('nodes that start on the directories of an earlier release',
     },
   );
 
-  it.for(recordedSince('0.7'))(
+  it.for<string>(recordedSince('0.7'))(
     'report the job that had crashed under release %s',
     async (release, { expect }) => {
       const stateDir = copyOf(`${release}-jobs`);
@@ -86,7 +86,7 @@ describe.concurrent('nodes that start on the directories of an earlier release',
     },
   );
 
-  it.for(recordedSince('0.6'))(
+  it.for<string>(recordedSince('0.6'))(
     'tell the history that release %s told',
     async (release, { expect }) => {
       const stateDir = copyOf(`${release}-history`);
