@@ -37,6 +37,7 @@ async function record() {
   run('node', 'scripts/releases/record-lease-api.mjs', version, '.');
   for (const name of readdirSync(STATE_DIRECTORIES))
     if (name.startsWith(`${version}-`)) rmSync(join(STATE_DIRECTORIES, name), { recursive: true });
+  console.log('Recording the state directories. Some of their jobs fail on purpose.');
   run('node', 'test/platform/storage/record-release.mjs', version, 'dist/index.js');
   await writeNewest({ version, commit: null });
   run('npx', 'vitest', 'run', 'test/compat', 'test/e2e/library/released-directories');
