@@ -9,6 +9,7 @@ import { LEADER_SCRIPTS } from './election/leaders.ts';
 import { NETWORK_SCRIPTS } from './election/network.ts';
 import { LEADER_CLOCK_SCRIPTS } from './election/leader-clock.ts';
 import { MEMBERSHIP_SCRIPTS } from './membership/membership.ts';
+import { ROLL_CALL_SCRIPTS } from './membership/roll-call.ts';
 import { STORM_SCRIPTS } from './membership/storms.ts';
 import { LAG_SCRIPTS } from './election/lag.ts';
 import { LATE_MEMBER_SCRIPTS } from './membership/lag.ts';
@@ -47,6 +48,7 @@ export const DIRECTED: readonly Directed[] = [
   ...LEADER_CLOCK_SCRIPTS,
   ...PARTITION_SCRIPTS,
   ...MEMBERSHIP_SCRIPTS,
+  ...ROLL_CALL_SCRIPTS,
   ...STORM_SCRIPTS,
   ...LAG_SCRIPTS,
   ...LATE_MEMBER_SCRIPTS,

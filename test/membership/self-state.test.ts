@@ -20,7 +20,7 @@ describe('the state that a node reports about itself', () => {
     expect(node.core.selfState).toBe('joined');
     b.gossips(
       update('d', { state: 'failed', incarnation: 1_001, suspectedBy: ['b'] }),
-      update('b', { state: 'failed', suspectedBy: ['d'] }),
+      update('b', { state: 'failed', suspectedBy: ['z'] }),
     );
     expect(node.core.selfState).toBe('isolated');
   });
@@ -105,7 +105,7 @@ describe('the state that a node reports about itself', () => {
     b.gossips(update('c'), update('d'), update('e', { state: 'failed' }));
     b.gossips(
       update('c', { state: 'failed', suspectedBy: ['b'] }),
-      update('b', { state: 'failed', suspectedBy: ['c'] }),
+      update('b', { state: 'failed', suspectedBy: ['z'] }),
     );
     node.core.advance(node.core.nextDeadlineUs + 77_000);
     const text = node.core.explain('a', node.nowUs).join('\n');

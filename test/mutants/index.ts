@@ -14,6 +14,7 @@ import { MIXED_LEASE_BUGS } from './mixed-leases.ts';
 import { PARTITION_BUGS } from './partitions.ts';
 import { PREDECESSOR_BUGS } from './predecessors.ts';
 import { REPLICA_BUGS } from './replicas.ts';
+import { ROLL_CALL_BUGS } from './roll-call.ts';
 import { SCHEDULE_BUGS } from './schedules.ts';
 import { STORM_BUGS } from './storms.ts';
 import { THREAD_BUGS } from './thread.ts';
@@ -35,6 +36,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...REPLICA_BUGS,
   ...FORCED_LIST_BUGS,
   ...MEMBERSHIP_BUGS,
+  ...ROLL_CALL_BUGS,
   ...STORM_BUGS,
   ...LAG_BUGS,
   ...LEAVE_BUGS,

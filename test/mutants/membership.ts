@@ -193,9 +193,9 @@ export const MEMBERSHIP_BUGS: readonly Mutant[] = [
     bug: 'a node does not report that a member has become a suspect',
     seed: 4,
     file: MERGE,
-    find: "this.#ctx.host.notify({ type: 'member', before, after: peer.member, reason: why });",
+    find: "this.#ctx.host.notify({ type: 'member', before, after: peer.member, reason: why, ...verdict });",
     replace:
-      "if (update.state !== 'suspect') this.#ctx.host.notify({ type: 'member', before, after: peer.member, reason: why });",
+      "if (update.state !== 'suspect') this.#ctx.host.notify({ type: 'member', before, after: peer.member, reason: why, ...verdict });",
   },
   {
     id: 'death-without-age',

@@ -25,6 +25,10 @@ export class LocalHealth {
     if (this.#score > 0) this.#score -= 1;
   }
 
+  reset(): void {
+    this.#score = 0;
+  }
+
   /** Extends a time by the score: up to nine times as long. */
   widen(us: number): number {
     return us * (1 + this.#score);

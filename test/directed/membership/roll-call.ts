@@ -1,0 +1,176 @@
+import { Kind } from '../../../src/membership/wire/messages.ts';
+import type { Directed } from '../directed.ts';
+import { Cluster, type Packet, type Process, lan } from './world.ts';
+
+/** A cluster with the preset `lan`, whose first members can be cut off from the others. */
+class Site extends Cluster {
+  readonly near: readonly Process[];
+  readonly far: readonly Process[];
+
+  constructor(nearCount: number, size: number, seed = 1) {
+    super({ config: lan, seed });
+    const all = this.grow(size);
+    [this.near, this.far] = [all.slice(0, nearCount), all.slice(nearCount)];
+    this.run(5_000);
+  }
+
+  crosses({ from, to }: Packet): boolean {
+    return this.near.filter(({ address }) => address === from || address === to).length === 1;
+  }
+
+  cutFor(ms: number): this {
+    this.drop = (packet) => this.crosses(packet);
+    this.run(ms);
+    return this;
+  }
+
+  healFor(ms: number): this {
+    this.drop = () => false;
+    this.run(ms);
+    return this;
+  }
+
+  /** Null if each member lists exactly the other side as failed. */
+  get wrongEntry(): string | null {
+    for (const one of this.living)
+      for (const other of this.processes) {
+        const state = one.state(other.name);
+        if ((state === 'failed') === (this.near.includes(one) === this.near.includes(other)))
+          return `${one.name} knows ${other.name} as ${state}`;
+      }
+    return null;
+  }
+}
+
+const total = (among: readonly Process[], counter: string): number =>
+  among.reduce((sum, { core }) => sum + (core.counters[counter] ?? 0), 0);
+
+const noAbsence = (among: readonly Process[]): string | null =>
+  total(among, 'failed.absent') === 0 ? null : 'a roll call has failed a member';
+
+const hasFailed = ({ events }: Process, { name }: Process): boolean =>
+  events.some(({ text }) => text === `failed ${name}`);
+
+/** Scripts about many members that fall silent at once. */
+export const ROLL_CALL_SCRIPTS: readonly Directed[] = [
+  {
+    id: 'partition-known-soon',
+    says: 'both sides know of a clean cut within four pause tolerances (member.D10)',
+    run: () => new Site(4, 24).cutFor(8_000).wrongEntry ?? new Site(1, 5).cutFor(7_000).wrongEntry,
+  },
+  {
+    id: 'short-outage-fails-nobody',
+    says: 'a roll call fails nobody in an outage of 2.5 pause tolerances (member.D10)',
+    run: () => noAbsence(new Site(2, 16).cutFor(5_000).healFor(5_000).processes),
+  },
+  {
+    id: 'one-crash-no-roll-call',
+    says: 'one silent member causes no call of all members (member.D10)',
+    run: () => {
+      const site = new Site(1, 10);
+      site.kill(site.near[0]!);
+      // This member is suspected too, but soon answers.
+      site.pause(site.far[0]!);
+      site.run(1_500);
+      site.resume(site.far[0]!);
+      site.run(8_000);
+      const [begun, widened] = [total(site.far, 'roll-call'), total(site.far, 'roll-call.all')];
+      return begun > 0 && widened === 0 ? null : `${widened} of ${begun} roll calls went to all`;
+    },
+  },
+  {
+    id: 'late-answer-cancels-roll-call',
+    says: 'an answer after many tries cancels the roll call (member.D10)',
+    run: () => {
+      const site = new Site(1, 10).cutFor(4_500);
+      const { address } = site.far[0]!;
+      site.drop = (packet) =>
+        site.crosses(packet) &&
+        (packet.message.kind !== Kind.ping || packet.to !== address) &&
+        (packet.message.kind !== Kind.ack || packet.from !== address);
+      site.run(3_000);
+      return noAbsence(site.near);
+    },
+  },
+  {
+    id: 'roll-call-asks-relays',
+    says: 'a member that only relays reach does not miss the roll call (member.D10)',
+    run: () => {
+      const site = new Site(4, 10);
+      const [a, b] = site.near as [Process, Process];
+      const isBroken = ({ from, to }: Packet): boolean => from === a.address && to === b.address;
+      site.drop = (packet) => site.crosses(packet) || isBroken(packet);
+      site.run(20_000);
+      return hasFailed(b, a) ? 'n2 has failed n1' : site.wrongEntry;
+    },
+  },
+  {
+    id: 'pause-ends-roll-call',
+    says: 'a node that was paused just before its verdict gives none (member.D10)',
+    run: () => {
+      const site = new Site(1, 6).cutFor(0);
+      const caller = site.near[0]!;
+      while (total(site.near, 'roll-call.ping') < 5 * 12 && site.nowUs < 60e6) site.run(10);
+      site.pause(caller);
+      site.healFor(3_000).resume(caller);
+      return noAbsence(site.near);
+    },
+  },
+  {
+    id: 'second-cut-known-soon',
+    says: 'an outage does not slow the detection of the next one (member.D10)',
+    run: () => {
+      for (const firstMs of [3_000, 4_000, 5_000, 8_000]) {
+        const { wrongEntry } = new Site(1, 8).cutFor(firstMs).healFor(3_000).cutFor(7_200);
+        if (wrongEntry !== null) return `${wrongEntry} after a first cut of ${firstMs} ms`;
+      }
+      return null;
+    },
+  },
+  {
+    id: 'small-side-keeps-verdicts',
+    says: 'only the small side marks its verdicts, and it gossips none (member.D11)',
+    run: () => {
+      const site = new Site(4, 12);
+      site.record = true;
+      site.cutFor(9_000);
+      for (const process of site.processes)
+        for (const { after, mayBeCutOff = false } of process.reported('member'))
+          if (after.state === 'failed' && mayBeCutOff !== site.near.includes(process))
+            return `${process.name} fails ${after.name} with mayBeCutOff ${mayBeCutOff}`;
+      const isGossiped = site.packets.some(
+        ({ from, message }) =>
+          site.near.some(({ address }) => address === from) &&
+          message.kind === Kind.gossip &&
+          message.updates.some(
+            ({ state, suspectedBy }) => state === 'failed' && suspectedBy.includes(message.from),
+          ),
+      );
+      return isGossiped ? 'the small side gossips a verdict' : null;
+    },
+  },
+  {
+    id: 'stale-verdict-is-checked',
+    says: 'the verdict of a member that was just away fails nobody who answers (merge.M7)',
+    run: () => {
+      const site = new Site(1, 6);
+      site.record = true;
+      site.cutFor(4_000).healFor(3_000);
+      const [reporter, receiver, victim] = site.processes as [Process, Process, Process];
+      const { message } = site.packets.findLast(
+        (packet) => packet.from === reporter.address && packet.message.kind === Kind.gossip,
+      )!;
+      if (message.kind !== Kind.gossip) return 'n1 has sent no gossip';
+      const report = (): boolean => {
+        const { name, boot, incarnation, address, tags } = victim.core.self;
+        const facts = { name, boot, incarnation, address, tags, ageMs: 0, version: 0 };
+        const updates = [{ ...facts, state: 'failed', suspectedBy: [reporter.name] } as const];
+        site.inject(reporter.address, receiver.address, { ...message, updates });
+        site.run(12_000);
+        return hasFailed(receiver, victim);
+      };
+      if (report()) return 'n2 believes n1 at once';
+      return report() ? null : 'n2 never believes n1 again';
+    },
+  },
+];
