@@ -86,9 +86,12 @@ export class Relays {
     };
     this.#open.set(seq, relayed);
     this.#ctx.count('relay');
-    this.#ctx.sendWithNews(address, name, this.#ping(relayed));
+    // Gossip is sent only so often, and must not be used up on members that a roll call misses.
+    if (nowUs - target.lastHeardUs > config.pauseToleranceUs)
+      this.#ctx.send(address, this.#ping(relayed));
+    else this.#ctx.sendWithNews(address, name, this.#ping(relayed));
     // The asker got no answer, so ask the operating system at once whether anything listens there.
-    this.#ctx.probe(address, name, this.#ping(relayed));
+    this.#ctx.host.probe(address, this.#ping(relayed));
   }
 
   /** The operating system reports that nothing listens at `to`. See `Prober.onRefused`. */

@@ -105,6 +105,19 @@ export const ROLL_CALL_SCRIPTS: readonly Directed[] = [
     },
   },
   {
+    id: 'bridge-is-no-cut',
+    says: 'a roll call fails nobody while one member reaches both sides (member.D10)',
+    run: () => {
+      const site = new Site(8, 18);
+      const { address } = site.far[0]!;
+      site.drop = (packet) => site.crosses(packet) && ![packet.from, packet.to].includes(address);
+      site.run(20_000);
+      return total(site.processes, 'roll-call.all') > 0
+        ? noAbsence(site.processes)
+        : 'no roll call';
+    },
+  },
+  {
     id: 'pause-ends-roll-call',
     says: 'a node that was paused just before its verdict gives none (member.D10)',
     run: () => {
