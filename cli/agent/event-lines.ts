@@ -1,14 +1,24 @@
 import { BellwetherError } from '../../src/common/errors.ts';
 import { VERSION } from '../../src/common/version.ts';
-import { onEachEvent } from '../../src/node/events/text.ts';
+import { onEachEvent, onEachLine } from '../../src/node/events/text.ts';
 import { entryOf } from '../../src/admin/line.ts';
 import type { ClusterNode } from '../../src/cluster-node.ts';
 import type { NodePort } from '../../src/node/port.ts';
 import { type Line, lineOf, printable } from '../common/output.ts';
 
-/** Writes every event of a node as a line, at the moment when it happens. */
-export function writeEvents(node: ClusterNode, write: (line: Line) => void): void {
-  onEachEvent(node, (event, facts) => {
+/**
+ * Writes every event of a node as a line, at the moment when it happens.
+ *
+ * @param isForPeople Many members that fail or return together share a line.
+ */
+export function writeEvents(
+  node: ClusterNode,
+  write: (line: Line) => void,
+  isForPeople: boolean,
+): void {
+  const onEach: typeof onEachLine = isForPeople ? onEachLine : onEachEvent;
+  onEach(node, (event, facts, isSummedUp) => {
+    if (isSummedUp === true) return;
     // `stopped` follows `closed`, and the command line never leads per partition.
     if (event === 'closed' || event === 'partition') return;
     write(

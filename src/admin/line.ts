@@ -22,6 +22,7 @@ export function monoMs(): number {
 const NODE_EVENTS: readonly string[] = [
   'started',
   'member',
+  'members',
   'self',
   'leader',
   'elected',
