@@ -107,10 +107,12 @@ export interface ExitEntry extends Entry<'exit'> {
 
 /** `docs/reference/history.md` lists the reasons of each kind. Later releases may add kinds. */
 export interface OtherEntry extends Entry<
-  'member' | 'quorum' | 'voters' | 'cordon' | 'pause' | 'share' | 'warning' | 'summary'
+  'member' | 'quorum' | 'contact' | 'voters' | 'cordon' | 'pause' | 'share' | 'warning' | 'summary'
 > {
   readonly name: string | null;
   readonly reason: string | null;
+  /** On a folded entry about many members: all their names, with `node`. */
+  readonly members?: readonly string[];
   /** On a warning: the item of the distribution `name` that it is about. */
   readonly item?: string | null;
   /** On a warning: what the job threw. */

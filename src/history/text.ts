@@ -135,6 +135,10 @@ const TEXTS: Readonly<Record<HistoryEntry['kind'], (note: HistoryNote) => string
     note.reason === 'lost'
       ? `has no quorum${because(note.detail && `no answer from ${note.detail}`)}`
       : `reaches a quorum${after(note)}`,
+  contact: (note) =>
+    note.reason === 'lost'
+      ? `lost contact with ${note.detail}: it is cut off, or they are down`
+      : `is in contact with the cluster again${after(note)}`,
   voters: ({ detail }) => `saw the voters change to ${detail}`,
   cordon: ({ reason, detail }) => `was ${reason}${aside(detail)}`,
   pause: ({ reason, spanMs, detail }) =>
@@ -162,7 +166,11 @@ function sentenceOf(told: MergedNote): string | null {
   const { note, others, remarks = [], text = lookUp(TEXTS, note.kind)?.(note) } = told;
   if (text === undefined) return null;
   const who = others.length > OTHERS_NAMED ? `${others.length} more nodes` : listed(others);
-  const where = who && note.kind !== 'share' && `${told.count > 1 ? 'also' : 'the same'} on ${who}`;
+  const where =
+    who &&
+    !told.members &&
+    note.kind !== 'share' &&
+    `${told.count > 1 ? 'also' : 'the same'} on ${who}`;
   return [text, howOften(told), where, ...remarks].filter(Boolean).join('; ');
 }
 
@@ -176,7 +184,7 @@ export function entryOf(told: MergedNote): HistoryEntry | null {
   return Object.assign(entry, fieldsOf(told), common) as HistoryEntry;
 }
 
-function fieldsOf({ note, count }: MergedNote): object {
+function fieldsOf({ note, count, members }: MergedNote): object {
   const { term, outcome, attempt, spanMs, previous } = note;
   const reason = note.reason || null;
   switch (note.kind) {
@@ -206,6 +214,6 @@ function fieldsOf({ note, count }: MergedNote): object {
       return { term, exitCode, signal: exitCode === null ? outcome || null : null };
     }
     default:
-      return { reason };
+      return { reason, ...(members && { members }) };
   }
 }

@@ -33,6 +33,7 @@ export function isTrouble(note: HistoryNote): boolean {
     case 'member':
       return reason === 'failed' || reason === 'crashed' || reason === 'frozen';
     case 'quorum':
+    case 'contact':
       return reason === 'lost';
     case 'warning':
       return true;

@@ -34,6 +34,7 @@ import { NodeTags } from './tags.ts';
 import { Timers } from './timers.ts';
 import { isVisitor } from '../common/names/visitors.ts';
 import { HISTORY_KIND, type HistoryMessage } from '../history/messages.ts';
+import { Verdicts } from './verdicts.ts';
 
 /**
  * Runs the protocol cores of one node. Every datagram, every call of the application and the one
@@ -51,6 +52,7 @@ export class NodeDriver {
   readonly events: Events;
   readonly tags: NodeTags;
   readonly dispatch: Dispatch;
+  readonly verdicts: Verdicts;
   readonly sendFailures: SendFailures;
   /** Aborts when the node begins to close, after it has resigned its leases. */
   readonly closing = new AbortController();
@@ -117,6 +119,7 @@ export class NodeDriver {
     this.#write = write;
     this.#observer = observer;
     this.events = new Events(this.logger, runtime, this);
+    this.verdicts = new Verdicts(this);
     this.sendFailures = new SendFailures(this.events);
     this.check = new Arguments(this.events.argumentWarning);
     this.tags = new NodeTags(settings.tags);

@@ -201,7 +201,8 @@ export interface NodeOptions extends DeprecatedOptions {
   /** The time between two probes of other members. Default: from the preset. */
   readonly probePeriodMs?: number;
   /**
-   * A member that is silent for less than this is never declared failed. Default: from the preset.
+   * A member that is silent for less than this is never declared failed. A partition is known
+   * after about three times as long. Default: from the preset.
    */
   readonly pauseToleranceMs?: number;
   /** The largest UDP payload that this node sends, in bytes: 1,100 to 2,048. Default: 1,232. */

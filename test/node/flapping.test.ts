@@ -2,6 +2,7 @@ import { EventEmitter } from 'node:events';
 import { expect, it } from 'vitest';
 import { replicaName } from '../../src/common/replicas.ts';
 import { warnOfFlapping } from '../../src/node/diagnostics/flapping.ts';
+import { Verdicts } from '../../src/node/verdicts.ts';
 
 /** The members that are named after eight processes without a vote have each run for 2 s. */
 function namedAfter(everyMs, memberOf, end = 'left') {
@@ -10,6 +11,7 @@ function namedAfter(everyMs, memberOf, end = 'left') {
   const events = Object.assign(new EventEmitter(), { warn: (_, { member }) => named.add(member) });
   warnOfFlapping({
     events,
+    verdicts: new Verdicts({ events } as never),
     runtime: { elapsedUs: () => nowMs * 1_000 },
     settings: { name: 'a' },
     election: { configuration: { voters: ['a'] } },

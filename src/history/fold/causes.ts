@@ -21,7 +21,7 @@ const DEPARTURES = new Map([
 const ARRIVALS = ['started', 'returned', 'uncordoned'];
 
 export const isOfNode = ({ note: { kind } }: MergedNote): boolean =>
-  kind === 'member' || kind === 'cordon' || kind === 'quorum';
+  kind === 'member' || kind === 'cordon' || kind === 'quorum' || kind === 'contact';
 
 export const formerOf = ({ kind, previous, node }: HistoryNote): string =>
   kind === 'leader' ? previous : node;
@@ -38,7 +38,7 @@ export function longestGapOf(moves: readonly MergedNote[]): string {
 export function foldMoves(all: readonly MergedNote[]): MergedNote[] {
   const events = new Map<string, MergedNote[]>();
   for (const one of all.filter(isOfNode))
-    for (const node of [one.note.node, ...one.others]) append(events, node, one);
+    for (const node of one.members ?? [one.note.node, ...one.others]) append(events, node, one);
   const nearest = (
     atMs: number,
     node: string,
@@ -69,9 +69,10 @@ export function foldMoves(all: readonly MergedNote[]): MergedNote[] {
     append(effects, cause, one);
   }
   for (const [cause, moves] of effects) {
+    const who = cause.members === undefined ? 'it' : 'they';
     const remark = ARRIVALS.includes(cause.note.reason)
-      ? `it took ${jobsOf(moves)}`
-      : `it had led ${jobsOf(moves)}${longestGapOf(moves)}`;
+      ? `${who} took ${jobsOf(moves)}`
+      : `${who} had led ${jobsOf(moves)}${longestGapOf(moves)}`;
     changes.set(cause, withRemark(cause, remark));
   }
   return changed(all, changes);
@@ -80,7 +81,7 @@ export function foldMoves(all: readonly MergedNote[]): MergedNote[] {
 /** Folds the start of a node into the shutdown or crash before it. */
 export function foldRestarts(all: readonly MergedNote[]): MergedNote[] {
   const changes: Changes = new Map();
-  const members = all.filter(({ note }) => note.kind === 'member');
+  const members = all.filter((one) => one.note.kind === 'member' && one.members === undefined);
   for (const events of groups(members, ({ note }) => note.node)) {
     for (const [i, start] of events.entries()) {
       if (start.note.reason !== 'started') continue;

@@ -41,8 +41,10 @@ export function sumUpNodes(all: readonly MergedNote[]): MergedNote[] {
   const unplanned = all.filter((one) =>
     isOfNode(one) ? !isPlanned(one) : isMove(one.note) && isTrouble(one.note),
   );
-  const keyOf = ({ note, isRestart }: MergedNote): string =>
-    [isMove(note) || note.kind, formerOf(note), note.reason, isRestart].join(' ');
+  const keyOf = ({ note, isRestart, members }: MergedNote): string =>
+    [isMove(note) || note.kind, members?.join() ?? formerOf(note), note.reason, isRestart].join(
+      ' ',
+    );
   return joinEach(all, episodes(unplanned, keyOf, EPISODE_GAP_MS), (group) =>
     isMove(group[0]!.note)
       ? withRemark({ ...joined(group), others: [] }, `this concerns ${jobsOf(group)}`)
@@ -62,7 +64,7 @@ export function sumUpDeploys(all: readonly MergedNote[]): MergedNote[] {
   const clauseOf = (alike: readonly MergedNote[]): string =>
     alike[0]!.note.kind === 'voters'
       ? `the voters became ${alike.at(-1)!.note.detail}`
-      : `${few(distinct(alike.map(({ note }) => note.node)), 'nodes')} ${verbOf(alike[0]!)}`;
+      : `${few(distinct(alike.flatMap(({ note, members }) => members ?? note.node)), 'nodes')} ${verbOf(alike[0]!)}`;
   return joinEach(
     all,
     episodes(all.filter(isPlanned), () => '', DEPLOY_GAP_MS),

@@ -33,7 +33,7 @@ export function warnOfFlapping(driver: NodeDriver): void {
     const lineage = lineageOf(member);
     if (histories.get(lineage)?.last.name === member.name) histories.delete(lineage);
   });
-  events.on('member', ({ member }) => {
+  driver.verdicts.onMember((member) => {
     const { name, state, boot } = member;
     if (name === settings.name || isVisitor(name)) return;
     const atMs = ms(runtime.elapsedUs());

@@ -1,4 +1,4 @@
-import { isRunning } from '../../common/member.ts';
+import { MANY_MEMBERS, isRunning } from '../../common/member.ts';
 import { isCordoned } from '../../common/tags/cordon.ts';
 import { ms } from '../../common/clocks.ts';
 import { REPLICAS_FOUNDING } from '../../common/replicas.ts';
@@ -9,6 +9,8 @@ import { missingVoters } from '../voters/states.ts';
 
 /** Longer than a restart takes, and than nodes that start together need to meet. */
 const WARN_AFTER_MS = 10_000;
+/** The same for a node that has lost many members at once: a switch may only be rebooting. */
+const OUTAGE_MS = 60_000;
 const CHECK_MS = 1_000;
 
 /**
@@ -16,7 +18,7 @@ const CHECK_MS = 1_000;
  * and nothing else would show that. It warns again if the likely cause changes.
  */
 export function warnOfMissingVoters(driver: NodeDriver): void {
-  const { events, runtime } = driver;
+  const { events, runtime, verdicts } = driver;
   const afterMs = Math.max(WARN_AFTER_MS, 2 * ms(driver.settings.election.leaseUs));
   /** Since when each voter is missing. */
   const absences = new Map<string, number>();
@@ -36,7 +38,10 @@ export function warnOfMissingVoters(driver: NodeDriver): void {
     const diskless = votersWithoutStateDir(configuration.voters, driver.membership.members);
     for (const { name, state, cause } of missing) {
       if (!absences.has(name)) absences.set(name, nowMs);
-      if (nowMs - absences.get(name)! < afterMs) continue;
+      const absentMs = nowMs - absences.get(name)!;
+      const mayBeOutage = cause === null && verdicts.doubts >= MANY_MEMBERS && absentMs < OUTAGE_MS;
+      const mayReturn = verdicts.isInDoubt(name) && (quorum.isHeld || mayBeOutage);
+      if (absentMs < afterMs || mayReturn) continue;
       if (driver.membership.founding === REPLICAS_FOUNDING) {
         // Without a quorum, `replicas-wait` says what helps.
         if (quorum.isHeld) events.warn('replica-missing', { voter: name });

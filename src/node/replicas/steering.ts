@@ -84,11 +84,13 @@ export class Steering {
 
   /** Who should vote. Empty if no replica stays. */
   #goal(replicas: readonly Replica[]): readonly string[] {
-    const { election, members } = this.#driver;
+    const { election, members, verdicts } = this.#driver;
     const { voters } = election.configuration;
     const kept = replicas
       .filter(({ name, is }) => voters.includes(name) && is !== 'stopping')
       .map(({ name }) => name)
+      // After an outage of the network, these may only be a moment later than the quorum.
+      .concat(this.#ended.silent.filter((name) => verdicts.isInDoubt(name)))
       .slice(0, this.#wanted);
     const spares = replicas
       .filter(({ is, state }) => is === 'ready' && state === 'alive')
@@ -102,6 +104,6 @@ export class Steering {
     if (goal.length % 2 === 1 || goal.length === 0) return goal;
     if (added.length > 0) return goal.slice(0, -1);
     // A voter that is only cut off may come back, and is better than none.
-    return [...goal, ...this.#ended.silent.slice(0, 1)];
+    return [...goal, ...this.#ended.silent.filter((name) => !goal.includes(name)).slice(0, 1)];
   }
 }

@@ -43,6 +43,10 @@ export class Deaths {
     else this.#boots.set(name, boot);
   }
 
+  forget(member: string): void {
+    this.#boots.delete(member);
+  }
+
   /** An item's record may tell of a death before the members do. */
   add(boot: number): void {
     if (this.#dead.has(boot)) return;
