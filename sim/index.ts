@@ -22,6 +22,7 @@ export { CALM_APPLICATION, NO_NOISE } from './plan/plan.ts';
 /** Executes a plan and judges it. */
 export { type RunOptions, runPlan } from './run/run.ts';
 export type { Convergence, RunResult } from './run/run-result.ts';
+export type { Detection } from './world/detections.ts';
 export { tellRun } from './run/report.ts';
 /** The invariants that are checked at every transition. */
 export { INVARIANTS, type InvariantId, type Violation } from './invariants/invariants.ts';

@@ -18,6 +18,7 @@ const CHOSEN: Readonly<Record<string, string>> = {
   'two-nodes-and-a-witness': 'either of two nodes is lost',
   'isolate-leader-heals': 'the leader is cut off, and comes back',
   'even-split': 'four voters are split two and two',
+  'switch-fails': 'three of twelve nodes are cut off: when do all know?',
   'cloudflare-2020': "a partial partition, as in Cloudflare's etcd outage",
   'quorum-loss': 'all nodes reach only one in the middle (Omni-Paxos)',
   chained: 'three nodes form a chain (Omni-Paxos)',

@@ -210,6 +210,7 @@ function printJson(
     failoverMs: result.failoverUs === null ? null : measure('failoverMs', result),
     takeoverMs: measure('takeoverMs', result),
     leaderlessMs: measure('leaderlessMs', result),
+    detectionMs: measure('detectionMs', result), // JSON has null for Infinity
     simulatedUs: result.simulatedUs,
     events: result.events,
     acquisitions: result.acquisitions,

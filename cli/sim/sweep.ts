@@ -67,6 +67,8 @@ const REQUIRED = [
   'record-deleted',
   'record-doubtful',
   'planned-restart',
+  'timed-partition',
+  'timed-mass-crash',
   'not-written',
   'lease-shortened',
   'shorter-lease-rolled',

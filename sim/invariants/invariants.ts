@@ -27,6 +27,7 @@ export const INVARIANTS = {
   'member.M10': 'a node knows a member that never existed',
   'member.M11': 'the changes that a node reported do not add up to the members that it knows',
   'member.M12': 'a running member was declared failed because its host refused datagrams',
+  'member.M13': 'a roll call failed a member that had answered, or was not pinged for long enough',
   'election.I13':
     'a running process was told too late, after the end of its lease, that it had lost the lead',
   'election.I16': 'two lists of voters have the same number, or could each elect a leader',
@@ -68,6 +69,7 @@ export const INVARIANTS = {
   'live.L15': 'replicas with `seedsListAll` had no leader in time, although the platform was calm',
   'live.L16':
     'slow voters stalled once, and leaders or the quiet rate of traffic did not come back',
+  'live.L17': 'after a clean cut or a mass crash, some member list was not right in time',
   'resource.R1': 'a process sent something after its end',
   'resource.R3': 'a received message made a node throw an error',
   'resource.R4': 'nothing went wrong, and still nodes sent more than their timers explain',

@@ -96,6 +96,7 @@ export async function runJobs(
     hits: world.hits,
     closing: null,
     failoverUs: null,
+    detections: world.detections.list,
     acquisitions: observer.acquisitions,
     takeovers: observer.takeovers,
     ...gapsOf(world, null),

@@ -45,6 +45,10 @@ export class DegradedLinks {
     return this.#byLink.get(link)?.reduce((sum, { delayUs }) => sum + delayUs, 0) ?? 0;
   }
 
+  losesAll(link: number): boolean {
+    return this.#byLink.get(link)?.some(({ lossPpm }) => lossPpm >= 1_000_000) === true;
+  }
+
   /** @param sequence A number that differs for each datagram on the link. */
   loses(link: number, sequence: number): boolean {
     const isLostAt = ({ lossPpm }: Degradation, hop: number): boolean =>

@@ -137,6 +137,7 @@ export function planOf(seed: number, wanted: Wanted = {}): Plan {
     ...(stateDirs ? { stateDirs: true } : {}),
     ...more,
     ...(keyed(seed, Domain.ending, 60, 0) % 2 === 1 && { slowVoters: true }),
+    massLoss: true,
     ...(turns === null ? {} : { turns }),
     lyingView: present.has('lying-view'),
     silentHosts: present.has('silent-hosts'),

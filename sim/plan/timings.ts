@@ -56,6 +56,11 @@ export function longestLeaseUs(plan: Plan): number {
   return Math.max(leaseUs, maxLeaseUs, plan.earlierGrantUs ?? 0, plan.mixedLeasesUs ?? 0);
 }
 
+/** How long a member list may be wrong after a clean cut or a mass crash: 9.5 s with `lan`. */
+export function detectionBoundUs(plan: Plan): number {
+  return 4.75 * timingOf(plan).membership.pauseToleranceUs;
+}
+
 /** How long a node's view must stay the same before it leads its part. */
 export function stableAfterMs(plan: Plan): number {
   return stableAfterMsOf(timingOf(plan).membership);

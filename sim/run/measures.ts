@@ -1,3 +1,4 @@
+import { longestDetectionUs } from './detection.ts';
 import type { RunResult } from './run-result.ts';
 import { longestOutageMs } from '../timeline/outages.ts';
 import { isMark } from '../world/coverage.ts';
@@ -9,6 +10,7 @@ const MEASURES = [
   'leaderlessMs',
   'tenures',
   'slackMs',
+  'detectionMs',
 ];
 
 /** Says that there is no measure of that name; null if there is one. */
@@ -25,12 +27,16 @@ export function measure(
   name: string,
   {
     failoverUs,
+    detections,
     gaps,
     outages,
     acquisitions,
     closest,
     marks,
-  }: Pick<RunResult, 'failoverUs' | 'gaps' | 'outages' | 'acquisitions' | 'closest' | 'marks'>,
+  }: Pick<
+    RunResult,
+    'failoverUs' | 'detections' | 'gaps' | 'outages' | 'acquisitions' | 'closest' | 'marks'
+  >,
 ): number {
   switch (name) {
     case 'firstLeaderMs':
@@ -46,6 +52,8 @@ export function measure(
       return acquisitions;
     case 'slackMs':
       return (closest?.slackUs ?? Infinity) / 1_000;
+    case 'detectionMs':
+      return longestDetectionUs(detections) / 1_000;
     default:
       return marks[name] ?? 0;
   }

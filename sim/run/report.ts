@@ -1,5 +1,6 @@
 import { type Plan, isScenario } from '../plan/plan.ts';
 import { noiseText } from '../timeline/network-text.ts';
+import { detectionWarnings, longestDetectionUs, unknownDetectionText } from './detection.ts';
 import { lateStartWarnings } from './gaps.ts';
 import { hitText, omissionsOf } from './hits.ts';
 import { counted, duration } from './numbers.ts';
@@ -38,6 +39,7 @@ export function tellRun(result: RunResult, replay: string): string[] {
     ...hitLines(result),
     `  leaders     ${leadersOf(result)}`,
     ...failoverLines(result),
+    ...detectionLines(result),
     ...(closest === null
       ? []
       : [
@@ -121,6 +123,14 @@ function failoverLines({ failoverUs, gaps: { longestUs, leaderlessUs } }: RunRes
   ];
 }
 
+function detectionLines({ detections }: RunResult): string[] {
+  if (detections.length === 0) return [];
+  const whyUnknown = unknownDetectionText(detections);
+  if (whyUnknown !== null) return [`  detection   unknown: ${whyUnknown}`];
+  const longest = duration(longestDetectionUs(detections));
+  return [`  detection   at most ${longest}, from the fault until every member list was right`];
+}
+
 function faultLines({ plan }: RunResult): string[] {
   const { steps, features, calmUs, noise } = plan;
   const what = features.length > 1 ? ` (${features.join(', ')})` : '';
@@ -136,7 +146,11 @@ function faultLines({ plan }: RunResult): string[] {
 export const warningsOf = (result: RunResult): string[] =>
   result.verdict === 'safety'
     ? []
-    : [...lateStartWarnings(result), ...omissionsOf(result.hits, result.plan)];
+    : [
+        ...lateStartWarnings(result),
+        ...detectionWarnings(result),
+        ...omissionsOf(result.hits, result.plan),
+      ];
 
 function recoveryOf({ views, leaders }: RunResult): string {
   if (views.us === null)

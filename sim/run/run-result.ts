@@ -3,6 +3,7 @@ import type { CloseCall } from '../invariants/leases.ts';
 import type { StoryLine } from '../kernel/trace.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { Outage } from '../timeline/outages.ts';
+import type { Detection } from '../world/detections.ts';
 import type { Hit } from '../world/hit.ts';
 import type { NetworkCounters } from '../world/links.ts';
 
@@ -42,6 +43,8 @@ export interface RunResult {
    * that was not recorded, because a swarm has no use for it.
    */
   readonly failoverUs: number | null;
+  /** The times in which a crash or a clean cut had made member lists wrong. */
+  readonly detections: readonly Detection[];
   readonly acquisitions: number;
   readonly takeovers: number;
   /**

@@ -97,6 +97,7 @@ export const FEATURE_FIELDS: Table<File, Plan> = [
   ['queues', 'queues', IF_TRUE],
   ['otherVoters', 'otherVoters', IF_TRUE],
   ['slowVoters', 'slowVoters', IF_TRUE],
+  ['massLoss', 'massLoss', IF_TRUE],
 ];
 
 export const REPLICA_FIELDS: Table<File['replicas'], Plan['replicas']> = [

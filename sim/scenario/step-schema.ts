@@ -217,7 +217,7 @@ const processSteps = [
   ),
   stepOf(
     'power-cut',
-    'Restarts the machine. Writes that were not synced are lost.',
+    'Restarts the machine. It is silent meanwhile, and writes that were not synced are lost.',
     { node, down },
     { node: 'leader', down: '5s' },
   ),

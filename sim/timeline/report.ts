@@ -1,4 +1,5 @@
 import { answerOf } from '../run/answer.ts';
+import { longestDetectionUs } from '../run/detection.ts';
 import { counted } from '../run/numbers.ts';
 import { timingText, warningsOf } from '../run/report.ts';
 import type { RunResult } from '../run/run-result.ts';
@@ -69,6 +70,7 @@ export function reportOf(result: RunResult, recorder: Recorder, subject: Subject
     figures: [
       ...figuresOf(plan, own, timeline),
       gapFigure('Without a leader', result.gaps.longestUs / 1_000, result.outages),
+      ...detectionFigures(result),
       ...(verdict === 'safety' ? [] : [recovery]),
     ],
     ...(subject.command === undefined ? {} : { command: subject.command }),
@@ -76,6 +78,16 @@ export function reportOf(result: RunResult, recorder: Recorder, subject: Subject
     traceHash: result.traceHash,
     timeline,
   };
+}
+
+function detectionFigures({ detections }: RunResult): Figure[] {
+  if (detections.length === 0) return [];
+  const label = 'Longest detection';
+  const longestUs = longestDetectionUs(detections);
+  if (longestUs < Infinity)
+    return [{ label, value: lengthText(longestUs / 1_000), detail: 'until all lists were right' }];
+  const isCutShort = detections.some(({ cutShortUs }) => cutShortUs !== null);
+  return [{ label, value: 'unknown', detail: `${isCutShort ? 'a fault' : 'the run'} ended first` }];
 }
 
 /** The longest time in which the work was not done. */

@@ -96,6 +96,8 @@ const NAMES = [
   'suspended',
   'tag-change',
   'terms-from-clock',
+  'timed-mass-crash',
+  'timed-partition',
   'twins-apart',
   'voter-restart-within-T',
   'voter-serves',

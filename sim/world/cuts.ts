@@ -33,6 +33,7 @@ export class Cuts {
     const { links, description } = 'partition' in cut ? this.#split(cut) : this.#single(cut);
     if (links.length === 0) return links;
     for (const [from, to] of links) world.network.cut(from, to, kind, 1);
+    world.detections.onFault();
     if (typeof kind === 'string') this.#mark(cut, kind);
     const verb = typeof kind === 'string' ? VERBS[kind] : degradationText(kind);
     const length = forUs >= world.plan.calmUs ? '' : ` for ${Math.round(forUs / 1000)} ms`;
@@ -40,6 +41,7 @@ export class Cuts {
     const heal = (): void => {
       if (!this.#open.delete(heal) || world.isCalm) return;
       for (const [from, to] of links) world.network.cut(from, to, kind, -1);
+      world.detections.onReachChanged();
       world.tell('heal', null, `healed: ${description}`, { links });
       world.release();
     };
@@ -159,7 +161,7 @@ export class Cuts {
 }
 
 /** The links between all sides; with `oneWay`, only those from each side to the later ones. */
-const between = (sides: readonly (readonly number[])[], oneWay: boolean): Link[] =>
+export const between = (sides: readonly (readonly number[])[], oneWay: boolean): Link[] =>
   sides.flatMap((side, i) => {
     const later = sides.slice(i + 1).flat();
     return oneWay ? pairs(side, later) : [...pairs(side, later), ...pairs(later, side)];

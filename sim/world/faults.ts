@@ -175,6 +175,7 @@ export class Faults {
     world.isCalm = true;
     world.tell('calm', null, 'nothing goes wrong from here on');
     world.network.calm();
+    world.detections.onReachChanged();
     if (world.spare !== null) {
       world.crash(world.spare);
       world.machines.pop();

@@ -165,6 +165,11 @@ export class Links {
     return this.#cuts[link]! > 0 || this.#jams[link]! > 0;
   }
 
+  /** Whether the link is cut, or so degraded that it loses every datagram. */
+  isDead(from: number, to: number): boolean {
+    return this.isCut(from, to) || this.#degraded.losesAll(from * this.#nodes + to);
+  }
+
   /** Ends all noise and all cuts. */
   calm(): void {
     this.#noise = NO_NOISE;

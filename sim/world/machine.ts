@@ -58,6 +58,8 @@ export class Machine {
   readonly clock: MachineClock;
   state: 'down' | 'running' | 'paused' | 'suspended' = 'down';
   process: Process | null = null;
+  /** False from a power cut until the next start. The host then refuses no probe. */
+  hasPower = true;
   address: Address;
   boots = 0;
   /** The state directory. */

@@ -9,6 +9,7 @@ import type { ElectionChange } from '../../src/election/host.ts';
 import type { PartitionChange } from '../../src/election/per-partition/partition-claim.ts';
 import type { Write } from '../../src/election/persistence.ts';
 import type { MembershipChange } from '../../src/membership/host.ts';
+import { AbsenceCheck } from '../invariants/absences.ts';
 import { Domain, keyed } from '../kernel/keyed-random.ts';
 import { lockNamesOf, orderOf } from '../plan/plan.ts';
 import { membershipConfigOf, stableAfterMs } from '../plan/timings.ts';
@@ -75,6 +76,7 @@ export class Processes {
       machine.replica = machine.isObserver ? given : replicaName(given, wallMs, process.boot);
     }
     machine.process = process;
+    machine.hasPower = true;
     machine.become('running');
     process.node = this.#nodeOf(machine, process);
     if (machine.handedOn !== null) this.#stage.marks.hit('planned-restart');
@@ -111,7 +113,10 @@ export class Processes {
 
   /** Ends the process at once. What it has sent still arrives. */
   crash(machine: Machine, isPowerCut = false): void {
-    if (isPowerCut) machine.handedOn = null; // that file is not synced
+    if (isPowerCut) {
+      machine.handedOn = null; // that file is not synced
+      machine.hasPower = false;
+    }
     if (machine.process === null) return;
     if (machine.disk.abandon(isPowerCut)) this.#stage.marks.hit('write-lost');
     // A machine stays suspended only while it has a process.
@@ -123,15 +128,19 @@ export class Processes {
     );
     this.#stage.observer.crashed(machine, machine.process.boot, this.#stage.nowUs);
     this.#application.crashed?.(machine);
+    const { isLeaving } = machine.process;
     machine.process = null;
     machine.inbox.take();
     machine.downSinceUs = this.#stage.nowUs;
     machine.become('down');
+    if (isLeaving) this.#stage.detections.onReachChanged();
+    else this.#stage.detections.onFault();
   }
 
   /** Reports that the process has stopped. */
   stopped(machine: Machine): void {
     this.#stage.observer.stopped(machine.name, this.#stage.nowUs);
+    this.#stage.detections.onReachChanged();
     this.#application.stopped?.(machine);
   }
 
@@ -150,6 +159,7 @@ export class Processes {
     machine.strainUntilUs = Math.max(machine.strainUntilUs, this.#stage.nowUs);
     this.#stage.tell('resume', machine, `${machine.name} runs again`);
     this.#stage.observer.resumed(machine.name, process, this.#stage.nowUs);
+    this.#stage.detections.onReachChanged();
     this.#application.resumed?.(machine);
     this.#transitions.check(machine);
     if (wakeFirst === 'timers') process.timer.fire();
@@ -182,8 +192,19 @@ export class Processes {
 
   #nodeOf(machine: Machine, process: Process): SimulatedNode {
     const { plan } = this.#stage;
+    const membership = membershipConfigOf(plan);
+    const absences = new AbsenceCheck({
+      node: machine.name,
+      toleranceUs: membership.pauseToleranceUs,
+      violations: this.#stage.observer.violations,
+      nowUs: () => this.#stage.nowUs,
+      localUs: () => process.clock.elapsedUs(this.#stage.nowUs),
+    });
     const observer = {
-      membership: (change: MembershipChange) => void process.changes.push(change),
+      membership: (change: MembershipChange) => {
+        absences.onChange(change);
+        process.changes.push(change);
+      },
       election: (change: ElectionChange) => void process.changes.push(change),
       partition: (change: PartitionChange) => void process.partChanges.push(change),
       ...(plan.lyingView
@@ -204,13 +225,13 @@ export class Processes {
           ? (plan.tuning?.replaceVoterAfterMs ?? 4 * ms(machine.electionConfig(plan).leaseUs))
           : 0,
       votersWanted: plan.replacesVoters === true ? plan.voters : 0,
-      membership: membershipConfigOf(plan),
+      membership,
       election: machine.electionConfig(plan),
       write: this.#writerOf(machine, process),
       runtime: this.#runtimeOf(machine, process),
       observer,
       thread: this.#threadOf(process),
-      wire: this.#stage.messagePath.wire(this.#traffic.portOf(machine, process)),
+      wire: absences.tap(this.#stage.messagePath.wire(this.#traffic.portOf(machine, process))),
     });
   }
 
@@ -258,6 +279,7 @@ export class Processes {
   #begin(machine: Machine, process: Process): void {
     const { plan } = this.#stage;
     this.#transitions.enter(machine, () => process.node.begin());
+    this.#stage.detections.onReachChanged();
     if (!machine.mayLead) {
       for (const election of plan.elections)
         this.#transitions.enter(machine, () => process.node.watch(election));

@@ -5,6 +5,7 @@ import type { Trace } from '../kernel/trace.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { MessagePath } from '../run/transports.ts';
 import { Marks } from './coverage.ts';
+import { Detections } from './detections.ts';
 import { Disk } from './disk.ts';
 import type { Hit } from './hit.ts';
 import { Links } from './links.ts';
@@ -33,6 +34,7 @@ export class Stage {
   readonly network: Links;
   readonly messagePath: MessagePath;
   readonly marks = new Marks();
+  readonly detections: Detections = new Detections(this);
   readonly trace: Trace;
   readonly observer: Observer;
   /** The steps that have happened. */

@@ -98,7 +98,7 @@ export class Traffic {
     const { to, from, payload, prober } = datagram;
     if (machine?.process?.address !== to || machine.state === 'suspended') {
       marks.hit('datagram-to-nobody');
-      if (prober !== null && machine !== undefined && machine.state !== 'suspended')
+      if (prober !== null && machine?.hasPower === true && machine.state !== 'suspended')
         this.#refuse(machine, to, prober);
       return;
     }

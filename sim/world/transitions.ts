@@ -96,6 +96,8 @@ export class Transitions {
   #report(machine: Machine, process: Process): void {
     const changes = process.changes.splice(0);
     for (const change of changes) this.#onChange(machine, process, change);
+    if (changes.some(({ type }) => type === 'member'))
+      this.#stage.detections.onListChanged(machine);
     const partChanges = process.partChanges.splice(0);
     for (const change of partChanges) this.#onPartitionChange(machine, process, change);
     this.#stage.observer.check(machine, process, true, this.#stage.nowUs);

@@ -81,4 +81,28 @@ export const ROLL_CALL_BUGS: readonly Mutant[] = [
     find: 'this.#wasAway(name)',
     replace: 'false',
   },
+  {
+    id: 'no-roll-call',
+    bug: 'probes alone must find many lost members (member.D10)',
+    scenario: 'switch-fails',
+    file: 'src/membership/parts.ts',
+    find: 'this.rollCall.advance();',
+    replace: 'this.rollCall.stop();',
+  },
+  {
+    id: 'roll-call-fails-all',
+    bug: 'the members that have answered fail with the silent ones (member.D10)',
+    scenario: 'switch-fails',
+    file: 'src/membership/detection/roll-call.ts',
+    find: 'const absent = this.#silent',
+    replace: 'const absent = [...this.#calls.values()]',
+  },
+  {
+    id: 'roll-call-hurries',
+    bug: 'the rounds follow each other without a wait (member.D10)',
+    scenario: 'switch-fails',
+    file: 'src/membership/detection/roll-call.ts',
+    find: 'Math.max(this.#roundStartUs + this.#roundUs, answersUs)',
+    replace: 'nowUs + 1000',
+  },
 ];

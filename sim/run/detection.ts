@@ -1,0 +1,29 @@
+import type { Detection } from '../world/detections.ts';
+import { duration } from './numbers.ts';
+import type { RunResult } from './run-result.ts';
+
+/* The measure `detectionMs`, and what a run says about it. */
+
+/** Infinity if its fault or the run ended first. */
+const lengthUsOf = ({ fromUs, toUs, cutShortUs }: Detection): number =>
+  toUs === null || cutShortUs !== null ? Infinity : toUs - fromUs;
+
+/** 0 if there was nothing to detect, and Infinity if any detection has no length. */
+export const longestDetectionUs = (detections: readonly Detection[]): number =>
+  detections.reduce((longestUs, one) => Math.max(longestUs, lengthUsOf(one)), 0);
+
+/** Says why `detectionMs` is unknown; null if it is known. */
+export function unknownDetectionText(detections: readonly Detection[]): string | null {
+  const first = detections.find((one) => lengthUsOf(one) === Infinity);
+  if (first === undefined) return null;
+  return first.cutShortUs === null
+    ? 'the run ended before every member list was right'
+    : `a fault ended at ${duration(first.cutShortUs)}, before every member list was right`;
+}
+
+/** An upper bound on the detection of nothing is met, and proves nothing. */
+export function detectionWarnings({ plan: { expect = [] }, detections }: RunResult): string[] {
+  return detections.length === 0 && expect.some(({ measure }) => measure === 'detectionMs')
+    ? ['detectionMs is 0, because no crash or clean cut made a member list wrong']
+    : [];
+}
