@@ -35,7 +35,7 @@ export class GossipingCluster {
   readonly network: Network;
   readonly members: Member[] = [];
   readonly reports: FailureReport[] = [];
-  readonly #places: readonly Place[];
+  #places: readonly Place[];
 
   constructor(system: MembershipSystem, size: number) {
     this.system = system;
@@ -83,14 +83,22 @@ export class GossipingCluster {
     return this.until('all see all', () => this.isWhole);
   }
 
-  async until(what: string, isMet: () => boolean): Promise<void> {
-    if (await waitFor(isMet, TIMEOUT_MS)) return;
+  async until(what: string, isMet: () => boolean, timeoutMs = TIMEOUT_MS): Promise<void> {
+    if (await waitFor(isMet, timeoutMs)) return;
     const { program } = this.members.find((it) => !it.program.isRunning) ?? this.members.at(-1)!;
     throw new Error(`${this.system.title}: waited in vain until ${what}\n${program.tail}`);
   }
 
   stop(): void {
     for (const { program } of this.members) program.kill('SIGKILL');
+  }
+
+  /** Ends all members and any partition. The next `start` has empty folders and another key. */
+  async reset(): Promise<void> {
+    this.stop();
+    await Promise.all(this.members.splice(0).map(({ program }) => program.ended));
+    await this.network.split([]);
+    this.#places = placesOn(this.network, SEEDS);
   }
 
   #spawn(place: Place, before: Command = []): Member {

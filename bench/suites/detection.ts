@@ -11,11 +11,14 @@ import { unpackRelease } from '../support/release.ts';
 import { report } from '../support/results.ts';
 import { summary } from '../support/statistics.ts';
 import type { Cell, Row } from '../support/table.ts';
+import { PERIOD_MS, SMALL_SIDE, massLossTable } from './detection/mass-loss.ts';
 
 /**
  * Failure detection and false failures beside memberlist, Serf and node-discover. Needs root.
  *
  * `[--systems bellwether,serf,0.7] [--size 16] [--rounds 7] [--loss 25,40] [--seconds 60]`
+ *
+ * Then it times a partition and a mass crash: `[--mass-size 30] [--mass-rounds 3]`. 0 rounds skip that.
  */
 const { values } = parseArgs({
   options: {
@@ -24,6 +27,8 @@ const { values } = parseArgs({
     rounds: { type: 'string', default: '7' },
     loss: { type: 'string', default: '25,40' },
     seconds: { type: 'string', default: '60' },
+    'mass-size': { type: 'string', default: '30' },
+    'mass-rounds': { type: 'string', default: '3' },
   },
 });
 const former = { ...bellwetherAt(pathToFileURL(unpackRelease('0.7')).href), title: 'Release 0.7' };
@@ -36,10 +41,10 @@ const size = countOf('--size', values.size, SEEDS + 1);
 const rounds = countOf('--rounds', values.rounds);
 const losses = values.loss.split(',').map((percent) => countOf('--loss', percent));
 const seconds = countOf('--seconds', values.seconds);
+const massSize = countOf('--mass-size', values['mass-size'], 2 * SMALL_SIDE + 1);
+const massRounds = countOf('--mass-rounds', values['mass-rounds'], 0);
 const versions = versionsOf(systems);
 
-/** The longest period of any system, so that a fault can fall into any phase. */
-const PERIOD_MS = 2_000;
 const FAULTS = ['kill', 'cut'] as const;
 type Fault = (typeof FAULTS)[number];
 
@@ -98,6 +103,8 @@ async function measure(cluster: GossipingCluster): Promise<Measured> {
 const clusters = systems.map((system) => new GossipingCluster(system, size));
 await Promise.all(clusters.map((cluster) => cluster.start()));
 const measured = await Promise.all(clusters.map(measure));
+for (const cluster of clusters) cluster.stop();
+const massTables = massRounds === 0 ? [] : [await massLossTable(systems, massSize, massRounds)];
 
 const row = (label: string, cellOf: (it: Measured) => Cell, chart = false): Row => ({
   label,
@@ -125,5 +132,5 @@ const method =
   'declared failed in that time. *Reports* counts each declaration of each observer, so one ' +
   `false failure that spreads to everybody makes ${size - 1} reports.\n\n${settingsOf(systems)}`;
 const columns = systems.map(({ title }) => title);
-report([{ title: 'Failure detection', method, columns, rows }], { versions });
+report([{ title: 'Failure detection', method, columns, rows }, ...massTables], { versions });
 process.exit();

@@ -32,6 +32,22 @@ export class Network {
     await run('ip', ['-n', this.#switch, 'link', 'set', 'dev', name, 'master', 'lan']);
   }
 
+  /** Cuts these hosts off from all others at one moment. An empty list ends the partition. */
+  async split(side: readonly Host[]): Promise<void> {
+    const ports = `{ ${side.map(({ name }) => `"${name}"`).join(', ')} }`;
+    const drops = [
+      `add rule bridge split forward iifname ${ports} oifname != ${ports} drop`,
+      `add rule bridge split forward iifname != ${ports} oifname ${ports} drop`,
+    ];
+    const rules = [
+      'add table bridge split',
+      'flush table bridge split',
+      'add chain bridge split forward { type filter hook forward priority 0; }',
+      ...(side.length === 0 ? [] : drops),
+    ];
+    await run('ip', ['netns', 'exec', this.#switch, 'nft', rules.join('; ')]);
+  }
+
   /** From now on the switch drops this share of IP packets, each copy of a broadcast on its own. */
   async lose(percent: number): Promise<void> {
     const rules = [

@@ -1,0 +1,92 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { monoMs } from '../../../cli/common/output.ts';
+import { GossipingCluster, type Member } from '../../adapters/gossiping-cluster.ts';
+import type { MembershipSystem } from '../../adapters/system.ts';
+import { summary } from '../../support/statistics.ts';
+import type { Row, Table } from '../../support/table.ts';
+
+export const SMALL_SIDE = 4;
+/** The gossip of the start ends within this time. */
+const SETTLE_MS = 10_000;
+/** The longest period of any system, so that a fault can fall into any phase. */
+export const PERIOD_MS = 2_000;
+/** The small side of memberlist and Serf needs minutes. */
+const TIMEOUT_MS = 600_000;
+
+type Times = Record<'smallSide' | 'largeSide' | 'survivors', number[]>;
+
+const crashedOf = (size: number): number => Math.floor((2 * size) / 3);
+
+/** @returns The time from now until each of these members lists the others of them, and no more. */
+async function timeUntilRight(cluster: GossipingCluster, side: readonly Member[]): Promise<number> {
+  const fromMs = monoMs();
+  const names = new Set(side.map(({ place }) => place.host.name));
+  const isRight = ({ view }: Member): boolean =>
+    view.size === names.size - 1 && [...view].every((name) => names.has(name));
+  await cluster.until(`${side.length} list only each other`, () => side.every(isRight), TIMEOUT_MS);
+  return monoMs() - fromMs;
+}
+
+/** Cuts the last members off a new cluster, because memberlist does not heal a long partition. */
+async function startAndSplit(
+  cluster: GossipingCluster,
+  count: number,
+): Promise<Record<'rest' | 'lost', readonly Member[]>> {
+  await cluster.reset();
+  await cluster.start();
+  await sleep(SETTLE_MS + Math.random() * PERIOD_MS);
+  await cluster.whole();
+  const lost = cluster.members.slice(-count);
+  await cluster.network.split(lost.map(({ place }) => place.host));
+  return { rest: cluster.members.slice(0, -count), lost };
+}
+
+async function measure(system: MembershipSystem, size: number, rounds: number): Promise<Times> {
+  const cluster = new GossipingCluster(system, size);
+  const times: Times = { smallSide: [], largeSide: [], survivors: [] };
+  for (let round = 1; round <= rounds; round += 1) {
+    console.error(`${system.title}: partition and mass crash ${round} of ${rounds}`);
+    const partition = await startAndSplit(cluster, SMALL_SIDE);
+    const [smallMs, largeMs] = await Promise.all([
+      timeUntilRight(cluster, partition.lost),
+      timeUntilRight(cluster, partition.rest),
+    ]);
+    times.smallSide.push(smallMs);
+    times.largeSide.push(largeMs);
+    // They are cut off first, because a host without power refuses no probe.
+    const crash = await startAndSplit(cluster, crashedOf(size));
+    for (const { program } of crash.lost) program.kill('SIGKILL');
+    times.survivors.push(await timeUntilRight(cluster, crash.rest));
+  }
+  await cluster.reset();
+  return times;
+}
+
+/** Measures one system at a time, or the start of one would starve the members of the others. */
+export async function massLossTable(
+  systems: readonly MembershipSystem[],
+  size: number,
+  rounds: number,
+): Promise<Table> {
+  const measured: Times[] = [];
+  for (const system of systems) measured.push(await measure(system, size, rounds));
+  const row = (label: string, who: keyof Times): Row => ({
+    label,
+    cells: measured.map((times) => summary(times[who], 'ms')),
+    better: 'lower',
+  });
+  return {
+    title: 'Partitions and mass crashes',
+    method:
+      `Each fault hits a new cluster of ${size} hosts, ${rounds} times for each system, with ` +
+      '[the same settings](#failure-detection-settings). The switch drops all frames between the ' +
+      'sides, and a host without power answers nothing. The time runs until each member of a side ' +
+      'lists exactly that side as running.',
+    columns: systems.map(({ title }) => title),
+    rows: [
+      row(`${SMALL_SIDE} of ${size} are cut off: the small side knows`, 'smallSide'),
+      row(`${SMALL_SIDE} of ${size} are cut off: the large side knows`, 'largeSide'),
+      row(`${crashedOf(size)} of ${size} lose power: the others know`, 'survivors'),
+    ],
+  };
+}
