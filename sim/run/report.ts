@@ -123,8 +123,8 @@ function failoverLines({ failoverUs, gaps: { longestUs, leaderlessUs } }: RunRes
   ];
 }
 
-function detectionLines({ detections }: RunResult): string[] {
-  if (detections.length === 0) return [];
+function detectionLines({ detections, plan }: RunResult): string[] {
+  if (!isScenario(plan) || detections.length === 0) return [];
   const whyUnknown = unknownDetectionText(detections);
   if (whyUnknown !== null) return [`  detection   unknown: ${whyUnknown}`];
   const longest = duration(longestDetectionUs(detections));

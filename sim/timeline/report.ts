@@ -3,7 +3,7 @@ import { longestDetectionUs } from '../run/detection.ts';
 import { counted } from '../run/numbers.ts';
 import { timingText, warningsOf } from '../run/report.ts';
 import type { RunResult } from '../run/run-result.ts';
-import type { Plan } from '../plan/plan.ts';
+import { type Plan, isScenario } from '../plan/plan.ts';
 import { failoversOf, longestMsOf, timelineUntil } from './failovers.ts';
 import { type Outage, lateStarts } from './outages.ts';
 import type { Figure, Report } from '../../src/page/page-data.ts';
@@ -80,8 +80,8 @@ export function reportOf(result: RunResult, recorder: Recorder, subject: Subject
   };
 }
 
-function detectionFigures({ detections }: RunResult): Figure[] {
-  if (detections.length === 0) return [];
+function detectionFigures({ detections, plan }: RunResult): Figure[] {
+  if (!isScenario(plan) || detections.length === 0) return [];
   const label = 'Longest detection';
   const longestUs = longestDetectionUs(detections);
   if (longestUs < Infinity)

@@ -42,7 +42,10 @@ export class Reach {
   undetectedBy(observer: Machine): string[] {
     if (!isRunning(observer)) return [];
     return [...observer.process!.node.membership.members.values()]
-      .filter(({ name, state }) => isActive(state) && name !== observer.member && !this.reaches(observer, name))
+      .filter(
+        ({ name, state }) =>
+          isActive(state) && name !== observer.member && !this.reaches(observer, name),
+      )
       .map(({ name }) => name);
   }
 

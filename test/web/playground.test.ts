@@ -42,6 +42,17 @@ describe('the playground', () => {
     expect(player.frame.bellwether.sightings.filter(([atMs]) => atMs <= toMs)).toEqual(sightings);
   });
 
+  it('times the detection of the latest fault', () => {
+    const { player, pass } = play();
+    expect(player.frame.detection).toBe(null);
+    player.add({ do: 'partition', sides: [['n1', 'n2'], 'rest'] });
+    pass(1_000);
+    expect(player.frame.detection).toMatchObject({ toUs: null });
+    pass(9_000);
+    const [lastVerdictMs] = player.frame.bellwether.sightings.at(-1)!;
+    expect(player.frame.detection!.toUs! / 1_000).toBeCloseTo(lastVerdictMs);
+  });
+
   it('heals a degraded link, but not the bad network that began with it', () => {
     const steps = [{ do: 'degrade', node: 'n1', peer: 'n2', loss: '9%' }];
     const { player, pass, inForce } = play({ nodes: 3, network: { loss: '1%' }, steps });

@@ -5,6 +5,7 @@ import { historiesOf } from '../../sim/timeline/failovers.ts';
 import type { Report } from '../../src/page/page-data.ts';
 import type { Timeline } from '../../src/page/timeline.ts';
 import { lengthText } from '../../sim/timeline/words.ts';
+import type { Detection } from '../../sim/world/detections.ts';
 import { ReportView } from '../report/report-view.tsx';
 import { Shell } from '../shell/shell.tsx';
 import { Badge, Banner, Button } from '../shell/widgets.tsx';
@@ -53,7 +54,7 @@ export function Playground({ scenario }: { readonly scenario: unknown }): JSX.El
     return <ReportView report={report} actions={back} />;
   }
 
-  const { script, nowMs, bellwether, naive } = player.frame;
+  const { script, nowMs, bellwether, naive, detection } = player.frame;
   const { name, question } = script.original;
   const timeline = isNaive ? naive : bellwether;
   const problem = bellwether.notes.find(({ flag }) => flag === 'problem');
@@ -115,7 +116,7 @@ export function Playground({ scenario }: { readonly scenario: unknown }): JSX.El
         follow
         windowMs={WINDOW_LEASES * timeline.leaseMs}
         aside={<ClusterCard player={player} timeline={timeline} act={act} />}
-        note={isNaive ? naiveNote(timeline) : undefined}
+        note={isNaive ? naiveNote(timeline) : detectionNote(detection, nowMs)}
       />
       <SeedForm onReport={showReport} />
       {exported !== null && (
@@ -123,6 +124,18 @@ export function Playground({ scenario }: { readonly scenario: unknown }): JSX.El
       )}
     </Shell>
   );
+}
+
+function detectionNote(detection: Detection | null, nowMs: number): string {
+  if (detection === null) return 'Detection: no crash or partition yet.';
+  const { fromUs, toUs, cutShortUs } = detection;
+  const fromMs = fromUs / 1_000;
+  const fault = `the fault at ${lengthText(fromMs)}`;
+  if (toUs === null)
+    return `Detection: ${lengthText(nowMs - fromMs)} after ${fault}, some member lists are still wrong.`;
+  if (cutShortUs !== null)
+    return `Detection: a fault ended at ${lengthText(cutShortUs / 1_000)}, before every member list was right.`;
+  return `Detection: ${lengthText(toUs / 1_000 - fromMs)} after ${fault}, every member list was right.`;
 }
 
 const naiveNote = ({ leaseMs }: Timeline): string =>

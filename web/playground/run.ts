@@ -5,6 +5,7 @@ import { messagePathOf } from '../../sim/run/transports.ts';
 import { Recorder } from '../../sim/timeline/recorder.ts';
 import type { Timeline } from '../../src/page/timeline.ts';
 import { clusterNode } from '../../sim/world/cluster-node.ts';
+import type { Detection } from '../../sim/world/detections.ts';
 import { leaseEndOf } from '../../sim/world/machine.ts';
 import { World } from '../../sim/world/world.ts';
 import { compareRendezvous } from '../../src/common/rendezvous.ts';
@@ -17,6 +18,8 @@ export interface Frame {
   readonly nowMs: number;
   readonly bellwether: Timeline;
   readonly naive: Timeline;
+  /** That of the latest crash or clean cut; null before the first. */
+  readonly detection: Detection | null;
   /** How much of a whole lease the leader of the first election has left, from 0 to 1. */
   readonly leaseLeft: number;
   /** The clock error that the preset allows for. */
@@ -78,6 +81,7 @@ export class Run {
       nowMs: this.nowMs,
       bellwether,
       naive: this.#naive.follow(bellwether),
+      detection: this.#world.detections.list.at(-1) ?? null,
       leaseLeft: Math.min(1, (endUs - nowUs) / leaseUs),
       driftPpm,
     };
