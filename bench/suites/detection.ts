@@ -18,7 +18,7 @@ import { PERIOD_MS, SMALL_SIDE, massLossTable } from './detection/mass-loss.ts';
  *
  * `[--systems bellwether,serf,0.7] [--size 16] [--rounds 7] [--loss 25,40] [--seconds 60]`
  *
- * Then it times a partition and a mass crash: `[--mass-size 30] [--mass-rounds 3]`. 0 rounds skip that.
+ * Then it times a partition and a mass crash: `[--mass-size 30] [--mass-rounds 2]`. 0 rounds skip that.
  */
 const { values } = parseArgs({
   options: {
@@ -28,7 +28,7 @@ const { values } = parseArgs({
     loss: { type: 'string', default: '25,40' },
     seconds: { type: 'string', default: '60' },
     'mass-size': { type: 'string', default: '30' },
-    'mass-rounds': { type: 'string', default: '3' },
+    'mass-rounds': { type: 'string', default: '2' },
   },
 });
 const former = { ...bellwetherAt(pathToFileURL(unpackRelease('0.7')).href), title: 'Release 0.7' };
