@@ -1,8 +1,9 @@
 import { answerOf } from '../run/answer.ts';
+import { longestDetectionUs } from '../run/detection.ts';
 import { counted } from '../run/numbers.ts';
 import { timingText, warningsOf } from '../run/report.ts';
 import type { RunResult } from '../run/run-result.ts';
-import type { Plan } from '../plan/plan.ts';
+import { type Plan, isScenario } from '../plan/plan.ts';
 import { failoversOf, longestMsOf, timelineUntil } from './failovers.ts';
 import { type Outage, lateStarts } from './outages.ts';
 import type { Figure, Report } from '../../src/page/page-data.ts';
@@ -69,6 +70,7 @@ export function reportOf(result: RunResult, recorder: Recorder, subject: Subject
     figures: [
       ...figuresOf(plan, own, timeline),
       gapFigure('Without a leader', result.gaps.longestUs / 1_000, result.outages),
+      ...detectionFigures(result),
       ...(verdict === 'safety' ? [] : [recovery]),
     ],
     ...(subject.command === undefined ? {} : { command: subject.command }),
@@ -76,6 +78,16 @@ export function reportOf(result: RunResult, recorder: Recorder, subject: Subject
     traceHash: result.traceHash,
     timeline,
   };
+}
+
+function detectionFigures({ detections, plan }: RunResult): Figure[] {
+  if (!isScenario(plan) || detections.length === 0) return [];
+  const label = 'Longest detection';
+  const longestUs = longestDetectionUs(detections);
+  if (longestUs < Infinity)
+    return [{ label, value: lengthText(longestUs / 1_000), detail: 'until all lists were right' }];
+  const isCutShort = detections.some(({ cutShortUs }) => cutShortUs !== null);
+  return [{ label, value: 'unknown', detail: `${isCutShort ? 'a fault' : 'the run'} ended first` }];
 }
 
 /** The longest time in which the work was not done. */
