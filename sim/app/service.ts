@@ -12,7 +12,7 @@ type Call = (...args: unknown[]) => unknown;
 /** Which argument of each method is the user's function. */
 const JOB_AT = { lead: 1, schedule: 2, distribute: 2, withLock: 1 } as const;
 /** They wait in simulated time, so a fault can strike during them. */
-const WAITING = ['withLock', 'locate'];
+const WAITING = ['withLock', 'locate', 'broadcast'];
 /** They return a lease without a function, so nothing says which writes are made under it. */
 const BARE_LEASES = ['campaign', 'tryAcquire', 'acquireSlot'];
 

@@ -6,6 +6,7 @@ const PATIENCE_MS = 1_500;
 /** The calls that wait for the cluster, and that a program awaits. */
 const CALLS = [
   'acquireSlot',
+  'broadcast',
   'campaign',
   'cancelRun',
   'changeVoters',

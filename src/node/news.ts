@@ -1,3 +1,4 @@
+import type { WireNotice } from '../common/wire/notices.ts';
 import type { PartitionChange } from '../election/per-partition/partition-claim.ts';
 import type { LostEvent } from './events/types.ts';
 import type { LeaderInfo } from './elections/leader-info.ts';
@@ -20,6 +21,8 @@ export type News =
   | { readonly type: 'cordon'; readonly isOn: boolean }
   /** A node whose reboot was refused wants these jobs back. */
   | { readonly type: 'reclaim'; readonly names: readonly string[]; readonly to: string }
+  /** A batch for the listeners of `subscribe`. That sender's next waits until `confirmNotices`. */
+  | { readonly type: 'notices'; readonly from: string; readonly notices: readonly WireNotice[] }
   /** The cluster has refused this node after its start, so it must close. */
   | { readonly type: 'dismissed' }
   /** The node has stopped, and no news follows. */

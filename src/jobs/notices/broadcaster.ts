@@ -1,0 +1,75 @@
+import { BellwetherError } from '../../common/errors.ts';
+import { NOTICE_TEXT_BYTES_MAX } from '../../common/wire/notices.ts';
+import { utf8Bytes } from '../../common/wire/wire-size.ts';
+import type { BroadcastResult } from '../../node/notices/notice-sender.ts';
+import type { NodePort } from '../../node/port.ts';
+import * as is from '../../options/arguments.ts';
+import * as rules from '../../options/method-rules.ts';
+import { waitFor } from '../../waiting.ts';
+
+export interface BroadcastOptions {
+  /** The names of the receivers. Default: all members that have not left, this node included. */
+  readonly to?: readonly string[];
+  /** How long to wait for members that do not confirm. Default: 5,000; at most 60,000. */
+  readonly timeoutMs?: number;
+}
+
+const NOTICES_UNDER_WAY_MAX = 1_000;
+const OPTIONS: is.Schema<BroadcastOptions> = { to: rules.names, timeoutMs: is.millis(1, 60_000) };
+const TEXT_RULE = is.all(
+  is.text,
+  is.rule(
+    (text: string) => utf8Bytes(text) <= NOTICE_TEXT_BYTES_MAX,
+    `must have at most ${NOTICE_TEXT_BYTES_MAX} bytes`,
+  ),
+  is.storedText,
+);
+
+/** @internal The application's side of `broadcast`: checks the calls, and limits their number. */
+export class Broadcaster {
+  readonly #port: NodePort;
+  #underWayCount = 0;
+  #refusal: Promise<never> | null = null;
+
+  constructor(port: NodePort) {
+    this.#port = port;
+  }
+
+  broadcast(topic: string, text: string, options?: BroadcastOptions): Promise<BroadcastResult> {
+    if (this.#underWayCount < NOTICES_UNDER_WAY_MAX || this.#port.isClosed)
+      return this.#send(topic, text, options);
+    // An error for each call of a long loop would take the time of a lease, so they share one.
+    return (this.#refusal ??= this.#nextTurn().then(() => {
+      this.#refusal = null;
+      throw new BellwetherError(
+        'ERR_BUSY',
+        `broadcast: ${NOTICES_UNDER_WAY_MAX} notices are under way; await some before you send more`,
+      );
+    }));
+  }
+
+  async #send(topic: string, text: string, options?: BroadcastOptions): Promise<BroadcastResult> {
+    const { check } = this.#port;
+    check.one('broadcast', 'topic', topic, is.name);
+    check.one('broadcast', 'text', text, TEXT_RULE);
+    // If names in place of the options were ignored, the notice would go to everybody.
+    check.one('broadcast', 'options', options ?? {}, rules.object);
+    const { to, timeoutMs = 5_000 } = check.options('broadcast', options, OPTIONS);
+    this.#underWayCount += 1;
+    try {
+      const result = await this.#port.broadcast({ topic, text, to: to && [...to], timeoutMs });
+      if (result.reached.length === 0) await this.#nextTurn();
+      return result;
+    } finally {
+      this.#underWayCount -= 1;
+    }
+  }
+
+  /** Lets the event loop turn, which a caller that retries at once would otherwise prevent. */
+  #nextTurn(): Promise<void> {
+    const port = this.#port;
+    return waitFor(port, { timeoutMs: 1 }, (done) =>
+      port.isClosed ? done() : port.events.on('closed', () => done()),
+    );
+  }
+}

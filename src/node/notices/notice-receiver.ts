@@ -1,0 +1,75 @@
+import { instanceOf } from '../../common/member.ts';
+import type { Receipt, WireNotice } from '../../common/wire/notices.ts';
+import type { NodeDriver } from '../driver.ts';
+import type { Exchange, Sender } from '../exchange.ts';
+
+type Answer = (receipt: Receipt) => void;
+
+const NO_RECEIPT: Receipt = { lastSerial: 0, skipped: [] };
+
+/** @internal Passes each notice to the application once, and confirms it afterwards. */
+export class NoticeReceiver {
+  /** Hands a batch to the application, which calls `confirm`. Null until it subscribes. */
+  deliver: ((from: string, notices: readonly WireNotice[]) => void) | null = null;
+  readonly #sendersMax: number;
+  /**
+   * By the sender's instance, the least recently used first. They outlast the member's record,
+   * because a process that was suspended and forgotten goes on retrying when it wakes.
+   */
+  readonly #receipts = new Map<string, Receipt>();
+  /** The batches that the application has, by the sender's name. One each bounds the memory. */
+  readonly #batches = new Map<string, { readonly instance: string; answer: Answer }>();
+
+  constructor(driver: NodeDriver, exchange: Exchange) {
+    this.#sendersMax = driver.settings.membership.membersMax;
+    exchange.serve({
+      tell: (request, answer) => {
+        const isCurrent = driver.membership.members.get(request.from)?.boot === request.boot;
+        if (isCurrent && request.toBoot === driver.runtime.boot)
+          this.receive(request, request.notices, (receipt) => {
+            if (!driver.isClosed) answer({ type: 'told', ...receipt });
+          });
+        return null;
+      },
+    });
+  }
+
+  receive({ from, boot }: Sender, notices: readonly WireNotice[], answer: Answer): void {
+    const instance = instanceOf({ name: from, boot });
+    const batch = this.#batches.get(from);
+    if (batch !== undefined) {
+      // The sender may have given up its earlier request.
+      if (batch.instance === instance) batch.answer = answer;
+      return;
+    }
+    const before = this.#receipts.get(instance) ?? NO_RECEIPT;
+    const fresh = notices.filter(({ serial }) => serial > before.lastSerial);
+    if (fresh.length === 0) return answer(before);
+    const receipt = {
+      lastSerial: fresh.at(-1)!.serial,
+      // A batch begins with all older notices that the sender still waits for.
+      skipped: before.skipped.filter((one) => notices.some(({ serial }) => serial === one)),
+    };
+    this.#keep(instance, receipt);
+    if (this.deliver === null) return answer(receipt);
+    this.#batches.set(from, { instance, answer });
+    this.deliver(from, fresh);
+  }
+
+  /** The application has called its listeners with that sender's batch, but for `skipped`. */
+  confirm(from: string, skipped: readonly number[]): void {
+    const { instance, answer } = this.#batches.get(from)!;
+    this.#batches.delete(from);
+    const before = this.#receipts.get(instance) ?? NO_RECEIPT;
+    const receipt = { ...before, skipped: [...before.skipped, ...skipped] };
+    this.#keep(instance, receipt);
+    answer(receipt);
+  }
+
+  #keep(instance: string, receipt: Receipt): void {
+    const receipts = this.#receipts;
+    receipts.delete(instance);
+    receipts.set(instance, receipt);
+    if (receipts.size > this.#sendersMax) receipts.delete(receipts.keys().next().value!);
+  }
+}

@@ -1,0 +1,241 @@
+import { ms } from '../../common/clocks.ts';
+import { type Member, isRunning } from '../../common/member.ts';
+import { isVisitor } from '../../common/names/visitors.ts';
+import { versionNumber } from '../../common/version.ts';
+import {
+  BATCH_NOTICES_MAX,
+  NOTICE,
+  type Receipt,
+  type WireNotice,
+} from '../../common/wire/notices.ts';
+import type { Body } from '../../history/messages.ts';
+import type { NodeDriver } from '../driver.ts';
+import type { Exchange } from '../exchange.ts';
+import type { NoticeReceiver } from './notice-receiver.ts';
+import { SendWindow } from './send-window.ts';
+
+/** The first release that knows these messages. An earlier one would count them as malformed. */
+const NOTICES_SINCE = versionNumber('0.9.0');
+/** The least time between two rounds of sending. What comes in between shares a datagram. */
+const ROUND_GAP_MS = 10;
+/** Room for the envelope, the head with the longest name, and the fields beside the notices. */
+const FRAME_BYTES = 93;
+/**
+ * Room for notices in a retry. The first try may only be queued on a slow link, so more is sent
+ * again only when the receipt shows that it was lost.
+ */
+const RETRY_BYTES = 128;
+
+/** Each member that was addressed is in one of the lists. Both are sorted by name. */
+export interface BroadcastResult {
+  /** These members have called their listeners of the topic, if they had any. */
+  readonly reached: readonly string[];
+  /** These have not confirmed that. They may have got the notice all the same, or still get it. */
+  readonly missed: readonly string[];
+}
+
+/** @internal The checked arguments of `broadcast`. */
+export interface BroadcastCall {
+  readonly topic: string;
+  readonly text: string;
+  readonly to: readonly string[] | undefined;
+  readonly timeoutMs: number;
+}
+
+/** A notice under way. */
+interface Outgoing {
+  readonly notice: WireNotice;
+  readonly bytes: number;
+  readonly to: ReadonlySet<string> | undefined;
+  readonly reached: string[];
+  readonly done: (result: BroadcastResult) => void;
+  readonly cancelTimeout: () => void;
+  /** The members at the time when it was queued. */
+  members: readonly Member[] | null;
+  /** How many lanes still have it. */
+  laneCount: number;
+}
+
+/** What one process has not confirmed, the oldest first. One request at a time keeps the order. */
+interface Lane {
+  readonly name: string;
+  readonly boot: number;
+  readonly queue: Set<Outgoing>;
+  isAsking: boolean;
+  /** The last request got no answer, so the next one counts as a retry. */
+  isSilent: boolean;
+}
+
+/** @internal Sends notices to each member directly, until it confirms them or their time is up. */
+export class NoticeSender {
+  readonly #driver: NodeDriver;
+  readonly #exchange: Exchange;
+  readonly #ownReceiver: NoticeReceiver;
+  readonly #window: SendWindow;
+  /** By name, in the order of their next turns. */
+  readonly #lanes = new Map<string, Lane>();
+  readonly #underWay = new Set<Outgoing>();
+  /** The notices that wait until a node that has just joined knows all members. */
+  readonly #unqueued = new Set<Outgoing>();
+  #serial = 0;
+  #nextRoundMs = -Infinity;
+  #isRoundDue = false;
+
+  constructor(driver: NodeDriver, exchange: Exchange, ownReceiver: NoticeReceiver) {
+    this.#driver = driver;
+    this.#exchange = exchange;
+    this.#ownReceiver = ownReceiver;
+    this.#window = new SendWindow(ms(driver.settings.election.leaseUs));
+    driver.events.on('member', ({ member }) => this.#liveLane(member.name));
+  }
+
+  get isIdle(): boolean {
+    return this.#underWay.size === 0;
+  }
+
+  send({ topic, text, to, timeoutMs }: BroadcastCall, done: Outgoing['done']): void {
+    const notice = { serial: (this.#serial += 1), topic, text };
+    const outgoing: Outgoing = {
+      notice,
+      bytes: 1 + NOTICE.bytesOf(notice),
+      to: to && new Set(to),
+      reached: [],
+      done,
+      cancelTimeout: this.#driver.setTimer(timeoutMs, () => this.#finish(outgoing)),
+      members: null,
+      laneCount: 0,
+    };
+    this.#underWay.add(outgoing);
+    this.#unqueued.add(outgoing);
+    this.#enqueue();
+    this.#scheduleRound();
+  }
+
+  /** Call this when the node has stopped, because its timers have. */
+  end(): void {
+    for (const outgoing of this.#underWay) this.#finish(outgoing);
+  }
+
+  get #nowMs(): number {
+    return ms(this.#driver.runtime.elapsedUs());
+  }
+
+  #enqueue(): void {
+    if (this.#driver.membership.isLoading) return this.#scheduleRound();
+    for (const outgoing of this.#unqueued) {
+      this.#unqueued.delete(outgoing);
+      outgoing.members = this.#driver.members;
+      for (const member of outgoing.members) {
+        if (outgoing.to?.has(member.name) === false) continue;
+        const lane = this.#liveLane(member.name) ?? this.#openLane(member);
+        if (lane === null) continue;
+        lane.queue.add(outgoing);
+        outgoing.laneCount += 1;
+      }
+      if (outgoing.laneCount === 0) this.#finish(outgoing);
+    }
+  }
+
+  #openLane(member: Member): Lane | null {
+    const { name, boot, version } = member;
+    if (!isRunning(member) || isVisitor(name)) return null;
+    if (versionNumber(version ?? '0') < NOTICES_SINCE) return null;
+    const lane: Lane = { name, boot, queue: new Set(), isAsking: false, isSilent: false };
+    this.#lanes.set(name, lane);
+    return lane;
+  }
+
+  /** The member's lane. One to a process that has failed, left or restarted is closed. */
+  #liveLane(name: string): Lane | null {
+    const lane = this.#lanes.get(name);
+    if (lane === undefined) return null;
+    const member = this.#driver.membership.members.get(name);
+    if (member?.boot === lane.boot && isRunning(member)) return lane;
+    this.#lanes.delete(name);
+    for (const outgoing of lane.queue) this.#settle(lane, outgoing, false);
+    return null;
+  }
+
+  #settle(lane: Lane, outgoing: Outgoing, isReached: boolean): void {
+    lane.queue.delete(outgoing);
+    if (isReached) outgoing.reached.push(lane.name);
+    outgoing.laneCount -= 1;
+    if (outgoing.laneCount === 0) this.#finish(outgoing);
+  }
+
+  #finish(outgoing: Outgoing): void {
+    const { to, members, reached, laneCount } = outgoing;
+    outgoing.cancelTimeout();
+    this.#underWay.delete(outgoing);
+    this.#unqueued.delete(outgoing);
+    if (laneCount > 0) for (const { queue } of this.#lanes.values()) queue.delete(outgoing);
+    const missed = new Set(to ?? addresseesOf(members ?? this.#driver.members));
+    for (const name of reached) missed.delete(name);
+    outgoing.done({ reached: reached.sort(), missed: [...missed].sort() });
+  }
+
+  #scheduleRound(): void {
+    if (this.#isRoundDue || this.isIdle) return;
+    this.#isRoundDue = true;
+    this.#driver.setTimer(Math.max(0, this.#nextRoundMs - this.#nowMs), () => this.#sendRound());
+  }
+
+  #sendRound(): void {
+    const nowMs = this.#nowMs;
+    this.#isRoundDue = false;
+    this.#nextRoundMs = nowMs + ROUND_GAP_MS;
+    this.#enqueue();
+    for (const lane of [...this.#lanes.values()]) {
+      if (lane.isAsking || lane.queue.size === 0 || this.#liveLane(lane.name) === null) continue;
+      if (!this.#window.isOpen(nowMs)) return this.#scheduleRound();
+      this.#lanes.delete(lane.name);
+      this.#lanes.set(lane.name, lane);
+      this.#sendBatch(lane);
+    }
+  }
+
+  #sendBatch(lane: Lane): void {
+    const { settings, membership } = this.#driver;
+    const { name, boot } = lane;
+    const retry = batchOf(lane, RETRY_BYTES);
+    const roomBytes = settings.membership.packetBudget - FRAME_BYTES;
+    const { body, bytes } = lane.isSilent ? retry : batchOf(lane, roomBytes);
+    lane.isAsking = true;
+    if (name === settings.name)
+      return this.#ownReceiver.receive({ from: name, boot }, body.notices, (receipt) =>
+        this.#onReceipt(lane, receipt),
+      );
+    const onDrained = this.#window.add(FRAME_BYTES + bytes);
+    const done = (receipt: Receipt | null): void => {
+      if (receipt !== null) onDrained();
+      this.#onReceipt(lane, receipt);
+    };
+    this.#exchange.request(membership.members.get(name)!, body, done, undefined, retry.body);
+  }
+
+  #onReceipt(lane: Lane, receipt: Receipt | null): void {
+    lane.isAsking = false;
+    lane.isSilent = receipt === null;
+    for (const outgoing of lane.queue) {
+      const { serial } = outgoing.notice;
+      if (receipt === null || serial > receipt.lastSerial) return this.#scheduleRound();
+      this.#settle(lane, outgoing, !receipt.skipped.includes(serial));
+    }
+  }
+}
+
+/** Failed members count, or a sender that is cut off would see success. */
+const addresseesOf = (members: readonly Member[]): string[] =>
+  members.filter(({ name, state }) => state !== 'left' && !isVisitor(name)).map(({ name }) => name);
+
+/** A request with the oldest notices of a lane that fit, and their size. */
+function batchOf(lane: Lane, roomBytes: number): { body: Body<'tell'>; bytes: number } {
+  const notices: WireNotice[] = [];
+  let bytes = 0;
+  for (const outgoing of lane.queue) {
+    if (bytes + outgoing.bytes > roomBytes || notices.length === BATCH_NOTICES_MAX) break;
+    bytes += outgoing.bytes;
+    notices.push(outgoing.notice);
+  }
+  return { body: { type: 'tell', toBoot: lane.boot, notices }, bytes };
+}
