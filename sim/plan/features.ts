@@ -41,6 +41,7 @@ export const Part = {
   maintenance: 150,
   reboots: 151,
   editedLists: 152,
+  notices: 160,
   diskLatency: 200,
   records: 201,
   queues: 202,

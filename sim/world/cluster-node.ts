@@ -111,6 +111,7 @@ export function simulatedNode(
     advertise: (address) => local.advertise(address),
     changeVoters: (change) => driver.run((now) => driver.election.changeVoters(change, now)),
     forceVoters: (voters) => void driver.run((now) => driver.election.forceVoters(voters, now)),
+    notices: local,
     handOn: () => shutdown,
     leave: () => {
       for (const name of parts) local.releaseInPartition(name, 'shutdown');

@@ -13,6 +13,7 @@ import type { MembershipConfig } from '../../src/membership/config.ts';
 import type { Membership } from '../../src/membership/membership.ts';
 import type { PartitionElection } from '../../src/election/per-partition/partition-election.ts';
 import type { ChangeObserver } from '../../src/node/change-observer.ts';
+import type { LocalNode } from '../../src/node/local-node.ts';
 import type { ReplicasWait } from '../../src/common/text/replica-text.ts';
 import type { LookUp } from '../../src/node/replicas/seed-list.ts';
 import type { ReplicaSettings } from '../../src/options/options.ts';
@@ -90,6 +91,7 @@ export interface SimulatedNode {
   /** What a replica's readiness probe says, and why it has no quorum. */
   readonly isReady?: boolean;
   readonly replicasWait?: ReplicasWait | null;
+  readonly notices?: Pick<LocalNode, 'noticeSender' | 'noticeReceiver'>;
   readonly membership: Membership;
   readonly election: Election;
   readonly partition: PartitionElection;

@@ -11,6 +11,7 @@ import { LEAVE_BUGS } from './leave.ts';
 import { MAINTENANCE_BUGS } from './maintenance.ts';
 import { MEMBERSHIP_BUGS } from './membership.ts';
 import { MIXED_LEASE_BUGS } from './mixed-leases.ts';
+import { NOTICE_BUGS } from './notices.ts';
 import { PARTITION_BUGS } from './partitions.ts';
 import { PREDECESSOR_BUGS } from './predecessors.ts';
 import { REPLICA_BUGS } from './replicas.ts';
@@ -41,6 +42,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...LAG_BUGS,
   ...LEAVE_BUGS,
   ...PARTITION_BUGS,
+  ...NOTICE_BUGS,
   ...THREAD_BUGS,
   ...SCHEDULE_BUGS,
   ...JOB_BUGS,

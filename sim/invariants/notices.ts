@@ -1,0 +1,60 @@
+import type { BroadcastResult } from '../../src/node/notices/notice-sender.ts';
+import type { Machine, Process } from '../world/machine.ts';
+import type { Violations } from './invariants.ts';
+
+/** One call of `broadcast`, and what has become of it. */
+export interface SentNotice {
+  /** Counts the calls of all processes. */
+  readonly id: number;
+  readonly sender: Process;
+  /** The names that the result must list. Null while the sender still loads the members. */
+  readonly addressees: readonly string[] | null;
+  /** The members that were handed it, and those of them whose listeners were called. */
+  readonly deliveredTo: Set<string>;
+  readonly heardBy: Set<string>;
+}
+
+/** Checks the promises of `broadcast` (notice.N1 to notice.N3). */
+export class NoticeCheck {
+  readonly #violations: Violations;
+  /** For each receiver, the last notice of each sender. */
+  readonly #lastIds = new Map<Process, Map<Process, number>>();
+
+  constructor(violations: Violations) {
+    this.#violations = violations;
+  }
+
+  delivered({ id, sender, deliveredTo }: SentNotice, machine: Machine, nowUs: number): void {
+    const lastIds = this.#lastIds.get(machine.process!) ?? new Map<Process, number>();
+    const lastId = lastIds.get(sender) ?? -1;
+    const isAgain = deliveredTo.has(machine.member);
+    this.#violations.check(
+      'notice.N1',
+      !isAgain && id > lastId,
+      nowUs,
+      () => `${machine.name} got notice ${id} ${isAgain ? 'again' : `after notice ${lastId}`}`,
+    );
+    deliveredTo.add(machine.member);
+    this.#lastIds.set(machine.process!, lastIds.set(sender, id));
+  }
+
+  reported(notice: SentNotice, { reached, missed }: BroadcastResult, nowUs: number): void {
+    const { id, heardBy, addressees } = notice;
+    const unaware = reached.filter((name) => !heardBy.has(name));
+    this.#violations.check(
+      'notice.N2',
+      unaware.length === 0,
+      nowUs,
+      () => `notice ${id} is said to have reached ${unaware.join(', ')}, where nobody heard it`,
+    );
+    if (addressees === null) return;
+    const listed = [...reached, ...missed].sort().join(', ');
+    const wanted = addressees.toSorted().join(', ');
+    this.#violations.check(
+      'notice.N3',
+      listed === wanted,
+      nowUs,
+      () => `notice ${id} was for ${wanted}, and its result lists ${listed}`,
+    );
+  }
+}

@@ -1,0 +1,78 @@
+import type { Mutant } from '../../sim/harness/mutant.ts';
+
+const SENDER = 'src/node/notices/notice-sender.ts';
+const RECEIVER = 'src/node/notices/notice-receiver.ts';
+
+/** The last phase of a run from a seed finds these. */
+export const NOTICE_BUGS: readonly Mutant[] = [
+  {
+    id: 'notice-repeated',
+    bug: 'a receiver delivers a retry again',
+    file: RECEIVER,
+    find: 'notices.filter(({ serial }) => serial > before.lastSerial)',
+    replace: 'notices',
+  },
+  {
+    id: 'notice-reordered',
+    bug: 'a batch has its notices in reverse order',
+    file: SENDER,
+    find: 'notices.push(outgoing.notice);',
+    replace: 'notices.unshift(outgoing.notice);',
+  },
+  {
+    id: 'notice-overtaken',
+    bug: 'a short notice overtakes one that does not fit',
+    file: SENDER,
+    find: 'notices.length === BATCH_NOTICES_MAX) break;',
+    replace: 'notices.length === BATCH_NOTICES_MAX) continue;',
+  },
+  {
+    id: 'notice-to-next-process',
+    bug: 'a restarted member takes what was sent to its last process',
+    file: RECEIVER,
+    find: 'isCurrent && request.toBoot === driver.runtime.boot',
+    replace: 'isCurrent',
+  },
+  {
+    id: 'notice-serials-outlive-sender',
+    bug: "a restarted sender's notices are taken for retries",
+    file: RECEIVER,
+    find: 'instanceOf({ name: from, boot })',
+    replace: 'from',
+  },
+  {
+    id: 'notice-confirmed-early',
+    bug: 'a retry is confirmed while the listeners are still to be called',
+    file: RECEIVER,
+    find: 'batch.answer = answer;',
+    replace: 'answer(this.#receipts.get(instance));',
+  },
+  {
+    id: 'notice-skip-forgotten',
+    bug: 'a receipt leaves out what was skipped of an earlier batch',
+    file: RECEIVER,
+    find: '[...before.skipped, ...skipped]',
+    replace: 'skipped',
+  },
+  {
+    id: 'notice-receipt-for-all',
+    bug: 'a receipt counts for notices that it does not cover',
+    file: SENDER,
+    find: 'receipt === null || serial > receipt.lastSerial',
+    replace: 'receipt === null',
+  },
+  {
+    id: 'notice-hides-failed',
+    bug: 'the result leaves out failed members',
+    file: SENDER,
+    find: "state !== 'left' &&",
+    replace: 'isRunning({ state }) &&',
+  },
+  {
+    id: 'notice-not-to-self',
+    bug: 'the sender does not hear its own notice',
+    file: SENDER,
+    find: 'if (name === settings.name)',
+    replace: 'if (false)',
+  },
+];
