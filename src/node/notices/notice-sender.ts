@@ -17,14 +17,16 @@ import { SendWindow } from './send-window.ts';
 /** The first release that knows these messages. An earlier one would count them as malformed. */
 const NOTICES_SINCE = versionNumber('0.9.0');
 /** The least time between two rounds of sending. What comes in between shares a datagram. */
-const ROUND_GAP_MS = 10;
+const ROUND_GAP_MS = 3;
 /** Room for the envelope, the head with the longest name, and the fields beside the notices. */
 const FRAME_BYTES = 93;
 /**
- * Room for notices in a retry. The first try may only be queued on a slow link, so more is sent
- * again only when the receipt shows that it was lost.
+ * The largest batch that is retried blindly. The first try may only be queued on a slow link, so
+ * the retries of a larger one are empty, and their receipt shows whether it was lost.
  */
 const RETRY_BYTES = 128;
+/** A sender rests for this many times a delay that shows an overload, here or at the receiver. */
+const REST_FACTOR = 4;
 
 /** Each member that was addressed is in one of the lists. Both are sorted by name. */
 export interface BroadcastResult {
@@ -61,7 +63,8 @@ interface Lane {
   readonly name: string;
   readonly boot: number;
   readonly queue: Set<Outgoing>;
-  isAsking: boolean;
+  /** A request is open, or the lane rests after a late answer. */
+  isBusy: boolean;
   /** The last request got no answer, so the next one counts as a retry. */
   isSilent: boolean;
 }
@@ -120,8 +123,12 @@ export class NoticeSender {
     return ms(this.#driver.runtime.elapsedUs());
   }
 
+  get #renewMs(): number {
+    return ms(this.#driver.settings.election.renewUs);
+  }
+
   #enqueue(): void {
-    if (this.#driver.membership.isLoading) return this.#scheduleRound();
+    if (this.#driver.membership.isLoading) return;
     for (const outgoing of this.#unqueued) {
       this.#unqueued.delete(outgoing);
       outgoing.members = this.#driver.members;
@@ -140,7 +147,7 @@ export class NoticeSender {
     const { name, boot, version } = member;
     if (!isRunning(member) || isVisitor(name)) return null;
     if (versionNumber(version ?? '0') < NOTICES_SINCE) return null;
-    const lane: Lane = { name, boot, queue: new Set(), isAsking: false, isSilent: false };
+    const lane: Lane = { name, boot, queue: new Set(), isBusy: false, isSilent: false };
     this.#lanes.set(name, lane);
     return lane;
   }
@@ -177,52 +184,84 @@ export class NoticeSender {
   #scheduleRound(): void {
     if (this.#isRoundDue || this.isIdle) return;
     this.#isRoundDue = true;
-    this.#driver.setTimer(Math.max(0, this.#nextRoundMs - this.#nowMs), () => this.#sendRound());
+    const nowMs = this.#nowMs;
+    const dueMs = Math.max(nowMs, this.#nextRoundMs);
+    this.#driver.setTimer(dueMs - nowMs, () => {
+      const isComplete = this.#sendRound();
+      // A round that ends late shows that this process is short of CPU.
+      const endMs = this.#nowMs;
+      const restMs = Math.min(REST_FACTOR * (endMs - dueMs), this.#renewMs);
+      this.#nextRoundMs = endMs + Math.max(ROUND_GAP_MS, restMs);
+      this.#isRoundDue = false;
+      if (!isComplete) this.#scheduleRound();
+    });
   }
 
-  #sendRound(): void {
+  /** @returns False if something is left that no answer will prompt. */
+  #sendRound(): boolean {
     const nowMs = this.#nowMs;
-    this.#isRoundDue = false;
-    this.#nextRoundMs = nowMs + ROUND_GAP_MS;
     this.#enqueue();
     for (const lane of [...this.#lanes.values()]) {
-      if (lane.isAsking || lane.queue.size === 0 || this.#liveLane(lane.name) === null) continue;
-      if (!this.#window.isOpen(nowMs)) return this.#scheduleRound();
+      if (!isReady(lane) || this.#liveLane(lane.name) === null) continue;
+      if (!this.#window.isOpen(nowMs)) return false;
       this.#lanes.delete(lane.name);
       this.#lanes.set(lane.name, lane);
       this.#sendBatch(lane);
     }
+    return this.#unqueued.size === 0 && ![...this.#lanes.values()].some(isReady);
   }
 
   #sendBatch(lane: Lane): void {
     const { settings, membership } = this.#driver;
     const { name, boot } = lane;
-    const retry = batchOf(lane, RETRY_BYTES);
     const roomBytes = settings.membership.packetBudget - FRAME_BYTES;
-    const { body, bytes } = lane.isSilent ? retry : batchOf(lane, roomBytes);
-    lane.isAsking = true;
+    const { body, bytes } = batchOf(lane, lane.isSilent ? RETRY_BYTES : roomBytes);
+    lane.isBusy = true;
     if (name === settings.name)
       return this.#ownReceiver.receive({ from: name, boot }, body.notices, (receipt) =>
         this.#onReceipt(lane, receipt),
       );
     const onDrained = this.#window.add(FRAME_BYTES + bytes);
+    const sentMs = this.#nowMs;
+    // The fuller a datagram is, the more it adds to a queue, and the more it must yield to one.
+    const fullness = bytes / roomBytes;
     const done = (receipt: Receipt | null): void => {
-      if (receipt !== null) onDrained();
-      this.#onReceipt(lane, receipt);
+      if (receipt === null) return this.#onReceipt(lane, null);
+      onDrained();
+      const hasArrived = receipt.lastSerial === body.notices.at(-1)?.serial;
+      this.#onReceipt(lane, receipt, hasArrived ? fullness * this.#restMs(name, sentMs) : 0);
     };
-    this.#exchange.request(membership.members.get(name)!, body, done, undefined, retry.body);
+    const retries = {
+      body: bytes > RETRY_BYTES ? { ...body, notices: [] } : body,
+      delayMs: fullness * this.#renewMs,
+    };
+    this.#exchange.request(membership.members.get(name)!, body, done, undefined, retries);
   }
 
-  #onReceipt(lane: Lane, receipt: Receipt | null): void {
-    lane.isAsking = false;
+  /** The rest after a full datagram. Only this protects a receiver from many senders at once. */
+  #restMs(name: string, sentMs: number): number {
+    const { membership, settings } = this.#driver;
+    const usualMs = ms(membership.shortestTripUs(name) ?? 0) + this.#renewMs / 4;
+    return Math.min(REST_FACTOR * (this.#nowMs - sentMs - usualMs), ms(settings.election.leaseUs));
+  }
+
+  #onReceipt(lane: Lane, receipt: Receipt | null, restMs = 0): void {
     lane.isSilent = receipt === null;
     for (const outgoing of lane.queue) {
       const { serial } = outgoing.notice;
-      if (receipt === null || serial > receipt.lastSerial) return this.#scheduleRound();
+      if (receipt === null || serial > receipt.lastSerial) break;
       this.#settle(lane, outgoing, !receipt.skipped.includes(serial));
     }
+    const resume = (): void => {
+      lane.isBusy = false;
+      if (isReady(lane)) this.#scheduleRound();
+    };
+    if (restMs > 0) this.#driver.setTimer(restMs, resume);
+    else resume();
   }
 }
+
+const isReady = ({ isBusy, queue }: Lane): boolean => !isBusy && queue.size > 0;
 
 /** Failed members count, or a sender that is cut off would see success. */
 const addresseesOf = (members: readonly Member[]): string[] =>

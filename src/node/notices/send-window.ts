@@ -1,7 +1,7 @@
-/** The slowest uplink that is assumed while no answers come: 128 kbit/s. */
-const DRAIN_BYTES_PER_MS = 16;
-/** A notice of a few words goes to 50 members in one step. */
-const WINDOW_BYTES_MIN = 8_000;
+/** The slowest uplink that is assumed while no answers come: 64 kbit/s. */
+const DRAIN_BYTES_PER_MS = 8;
+/** A notice of a few words goes to 30 members in one step. */
+const WINDOW_BYTES_MIN = 4_000;
 
 /**
  * Limits the bytes of notices that may be queued on this node's uplink, where they would delay
@@ -11,6 +11,8 @@ const WINDOW_BYTES_MIN = 8_000;
 export class SendWindow {
   readonly #sizeBytes: number;
   #sentBytes = 0;
+  /** Those that are known to have left, and those that are assumed to. */
+  #answeredBytes = 0;
   #drainedBytes = 0;
   #checkedMs = 0;
 
@@ -28,6 +30,8 @@ export class SendWindow {
   /** Counts a request. @returns A function to call when it is answered. */
   add(bytes: number): () => void {
     const endBytes = (this.#sentBytes += bytes);
-    return () => void (this.#drainedBytes = Math.max(this.#drainedBytes, endBytes));
+    return () => {
+      if (endBytes > this.#answeredBytes) this.#drainedBytes = this.#answeredBytes = endBytes;
+    };
   }
 }
