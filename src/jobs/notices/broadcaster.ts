@@ -1,11 +1,11 @@
 import { BellwetherError } from '../../common/errors.ts';
 import { NOTICE_TEXT_BYTES_MAX } from '../../common/wire/notices.ts';
 import { utf8Bytes } from '../../common/wire/wire-size.ts';
-import type { BroadcastResult } from '../../node/notices/notice-sender.ts';
+import type { BroadcastCall, BroadcastResult } from '../../node/notices/notice-sender.ts';
 import type { NodePort } from '../../node/port.ts';
 import * as is from '../../options/arguments.ts';
 import * as rules from '../../options/method-rules.ts';
-import { waitFor } from '../../waiting.ts';
+import { onAbort, waitFor } from '../../waiting.ts';
 
 export interface BroadcastOptions {
   /** The names of the receivers. Default: all members that have not left, this node included. */
@@ -15,6 +15,8 @@ export interface BroadcastOptions {
 }
 
 const NOTICES_UNDER_WAY_MAX = 1_000;
+/** Each notice takes work for each member, so a burst enters the node over several turns. */
+const NOTICES_PER_TURN = 32;
 const OPTIONS: is.Schema<BroadcastOptions> = { to: rules.names, timeoutMs: is.millis(1, 60_000) };
 const TEXT_RULE = is.all(
   is.text,
@@ -28,11 +30,13 @@ const TEXT_RULE = is.all(
 /** @internal The application's side of `broadcast`: checks the calls, and limits their number. */
 export class Broadcaster {
   readonly #port: NodePort;
+  readonly #waitingCalls: (() => void)[] = [];
   #underWayCount = 0;
   #refusal: Promise<never> | null = null;
 
   constructor(port: NodePort) {
     this.#port = port;
+    onAbort(port.closing.signal, () => this.#admit(Infinity));
   }
 
   broadcast(topic: string, text: string, options?: BroadcastOptions): Promise<BroadcastResult> {
@@ -57,12 +61,26 @@ export class Broadcaster {
     const { to, timeoutMs = 5_000 } = check.options('broadcast', options, OPTIONS);
     this.#underWayCount += 1;
     try {
-      const result = await this.#port.broadcast({ topic, text, to: to && [...to], timeoutMs });
+      const result = await this.#paced({ topic, text, to: to && [...to], timeoutMs });
       if (result.reached.length === 0) await this.#nextTurn();
       return result;
     } finally {
       this.#underWayCount -= 1;
     }
+  }
+
+  #paced(call: BroadcastCall): Promise<BroadcastResult> {
+    const port = this.#port;
+    const isFirst = this.#waitingCalls.length === 0;
+    if (isFirst && (this.#underWayCount <= NOTICES_PER_TURN || port.closing.signal.aborted))
+      return port.broadcast(call);
+    if (isFirst) port.setTimer(0, () => this.#admit());
+    return new Promise((resolve) => this.#waitingCalls.push(() => resolve(port.broadcast(call))));
+  }
+
+  #admit(count = NOTICES_PER_TURN): void {
+    for (const send of this.#waitingCalls.splice(0, count)) send();
+    if (this.#waitingCalls.length > 0) this.#port.setTimer(0, () => this.#admit());
   }
 
   /** Lets the event loop turn, which a caller that retries at once would otherwise prevent. */
