@@ -48,11 +48,11 @@ export const NOTICE_BUGS: readonly Mutant[] = [
     replace: 'answer(this.#receipts.get(instance));',
   },
   {
-    id: 'notice-skip-forgotten',
-    bug: 'a receipt leaves out what was skipped of an earlier batch',
-    file: RECEIVER,
-    find: '[...before.skipped, ...skipped]',
-    replace: 'skipped',
+    id: 'notice-skip-ignored',
+    bug: 'a member whose listener was skipped counts as reached',
+    file: SENDER,
+    find: '!receipt.skipped.includes(serial)',
+    replace: 'true',
   },
   {
     id: 'notice-receipt-for-all',

@@ -1,0 +1,23 @@
+import { randomBytes } from 'node:crypto';
+import { expect, it, onTestFinished } from 'vitest';
+import { unpackLibrary } from '../../support/releases.ts';
+import { ROOMY } from '../../support/roomy.ts';
+
+it('a sealed notice reaches a node with a thread, and is not sent to one of 0.8', async () => {
+  const { createNode } = await import(new URL('../../../dist/index.js', import.meta.url).href);
+  const earlier = await import(unpackLibrary('0.8'));
+  const options = { ...ROOMY, bind: '127.0.0.1:0', keys: [randomBytes(32)] };
+  const old = await earlier.createNode({ ...options, name: 'old' });
+  const seeds = [old.self.address];
+  const threaded = await createNode({ ...options, seeds, name: 'threaded', maxBlockMs: 60_000 });
+  const sender = await createNode({ ...options, seeds, name: 'sender' });
+  for (const node of [old, threaded, sender]) onTestFinished(() => node.close());
+  const heard: unknown[] = [];
+  threaded.subscribe('stale', (notice) => heard.push(notice));
+
+  const result = await sender.broadcast('stale', 'prices', { timeoutMs: 60_000 });
+
+  expect(result).toEqual({ reached: ['sender', 'threaded'], missed: ['old'] });
+  expect(heard).toEqual([{ from: 'sender', text: 'prices' }]);
+  expect(old.metrics()['wire.dropped']).toBe(0);
+});
