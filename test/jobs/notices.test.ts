@@ -191,6 +191,7 @@ describe('a flood of notices', () => {
     }
     await world.run(4_000);
     expect(queuesMs.length).toBeGreaterThan(100);
+    expect(Math.max(...queuesMs)).toBeLessThan(500);
     expect(queuesMs.sort((a, b) => a - b)[queuesMs.length >> 1]).toBeLessThan(300);
   });
 
