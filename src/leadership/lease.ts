@@ -72,7 +72,8 @@ export interface Lease extends LeaseRecord, AsyncDisposable {
   readonly reportStale: (seenTerm: number) => boolean;
   /**
    * Publishes a text, such as an address, to all members. `leader()` and `observe()` show it beside
-   * the leader's name.
+   * the leader's name. On the leader itself, `observe()` delays a payload that is set within half a
+   * second after it yielded the last one, so that a loop which sets one at each yield backs off.
    *
    * @param payload At most 128 characters. It is sent with the node's tags, and all tags together
    * may have 512 bytes.

@@ -4,14 +4,22 @@ import type { ElectionChange } from '../../election/host.ts';
 import type { Now } from '../../common/clocks.ts';
 import { whyNobodyIsElected } from '../diagnostics/election-text.ts';
 import type { LeaderEvent } from '../events/types.ts';
+import { EchoBackoff, type EchoClock } from './echo-backoff.ts';
 import type { LeaderInfo } from './leader-info.ts';
 import { haveSamePayloads, payloadOf } from '../tags.ts';
 
 /** Who leads each election, as far as this node knows. */
 export class LeaderObservers {
   readonly #beliefs = new Map<string, LeaderInfo>();
+  /** By election, for the leases of this node. */
+  readonly #backoffs = new Map<string, EchoBackoff>();
+  readonly #clock: EchoClock;
   /** Gets each change. */
   onChange: (name: string, leader: LeaderInfo) => void = () => {};
+
+  constructor(clock: EchoClock) {
+    this.#clock = clock;
+  }
 
   /** @returns The event for the listeners of `leader`. */
   onLeader(
@@ -34,9 +42,7 @@ export class LeaderObservers {
 
   /** Updates what is known about a leader if its address or payload has changed. */
   onMember(before: Member | null, after: Member): void {
-    if (before === null) return;
-    // Other tags change often, and there may be thousands of names.
-    if (before.address === after.address && haveSamePayloads(before.tags, after.tags)) return;
+    if (before === null || saysTheSame(before, after)) return;
     for (const [election, belief] of this.#beliefs) {
       if (belief.name !== after.name) continue;
       const said = {
@@ -46,6 +52,33 @@ export class LeaderObservers {
       if (said.address !== belief.address || said.payload !== belief.payload)
         this.#notify(election, { ...belief, ...said });
     }
+  }
+
+  /**
+   * Does the same for this node.
+   *
+   * @param held Its leases: election → term. A lost lease takes its payload along, and that change
+   * must not name this node as the leader once more.
+   */
+  onSelf(before: Member | null, after: Member, held: ReadonlyMap<string, number>): void {
+    if (before === null || saysTheSame(before, after)) return;
+    const { name, address, tags } = after;
+    for (const [election, term] of held) {
+      const payload = payloadOf(tags, election, term);
+      if (payload === payloadOf(before.tags, election, term) && address === before.address)
+        continue;
+      const backoff = this.#backoffs.get(election) ?? new EchoBackoff(this.#clock);
+      this.#backoffs.set(election, backoff);
+      backoff.onChange(() => {
+        const belief = this.#beliefs.get(election);
+        if (belief?.name === name) this.#notify(election, { ...belief, address, payload });
+      });
+    }
+  }
+
+  onLost(election: string): void {
+    this.#backoffs.get(election)?.cancel();
+    this.#backoffs.delete(election);
   }
 
   isLeader(member: string): boolean {
@@ -90,6 +123,10 @@ export class LeaderObservers {
     this.onChange = () => {};
   }
 }
+
+/** Other tags change often, and there may be thousands of names. */
+const saysTheSame = (before: Member, after: Member): boolean =>
+  before.address === after.address && haveSamePayloads(before.tags, after.tags);
 
 function saidBy(
   leader: string | null,
