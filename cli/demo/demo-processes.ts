@@ -111,6 +111,7 @@ export class DemoProcesses {
       flags: {
         ...this.#flags,
         name: node.name,
+        machine: node.name, // each process stands for a machine, and fails by itself
         bind: node.address,
         join: this.all.map(({ address }) => address),
       },

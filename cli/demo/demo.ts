@@ -18,6 +18,7 @@ import { servePage } from './page-server.ts';
 import { type DemoProcess, DemoProcesses, freePorts } from './demo-processes.ts';
 import { openScreen } from './live.ts';
 import { DAYS_MAX, LONGEST_MS, type Step, durationMs, parseScript } from './script.ts';
+import { ScrollingLog } from './scrolling-log.ts';
 import { DemoActions } from './demo-actions.ts';
 import { type Takeover, formatAction, formatCause, summarize, summaryText } from './summary.ts';
 import { withIgnoredFlags } from '../deprecated.ts';
@@ -113,6 +114,7 @@ async function runDemo(plan: DemoPlan): Promise<number> {
   let begin = (): void => {};
   const begun = new Promise<void>((resolve) => (begin = resolve));
   const screen = plan.mode === 'screen' ? openScreen() : null;
+  const log = new ScrollingLog();
 
   const write = (line: Line): void => {
     lines.push(line);
@@ -120,7 +122,7 @@ async function runDemo(plan: DemoPlan): Promise<number> {
     if (plan.mode === 'json') writeLine(line);
     else if (screen !== null) screen.addLine(line);
     else if (!isRoutine(line) && line.event !== 'leader' && line.event !== 'self')
-      writeNow(`${demoLine(line)}\n`);
+      log.write(demoLine(line));
   };
   const checkBegin = (): void => {
     if (processes.all.every(({ state }) => state !== 'starting')) begin();
@@ -179,7 +181,7 @@ async function runDemo(plan: DemoPlan): Promise<number> {
       `Starting ${plan.nodes} processes; preset ${plan.preset}, a lease lasts ${leaseMs} ms. Press Ctrl-C to stop.\n`,
     );
   for (const node of processes.all) processes.start(node);
-  if (page !== null) void showPage(page.url, plan.mode);
+  if (page !== null) void showPage(page.url, plan.mode, log);
 
   await Promise.race([begun, finished]); // on a busy machine, starting takes seconds
   const timers = plan.steps.map((step) =>
@@ -199,6 +201,7 @@ async function runDemo(plan: DemoPlan): Promise<number> {
   const interrupted = await finished;
   ending = true;
   page?.close();
+  log.unpin();
   for (const timer of timers) clearTimeout(timer);
   const endMono = monoMs();
   await actions.wakeLeaders(WAKING_MS); // only they can tell when they lost the lead
@@ -212,11 +215,11 @@ async function runDemo(plan: DemoPlan): Promise<number> {
   return interrupted ?? (final.promisesHeld ? Exit.ok : Exit.failed);
 }
 
-async function showPage(url: string, mode: DemoPlan['mode']): Promise<void> {
+async function showPage(url: string, mode: DemoPlan['mode'], log: ScrollingLog): Promise<void> {
   if (mode === 'json') writeLine(lineOf('demo', 'page', { url }));
-  else writeNow(`The page is at ${url}\n`);
+  else log.pin(`The page is at ${url}`);
   if (!(await openBrowser(url)) && mode !== 'json')
-    writeNow('No browser was started. Open that address in one on this machine.\n');
+    log.pin('No browser was started. Open that address in one on this machine.');
 }
 
 function demoLine(line: Line): string {

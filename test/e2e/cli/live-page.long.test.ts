@@ -234,6 +234,8 @@ describe.skipIf(lacksBrowser)('the live page', { timeout: 90_000 }, () => {
     expect(new URL(url).hostname).toBe('127.0.0.1');
     expect(demo.lines.filter(({ event }) => event === 'action')).toEqual([]);
 
+    await page.getByText('3 of 3 voters answer; 1 more machine may fail').first().waitFor();
+
     await press('Kill the leader');
     const second = await leaderAfter(first);
     await page.getByText(`${first} is killed`).waitFor();
