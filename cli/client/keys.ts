@@ -2,6 +2,9 @@ import { randomBytes } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { Command } from 'commander';
 import { isRunning } from '../../src/common/member.ts';
+import { areSiblings } from '../../src/common/names/siblings.ts';
+import { isVisitor } from '../../src/common/names/visitors.ts';
+import { givenName } from '../../src/common/replicas.ts';
 import { SECRET_BYTES } from '../../src/common/sealing.ts';
 import { keysOf } from '../../src/platform/storage/keys.ts';
 import { AgentClient, type ClientFlags, clientCommand } from './agent-client.ts';
@@ -55,16 +58,38 @@ export function keysCommand(): Command {
         return flags.waitOnly === undefined ? keys.includes(awaited!) : keys[0] === awaited;
       };
       for (let reported = ''; ; await delay(CHECK_MS)) {
-        const members = (await membersAt(agent)).filter(isRunning);
+        const known = await membersAt(agent);
+        const members = known.filter(isRunning);
         const missing =
           awaited === undefined
             ? []
             : members.filter((member) => !isReady(member)).map(({ name }) => name);
-        if (missing.length === 0) return show(members, flags);
+        if (missing.length === 0) {
+          show(members, flags);
+          for (const line of linesOnDownMembers(known)) print(line, 2);
+          return;
+        }
         if (missing.join() !== reported) print(`waits for ${missing.join(', ')}`, 2);
         reported = missing.join();
       }
     });
+}
+
+/** Names the members that a rotation would lock out. One that was shut down has `left`. */
+export function linesOnDownMembers(members: readonly MemberLine[]): readonly string[] {
+  const running = members.filter(isRunning);
+  if (running.every((member) => keysOf(member).length === 0)) return [];
+  // Another process of the same node reads the same key file.
+  const isCovered = (name: string): boolean =>
+    running.some((one) => areSiblings(one.name, name) || givenName(one.name) === givenName(name));
+  const down = members.filter(
+    (one) => !isRunning(one) && !isVisitor(one.name) && !isCovered(one.name),
+  );
+  if (down.length === 0) return [];
+  return [
+    `down: ${down.map(({ name, state }) => `${name} (${state})`).join(', ')}`,
+    'A rotation locks them out. Give the new key file to those that are to come back.',
+  ];
 }
 
 function show(members: readonly MemberLine[], { json }: KeysFlags): void {
