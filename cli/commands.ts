@@ -91,6 +91,10 @@ const TASKS: Readonly<Record<string, Commands>> = {
       'make a running agent hand its leadership over to another node',
       async () => (await import('./client/client.ts')).handoverCommand(),
     ],
+    tags: [
+      'show or change the tags of a running agent',
+      async () => (await import('./client/tags.ts')).tagsCommand(),
+    ],
     forget: [
       'stop reporting a job that has crashed and is no longer wanted',
       async () => (await import('./client/client.ts')).forgetCommand(),

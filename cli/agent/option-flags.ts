@@ -12,6 +12,7 @@ import {
   toggle,
   type FlagTable,
 } from '../common/flag-table.ts';
+import { tagPairsOf } from '../common/tag-pairs.ts';
 import { DEPRECATED_FLAGS } from '../deprecated.ts';
 
 /** How long a candidate with a higher priority must wait before the leader makes room for it. */
@@ -207,11 +208,5 @@ function roleOf(words: readonly string[], problems: string[]): NodeOptions['role
 }
 
 function tagsOf(pairs: readonly string[], problems: string[]): Record<string, string> {
-  const tags: [key: string, value: string][] = [];
-  for (const pair of pairs) {
-    const equals = pair.indexOf('=');
-    if (equals < 1) problems.push(`--tag must be K=V; it is "${pair}"`);
-    else tags.push([pair.slice(0, equals), pair.slice(equals + 1)]);
-  }
-  return Object.fromEntries(tags);
+  return Object.fromEntries(tagPairsOf('--tag', pairs, problems));
 }

@@ -15,6 +15,7 @@ import {
 import { isObject } from '../../src/admin/ask-agent.ts';
 import type { Answer, MemberLine, leaderOf } from '../../src/admin/commands/control.ts';
 import { Exit, UsageError, printable, writeLine, writeNow } from '../common/output.ts';
+import { collect, tagPairsOf } from '../common/tag-pairs.ts';
 
 const WAIT_MAX_S = 86_400;
 /**
@@ -25,12 +26,23 @@ const FIRST_ANSWER_MS = 3_000;
 const ASK_AGAIN_MS = 100;
 
 export function membersCommand(): Command {
-  return clientCommand('members', { reads: true }).action(async (flags: ClientFlags) => {
-    const agent = await AgentClient.find(flags);
-    const members = await membersAt(agent);
-    if (flags.json === true) for (const member of members) writeLine(member);
-    else for (const row of table(members)) print(row);
-  });
+  return clientCommand('members', { reads: true })
+    .option(
+      '--tag <KEY=VALUE>',
+      'only members with this tag; if repeated, with all of them',
+      collect,
+    )
+    .action(async (flags: ClientFlags & { readonly tag?: string[] }) => {
+      const problems: string[] = [];
+      const wanted = tagPairsOf('--tag', flags.tag ?? [], problems);
+      if (problems.length > 0) throw new UsageError(problems);
+      const agent = await AgentClient.find(flags);
+      const members = (await membersAt(agent)).filter(({ tags }) =>
+        wanted.every(([key, value]) => tags[key] === value),
+      );
+      if (flags.json === true) for (const member of members) writeLine(member);
+      else for (const row of table(members)) print(row);
+    });
 }
 
 type LeaderAnswer = ReturnType<typeof leaderOf>;

@@ -9,6 +9,8 @@ export const HTTP_PORT = 7947;
 
 /** Flags whose values may hold any printable character, so that commas and quotes belong to them. */
 const NAMES = ['name', 'cluster', 'group', 'election', 'voters', 'tag'];
+/** The label of a value that follows no flag. */
+const ARGUMENT = 'the argument';
 
 export const takesPath = ({ flags }: Option): boolean => /<(PATH|DIR|FILE)>/.test(flags);
 
@@ -39,6 +41,10 @@ export function readFlagValues(command: Command): void {
     const value: unknown = command.processedArgs[i];
     if (argument.name().includes('FILE') && typeof value === 'string')
       command.processedArgs[i] = readPath(value);
+    if (command.name() === 'tags' && Array.isArray(value))
+      command.processedArgs[i] = (value as string[]).flatMap((word) =>
+        namesOf('tag', ARGUMENT, word),
+      );
     if (command.name() === 'voters' && Array.isArray(value))
       for (const word of (value as string[]).filter((one) => one.includes(',')))
         warn(`${word} is one name with a comma in it; write spaces between names`);
@@ -83,7 +89,9 @@ function namesOf(flag: string, label: string, typed: string): string[] {
   if (flag === 'election' && text.includes(','))
     warn(`${label} ${text} is one election with a comma in its name; for several, repeat the flag`);
   if (flag === 'tag' && /=.*,[^,=]+=/.test(text))
-    warn(`${label} ${text} is one tag with a comma in its value; for several, repeat the flag`);
+    warn(
+      `${label} ${text} is one tag with a comma in its value; for several, ${label === ARGUMENT ? 'write spaces between them' : 'repeat the flag'}`,
+    );
   return [text];
 }
 
