@@ -2,6 +2,7 @@
 //
 // One of two boxes is active. The witness, which can be any small third device, never does the work. It only votes, so
 // that a box that has lost contact with the other one knows whether it may go on.
+import { once } from 'node:events';
 import { createNode } from 'bellwether';
 
 const ports = { 'box-1': 4001, 'box-2': 4002, witness: 4003 }; // here, all three nodes run on one machine
@@ -20,6 +21,6 @@ for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => node.clos
 if (name !== 'witness')
   void node.lead('plant', async ({ signal }) => {
     console.log(`${name} is active`);
-    await new Promise((resolve) => signal.addEventListener('abort', resolve));
+    if (!signal.aborted) await once(signal, 'abort');
     console.log(`${name} is on standby`);
   });
