@@ -126,3 +126,28 @@ it('the test of the example edge-service passes', () => {
   const command = commandOf('edge-service/service.test.mjs');
   expect(execFileSync('sh', ['-c', command], { cwd: ROOT, encoding: 'utf8' })).toMatch(/pass 5/);
 });
+
+it(
+  'the example shop lists peers, spreads prices and sends notices',
+  async () => {
+    const printed = await run(
+      commandOf('shop/box.mjs'),
+      /(?:^\w has the prices v1\n[^]*){3}/m,
+      async () => {
+        const ask = async (path: string, method = 'GET'): Promise<unknown> =>
+          (await fetch(`http://127.0.0.1:5001${path}`, { method })).json();
+        await expect.poll(() => ask('/peers')).toContain('http://127.0.0.1:5003');
+        expect(await ask('/prices')).toMatchObject({ version: 'v1' });
+        expect(await ask('/stock/tea')).toBe(12);
+        expect(await ask('/stale/tea', 'POST')).toEqual({ reached: ['a', 'b', 'c'], missed: [] });
+      },
+    );
+    expect(printed.match(/ left the cluster$/gm)).toHaveLength(3);
+  },
+  TIMEOUT_MS,
+);
+
+it('the test of the example shop passes', () => {
+  const command = commandOf('shop/shop.test.mjs');
+  expect(execFileSync('sh', ['-c', command], { cwd: ROOT, encoding: 'utf8' })).toMatch(/pass 3/);
+});
