@@ -15,8 +15,7 @@ const RARE_PPM = HALF / 4;
 
 /**
  * In half of the runs, members send notices: one on a calm network, which must reach all
- * (notice.N4), and then many amid loss, reordering, restarts and slow listeners. This is the last
- * phase, so it need not leave a healthy cluster.
+ * (notice.N4), and then many amid loss, reordering, restarts and slow listeners.
  */
 export function checkNotices(world: World): void {
   const dice = new Dice(world.plan.seed, Part.notices);

@@ -58,6 +58,14 @@ export const ROLL_CALL_BUGS: readonly Mutant[] = [
     replace: 'if (isWhole) return;',
   },
   {
+    id: 'no-spot-checks',
+    bug: 'a node in bad health waits for its slow probes (member.D12)',
+    script: 'unwell-node-finds-cut',
+    file: 'src/membership/detection/spot-checks.ts',
+    find: 'SLOW_SCORE = 2',
+    replace: 'SLOW_SCORE = 9',
+  },
+  {
     id: 'small-side-gossips',
     bug: 'a node that is cut off gossips its verdicts (member.D11)',
     script: 'small-side-keeps-verdicts',

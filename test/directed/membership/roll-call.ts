@@ -141,6 +141,22 @@ export const ROLL_CALL_SCRIPTS: readonly Directed[] = [
     },
   },
   {
+    id: 'unwell-node-finds-cut',
+    says: 'bad local health does not delay the roll call (member.D12)',
+    run: () => {
+      const site = new Site(1, 5);
+      const unwell = site.near[0]!;
+      while (unwell.core.health < 7 && site.nowUs < 120e6) {
+        site.pause(unwell);
+        site.run(1_800);
+        site.resume(unwell);
+        site.run(200);
+      }
+      site.cutFor(7_000);
+      return site.far.every((one) => hasFailed(unwell, one)) ? null : 'n1 has not noticed';
+    },
+  },
+  {
     id: 'small-side-keeps-verdicts',
     says: 'only the small side marks its verdicts, and it gossips none (member.D11)',
     run: () => {
