@@ -69,6 +69,7 @@ async function exercise() {
   await sleep(3_000);
   await nodes[3].changeVoters({ add: ['n4'] });
   await nodes[3].history?.();
+  await nodes[3].broadcast?.('stale', 'größe');
   for (const node of nodes) await node.close();
 }
 

@@ -36,7 +36,7 @@ export interface BroadcastResult {
   readonly missed: readonly string[];
 }
 
-/** @internal The checked arguments of `broadcast`. */
+/** The checked arguments of `broadcast`. */
 export interface BroadcastCall {
   readonly topic: string;
   readonly text: string;
