@@ -14,7 +14,7 @@ export interface Detection {
   readonly cutShortUs: number | null;
 }
 
-/** The part of a world that this reads. */
+/** @internal The part of a world that this reads. */
 interface Scene {
   readonly machines: readonly Machine[];
   readonly network: Links;
@@ -22,7 +22,7 @@ interface Scene {
   readonly isCalm: boolean;
 }
 
-/** Times the detection of a plan's faults. It only reads, so the run stays the same. */
+/** @internal Times the detection of a plan's faults. It only reads, so the run stays the same. */
 export class Detections {
   readonly #scene: Scene;
   readonly #past: Detection[] = [];

@@ -91,6 +91,7 @@ export interface SimulatedNode {
   /** What a replica's readiness probe says, and why it has no quorum. */
   readonly isReady?: boolean;
   readonly replicasWait?: ReplicasWait | null;
+  /** @internal */
   readonly notices?: Pick<LocalNode, 'noticeSender' | 'noticeReceiver'>;
   readonly membership: Membership;
   readonly election: Election;
