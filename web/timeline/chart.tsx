@@ -1,5 +1,5 @@
-import { max } from 'd3-array';
-import { scaleLinear, scaleTime } from 'd3-scale';
+import { max, ticks as roundNumbers } from 'd3-array';
+import { timeTicks } from 'd3-time';
 import type { JSX } from 'preact';
 import { useMemo, useRef } from 'preact/hooks';
 import type { History } from '../../sim/timeline/failovers.ts';
@@ -7,7 +7,8 @@ import type { Timeline } from '../../src/page/timeline.ts';
 import { dayText } from '../shell/text.ts';
 import { useWidth } from '../shell/use-width.ts';
 import { CHARACTER_PX, timeText } from './format.ts';
-import { type Scale, handleKey, useGestures, xOf } from './gestures.ts';
+import { handleKey, useGestures, xOf } from './gestures.ts';
+import { type Scale, linearScale } from './scale.ts';
 import { HEAD_PX, HeadLanes, NodeLanes, laneHeightOf } from './lanes.tsx';
 import { placed } from './spans.tsx';
 import type { Viewport } from './viewport.ts';
@@ -30,7 +31,7 @@ export function Chart({ timeline, history, viewport, summary }: ChartProps): JSX
   const longest = max(timeline.nodes, ({ name }) => name.length) ?? 0;
   const left = Math.max(60, Math.min(longest * CHARACTER_PX + 24, width / 4, 180));
   const right = Math.max(left + 1, width - 2);
-  const x = scaleLinear(range, [left, right]);
+  const x = linearScale(range, [left, right]);
   const heightPx = laneHeightOf(timeline) * timeline.nodes.length;
   // Moving the cursor leaves the lanes as they are.
   const { ticks, head, lanes } = useMemo(() => {
@@ -38,10 +39,8 @@ export function Chart({ timeline, history, viewport, summary }: ChartProps): JSX
     // Times of day step from 1 s to 5 s, so there can be twice as many ticks as were asked for.
     const ticks =
       timeline.clock === 'run'
-        ? x.ticks(count)
-        : scaleTime(range, [])
-            .ticks(0.7 * count)
-            .map(Number);
+        ? roundNumbers(range[0], range[1], count)
+        : timeTicks(new Date(range[0]), new Date(range[1]), 0.7 * count).map(Number);
     const props = { timeline, history, x, ticks };
     return { ticks, head: <HeadLanes {...props} />, lanes: <NodeLanes {...props} /> };
   }, [timeline, history, range[0], range[1], left, right]);
@@ -115,7 +114,7 @@ export function Chart({ timeline, history, viewport, summary }: ChartProps): JSX
           </svg>
         </div>
       </div>
-      <Overview {...{ timeline, history, viewport }} x={scaleLinear(bounds, [left, right])} />
+      <Overview {...{ timeline, history, viewport }} x={linearScale(bounds, [left, right])} />
     </div>
   );
 }
@@ -126,7 +125,7 @@ const OVERVIEW_PX = 24;
 function Overview(props: Omit<ChartProps, 'summary'> & { readonly x: Scale }): JSX.Element {
   const { timeline, history, viewport, x } = props;
   const [fromMs, toMs] = viewport.range;
-  const [left, right] = x.range() as [number, number];
+  const [left, right] = x.range();
   const centre = (event: PointerEvent): void => {
     const atMs = x.invert(xOf(event));
     viewport.show([atMs - (toMs - fromMs) / 2, atMs + (toMs - fromMs) / 2]);

@@ -1,8 +1,6 @@
-import type { ScaleLinear } from 'd3-scale';
 import { useRef } from 'preact/hooks';
+import type { Scale } from './scale.ts';
 import type { Viewport } from './viewport.ts';
-
-export type Scale = ScaleLinear<number, number>;
 
 interface Handlers {
   readonly onPointerDown: (event: PointerEvent) => void;
@@ -26,7 +24,7 @@ export function useGestures(viewport: Viewport, x: Scale): Handlers {
   const msPerPx = x.invert(1) - x.invert(0);
   const pointAt = (px: number): void => {
     const [left, right] = x.range();
-    viewport.point(x.invert(Math.min(Math.max(px, left!), right!)));
+    viewport.point(x.invert(Math.min(Math.max(px, left), right)));
   };
   const release = (event: PointerEvent): void => void pointers.delete(event.pointerId);
   return {

@@ -14,7 +14,7 @@ import {
   kindOf,
   timeText,
 } from './format.ts';
-import type { Scale } from './gestures.ts';
+import type { Scale } from './scale.ts';
 import { blindSpans } from './moment.ts';
 import { Bar, type Placed, type Span, placed } from './spans.tsx';
 
@@ -38,7 +38,7 @@ export const laneHeightOf = ({ nodes }: Timeline): number => (nodes.length > FEW
 /** The rows about the whole cluster: the leader, failovers and cuts. */
 export function HeadLanes({ timeline, history, x, ticks }: LaneProps): JSX.Element {
   const { toMs } = timeline;
-  const [left, right] = x.range() as [number, number];
+  const [left, right] = x.range();
   const topOf = (row: number): number => AXIS_PX + row * ROW_PX;
   const classOf = shadesOf(history);
   const tenures = history.tenures.map((tenure) => afterOverlap(tenure, history));
@@ -178,7 +178,7 @@ function FailoverMark({ at, x, middle, roomPx, roomBeforePx }: MarkProps): JSX.E
 /** A lane for each node, with its tenures and its faults. */
 export function NodeLanes({ timeline, history, x, ticks }: LaneProps): JSX.Element {
   const { toMs } = timeline;
-  const [left, right] = x.range() as [number, number];
+  const [left, right] = x.range();
   const lanePx = laneHeightOf(timeline);
   const heightPx = lanePx * timeline.nodes.length;
   const tenures = group(history.tenures, ({ node }) => node);

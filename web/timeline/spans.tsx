@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import { fitted } from './format.ts';
-import type { Scale } from './gestures.ts';
+import type { Scale } from './scale.ts';
 
 export interface Span {
   readonly fromMs: number;
@@ -26,7 +26,7 @@ export function placed<T extends Span>(
   lastMs: number,
   leastPx = 1.5,
 ): Placed<T>[] {
-  const [first, last] = x.range() as [number, number];
+  const [first, last] = x.range();
   const result: Placed<T>[] = [];
   for (const item of spans) {
     const from = x(item.fromMs);

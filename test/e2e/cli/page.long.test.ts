@@ -33,7 +33,7 @@ const ticks = (page: Page) => page.locator('.tick-label').allTextContents();
 it('the page has at most 1 MB, and the licences of its libraries', () => {
   expect(statSync(PAGE).size).toBeLessThanOrEqual(1_000_000);
   const notices = readFileSync(PAGE, 'utf8').split('</script>').at(-1);
-  for (const name of ['preact', 'd3-scale', 'lucide-preact', '@fontsource-variable/inter'])
+  for (const name of ['preact', 'd3-time', 'lucide-preact', '@fontsource-variable/inter'])
     expect(notices).toMatch(new RegExp(`^${name} \\d`, 'm'));
 });
 
