@@ -30,6 +30,9 @@ export interface Lease extends LeaseRecord, AsyncDisposable {
   /**
    * A number that is higher than that of every earlier leader of this election, on any node. Use it
    * as a fencing token.
+   *
+   * If too few voters remember the last term, the next one comes from the wall clock. It is then
+   * higher unless the clocks disagree by more than the length of the outage.
    */
   readonly term: number;
   /** The name and the term as one string: `name@term`. */

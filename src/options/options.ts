@@ -70,8 +70,9 @@ export interface NodeOptions extends DeprecatedOptions {
    */
   readonly discover?: boolean;
   /**
-   * A directory for this node alone. It is created if necessary. The node keeps there what a voter
-   * must remember, and the addresses of members, so that it finds them again without its seeds.
+   * The directory in which the node keeps what a voter must remember, and the addresses of members,
+   * so that it finds them again without its seeds. It is created if necessary. Nodes with different
+   * names may share it, but never copy or restore a node's files.
    * Default: none, so nothing is kept.
    */
   readonly stateDir?: string;
