@@ -8,8 +8,8 @@ import { withSection } from './support/protocol-page.ts';
 import { ROOT } from './support/source.ts';
 
 const PAGE = 'docs/reference/command-line.md';
-/** The other subcommands serve the work on Bellwether itself, and are only listed. */
-const SIM_FOR_USERS = ['play', 'list', 'run', 'picture', 'sweep', 'swarm'];
+/** The commands that go into units and scripts. The page leaves the others' flags to the help. */
+const WITH_SECTION = ['agent', 'exec', 'lock'];
 const help = new Help();
 
 const pathOf = (command: Command): string =>
@@ -50,7 +50,6 @@ function sectionOf(command: Command, base?: Command): string {
   const args = help
     .visibleArguments(command)
     .map((argument) => [code(argument.name()), marked(help.argumentDescription(argument))]);
-  const hasSection = (sub: Command): boolean => SIM_FOR_USERS.includes(sub.name());
   return [
     `### ${pathOf(command)}`,
     purposeOf(command),
@@ -60,19 +59,26 @@ function sectionOf(command: Command, base?: Command): string {
     base &&
       `It also takes these flags of ${linkTo(base)}: ${shared.map(({ long }) => code(long!)).join(', ')}.`,
     ...[...notes, ...details].map(marked),
-    table(
-      ['Subcommand', 'Purpose'],
-      command.commands.map((sub) => [
-        hasSection(sub) ? linkTo(sub) : code(sub.name()),
-        purposeOf(sub),
-      ]),
-    ),
-    ...command.commands.filter(hasSection).map((sub) => sectionOf(sub)),
   ]
     .filter(Boolean)
     .join('\n\n');
 }
 
+/** A row for the command and for each subcommand, if its help names exit codes. */
+function exitCodeRows(command: Command): string[][] {
+  const { notes = [], details = [] } = PAGES[pathOf(command)]!;
+  const sentences = [
+    ...[...notes, ...details].filter((note) => note.startsWith('Exit code ')),
+    ...flagsOf(command)
+      .filter(({ description }) => description.startsWith('exit '))
+      .map(({ long, description }) => `With ${long}: ${description}.`),
+  ];
+  const text = marked(sentences.join(' ').replace(/exit (code|with) /gi, ''));
+  const name = code(pathOf(command).replace('bellwether ', ''));
+  return [...(text === '' ? [] : [[name, text]]), ...command.commands.flatMap(exitCodeRows)];
+}
+
+const hasSection = (command: Command): boolean => WITH_SECTION.includes(command.name());
 const load = async (name: string): Promise<Command> =>
   (await programFor([name])).commands.find((command) => command.name() === name)!;
 
@@ -86,17 +92,16 @@ it(`${PAGE} describes every command as its help does`, async () => {
       command.helpGroup() === commands[i - 1]?.helpGroup()
         ? ''
         : command.helpGroup().replace(':', ''),
-      linkTo(command),
+      hasSection(command) ? linkTo(command) : code(command.name()),
       purposeOf(command),
     ]),
   );
-  const sections = commands.map((command) =>
-    sectionOf(command, command.name() === 'exec' ? agent : undefined),
-  );
-  const page = withSection(
-    withSection(read(PAGE), 'list', list),
-    'commands',
-    sections.join('\n\n'),
-  );
+  const sections = commands
+    .filter(hasSection)
+    .map((command) => sectionOf(command, command.name() === 'exec' ? agent : undefined));
+  const exitCodes = table(['Command', 'Exit codes'], commands.flatMap(exitCodeRows));
+  let page = withSection(read(PAGE), 'list', list);
+  page = withSection(page, 'commands', sections.join('\n\n'));
+  page = withSection(page, 'exit codes', exitCodes);
   await expect(page).toMatchFileSnapshot(join(ROOT, PAGE));
 });
