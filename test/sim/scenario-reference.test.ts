@@ -7,7 +7,7 @@ import { SCHEMA } from '../../sim/harness/files.ts';
 import { ownPath } from '../../src/platform/installation.ts';
 import { scenarioSchema } from '../../sim/scenario/scenario-schema.ts';
 import { planOfScenario } from '../../sim/scenario/scenario.ts';
-import { type Schema, ownFieldsPage, scenarioPage, stepsIn } from '../support/scenario-page.ts';
+import { type Schema, scenarioPage, stepsIn } from '../support/scenario-page.ts';
 import { ROOT } from '../support/source.ts';
 
 // `output` leaves out the custom checks of `noList` and `pair`, which JSON Schema cannot express.
@@ -26,12 +26,23 @@ describe('what is generated from the schema', () => {
     const page = scenarioPage(readFileSync(path, 'utf8'), schema as Schema);
     await expect(page).toMatchFileSnapshot(path);
   });
+});
 
-  it('the fields for the project’s own tests', async () => {
-    const path = `${ROOT}/docs/internals/simulator.md`;
-    const page = ownFieldsPage(readFileSync(path, 'utf8'), schema as Schema);
-    await expect(page).toMatchFileSnapshot(path);
-  });
+it('the schema describes every field, since the manual leaves that to it', () => {
+  const fieldsIn = ({
+    properties = {},
+    items,
+    anyOf = [],
+    oneOf = [],
+  }: Schema): [string, Schema][] => [
+    ...Object.entries(properties),
+    ...[...Object.values(properties), ...anyOf, ...oneOf, ...(items ? [items] : [])].flatMap(
+      fieldsIn,
+    ),
+  ];
+  const fields = fieldsIn(schema as Schema).filter(([name]) => name !== 'do');
+  expect(fields.length).toBeGreaterThan(100);
+  expect(fields.filter(([, { description }]) => !description)).toEqual([]);
 });
 
 describe('the example of each step', () => {

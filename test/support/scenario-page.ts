@@ -17,34 +17,11 @@ export interface Schema {
 const TIMING = ['at', 'after', 'every', 'until'];
 const FIELDS_HEAD = ['| field | default | meaning |', '|---|---|---|'];
 
-/** Switches for the project's own tests, and second spellings. Users need none of them. */
-const OWN_FIELDS = [
-  'lyingView|otherVoters|slowVoters|ownSeeds|handOn|disaster|order|queues|records|earlierLease|mixedLeases',
-  'maxBlock|replacesVoters|previousLeaseMs|crashDrainMs|source|jobs|parts|saves|marks',
-  'nodes\\[\\]\\.(uptimeTick|witness|wallTick|wallDrifts|wrongAddress|noStateDir)',
-  'replicas\\.lookUp|network\\.(offset|damage|lateTimers)',
-];
-const OWN_FIELD = new RegExp(`^\\| \`(${OWN_FIELDS.join('|')})[\`.]`);
+/** Steps for the project's own tests, and second spellings. Users need none of them. */
 const OWN_STEPS = ['kill', 'tag', 'overlap', 'observe'];
 
 /** The steps with values whose form a table cannot show. */
 const WITH_EXAMPLE = ['partition', 'cut-links', 'degrade', 'drift', 'wall', 'voters'];
-
-/** The table of the project's own fields, or of all others. */
-function fieldsTable(schema: Schema, isOwn: boolean): string {
-  return table(schema, () => true)
-    .split('\n')
-    .filter((row) => !row.startsWith('| `') || OWN_FIELD.test(row) === isOwn)
-    .join('\n');
-}
-
-/** Fills in the generated sections of `docs/internals/simulator.md`. */
-export const ownFieldsPage = (page: string, schema: Schema): string =>
-  withSection(
-    withSection(page, 'fields', fieldsTable(schema, true)),
-    'steps',
-    stepTables(schema, true),
-  );
 
 export function stepsIn(schema: Schema): readonly Schema[] {
   const { oneOf, anyOf } = schema.properties!['steps']!.items!;
@@ -56,9 +33,8 @@ export function scenarioPage(page: string, schema: Schema): string {
   const steps = stepsIn(schema);
   const sections = {
     timing: table(steps[0]!, (name) => TIMING.includes(name)),
-    steps: stepTables(schema, false),
+    steps: stepTables(steps.filter((step) => !OWN_STEPS.includes(nameOf(step)))),
     examples: examplesOf(steps.filter((step) => WITH_EXAMPLE.includes(nameOf(step)))),
-    fields: fieldsTable(schema, false),
   };
   return Object.entries(sections).reduce(
     (text, [name, body]) => withSection(text, name, body),
@@ -79,9 +55,8 @@ function examplesOf(steps: readonly Schema[]): string {
   return ['```json', ...lines, '```'].join('\n');
 }
 
-/** The project's own steps or all others, and then their fields. */
-function stepTables(schema: Schema, isOwn: boolean): string {
-  const steps = stepsIn(schema).filter((step) => OWN_STEPS.includes(nameOf(step)) === isOwn);
+/** A table of the steps, and then one of their fields. */
+function stepTables(steps: readonly Schema[]): string {
   const stepRows = steps.map((step) => {
     const fields = Object.keys(step.properties!)
       .filter(isArgument)
