@@ -5,19 +5,13 @@ import { electionTables } from '../../src/election/messages.ts';
 import { section, withSection } from '../support/protocol-page.ts';
 import { ROOT } from '../support/source.ts';
 
-const sentence = (text: string): string => `${text[0]!.toUpperCase()}${text.slice(1)}.`;
-
 /** To update the page, run `npm run generate`. */
 it('docs/internals/wire-format.md shows every election message as it is on the wire', async () => {
   const path = join(ROOT, 'docs/internals/wire-format.md');
   const { head, messages, parts } = electionTables;
-  const text = [
-    section('Head', head),
-    ...Object.entries(messages).map(([name, { about, fields }]) =>
-      section(name, { about: sentence(about), fields }),
-    ),
-    ...Object.entries(parts).map(([name, table]) => section(name, table)),
-  ].join('\n\n');
+  const text = Object.entries({ Head: head, ...messages, ...parts })
+    .map(([name, table]) => section(name, table))
+    .join('\n\n');
   await expect(
     withSection(readFileSync(path, 'utf8'), 'election messages', text),
   ).toMatchFileSnapshot(path);

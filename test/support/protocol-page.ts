@@ -1,24 +1,20 @@
 import type { Field, MessageTable } from '../../src/common/wire/message-table.ts';
 
-type Table = Pick<MessageTable<Readonly<Record<string, Field<unknown>>>>, 'about' | 'fields'>;
+type Table = Pick<MessageTable<Readonly<Record<string, Field<unknown>>>>, 'fields'>;
 
-/** The section about a message in `docs/internals/wire-format.md`. */
-export function section(title: string, { about, fields }: Table): string {
-  const rows = Object.entries(fields).map(([name, { type, about: meaning }]) => {
+/** The layout of a message in `docs/internals/wire-format.md`: its fields in order, with types. */
+export function section(title: string, { fields }: Table): string {
+  const layout = Object.entries(fields).map(([name, { type }]) => {
     const mark = type.isDefault === undefined ? '' : '?';
-    return `| \`${name}\`${mark} | ${type.label} | ${meaning} |`;
+    return `\`${name}\`${mark} (${type.words === undefined ? type.label : numbered(type.words)})`;
   });
-  const words = Object.entries(fields).flatMap(([name, { type }]) =>
-    type.words === undefined ? [] : [wordsOf(name, type.words)],
-  );
-  const table = ['| field | type | meaning |', '|---|---|---|', ...rows].join('\n');
-  return [`### ${title}`, about, table, ...words].join('\n\n');
+  return `**${title}:** ${layout.join(', ') || 'no fields'}`;
 }
 
-function wordsOf(field: string, words: Readonly<Record<string, string>>): string {
-  const rows = Object.entries(words).map(([word, meaning], i) => `| ${i} | ${word} | ${meaning} |`);
-  return [`| | \`${field}\` | meaning |`, '|---|---|---|', ...rows].join('\n');
-}
+const numbered = (words: Readonly<Record<string, string>>): string =>
+  Object.keys(words)
+    .map((word, i) => `${i} ${word}`)
+    .join(', ');
 
 /** Replaces the text between `<!-- name -->` and `<!-- end of name -->`. */
 export function withSection(page: string, name: string, text: string): string {

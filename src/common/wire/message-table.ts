@@ -2,7 +2,7 @@ import { readList } from './read-fields.ts';
 import { listHeadBytes } from './wire-size.ts';
 import type { WireType } from './wire-types.ts';
 
-/** One field of a message. `about` is its line in `docs/internals/wire-format.md`. */
+/** One field of a message. `about` says what it means. */
 export interface Field<T> {
   readonly type: WireType<T>;
   readonly about: string;
