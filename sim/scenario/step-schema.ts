@@ -19,7 +19,8 @@ import {
 
 /* The steps of a scenario. The reference page is generated from their texts and examples. */
 
-const when = {
+/** The fields that all steps have. */
+export const when = {
   at: v.optional(described(duration, 'when it happens; default: at the start')),
   after: v.optional(
     described(

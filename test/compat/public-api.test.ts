@@ -36,6 +36,7 @@ function commandLines(command: Command, above: string): string[] {
 }
 
 function schemaLines(schema, path: string): string[] {
+  if (schema.$ref) return schemaLines(scenarioSchema.$defs[schema.$ref.split('/').at(-1)], path);
   const words = schema.const === undefined ? (schema.enum ?? []) : [schema.const];
   // A pattern such as ^(n[0-9]+|leader)$ allows its plain alternatives, as an enum does.
   const alternatives = /^\^\((.*)\)\$$/.exec(schema.pattern ?? '')?.[1].split('|') ?? [];

@@ -7,18 +7,22 @@ import { SCHEMA } from '../../sim/harness/files.ts';
 import { ownPath } from '../../src/platform/installation.ts';
 import { scenarioSchema } from '../../sim/scenario/scenario-schema.ts';
 import { planOfScenario } from '../../sim/scenario/scenario.ts';
+import { when } from '../../sim/scenario/step-schema.ts';
 import { type Schema, scenarioPage, stepsIn } from '../support/scenario-page.ts';
 import { ROOT } from '../support/source.ts';
 
 // `output` leaves out the custom checks of `noList` and `pair`, which JSON Schema cannot express.
-const schema = toJsonSchema(scenarioSchema, { target: 'draft-2020-12', typeMode: 'output' });
+const FORM = { target: 'draft-2020-12', typeMode: 'output' } as const;
+const schema = toJsonSchema(scenarioSchema, FORM);
 
 /** After a change of the schema, run `npm run generate`. */
 describe('what is generated from the schema', () => {
   it('the JSON Schema', async () => {
     const filepath = ownPath(SCHEMA);
     const options = { ...(await resolveConfig(filepath)), filepath };
-    await expect(await format(JSON.stringify(schema), options)).toMatchFileSnapshot(filepath);
+    // Repeated in each step, the shared fields would be half of the file.
+    const shipped = toJsonSchema(scenarioSchema, { ...FORM, definitions: when });
+    await expect(await format(JSON.stringify(shipped), options)).toMatchFileSnapshot(filepath);
   });
 
   it('the reference page', async () => {
