@@ -22,25 +22,9 @@ function figure(heading: string, row: string, column: string): string {
     .split('\n')
     .filter((line) => line.startsWith('|'))
     .map(cellsOf);
-  const cell = rows.findLast(([label]) => label!.startsWith(row))?.[head!.indexOf(column)];
+  const cell = rows.findLast(([label]) => label!.includes(row))?.[head!.indexOf(column)];
   expect(cell, `${heading}: ${row} of ${column}`).toMatch(/\d/);
   return cell!.replaceAll('*', '').replace(/ \(.*/, '');
-}
-
-/** The two options for a faster failover, each with its price. */
-function fasterFailover(): string {
-  const KILL = 'Failover after `kill -9`';
-  const released = (column: string) => figure('Failover with releaseOnExit', KILL, column);
-  const fast = (row: string, column = 'Bellwether') => figure('The fastest settings', row, column);
-  const beside = (row: string) =>
-    `(etcd: ${fast(row, 'etcd')}, ZooKeeper: ${fast(row, 'ZooKeeper')})`;
-  const [CUT, CPU, LOST] = ['Failover after a cut', 'Idle CPU of a candidate', 'Leases lost in 20'];
-  return [
-    `- With [\`releaseOnExit\`](docs/reference/options.md#releaseonexit), a failover after \`kill -9\` takes ${released('With `releaseOnExit`')} instead of ${released('Without')}. ` +
-      'It needs a small companion process, and is safe only if no work outlives your process. It does not help in a partition.',
-    `- With the preset [\`fast\`](docs/guides/tuning.md#the-preset-fast), a failover after a partition takes ${fast(CUT)} ${beside(CUT)}. The lease is then 0.4 s, and 1 s for etcd, which has no shorter one. ` +
-      `An idle candidate then uses ${fast(CPU)} of a core ${beside(CPU)}, and 20 minutes of overload cost ${fast(LOST)} of its leases ${beside(LOST)}.`,
-  ].join('\n');
 }
 
 /** To update the README, run `npm run generate`. */
@@ -52,24 +36,29 @@ it('the README has the figures of docs/benchmarks.md', async () => {
   const FAILOVER = 'Failover';
   const STORES = ['etcd', 'ZooKeeper'];
   const cuts = /at once, of (\d+)/.exec(sectionOf(FAILOVER))![1]!;
-  const CRON = 'A cron job under kills';
+  // Our defaults are quicker than Serf's, so the figure with its timings stands beside them.
+  const detection = (label: string, heading: string, row: string): string => {
+    const matched = figure(heading, row, 'Bellwether, matched');
+    const ours = `${figure(heading, row, 'Bellwether')} (${matched} with Serf's timings)`;
+    return line(label, heading, row, ['Serf'], ours);
+  };
+  // The suite can be run without this part.
+  const PARTITIONS = 'Partitions and mass crashes';
+  const partitions =
+    sectionOf(PARTITIONS) === ''
+      ? []
+      : [detection('The small side detects a partition', PARTITIONS, 'the small side knows')];
   const table = [
     '| | Bellwether | In the same run |',
     '|---|---|---|',
+    detection('All members detect a lost host', 'Failure detection', 'All know of a cut'),
+    ...partitions,
     line('Failover after a partition', FAILOVER, 'Failover after a cut', STORES),
     line(
       `Partitions in which two clients said they led, of ${cuts}`,
       FAILOVER,
       'Cuts with two',
       STORES,
-    ),
-    // The lock in Redis is at-most-once, so only that guarantee stands beside it.
-    line(
-      'Longest delay of an at-most-once cron job when nodes are killed',
-      CRON,
-      'Latest run',
-      ['node-cron with a lock in Redis'],
-      figure(CRON, 'Latest run', 'Bellwether, `at-most-once`'),
     ),
     // Every node in the README's examples is a voter.
     line(
@@ -79,14 +68,17 @@ it('the README has the figures of docs/benchmarks.md', async () => {
       ['Serf'],
       figure('Idle cost of a voter', 'Resident memory', '8 members'),
     ),
-    line(
-      'CPU of an idle voter',
-      'Idle cost of a member',
-      'CPU, 8 members',
-      ['Serf'],
-      figure('Idle cost of a voter', 'CPU', '8 members'),
-    ),
   ].join('\n');
-  const readme = withSection(read('README.md'), 'faster', fasterFailover());
-  await expect(withSection(readme, 'figures', table)).toMatchFileSnapshot(join(ROOT, 'README.md'));
+  const cpu = figure('Idle cost of each preset', 'CPU of the leader', '`lan`');
+  const fast = (row: string): string => figure('The fastest settings', row, 'Bellwether');
+  const costs =
+    `Three idle voters with one job use up to ${cpu} of a core each. ` +
+    `The preset [\`fast\`](docs/guides/tuning.md#the-preset-fast) fails over in ${fast('Failover after a cut')}, but needs more CPU and steady hosts.`;
+  const readme = withSection(read('README.md'), 'figures', `${table}\n\n${costs}`);
+  await expect(readme).toMatchFileSnapshot(join(ROOT, 'README.md'));
+});
+
+it('the README says how many leases the largest cluster lost', () => {
+  const lost = figure('Load of a voter', 'Leases lost during start', '150 candidates');
+  expect(read('README.md')).toContain(`lost ${lost} leases while starting`);
 });
