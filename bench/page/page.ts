@@ -1,15 +1,8 @@
 import { posix } from 'node:path';
 import type { Result } from '../support/results.ts';
-import {
-  type Row,
-  type Table,
-  formatFigure,
-  isFigure,
-  isOurs,
-  markdownOf,
-  withoutWorst,
-} from '../support/table.ts';
+import { type Row, type Table, isFigure, isOurs, markdownOf } from '../support/table.ts';
 import { chartOf } from './chart.ts';
+import { publishedFormOf } from './published.ts';
 
 export const PAGE = 'docs/benchmarks.md';
 export const DETAILS = 'docs/internals/benchmarks.md';
@@ -22,10 +15,26 @@ const anchorOf = (title: string): string =>
     .replace(/[^\p{L}\p{N}\s_-]/gu, '')
     .replace(/\s/g, '-');
 
-function sourceOf({ command, commit, hardware, busyPercent, versions }: Result): string {
-  const names = Object.entries(versions).map(([name, version]) => `${name} ${version}`);
-  const machine = `${hardware}, ${busyPercent} % busy`;
-  return `<sub>\`${command}\` · commit ${commit} · ${names.join(', ')} · ${machine}</sub>`;
+const machineOf = ({ hardware, versions }: Result): string =>
+  `${hardware}, Node.js ${versions['Node.js']}`;
+
+function mostCommon(texts: readonly string[]): string {
+  const countOf = (text: string): number => texts.filter((other) => other === text).length;
+  return texts.toSorted((a, b) => countOf(b) - countOf(a))[0] ?? '';
+}
+
+/** The small print of a run. It names the machine only if that is not the usual one. */
+function sourceOf(result: Result, usualMachine: string): string {
+  const { command, commit, busyPercent, versions } = result;
+  const facts = [
+    ...Object.entries(versions)
+      .filter(([name]) => name !== 'Node.js')
+      .map(([name, version]) => `${name} ${version}`),
+    `commit ${commit}`,
+    ...(machineOf(result) === usualMachine ? [] : [machineOf(result)]),
+    `${busyPercent} % busy`,
+  ];
+  return `<sub>\`${command.replace('npm run bench -- ', '')}\`: ${facts.join(', ')}</sub>`;
 }
 
 const linkFrom = (page: string, target: string): string =>
@@ -38,9 +47,6 @@ function withLinksTo(text: string, otherText: string, otherPath: string): string
     anchors.includes(anchor) ? `](${otherPath}#${anchor})` : link,
   );
 }
-
-const isBesideRelease = ({ columns }: Table): boolean =>
-  columns.some((column) => column.startsWith('Release '));
 
 /** A method says what was measured, and may go on with a list of each system's settings. */
 const partsOf = ({ method }: Table): string[] => method.split(/\n\n(?=- )/);
@@ -59,32 +65,25 @@ function sectionOf(table: Table, page: string): string {
   return [`### ${table.title}`, method, ...chart, markdownOf(table)].join('\n\n');
 }
 
-/** The comparisons in which a peer's figure is better than that of the first column. */
-function lossesOf({ title, columns, rows }: Table): Row[] {
-  return rows.flatMap((row) => {
-    const [ours] = row.cells;
-    if (row.better === undefined || !isFigure(ours)) return [];
-    const sign = row.better === 'lower' ? 1 : -1;
-    const winners = row.cells.flatMap((cell, i) => {
-      if (isOurs(columns[i]!) || !isFigure(cell) || sign * cell.value >= sign * ours.value)
-        return [];
-      const text = `${columns[i]} ${formatFigure(withoutWorst(cell))}`;
-      return [{ text, rank: sign * cell.value }];
-    });
-    if (winners.length === 0) return [];
-    const better = winners.toSorted((a, b) => a.rank - b.rank).map(({ text }) => text);
-    const cells = [row.label, withoutWorst(ours), better.join(', ')];
-    return [{ label: `[${title}](#${anchorOf(title)})`, cells }];
-  });
+/** Links to the table if a peer's figure beats that of the first column, and counts such rows. */
+function lossesOf({ title, columns, rows }: Table): string[] {
+  const isLost = ({ cells, better }: Row): boolean => {
+    const [ours] = cells;
+    const sign = better === 'lower' ? 1 : -1;
+    const peers = cells.filter((_, i) => !isOurs(columns[i]!)).filter(isFigure);
+    return isFigure(ours) && peers.some(({ value }) => sign * value < sign * ours.value);
+  };
+  const compared = rows.filter(({ better }) => better !== undefined);
+  const lost = compared.filter(isLost).length;
+  return lost === 0 ? [] : [`[${title}](#${anchorOf(title)}) (${lost} of ${compared.length})`];
 }
 
 /**
  * Both pages and their charts, by their paths in the repository.
  *
  * In a template, `{{NAME}}` stands for a result's tables, and `{{others}}` for the results that
- * neither template names. A suite without a result has no table. `{{losses}}` gathers the rows that
- * we lose, `{{settings}}` each system's settings, and `{{releases}}` the tables that compare with
- * an earlier release.
+ * neither template names. A suite without a result has no table. `{{losses}}` names the tables in
+ * which we lose, `{{settings}}` gives each system's settings, and `{{machine}}` the usual machine.
  *
  * @param template For the page of users.
  * @param details For the page of contributors.
@@ -98,18 +97,21 @@ export function filesOf(
   const placed = [...(template + details).matchAll(placeholder)].map(([, name]) => name!);
   const others = [...results.keys()].filter((name) => !placed.includes(name));
   const names = [...placed, ...others];
-  const tablesOf = (name: string): readonly Table[] => results.get(name)?.tables ?? [];
+  const tablesOf = (name: string): readonly Table[] =>
+    results.get(name)?.tables.flatMap((table) => publishedFormOf(table) ?? []) ?? [];
   const tables = names.flatMap(tablesOf);
-  const losses = tables.filter((table) => !isBesideRelease(table)).flatMap(lossesOf);
+  const machine = mostCommon([...results.values()].map(machineOf));
   const blocksOf = (key: string, page: string): string[] => {
+    if (key === 'machine') return [machine];
     if (key === 'settings') return tables.map(settingsOf);
-    if (key === 'losses')
-      return [markdownOf({ columns: ['Row', 'Bellwether', 'Better'], rows: losses })];
-    const isReleases = key === 'releases';
-    return (isReleases ? names : key === 'others' ? others : [key]).flatMap((name) => {
-      const shown = tablesOf(name).filter((table) => isBesideRelease(table) === isReleases);
+    if (key === 'losses') return [tables.flatMap(lossesOf).join(', ')];
+    return (key === 'others' ? others : [key]).flatMap((name) => {
+      const shown = tablesOf(name);
       if (shown.length === 0) return [];
-      return [...shown.map((table) => sectionOf(table, page)), sourceOf(results.get(name)!)];
+      return [
+        ...shown.map((table) => sectionOf(table, page)),
+        sourceOf(results.get(name)!, machine),
+      ];
     });
   };
   const fill = (page: string, text: string): string =>

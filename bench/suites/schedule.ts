@@ -174,8 +174,8 @@ const method =
   `Three instances run a job of ${JOB_MS / 1_000} s that is due every ${PERIOD_MS / 1_000} s. ` +
   `The instance that leads, or that ran the job last, is killed ${kills} times and started ` +
   `again. The kills are spread evenly from ${AROUND_MS} ms before the due time until as long ` +
-  'after the run. A due time has no kill while the last victim is still starting, so there were ' +
-  `${dueTimes.length}. A run is missed if no attempt completed it. Bellwether's instances are ` +
+  `after the run. The test covers ${dueTimes.length} due times, with at most one kill ` +
+  "each. A run is missed if no attempt completed it. Bellwether's instances are " +
   'voters with a key, state directories and a lease of 2 s. node-cron takes a key for each due ' +
   'time with `SET NX`, in one Redis server that is never killed. That lock is at-most-once, and ' +
   'has no leader whose lease must run out.';

@@ -2,6 +2,7 @@ import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { CHARTS, DETAILS, PAGE, filesOf } from '../../bench/page/page.ts';
+import { publishedFormOf } from '../../bench/page/published.ts';
 import { currentFiles } from '../../bench/page/write.ts';
 import { ROOT } from '../../bench/support/results.ts';
 import { median, summary } from '../../bench/support/statistics.ts';
@@ -26,7 +27,7 @@ describe('the page of benchmarks', () => {
     expect(Object.fromEntries(committed)).toEqual(Object.fromEntries(currentFiles()));
   });
 
-  it('lists a row as lost only if a peer is better than our defaults', () => {
+  it('counts a row as lost only if a peer is better than our defaults', () => {
     const page = generate('{{losses}}', [
       { label: 'slower', cells: ms(5, 1, 4, 3), better: 'lower' },
       { label: 'fewer', cells: ms(5, 9, 6, 4), better: 'higher' },
@@ -34,10 +35,7 @@ describe('the page of benchmarks', () => {
       { label: 'beaten by ourselves', cells: ms(5, 1, 6, 6), better: 'lower' },
       { label: 'no comparison', cells: ms(5, 1, 1, 1) },
     ]).get(PAGE);
-    expect(page.split('\n').slice(2)).toEqual([
-      '| [A race](#a-race) | slower | 5 ms | two 3 ms, one 4 ms |',
-      '| [A race](#a-race) | fewer | 5 ms | one 6 ms |',
-    ]);
+    expect(page).toBe('[A race](#a-race) (2 of 4)');
   });
 
   it('gives a table its method, best figure and source, also if the template omits it', () => {
@@ -45,10 +43,10 @@ describe('the page of benchmarks', () => {
     const page = generate('{{others}}', rows).get(PAGE);
     expect(page).toContain('### A race\n\nHow it ran.');
     expect(page).toContain('| lap | 5 ms | 6 ms | **4 ms** | – |');
-    expect(page).toContain('`run it` · commit abc · one 1.2 · a box, 7 % busy');
+    expect(page).toContain('`run it`: one 1.2, commit abc, 7 % busy');
   });
 
-  it('puts settings, earlier releases and further suites on the second page, with links', () => {
+  it('puts settings and further suites on the second page, with links', () => {
     const rows = [{ label: 'lap', cells: ms(5, 4), better: 'lower', chart: true }];
     const table = (title, peer, method = '') => ({
       title,
@@ -61,16 +59,55 @@ describe('the page of benchmarks', () => {
       resultOf('race', table('Race', 'one', 'Laps.\n\n- Tyres.'), table('Then', 'Release 0.1')),
       resultOf('walk', table('Walk', 'one')),
     ]);
-    const files = filesOf('{{losses}}\n{{race}}', results, '{{settings}}{{others}}\n{{releases}}');
+    const files = filesOf('{{losses}}\n{{race}}', results, '{{settings}}{{others}}');
     const outline = (path) => files.get(path).match(/(?<=^### ).*|(?<=<sub>`)\w+|Laps|Tyres/gm);
     expect(outline(PAGE)).toEqual(['Race', 'Laps', 'race']);
-    expect(outline(DETAILS)).toEqual(['Race: settings', 'Tyres', 'Walk', 'walk', 'Then', 'race']);
+    expect(outline(DETAILS)).toEqual(['Race: settings', 'Tyres', 'Walk', 'walk']);
     expect(files.get(PAGE)).toContain('(internals/benchmarks.md#race-settings)');
-    expect(files.get(PAGE)).toContain('| [Walk](internals/benchmarks.md#walk) | lap |');
+    expect(files.get(PAGE)).toContain('[Walk](internals/benchmarks.md#walk) (1 of 1)');
     expect(files.get(DETAILS)).toContain('(../charts/walk.svg)');
 
-    // An earlier release is no rival, and its table has a section of its own.
-    expect(files.get(PAGE)).not.toContain('| [Then]');
+    // An earlier release is no rival, and its table is not published.
+    expect(files.get(PAGE)).not.toContain('Then');
+  });
+
+  it('names the usual machine once, and any other below its run', () => {
+    const tables = [{ title: 'Race', method: '', columns: [], rows: [] }];
+    const versions = { 'Node.js': '20' };
+    const runs = ['laptop', 'box', 'box'].map((hardware, i) => [
+      `run${i}`,
+      { command: `run${i}`, hardware, versions, tables },
+    ]);
+    const page = filesOf('{{machine}}\n{{others}}', new Map(runs)).get(PAGE);
+    expect(page.match(/box|laptop|run\d/g)).toEqual(['box', 'run0', 'laptop', 'run1', 'run2']);
+  });
+
+  it('counts the steps that passed on a platform, and shows any other', () => {
+    const rows = ['passed', 'failed', 'passed'].map((result) => ({
+      label: 'Boot',
+      cells: [result, null],
+    }));
+    const table = { title: 'Kubernetes', columns: ['Result', 'Tenures'], rows };
+    expect(publishedFormOf(table).rows).toEqual([
+      { label: '2 steps', cells: ['passed'] },
+      { label: 'Boot', cells: ['failed'] },
+    ]);
+  });
+
+  it('gives the cost of an option as a change', () => {
+    const memory = [50, 60].map((value) => ({ value, unit: 'MB' }));
+    const rows = [ms(4, 5), ms(5, 4), ms(999, 998), memory].map((cells) => ({ cells }));
+    const table = publishedFormOf({
+      title: 'The cost of a key',
+      columns: ['Without', 'With'],
+      rows,
+    });
+    expect(table.rows.flatMap(({ cells }) => cells)).toEqual([
+      '25 % more',
+      '20 % less',
+      'the same',
+      '10 MB more',
+    ]);
   });
 
   it('leaves out a suite that has no result', () => {
