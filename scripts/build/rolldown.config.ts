@@ -1,4 +1,5 @@
 import { rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { type Plugin, defineConfig } from 'rolldown';
 import { chunks } from './rolldown.chunks.ts';
 import { clients } from './rolldown.clients.ts';
@@ -38,6 +39,7 @@ const PROGRAMS = {
 };
 
 const FOR_ADMIN = '?admin';
+const PROM_CLIENT_PARTS = join(ROOT, 'scripts/build/prom-client-parts.mjs');
 
 /**
  * `bellwether/metrics` uses the service's prom-client, which only some install. So the command line
@@ -50,7 +52,8 @@ const promClient: Plugin = {
     async handler(source, importer = '') {
       const isForAdmin = /^[\\/]src[\\/]admin[\\/]/.test(importer.slice(ROOT.length));
       const isCopy = isForAdmin || importer.endsWith(FOR_ADMIN);
-      if (source === 'prom-client') return isCopy ? null : { id: source, external: true };
+      if (source === 'prom-client')
+        return isCopy ? PROM_CLIENT_PARTS : { id: source, external: true };
       const file = isCopy ? await this.resolve(source, importer) : null;
       return file !== null && /src[\\/]platform[\\/]/.test(file.id) ? file.id + FOR_ADMIN : null;
     },
