@@ -2,11 +2,11 @@ import { expect, it } from 'vitest';
 import { simulate } from '../../sim/index.ts';
 
 /** The round trips that the warnings of three voters report within a minute. */
-async function reportedMs(preset: string, network: object): Promise<number[]> {
+async function reportedMs(preset: string, network: object, seed = 1): Promise<number[]> {
   const reported = [];
   const expectations = [{ measure: 'tenures', atLeast: 0 }];
   await simulate({
-    scenario: { nodes: 3, preset, network, duration: '55s', steps: [], expect: expectations },
+    scenario: { seed, nodes: 3, preset, network, duration: '55s', steps: [], expect: expectations },
     resources: {},
     service: async (node) => {
       node.on('warning', ({ code, details }) => {
@@ -23,10 +23,13 @@ it.each([
   ['lan', 760],
   ['wan', 1_500],
 ])('%s warns of a round trip of %i ms, though its probes wait for less', async (preset, rttMs) => {
-  const reported = await reportedMs(preset, { delay: `${rttMs / 2}ms`, jitter: '0ms' });
-  expect(reported).toHaveLength(3);
-  // A node may warn sooner, of a timeout that is too long already.
+  const network = { delay: `${rttMs / 2}ms`, jitter: '0ms' };
+  const reported = [];
+  for (const seed of [1, 2, 3, 4]) reported.push(...(await reportedMs(preset, network, seed)));
+  expect(reported).toHaveLength(12);
+  // By chance a node may warn sooner, of a timeout that is too long already.
   expect(Math.max(...reported)).toBe(rttMs);
+  expect(reported.filter((ms) => ms === rttMs).length).toBeGreaterThanOrEqual(4);
 });
 
 it.each([
