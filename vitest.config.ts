@@ -2,7 +2,7 @@ import { type Plugin, defineConfig } from 'vitest/config';
 import { embedded } from './scripts/build/rolldown.plugins.ts';
 import { plainExports } from './test/support/plain-exports.ts';
 
-/** A test that is slow or needs root has such a name. `npm test` leaves it out. */
+/** A file of tests that are all slow, or need root, has such a name. `npm test` leaves it out. */
 const LONG = '**/*.long.test.ts';
 
 /** Virtual time. */
@@ -21,15 +21,19 @@ const unit = {
 const e2e = {
   globalSetup: ['test/support/build.ts'],
   maxWorkers: 3,
-  sequence: { groupOrder: 1 },
   testTimeout: 30_000,
   hookTimeout: 30_000,
 };
 
 const WAIT_MS = 120_000;
 
-/** `npm test` has to pass on a slow or busy machine, so its limits only end a test that hangs. */
+/**
+ * `npm test` has to pass on a slow or busy machine, so its limits only end a test that hangs. That
+ * also lets tests that wait share their workers with those that compute.
+ */
 const patient = {
+  maxWorkers: 3,
+  sequence: { groupOrder: 1 },
   testTimeout: 600_000,
   hookTimeout: 600_000,
   expect: { poll: { timeout: WAIT_MS } },
@@ -38,38 +42,6 @@ const patient = {
 
 /** These replace a module or the platform before the source is loaded, so each needs a process. */
 const ISOLATED = ['test/cli/{as-typed,windows}.test.ts'];
-
-/** Each of these computes for 2.5 s or more. `npm run test:fast` leaves them out. */
-const HEAVY = [
-  'test/{architecture,docs-examples}.test.ts',
-  'test/admin/lease-api.test.ts',
-  'test/common/address.test.ts',
-  'test/election/{records-property,takeover}.test.ts',
-  'test/guest/{blocked,user-code}.test.ts',
-  'test/history/{night,notebook}.test.ts',
-  'test/jobs/{bad-items,control-calls,controls,crashing-items,distribute,items-placement}.test.ts',
-  'test/jobs/{locate,remove-schedule,schedule,schedule-steps,with-lock}.test.ts',
-  'test/leadership/{campaigns,cordon,health,lease-record,order,pacer,sick-disks}.test.ts',
-  'test/leadership/step-down.test.ts',
-  'test/maintenance/{cordon,reboot-in-turn}.test.ts',
-  'test/membership/{cluster,conformance,first-voters,merge,probe}.test.ts',
-  'test/model/schedules.test.ts',
-  'test/status/job-list.test.ts',
-  'test/node/{directed,driver,edited-voters,founding,idle-polling,large-cluster}.test.ts',
-  'test/node/{leader-info,members,slow-network,status,voter-replacement,voter-spread}.test.ts',
-  'test/node/{path-mtu,voter-removal,voters}.test.ts',
-  'test/node/replicas/{caches,dead-ends,founding,steering}.test.ts',
-  'test/options/presets.test.ts',
-  'test/platform/discovery/discovery.test.ts',
-  'test/platform/storage/{faults,migration,state-directory}.test.ts',
-  'test/sim/{founding-model,golden,jobs,kernel,outages,own-cluster,partition,replicas}.test.ts',
-  'test/sim/{scenario-reference,timeline}.test.ts',
-  'test/sim/app/{simulate-methods,simulate-service}.test.ts',
-  'test/status/{abandoned,history,status}.test.ts',
-  'test/testing/{kill-while-closing,restart-options,warnings}.test.ts',
-  'test/transport/{hostile,sealed}.test.ts',
-  'test/web/playground.test.ts',
-];
 
 /** Each of these keeps a core busy, and would starve the tests that wait. They run beside the unit tests. */
 const BUSY = [
@@ -84,9 +56,8 @@ const projects = [
     ...patient,
     name: 'unit',
     include: ['test/**/*.test.ts'],
-    exclude: ['test/e2e/**', LONG, ...ISOLATED, ...HEAVY],
+    exclude: ['test/e2e/**', LONG, ...ISOLATED],
   },
-  { ...unit, ...patient, name: 'unit-heavy', include: HEAVY },
   { ...unit, ...patient, name: 'unit-isolated', isolate: true, include: ISOLATED },
   {
     ...unit,
@@ -121,7 +92,10 @@ const uncachedPrograms: Plugin = {
     defineKey(({ id }) => (id.includes('embedded/') ? false : undefined)),
 };
 
-const tags = [{ name: 'release', description: 'Only `.ci/run --release` runs it.' }];
+const tags = [
+  { name: 'slow', description: '`npm test` leaves it to `npm run test:slow`.' },
+  { name: 'release', description: 'Only `.ci/run --release` runs it.' },
+];
 
 export default defineConfig({
   test: {

@@ -24,4 +24,5 @@ if [ "$EUID" = 0 ]; then
 fi
 user+=(env -i HOME="$home" PATH="$home/node/bin:/usr/local/bin:/usr/bin:/bin" CI=true NO_COLOR=1)
 "${user[@]}" npm test
+"${user[@]}" npm run test:slow
 "${user[@]}" npx vitest run test/e2e/library/rollback.long.test.ts

@@ -25,6 +25,10 @@ function objectionTo(test, name) {
 const isLeftForRelease = (test) =>
   process.env.LEFT_FOR_RELEASE === 'true' && test.tags.includes('release');
 
+/** `npm test` and `npm run test:slow` read the same files, and each counts its own tests. */
+const isOfOtherTier = (test) =>
+  process.argv.includes(`--tags-filter=${test.tags.includes('slow') ? '!slow' : 'slow'}`);
+
 function recordOf(module) {
   const file = `${module.project.name} ${module.relativeModuleId}`;
   const { collectDuration, duration } = module.diagnostic();
@@ -37,6 +41,7 @@ function recordOf(module) {
     failures: [],
   };
   for (const test of module.children.allTests()) {
+    if (isOfOtherTier(test)) continue;
     const name = `${file} > ${test.fullName}`;
     const { state } = test.result();
     const objection = objectionTo(test, name);

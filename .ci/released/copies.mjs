@@ -9,6 +9,14 @@ const BEHAVIOUR =
   /^test\/(api\.|(admin|deploy|e2e|fencing|guest|history|jobs|leadership|maintenance|sim\/app|status|testing)\/)/;
 const IMPORT = /^import\s[^;]*;$/gm;
 
+const SLOW_TAG = "{ tags: 'slow' },";
+
+/** The tag `slow` changes no assertion, but can make the formatter wrap a test differently. */
+function isSame(old, present) {
+  const bare = (text) => text.replaceAll(SLOW_TAG, '').replace(/,(?=\s*[)\]}])|\s/g, '');
+  return present.includes(SLOW_TAG) ? bare(old) === bare(present) : old === present;
+}
+
 /**
  * Whether `now` has each paragraph of `released`, whole and in order. Single lines would not do:
  * one that is inserted can give an old assertion to another test.
@@ -21,7 +29,8 @@ export function hasOnlyGrown(released, now) {
       .split(/\n{2,}/);
   const present = paragraphsOf(now);
   let next = 0;
-  return paragraphsOf(released).every((one) => (next = present.indexOf(one, next) + 1) > 0);
+  const indexOf = (old) => present.findIndex((one, at) => at >= next && isSame(old, one));
+  return paragraphsOf(released).every((one) => (next = indexOf(one) + 1) > 0);
 }
 
 /**

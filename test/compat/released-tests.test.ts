@@ -18,6 +18,12 @@ it('a test counts as edited unless only its imports or new paragraphs differ', (
     expect(hasOnlyGrown(released, now)).toBe(false);
 });
 
+it('the tag `slow` is no edit, and hides none', () => {
+  const tagged = (body) => `it(\n  'a',\n  { tags: 'slow' },\n  () => ${body},\n);`;
+  expect(hasOnlyGrown("it('a', () => is(1));", tagged('is(1)'))).toBe(true);
+  expect(hasOnlyGrown("it('a', () => is(1));", tagged('is(2)'))).toBe(false);
+});
+
 it('each entry needs one of the three reasons, and a correction quotes the changelog', () => {
   const read = (text) => readList(`# a comment\n\n${text}`, CHANGELOG);
   expect(read('')).toEqual([]);

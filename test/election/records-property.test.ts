@@ -99,7 +99,11 @@ function play(steps) {
 }
 
 // The world throws if a term of `job` repeats or falls.
-it('a value never goes back or vanishes in silence, through crashes, a lost disk and changes of the voters', () => {
-  const steps = fc.array(step, { minLength: 25, maxLength: 50 });
-  fc.assert(fc.property(steps, play), { seed: 36, numRuns: 12 });
-});
+it(
+  'a value never goes back or vanishes in silence, through crashes, a lost disk and changes of the voters',
+  { tags: 'slow' },
+  () => {
+    const steps = fc.array(step, { minLength: 25, maxLength: 50 });
+    fc.assert(fc.property(steps, play), { seed: 36, numRuns: 12 });
+  },
+);

@@ -16,7 +16,7 @@ const METERS = numbered(200, 'modbus://north-hall.plant.example:502/switch-cabin
 
 it(
   'a night of a large site fits on a screen, with each failure',
-  { timeout: 300_000 },
+  { tags: 'slow', timeout: 300_000 },
   async () => {
     const cluster = createTestCluster({
       voters: MACHINES,

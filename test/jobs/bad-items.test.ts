@@ -64,18 +64,23 @@ describe('beside items that fail everywhere', () => {
     ['cordon', { good: 3 }],
     ['partition', { bad: 20 }],
     ['cordon', { bad: 9, failsAfterMs: 5_000 }],
-  ] as const)('a node gets its share back after a %s, and keeps it: %j', async (away, given) => {
-    const { cluster, state, untilEven } = await site(given);
-    await cluster.run(70_000);
-    await AWAY[away](cluster);
-    await untilEven(70_000);
-    state.begun.length = 0;
-    await cluster.run(65_000);
-    expect(state.begun).toEqual([]);
-  });
+  ] as const)(
+    'a node gets its share back after a %s, and keeps it: %j',
+    { tags: 'slow' },
+    async (away, given) => {
+      const { cluster, state, untilEven } = await site(given);
+      await cluster.run(70_000);
+      await AWAY[away](cluster);
+      await untilEven(70_000);
+      state.begun.length = 0;
+      await cluster.run(65_000);
+      expect(state.begun).toEqual([]);
+    },
+  );
 
   it.each([0, 3_000])(
     'a node on which all fails after %i ms is tried with one share at a time, until it is well',
+    { tags: 'slow' },
     async (failsAfterMs) => {
       const { cluster, state, untilShares, untilEven } = await site({ failsAfterMs });
       state.sick = 'c';

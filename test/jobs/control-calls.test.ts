@@ -55,23 +55,27 @@ function start(options = {}) {
 }
 
 describe('frequent calls of runSchedule', () => {
-  it.each(['the leader', 'every node'])('on %s let both kinds of run begin', async (where) => {
-    const { runs, schedule, until } = start();
-    schedule('*/2 * * * * *');
-    for (const { name } of cluster.nodes) cluster.setDisk(name, { writeTime: '20ms' });
-    await until('12:00:07');
-    const callers =
-      where === 'every node' ? cluster.nodes : [cluster.node(await cluster.leader('job'))];
-    const calls: Promise<void>[] = [];
-    runs.length = 0;
-    for (let i = 0; i < 120; i += 1) {
-      calls.push(...callers.map((node) => node.runSchedule('job')));
-      await cluster.advance('50ms');
-    }
-    expect(runs.filter((run) => run !== 'now!')).toEqual(['12:00:08', '12:00:10', '12:00:12']);
-    expect(runs.length).toBeGreaterThan(9);
-    await cluster.until(Promise.all(calls));
-  });
+  it.each(['the leader', 'every node'])(
+    'on %s let both kinds of run begin',
+    { tags: 'slow' },
+    async (where) => {
+      const { runs, schedule, until } = start();
+      schedule('*/2 * * * * *');
+      for (const { name } of cluster.nodes) cluster.setDisk(name, { writeTime: '20ms' });
+      await until('12:00:07');
+      const callers =
+        where === 'every node' ? cluster.nodes : [cluster.node(await cluster.leader('job'))];
+      const calls: Promise<void>[] = [];
+      runs.length = 0;
+      for (let i = 0; i < 120; i += 1) {
+        calls.push(...callers.map((node) => node.runSchedule('job')));
+        await cluster.advance('50ms');
+      }
+      expect(runs.filter((run) => run !== 'now!')).toEqual(['12:00:08', '12:00:10', '12:00:12']);
+      expect(runs.length).toBeGreaterThan(9);
+      await cluster.until(Promise.all(calls));
+    },
+  );
 
   it.each([
     [1_700, ['12:00:05', '12:00:10', '12:00:15', '12:00:20']],

@@ -122,25 +122,29 @@ describe('locate', () => {
     expect(await after(cluster, 100, all)).toHaveLength(items.length);
   });
 
-  it('keeps made-up items within bounds, and out of the events and the status', async () => {
-    const { cluster, nodes, web, holder } = await start();
-    const late = web.locate('late', { waitMs: 20_000 });
-    const events: string[] = [];
-    web.on('leader', ({ election }) => events.push(election));
-    let failed = 0;
-    for (let i = 0; i < 1_000; i += 1)
-      web.locate('meters', { item: `made-up-${i}` }).catch(() => (failed += 1));
-    const real = await after(cluster, 200, web.locate('meters', { item: 'hall' }));
-    expect(real).toMatchObject({ name: holder('meters', 'hall').name });
-    expect(localOf(web).namesInUse).toBeLessThanOrEqual(LOOKUPS_MAX + 2);
-    void nodes.get('a')!.lead('late', () => {});
-    expect(await after(cluster, 6_000, late)).toMatchObject({ name: 'a' });
-    expect(failed).toBe(1_000);
-    expect(JSON.stringify(await after(cluster, 500, web.status()))).not.toContain('made-up');
-    cluster.isolate('c');
-    await cluster.run(5_000);
-    expect(events.filter((name) => name.includes('made-up'))).toEqual([]);
-  });
+  it(
+    'keeps made-up items within bounds, and out of the events and the status',
+    { tags: 'slow' },
+    async () => {
+      const { cluster, nodes, web, holder } = await start();
+      const late = web.locate('late', { waitMs: 20_000 });
+      const events: string[] = [];
+      web.on('leader', ({ election }) => events.push(election));
+      let failed = 0;
+      for (let i = 0; i < 1_000; i += 1)
+        web.locate('meters', { item: `made-up-${i}` }).catch(() => (failed += 1));
+      const real = await after(cluster, 200, web.locate('meters', { item: 'hall' }));
+      expect(real).toMatchObject({ name: holder('meters', 'hall').name });
+      expect(localOf(web).namesInUse).toBeLessThanOrEqual(LOOKUPS_MAX + 2);
+      void nodes.get('a')!.lead('late', () => {});
+      expect(await after(cluster, 6_000, late)).toMatchObject({ name: 'a' });
+      expect(failed).toBe(1_000);
+      expect(JSON.stringify(await after(cluster, 500, web.status()))).not.toContain('made-up');
+      cluster.isolate('c');
+      await cluster.run(5_000);
+      expect(events.filter((name) => name.includes('made-up'))).toEqual([]);
+    },
+  );
 });
 
 describe('leaseOf', () => {

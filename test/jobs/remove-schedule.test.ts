@@ -300,20 +300,26 @@ function overSlowLinks(delay: string) {
   return { cluster, slowDown: () => voters.forEach((name) => cluster.degrade(name, { delay })) };
 }
 
-it('removes a crowd over a slow link, and a single lock does not wait for it', async () => {
-  const { cluster, slowDown } = overSlowLinks('70ms');
-  await cluster.advance('5s');
-  slowDown();
-  const node = cluster.node('a');
-  const removals = Array.from({ length: 600 }, (_, i) => node.removeSchedule(`tenant-${i}`));
-  const outcomes = Promise.allSettled(removals);
-  for (let i = 0; i < 5; i += 1) {
-    await cluster.advance('300ms');
-    await cluster.until(node.withLock(`single-${i}`, () => {}, { waitMs: 1_500 }));
-  }
-  await cluster.advance('60s');
-  expect((await cluster.until(outcomes)).filter(({ status }) => status === 'rejected')).toEqual([]);
-});
+it(
+  'removes a crowd over a slow link, and a single lock does not wait for it',
+  { tags: 'slow' },
+  async () => {
+    const { cluster, slowDown } = overSlowLinks('70ms');
+    await cluster.advance('5s');
+    slowDown();
+    const node = cluster.node('a');
+    const removals = Array.from({ length: 600 }, (_, i) => node.removeSchedule(`tenant-${i}`));
+    const outcomes = Promise.allSettled(removals);
+    for (let i = 0; i < 5; i += 1) {
+      await cluster.advance('300ms');
+      await cluster.until(node.withLock(`single-${i}`, () => {}, { waitMs: 1_500 }));
+    }
+    await cluster.advance('60s');
+    expect((await cluster.until(outcomes)).filter(({ status }) => status === 'rejected')).toEqual(
+      [],
+    );
+  },
+);
 
 it('ends the removals that wait for their turn when the node closes', async () => {
   const { cluster, slowDown } = overSlowLinks('70ms');
@@ -328,7 +334,7 @@ it('ends the removals that wait for their turn when the node closes', async () =
   expect(new Set(await cluster.until(Promise.all(codes)))).toEqual(new Set(['ERR_CLOSED']));
 });
 
-it('says so if the link is too slow to list all elections', async () => {
+it('says so if the link is too slow to list all elections', { tags: 'slow' }, async () => {
   const { cluster, slowDown } = overSlowLinks('150ms');
   void cluster.node('b').schedule('job', '0 0 29 2 *', () => {});
   for (let i = 0; i < 5_000; i += 1) void cluster.node('b').campaign(`x${i}`.padEnd(64, '-'));

@@ -150,26 +150,30 @@ describe('cordon', () => {
     expect(leads(cluster, 'c')).toEqual(NAMES);
   });
 
-  it('shows in the status of another node, also if the tags are full', async () => {
-    const cluster = await startCluster();
-    await cordon(cluster, 'a', 'new disk');
-    await cluster.run(180_000);
-    await cordon(cluster, 'a');
-    const status = await cluster.until(cluster.node('b').status(), 2_000);
-    expect(status.verdict).toBe('ok');
-    expect(status.members.map((member) => member.cordon?.reason)).toEqual([
-      'new disk',
-      undefined,
-      undefined,
-    ]);
-    expect(status.warnings).toMatchObject([
-      { code: 'cordoned', message: 'a has been cordoned for 3 min: new disk', at: null },
-    ]);
-    cluster.node('a').setTags({ one: 'x'.repeat(235), two: 'x'.repeat(229) });
-    await cordon(cluster, 'a', 'r'.repeat(200));
-    const { members } = await cluster.until(cluster.node('b').status(), 2_000);
-    expect(members[0]!.cordon).not.toBeNull();
-  });
+  it(
+    'shows in the status of another node, also if the tags are full',
+    { tags: 'slow' },
+    async () => {
+      const cluster = await startCluster();
+      await cordon(cluster, 'a', 'new disk');
+      await cluster.run(180_000);
+      await cordon(cluster, 'a');
+      const status = await cluster.until(cluster.node('b').status(), 2_000);
+      expect(status.verdict).toBe('ok');
+      expect(status.members.map((member) => member.cordon?.reason)).toEqual([
+        'new disk',
+        undefined,
+        undefined,
+      ]);
+      expect(status.warnings).toMatchObject([
+        { code: 'cordoned', message: 'a has been cordoned for 3 min: new disk', at: null },
+      ]);
+      cluster.node('a').setTags({ one: 'x'.repeat(235), two: 'x'.repeat(229) });
+      await cordon(cluster, 'a', 'r'.repeat(200));
+      const { members } = await cluster.until(cluster.node('b').status(), 2_000);
+      expect(members[0]!.cordon).not.toBeNull();
+    },
+  );
 
   it('covers the siblings, also later ones, and ends for all by a call in any', async () => {
     const cluster = await startCluster((node) => {
@@ -297,21 +301,27 @@ describe.each([
   ['distribute', KINDS.distribute, fail],
   ['distribute with a job that resigns', KINDS.distribute, (lease) => lease.resign()],
 ] as const)('while a job of %s fails everywhere', (_, start, work: Work) => {
-  it.each([[['a', 'b']], [['a']]])('a cordoned node leaves it to %j', async (others) => {
-    const begun: string[] = [];
-    const stop = new AbortController();
-    const cluster = await startCluster((node) => {
-      const options = { onError: 'resign', ...(node.name !== 'c' && { signal: stop.signal }) };
-      const job: Work = (lease) => (begun.push(node.name), work(lease));
-      if ([...others, 'c'].includes(node.name)) void start(node, job, options);
-    });
-    await cluster.run(10_000);
-    await cordon(cluster, 'c');
-    begun.length = 0;
-    await cluster.run(65_000);
-    expect([...new Set(begun)].sort()).toEqual(others);
-    if (start !== KINDS.schedule) expect(begun.length).toBeLessThan(others.length * 3 * 5);
-    stop.abort();
-    expect(await cluster.find(() => begun.find((name) => name === 'c') ?? null, 70_000)).toBe('c');
-  });
+  it.each([[['a', 'b']], [['a']]])(
+    'a cordoned node leaves it to %j',
+    { tags: 'slow' },
+    async (others) => {
+      const begun: string[] = [];
+      const stop = new AbortController();
+      const cluster = await startCluster((node) => {
+        const options = { onError: 'resign', ...(node.name !== 'c' && { signal: stop.signal }) };
+        const job: Work = (lease) => (begun.push(node.name), work(lease));
+        if ([...others, 'c'].includes(node.name)) void start(node, job, options);
+      });
+      await cluster.run(10_000);
+      await cordon(cluster, 'c');
+      begun.length = 0;
+      await cluster.run(65_000);
+      expect([...new Set(begun)].sort()).toEqual(others);
+      if (start !== KINDS.schedule) expect(begun.length).toBeLessThan(others.length * 3 * 5);
+      stop.abort();
+      expect(await cluster.find(() => begun.find((name) => name === 'c') ?? null, 70_000)).toBe(
+        'c',
+      );
+    },
+  );
 });

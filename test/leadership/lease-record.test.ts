@@ -73,7 +73,7 @@ describe('the value that a leader saves', () => {
     expect(await stateOf(lease.saved())).toBe('rejected ERR_NOT_LEADER');
   });
 
-  it('takes no memory that is kept until the lease ends', async () => {
+  it('takes no memory that is kept until the lease ends', { tags: 'slow' }, async () => {
     setFlagsFromString('--expose-gc');
     const gc = runInNewContext('gc') as () => void;
     const usedAfterSaving = async (): Promise<number> => {

@@ -51,7 +51,7 @@ it.each([
   ['campaigns', ({ a }, name, won) => a.campaign(name).then(won)],
   ['locks', ({ a }, name, won) => a.withLock(name, won)],
   ['clients', ({ broker }, name, won) => broker.grant(name, 60_000, NEVER).then(won)],
-])('single locks pass a burst of %s', async (_, begin) => {
+])('single locks pass a burst of %s', { tags: 'slow' }, async (_, begin) => {
   const cluster = await ready();
   const { world, a, broker } = cluster;
   let won = 0;

@@ -27,6 +27,7 @@ async function cluster(delayMs) {
 
 it.each(['crash', 'graceful shutdown'])(
   'after a %s of one voter, the next may reboot only once all leases can do without it',
+  { tags: 'slow' },
   async (end) => {
     const { world, a, start, ask } = await cluster(100);
     const names = Array.from({ length: 1_500 }, (_, i) => `job-${i}`.padEnd(60, 'x'));
@@ -63,7 +64,7 @@ it.each(['crash', 'graceful shutdown'])(
   },
 );
 
-it('locks that come and go do not prevent a reboot', async () => {
+it('locks that come and go do not prevent a reboot', { tags: 'slow' }, async () => {
   const { world, a, ask } = await cluster(20);
   const work = () => new Promise((resolve) => world.machine('a').local.setTimer(50, resolve));
   let taken = 0;

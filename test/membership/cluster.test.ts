@@ -355,32 +355,36 @@ describe('news', () => {
     }
   });
 
-  it('that half a cluster has failed does not make each other member send thousands of packets (member.G1)', () => {
-    const cluster = new Cluster({ config: lan });
-    const all = cluster.grow(64);
-    cluster.hostsRefuse = true;
-    const survivors = all.slice(0, 32);
-    for (const process of all.slice(32)) cluster.kill(process);
-    cluster.record = true;
-    cluster.packets.length = 0;
-    cluster.run(20_000);
-    for (const observer of survivors) {
-      const pushes = cluster.packets.filter(
-        ({ from, message }) =>
-          from === observer.address &&
-          message.kind === Kind.gossip &&
-          message.updates.length > 0 &&
-          !message.answer,
-      );
-      const windows = new Map<number, number>();
-      for (const { atUs } of pushes)
-        windows.set(Math.floor(ms(atUs) / 10), (windows.get(Math.floor(ms(atUs) / 10)) ?? 0) + 1);
-      // One push and one tick may fall into the same 10 ms. Suspicions are also told to the
-      // suspects directly.
-      expect(Math.max(...windows.values())).toBeLessThanOrEqual(3 * loopback.gossipFanout);
-      expect(pushes.length).toBeLessThan(32 * 30);
-    }
-  });
+  it(
+    'that half a cluster has failed does not make each other member send thousands of packets (member.G1)',
+    { tags: 'slow' },
+    () => {
+      const cluster = new Cluster({ config: lan });
+      const all = cluster.grow(64);
+      cluster.hostsRefuse = true;
+      const survivors = all.slice(0, 32);
+      for (const process of all.slice(32)) cluster.kill(process);
+      cluster.record = true;
+      cluster.packets.length = 0;
+      cluster.run(20_000);
+      for (const observer of survivors) {
+        const pushes = cluster.packets.filter(
+          ({ from, message }) =>
+            from === observer.address &&
+            message.kind === Kind.gossip &&
+            message.updates.length > 0 &&
+            !message.answer,
+        );
+        const windows = new Map<number, number>();
+        for (const { atUs } of pushes)
+          windows.set(Math.floor(ms(atUs) / 10), (windows.get(Math.floor(ms(atUs) / 10)) ?? 0) + 1);
+        // One push and one tick may fall into the same 10 ms. Suspicions are also told to the
+        // suspects directly.
+        expect(Math.max(...windows.values())).toBeLessThanOrEqual(3 * loopback.gossipFanout);
+        expect(pushes.length).toBeLessThan(32 * 30);
+      }
+    },
+  );
 });
 
 const isDirect = (message: { kind: number; updates?: readonly unknown[] }): boolean =>

@@ -139,6 +139,7 @@ describe('a node with other first voters', () => {
 
   it.each([0, 100])(
     'leaves or stays, so that only one list is left in the end, with %i of 1,000 datagrams lost',
+    { tags: 'slow' },
     (lossPerMille) => {
       for (let seed = 1; seed <= 150; seed += 1) {
         const cluster = new Cluster({ seed, net: { lossPerMille, jitterUs: 2_000 } });

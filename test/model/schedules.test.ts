@@ -13,7 +13,7 @@ const seed = Number(process.env['FUZZ_SEED'] ?? 1);
 
 it(
   'every due time and every request ends exactly once',
-  { timeout: numRuns * 10_000 },
+  { tags: 'slow', timeout: numRuns * 10_000 },
   async () => {
     await fc.assert(fc.asyncProperty(stories, check), { seed, numRuns });
   },

@@ -83,10 +83,14 @@ describe('scripts about clocks that are out of bounds', () => {
     );
   };
 
-  it('a clock that drifts beyond the bound causes a warning with the name of its node, and others do not', () => {
-    expect(warned({ c: 80_000 })).toContain('a: c');
-    expect(warned({ c: 20_000 })).toEqual([]);
-  });
+  it(
+    'a clock that drifts beyond the bound causes a warning with the name of its node, and others do not',
+    { tags: 'slow' },
+    () => {
+      expect(warned({ c: 80_000 })).toContain('a: c');
+      expect(warned({ c: 20_000 })).toEqual([]);
+    },
+  );
 
   it('a leader whose virtual machine was frozen with all its clocks learns only from the voters that its lease is over', async () => {
     // By the clocks of the frozen machine the lease still holds, but the voters have given the name

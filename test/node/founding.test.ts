@@ -70,33 +70,37 @@ describe('a cluster that one node has founded', () => {
   });
 });
 
-it('a voter that is alone for a while stays in its cluster, although it meets another one', async () => {
-  const world = new TestMachines();
-  const seeds = Array.from({ length: 8 }, (_, i) => `10.0.0.${i + 1}:7946`);
-  const [ours, theirs] = [
-    ['a', 'x', 'y'],
-    ['m', 'n', 'o'],
-  ] as const;
-  world.disks.set('a', foundedBy('a', 7)).set('m', foundedBy('m', 9));
-  const start = (name: string): void => {
-    const options = { stateDir: name, replaceVoterAfterMs: 0 };
-    const { node, opened } = world.start(name, options, undefined, seeds);
-    void opened;
-    void node.lead('job', () => {});
-  };
-  const isOurs = (name: string): boolean => ours.some((one) => name.startsWith(one));
-  world.link = (from, to) => isOurs(from) === isOurs(to);
-  for (const name of ours) start(name);
-  await world.run(10_000);
-  for (const name of theirs) start(name);
-  await world.run(75_000); // both clusters have existed for long
-  for (const name of ['a', 'y']) world.kill(name);
-  await world.run(10_000);
-  world.link = () => true;
-  await world.run(30_000);
-  for (const name of ['a', 'y']) start(name);
-  await world.run(20_000);
-  const { node } = world.machine('x');
-  expect(node.voters.voters).toEqual(ours);
-  expect(ours).toContain(node.leader('job').name);
-});
+it(
+  'a voter that is alone for a while stays in its cluster, although it meets another one',
+  { tags: 'slow' },
+  async () => {
+    const world = new TestMachines();
+    const seeds = Array.from({ length: 8 }, (_, i) => `10.0.0.${i + 1}:7946`);
+    const [ours, theirs] = [
+      ['a', 'x', 'y'],
+      ['m', 'n', 'o'],
+    ] as const;
+    world.disks.set('a', foundedBy('a', 7)).set('m', foundedBy('m', 9));
+    const start = (name: string): void => {
+      const options = { stateDir: name, replaceVoterAfterMs: 0 };
+      const { node, opened } = world.start(name, options, undefined, seeds);
+      void opened;
+      void node.lead('job', () => {});
+    };
+    const isOurs = (name: string): boolean => ours.some((one) => name.startsWith(one));
+    world.link = (from, to) => isOurs(from) === isOurs(to);
+    for (const name of ours) start(name);
+    await world.run(10_000);
+    for (const name of theirs) start(name);
+    await world.run(75_000); // both clusters have existed for long
+    for (const name of ['a', 'y']) world.kill(name);
+    await world.run(10_000);
+    world.link = () => true;
+    await world.run(30_000);
+    for (const name of ['a', 'y']) start(name);
+    await world.run(20_000);
+    const { node } = world.machine('x');
+    expect(node.voters.voters).toEqual(ours);
+    expect(ours).toContain(node.leader('job').name);
+  },
+);

@@ -69,16 +69,20 @@ describe('observe and leader', () => {
     expect(world.log('x')).not.toContain('warning names-limit');
   });
 
-  it('forget names that nobody has asked about for a minute, but keep the latest', async () => {
-    for (let i = 0; i < 3 * BRIEFLY_FOLLOWED_KEPT; i += 1) a.leader(`order-${i}`);
-    await world.run(61_000);
-    a.leader('job');
-    expect(localOf(a).driver.dispatch.leaders.names.size).toBeLessThanOrEqual(
-      2 * BRIEFLY_FOLLOWED_KEPT,
-    );
-    expect(internalsOf(a).port.isFollowed(`order-${2 * BRIEFLY_FOLLOWED_KEPT}`)).toBe(false);
-    expect(internalsOf(a).port.isFollowed(`order-${2 * BRIEFLY_FOLLOWED_KEPT + 1}`)).toBe(true);
-  });
+  it(
+    'forget names that nobody has asked about for a minute, but keep the latest',
+    { tags: 'slow' },
+    async () => {
+      for (let i = 0; i < 3 * BRIEFLY_FOLLOWED_KEPT; i += 1) a.leader(`order-${i}`);
+      await world.run(61_000);
+      a.leader('job');
+      expect(localOf(a).driver.dispatch.leaders.names.size).toBeLessThanOrEqual(
+        2 * BRIEFLY_FOLLOWED_KEPT,
+      );
+      expect(internalsOf(a).port.isFollowed(`order-${2 * BRIEFLY_FOLLOWED_KEPT}`)).toBe(false);
+      expect(internalsOf(a).port.isFollowed(`order-${2 * BRIEFLY_FOLLOWED_KEPT + 1}`)).toBe(true);
+    },
+  );
 
   it('give a slow reader only the latest leader', async () => {
     const reader = a.observe('job');

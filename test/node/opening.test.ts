@@ -87,30 +87,34 @@ describe('a node with a state directory and a list of voters', () => {
     await (await start()).close();
   });
 
-  it('accepts the present voters, and goes on accepting that list after they have changed again', async () => {
-    const join = (name: string, seed: ClusterNode) =>
-      createNode({
-        name,
-        bind: '127.0.0.1:0',
-        preset: 'loopback',
-        stateDir,
-        seeds: [seed.self.address],
-      });
-    const first = await start(['a']);
-    const b = await join('b', first);
-    await expect.poll(() => first.members).toHaveLength(2);
-    await first.changeVoters({ add: ['b'] });
-    await first.close();
-    await expect(start(['a', 'c'])).rejects.toThrow('start this node with a,b, and then run');
+  it(
+    'accepts the present voters, and goes on accepting that list after they have changed again',
+    { tags: 'slow' },
+    async () => {
+      const join = (name: string, seed: ClusterNode) =>
+        createNode({
+          name,
+          bind: '127.0.0.1:0',
+          preset: 'loopback',
+          stateDir,
+          seeds: [seed.self.address],
+        });
+      const first = await start(['a']);
+      const b = await join('b', first);
+      await expect.poll(() => first.members).toHaveLength(2);
+      await first.changeVoters({ add: ['b'] });
+      await first.close();
+      await expect(start(['a', 'c'])).rejects.toThrow('start this node with a,b, and then run');
 
-    const second = await start(['b', 'a']);
-    expect(second.voters.voters).toEqual(['a', 'b']);
-    await second.changeVoters({ remove: ['b'] });
-    await Promise.all([second.close(), b.close()]);
-    const third = await start(['a', 'b']);
-    expect(third.voters.voters).toEqual(['a']);
-    await third.close();
-  });
+      const second = await start(['b', 'a']);
+      expect(second.voters.voters).toEqual(['a', 'b']);
+      await second.changeVoters({ remove: ['b'] });
+      await Promise.all([second.close(), b.close()]);
+      const third = await start(['a', 'b']);
+      expect(third.voters.voters).toEqual(['a']);
+      await third.close();
+    },
+  );
 
   it('does not start if the directory belongs to a cluster without a list', async () => {
     await initCluster({ stateDir, name: 'a' });

@@ -156,7 +156,7 @@ describe('a cluster with three named voters', () => {
     expect(votersOf(a!)).toBe('abc');
   });
 
-  it('keeps a voter that is back before this node could replace it', async () => {
+  it('keeps a voter that is back before this node could replace it', { tags: 'slow' }, async () => {
     const [a] = [...voters, 'd'].map((name) => join(name, { stateDir: name }));
     await world.run(3_000);
     const isApart = (from: string, to: string): boolean =>

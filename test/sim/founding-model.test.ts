@@ -4,7 +4,7 @@ import { FoundingModel } from '../../sim/model-checking/founding/founding-model.
 import { FOUNDING_STARTS } from '../../sim/model-checking/founding/starts.ts';
 import { QuietPeriod } from '../../src/node/replicas/quiet-period.ts';
 
-const RELEASE = { tags: 'release', timeout: 900_000 };
+const RELEASE = { tags: ['release', 'slow'], timeout: 900_000 };
 /** With these options, replicas begin a cluster most readily. */
 const BOLDEST = [{ min: 1, seedsListAll: true }];
 
@@ -14,9 +14,13 @@ function search(start, mishaps: number, options?, changes = {}) {
 }
 const SAFE = { isAll: true, counterexample: null };
 
-it.each(['replica-restarts', 'two-names'])('no second cluster begins from %s', (start) => {
-  expect(search(start, 1, BOLDEST)).toMatchObject(SAFE);
-});
+it.each(['replica-restarts', 'two-names'])(
+  'no second cluster begins from %s',
+  { tags: 'slow' },
+  (start) => {
+    expect(search(start, 1, BOLDEST)).toMatchObject(SAFE);
+  },
+);
 
 it('one does behind a cache if the quiet period lasts only a lease, as in 0.5', () => {
   vi.spyOn(QuietPeriod.prototype, 'endMs').mockImplementation(function (_, marginMs) {

@@ -169,7 +169,7 @@ describe("a machine's clocks", () => {
 });
 
 describe('plans', () => {
-  it('are plain data within their bounds, for any seed', () => {
+  it('are plain data within their bounds, for any seed', { tags: 'slow' }, () => {
     fc.assert(
       fc.property(fc.integer({ min: 0, max: 0xffff_ffff }), (seed) => {
         const plan = planOf(seed);

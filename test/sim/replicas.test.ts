@@ -22,6 +22,7 @@ const splitWith = (dns: string) =>
 
 it.each(['exact', 'cached', 'partial'])(
   'there is one leader while %s DNS keeps the condition',
+  { tags: 'slow' },
   (dns) => {
     expect(splitWith(dns)).toMatchObject({ verdict: 'pass', violations: [] });
   },

@@ -17,7 +17,7 @@ const schema = toJsonSchema(scenarioSchema, FORM);
 
 /** After a change of the schema, run `npm run generate`. */
 describe('what is generated from the schema', () => {
-  it('the JSON Schema', async () => {
+  it('the JSON Schema', { tags: 'slow' }, async () => {
     const filepath = ownPath(SCHEMA);
     const options = { ...(await resolveConfig(filepath)), filepath };
     // Repeated in each step, the shared fields would be half of the file.

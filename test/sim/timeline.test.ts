@@ -26,17 +26,23 @@ async function record(steps: object[], more: object = {}) {
 }
 
 describe('a recorded run', () => {
-  it.each([2, 3, 4, 5])('of seed %i is the same run, with every tenure', async (seed) => {
-    const plan = planOf(seed, { nodes: 4, timing: 'lan', chaosUs: 30_000_000 });
-    const { result, report } = await recordRun(plan, {});
-    expect(result.traceHash).toBe(runPlan(plan).traceHash);
-    const { timeline } = report;
-    const histories = historiesOf(timeline);
-    const checked = timeline.tenures.filter((one) => result.plan.elections.includes(one.election));
-    expect(checked).toHaveLength(result.acquisitions);
-    expect(histories.flatMap(({ overlaps }) => overlaps)).toEqual([]);
-    expect(JSON.parse(JSON.stringify(report))).toEqual(report);
-  });
+  it.each([2, 3, 4, 5])(
+    'of seed %i is the same run, with every tenure',
+    { tags: 'slow' },
+    async (seed) => {
+      const plan = planOf(seed, { nodes: 4, timing: 'lan', chaosUs: 30_000_000 });
+      const { result, report } = await recordRun(plan, {});
+      expect(result.traceHash).toBe(runPlan(plan).traceHash);
+      const { timeline } = report;
+      const histories = historiesOf(timeline);
+      const checked = timeline.tenures.filter((one) =>
+        result.plan.elections.includes(one.election),
+      );
+      expect(checked).toHaveLength(result.acquisitions);
+      expect(histories.flatMap(({ overlaps }) => overlaps)).toEqual([]);
+      expect(JSON.parse(JSON.stringify(report))).toEqual(report);
+    },
+  );
 
   it('of the jobs workload is the same run', async () => {
     const plan = planOf(2, { nodes: 3, timing: 'loopback', chaosUs: 2_000_000 });

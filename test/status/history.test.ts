@@ -292,7 +292,7 @@ it('refuses bad input with its cause', async () => {
     await expect(ask(options)).rejects.toThrow(cause);
 });
 
-it('folds an outage, and filters by time, node and trouble', async () => {
+it('folds an outage, and filters by time, node and trouble', { tags: 'slow' }, async () => {
   const { cluster, ask, of } = await running((node) => {
     nightly(fail)(node);
     void node.schedule('upload', '* * * * *', fail);

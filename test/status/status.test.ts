@@ -111,32 +111,38 @@ describe('node.status()', () => {
     ]);
   });
 
-  it('sums up thousands of names, and misses none when datagrams are lost', async () => {
-    // With one voter, no other list fills a gap.
-    const world = new TestMachines();
-    const [a, b, c] = voters.map((name) => world.start(name, { voters: ['a'] }).node);
-    await world.run(500);
-    const items = Array.from({ length: 2_500 }, (_, i) => `d${i}`);
-    for (const node of [a, b]) void node.distribute('devices', items, idle);
-    void c.lead('worker', idle);
-    await world.run(8_000);
-    const node = await newcomer(world);
-    const socket = world.socket('new');
-    const onDatagram = socket.onDatagram.bind(socket);
-    let count = 0;
-    socket.onDatagram = (...args) => void ((count += 1) % 9 === 0 || onDatagram(...args));
-    const status = await statusOf(world, node);
-    expect(status.elections).toMatchObject([{ name: 'worker', leader: 'c' }]);
-    const leaders = [a, b].map(({ name, distributions }) => ({
-      name,
-      count: distributions[0]!.held,
-    }));
-    expect(status.groups).toEqual([{ pattern: 'devices/*', count: 2_500, leaderless: 0, leaders }]);
-    const { elections } = await statusOf(world, node, { limit: Infinity });
-    expect(elections.map(({ name }) => name)).toEqual(
-      [...items.map((item) => `devices/${item}`), 'worker'].sort(),
-    );
-  });
+  it(
+    'sums up thousands of names, and misses none when datagrams are lost',
+    { tags: 'slow' },
+    async () => {
+      // With one voter, no other list fills a gap.
+      const world = new TestMachines();
+      const [a, b, c] = voters.map((name) => world.start(name, { voters: ['a'] }).node);
+      await world.run(500);
+      const items = Array.from({ length: 2_500 }, (_, i) => `d${i}`);
+      for (const node of [a, b]) void node.distribute('devices', items, idle);
+      void c.lead('worker', idle);
+      await world.run(8_000);
+      const node = await newcomer(world);
+      const socket = world.socket('new');
+      const onDatagram = socket.onDatagram.bind(socket);
+      let count = 0;
+      socket.onDatagram = (...args) => void ((count += 1) % 9 === 0 || onDatagram(...args));
+      const status = await statusOf(world, node);
+      expect(status.elections).toMatchObject([{ name: 'worker', leader: 'c' }]);
+      const leaders = [a, b].map(({ name, distributions }) => ({
+        name,
+        count: distributions[0]!.held,
+      }));
+      expect(status.groups).toEqual([
+        { pattern: 'devices/*', count: 2_500, leaderless: 0, leaders },
+      ]);
+      const { elections } = await statusOf(world, node, { limit: Infinity });
+      expect(elections.map(({ name }) => name)).toEqual(
+        [...items.map((item) => `devices/${item}`), 'worker'].sort(),
+      );
+    },
+  );
 
   it('shows the leaders of perPartition', async () => {
     const { world, a, b } = await threeVoters();

@@ -15,7 +15,7 @@ import { filesBelow, ROOT } from '../support/source.ts';
  */
 const COUNT = 1_000_000;
 
-it('hostile input: malformed datagrams do not affect a node', async () => {
+it('hostile input: malformed datagrams do not affect a node', { tags: 'slow' }, async () => {
   const world = new TestMachines();
   const voters = ['a', 'b', 'c'];
   const nodes = voters.map((name) => world.start(name, { voters }).node);

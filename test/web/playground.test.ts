@@ -73,6 +73,7 @@ describe('the playground', () => {
 
   it.each(['playground', 'all-bid-at-once', 'flapping-link'])(
     'exports %s with edits as a file whose run begins with what it showed',
+    { tags: 'slow' },
     (name) => {
       const { player, pass, inForce, leader } = play(
         name === 'playground' ? undefined : loadScenario(name).json,

@@ -125,7 +125,7 @@ it.each(['://:', 'a', ' --', 'token', 'mysql ', ' -u', 'bearer a '])(
   },
 );
 
-it('always makes a text that the history accepts', () => {
+it('always makes a text that the history accepts', { tags: 'slow' }, () => {
   const text = fc.string({ unit: 'binary', maxLength: 300, size: 'max' });
   const error = fc.record({ message: text, cause: fc.record({ message: text, code: text }) });
   fc.assert(

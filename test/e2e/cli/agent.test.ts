@@ -48,38 +48,46 @@ async function askUntilOk(asked: Started, command: string): Promise<void> {
 }
 
 describe('three agents', () => {
-  it('have no leader while two of them are dead, and elect one with a higher term when one of them returns', async () => {
-    const agents = await three();
-    const { leader, term } = await elected(agents);
-    const last = agents.find((a) => a !== leader)!;
-    const others = agents.filter((a) => a !== last);
-    const socket = await socketOf(last);
-    const isReady = async (): Promise<boolean> =>
-      (await run('health', '--socket', socket)).code === 0;
-    await expect.poll(isReady).toBe(true);
-    const before = last.lines.length;
-    for (const other of others) other.kill('SIGKILL');
-    const missing = others.map((a) => a.lines[0]!.node).sort();
-    const quorum = await last.line('quorum', { held: false }, before);
-    expect([...(quorum['missing'] as string[])].sort()).toEqual(missing);
-    expect(quorum).toMatchObject({ reachable: 1, needed: 2 });
-    await last.line('leader', { leader: null, reason: 'no-quorum' });
-    expect(last.lines.filter((line) => line.event === 'elected')).toEqual([]);
-    const since = last.lines.length;
-    const seed = await addressOf(last);
-    const back = roomyAgent(missing[0]!, ...VOTERS, '--join', seed);
-    const next = await elected([last, back], [since]);
-    expect(next.term).toBeGreaterThan(term);
-  });
+  it(
+    'have no leader while two of them are dead, and elect one with a higher term when one of them returns',
+    { tags: 'slow' },
+    async () => {
+      const agents = await three();
+      const { leader, term } = await elected(agents);
+      const last = agents.find((a) => a !== leader)!;
+      const others = agents.filter((a) => a !== last);
+      const socket = await socketOf(last);
+      const isReady = async (): Promise<boolean> =>
+        (await run('health', '--socket', socket)).code === 0;
+      await expect.poll(isReady).toBe(true);
+      const before = last.lines.length;
+      for (const other of others) other.kill('SIGKILL');
+      const missing = others.map((a) => a.lines[0]!.node).sort();
+      const quorum = await last.line('quorum', { held: false }, before);
+      expect([...(quorum['missing'] as string[])].sort()).toEqual(missing);
+      expect(quorum).toMatchObject({ reachable: 1, needed: 2 });
+      await last.line('leader', { leader: null, reason: 'no-quorum' });
+      expect(last.lines.filter((line) => line.event === 'elected')).toEqual([]);
+      const since = last.lines.length;
+      const seed = await addressOf(last);
+      const back = roomyAgent(missing[0]!, ...VOTERS, '--join', seed);
+      const next = await elected([last, back], [since]);
+      expect(next.term).toBeGreaterThan(term);
+    },
+  );
 
-  it('elect a leader with a higher term after all were killed and started again', async () => {
-    const agents = await three();
-    const { term } = await elected(agents);
-    for (const a of agents) a.kill('SIGKILL');
-    await Promise.all(agents.map((a) => a.ended()));
-    const again = await three();
-    expect((await elected(again)).term).toBeGreaterThan(term);
-  });
+  it(
+    'elect a leader with a higher term after all were killed and started again',
+    { tags: 'slow' },
+    async () => {
+      const agents = await three();
+      const { term } = await elected(agents);
+      for (const a of agents) a.kill('SIGKILL');
+      await Promise.all(agents.map((a) => a.ended()));
+      const again = await three();
+      expect((await elected(again)).term).toBeGreaterThan(term);
+    },
+  );
 
   it('have another leader at once when the leader hands over or ends by SIGTERM', async () => {
     const agents = await three('--control');
@@ -106,30 +114,34 @@ describe('three agents', () => {
     expect(others.flatMap((a) => a.lines).filter((l) => l['state'] === 'failed')).toEqual([]);
   });
 
-  it('warn of a voter with a lease above their ceiling, which does not lead', async () => {
-    const agents = await three();
-    const { leader } = await elected(agents);
-    const other = agents.find((a) => a !== leader)!;
-    const name = other.lines[0]!.node;
-    other.kill('SIGKILL');
-    const [one] = agents.filter((a) => a !== other);
-    const strange = roomyAgent(
-      name,
-      ...VOTERS,
-      '--join',
-      await addressOf(one!),
-      '--lease-ms',
-      '5000',
-    );
-    const warning = await one!.line('warning', { code: 'config-mismatch' });
-    expect(warning['details']).toMatchObject({
-      peer: name,
-      leaseMs: 5_000,
-      ourLeaseMs: ROOMY.leaseMs,
-    });
-    await strange.line('warning', { code: 'config-mismatch' });
-    expect(strange.lines.filter((line) => line.event === 'elected')).toEqual([]);
-  });
+  it(
+    'warn of a voter with a lease above their ceiling, which does not lead',
+    { tags: 'slow' },
+    async () => {
+      const agents = await three();
+      const { leader } = await elected(agents);
+      const other = agents.find((a) => a !== leader)!;
+      const name = other.lines[0]!.node;
+      other.kill('SIGKILL');
+      const [one] = agents.filter((a) => a !== other);
+      const strange = roomyAgent(
+        name,
+        ...VOTERS,
+        '--join',
+        await addressOf(one!),
+        '--lease-ms',
+        '5000',
+      );
+      const warning = await one!.line('warning', { code: 'config-mismatch' });
+      expect(warning['details']).toMatchObject({
+        peer: name,
+        leaseMs: 5_000,
+        ourLeaseMs: ROOMY.leaseMs,
+      });
+      await strange.line('warning', { code: 'config-mismatch' });
+      expect(strange.lines.filter((line) => line.event === 'elected')).toEqual([]);
+    },
+  );
 });
 
 describe('an agent', () => {
@@ -267,23 +279,27 @@ describe('an agent', () => {
     expect(first.lines.slice(before).filter(({ code }) => !isAboutSpeed(code))).toEqual([]);
   });
 
-  it('prints `lost` before anything else after it was stopped for longer than its lease', async () => {
-    const agents = await three();
-    const { leader } = await elected(agents);
-    await Promise.all(agents.map((a) => a.line('leader', { leader: leader.lines[0]!.node })));
-    const others = agents.filter((a) => a !== leader);
-    const since = others.map((a) => a.lines.length);
-    leader.kill('SIGSTOP');
-    const next = await elected(others, since);
-    const before = leader.lines.length;
-    leader.kill('SIGCONT');
-    const lost = await leader.line('lost');
-    expect(leader.lines[before]).toBe(lost);
-    expect(lost['reason']).toBe('suspended');
-    expect(lost.mono + Number(lost['remainingMs'])).toBeLessThan(
-      next.leader.lines.find((l) => l.event === 'elected')!.mono,
-    );
-  });
+  it(
+    'prints `lost` before anything else after it was stopped for longer than its lease',
+    { tags: 'slow' },
+    async () => {
+      const agents = await three();
+      const { leader } = await elected(agents);
+      await Promise.all(agents.map((a) => a.line('leader', { leader: leader.lines[0]!.node })));
+      const others = agents.filter((a) => a !== leader);
+      const since = others.map((a) => a.lines.length);
+      leader.kill('SIGSTOP');
+      const next = await elected(others, since);
+      const before = leader.lines.length;
+      leader.kill('SIGCONT');
+      const lost = await leader.line('lost');
+      expect(leader.lines[before]).toBe(lost);
+      expect(lost['reason']).toBe('suspended');
+      expect(lost.mono + Number(lost['remainingMs'])).toBeLessThan(
+        next.leader.lines.find((l) => l.event === 'elected')!.mono,
+      );
+    },
+  );
 });
 
 describe('the command line', () => {

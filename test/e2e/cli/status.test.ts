@@ -21,7 +21,7 @@ async function libraryNode(options: NodeOptions): Promise<ClusterNode> {
   return node;
 }
 
-it('joins a cluster of library nodes with only a seed and the key', async () => {
+it('joins a cluster of library nodes with only a seed and the key', { tags: 'slow' }, async () => {
   const keyFile = join(directory, 'key');
   writeFileSync(keyFile, (await run('keygen')).stdout, { mode: 0o600 });
   const shared = { keyFile, voters: ['a', 'b', 'c'], ...ROOMY, driftPpm: 30_000 };
@@ -72,30 +72,34 @@ it('joins voters with different leases, all shorter than its own', async () => {
   expect(stdout).toMatch(/^worker +b /m);
 });
 
-it('asks an agent through its socket and its port, and exits by the verdict', async () => {
-  const a = roomyAgent('a', '--voters', 'a', '--http', '127.0.0.1:0');
-  const b = roomyAgent('b', '--voters', 'a', '--join', await addressOf(a), '--no-election');
-  await a.line('elected');
-  const socket = await socketOf(b);
-  // The socket opens before the voter has answered.
-  await expect.poll(async () => (await run('health', '--socket', socket)).code).toBe(0);
-  const { code, stdout } = await run('status', '--socket', socket, '--json');
-  const expected = { verdict: 'ok', elections: [{ name: 'leader', leader: 'a' }] };
-  expect([code, JSON.parse(stdout)]).toMatchObject([0, expected]);
+it(
+  'asks an agent through its socket and its port, and exits by the verdict',
+  { tags: 'slow' },
+  async () => {
+    const a = roomyAgent('a', '--voters', 'a', '--http', '127.0.0.1:0');
+    const b = roomyAgent('b', '--voters', 'a', '--join', await addressOf(a), '--no-election');
+    await a.line('elected');
+    const socket = await socketOf(b);
+    // The socket opens before the voter has answered.
+    await expect.poll(async () => (await run('health', '--socket', socket)).code).toBe(0);
+    const { code, stdout } = await run('status', '--socket', socket, '--json');
+    const expected = { verdict: 'ok', elections: [{ name: 'leader', leader: 'a' }] };
+    expect([code, JSON.parse(stdout)]).toMatchObject([0, expected]);
 
-  const url = `http://${String((await a.line('http'))['address'])}/status`;
-  const answers = await Promise.all([1, 2, 3].map(async () => (await fetch(url)).json()));
-  expect(answers).toMatchObject([expected, expected, expected]);
-  expect(await (await fetch(`${url}?limit=0`)).json()).toMatchObject({
-    elections: [],
-    groups: [{ pattern: '*', count: 1 }],
-  });
-  expect((await fetch(`${url}?limit=-1`)).status).toBe(400);
+    const url = `http://${String((await a.line('http'))['address'])}/status`;
+    const answers = await Promise.all([1, 2, 3].map(async () => (await fetch(url)).json()));
+    expect(answers).toMatchObject([expected, expected, expected]);
+    expect(await (await fetch(`${url}?limit=0`)).json()).toMatchObject({
+      elections: [],
+      groups: [{ pattern: '*', count: 1 }],
+    });
+    expect((await fetch(`${url}?limit=-1`)).status).toBe(400);
 
-  a.kill('SIGKILL');
-  await b.line('quorum', { held: false });
-  expect(await run('status', '--socket', socket)).toMatchObject({
-    code: 1,
-    stdout: expect.stringMatching(/^down: no quorum/),
-  });
-});
+    a.kill('SIGKILL');
+    await b.line('quorum', { held: false });
+    expect(await run('status', '--socket', socket)).toMatchObject({
+      code: 1,
+      stdout: expect.stringMatching(/^down: no quorum/),
+    });
+  },
+);

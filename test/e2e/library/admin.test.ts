@@ -54,6 +54,7 @@ const post = (socket, path, body) =>
 describe.concurrent('serveAdmin', () => {
   it.for([{}, { maxBlockMs: 60_000 }])(
     'takes commands, and ends with a node of %j',
+    { tags: 'slow' },
     async (more, { expect }) => {
       const keyFile = `${socketPath()}.key`;
       const [first, second] = [0, 1].map(() => randomBytes(32).toString('base64url'));
@@ -93,6 +94,7 @@ describe.concurrent('serveAdmin', () => {
 
   it.for([{}, { maxBlockMs: 60_000 }])(
     'answers /live without a quorum, until a node of %j closes',
+    { tags: 'slow' },
     async (more, { expect }) => {
       const node = await open({ voters: ['a', 'b', 'c'], ...more });
       const { http } = await serveAdmin(node, { socket: socketPath(), http: '127.0.0.1:0' });
@@ -107,6 +109,7 @@ describe.concurrent('serveAdmin', () => {
   // Only Linux has a second loopback address without being set up.
   it.runIf(process.platform === 'linux').for([{}, { maxBlockMs: 60_000 }])(
     'halts a rollout at a node of %j with a wrong key, while another node is ready',
+    { tags: 'slow' },
     async (more, { expect }) => {
       const port = freePorts();
       const serve = (node, host) =>
@@ -197,44 +200,46 @@ describe.concurrent('serveAdmin', () => {
     expect([status, body.message]).toEqual([400, expect.stringContaining('releaseOnExit')]);
   });
 
-  it('lets the workers of node:cluster answer as one machine, also when one is killed', async ({
-    expect,
-  }) => {
-    const { http, ...options } = machine();
-    const cluster = `admin-${process.pid}`;
-    const settings = { options: { ...options, cluster }, admin: { http }, workers: 3 };
-    const service = new Started([JSON.stringify(settings)], [], SERVICE);
-    const linesOf = (event) => service.lines.filter((line) => line.event === event);
-    await expect.poll(() => linesOf('serves').length).toBe(3);
-    await service.line('leads');
-    for (const { socket } of linesOf('serves')) expect(statSync(socket).mode & 0o777).toBe(0o600);
-    const holder = async () => JSON.parse((await get(http, '/process')).text ?? '{}').name;
-    const first = await holder();
+  it(
+    'lets the workers of node:cluster answer as one machine, also when one is killed',
+    { tags: 'slow' },
+    async ({ expect }) => {
+      const { http, ...options } = machine();
+      const cluster = `admin-${process.pid}`;
+      const settings = { options: { ...options, cluster }, admin: { http }, workers: 3 };
+      const service = new Started([JSON.stringify(settings)], [], SERVICE);
+      const linesOf = (event) => service.lines.filter((line) => line.event === event);
+      await expect.poll(() => linesOf('serves').length).toBe(3);
+      await service.line('leads');
+      for (const { socket } of linesOf('serves')) expect(statSync(socket).mode & 0o777).toBe(0o600);
+      const holder = async () => JSON.parse((await get(http, '/process')).text ?? '{}').name;
+      const first = await holder();
 
-    // Each worker leads once, and the command finds it.
-    for (const { name } of linesOf('serves')) {
-      if (linesOf('leads').at(-1).name !== name) {
-        const since = service.lines.length;
-        const moved = await run('handover', 'web', name, '--name', `a@${cluster}`);
-        expect(moved).toMatchObject({ code: 0 });
-        await service.line('leads', { name }, since);
+      // Each worker leads once, and the command finds it.
+      for (const { name } of linesOf('serves')) {
+        if (linesOf('leads').at(-1).name !== name) {
+          const since = service.lines.length;
+          const moved = await run('handover', 'web', name, '--name', `a@${cluster}`);
+          expect(moved).toMatchObject({ code: 0 });
+          await service.line('leads', { name }, since);
+        }
+        expect((await get(http, '/leading/web')).status).toBe(200);
+        expect((await get(http, '/metrics')).text).toContain(
+          `{election="web",node="${String(name)}"} 1`,
+        );
       }
-      expect((await get(http, '/leading/web')).status).toBe(200);
-      expect((await get(http, '/metrics')).text).toContain(
-        `{election="web",node="${String(name)}"} 1`,
-      );
-    }
-    expect((await get(http, '/leading/other')).status).toBe(503);
+      expect((await get(http, '/leading/other')).status).toBe(503);
 
-    for (const name of new Set([first, 'a']))
-      process.kill(linesOf('serves').find((line) => line.name === name).pid, 'SIGKILL');
-    await expect.poll(holder).toMatch(/^a~/);
-    await expect.poll(async () => (await get(http, '/leading/web')).status).toBe(200);
-    expect(await run('members', '--name', `a@${cluster}`)).toMatchObject({ code: 0 });
-    service.kill('SIGKILL');
-    await service.ended();
-    for (const { socket } of linesOf('serves')) rmSync(socket, { force: true });
-  });
+      for (const name of new Set([first, 'a']))
+        process.kill(linesOf('serves').find((line) => line.name === name).pid, 'SIGKILL');
+      await expect.poll(holder).toMatch(/^a~/);
+      await expect.poll(async () => (await get(http, '/leading/web')).status).toBe(200);
+      expect(await run('members', '--name', `a@${cluster}`)).toMatchObject({ code: 0 });
+      service.kill('SIGKILL');
+      await service.ended();
+      for (const { socket } of linesOf('serves')) rmSync(socket, { force: true });
+    },
+  );
 
   it('gives siblings sockets beside the given one, and keeps separate ports apart', async ({
     expect,

@@ -51,82 +51,100 @@ describe('the names and ports of siblings', () => {
 });
 
 describe.concurrent('nodes with multiProcess', () => {
-  it('get one port each if they start together, and only one writes state', async () => {
-    const { port, stateDir, options } = machine();
-    const all = await Promise.all([1, 2, 3, 4].map(() => open(options)));
-    expect(new Set(all.map(({ name }) => name)).size).toBe(4);
-    for (const { name, self } of all.filter(({ name }) => name !== 'a'))
-      expect(name).toBe(self.address.replace('127.0.0.1:', 'a~'));
-    await all.find(({ name }) => name !== 'a')!.withLock('job', () => {});
-    expect(all[0]!.members.find(({ name }) => name === 'a')?.address).toBe(`127.0.0.1:${port}`);
-    expect(readdirSync(stateDir).filter((file) => /~|%7e/i.test(file))).toEqual([]);
-  });
+  it(
+    'get one port each if they start together, and only one writes state',
+    { tags: 'slow' },
+    async () => {
+      const { port, stateDir, options } = machine();
+      const all = await Promise.all([1, 2, 3, 4].map(() => open(options)));
+      expect(new Set(all.map(({ name }) => name)).size).toBe(4);
+      for (const { name, self } of all.filter(({ name }) => name !== 'a'))
+        expect(name).toBe(self.address.replace('127.0.0.1:', 'a~'));
+      await all.find(({ name }) => name !== 'a')!.withLock('job', () => {});
+      expect(all[0]!.members.find(({ name }) => name === 'a')?.address).toBe(`127.0.0.1:${port}`);
+      expect(readdirSync(stateDir).filter((file) => /~|%7e/i.test(file))).toEqual([]);
+    },
+  );
 
-  it('hand on the vote and a saved value in a cluster that `init` has created', async () => {
-    const { stateDir, options } = machine({ voters: undefined });
-    await initCluster({ name: 'a', stateDir });
-    const first = await open(options);
-    const second = await open(options);
-    await first.withLock('job', (lease) => lease.save('kept'));
-    await first.close();
-    await second.withLock('job', () => {});
-    expect(second.voters.voters).toEqual(['a']);
-    await second.close();
-    // The witness has freed the port by the time that `close` resolves.
-    const third = await open({ ...options, multiProcess: false });
-    expect(await third.withLock('job', (lease) => lease.saved())).toBe('kept');
-  });
+  it(
+    'hand on the vote and a saved value in a cluster that `init` has created',
+    { tags: 'slow' },
+    async () => {
+      const { stateDir, options } = machine({ voters: undefined });
+      await initCluster({ name: 'a', stateDir });
+      const first = await open(options);
+      const second = await open(options);
+      await first.withLock('job', (lease) => lease.save('kept'));
+      await first.close();
+      await second.withLock('job', () => {});
+      expect(second.voters.voters).toEqual(['a']);
+      await second.close();
+      // The witness has freed the port by the time that `close` resolves.
+      const third = await open({ ...options, multiProcess: false });
+      expect(await third.withLock('job', (lease) => lease.saved())).toBe('kept');
+    },
+  );
 
-  it('can lead while a cluster from `init` grows, and after its first machine has gone', async ({
-    expect,
-  }) => {
-    const first = machine({ voters: undefined, machine: 'a' });
-    await initCluster({ name: 'a', stateDir: first.stateDir });
-    const onFirst = [await open(first.options), await open(first.options)];
-    const siblings: ClusterNode[] = [];
-    for (const name of ['b', 'c']) {
-      const seeds = [first.options.bind];
-      const { options } = machine({ name, machine: name, voters: undefined, seeds });
-      await open(options);
-      siblings.push(await open(options));
-    }
-    const grown = { voters: ['a', 'b', 'c'], settled: true };
-    await expect.poll(() => siblings.map(({ voters }) => voters)).toMatchObject([grown, grown]);
-    await Promise.all(onFirst.map((node) => node.close()));
-    expect(await siblings[1]!.withLock('job', ({ held }) => held)).toBe(true);
-  });
+  it(
+    'can lead while a cluster from `init` grows, and after its first machine has gone',
+    { tags: 'slow' },
+    async ({ expect }) => {
+      const first = machine({ voters: undefined, machine: 'a' });
+      await initCluster({ name: 'a', stateDir: first.stateDir });
+      const onFirst = [await open(first.options), await open(first.options)];
+      const siblings: ClusterNode[] = [];
+      for (const name of ['b', 'c']) {
+        const seeds = [first.options.bind];
+        const { options } = machine({ name, machine: name, voters: undefined, seeds });
+        await open(options);
+        siblings.push(await open(options));
+      }
+      const grown = { voters: ['a', 'b', 'c'], settled: true };
+      await expect.poll(() => siblings.map(({ voters }) => voters)).toMatchObject([grown, grown]);
+      await Promise.all(onFirst.map((node) => node.close()));
+      expect(await siblings[1]!.withLock('job', ({ held }) => held)).toBe(true);
+    },
+  );
 
-  it('take over the vote while the event loop is blocked, with maxBlockMs', async () => {
-    const { port, options } = machine({ maxBlockMs: 60_000 });
-    const service = new Started([JSON.stringify(options)], [], WORKERS);
-    const pids: number[] = [];
-    for (const name of ['a', `a~${port + 10}`]) {
-      service.say('fork');
-      pids.push(Number((await service.line('open', { name }))['pid']));
-    }
-    process.kill(pids[1]!, 'SIGUSR2');
-    await service.line('blocks');
-    process.kill(pids[0]!, 'SIGKILL');
-    const other = { name: 'b', bind: '127.0.0.1:0', voters: ['a'], ...ROOMY };
-    const node = await open({ ...other, seeds: [options.bind], multiProcess: false });
-    const locking = node.withLock('other', ({ held }) => held, { waitMs: WAIT_MS });
-    expect(await locking.finally(() => process.kill(pids[1]!, 'SIGKILL'))).toBe(true);
-  });
+  it(
+    'take over the vote while the event loop is blocked, with maxBlockMs',
+    { tags: 'slow' },
+    async () => {
+      const { port, options } = machine({ maxBlockMs: 60_000 });
+      const service = new Started([JSON.stringify(options)], [], WORKERS);
+      const pids: number[] = [];
+      for (const name of ['a', `a~${port + 10}`]) {
+        service.say('fork');
+        pids.push(Number((await service.line('open', { name }))['pid']));
+      }
+      process.kill(pids[1]!, 'SIGUSR2');
+      await service.line('blocks');
+      process.kill(pids[0]!, 'SIGKILL');
+      const other = { name: 'b', bind: '127.0.0.1:0', voters: ['a'], ...ROOMY };
+      const node = await open({ ...other, seeds: [options.bind], multiProcess: false });
+      const locking = node.withLock('other', ({ held }) => held, { waitMs: WAIT_MS });
+      expect(await locking.finally(() => process.kill(pids[1]!, 'SIGKILL'))).toBe(true);
+    },
+  );
 
-  it('warn if the port is free and the machine’s node cannot start', async ({ expect }) => {
-    const { stateDir, options } = machine();
-    const first = await open(options);
-    const second = await open(options);
-    await first.withLock('job', () => {});
-    const problems: unknown[] = [];
-    second.on('warning', ({ code, details }) => {
-      if (code === 'no-machine-node') problems.push(details['problem']);
-    });
-    for (const file of readdirSync(stateDir).filter((name) => name.endsWith('.json')))
-      writeFileSync(join(stateDir, file), 'damaged');
-    await first.close();
-    await expect.poll(() => problems).toEqual([expect.stringContaining('damaged')]);
-  });
+  it(
+    'warn if the port is free and the machine’s node cannot start',
+    { tags: 'slow' },
+    async ({ expect }) => {
+      const { stateDir, options } = machine();
+      const first = await open(options);
+      const second = await open(options);
+      await first.withLock('job', () => {});
+      const problems: unknown[] = [];
+      second.on('warning', ({ code, details }) => {
+        if (code === 'no-machine-node') problems.push(details['problem']);
+      });
+      for (const file of readdirSync(stateDir).filter((name) => name.endsWith('.json')))
+        writeFileSync(join(stateDir, file), 'damaged');
+      await first.close();
+      await expect.poll(() => problems).toEqual([expect.stringContaining('damaged')]);
+    },
+  );
 
   it.each([
     ['another name', { name: 'b' }, "the node 'b'"],
@@ -141,7 +159,7 @@ describe.concurrent('nodes with multiProcess', () => {
     });
   });
 
-  it('are refused if another program has the port', async () => {
+  it('are refused if another program has the port', { tags: 'slow' }, async () => {
     const { port, options } = machine();
     const socket = createSocket('udp4').bind(port, '127.0.0.1');
     await once(socket, 'listening');
@@ -149,67 +167,73 @@ describe.concurrent('nodes with multiProcess', () => {
     await expect(opening).rejects.toMatchObject({ code: 'ERR_BIND' });
   });
 
-  it('count as here for an agent that is one of them, and not for another agent', async ({
-    expect,
-  }) => {
-    const { stateDir, options } = machine();
-    await (await open(options)).campaign('job');
-    const shared = [
-      '--multi-process',
-      '--name',
-      'a',
-      '--bind',
-      options.bind,
-      '--state-dir',
-      stateDir,
-    ];
-    const apart = ['--name', 'b', '--bind', '127.0.0.1:0', '--join', options.bind];
-    const asking = [shared, apart].map(async (flags, i) => {
-      const common = ['--json', '--voters', 'a', ...ROOMY_FLAGS, '--no-election'];
-      const agent = new Started([
-        'agent',
-        ...common,
-        ...flags,
-        '--socket',
-        join(folder, `${i}.sock`),
+  it(
+    'count as here for an agent that is one of them, and not for another agent',
+    { tags: 'slow' },
+    async ({ expect }) => {
+      const { stateDir, options } = machine();
+      await (await open(options)).campaign('job');
+      const shared = [
+        '--multi-process',
+        '--name',
+        'a',
+        '--bind',
+        options.bind,
+        '--state-dir',
+        stateDir,
+      ];
+      const apart = ['--name', 'b', '--bind', '127.0.0.1:0', '--join', options.bind];
+      const asking = [shared, apart].map(async (flags, i) => {
+        const common = ['--json', '--voters', 'a', ...ROOMY_FLAGS, '--no-election'];
+        const agent = new Started([
+          'agent',
+          ...common,
+          ...flags,
+          '--socket',
+          join(folder, `${i}.sock`),
+        ]);
+        const at = ['--socket', await socketOf(agent)];
+        // The socket opens before the voter has answered.
+        await expect.poll(async () => (await run('health', ...at)).code).toBe(0);
+        const { code, stdout } = await run('leader', '--here', 'job', ...at);
+        return [code, stdout.split(' in term')[0]];
+      });
+      expect(await Promise.all(asking)).toEqual([
+        [0, "a leads 'job'"],
+        [1, "a leads 'job'"],
       ]);
-      const at = ['--socket', await socketOf(agent)];
-      // The socket opens before the voter has answered.
-      await expect.poll(async () => (await run('health', ...at)).code).toBe(0);
-      const { code, stdout } = await run('leader', '--here', 'job', ...at);
-      return [code, stdout.split(' in term')[0]];
-    });
-    expect(await Promise.all(asking)).toEqual([
-      [0, "a leads 'job'"],
-      [1, "a leads 'job'"],
-    ]);
-  });
+    },
+  );
 
-  it('change the voters after a reload, in whichever process has the port', async ({ expect }) => {
-    const { port, options } = machine();
-    const first = await open(options);
-    const siblings = [await open(options), await open(options)];
-    await open(machine({ name: 'b', seeds: [options.bind] }).options);
-    await expect(siblings[0]!.changeVoters({ add: ['b'] })).rejects.toMatchObject({
-      code: 'ERR_NO_STATE_DIR',
-      message: expect.stringContaining(
-        `the process that has this machine's port (${options.bind})`,
-      ),
-    });
-    await siblings[0]!.close();
-    await first.close();
-    await siblings[1]!.withLock('job', () => {});
-    // This one gets the lower port, so the command asks it first.
-    const last = await open(options);
-    expect(last.name).toBe(`a~${port + 10}`);
-    const socket = join(folder, 'reloaded.sock');
-    for (const node of [last, siblings[1]!]) await serveAdmin(node, { socket });
-    expect(await run('voters', 'add', 'b', '--socket', socket)).toMatchObject({ code: 0 });
-    expect(siblings[1]!.forceVoters(['a'])).toMatchObject({
-      before: { voters: ['a', 'b'] },
-      after: { voters: ['a'] },
-    });
-  });
+  it(
+    'change the voters after a reload, in whichever process has the port',
+    { tags: 'slow' },
+    async ({ expect }) => {
+      const { port, options } = machine();
+      const first = await open(options);
+      const siblings = [await open(options), await open(options)];
+      await open(machine({ name: 'b', seeds: [options.bind] }).options);
+      await expect(siblings[0]!.changeVoters({ add: ['b'] })).rejects.toMatchObject({
+        code: 'ERR_NO_STATE_DIR',
+        message: expect.stringContaining(
+          `the process that has this machine's port (${options.bind})`,
+        ),
+      });
+      await siblings[0]!.close();
+      await first.close();
+      await siblings[1]!.withLock('job', () => {});
+      // This one gets the lower port, so the command asks it first.
+      const last = await open(options);
+      expect(last.name).toBe(`a~${port + 10}`);
+      const socket = join(folder, 'reloaded.sock');
+      for (const node of [last, siblings[1]!]) await serveAdmin(node, { socket });
+      expect(await run('voters', 'add', 'b', '--socket', socket)).toMatchObject({ code: 0 });
+      expect(siblings[1]!.forceVoters(['a'])).toMatchObject({
+        before: { voters: ['a', 'b'] },
+        after: { voters: ['a'] },
+      });
+    },
+  );
 
   it('blame a missing state directory only if the machine has none', async () => {
     const { options } = machine({ stateDir: undefined });
@@ -224,6 +248,7 @@ describe.concurrent('nodes with multiProcess', () => {
 
   it.each([{}, { maxBlockMs: 60_000 }])(
     'are the default under node:cluster, and go on after a reload and a kill (%j)',
+    { tags: 'slow' },
     async (more) => {
       const { port, options } = machine(more);
       const service = new Started([JSON.stringify(options)], [], WORKERS);

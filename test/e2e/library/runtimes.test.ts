@@ -55,9 +55,13 @@ it.each([
   expect(await run(flags, { preset: 'fast' }, quirk)).toMatch(/^no-thread\n(.*\n)*runs\n$/m);
 });
 
-it('`onOverrun` is in time if the clock of its thread began later, as in Deno and Bun', async () => {
-  await expect(run([], { onOverrun: 'exit' }, 'own-clock')).rejects.toMatchObject({
-    signal: 'SIGKILL',
-    stdout: 'blocks\n',
-  });
-});
+it(
+  '`onOverrun` is in time if the clock of its thread began later, as in Deno and Bun',
+  { tags: 'slow' },
+  async () => {
+    await expect(run([], { onOverrun: 'exit' }, 'own-clock')).rejects.toMatchObject({
+      signal: 'SIGKILL',
+      stdout: 'blocks\n',
+    });
+  },
+);

@@ -25,6 +25,7 @@ const service = (what, options = {}, env = {}) =>
 describe.concurrent('a service with maxBlockMs', () => {
   it.each(['esm', 'cjs'])(
     'keeps its lease through a block, in one bundled file (%s)',
+    { tags: 'slow' },
     async (format) => {
       const outfile = join(dir, format === 'esm' ? 'service.mjs' : 'service.cjs');
       const settings = { bundle: true, platform: 'node', minify: true, logLevel: 'error' };
@@ -33,15 +34,23 @@ describe.concurrent('a service with maxBlockMs', () => {
     },
   );
 
-  it('learns inside synchronous code that it has blocked for too long', async () => {
-    const ended = await service('hangs', { maxBlockMs: 500 });
-    expect(ended).toMatchObject({ end: 0, stdout: 'blocked, ready false' });
-  });
+  it(
+    'learns inside synchronous code that it has blocked for too long',
+    { tags: 'slow' },
+    async () => {
+      const ended = await service('hangs', { maxBlockMs: 500 });
+      expect(ended).toMatchObject({ end: 0, stdout: 'blocked, ready false' });
+    },
+  );
 
-  it('is killed by onOverrun when the lease of a hanging job has run out', async () => {
-    const ended = await service('hangs for ever', { maxBlockMs: 500, onOverrun: 'exit' });
-    expect(ended).toMatchObject({ end: 'SIGKILL', stdout: 'leads' });
-  });
+  it(
+    'is killed by onOverrun when the lease of a hanging job has run out',
+    { tags: 'slow' },
+    async () => {
+      const ended = await service('hangs for ever', { maxBlockMs: 500, onOverrun: 'exit' });
+      expect(ended).toMatchObject({ end: 'SIGKILL', stdout: 'leads' });
+    },
+  );
 
   it('takes a jump of the wall clock for a suspend without asking the thread', async () => {
     expect(await service('sees the clock jump')).toMatchObject({ end: 0, stdout: 'held false' });

@@ -42,18 +42,22 @@ describe('createNode over real UDP', () => {
   });
 
   // In virtual time, no clock moves between reading an answer and the next step.
-  it('makes a member without elections rest, and wakes it for a lock', async () => {
-    const a = await open('a', [], { voters: ['a'] });
-    const x = await open('x', [a.self.address], { voters: ['a'] });
-    const { election, runtime } = localOf(x).driver;
-    await expect.poll(() => x.health().ready).toBe(true);
-    const isResting = () => {
-      localOf(x).driver.run((now) => election.pollVoters(now));
-      return election.isPolling(runtime.now());
-    };
-    await expect.poll(isResting, { interval: 200 }).toBe(true);
-    expect(await x.withLock('job', () => 'done', { waitMs: WAIT_MS })).toBe('done');
-  });
+  it(
+    'makes a member without elections rest, and wakes it for a lock',
+    { tags: 'slow' },
+    async () => {
+      const a = await open('a', [], { voters: ['a'] });
+      const x = await open('x', [a.self.address], { voters: ['a'] });
+      const { election, runtime } = localOf(x).driver;
+      await expect.poll(() => x.health().ready).toBe(true);
+      const isResting = () => {
+        localOf(x).driver.run((now) => election.pollVoters(now));
+        return election.isPolling(runtime.now());
+      };
+      await expect.poll(isResting, { interval: 200 }).toBe(true);
+      expect(await x.withLock('job', () => 'done', { waitMs: WAIT_MS })).toBe('done');
+    },
+  );
 
   it('makes a node that drops random datagrams, counts them by reason, and keeps its lease', async () => {
     const a = await open('a', [], { voters: ['a'] });

@@ -29,6 +29,7 @@ function run(
 describe.concurrent('a service in a bundle', () => {
   it.each(['esm', 'cjs'] as const)(
     'by esbuild (%s) leads, and is killed when it blocks for longer than its lease',
+    { tags: 'slow' },
     async (format) => {
       const outfile = join(dir, `esbuild.${format === 'esm' ? 'mjs' : 'cjs'}`);
       await esbuild.build({
@@ -47,6 +48,7 @@ describe.concurrent('a service in a bundle', () => {
 
   it.each(['esm', 'cjs'] as const)(
     'by rolldown (%s) leads, and is killed when it blocks for longer than its lease',
+    { tags: 'slow' },
     async (format) => {
       const names = format === 'esm' ? '[name].mjs' : '[name].cjs';
       const output = {

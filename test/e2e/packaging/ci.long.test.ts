@@ -33,12 +33,12 @@ function bash(args: string[], env = {}) {
 const steps = (script: string) => bash(['-c', `source "$0"; ${script}`, `${ROOT}/.ci/steps.sh`]);
 
 /** Runs these test files with our own settings of vitest, and then the steps of `after`. */
-function tests(files: Record<string, string>, after = '', counted = 'counted') {
+function tests(files: Record<string, string>, after = '', counted = 'counted', flag = '') {
   write('test/support/build.ts', 'export default () => {};');
   for (const [file, text] of Object.entries(files))
     write(`test/e2e/${file}`, `import { beforeAll, expect, it } from 'vitest';\n${text}`);
   return steps(
-    `step tests ${counted} node ../node_modules/vitest/vitest.mjs run --root . --config "${ROOT}/vitest.config.ts"; ${after}`,
+    `step tests ${counted} node ../node_modules/vitest/vitest.mjs run --root . --config "${ROOT}/vitest.config.ts" ${flag}; ${after}`,
   );
 }
 
@@ -91,6 +91,17 @@ it('leaves a test with the tag `release` to the run for a release, which may not
   expect(usual).toMatchObject({ status: 0, last: '1 passed, 0 failed, 0 skipped' });
   expect(usual.stdout).toContain('only .ci/run --release runs: 2\n');
   expect(tests(files)).toMatchObject({ status: 1, last: '1 passed, 2 failed, 0 skipped' });
+});
+
+it('counts a quick and a slow test once each, and lets neither skip', () => {
+  const files = {
+    'a.test.ts': `
+      it('quick', () => {});
+      it('slow', { tags: 'slow' }, () => {});
+      it('skips', { tags: 'slow' }, ({ skip }) => skip());`,
+  };
+  expect(tests(files, '', 'counted', '--tags-filter=!slow').last).toMatch(/^1 passed, 0 failed/);
+  expect(tests(files, '', 'counted', '--tags-filter=slow').last).toMatch(/^1 passed, 1 failed/);
 });
 
 it('fails if a step in the background fails', () => {

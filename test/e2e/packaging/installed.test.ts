@@ -25,7 +25,7 @@ const lineOf = (exec, event) =>
   );
 const statusOf = async (http, path) => (await fetch(`http://${http}${path}`)).status;
 
-it('processes need no file of the package once they run', async () => {
+it('processes need no file of the package once they run', { tags: 'slow' }, async () => {
   const installed = join(folder, 'package');
   const main = join(installed, 'dist/cli/main.js');
   for (const part of ['package.json', 'dist/cli', 'dist/lib', 'dist/embedded'])

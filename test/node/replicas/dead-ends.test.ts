@@ -38,7 +38,7 @@ describe('replicas need no operator', () => {
     expect(await worksAgain(app)).toBeLessThan(10_000);
   });
 
-  it('when the time to stop runs out in the middle of a change', async () => {
+  it('when the time to stop runs out in the middle of a change', { tags: 'slow' }, async () => {
     const app = new Replicas();
     await app.ready('a b c');
     await app.pass(10_000);

@@ -40,7 +40,7 @@ describe('replicas begin a cluster', () => {
     await app.when('a leader', isLed(app));
   });
 
-  it('anew when each has crashed and was restarted in its place', async () => {
+  it('anew when each has crashed and was restarted in its place', { tags: 'slow' }, async () => {
     for (const apartMs of [0, 300, 1_000, 3_000]) {
       const app = new Replicas();
       await app.ready('a b c');
@@ -73,26 +73,30 @@ describe('replicas begin a cluster', () => {
 });
 
 describe('replicas wait, say why, and go on as advised', () => {
-  it('when most voters are silent, also after the last witness of that has gone', async () => {
-    const app = new Replicas();
-    await app.ready('a b c');
-    app.cutOff('a b');
-    app.listed = () =>
-      app
-        .addresses('c d e f')
-        .filter((_, i) => app.running.some(({ label }) => label === 'cdef'[i]));
-    app.up('d');
-    app.up('e');
-    await app.pass(20_000);
-    await app.down('c');
-    app.up('f');
-    await app.pass(30_000);
-    expect(app.leaders.filter((name) => !'ab'.includes(name))).toEqual([]);
-    expect((await app.condition('d'))?.message).toMatch(/silent voters a\.\w+, b\.\w+/);
-    app.kill('a');
-    app.kill('b');
-    await forceAsAdvised(app, 'd');
-  });
+  it(
+    'when most voters are silent, also after the last witness of that has gone',
+    { tags: 'slow' },
+    async () => {
+      const app = new Replicas();
+      await app.ready('a b c');
+      app.cutOff('a b');
+      app.listed = () =>
+        app
+          .addresses('c d e f')
+          .filter((_, i) => app.running.some(({ label }) => label === 'cdef'[i]));
+      app.up('d');
+      app.up('e');
+      await app.pass(20_000);
+      await app.down('c');
+      app.up('f');
+      await app.pass(30_000);
+      expect(app.leaders.filter((name) => !'ab'.includes(name))).toEqual([]);
+      expect((await app.condition('d'))?.message).toMatch(/silent voters a\.\w+, b\.\w+/);
+      app.kill('a');
+      app.kill('b');
+      await forceAsAdvised(app, 'd');
+    },
+  );
 
   it('while the seeds list replicas that are cut off', async () => {
     const app = new Replicas({ seedsListAll: true });
@@ -106,7 +110,7 @@ describe('replicas wait, say why, and go on as advised', () => {
     await app.when('a leader', isLed(app), 8_000);
   });
 
-  it('but advise nothing in the moment in which a partition heals', async () => {
+  it('but advise nothing in the moment in which a partition heals', { tags: 'slow' }, async () => {
     const app = new Replicas();
     await app.ready('a b c');
     app.cutOff('a b c');
@@ -194,21 +198,25 @@ describe('two clusters', () => {
   it.each([
     ['other seeds', { seeds: ['other'] }],
     ['the same name as its seed', {}],
-  ])('stay apart if an application with %s reuses an address', async (_, options) => {
-    const app = new Replicas();
-    await app.ready('a b c');
-    await app.ready('d');
-    app.kill('a');
-    // For 30 s, a cache still has the address.
-    const staleUntilUs = app.nowUs + 30_000_000;
-    app.listed = (asker) =>
-      app.addresses(asker === 'a' ? 'a' : app.nowUs < staleUntilUs ? 'a b c d' : 'b c d');
-    await app.ready('a', { minReplicas: 1, ...options });
-    await app.pass(120_000);
-    expect(app.node('a').members).toHaveLength(1);
-    expect([app.votersAt('a'), app.votersAt('b')]).toEqual(['a', 'b c d']);
-    expect(app.leaders).toHaveLength(2);
-  });
+  ])(
+    'stay apart if an application with %s reuses an address',
+    { tags: 'slow' },
+    async (_, options) => {
+      const app = new Replicas();
+      await app.ready('a b c');
+      await app.ready('d');
+      app.kill('a');
+      // For 30 s, a cache still has the address.
+      const staleUntilUs = app.nowUs + 30_000_000;
+      app.listed = (asker) =>
+        app.addresses(asker === 'a' ? 'a' : app.nowUs < staleUntilUs ? 'a b c d' : 'b c d');
+      await app.ready('a', { minReplicas: 1, ...options });
+      await app.pass(120_000);
+      expect(app.node('a').members).toHaveLength(1);
+      expect([app.votersAt('a'), app.votersAt('b')]).toEqual(['a', 'b c d']);
+      expect(app.leaders).toHaveLength(2);
+    },
+  );
 
   it('stay apart if a newcomer of one finds the other in an outdated answer', async () => {
     const app = new Replicas();

@@ -11,24 +11,28 @@ async function atFirstVoters(app: Replicas, name: string, act: () => void) {
   await app.when(`voters at ${name}`, () => isDone, 120_000);
 }
 
-it('a first list that has reached only an observer elects nobody in a later split', async () => {
-  const app = new Replicas({ minReplicas: 5, votersWanted: 5 });
-  app.cache(0);
-  for (const name of 'abcde') {
-    app.up(name, { machine: 'one' });
-    await app.pass(1_000);
-  }
-  app.observe('o');
-  await atFirstVoters(app, 'a', () => app.cutOff('a o'));
-  app.kill('a');
-  app.up('f', { machine: 'two' });
-  app.up('g', { machine: 'three' });
-  await atFirstVoters(app, 'b', () => app.cutOff('c d e o'));
-  await app.pass(30_000);
-  expect(app.leaders).toHaveLength(1);
-  app.cutOff('');
-  await app.when('one list', () => app.votersAt('o') === app.votersAt('b'));
-});
+it(
+  'a first list that has reached only an observer elects nobody in a later split',
+  { tags: 'slow' },
+  async () => {
+    const app = new Replicas({ minReplicas: 5, votersWanted: 5 });
+    app.cache(0);
+    for (const name of 'abcde') {
+      app.up(name, { machine: 'one' });
+      await app.pass(1_000);
+    }
+    app.observe('o');
+    await atFirstVoters(app, 'a', () => app.cutOff('a o'));
+    app.kill('a');
+    app.up('f', { machine: 'two' });
+    app.up('g', { machine: 'three' });
+    await atFirstVoters(app, 'b', () => app.cutOff('c d e o'));
+    await app.pass(30_000);
+    expect(app.leaders).toHaveLength(1);
+    app.cutOff('');
+    await app.when('one list', () => app.votersAt('o') === app.votersAt('b'));
+  },
+);
 
 it('replicas send no tentative list to an observer, which may run an earlier release', async () => {
   const app = new Replicas();

@@ -15,7 +15,7 @@ describe('the votes follow the replicas', () => {
     ['with a thread', { maxBlockMs: 5_000 }, 0],
     ['with five voters', { votersWanted: 5 }, 0],
     ['over links with a round trip of 200 ms', {}, 100_000],
-  ])('through two rolling deploys %s', async (_, options, delayUs) => {
+  ])('through two rolling deploys %s', { tags: 'slow' }, async (_, options, delayUs) => {
     const app = new Replicas(options);
     const names = 'abcdefghi'.split('');
     const links = names.flatMap((from) => names.map((to) => [from, to] as const));
@@ -58,7 +58,7 @@ describe('the votes follow the replicas', () => {
     expectNothingLost(app);
   });
 
-  it('with a ceiling above the lease, which makes each step longer', async () => {
+  it('with a ceiling above the lease, which makes each step longer', { tags: 'slow' }, async () => {
     const app = new Replicas({ leaseMs: 1_000, maxLeaseMs: 4_000 });
     await app.ready('a b c');
     for (const [old, fresh] of ['ad', 'be', 'cf']) {
@@ -73,7 +73,7 @@ describe('the votes follow the replicas', () => {
   it.each([
     ['one by one', ['d', 'a', 'e', 'b', 'f', 'c']],
     ['all at once', ['d e f', 'a b c']],
-  ])('to a shorter lease without maxLeaseMs, %s', async (_, steps) => {
+  ])('to a shorter lease without maxLeaseMs, %s', { tags: 'slow' }, async (_, steps) => {
     const app = new Replicas();
     await app.ready('a b c');
     for (const [i, names] of steps.entries())
@@ -177,16 +177,20 @@ describe('a replica', () => {
     expect(app.codes).not.toContain('nothing-received');
   });
 
-  it('forgets those that have gone, and refuses changes of the voters', async () => {
-    const app = new Replicas({ minReplicas: 1 });
-    await app.ready('a');
-    await app.ready('b');
-    const add = [app.node('b').name];
-    await expect(app.node('a').changeVoters({ add })).rejects.toThrow('follow the replicas');
-    await app.down('b');
-    await app.pass(601_000);
-    expect(app.node('a').members).toHaveLength(1);
-  });
+  it(
+    'forgets those that have gone, and refuses changes of the voters',
+    { tags: 'slow' },
+    async () => {
+      const app = new Replicas({ minReplicas: 1 });
+      await app.ready('a');
+      await app.ready('b');
+      const add = [app.node('b').name];
+      await expect(app.node('a').changeVoters({ add })).rejects.toThrow('follow the replicas');
+      await app.down('b');
+      await app.pass(601_000);
+      expect(app.node('a').members).toHaveLength(1);
+    },
+  );
 });
 
 it('a test cluster of replicas can be deployed', async () => {

@@ -83,7 +83,7 @@ class Looking {
 }
 
 describe('a node that looks for others on its network', () => {
-  it('asks at once, and then less and less often while it is alone', async () => {
+  it('asks at once, and then less and less often while it is alone', { tags: 'slow' }, async () => {
     const node = await new Looking().start();
     const counts = [node.sent.length];
     for (const ms of [1_000, 2_000, 4_000, 8_000]) {
@@ -150,6 +150,7 @@ describe('a node that looks for others on its network', () => {
 
   it.each([0, 200])(
     'sends and stores little under a flood of forged announcements, with %i other members',
+    { tags: 'slow' },
     async (others) => {
       const node = await new Looking().start();
       node.meet(others);

@@ -51,45 +51,49 @@ const changes = fc.oneof(
 );
 
 describe('with failing calls, short writes and a power cut at any moment', () => {
-  it('the journal holds every acknowledged write, and all or nothing of any other', async () => {
-    const life = fc.record({ list: fc.array(changes, { maxLength: 8 }), seed: fc.nat() });
-    const property = fc.asyncProperty(
-      fc.array(life, { minLength: 1, maxLength: 3 }),
-      async (lives) => {
-        let disk = new MemoryDisk();
-        let state: PersistentState | null = null;
-        for (const { list, seed } of lives) {
-          const random = createRandom(seed);
-          const directory = await opened(disk);
-          // As in the election, what has failed is sent again, merged with the next change.
-          let pending: StateChange = state === null ? whole(STATE) : PROBE;
-          let allowed: (PersistentState | null)[] = [state];
-          const cuts: { found: MemoryDisk; allowed: typeof allowed }[] = [];
-          const running = disk;
-          const cut = () => cuts.push({ found: running.afterPowerCut(random.u32()), allowed });
-          disk.before = () => void (random.below(6) === 0 && cut());
-          disk.fault = () =>
-            ['ENOSPC', 'EIO', 'EROFS', 'short', 'short', 'short'][random.below(50)];
-          for (const change of list) {
-            pending = merged(pending, change);
-            const next: PersistentState = applied(state, pending);
-            allowed = [...allowed, next];
-            if ((await write(directory, pending)) === null)
-              [state, allowed, pending] = [next, [next], PROBE];
+  it(
+    'the journal holds every acknowledged write, and all or nothing of any other',
+    { tags: 'slow' },
+    async () => {
+      const life = fc.record({ list: fc.array(changes, { maxLength: 8 }), seed: fc.nat() });
+      const property = fc.asyncProperty(
+        fc.array(life, { minLength: 1, maxLength: 3 }),
+        async (lives) => {
+          let disk = new MemoryDisk();
+          let state: PersistentState | null = null;
+          for (const { list, seed } of lives) {
+            const random = createRandom(seed);
+            const directory = await opened(disk);
+            // As in the election, what has failed is sent again, merged with the next change.
+            let pending: StateChange = state === null ? whole(STATE) : PROBE;
+            let allowed: (PersistentState | null)[] = [state];
+            const cuts: { found: MemoryDisk; allowed: typeof allowed }[] = [];
+            const running = disk;
+            const cut = () => cuts.push({ found: running.afterPowerCut(random.u32()), allowed });
+            disk.before = () => void (random.below(6) === 0 && cut());
+            disk.fault = () =>
+              ['ENOSPC', 'EIO', 'EROFS', 'short', 'short', 'short'][random.below(50)];
+            for (const change of list) {
+              pending = merged(pending, change);
+              const next: PersistentState = applied(state, pending);
+              allowed = [...allowed, next];
+              if ((await write(directory, pending)) === null)
+                [state, allowed, pending] = [next, [next], PROBE];
+              cut();
+            }
             cut();
+            for (const { found, allowed: states } of cuts) {
+              state = await stateOn(found);
+              const read = state;
+              expect(states.some((one) => isDeepStrictEqual(one, read))).toBe(true);
+              disk = found;
+            }
           }
-          cut();
-          for (const { found, allowed: states } of cuts) {
-            state = await stateOn(found);
-            const read = state;
-            expect(states.some((one) => isDeepStrictEqual(one, read))).toBe(true);
-            disk = found;
-          }
-        }
-      },
-    );
-    await fc.assert(property, { seed: 1, numRuns: 120 });
-  });
+        },
+      );
+      await fc.assert(property, { seed: 1, numRuns: 120 });
+    },
+  );
 });
 
 describe('a damaged journal', () => {
@@ -129,25 +133,34 @@ describe('a damaged journal', () => {
       (at) => at % 97 === 0 || journal.subarray(Math.max(0, at - 40), at + 40).includes('\n'),
     );
 
-  it('is reported after an orderly close, whichever byte of a write has changed', async () => {
-    const { steps, journal, read } = await history(true);
-    for (const at of offsetsOf(journal, steps.at(-1)!.end))
-      for (const byte of [0, 0x0a, journal[at]! ^ 1].filter((other) => other !== journal[at])) {
-        const bytes = Buffer.from(journal);
-        bytes[at] = byte;
-        expect(await read(bytes), `byte ${at}`).toBe('reported');
-      }
-  });
+  it(
+    'is reported after an orderly close, whichever byte of a write has changed',
+    { tags: 'slow' },
+    async () => {
+      const { steps, journal, read } = await history(true);
+      for (const at of offsetsOf(journal, steps.at(-1)!.end))
+        for (const byte of [0, 0x0a, journal[at]! ^ 1].filter((other) => other !== journal[at])) {
+          const bytes = Buffer.from(journal);
+          bytes[at] = byte;
+          expect(await read(bytes), `byte ${at}`).toBe('reported');
+        }
+    },
+  );
 
-  it('that is cut off gives the writes that are complete, but no part of the snapshot', async () => {
-    const { steps, journal, read } = await history(false);
-    for (const at of offsetsOf(journal, steps.at(-1)!.end + 1)) {
-      const expected = steps.findLast(({ end }) => end <= at)?.state ?? 'reported';
-      expect(isDeepStrictEqual(await read(journal.subarray(0, at)), expected), `${at} bytes`).toBe(
-        true,
-      );
-    }
-  });
+  it(
+    'that is cut off gives the writes that are complete, but no part of the snapshot',
+    { tags: 'slow' },
+    async () => {
+      const { steps, journal, read } = await history(false);
+      for (const at of offsetsOf(journal, steps.at(-1)!.end + 1)) {
+        const expected = steps.findLast(({ end }) => end <= at)?.state ?? 'reported';
+        expect(
+          isDeepStrictEqual(await read(journal.subarray(0, at)), expected),
+          `${at} bytes`,
+        ).toBe(true);
+      }
+    },
+  );
 
   it('is reported if a line is missing, repeated or out of order', async () => {
     const { journal, read } = await history(true);

@@ -160,29 +160,33 @@ describe('a write', () => {
 });
 
 describe('a large state', () => {
-  it('is written, compacted and read in small steps, one system call at a time', async () => {
-    const { disk, directory } = await inUse();
-    let largest = 0;
-    let before = disk.bytesWritten;
-    disk.before = () => {
-      largest = Math.max(largest, disk.bytesWritten - before);
-      before = disk.bytesWritten;
-    };
-    const change = manyRecords(65_536);
-    const ends = [
-      write(directory, change),
-      directory.writeShutdown(SHUTDOWN),
-      directory.isReplaced(),
-    ];
-    expect(await Promise.all(ends)).toEqual([null, undefined, false]);
-    await directory.close();
-    expect(disk.files[JOURNAL]!.includes('"write":2')).toBe(false); // a snapshot and the seal
-    expect(largest).toBeLessThan(128 * 1_024);
-    const state = await stateOn(disk);
-    expect(state!.records.size).toBe(65_536 + STATE.records.size);
-    expect(state!.records.get('name-65535')).toEqual(change.records.get('name-65535'));
-    expect([disk.mostAtOnce, disk.openFiles]).toEqual([1, 0]);
-  });
+  it(
+    'is written, compacted and read in small steps, one system call at a time',
+    { tags: 'slow' },
+    async () => {
+      const { disk, directory } = await inUse();
+      let largest = 0;
+      let before = disk.bytesWritten;
+      disk.before = () => {
+        largest = Math.max(largest, disk.bytesWritten - before);
+        before = disk.bytesWritten;
+      };
+      const change = manyRecords(65_536);
+      const ends = [
+        write(directory, change),
+        directory.writeShutdown(SHUTDOWN),
+        directory.isReplaced(),
+      ];
+      expect(await Promise.all(ends)).toEqual([null, undefined, false]);
+      await directory.close();
+      expect(disk.files[JOURNAL]!.includes('"write":2')).toBe(false); // a snapshot and the seal
+      expect(largest).toBeLessThan(128 * 1_024);
+      const state = await stateOn(disk);
+      expect(state!.records.size).toBe(65_536 + STATE.records.size);
+      expect(state!.records.get('name-65535')).toEqual(change.records.get('name-65535'));
+      expect([disk.mostAtOnce, disk.openFiles]).toEqual([1, 0]);
+    },
+  );
 });
 
 describe('compaction', () => {
@@ -214,7 +218,7 @@ describe('compaction', () => {
     expect(await stateOn(disk.afterPowerCut(1))).toEqual(applied(STATE, batch(40)));
   });
 
-  it('loses nothing if the power fails at any of its steps', async () => {
+  it('loses nothing if the power fails at any of its steps', { tags: 'slow' }, async () => {
     const { disk, directory } = await inUse();
     for (let version = 1; version <= 25; version += 1) await write(directory, batch(version));
     let version = 25;

@@ -36,28 +36,36 @@ describe('a job that checks its lease, waits, and then writes', () => {
     withLock: { withLock: once },
   };
 
-  it.each(Object.entries(METHODS))('under %s is safe only with a fence', async (_, method) => {
-    const plain = await simulate({ scenario: PAUSE, ...method });
-    expect(plain).toMatchObject({ outcome: 'unsafe', safe: false, violations: [] });
-    expect(plain.problems[0]).toContain('took a write from the old leader');
-    const store = fencedStore();
-    const fenced = await simulate({ scenario: PAUSE, resources: { store }, ...method });
-    expect(fenced).toMatchObject({ outcome: 'safe', safe: true, problems: [] });
-    // The terms of different items must not fence each other out.
-    const refused = store.writes.filter(({ accepted }) => !accepted);
-    expect(new Set(refused.map(({ node }) => node)).size).toBe(1);
-  });
+  it.each(Object.entries(METHODS))(
+    'under %s is safe only with a fence',
+    { tags: 'slow' },
+    async (_, method) => {
+      const plain = await simulate({ scenario: PAUSE, ...method });
+      expect(plain).toMatchObject({ outcome: 'unsafe', safe: false, violations: [] });
+      expect(plain.problems[0]).toContain('took a write from the old leader');
+      const store = fencedStore();
+      const fenced = await simulate({ scenario: PAUSE, resources: { store }, ...method });
+      expect(fenced).toMatchObject({ outcome: 'safe', safe: true, problems: [] });
+      // The terms of different items must not fence each other out.
+      const refused = store.writes.filter(({ accepted }) => !accepted);
+      expect(new Set(refused.map(({ node }) => node)).size).toBe(1);
+    },
+  );
 
-  it('is found without any other option, at whichever wait its mistake is', async () => {
-    const report = await simulate({
-      schedule: async (run) => {
-        await run.request();
-        await run.request();
-        await once(run);
-      },
-    });
-    expect(report.outcome).toBe('unsafe');
-  });
+  it(
+    'is found without any other option, at whichever wait its mistake is',
+    { tags: 'slow' },
+    async () => {
+      const report = await simulate({
+        schedule: async (run) => {
+          await run.request();
+          await run.request();
+          await once(run);
+        },
+      });
+      expect(report.outcome).toBe('unsafe');
+    },
+  );
 });
 
 describe('the lease of a simulated job', () => {
