@@ -97,6 +97,7 @@ function simplifications(plan: Plan): ((plan: Plan) => Plan)[] {
     ({ otherVoters: _, ...p }) => p,
     ({ slowVoters: _, ...p }) => p,
     ({ massLoss: _, ...p }) => p,
+    ({ notices: _, ...p }) => p,
     ({ handOn: _, ...p }) => p,
     ({ earlierGrantUs: _, ...p }) => p,
     ({ mixedLeasesUs: _, ...p }) => p,

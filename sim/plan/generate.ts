@@ -138,6 +138,7 @@ export function planOf(seed: number, wanted: Wanted = {}): Plan {
     ...more,
     ...(keyed(seed, Domain.ending, 60, 0) % 2 === 1 && { slowVoters: true }),
     massLoss: true,
+    notices: true,
     ...(turns === null ? {} : { turns }),
     lyingView: present.has('lying-view'),
     silentHosts: present.has('silent-hosts'),

@@ -98,6 +98,7 @@ export const FEATURE_FIELDS: Table<File, Plan> = [
   ['otherVoters', 'otherVoters', IF_TRUE],
   ['slowVoters', 'slowVoters', IF_TRUE],
   ['massLoss', 'massLoss', IF_TRUE],
+  ['notices', 'notices', IF_TRUE],
 ];
 
 export const REPLICA_FIELDS: Table<File['replicas'], Plan['replicas']> = [
