@@ -32,7 +32,6 @@ test.prop([fc.array(fc.constantFrom(...Object.keys(FAULTS)), { minLength: 7, max
   numRuns: 12,
 })(
   'whatever the callbacks do, a leader that is cut off stops before the next one begins',
-  { tags: 'slow' },
   async (faults) => {
     let calls = 0;
     const misbehave = () => FAULTS[faults[(calls += 1) % faults.length]]();
