@@ -1,5 +1,7 @@
 import { expect, it } from 'vitest';
 import { simulate } from '../../sim/index.ts';
+import { createTestCluster } from '../../sim/testing/index.ts';
+import { aborted } from '../jobs/cluster.ts';
 
 /** The round trips that the warnings of three voters report within a minute. */
 async function reportedMs(preset: string, network: object, seed = 1): Promise<number[]> {
@@ -37,4 +39,21 @@ it.each([
   { delay: '100ms', jitter: '2ms', loss: '10%' },
 ])('a network that is quick enough raises no alarm: %o', async (network) => {
   expect(await reportedMs('lan', network)).toEqual([]);
+});
+
+it('probes wait for a voter whose link has turned slow, although it has no backlog', async () => {
+  const cluster = createTestCluster({ voters: ['a', 'b', 'c'] });
+  for (const name of ['d', 'e']) await cluster.add(name);
+  let suspicions = 0;
+  void cluster.node('b').lead('own', ({ signal }) => aborted(signal));
+  for (const node of cluster.nodes) {
+    void node.lead('job', ({ signal }) => aborted(signal));
+    node.on('suspected', () => (suspicions += 1));
+  }
+  await cluster.advance(20_000);
+  cluster.degrade('b', { delay: 400 });
+  await cluster.advance(180_000);
+  // About 85 with the wait, and 210 without.
+  expect(suspicions).toBeLessThan(130);
+  await cluster.close();
 });
