@@ -16,7 +16,7 @@ describe('hash32', () => {
     expect(new Set(Array.from({ length: 5_000 }, (_, i) => hash32(`n${i}`))).size).toBe(5_000);
   });
 
-  it('is a whole number of 32 bits for any text', () => {
+  it('is a whole number of 32 bits for any text', { tags: 'slow' }, () => {
     fc.assert(
       fc.property(
         fc.string({ unit: 'binary' }),

@@ -80,7 +80,7 @@ export const board: Omit<Plain<Dashboard>, 'panels'> & { panels: OurPanel[] } = 
   }
 }
 
-it('the Grafana dashboard matches the types that Grafana publishes', () => {
+it('the Grafana dashboard matches the types that Grafana publishes', { tags: 'slow' }, () => {
   expect(typeErrors(text)).toBe('');
   expect(typeErrors(text.replace('"colorMode": "value"', '"colorMode": "valu"'))).toContain('valu');
 });

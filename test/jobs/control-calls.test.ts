@@ -80,18 +80,22 @@ describe('frequent calls of runSchedule', () => {
   it.each([
     [1_700, ['12:00:05', '12:00:10', '12:00:15', '12:00:20']],
     [6_500, ['12:00:05', '12:00:15']],
-  ])('do not make each regular run too late, if a manual one takes %i ms', async (ms, regular) => {
-    const { runs, schedule, until } = start();
-    schedule('*/5 * * * * *', ({ manual }) => manual && cluster.advance(ms), { maxLateMs: 200 });
-    await until('11:59:57');
-    runs.length = 0;
-    while (cluster.now < at('12:00:21')) {
-      await cluster.until(cluster.node('a').runSchedule('job'));
-      await cluster.advance('500ms');
-    }
-    expect(runs.filter((run) => run !== 'now!')).toEqual(regular);
-    expect(runs.join()).not.toMatch(/\d,\d/); // a manual run follows each regular one
-  });
+  ])(
+    'do not make each regular run too late, if a manual one takes %i ms',
+    { tags: 'slow' },
+    async (ms, regular) => {
+      const { runs, schedule, until } = start();
+      schedule('*/5 * * * * *', ({ manual }) => manual && cluster.advance(ms), { maxLateMs: 200 });
+      await until('11:59:57');
+      runs.length = 0;
+      while (cluster.now < at('12:00:21')) {
+        await cluster.until(cluster.node('a').runSchedule('job'));
+        await cluster.advance('500ms');
+      }
+      expect(runs.filter((run) => run !== 'now!')).toEqual(regular);
+      expect(runs.join()).not.toMatch(/\d,\d/); // a manual run follows each regular one
+    },
+  );
 
   it('do not wait for a due time before a manual run has made one too late', async () => {
     const { runs, schedule, ask, until } = start();

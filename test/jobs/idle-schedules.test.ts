@@ -14,20 +14,24 @@ async function idleCluster(cron: string) {
   return { cluster, runs };
 }
 
-it('idle schedules share their readings of the time, and all run when they are due', async () => {
-  const cluster = await startCluster();
-  const node = cluster.node('a');
-  let runs = 0;
-  for (let i = 0; i < 200; i += 1) void node.schedule(`s${i}`, '1 * * * *', () => (runs += 1));
-  await cluster.runUntil(20);
-  const time = vi.spyOn(internalsOf(node).jobs, 'time');
-  await cluster.runUntil(30);
-  expect(time).toHaveBeenCalledTimes(20);
-  await cluster.runUntil(59.99);
-  expect(runs).toBe(0);
-  await cluster.runUntil(60.2);
-  expect(runs).toBe(200);
-});
+it(
+  'idle schedules share their readings of the time, and all run when they are due',
+  { tags: 'slow' },
+  async () => {
+    const cluster = await startCluster();
+    const node = cluster.node('a');
+    let runs = 0;
+    for (let i = 0; i < 200; i += 1) void node.schedule(`s${i}`, '1 * * * *', () => (runs += 1));
+    await cluster.runUntil(20);
+    const time = vi.spyOn(internalsOf(node).jobs, 'time');
+    await cluster.runUntil(30);
+    expect(time).toHaveBeenCalledTimes(20);
+    await cluster.runUntil(59.99);
+    expect(runs).toBe(0);
+    await cluster.runUntil(60.2);
+    expect(runs).toBe(200);
+  },
+);
 
 it('an idle schedule runs within a second when the clocks jump over its due time', async () => {
   const { cluster, runs } = await idleCluster('30 * * * *');

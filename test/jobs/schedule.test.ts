@@ -77,15 +77,19 @@ describe('a schedule', () => {
     expect([local.termOf('job'), local.isRunning('job', term)]).toEqual([term, false]);
   });
 
-  it('runs each due time once and on time, and none from before its start', async () => {
-    const { cluster, begun, runs, outcomes, leader } = await scheduled();
-    await cluster.runUntil(35);
-    expect(runs()).toEqual([10, 20, 30]);
-    expect(begun.filter(({ lateMs }) => lateMs < 0 || lateMs > 10)).toEqual([]);
-    expect(outcomes()).toEqual(['10 done', '20 done', '30 done']);
-    expect(cluster.warnings).toEqual([]);
-    expect(cluster.lines).toContain(`${leader()} ran 'job', due at 2026-01-01T00:00:30.000Z`);
-  });
+  it(
+    'runs each due time once and on time, and none from before its start',
+    { tags: 'slow' },
+    async () => {
+      const { cluster, begun, runs, outcomes, leader } = await scheduled();
+      await cluster.runUntil(35);
+      expect(runs()).toEqual([10, 20, 30]);
+      expect(begun.filter(({ lateMs }) => lateMs < 0 || lateMs > 10)).toEqual([]);
+      expect(outcomes()).toEqual(['10 done', '20 done', '30 done']);
+      expect(cluster.warnings).toEqual([]);
+      expect(cluster.lines).toContain(`${leader()} ran 'job', due at 2026-01-01T00:00:30.000Z`);
+    },
+  );
 
   it('says when it last ran and runs next, also on the next leader', async () => {
     const { cluster, leader } = await scheduled();

@@ -55,25 +55,29 @@ it('`close` stops hundreds of jobs over many turns, and begins none meanwhile', 
   expect(await world.until(b.tryAcquire('job-899'), 100)).not.toBeNull();
 });
 
-it('a job that has ended by throwing is not reported while it waits for its turn', async () => {
-  const { world, a } = await threeVoters();
-  const warnings = [];
-  a.on('warning', ({ code }) => code === 'job-outlives-lease' && warnings.push(code));
-  const job = async ({ signal }) => {
-    await untilAborted(signal);
-    throw signal.reason;
-  };
-  for (let i = 0; i < 600; i += 1) void a.lead(`job-${i}`, job);
-  await world.run(2_000);
-  // The process stands still beyond its leases, and then gets little of the CPU.
-  for (const stillMs of [1_000, 100, 100, 100]) {
-    world.machine('a').block(stillMs * 1_000);
-    await world.run(stillMs + 0.5);
-  }
-  await world.run(2_000);
-  expect(warnings).toHaveLength(0);
-  expect(a.elections.filter(({ remainingMs }) => remainingMs !== null)).toHaveLength(600);
-});
+it(
+  'a job that has ended by throwing is not reported while it waits for its turn',
+  { tags: 'slow' },
+  async () => {
+    const { world, a } = await threeVoters();
+    const warnings = [];
+    a.on('warning', ({ code }) => code === 'job-outlives-lease' && warnings.push(code));
+    const job = async ({ signal }) => {
+      await untilAborted(signal);
+      throw signal.reason;
+    };
+    for (let i = 0; i < 600; i += 1) void a.lead(`job-${i}`, job);
+    await world.run(2_000);
+    // The process stands still beyond its leases, and then gets little of the CPU.
+    for (const stillMs of [1_000, 100, 100, 100]) {
+      world.machine('a').block(stillMs * 1_000);
+      await world.run(stillMs + 0.5);
+    }
+    await world.run(2_000);
+    expect(warnings).toHaveLength(0);
+    expect(a.elections.filter(({ remainingMs }) => remainingMs !== null)).toHaveLength(600);
+  },
+);
 
 it('a shared signal stops hundreds of jobs over many turns, and none begins meanwhile', async () => {
   const { world, a, b } = await threeVoters();

@@ -200,7 +200,7 @@ describe('a repeated cordon', () => {
     expect(state.on).toBe(name);
   });
 
-  it('has only one long trial beside broken standbys', async () => {
+  it('has only one long trial beside broken standbys', { tags: 'slow' }, async () => {
     const { state, cordon } = await site(() => false);
     expect(await cordon(80)).toBeGreaterThan(60);
     expect(state.on).toBe('w');

@@ -17,27 +17,31 @@ function split(cluster: Cluster, ...halves: (readonly Process[])[]): void {
 const heal = (cluster: Cluster): void => void (cluster.drop = () => false);
 
 describe('a member that is killed', () => {
-  it('is suspected and then declared failed by all others within two seconds, and no other member is', () => {
-    for (let seed = 1; seed <= 40; seed += 1) {
-      const cluster = new Cluster({ seed });
-      const all = cluster.grow(8);
-      cluster.run(seed * 31);
-      const killedUs = cluster.nowUs;
-      cluster.kill(all[7]!);
-      const survivors = all.slice(0, 7);
-      expect(
-        cluster.runUntil(
-          () => survivors.every((process) => process.state('n8') === 'failed'),
-          2_000,
-        ),
-      ).toBe(true);
-      cluster.run(3_000);
-      for (const process of survivors)
-        expect(since(process, killedUs).filter((text) => text !== 'suspect n8')).toEqual([
-          'failed n8',
-        ]);
-    }
-  });
+  it(
+    'is suspected and then declared failed by all others within two seconds, and no other member is',
+    { tags: 'slow' },
+    () => {
+      for (let seed = 1; seed <= 40; seed += 1) {
+        const cluster = new Cluster({ seed });
+        const all = cluster.grow(8);
+        cluster.run(seed * 31);
+        const killedUs = cluster.nowUs;
+        cluster.kill(all[7]!);
+        const survivors = all.slice(0, 7);
+        expect(
+          cluster.runUntil(
+            () => survivors.every((process) => process.state('n8') === 'failed'),
+            2_000,
+          ),
+        ).toBe(true);
+        cluster.run(3_000);
+        for (const process of survivors)
+          expect(since(process, killedUs).filter((text) => text !== 'suspect n8')).toEqual([
+            'failed n8',
+          ]);
+      }
+    },
+  );
 
   it('is described by `explain`: which members suspected it, how it was probed, and with which result', () => {
     const cluster = new Cluster();
@@ -66,7 +70,7 @@ describe('a member that is killed', () => {
 });
 
 describe('a member that is stopped', () => {
-  it('for less than the pause tolerance is never declared failed', () => {
+  it('for less than the pause tolerance is never declared failed', { tags: 'slow' }, () => {
     for (let seed = 1; seed <= 20; seed += 1) {
       const cluster = new Cluster({ seed });
       const all = cluster.grow(6);
@@ -190,46 +194,55 @@ describe('links that are cut', () => {
     expect(states.at(-1)).toBe('joined');
   });
 
-  it('between two parts make the smaller one report that it is the minority, and all agree again within 5 s after the heal', () => {
-    for (let seed = 1; seed <= 15; seed += 1) {
-      const cluster = new Cluster({ seed, config: lan });
-      const all = cluster.grow(7);
-      const [few, many] = [all.slice(0, 3), all.slice(3)];
-      split(cluster, few, many);
-      const apart = (): boolean =>
-        few.every((p) => many.every(({ name }) => p.state(name) === 'failed')) &&
-        many.every((p) => few.every(({ name }) => p.state(name) === 'failed'));
-      expect(cluster.runUntil(apart, 60_000)).toBe(true);
-      for (const process of few) expect(process.core.selfState).toBe('minority');
-      for (const process of many) expect(['joined', 'degraded']).toContain(process.core.selfState);
-      cluster.run(seed * 2_000);
-      heal(cluster);
-      const healedUs = cluster.nowUs;
-      expect(cluster.runUntil(() => cluster.agree(), 5_000)).toBe(true);
-      cluster.run(40_000); // until the worst health score is good again
-      for (const process of all) {
-        expect(since(process, healedUs).filter((text) => !text.startsWith('alive'))).toEqual([]);
-        expect(process.core.selfState).toBe('joined');
+  it(
+    'between two parts make the smaller one report that it is the minority, and all agree again within 5 s after the heal',
+    { tags: 'slow' },
+    () => {
+      for (let seed = 1; seed <= 15; seed += 1) {
+        const cluster = new Cluster({ seed, config: lan });
+        const all = cluster.grow(7);
+        const [few, many] = [all.slice(0, 3), all.slice(3)];
+        split(cluster, few, many);
+        const apart = (): boolean =>
+          few.every((p) => many.every(({ name }) => p.state(name) === 'failed')) &&
+          many.every((p) => few.every(({ name }) => p.state(name) === 'failed'));
+        expect(cluster.runUntil(apart, 60_000)).toBe(true);
+        for (const process of few) expect(process.core.selfState).toBe('minority');
+        for (const process of many)
+          expect(['joined', 'degraded']).toContain(process.core.selfState);
+        cluster.run(seed * 2_000);
+        heal(cluster);
+        const healedUs = cluster.nowUs;
+        expect(cluster.runUntil(() => cluster.agree(), 5_000)).toBe(true);
+        cluster.run(40_000); // until the worst health score is good again
+        for (const process of all) {
+          expect(since(process, healedUs).filter((text) => !text.startsWith('alive'))).toEqual([]);
+          expect(process.core.selfState).toBe('joined');
+        }
       }
-    }
-  });
+    },
+  );
 
-  it('and a crash in the smaller part just before the heal leave nobody who still counts on the dead member', () => {
-    let slowestMs = 0;
-    for (let seed = 1; seed <= 20; seed += 1) {
-      const cluster = new Cluster({ seed, config: lan });
-      const all = cluster.grow(7);
-      const [few, many] = [all.slice(5), all.slice(0, 5)];
-      split(cluster, few, many);
-      cluster.run(25_000);
-      cluster.kill(all[6]!);
-      heal(cluster);
-      const healedUs = cluster.nowUs;
-      expect(cluster.runUntil(() => all[5]!.state('n7') === 'failed', 30_000)).toBe(true);
-      slowestMs = Math.max(slowestMs, (cluster.nowUs - healedUs) / 1_000);
-    }
-    expect(slowestMs).toBeLessThan(10_000);
-  });
+  it(
+    'and a crash in the smaller part just before the heal leave nobody who still counts on the dead member',
+    { tags: 'slow' },
+    () => {
+      let slowestMs = 0;
+      for (let seed = 1; seed <= 20; seed += 1) {
+        const cluster = new Cluster({ seed, config: lan });
+        const all = cluster.grow(7);
+        const [few, many] = [all.slice(5), all.slice(0, 5)];
+        split(cluster, few, many);
+        cluster.run(25_000);
+        cluster.kill(all[6]!);
+        heal(cluster);
+        const healedUs = cluster.nowUs;
+        expect(cluster.runUntil(() => all[5]!.state('n7') === 'failed', 30_000)).toBe(true);
+        slowestMs = Math.max(slowestMs, (cluster.nowUs - healedUs) / 1_000);
+      }
+      expect(slowestMs).toBeLessThan(10_000);
+    },
+  );
 
   it('again and again, each time for less than it takes to declare a member failed, leave all with the same view', () => {
     const cluster = new Cluster({ seed: 8 });
@@ -249,22 +262,26 @@ describe('links that are cut', () => {
 });
 
 describe('a packet loss of 25 %', () => {
-  it('makes none of 32 members fail in a minute, and a crash is still detected', () => {
-    const cluster = new Cluster({ seed: 5, config: lan });
-    const all = cluster.grow(32);
-    const startUs = cluster.nowUs;
-    cluster.net.lossPerMille = 250;
-    cluster.run(60_000);
-    for (const process of all)
-      expect(since(process, startUs).filter((text) => text.startsWith('failed'))).toEqual([]);
-    cluster.kill(all[31]!);
-    expect(
-      cluster.runUntil(
-        () => all.slice(0, 31).every((process) => process.state('n32') === 'failed'),
-        30_000,
-      ),
-    ).toBe(true);
-  });
+  it(
+    'makes none of 32 members fail in a minute, and a crash is still detected',
+    { tags: 'slow' },
+    () => {
+      const cluster = new Cluster({ seed: 5, config: lan });
+      const all = cluster.grow(32);
+      const startUs = cluster.nowUs;
+      cluster.net.lossPerMille = 250;
+      cluster.run(60_000);
+      for (const process of all)
+        expect(since(process, startUs).filter((text) => text.startsWith('failed'))).toEqual([]);
+      cluster.kill(all[31]!);
+      expect(
+        cluster.runUntil(
+          () => all.slice(0, 31).every((process) => process.state('n32') === 'failed'),
+          30_000,
+        ),
+      ).toBe(true);
+    },
+  );
 });
 
 describe('an idle cluster', () => {

@@ -123,25 +123,29 @@ describe('a firewall that refuses packets for running members', () => {
     },
   );
 
-  it('while it is reloaded makes none of them fail, although several nodes are refused at the same time', () => {
-    let refused = 0;
-    for (let seed = 1; seed <= 60; seed += 1) {
-      const { cluster, all } = grown(8, seed);
-      cluster.run(seed * 7);
-      // Acks are lost for longer than a direct timeout. So the nodes send their second pings, which
-      // are refused.
-      cluster.drop = (packet) => packet.message.kind === Kind.ack;
-      cluster.refuses = () => true;
-      cluster.run(35);
-      cluster.refuses = () => false;
-      cluster.run(10);
-      cluster.drop = () => false;
-      cluster.run(3_000);
-      expect(falselyFailed(all)).toEqual([]);
-      refused += all.reduce((sum, { core }) => sum + (core.counters['probe.refused'] ?? 0), 0);
-    }
-    expect(refused).toBeGreaterThan(20);
-  });
+  it(
+    'while it is reloaded makes none of them fail, although several nodes are refused at the same time',
+    { tags: 'slow' },
+    () => {
+      let refused = 0;
+      for (let seed = 1; seed <= 60; seed += 1) {
+        const { cluster, all } = grown(8, seed);
+        cluster.run(seed * 7);
+        // Acks are lost for longer than a direct timeout. So the nodes send their second pings, which
+        // are refused.
+        cluster.drop = (packet) => packet.message.kind === Kind.ack;
+        cluster.refuses = () => true;
+        cluster.run(35);
+        cluster.refuses = () => false;
+        cluster.run(10);
+        cluster.drop = () => false;
+        cluster.run(3_000);
+        expect(falselyFailed(all)).toEqual([]);
+        refused += all.reduce((sum, { core }) => sum + (core.counters['probe.refused'] ?? 0), 0);
+      }
+      expect(refused).toBeGreaterThan(20);
+    },
+  );
 
   it('makes none of them fail while acks get through, however long it lasts', () => {
     const { cluster, all } = grown(8);

@@ -28,22 +28,26 @@ it('a node that cannot find its own address closes its socket, which would keep 
   await next.close();
 });
 
-it('a voter that cannot bind its address leaves what the last process wrote at its end to the next one', async () => {
-  const stateDir = mkdtempSync(join(tmpdir(), 'opening-'));
-  const options = { name: 'a', voters: ['a'], stateDir, preset: 'loopback' } as const;
-  const written = (): boolean => readdirSync(stateDir).some((file) => file.endsWith('.shutdown'));
-  try {
-    const node = await createNode({ ...options, bind: '127.0.0.1:0' });
-    await (await node.campaign('job')).release(); // it votes
-    await node.close();
-    expect(written()).toBe(true);
-    const unbound = createNode({ ...options, bind: '192.0.2.1:7946' }); // no address of this host
-    await expect(unbound).rejects.toMatchObject({ code: 'ERR_BIND' });
-    expect(written()).toBe(true);
-  } finally {
-    rmSync(stateDir, { recursive: true });
-  }
-});
+it(
+  'a voter that cannot bind its address leaves what the last process wrote at its end to the next one',
+  { tags: 'slow' },
+  async () => {
+    const stateDir = mkdtempSync(join(tmpdir(), 'opening-'));
+    const options = { name: 'a', voters: ['a'], stateDir, preset: 'loopback' } as const;
+    const written = (): boolean => readdirSync(stateDir).some((file) => file.endsWith('.shutdown'));
+    try {
+      const node = await createNode({ ...options, bind: '127.0.0.1:0' });
+      await (await node.campaign('job')).release(); // it votes
+      await node.close();
+      expect(written()).toBe(true);
+      const unbound = createNode({ ...options, bind: '192.0.2.1:7946' }); // no address of this host
+      await expect(unbound).rejects.toMatchObject({ code: 'ERR_BIND' });
+      expect(written()).toBe(true);
+    } finally {
+      rmSync(stateDir, { recursive: true });
+    }
+  },
+);
 
 describe('a node with a state directory and a list of voters', () => {
   let stateDir: string;

@@ -55,7 +55,7 @@ describe('a switch that reboots', () => {
     [10_000, { maxBlockMs: 5_000 }],
     [10_000, { leaseMs: 15_000 }],
     [30_000, { stateDir: 'state', replaceVoterAfterMs: 20_000 }],
-  ])('for %i ms blames and replaces nobody, with %j', async (downMs, options) => {
+  ])('for %i ms blames and replaces nobody, with %j', { tags: 'slow' }, async (downMs, options) => {
     const site = await new Site().begin(options);
     for (let i = 0; i < 3; i += 1) await site.rebootSwitch(downMs, 4_500);
     for (const code of ['member-flapping', 'job-abandoned', 'voter-missing'])
@@ -136,7 +136,7 @@ describe('a switch that reboots', () => {
   });
 });
 
-it('a loose cable is blamed on its own machine', async () => {
+it('a loose cable is blamed on its own machine', { tags: 'slow' }, async () => {
   const site = await new Site().begin();
   for (let i = 0; i < 3; i += 1) {
     site.isolate('a');

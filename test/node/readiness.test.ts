@@ -75,6 +75,7 @@ it.for([
 
 it.for(['1ms', '40ms'])(
   'nodes stay ready while a dead voter is removed, %s apart',
+  { tags: 'slow' },
   async (delay) => {
     const cluster = createTestCluster({ voters, stateDir: '/state' });
     for (const node of cluster.nodes) void node.lead('uplink', job);

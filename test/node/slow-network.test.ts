@@ -24,15 +24,19 @@ it.each([
   ['lan', 600],
   ['lan', 760],
   ['wan', 1_500],
-])('%s warns of a round trip of %i ms, though its probes wait for less', async (preset, rttMs) => {
-  const network = { delay: `${rttMs / 2}ms`, jitter: '0ms' };
-  const reported = [];
-  for (const seed of [1, 2, 3, 4]) reported.push(...(await reportedMs(preset, network, seed)));
-  expect(reported).toHaveLength(12);
-  // By chance a node may warn sooner, of a timeout that is too long already.
-  expect(Math.max(...reported)).toBe(rttMs);
-  expect(reported.filter((ms) => ms === rttMs).length).toBeGreaterThanOrEqual(4);
-});
+])(
+  '%s warns of a round trip of %i ms, though its probes wait for less',
+  { tags: 'slow' },
+  async (preset, rttMs) => {
+    const network = { delay: `${rttMs / 2}ms`, jitter: '0ms' };
+    const reported = [];
+    for (const seed of [1, 2, 3, 4]) reported.push(...(await reportedMs(preset, network, seed)));
+    expect(reported).toHaveLength(12);
+    // By chance a node may warn sooner, of a timeout that is too long already.
+    expect(Math.max(...reported)).toBe(rttMs);
+    expect(reported.filter((ms) => ms === rttMs).length).toBeGreaterThanOrEqual(4);
+  },
+);
 
 it.each([
   { delay: '50ms', jitter: '2ms' },

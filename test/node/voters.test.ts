@@ -34,7 +34,7 @@ function startDurable(
 const votersOf = ({ voters }: ClusterNode): string => voters.voters.join();
 
 describe('the voters of a running cluster', () => {
-  it('can be changed one at a time while the leader stays', async () => {
+  it('can be changed one at a time while the leader stays', { tags: 'slow' }, async () => {
     const { world, nodeOf } = await durable(['a', 'b', 'c', 'd'], abc);
     const won = nodeOf('a').campaign('job');
     await world.run(1_000);
@@ -371,25 +371,29 @@ describe('former voters', () => {
     return node;
   };
 
-  it('elect no leader of their own when they are installed anew with the first list', async () => {
-    const world = new TestMachines();
-    const [a] = [...abc, 'd', 'e', 'f'].map((name) => startCandidate(world, name));
-    await world.run(3_000);
-    const changed = a!.changeVoters({ replace: { a: 'd', b: 'e', c: 'f' } });
-    await world.run(20_000);
-    await changed;
-    for (const name of abc) {
-      world.kill(name);
-      world.disks.delete(name);
-    }
-    await world.run(3_000);
-    const again = ['a', 'b'].map((name) => startCandidate(world, name));
-    for (let i = 0; i < 1_000; i += 1) {
-      await world.run(10);
-      expect(['d', 'e', 'f', null]).toContain(world.leader('job')); // throws if there are two
-    }
-    expect(again.map(votersOf)).toEqual(['d,e,f', 'd,e,f']);
-  });
+  it(
+    'elect no leader of their own when they are installed anew with the first list',
+    { tags: 'slow' },
+    async () => {
+      const world = new TestMachines();
+      const [a] = [...abc, 'd', 'e', 'f'].map((name) => startCandidate(world, name));
+      await world.run(3_000);
+      const changed = a!.changeVoters({ replace: { a: 'd', b: 'e', c: 'f' } });
+      await world.run(20_000);
+      await changed;
+      for (const name of abc) {
+        world.kill(name);
+        world.disks.delete(name);
+      }
+      await world.run(3_000);
+      const again = ['a', 'b'].map((name) => startCandidate(world, name));
+      for (let i = 0; i < 1_000; i += 1) {
+        await world.run(10);
+        expect(['d', 'e', 'f', null]).toContain(world.leader('job')); // throws if there are two
+      }
+      expect(again.map(votersOf)).toEqual(['d,e,f', 'd,e,f']);
+    },
+  );
 
   it('follow those that were forced on the other side of a partition, once it has ended', async () => {
     const world = new TestMachines();

@@ -18,7 +18,7 @@ it('without a focus, the seeds stay', () => {
   expect(focusedSeeds(3, 5, undefined, wanted)).toEqual([3, 4, 5]);
 });
 
-it('a focus that no plan can meet is refused with its cause', () => {
+it('a focus that no plan can meet is refused with its cause', { tags: 'slow' }, () => {
   expect(() => focusedSeeds(1, 1, 'save', wanted)).toThrow(/no plan has 'save'; .*, saves, /);
   expect(() => focusedSeeds(1, 1, 'overlaps,state-dirs', wanted)).toThrow(/too few plans/);
 });

@@ -44,7 +44,7 @@ describe('a recorded run', () => {
     },
   );
 
-  it('of the jobs workload is the same run', async () => {
+  it('of the jobs workload is the same run', { tags: 'slow' }, async () => {
     const plan = planOf(2, { nodes: 3, timing: 'loopback', chaosUs: 2_000_000 });
     const { result, report } = await recordRun(plan, {}, { workload: 'jobs' });
     expect(result.traceHash).toBe((await runJobs(plan)).traceHash);
@@ -101,13 +101,17 @@ describe('a recorded run', () => {
     ]);
   });
 
-  it('does not take one leader per side of a partition for a split brain', async () => {
-    const { timeline } = (await recordRun(readScenario('one-per-part').plan, {})).report;
-    const history = historiesOf(timeline).find(({ election }) => election === 'cache')!;
-    const most = history.tenures.map(({ fromMs }) => momentAt(timeline, history, fromMs).leaders);
-    expect(Math.max(...most.map(({ length }) => length))).toBeGreaterThan(1);
-    expect(history.overlaps).toEqual([]);
-  });
+  it(
+    'does not take one leader per side of a partition for a split brain',
+    { tags: 'slow' },
+    async () => {
+      const { timeline } = (await recordRun(readScenario('one-per-part').plan, {})).report;
+      const history = historiesOf(timeline).find(({ election }) => election === 'cache')!;
+      const most = history.tenures.map(({ fromMs }) => momentAt(timeline, history, fromMs).leaders);
+      expect(Math.max(...most.map(({ length }) => length))).toBeGreaterThan(1);
+      expect(history.overlaps).toEqual([]);
+    },
+  );
 });
 
 it.each([

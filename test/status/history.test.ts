@@ -205,7 +205,7 @@ describe('a run', () => {
     expect(await of('run', { name: 'tick-0' })).toHaveLength(15);
   });
 
-  it('outlives a deploy of replicas', async () => {
+  it('outlives a deploy of replicas', { tags: 'slow' }, async () => {
     let count = 0;
     const app = (node) => void node.schedule('tick', '0-4 0 2 * * *', () => (count += 1));
     const { cluster, ask } = await running(app, { minReplicas: 3, seedsCacheMs: 0 });

@@ -89,30 +89,36 @@ describe('three agents', () => {
     },
   );
 
-  it('have another leader at once when the leader hands over or ends by SIGTERM', async () => {
-    const agents = await three('--control');
-    const first = await elected(agents);
-    await Promise.all(agents.map((a) => a.line('leader', { leader: first.leader.lines[0]!.node })));
-    const heir = agents.find((a) => a !== first.leader)!;
-    const since = heir.lines.length;
-    await askUntilOk(first.leader, `handover leader ${heir.lines[0]!.node}`);
-    const second = await heir.line('elected', {}, since);
-    expect(second['term']).toBeGreaterThan(first.term);
-    await first.leader.line('lost', { reason: 'handover' });
-    const others = agents.filter((a) => a !== heir);
-    heir.kill('SIGTERM');
-    const third = await elected(
-      others,
-      others.map((a) => (a === first.leader ? a.lines.findIndex((l) => l.event === 'lost') : 0)),
-    );
-    expect(third.term).toBeGreaterThan(Number(second['term']));
-    expect(await heir.ended()).toEqual({ code: 0, signal: null });
-    expect(heir.lines.at(-1)).toMatchObject({ event: 'stopped', reason: 'SIGTERM' });
-    await Promise.all(
-      others.map((a) => a.line('member', { member: heir.lines[0]!.node, state: 'left' })),
-    );
-    expect(others.flatMap((a) => a.lines).filter((l) => l['state'] === 'failed')).toEqual([]);
-  });
+  it(
+    'have another leader at once when the leader hands over or ends by SIGTERM',
+    { tags: 'slow' },
+    async () => {
+      const agents = await three('--control');
+      const first = await elected(agents);
+      await Promise.all(
+        agents.map((a) => a.line('leader', { leader: first.leader.lines[0]!.node })),
+      );
+      const heir = agents.find((a) => a !== first.leader)!;
+      const since = heir.lines.length;
+      await askUntilOk(first.leader, `handover leader ${heir.lines[0]!.node}`);
+      const second = await heir.line('elected', {}, since);
+      expect(second['term']).toBeGreaterThan(first.term);
+      await first.leader.line('lost', { reason: 'handover' });
+      const others = agents.filter((a) => a !== heir);
+      heir.kill('SIGTERM');
+      const third = await elected(
+        others,
+        others.map((a) => (a === first.leader ? a.lines.findIndex((l) => l.event === 'lost') : 0)),
+      );
+      expect(third.term).toBeGreaterThan(Number(second['term']));
+      expect(await heir.ended()).toEqual({ code: 0, signal: null });
+      expect(heir.lines.at(-1)).toMatchObject({ event: 'stopped', reason: 'SIGTERM' });
+      await Promise.all(
+        others.map((a) => a.line('member', { member: heir.lines[0]!.node, state: 'left' })),
+      );
+      expect(others.flatMap((a) => a.lines).filter((l) => l['state'] === 'failed')).toEqual([]);
+    },
+  );
 
   it(
     'warn of a voter with a lease above their ceiling, which does not lead',
@@ -145,61 +151,69 @@ describe('three agents', () => {
 });
 
 describe('an agent', () => {
-  it('answers every control command with one line, even a wrong one', async () => {
-    const only = roomyAgent('n1', '--voters', 'n1', '--control', '--tag', 'zone=a');
-    const { term } = await elected([only]);
-    const answers: [string, object][] = [
-      [`campaign ${'x'.repeat(65)}`, { ok: false, code: 'ERR_OPTIONS' }],
-      ['leader', { ok: true, result: { known: true, name: 'n1', term } }],
-      ['members', { ok: true, result: [{ name: 'n1', state: 'alive', tags: { zone: 'a' } }] }],
-      ['tag rack=7', { ok: true, result: { zone: 'a', rack: '7' } }],
-      ['tag ~spare=1', { ok: false, code: 'ERR_OPTIONS' }],
-      ['priority 5', { ok: true, result: 5 }],
-      ['priority high', { ok: false, code: 'ERR_OPTIONS' }],
-      ['handover leader n2', { ok: false, code: 'ERR_HANDOVER' }],
-      ['campaign leader', { ok: false, code: 'ERR_BUSY' }],
-      ['campaign other', { ok: true }],
-      ['resign nothing', { ok: false, code: 'ERR_NOT_LEADER' }],
-      ['dance', { ok: false, code: 'ERR_OPTIONS' }],
-      ['constructor', { ok: false, code: 'ERR_OPTIONS' }],
-      ['explain n1', { ok: true }],
-      ['resign leader', { ok: true }],
-      ['leave', { ok: true }],
-    ];
-    for (const [command] of answers) only.say(command);
-    expect(await only.ended()).toEqual({ code: 0, signal: null });
-    const given = only.lines.filter((line) => line.event === 'answer');
-    expect(given.map((line) => line['command'])).toEqual(
-      answers.map(([command]) => command.split(' ')[0]),
-    );
-    for (const [i, [, expected]] of answers.entries()) expect(given[i]).toMatchObject(expected);
-    expect(only.lines.at(-1)).toMatchObject({ event: 'stopped', reason: 'leave' });
-  });
+  it(
+    'answers every control command with one line, even a wrong one',
+    { tags: 'slow' },
+    async () => {
+      const only = roomyAgent('n1', '--voters', 'n1', '--control', '--tag', 'zone=a');
+      const { term } = await elected([only]);
+      const answers: [string, object][] = [
+        [`campaign ${'x'.repeat(65)}`, { ok: false, code: 'ERR_OPTIONS' }],
+        ['leader', { ok: true, result: { known: true, name: 'n1', term } }],
+        ['members', { ok: true, result: [{ name: 'n1', state: 'alive', tags: { zone: 'a' } }] }],
+        ['tag rack=7', { ok: true, result: { zone: 'a', rack: '7' } }],
+        ['tag ~spare=1', { ok: false, code: 'ERR_OPTIONS' }],
+        ['priority 5', { ok: true, result: 5 }],
+        ['priority high', { ok: false, code: 'ERR_OPTIONS' }],
+        ['handover leader n2', { ok: false, code: 'ERR_HANDOVER' }],
+        ['campaign leader', { ok: false, code: 'ERR_BUSY' }],
+        ['campaign other', { ok: true }],
+        ['resign nothing', { ok: false, code: 'ERR_NOT_LEADER' }],
+        ['dance', { ok: false, code: 'ERR_OPTIONS' }],
+        ['constructor', { ok: false, code: 'ERR_OPTIONS' }],
+        ['explain n1', { ok: true }],
+        ['resign leader', { ok: true }],
+        ['leave', { ok: true }],
+      ];
+      for (const [command] of answers) only.say(command);
+      expect(await only.ended()).toEqual({ code: 0, signal: null });
+      const given = only.lines.filter((line) => line.event === 'answer');
+      expect(given.map((line) => line['command'])).toEqual(
+        answers.map(([command]) => command.split(' ')[0]),
+      );
+      for (const [i, [, expected]] of answers.entries()) expect(given[i]).toMatchObject(expected);
+      expect(only.lines.at(-1)).toMatchObject({ event: 'stopped', reason: 'leave' });
+    },
+  );
 
-  it('that is a witness or an observer reports who leads without a warning, and refuses to campaign', async () => {
-    const voters = ['--voters', 'n1,w'];
-    const seed = await addressOf(roomyAgent('n1', ...voters));
-    const witness = roomyAgent('w', ...voters, '--role', 'witness', '--control', '--join', seed);
-    await witness.line('socket'); // or the observer may miss a voter, and rightly warn
-    const others = [witness, roomyAgent('o', '--role', 'observer', ...voters, '--join', seed)];
-    await Promise.all(others.map((one) => one.line('leader', { leader: 'n1' })));
-    others[0]!.say('campaign x');
-    expect(await others[0]!.line('answer')).toMatchObject({
-      command: 'campaign',
-      ok: false,
-      code: 'ERR_NOT_CANDIDATE',
-    });
-    others[0]!.say('leader');
-    expect(await others[0]!.line('answer', { command: 'leader' })).toMatchObject({
-      ok: true,
-      result: { election: 'leader', name: 'n1' },
-    });
-    expect(
-      others
-        .flatMap(({ lines }) => lines)
-        .filter(({ event, code }) => event === 'warning' && !isAboutSpeed(code)),
-    ).toEqual([]);
-  });
+  it(
+    'that is a witness or an observer reports who leads without a warning, and refuses to campaign',
+    { tags: 'slow' },
+    async () => {
+      const voters = ['--voters', 'n1,w'];
+      const seed = await addressOf(roomyAgent('n1', ...voters));
+      const witness = roomyAgent('w', ...voters, '--role', 'witness', '--control', '--join', seed);
+      await witness.line('socket'); // or the observer may miss a voter, and rightly warn
+      const others = [witness, roomyAgent('o', '--role', 'observer', ...voters, '--join', seed)];
+      await Promise.all(others.map((one) => one.line('leader', { leader: 'n1' })));
+      others[0]!.say('campaign x');
+      expect(await others[0]!.line('answer')).toMatchObject({
+        command: 'campaign',
+        ok: false,
+        code: 'ERR_NOT_CANDIDATE',
+      });
+      others[0]!.say('leader');
+      expect(await others[0]!.line('answer', { command: 'leader' })).toMatchObject({
+        ok: true,
+        result: { election: 'leader', name: 'n1' },
+      });
+      expect(
+        others
+          .flatMap(({ lines }) => lines)
+          .filter(({ event, code }) => event === 'warning' && !isAboutSpeed(code)),
+      ).toEqual([]);
+    },
+  );
 
   it('does not list an election any more for which `lead` was rejected', async () => {
     const flags = {
@@ -223,16 +237,20 @@ describe('an agent', () => {
     await busy;
   });
 
-  it('leaves in good order when nobody reads its output any more, but with exit code 1', async () => {
-    const n1 = roomyAgent('n1', '--voters', 'n1', '--control');
-    await n1.line('elected');
-    const n2 = roomyAgent('n2', '--voters', 'n1', '--join', await addressOf(n1));
-    await n2.line('leader', { leader: 'n1' });
-    n1.child.stdout!.destroy();
-    n1.say('leader');
-    await n2.line('member', { member: 'n1', state: 'left' });
-    expect(await n1.ended()).toEqual({ code: 1, signal: null });
-  });
+  it(
+    'leaves in good order when nobody reads its output any more, but with exit code 1',
+    { tags: 'slow' },
+    async () => {
+      const n1 = roomyAgent('n1', '--voters', 'n1', '--control');
+      await n1.line('elected');
+      const n2 = roomyAgent('n2', '--voters', 'n1', '--join', await addressOf(n1));
+      await n2.line('leader', { leader: 'n1' });
+      n1.child.stdout!.destroy();
+      n1.say('leader');
+      await n2.line('member', { member: 'n1', state: 'left' });
+      expect(await n1.ended()).toEqual({ code: 1, signal: null });
+    },
+  );
 
   it.each(['SIGHUP', 'SIGINT', 'SIGTERM'] as const)(
     'leaves in good order even if %s comes twice, as from a terminal that closes or through npm',
@@ -247,22 +265,26 @@ describe('an agent', () => {
     },
   );
 
-  it('ends with exit code 2 when it loses its name to another process', async () => {
-    const two = [roomyAgent('n1', '--voters', 'n1'), roomyAgent('n1', '--voters', 'n1')];
-    await Promise.all(two.map((one) => one.line('elected')));
-    roomyAgent(
-      'n2',
-      '--voters',
-      'n1',
-      ...(await Promise.all(two.map(addressOf))).flatMap((address) => ['--join', address]),
-    );
-    const gone = await Promise.race(two.map(async (one) => (await one.ended(), one)));
-    expect(gone.exit).toEqual({ code: 2, signal: null });
-    expect(gone.stderr).toMatch(
-      /^bellwether: another running process at [0-9.:]+ has the name 'n1'; stop it, or give this node another name\n$/,
-    );
-    expect(gone.lines.at(-1)).toMatchObject({ event: 'stopped', reason: 'name-conflict' });
-  });
+  it(
+    'ends with exit code 2 when it loses its name to another process',
+    { tags: 'slow' },
+    async () => {
+      const two = [roomyAgent('n1', '--voters', 'n1'), roomyAgent('n1', '--voters', 'n1')];
+      await Promise.all(two.map((one) => one.line('elected')));
+      roomyAgent(
+        'n2',
+        '--voters',
+        'n1',
+        ...(await Promise.all(two.map(addressOf))).flatMap((address) => ['--join', address]),
+      );
+      const gone = await Promise.race(two.map(async (one) => (await one.ended(), one)));
+      expect(gone.exit).toEqual({ code: 2, signal: null });
+      expect(gone.stderr).toMatch(
+        /^bellwether: another running process at [0-9.:]+ has the name 'n1'; stop it, or give this node another name\n$/,
+      );
+      expect(gone.lines.at(-1)).toMatchObject({ event: 'stopped', reason: 'name-conflict' });
+    },
+  );
 
   it('ends with exit code 2 if its name is in use, and the other agent does not notice it', async () => {
     const first = roomyAgent('n1', '--voters', 'n1');

@@ -12,19 +12,23 @@ const dir = mkdtempSync(join(tmpdir(), 'deprecated-'));
 afterEach(endAll);
 afterAll(() => rmSync(dir, { recursive: true }));
 
-it('`--bootstrap-expect` joins a cluster that exists, and creates none', async () => {
-  const flags = (name: string) => ['--bootstrap-expect', '3', '--state-dir', join(dir, name)];
-  const founder = roomyAgent('n0', ...flags('n0'));
-  expect(await founder.ended()).toMatchObject({ code: 2 });
-  expect(founder.stderr).toContain('bellwether init');
+it(
+  '`--bootstrap-expect` joins a cluster that exists, and creates none',
+  { tags: 'slow' },
+  async () => {
+    const flags = (name: string) => ['--bootstrap-expect', '3', '--state-dir', join(dir, name)];
+    const founder = roomyAgent('n0', ...flags('n0'));
+    expect(await founder.ended()).toMatchObject({ code: 2 });
+    expect(founder.stderr).toContain('bellwether init');
 
-  const first = roomyAgent('n1', '--voters', 'n1', '--state-dir', join(dir, 'n1'));
-  await first.line('elected');
-  const second = roomyAgent('n2', ...flags('n2'), '--join', await addressOf(first));
-  await second.line('leader', { leader: 'n1' });
-  const warnings = second.lines.filter(({ code }) => code === 'deprecated');
-  expect(warnings).toMatchObject([{ details: { options: '--bootstrap-expect' } }]);
-});
+    const first = roomyAgent('n1', '--voters', 'n1', '--state-dir', join(dir, 'n1'));
+    await first.line('elected');
+    const second = roomyAgent('n2', ...flags('n2'), '--join', await addressOf(first));
+    await second.line('leader', { leader: 'n1' });
+    const warnings = second.lines.filter(({ code }) => code === 'deprecated');
+    expect(warnings).toMatchObject([{ details: { options: '--bootstrap-expect' } }]);
+  },
+);
 
 it('`voters --http` lists the voters, and changes nothing', async () => {
   const only = roomyAgent('n1', '--voters', 'n1', '--http', '127.0.0.1:0');

@@ -48,19 +48,23 @@ describe.skipIf(process.platform !== 'linux')('with an ip that speaks only at it
     expect(await shell.run('show')).toMatchObject({ isOk: true, lists: [[]] });
   });
 
-  it('a request that was frozen on its way is dropped, even if its sender does not run', async () => {
-    shell = new IpShell(4, LIMIT_MS);
-    fakeIp(`printf %s "$all" >> ${folder}/applied`);
-    await shell.run('first');
-    process.kill(-shell.pid!, 'SIGSTOP');
-    const late = shell.run('late');
-    execFileSync('sh', [
-      '-c',
-      `sleep ${(LIMIT_MS + 100) / 1_000}; kill -CONT -${shell.pid}; sleep 0.3`,
-    ]);
-    expect(await late).toMatchObject({ isOk: false });
-    expect(readFileSync(join(folder, 'applied'), 'utf8')).toBe('first');
-  });
+  it(
+    'a request that was frozen on its way is dropped, even if its sender does not run',
+    { tags: 'slow' },
+    async () => {
+      shell = new IpShell(4, LIMIT_MS);
+      fakeIp(`printf %s "$all" >> ${folder}/applied`);
+      await shell.run('first');
+      process.kill(-shell.pid!, 'SIGSTOP');
+      const late = shell.run('late');
+      execFileSync('sh', [
+        '-c',
+        `sleep ${(LIMIT_MS + 100) / 1_000}; kill -CONT -${shell.pid}; sleep 0.3`,
+      ]);
+      expect(await late).toMatchObject({ isOk: false });
+      expect(readFileSync(join(folder, 'applied'), 'utf8')).toBe('first');
+    },
+  );
 
   it.each([
     ['[]', true],

@@ -32,7 +32,7 @@ describe.each([{}, { maxBlockMs: 60_000 }])('a real node with %j', (options) => 
     expect(seen).toEqual(new Set(['log start', 'event start']));
   });
 
-  it('works under fake timers, and after them', async () => {
+  it('works under fake timers, and after them', { tags: 'slow' }, async () => {
     onTestFinished(() => void vi.useRealTimers());
     vi.useFakeTimers({ now: 0 });
     const node = await start();

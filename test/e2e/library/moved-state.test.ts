@@ -5,7 +5,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { createNode } from '../../../src/index.ts';
 import { ROOMY } from '../../support/roomy.ts';
 
-it('a state directory keeps its saved values when it is moved', async () => {
+it('a state directory keeps its saved values when it is moved', { tags: 'slow' }, async () => {
   const folder = mkdtempSync(join(tmpdir(), 'moved-state-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   async function withLease(name, use) {

@@ -49,64 +49,76 @@ it('a state that was written only in part does not count as written, and the for
   expect(JSON.parse(stdout)).toEqual({ wrote: [true, false], voters: 1 });
 });
 
-it('an agent protects its state from other users, and warns if they can read its directory', async () => {
-  const stateDir = join(dir, 'below', 'state');
-  const permissions = (path: string): string => (statSync(path).mode & 0o777).toString(8);
-  const run = async (): Promise<unknown[]> => {
-    const n1 = roomyAgent('n1', '--voters', 'n1', '--state-dir', stateDir);
-    await n1.line('elected');
-    n1.kill('SIGTERM');
-    await n1.ended();
-    return n1.lines
-      .filter(({ event, code }) => event === 'warning' && !isAboutSpeed(code))
-      .map(({ code, details }) => ({ code, details }));
-  };
-  expect(await run()).toEqual([]);
-  expect(permissions(stateDir)).toBe('700');
-  const files = readdirSync(stateDir);
-  expect(new Set(files.map((file) => file.split('.')[2]))).toEqual(
-    new Set(['history', 'journal', 'peers', 'shutdown', 'starts', 'voter']),
-  );
-  for (const file of files) expect(permissions(join(stateDir, file)), file).toBe('600');
-  chmodSync(stateDir, 0o750);
-  const { cordon } = stateFilesOf(stateDir, 'default', 'n2');
-  writeFileSync(cordon, '{}'); // of another node, so that this one still leads
-  expect(await run()).toEqual([
-    {
-      code: 'state-dir-exposed',
-      details: { directory: stateDir, mode: '750', advice: `chmod 700 ${stateDir}` },
-    },
-  ]);
-  expect(permissions(stateDir)).toBe('750');
-  writeFileSync(join(stateDir, 'notes.txt'), '');
-  expect(await run()).toMatchObject([
-    { details: { advice: expect.stringContaining('a directory of its own') as string } },
-  ]);
-});
-
-it('a process that starts before the last one has ended finds what that one saved last', async () => {
-  const stateDir = join(dir, 'overlap');
-  const given = {
-    name: 'n1',
-    voters: ['n1'],
-    ...ROOMY,
-    stateDir,
-    logger: silentLogger,
-  } as const;
-  const last = await createNode({ ...given, bind: '127.0.0.1:0' });
-  const lease = await last.campaign('job');
-  const options = { ...given, bind: last.self.address };
-  const { node: next } = await openNode(await checkedSettings(options), options, (...settings) => {
-    const transport = createUdpTransport(...settings);
-    const open = transport.open.bind(transport);
-    transport.open = async (handlers) => {
-      await lease.save('late');
-      await lease.release();
-      await last.close();
-      return open(handlers);
+it(
+  'an agent protects its state from other users, and warns if they can read its directory',
+  { tags: 'slow' },
+  async () => {
+    const stateDir = join(dir, 'below', 'state');
+    const permissions = (path: string): string => (statSync(path).mode & 0o777).toString(8);
+    const run = async (): Promise<unknown[]> => {
+      const n1 = roomyAgent('n1', '--voters', 'n1', '--state-dir', stateDir);
+      await n1.line('elected');
+      n1.kill('SIGTERM');
+      await n1.ended();
+      return n1.lines
+        .filter(({ event, code }) => event === 'warning' && !isAboutSpeed(code))
+        .map(({ code, details }) => ({ code, details }));
     };
-    return transport;
-  });
-  expect(await (await next.campaign('job')).saved()).toBe('late');
-  await next.close();
-});
+    expect(await run()).toEqual([]);
+    expect(permissions(stateDir)).toBe('700');
+    const files = readdirSync(stateDir);
+    expect(new Set(files.map((file) => file.split('.')[2]))).toEqual(
+      new Set(['history', 'journal', 'peers', 'shutdown', 'starts', 'voter']),
+    );
+    for (const file of files) expect(permissions(join(stateDir, file)), file).toBe('600');
+    chmodSync(stateDir, 0o750);
+    const { cordon } = stateFilesOf(stateDir, 'default', 'n2');
+    writeFileSync(cordon, '{}'); // of another node, so that this one still leads
+    expect(await run()).toEqual([
+      {
+        code: 'state-dir-exposed',
+        details: { directory: stateDir, mode: '750', advice: `chmod 700 ${stateDir}` },
+      },
+    ]);
+    expect(permissions(stateDir)).toBe('750');
+    writeFileSync(join(stateDir, 'notes.txt'), '');
+    expect(await run()).toMatchObject([
+      { details: { advice: expect.stringContaining('a directory of its own') as string } },
+    ]);
+  },
+);
+
+it(
+  'a process that starts before the last one has ended finds what that one saved last',
+  { tags: 'slow' },
+  async () => {
+    const stateDir = join(dir, 'overlap');
+    const given = {
+      name: 'n1',
+      voters: ['n1'],
+      ...ROOMY,
+      stateDir,
+      logger: silentLogger,
+    } as const;
+    const last = await createNode({ ...given, bind: '127.0.0.1:0' });
+    const lease = await last.campaign('job');
+    const options = { ...given, bind: last.self.address };
+    const { node: next } = await openNode(
+      await checkedSettings(options),
+      options,
+      (...settings) => {
+        const transport = createUdpTransport(...settings);
+        const open = transport.open.bind(transport);
+        transport.open = async (handlers) => {
+          await lease.save('late');
+          await lease.release();
+          await last.close();
+          return open(handlers);
+        };
+        return transport;
+      },
+    );
+    expect(await (await next.campaign('job')).saved()).toBe('late');
+    await next.close();
+  },
+);

@@ -52,11 +52,15 @@ describe.concurrent('a service with maxBlockMs', () => {
     },
   );
 
-  it('takes a jump of the wall clock for a suspend without asking the thread', async () => {
-    expect(await service('sees the clock jump')).toMatchObject({ end: 0, stdout: 'held false' });
-  });
+  it(
+    'takes a jump of the wall clock for a suspend without asking the thread',
+    { tags: 'slow' },
+    async () => {
+      expect(await service('sees the clock jump')).toMatchObject({ end: 0, stdout: 'held false' });
+    },
+  );
 
-  it('stops its jobs and closes when the thread dies', async () => {
+  it('stops its jobs and closes when the thread dies', { tags: 'slow' }, async () => {
     const { end, stdout } = await service('loses its thread');
     expect([end, stdout]).toEqual([
       0,
@@ -64,7 +68,7 @@ describe.concurrent('a service with maxBlockMs', () => {
     ]);
   });
 
-  it('gives the thread its key, but no preloads', async () => {
+  it('gives the thread its key, but no preloads', { tags: 'slow' }, async () => {
     const preload = join(dir, 'preload.cjs');
     writeFileSync(preload, "require('node:fs').writeSync(1, 'preloaded\\n');");
     const env = { NODE_OPTIONS: `--require ${preload}`, BELLWETHER_KEY: 'A'.repeat(43) };

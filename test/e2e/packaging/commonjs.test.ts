@@ -31,8 +31,11 @@ it('every entry exports the same names as CommonJS', async () => {
   expect(required[0]).toContain('createNode');
 });
 
-it('the CommonJS build leads, and finds the scenarios of the simulator', async () => {
-  const result = await run(`
+it(
+  'the CommonJS build leads, and finds the scenarios of the simulator',
+  { tags: 'slow' },
+  async () => {
+    const result = await run(`
     const node = await require('bellwether').createNode({ ...only, ...${JSON.stringify(ROOMY)}, onOverrun: 'exit' });
     const lease = await node.campaign('job');
     const { held } = lease;
@@ -41,8 +44,9 @@ it('the CommonJS build leads, and finds the scenarios of the simulator', async (
     const { simulate } = require('bellwether/sim');
     const { runs } = await simulate({ scenario: 'crash-leader', resources: {}, job: () => {} });
     return [held, runs.length > 0];`);
-  expect(result).toEqual([true, true]);
-});
+    expect(result).toEqual([true, true]);
+  },
+);
 
 it('`instanceof BellwetherError` holds across both builds, and only for its errors', async () => {
   const result = await run(`

@@ -98,7 +98,7 @@ describe('replicas wait, say why, and go on as advised', () => {
     },
   );
 
-  it('while the seeds list replicas that are cut off', async () => {
+  it('while the seeds list replicas that are cut off', { tags: 'slow' }, async () => {
     const app = new Replicas({ seedsListAll: true });
     await app.ready('a b c');
     app.cutOff('a b c');
@@ -181,19 +181,23 @@ describe('two clusters', () => {
   it.each([
     ['both', 'a b c d e f', 20_000],
     ['only the later one', 'd e f', 100_000],
-  ])('unite under the later one if the seeds list %s', async (_, names, withinMs) => {
-    const app = await split();
-    app.listed = () => app.addresses(names);
-    await app.when('one cluster', () => app.votersAt('a') === 'd e f', withinMs);
-    await app.pass(3_000);
-    expect(app.leaders).toHaveLength(1);
-    expect(
-      app.warnings
-        .filter(({ code }) => code === 'clusters-united')
-        .map(({ by }) => by)
-        .sort(),
-    ).toEqual(['a', 'b', 'c']);
-  });
+  ])(
+    'unite under the later one if the seeds list %s',
+    { tags: 'slow' },
+    async (_, names, withinMs) => {
+      const app = await split();
+      app.listed = () => app.addresses(names);
+      await app.when('one cluster', () => app.votersAt('a') === 'd e f', withinMs);
+      await app.pass(3_000);
+      expect(app.leaders).toHaveLength(1);
+      expect(
+        app.warnings
+          .filter(({ code }) => code === 'clusters-united')
+          .map(({ by }) => by)
+          .sort(),
+      ).toEqual(['a', 'b', 'c']);
+    },
+  );
 
   it.each([
     ['other seeds', { seeds: ['other'] }],

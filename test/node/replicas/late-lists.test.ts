@@ -69,7 +69,7 @@ it('nor while the founder does', async () => {
   expect(await offerLostList('a')).toBe('');
 });
 
-it('terms rise after a total loss that follows quick foundings', async () => {
+it('terms rise after a total loss that follows quick foundings', { tags: 'slow' }, async () => {
   const app = new Replicas({ seedsListAll: true, leaseMs: 400 });
   await app.ready('a b c');
   for (const names of ['bc', 'bc', 'bc', 'bc', 'abc']) {

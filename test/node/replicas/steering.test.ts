@@ -83,24 +83,28 @@ describe('the votes follow the replicas', () => {
     expectNothingLost(app);
   });
 
-  it('and replicas that depend on one machine get advice that works for them', async () => {
-    const app = new Replicas({ minReplicas: 2 });
-    const advice = async (name: string) =>
-      (await app.until(app.node(name).status(), 5_000)).warnings.find(
-        ({ code }) => code === 'votes-on-one-machine',
-      )?.message;
-    await app.ready('a b');
-    expect(await advice('b')).toContain('run replicas on three machines');
-    await app.ready('c', { machine: 'shared' });
-    await app.ready('d', { machine: 'shared' });
-    await app.down('a');
-    await app.ready('e');
-    await app.pass(10_000);
-    expect(await advice('b')).toMatch(/and then stop c\.\w+, whose vote moves/);
-    await app.down('c');
-    await app.pass(10_000);
-    expect(await advice('b')).toBeUndefined();
-  });
+  it(
+    'and replicas that depend on one machine get advice that works for them',
+    { tags: 'slow' },
+    async () => {
+      const app = new Replicas({ minReplicas: 2 });
+      const advice = async (name: string) =>
+        (await app.until(app.node(name).status(), 5_000)).warnings.find(
+          ({ code }) => code === 'votes-on-one-machine',
+        )?.message;
+      await app.ready('a b');
+      expect(await advice('b')).toContain('run replicas on three machines');
+      await app.ready('c', { machine: 'shared' });
+      await app.ready('d', { machine: 'shared' });
+      await app.down('a');
+      await app.ready('e');
+      await app.pass(10_000);
+      expect(await advice('b')).toMatch(/and then stop c\.\w+, whose vote moves/);
+      await app.down('c');
+      await app.pass(10_000);
+      expect(await advice('b')).toBeUndefined();
+    },
+  );
 
   it('to a spare when a voter crashes, and rather not to a cordoned one', async () => {
     const app = new Replicas();

@@ -181,34 +181,38 @@ describe('a damaged journal', () => {
     expect(await now.read(bytes)).toEqual(now.steps[1]!.state);
   });
 
-  it('never gives a state that was not written, whatever is done to it', async () => {
-    const { steps, journal, read } = await history(false);
-    const edit = fc.record({
-      at: fc.nat(journal.length),
-      drop: fc.oneof(fc.nat(3), fc.nat(5_000)),
-      insert: fc.oneof(
-        fc.uint8Array({ maxLength: 20 }),
-        fc.nat(600).map((length) => new Uint8Array(length)),
-        fc
-          .tuple(fc.nat(journal.length), fc.nat(600))
-          .map(([at, length]) => journal.subarray(at, at + length)),
-      ),
-    });
-    const property = fc.asyncProperty(
-      fc.array(edit, { minLength: 1, maxLength: 4 }),
-      async (edits) => {
-        let bytes = journal;
-        for (const { at, drop, insert } of edits)
-          bytes = Buffer.concat([bytes.subarray(0, at), insert, bytes.subarray(at + drop)]);
-        const result = await read(bytes);
-        if (result === 'reported') return;
-        const index = steps.findIndex(({ state }) => isDeepStrictEqual(state, result));
-        const untouched = steps.findLastIndex(({ end }) => edits.every(({ at }) => at >= end));
-        expect(index).toBeGreaterThanOrEqual(Math.max(0, untouched));
-      },
-    );
-    await fc.assert(property, { seed: 2, numRuns: Number(process.env['FUZZ_RUNS'] ?? 1_000) });
-  });
+  it(
+    'never gives a state that was not written, whatever is done to it',
+    { tags: 'slow' },
+    async () => {
+      const { steps, journal, read } = await history(false);
+      const edit = fc.record({
+        at: fc.nat(journal.length),
+        drop: fc.oneof(fc.nat(3), fc.nat(5_000)),
+        insert: fc.oneof(
+          fc.uint8Array({ maxLength: 20 }),
+          fc.nat(600).map((length) => new Uint8Array(length)),
+          fc
+            .tuple(fc.nat(journal.length), fc.nat(600))
+            .map(([at, length]) => journal.subarray(at, at + length)),
+        ),
+      });
+      const property = fc.asyncProperty(
+        fc.array(edit, { minLength: 1, maxLength: 4 }),
+        async (edits) => {
+          let bytes = journal;
+          for (const { at, drop, insert } of edits)
+            bytes = Buffer.concat([bytes.subarray(0, at), insert, bytes.subarray(at + drop)]);
+          const result = await read(bytes);
+          if (result === 'reported') return;
+          const index = steps.findIndex(({ state }) => isDeepStrictEqual(state, result));
+          const untouched = steps.findLastIndex(({ end }) => edits.every(({ at }) => at >= end));
+          expect(index).toBeGreaterThanOrEqual(Math.max(0, untouched));
+        },
+      );
+      await fc.assert(property, { seed: 2, numRuns: Number(process.env['FUZZ_RUNS'] ?? 1_000) });
+    },
+  );
 });
 
 describe('a directory whose files cannot be used', () => {

@@ -140,30 +140,34 @@ describe('a directory of release 0.1', () => {
 describe.each(['0.1-changed', '0.2-changed'])('the migration of %s', (story) => {
   const change = saving('job', record(1));
 
-  it('loses nothing if the power fails at any step, and no write counts before the marker', async () => {
-    const before = await stateOf(story);
-    const disk = new MemoryDisk(released(story));
-    const cuts: MemoryDisk[] = [];
-    const cut = () => Array.from({ length: 3 }, (_, i) => disk.afterPowerCut(cuts.length + i));
-    disk.before = () => void cuts.push(...cut());
-    const directory = directoryOn(disk);
-    await directory.read(LISTED);
-    expect(await write(directory, change)).toBeNull();
-    for (const found of cuts) {
-      const isMigrated = versionOf(found) === 3;
-      if (!isMigrated) expect(found.files[MARKER]).toEqual(released(story)[MARKER]);
-      const next = directoryOn(found);
-      expect((await next.read(LISTED)).persistent).toEqual(
-        isMigrated ? applied(before, change) : before,
-      );
-      expect(await write(next, change)).toBeNull();
-      expect(Object.keys(found.files).filter((name) => name.endsWith('.new'))).toEqual([]);
-    }
-    for (const found of cut()) {
-      expect(versionOf(found)).toBe(3);
-      expect(await stateOn(found)).toEqual(applied(before, change));
-    }
-  });
+  it(
+    'loses nothing if the power fails at any step, and no write counts before the marker',
+    { tags: 'slow' },
+    async () => {
+      const before = await stateOf(story);
+      const disk = new MemoryDisk(released(story));
+      const cuts: MemoryDisk[] = [];
+      const cut = () => Array.from({ length: 3 }, (_, i) => disk.afterPowerCut(cuts.length + i));
+      disk.before = () => void cuts.push(...cut());
+      const directory = directoryOn(disk);
+      await directory.read(LISTED);
+      expect(await write(directory, change)).toBeNull();
+      for (const found of cuts) {
+        const isMigrated = versionOf(found) === 3;
+        if (!isMigrated) expect(found.files[MARKER]).toEqual(released(story)[MARKER]);
+        const next = directoryOn(found);
+        expect((await next.read(LISTED)).persistent).toEqual(
+          isMigrated ? applied(before, change) : before,
+        );
+        expect(await write(next, change)).toBeNull();
+        expect(Object.keys(found.files).filter((name) => name.endsWith('.new'))).toEqual([]);
+      }
+      for (const found of cut()) {
+        expect(versionOf(found)).toBe(3);
+        expect(await stateOn(found)).toEqual(applied(before, change));
+      }
+    },
+  );
 
   it.each(['ENOSPC', 'EIO'])('goes on after %s at any step', async (code) => {
     const after = applied(await stateOf(story), change);
