@@ -2,7 +2,7 @@ import { seconds } from '../invariants/invariants.ts';
 import { ENOUGH, missingViews } from '../invariants/liveness.ts';
 import { Dice } from '../kernel/keyed-random.ts';
 import { HALF, Part } from '../plan/features.ts';
-import { convergenceUs, detectionBoundUs } from '../plan/timings.ts';
+import { convergenceUs, detectionBoundUs, timingOf } from '../plan/timings.ts';
 import { between } from '../world/cuts.ts';
 import type { Machine } from '../world/machine.ts';
 import { Reach } from '../world/reach.ts';
@@ -25,7 +25,7 @@ export function checkMassLoss(world: World): void {
   const lost = dice.some(machines, dice.between(2, machines.length - 1));
   const fault = dice.chance(HALF) ? split(world, lost, dice) : crash(world, lost, dice);
   const reach = new Reach(machines, network);
-  const boundUs = detectionBoundUs(plan);
+  const boundUs = detectionBoundUs(plan) + slowdownUs(world);
   const mistakes = until(world, boundUs, () => machines.flatMap((one) => mistakesOf(one, reach)));
   observer.violations.check(
     'live.L17',
@@ -33,6 +33,15 @@ export function checkMassLoss(world: World): void {
     world.nowUs,
     () => `${seconds(boundUs)} after ${fault}: ${mistakes.slice(0, ENOUGH).join('; ')}`,
   );
+}
+
+/**
+ * Bad local health delays a node's next probe by its score in periods. Others make up for one such
+ * node. With several, a lost member may be watched only by slow ones.
+ */
+function slowdownUs({ plan, machines }: World): number {
+  const scores = machines.map(({ process }) => process?.node.membership.health ?? 0);
+  return scores.sort((a, b) => b - a)[1]! * timingOf(plan).membership.probePeriodUs;
 }
 
 const mistakesOf = (observer: Machine, reach: Reach): string[] => [
