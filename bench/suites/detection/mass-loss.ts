@@ -78,7 +78,7 @@ export async function massLossTable(
   return {
     title: 'Partitions and mass crashes',
     method:
-      `Each fault hits a new cluster of ${size} hosts, ${rounds} times for each system, with ` +
+      `Each fault hits a new cluster of ${size} hosts, ${rounds === 1 ? 'once' : `${rounds} times`} for each system, with ` +
       '[the same settings](#failure-detection-settings). The switch drops all frames between the ' +
       'sides, and a host without power answers nothing. The time runs until each member of a side ' +
       'lists exactly that side as running.',
