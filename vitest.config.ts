@@ -27,13 +27,8 @@ const e2e = {
 
 const WAIT_MS = 120_000;
 
-/**
- * `npm test` has to pass on a slow or busy machine, so its limits only end a test that hangs. That
- * also lets tests that wait share their workers with those that compute.
- */
+/** `npm test` has to pass on a slow or busy machine, so its limits only end a test that hangs. */
 const patient = {
-  maxWorkers: 3,
-  sequence: { groupOrder: 1 },
   testTimeout: 600_000,
   hookTimeout: 600_000,
   expect: { poll: { timeout: WAIT_MS } },
@@ -73,7 +68,15 @@ const projects = [
     exclude: [LONG, '**/fencing*.test.ts'],
   },
   { ...unit, name: 'unit-long', include: [`test/${LONG}`], exclude: ['test/e2e/**'] },
-  { ...e2e, ...patient, name: 'e2e', include: ['test/e2e/**/*.test.ts'], exclude: [LONG] },
+  {
+    ...e2e,
+    ...patient,
+    name: 'e2e',
+    include: ['test/e2e/**/*.test.ts'],
+    exclude: [LONG],
+    maxWorkers: 5, // these do not mind busy cores
+    sequence: { groupOrder: 1 },
+  },
   { ...e2e, name: 'e2e-busy', include: BUSY, maxWorkers: 2, sequence: { groupOrder: 0 } },
   {
     ...e2e,
