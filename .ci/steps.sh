@@ -30,8 +30,8 @@ counted_without_release() {
 
 # in_background FUNCTION runs the function's steps on the CPU time that the other steps leave idle.
 in_background() {
-  export record
-  export -f step "$1"
+  export ci record
+  export -f step counted counted_without_release "$1"
   # Linux shares the CPU between sessions first, and only then by priority. So the function gets a
   # session with the least weight, or it would slow down each process that a test detaches.
   setsid chrt --idle 0 bash -euc "
