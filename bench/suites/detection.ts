@@ -7,7 +7,7 @@ import { GossipingCluster, SEEDS } from '../adapters/gossiping-cluster.ts';
 import { MEMBERSHIP_SYSTEMS, settingsOf, versionsOf } from '../adapters/index.ts';
 import type { MembershipSystem } from '../adapters/system.ts';
 import { chosen, countOf } from '../support/arguments.ts';
-import { unpackRelease } from '../support/release.ts';
+import { LAST_RELEASE, unpackRelease } from '../support/release.ts';
 import { report } from '../support/results.ts';
 import { summary } from '../support/statistics.ts';
 import type { Cell, Row } from '../support/table.ts';
@@ -16,7 +16,7 @@ import { PERIOD_MS, SMALL_SIDE, massLossTable } from './detection/mass-loss.ts';
 /**
  * Failure detection and false failures beside memberlist, Serf and node-discover. Needs root.
  *
- * `[--systems bellwether,serf,0.7] [--size 16] [--rounds 7] [--loss 25,40] [--seconds 60]`
+ * `[--systems bellwether,serf,last] [--size 16] [--rounds 7] [--loss 25,40] [--seconds 60]`
  *
  * Then it times a partition and a mass crash: `[--mass-size 30] [--mass-rounds 2]`. 0 rounds skip that.
  */
@@ -31,11 +31,14 @@ const { values } = parseArgs({
     'mass-rounds': { type: 'string', default: '2' },
   },
 });
-const former = { ...bellwetherAt(pathToFileURL(unpackRelease('0.7')).href), title: 'Release 0.7' };
+const former = {
+  ...bellwetherAt(pathToFileURL(unpackRelease(LAST_RELEASE.version)).href),
+  title: `Release ${LAST_RELEASE.version}`,
+};
 const names = values.systems ?? Object.keys(MEMBERSHIP_SYSTEMS).join();
 const systems = chosen<MembershipSystem>('--systems', names, {
   ...MEMBERSHIP_SYSTEMS,
-  '0.7': former,
+  last: former,
 });
 const size = countOf('--size', values.size, SEEDS + 1);
 const rounds = countOf('--rounds', values.rounds);

@@ -10,15 +10,15 @@ import type { MembershipSystem } from '../adapters/system.ts';
 import { chosen, countOf } from '../support/arguments.ts';
 import { cpuMs, hostTraffic } from '../support/process-figures.ts';
 import { Program, waitFor } from '../support/processes.ts';
-import { unpackRelease } from '../support/release.ts';
+import { LAST_RELEASE, unpackRelease } from '../support/release.ts';
 import { report } from '../support/results.ts';
 import { mean } from '../support/statistics.ts';
 import type { Cell, Row, Table } from '../support/table.ts';
 
 /**
- * All members start at once, as when the power returns, beside Serf and 0.7. Needs root.
+ * All members start at once, as after a power cut, beside Serf and the last release. Needs root.
  *
- * `[--systems bellwether,serf,0.7] [--size 140] [--seconds 120]`. A member takes about 70 MB.
+ * `[--systems bellwether,serf,last] [--size 140] [--seconds 120]`. A member takes about 70 MB.
  */
 const { values } = parseArgs({
   options: {
@@ -29,10 +29,10 @@ const { values } = parseArgs({
 });
 const ours = bellwetherWithoutVoters();
 const former = {
-  ...bellwetherWithoutVoters(pathToFileURL(unpackRelease('0.7')).href),
-  title: 'Release 0.7',
+  ...bellwetherWithoutVoters(pathToFileURL(unpackRelease(LAST_RELEASE.version)).href),
+  title: `Release ${LAST_RELEASE.version}`,
 };
-const systems = chosen('--systems', values.systems, { bellwether: ours, serf, '0.7': former });
+const systems = chosen('--systems', values.systems, { bellwether: ours, serf, last: former });
 const size = countOf('--size', values.size, SEEDS + 1);
 const seconds = countOf('--seconds', values.seconds);
 const versions = versionsOf(systems);
@@ -106,7 +106,11 @@ const method =
 const tables = [tableOf('All start at once', method, former)];
 if (systems.includes(former))
   tables.push(
-    tableOf('All start at once, beside 0.7', 'The [same run](#all-start-at-once).', serf),
+    tableOf(
+      'All start at once, beside the last release',
+      'The [same run](#all-start-at-once).',
+      serf,
+    ),
   );
 report(tables, { versions });
 process.exit();
