@@ -73,7 +73,7 @@ it('the README has the figures of docs/benchmarks.md', async () => {
   const fast = (row: string): string => figure('The fastest settings', row, 'Bellwether');
   const costs =
     `Three idle voters with one job use up to ${cpu} of a core each. ` +
-    `The preset [\`fast\`](docs/guides/tuning.md#the-preset-fast) fails over in ${fast('Failover after a cut')}, but needs more CPU and steady hosts.`;
+    `The preset [\`fast\`](docs/guides/tuning.md#the-preset-fast) fails over in ${fast('Failover after a cut')}, but uses more CPU and tolerates only short pauses.`;
   const readme = withSection(read('README.md'), 'figures', `${table}\n\n${costs}`);
   await expect(readme).toMatchFileSnapshot(join(ROOT, 'README.md'));
 });

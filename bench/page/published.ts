@@ -19,7 +19,7 @@ const withoutRows = (table: Table, labels: RegExp): Table => ({
   rows: table.rows.filter(({ label }) => !labels.test(label)),
 });
 
-/** What an option changes. The figures without it would repeat other tables, from another run. */
+/** Shows only the difference that an option makes, because other tables have the baseline. */
 function asChanges(table: Table): Table {
   const changeOf = ({ label, cells: [before, after] }: Row): Row => {
     if (!isFigure(before) || !isFigure(after)) return { label, cells: [null] };

@@ -8,8 +8,8 @@ const isRunning = ({ state, process }: Machine): boolean =>
 
 /**
  * Who can reach whom, and so what each member list should say. It holds until a link changes, or a
- * process starts or ends. Either entry is right for a member that is paused, or that is reached
- * only one way or through others.
+ * process starts or ends. A member that is paused, or is reached only one way or through others,
+ * may be listed as running or as failed.
  */
 export class Reach {
   readonly #links: Links;
