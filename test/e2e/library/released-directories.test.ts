@@ -86,6 +86,27 @@ describe.concurrent('nodes that start on the directories of an earlier release',
     },
   );
 
+  it.for<string>(recordedSince('0.9'))(
+    'tell when they had lost contact under release %s',
+    async (release, { expect }) => {
+      const stateDir = copyOf(`${release}-contact`);
+      const told = JSON.parse(readFileSync(join(stateDir, 'history.json'), 'utf8'));
+      expect(told).toMatchObject([{ reason: 'lost' }, { reason: 'regained' }]);
+      const nodes: ClusterNode[] = [];
+      try {
+        for (const name of [...first.voters, 'n4', 'n5'])
+          await addNode(nodes, { name, stateDir, ...first });
+        const contact = async () => {
+          const { entries } = await nodes[0]!.history({ all: true });
+          return JSON.parse(JSON.stringify(entries.filter(({ kind }) => kind === 'contact')));
+        };
+        await expect.poll(contact).toMatchObject(told);
+      } finally {
+        await Promise.all(nodes.map((node) => node.close()));
+      }
+    },
+  );
+
   it.for<string>(recordedSince('0.6'))(
     'tell the history that release %s told',
     async (release, { expect }) => {

@@ -2,6 +2,7 @@
 //   node test/platform/storage/record-release.mjs 0.2 path/to/its/dist/index.js
 // The nodes of one cluster share a directory there. `term.txt` is the last term that a leader had.
 // A directory that exists is left as it is.
+import { Socket } from 'node:dgram';
 import { existsSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -117,6 +118,20 @@ async function awaitInterval([n1]) {
   await n1.schedule('payroll', '@every 14d from 2032-01-05T09:00+01:00', nothing, options);
 }
 
+/** Leaves notes of lost contact, and the jobs of n1. `history.json` holds the entries of contact. */
+async function rebootSwitch([n1]) {
+  await n1.lead('mailer', nothing, { signal: AbortSignal.timeout(2_000) });
+  const { send } = Socket.prototype;
+  Socket.prototype.send = (...args) => process.nextTick(args.at(-1), null);
+  await sleep(15_000);
+  Socket.prototype.send = send;
+  await sleep(10_000);
+  const { entries } = await n1.history({ all: true });
+  const contact = entries.filter(({ kind }) => kind === 'contact');
+  const file = join(import.meta.dirname, 'released', `${release}-contact`, 'history.json');
+  writeFileSync(file, `${JSON.stringify(contact, null, 2)}\n`);
+}
+
 /** Only n1 and n2 grant the lease of n2, and the ceiling of n1 is not its own lease. */
 const MIXED_LEASES = { n1: { leaseMs: 1_000, maxLeaseMs: 3_000 }, n2: { leaseMs: 3_000 } };
 
@@ -165,5 +180,7 @@ if (release === '0.1') {
     if (!['0.5', '0.6'].includes(release)) await record('jobs', 3, { voters }, abandonJob);
     if (!['0.5', '0.6', '0.7'].includes(release))
       await record('interval', 3, { voters }, awaitInterval);
+    if (!['0.5', '0.6', '0.7', '0.8'].includes(release))
+      await record('contact', 5, { voters }, rebootSwitch);
   }
 }
