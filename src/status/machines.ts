@@ -76,7 +76,9 @@ function wayOut({ voters, quorum, diskless }: MachineFacts): string {
   const silent = voters.filter(({ state }) => state === 'silent').map(({ name }) => name);
   if (silent.length > 0)
     return `${start}. Do not force a new list of voters while these still count as running: ${silent.join(', ')}. If they are gone for good, ask again when they are listed as failed`;
-  return `${start}. Only if they are gone for good and run nowhere, run \`${commandLine('bellwether voters force', left, '--yes')}\` on ${left[0]}, and then add voters with \`bellwether voters add\``;
+  const caution =
+    'A partition looks the same from here, so check their machines first: forcing a new list of voters while they run causes a split brain';
+  return `${start}. ${caution}. Only if they are gone for good and run nowhere, run \`${commandLine('bellwether voters force', left, '--yes')}\` on ${left[0]}, and then add voters with \`bellwether voters add\``;
 }
 
 function ofVoter(voter: VoterStatus, { quorum, diskless, known }: MachineFacts): CurrentWarning[] {

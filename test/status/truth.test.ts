@@ -70,6 +70,18 @@ describe('the advice on missing voters', () => {
     expect(advice).not.toContain('replace');
   });
 
+  it('warns a voter that is cut off of a split brain before it offers force', async () => {
+    const voters = ['a', 'b', 'c'];
+    const cluster = createTestCluster({ voters, ...DURABLE, logger: silentLogger });
+    await cluster.advance(5_000);
+    const [node] = cluster.nodes;
+    cluster.disconnect(node.name);
+    await cluster.advance(10_000);
+    const { warnings } = await cluster.until(node.status());
+    expect(warnings[0].advice).toMatch(/partition.*check their machines.*split brain.*--yes/);
+    await cluster.close();
+  });
+
   it('is to ask again while only one of two dead voters is known to have failed', async () => {
     const cluster = await startCluster(() => {}, DURABLE);
     cluster.kill('c');
