@@ -121,7 +121,7 @@ async function awaitInterval([n1]) {
 /** Leaves notes of lost contact, and the jobs of n1. `history.json` holds the entries of contact. */
 async function rebootSwitch([n1]) {
   await n1.lead('mailer', nothing, { signal: AbortSignal.timeout(2_000) });
-  const { send } = Socket.prototype;
+  const send = Reflect.get(Socket.prototype, 'send');
   Socket.prototype.send = (...args) => process.nextTick(args.at(-1), null);
   await sleep(15_000);
   Socket.prototype.send = send;
