@@ -414,8 +414,11 @@ describe('exec', () => {
 
   it('asks a process to end that was started after the signal and left behind', async () => {
     const late = join(dir, 'late.sh');
-    writeFileSync(late, `trap 'echo asked >> ${out}; exit' TERM\nwhile :; do sleep 0.02; done\n`);
-    const started = alone('sh', '-c', `trap 'sh ${late} & exit 0' TERM; ${BEAT}`);
+    const trap = `trap 'echo asked >> ${out}; exit' TERM`;
+    writeFileSync(late, `${trap}\n: > ${late}.ready\nwhile :; do sleep 0.02; done\n`);
+    // An orphan is asked at once, and without its trap it would end unseen.
+    const leave = `sh ${late} & until [ -e ${late}.ready ]; do :; done; exit 0`;
+    const started = alone('sh', '-c', `trap '${leave}' TERM; ${BEAT}`);
     await until(() => beats().length > 0, 'a beat');
     started.child.kill('SIGTERM');
     await started.ended;
