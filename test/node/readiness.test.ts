@@ -40,6 +40,16 @@ it('a member that is cut off delays a restarted voter by one lease at most', asy
   await cluster.close();
 });
 
+it('the only voter is ready as soon as its job runs', async () => {
+  const machines = new TestMachines();
+  const { node } = machines.start('a', { voters: ['a'] });
+  await machines.run(100);
+  const healths = [];
+  void node.lead('mail', () => void healths.push(node.health()));
+  await machines.run(5_000);
+  expect(healths).toMatchObject([{ ready: true, reasons: [] }]);
+});
+
 const USES: Record<string, readonly [boolean, (node: ClusterNode) => unknown]> = {
   'a job': [false, (node) => node.lead('mail', job)],
   'an unhealthy job': [false, (node) => node.lead('mail', job, { isHealthy: () => false })],
