@@ -40,7 +40,30 @@ it('a member that is cut off delays a restarted voter by one lease at most', asy
   await cluster.close();
 });
 
-it('the only voter is ready as soon as its job runs', async () => {
+it.for([false, true])(
+  'a leader can hand over once the only voter is ready again (it has a job too: %s)',
+  async (hasOwnJob) => {
+    const cluster = createTestCluster({ voters: ['a'], stateDir: '/state' });
+    const [b, c] = [await cluster.add('b'), await cluster.add('c')];
+    void b.lead('mail', job);
+    await cluster.leader('mail');
+    void c.lead('mail', job);
+    cluster.degrade('a', { delay: '20ms' });
+    await cluster.advance('10s');
+    await cluster.until(cluster.node('a').close());
+    await cluster.advance('300ms');
+    const restarted = cluster.restart('a');
+    if (hasOwnJob) void cluster.node('a').lead('own', job);
+    await restarted;
+    const fromMs = cluster.now.getTime();
+    await cluster.until(b.close());
+    expect(await cluster.leader('mail')).toBe('c');
+    expect(cluster.now.getTime() - fromMs).toBeLessThan(500);
+    await cluster.close();
+  },
+);
+
+it('a cluster of one node is ready as soon as its job runs', async () => {
   const machines = new TestMachines();
   const { node } = machines.start('a', { voters: ['a'] });
   await machines.run(100);
