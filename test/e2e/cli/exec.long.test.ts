@@ -373,13 +373,16 @@ describe('exec', () => {
   });
 
   it('ends the command if its guard is killed, because nothing else could end it in time', async () => {
-    const started = alone('sh', '-c', `echo $PPID; ${BEAT}`);
+    // The command tells its own group, because the guard may be killed before it has reported that.
+    const started = alone('sh', '-c', `echo $$ > ${dir}/group; echo $PPID; ${BEAT}`);
     let guard = 0;
     started.child.stdout!.on('data', (text: Buffer) => (guard = Number(text.toString())));
     await until(() => guard > 0 && beats().length > 0, 'a beat');
+    const group = Number(readFileSync(join(dir, 'group'), 'utf8'));
+    expect(isGroupAlive(group)).toBe(true);
     process.kill(guard, 'SIGKILL');
     expect((await started.ended).code).toBe(128 + 9);
-    expect(isGroupAlive(started.group!)).toBe(false);
+    expect(isGroupAlive(group)).toBe(false);
     expect(started.lines.find(({ action }) => action === 'ended')!.by).toBe('guard-lost');
   });
 
