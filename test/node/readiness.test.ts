@@ -73,6 +73,18 @@ it('a cluster of one node is ready as soon as its job runs', async () => {
   expect(healths).toMatchObject([{ ready: true, reasons: [] }]);
 });
 
+it('the only voter still catches up while members may be behind a silent seed', async () => {
+  const machines = new TestMachines();
+  const { node } = machines.start('a', { voters: ['a'] }, undefined, ['10.0.0.2:7946']);
+  await machines.run(100);
+  const healths = [];
+  void node.lead('mail', () => void healths.push(node.health()));
+  await machines.run(5_000);
+  expect(healths).toMatchObject([{ ready: false }]);
+  expect(healths[0].reasons).toContainEqual(expect.stringContaining('may still lack its vote'));
+  expect(node.health().ready).toBe(true);
+});
+
 const USES: Record<string, readonly [boolean, (node: ClusterNode) => unknown]> = {
   'a job': [false, (node) => node.lead('mail', job)],
   'an unhealthy job': [false, (node) => node.lead('mail', job, { isHealthy: () => false })],
