@@ -4,6 +4,7 @@
 // type that the release's nodes sent, each with the message that the release itself reads from it,
 // and one sealed datagram.
 import { Socket } from 'node:dgram';
+import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
@@ -70,7 +71,18 @@ async function exercise() {
   await nodes[3].changeVoters({ add: ['n4'] });
   await nodes[3].history?.();
   await nodes[3].broadcast?.('stale', 'größe');
+  await nodes[3].status?.();
+  await cordonOntoFailingJob(nodes[0], nodes[1]);
   for (const node of nodes) await node.close();
+}
+
+/** The cordoned node reads its successor's troubles, and reclaims the job. */
+async function cordonOntoFailingJob(holder, successor) {
+  holder.lead('mail', ({ signal }) => once(signal, 'abort')).catch(unlessClosed);
+  await sleep(1_000);
+  successor.lead('mail', () => Promise.reject(new Error('no password'))).catch(unlessClosed);
+  await sleep(1_000);
+  await holder.cordon?.();
 }
 
 function unlessClosed(error) {

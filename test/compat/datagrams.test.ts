@@ -1,6 +1,10 @@
 import { readFileSync, readdirSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
+import { RELEASES as LISTED } from '../../scripts/releases/list.mjs';
 import { silentLogger } from '../../src/common/logger.ts';
+import { electionTables } from '../../src/election/messages.ts';
+import { historyTables } from '../../src/history/messages.ts';
+import { Kind } from '../../src/membership/wire/messages.ts';
 import { clusterTag } from '../../src/transport/envelope.ts';
 import { DatagramMessageTransport, datagramOf } from '../../src/transport/message-transport.ts';
 import { open, readHeader, sessionKey } from '../../src/transport/sealing/seal.ts';
@@ -48,6 +52,17 @@ it('each datagram of release 0.1 is recognised as one of another version', async
   expect(plain.length).toBeGreaterThan(10);
   for (const { hex } of plain)
     expect(await receive(cluster, bytesOf(hex))).toEqual({ unreadable: 'version' });
+});
+
+it('the newest recording has every type of message', () => {
+  const { plain } = recordOf(LISTED.at(-1).version);
+  const types = [
+    ...Object.values(Kind),
+    ...Object.keys(electionTables.messages),
+    // The other tables describe parts of messages.
+    ...Object.keys(historyTables).filter((name) => /^[a-z]/.test(name)),
+  ];
+  expect(new Set(plain.map(({ message }) => message.type ?? message.kind))).toEqual(new Set(types));
 });
 
 describe.each(readdirSync(RELEASES).filter((version) => version !== '0.1'))(
