@@ -10,6 +10,7 @@ import {
   NO_VOTERS_ADVICE,
 } from '../common/text/voter-text.ts';
 import { age, firstOf } from '../common/text/words.ts';
+import { compareVersions } from '../common/version.ts';
 import { quorumOnOneMachine } from '../node/diagnostics/crowded-machine.ts';
 import { unsetClocks } from '../node/diagnostics/unset-clock.ts';
 import type { VoterStatus } from '../node/voters/states.ts';
@@ -136,7 +137,7 @@ function* ofVersions({ members }: MachineFacts): Iterable<CurrentWarning> {
   if (versions.size > 1)
     yield condition(
       'mixed-versions',
-      `the members run different releases: ${[...versions].sort().join(', ')}`,
+      `the members run different releases: ${[...versions].sort(compareVersions).join(', ')}`,
       'finish the upgrade, one node at a time',
     );
 }
