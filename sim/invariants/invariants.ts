@@ -43,6 +43,7 @@ export const INVARIANTS = {
   'notice.N2': 'a member was reported as reached before its listeners had got the notice',
   'notice.N3': 'the result of a notice did not list each addressed member once',
   'notice.N4': 'nothing went wrong, and still a notice missed a member',
+  'notice.N5': 'the result of a notice was wrong about who had heard it',
   'jobs.J1': 'two jobs worked on one item, lock or schedule while the first still had its lease',
   'jobs.J2': 'a due time was begun again, although its guarantee forbids that',
   'jobs.J3': 'a run began before its due time, although most clocks were right',

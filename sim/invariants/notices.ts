@@ -12,9 +12,11 @@ export interface SentNotice {
   /** The members that were handed it, and those of them whose listeners were called. */
   readonly deliveredTo: Set<string>;
   readonly heardBy: Set<string>;
+  /** The members that had not subscribed at some time since the call, or not to its topic. */
+  readonly withoutListener: Set<string>;
 }
 
-/** Checks the promises of `broadcast` (notice.N1 to notice.N3). */
+/** Checks the promises of `broadcast` (notice.N1 to notice.N3, and notice.N5). */
 export class NoticeCheck {
   readonly #violations: Violations;
   /** For each receiver, the last notice of each sender. */
@@ -38,14 +40,22 @@ export class NoticeCheck {
     this.#lastIds.set(machine.process!, lastIds.set(sender, id));
   }
 
-  reported(notice: SentNotice, { reached, missed }: BroadcastResult, nowUs: number): void {
-    const { id, heardBy, addressees } = notice;
-    const unaware = reached.filter((name) => !heardBy.has(name));
+  reported(notice: SentNotice, { reached, heard, missed }: BroadcastResult, nowUs: number): void {
+    const { id, heardBy, withoutListener, addressees } = notice;
+    const unaware = reached.filter((name) => !heardBy.has(name) && !withoutListener.has(name));
     this.#violations.check(
       'notice.N2',
       unaware.length === 0,
       nowUs,
       () => `notice ${id} is said to have reached ${unaware.join(', ')}, where nobody heard it`,
+    );
+    const hearers = reached.filter((name) => heardBy.has(name));
+    this.#violations.check(
+      'notice.N5',
+      heard.join() === hearers.join(),
+      nowUs,
+      () =>
+        `notice ${id} was heard by [${hearers.join(', ')}], and its result says [${heard.join(', ')}]`,
     );
     if (addressees === null) return;
     const listed = [...reached, ...missed].sort().join(', ');

@@ -15,7 +15,7 @@ const RARE_PPM = HALF / 4;
 
 /**
  * In half of the runs, members send notices: one on a calm network, which must reach all
- * (notice.N4), and then many amid loss, reordering, restarts and slow listeners.
+ * (notice.N4), and then many amid loss, reordering, restarts, and slow or late listeners.
  */
 export function checkNotices(world: World): void {
   const dice = new Dice(world.plan.seed, Part.notices);
@@ -35,13 +35,13 @@ export function checkNotices(world: World): void {
     world.observer.violations.check('notice.N4', unaware.length === 0, world.nowUs, words);
   }
 
-  users.skipPpm = RARE_PPM;
+  users.skipPpm = users.noListenerPpm = RARE_PPM;
   for (let step = 0; step < STEPS; step += 1) {
     const [actor, peer] = [dice.pick(actors), dice.pick(actors)];
     if (dice.chance(RARE_PPM / 2)) {
       world.crash(actor);
       world.start(actor, false);
-      users.subscribe(actor);
+      users.subscribeAfter(actor, dice.pick([0, periodUs, 3 * periodUs]));
     }
     // When the delay ends, later datagrams overtake earlier ones.
     const fault = { delayUs: dice.between(0, periodUs), lossPpm: dice.between(0, 2 * HALF) };
@@ -60,11 +60,15 @@ export function checkNotices(world: World): void {
 class NoticeUsers {
   /** How often a listener is too far behind to be called. */
   skipPpm = 0;
+  /** How often an application has no listener of the topic just then. */
+  noListenerPpm = 0;
   readonly #world: World;
   readonly #dice: Dice;
   readonly #slowListenerUs: number;
   readonly #check: NoticeCheck;
   readonly #sent: SentNotice[] = [];
+  /** The members whose present process has never subscribed. */
+  readonly #unsubscribed = new Set<string>();
 
   constructor(world: World, dice: Dice, slowListenerUs: number) {
     this.#world = world;
@@ -73,20 +77,34 @@ class NoticeUsers {
     this.#check = new NoticeCheck(world.observer.violations);
   }
 
+  subscribeAfter(machine: Machine, delayUs: number): void {
+    if (delayUs === 0) return this.subscribe(machine);
+    this.#unsubscribed.add(machine.member);
+    for (const { withoutListener } of this.#sent) withoutListener.add(machine.member);
+    this.#world.later(machine, machine.process!, delayUs, () => this.subscribe(machine));
+  }
+
   subscribe(machine: Machine): void {
+    this.#unsubscribed.delete(machine.member);
     const world = this.#world;
     const process = machine.process!;
     const receiver = process.node.notices!.noticeReceiver;
     receiver.deliver = (from, notices) =>
       world.later(machine, process, this.#dice.pick([0, 0, this.#slowListenerUs]), () => {
         const skipped: number[] = [];
+        const heard: number[] = [];
         for (const { serial, text } of notices) {
           const notice = this.#sent[Number(text)]!;
           this.#check.delivered(notice, machine, world.nowUs);
           if (this.#dice.chance(this.skipPpm)) skipped.push(serial);
-          else notice.heardBy.add(machine.member);
+          else if (this.#dice.chance(this.noListenerPpm))
+            notice.withoutListener.add(machine.member);
+          else {
+            notice.heardBy.add(machine.member);
+            heard.push(serial);
+          }
         }
-        receiver.confirm(from, skipped);
+        receiver.confirm(from, { skipped, heard });
       });
   }
 
@@ -100,6 +118,7 @@ class NoticeUsers {
       addressees: to ?? (membership.isLoading ? null : known.map(({ name }) => name)),
       deliveredTo: new Set(),
       heardBy: new Set(),
+      withoutListener: new Set(this.#unsubscribed),
     };
     this.#sent.push(notice);
     const text = String(notice.id).padEnd(this.#dice.pick([0, 0, 100, 900]));

@@ -7,8 +7,8 @@ import { VISITOR_PREFIX } from '../../src/common/names/visitors.ts';
 import { datagramOf } from '../../src/transport/message-transport.ts';
 import { TestMachines, threeVoters, voters } from '../support/machines.ts';
 
-const ALL = { reached: voters, missed: [] };
-const WITHOUT_C = { reached: ['a', 'b'], missed: ['c'] };
+const ALL = { reached: voters, heard: expect.any(Array), missed: [] };
+const WITHOUT_C = { ...ALL, reached: ['a', 'b'], missed: ['c'] };
 const numbers = (count: number): string[] => Array.from({ length: count }, (_, i) => `${i}`);
 
 function listen(node: ClusterNode, topic = 't'): string[] {
@@ -36,11 +36,24 @@ describe('broadcast', () => {
     const [own, other] = [listen(a), listen(c, 'other')];
     expect(await world.until(a.broadcast('t'), 20)).toEqual(ALL);
     const some = await world.until(a.broadcast('t', '\ufeff€', { to: ['x', 'b', 'b'] }), 20);
-    expect(some).toEqual({ reached: ['b'], missed: ['x'] });
+    expect(some).toEqual({ reached: ['b'], heard: ['b'], missed: ['x'] });
     expect(listener.mock.calls.flat()).toEqual(
       ['', '\ufeff€'].map((text) => ({ from: 'a', text })),
     );
     expect([own, other, removed.mock.calls]).toEqual([[''], [], []]);
+  });
+
+  it('says who has heard each notice of a batch, also if receipts are lost', async () => {
+    const cluster = createTestCluster({ voters });
+    const unsubscribe = cluster.node('b').subscribe('b', () => {});
+    listen(cluster.node('c'), 'c');
+    cluster.degrade('a', { loss: '30%' });
+    const send = (topic: string) => cluster.node('a').broadcast(topic, '', { timeoutMs: 30_000 });
+    const topics = numbers(200).map((_, i) => (i % 3 === 0 ? 'b' : 'c'));
+    const results = await cluster.until(Promise.all(topics.map(send)));
+    expect(results).toEqual(topics.map((name) => ({ ...ALL, heard: [name] })));
+    unsubscribe();
+    expect(await cluster.until(send('b'))).toEqual({ ...ALL, heard: [] });
   });
 
   it('delivers short and long texts once and in order on a lossy link', async () => {
@@ -83,7 +96,11 @@ describe('broadcast', () => {
     await world.until(world.start(`${VISITOR_PREFIX}1`).opened, 1_000);
     await world.until(c.close(), 5_000);
     expect(a.members).toHaveLength(4);
-    expect(await world.until(a.broadcast('t'), 20)).toEqual({ reached: ['a', 'b'], missed: [] });
+    expect(await world.until(a.broadcast('t'), 20)).toEqual({
+      reached: ['a', 'b'],
+      heard: [],
+      missed: [],
+    });
   });
 
   it('waits for the whole list of members on a node that has just joined', async () => {

@@ -55,6 +55,20 @@ export const NOTICE_BUGS: readonly Mutant[] = [
     replace: 'true',
   },
   {
+    id: 'notice-heard-by-all',
+    bug: 'a member without a listener is said to have heard',
+    file: SENDER,
+    find: 'receipt.heard.includes(serial)',
+    replace: 'true',
+  },
+  {
+    id: 'notice-heard-forgotten',
+    bug: 'the receipt that replaces a lost one does not say what was heard',
+    file: RECEIVER,
+    find: 'before.heard.filter(isAwaited)',
+    replace: '[]',
+  },
+  {
     id: 'notice-receipt-for-all',
     bug: 'a receipt counts for notices that it does not cover',
     file: SENDER,

@@ -35,7 +35,11 @@ export const noticeTables = {
   told: new MessageTable('Answers `tell`, when the listeners have been called.', {
     lastSerial: field(serial, 'the highest that has come from that process; 0 if none'),
     skipped: field(wire.listOf(serial, BATCH_NOTICES_MAX), 'those that a listener did not get'),
+    heard: field(wire.optionalList(serial, BATCH_NOTICES_MAX), 'those that a listener got'),
   }),
 };
 
 export type Receipt = ValuesOf<typeof noticeTables.told.fields>;
+
+/** What the listeners have made of a batch. A notice without a listener is in neither list. */
+export type BatchOutcome = Pick<Receipt, 'skipped' | 'heard'>;

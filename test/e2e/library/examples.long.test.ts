@@ -139,7 +139,11 @@ it(
         await expect.poll(() => ask('/peers')).toContain('http://127.0.0.1:5003');
         expect(await ask('/prices')).toMatchObject({ version: 'v1' });
         expect(await ask('/stock/tea')).toBe(12);
-        expect(await ask('/stale/tea', 'POST')).toEqual({ reached: ['a', 'b', 'c'], missed: [] });
+        expect(await ask('/stale/tea', 'POST')).toEqual({
+          reached: ['a', 'b', 'c'],
+          heard: ['a', 'b', 'c'],
+          missed: [],
+        });
       },
     );
     expect(printed.match(/ left the cluster$/gm)).toHaveLength(3);

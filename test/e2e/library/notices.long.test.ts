@@ -17,7 +17,7 @@ it('a sealed notice reaches a node with a thread, and is not sent to one of 0.8'
 
   const result = await sender.broadcast('stale', 'prices', { timeoutMs: 60_000 });
 
-  expect(result).toEqual({ reached: ['sender', 'threaded'], missed: ['old'] });
+  expect(result).toEqual({ reached: ['sender', 'threaded'], heard: ['threaded'], missed: ['old'] });
   expect(heard).toEqual([{ from: 'sender', text: 'prices' }]);
   expect(old.metrics()['wire.dropped']).toBe(0);
 });
