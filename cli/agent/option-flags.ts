@@ -100,7 +100,7 @@ export const NODE_FLAGS = {
   role: {
     ...repeatable(
       'ROLE',
-      'candidate (default), witness (votes, never leads) or observer (neither)',
+      'candidate (default), witness (votes, never leads), observer (neither) or member (an observer that needs no voters)',
     ),
     read: roleOf,
   },
@@ -186,7 +186,7 @@ function replaceAfterOf(typed: string, problems: string[]): number | undefined {
   return undefined;
 }
 
-const ROLES = ['candidate', 'voter', 'witness', 'observer'];
+const ROLES = ['candidate', 'voter', 'witness', 'observer', 'member'];
 
 /**
  * Every candidate votes, so `candidate` with `voter` means `candidate`. `voter` alone means
@@ -196,15 +196,12 @@ function roleOf(words: readonly string[], problems: string[]): NodeOptions['role
   for (const word of words)
     if (!ROLES.includes(word))
       problems.push(`--role must be one of ${ROLES.join(', ')}; it is "${word}"`);
-  if (words.includes('observer') && words.length > 1)
-    problems.push('--role observer cannot be combined with another role');
+  const sole = words.find((word) => word === 'observer' || word === 'member');
+  if (sole !== undefined && words.length > 1)
+    problems.push(`--role ${sole} cannot be combined with another role`);
   if (words.includes('witness') && words.includes('candidate'))
     problems.push('--role witness never leads, so it cannot be combined with candidate');
-  return words.includes('observer')
-    ? 'observer'
-    : words.includes('candidate')
-      ? 'candidate'
-      : 'witness';
+  return sole ?? (words.includes('candidate') ? 'candidate' : 'witness');
 }
 
 function tagsOf(pairs: readonly string[], problems: string[]): Record<string, string> {

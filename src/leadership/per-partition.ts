@@ -222,7 +222,8 @@ export class PerPartition {
       stableAfterMs = stableAfterMsOf(this.#port.settings.membership),
     } = options;
     checkElectionName(name);
-    checkRole(this.#port.settings, name);
+    // These elections need no voters, so they are open to a member.
+    if (this.#port.settings.role !== 'member') checkRole(this.#port.settings, name);
     if (this.#isClosing) throw closed();
     if (signal?.aborted === true) throw signal.reason;
     const begin = (won: Candidacy['won'], failed: Candidacy['failed']): void => {

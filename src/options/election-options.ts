@@ -45,6 +45,8 @@ export function checkCandidacy(
   { priority, group }: Partial<CandidateOptions>,
 ): CandidateOptions {
   checkElectionName(name);
+  // Voters or a state directory would not help a member, so name its role first.
+  if (settings.role === 'member') checkRole(settings, name);
   // A sibling belongs to the cluster that its machine's node remembers.
   const { founded, isDurable } = (settings.machineNode ?? settings).election;
   if (founded === null && !isDurable)

@@ -13,7 +13,11 @@ import { PACKET_BUDGET_BYTES } from '../common/limits.ts';
 import { LEADER_CLOCK_LAG_US } from '../common/leader-clock.ts';
 import { PRESETS, type Preset, type PresetName } from './presets.ts';
 
-export type Role = 'candidate' | 'witness' | 'observer';
+export type Role = 'candidate' | 'witness' | 'observer' | 'member';
+
+/** Whether a node with this role must not be named as a voter. */
+export const isNonVoting = (role: Role | undefined): role is 'observer' | 'member' =>
+  role === 'observer' || role === 'member';
 
 /**
  * The options of `createNode`. All of them have defaults, but a node can only lead if it has
@@ -119,6 +123,8 @@ export interface NodeOptions extends DeprecatedOptions {
    * - `candidate` (default): this node can lead, and votes if it is a voter.
    * - `witness`: it votes and never leads.
    * - `observer`: it does neither.
+   * - `member`: an observer that needs no voters, for a fleet that uses only members, tags, notices
+   *   and `perPartition`. It is ready once it has started.
    */
   readonly role?: Role;
   /** Sets all times at once. Default: `lan`. */
@@ -392,6 +398,7 @@ export function settingsOf(
       // A replica's name ends with its process, so its memory is as good as a disk.
       isDurable: options.stateDir !== undefined || replicas !== undefined,
       isReplica: replicas !== undefined,
+      ...(options.role === 'member' && { neverVotes: true }),
       persistent: null,
       shutdown: null,
       leaseUs: us(times.leaseMs),

@@ -3,10 +3,10 @@ import { BellwetherError } from '../common/errors.ts';
 import { commandLine } from '../common/text/shell.ts';
 import type { PersistentState } from '../election/persistence.ts';
 import type { ElectionConfig } from '../election/settings.ts';
-import { withGivenVoters } from '../node/diagnostics/join-errors.ts';
+import { withGivenVoters, withoutUnusedVoters } from '../node/diagnostics/join-errors.ts';
 import type { LocalNode } from '../node/local-node.ts';
 import { optionsError } from '../options/election-options.ts';
-import type { NodeSettings } from '../options/options.ts';
+import { type NodeSettings, isNonVoting } from '../options/options.ts';
 import type { StateDirectory } from '../platform/storage/state-directory.ts';
 import { othersStatesOf } from '../platform/storage/state-files.ts';
 
@@ -19,7 +19,10 @@ export async function restoreState(
   const start = { founded: settings.election.founded, wallMs: runtime.now().wallMs };
   let hasOtherVoters = false;
   const { persistent, shutdown } = await directory.read(start, (stored) => {
-    const state = withGivenVoters(stored, start.founded, path, directory.ownFiles);
+    const state =
+      settings.role === 'member' && start.founded === null
+        ? withoutUnusedVoters(stored)
+        : withGivenVoters(stored, start.founded, path, directory.ownFiles);
     hasOtherVoters = state?.configuration !== stored?.configuration;
     return checkedState(state, settings);
   });
@@ -43,9 +46,9 @@ function checkedState(
   state: PersistentState | null,
   { name, role }: NodeSettings,
 ): PersistentState | null {
-  if (role === 'observer' && state?.configuration.voters.includes(name) === true)
+  if (isNonVoting(role) && state?.configuration.voters.includes(name) === true)
     throw optionsError(
-      `role is observer, which does not vote, but ${name} is a voter; first take its vote away: ${commandLine('bellwether voters remove', [name])}`,
+      `role is ${role}, which does not vote, but ${name} is a voter; first take its vote away: ${commandLine('bellwether voters remove', [name])}`,
     );
   return state;
 }

@@ -47,4 +47,5 @@ export function adviceOnVoter(
 export const NO_VOTERS_ADVICE =
   'name them with `voters` on every node, or create the cluster with `bellwether init`; ' +
   'nodes that have `voters` already wait for one that has the state of their cluster: start it, ' +
-  'or if it is gone for good, stop all nodes before you start any again';
+  'or if it is gone for good, stop all nodes before you start any again; ' +
+  'if the cluster needs no leader, give its nodes the role `member`';

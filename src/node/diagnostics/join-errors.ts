@@ -6,6 +6,7 @@ import {
   type Configuration,
   describeFounding,
   describeVoters,
+  namedVoters,
 } from '../../election/reconfiguration/configuration.ts';
 import type { MembershipChange } from '../../membership/host.ts';
 
@@ -69,6 +70,15 @@ export function withGivenVoters(
       `To join another cluster, remove this node's state. To begin a new one, stop all nodes and remove the state of each, which loses their saved values. ` +
       `Here: ${removal(files)}`;
   throw new BellwetherError('ERR_VOTERS_DIFFER', why, { ours, theirs, directory });
+}
+
+/**
+ * Forgets a list of voters that never had a quorum. One box with a misspelt list passes it to a
+ * whole fleet, whose members would otherwise keep it for good, and not start if it names them.
+ */
+export function withoutUnusedVoters(persistent: PersistentState | null): PersistentState | null {
+  if (persistent === null || persistent.configuration.cluster === 0) return persistent;
+  return isUntouched(persistent) ? asNew(persistent, '', namedVoters([])) : persistent;
 }
 
 /** The node has never voted, met a quorum, or heard of a later list, which takes a quorum. */

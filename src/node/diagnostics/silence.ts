@@ -29,6 +29,7 @@ export function warnOfNoVoters(
   othersFiles: readonly string[],
   waitedMs = 0,
 ): void {
+  if (driver.settings.role === 'member') return;
   driver.setTimer(2 * WARN_AFTER_MS, () => {
     const { names, configuration } = driver.election;
     if (configuration.voters.length > 0) {
