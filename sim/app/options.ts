@@ -17,7 +17,10 @@ export interface Simulated<R extends Resources> {
    * Waits in simulated time. Never resolves if the process crashes, and not while it is stopped.
    * Rejects with the reason of `options.signal` when that aborts.
    */
-  readonly sleep: (ms: number, options?: { readonly signal?: AbortSignal }) => Promise<void>;
+  readonly sleep: (
+    ms: number,
+    options?: { readonly signal?: AbortSignal | undefined },
+  ) => Promise<void>;
   /**
    * Simulates a request over the network and its answer. It takes a while, and longer if the
    * process is stopped meanwhile.
@@ -46,18 +49,18 @@ export interface CommonOptions<R extends Resources> {
    * A shipped scenario's name, a scenario file or its content, a seed of the swarm, or a plan.
    * Default: the leader is paused, cut off, killed and shut down, each time while its job waits.
    */
-  readonly scenario?: string | number | Plan | Readonly<Record<string, unknown>>;
+  readonly scenario?: string | number | Plan | Readonly<Record<string, unknown>> | undefined;
   /** A seed that replaces the scenario's own. */
-  readonly seed?: number;
+  readonly seed?: number | undefined;
   /**
    * The resources that jobs write to. Make new ones for each call. Default:
    * `{ store: plainStore() }`.
    */
-  readonly resources?: R;
+  readonly resources?: R | undefined;
   /** What the wall clocks show when the run begins. Default: 2026-01-01T00:00:00Z. */
-  readonly now?: Date | string | number;
+  readonly now?: Date | string | number | undefined;
   /** Writes a report with a timeline to this file: one HTML page that needs no network. */
-  readonly html?: string;
+  readonly html?: string | undefined;
 }
 
 export interface SimulateOptions<R extends Resources = DefaultResources> extends CommonOptions<R> {
@@ -70,7 +73,7 @@ export interface SimulateScheduleOptions<R extends Resources = DefaultResources>
   /** The job, as you would pass it to `node.schedule`. */
   readonly schedule: (run: SimulatedRun<R>) => unknown;
   /** It must be due several times within the scenario. Default: every second. */
-  readonly cron?: string;
+  readonly cron?: string | undefined;
 }
 
 export interface SimulateDistributeOptions<
@@ -79,7 +82,7 @@ export interface SimulateDistributeOptions<
   /** The job, as you would pass it to `node.distribute`. */
   readonly distribute: (item: string, lease: SimulatedLeadership<R>) => unknown;
   /** In a scenario, `leader` is the owner of the first item. Default: `a` to `f`. */
-  readonly items?: Iterable<string>;
+  readonly items?: Iterable<string> | undefined;
 }
 
 export interface SimulateLockOptions<
@@ -95,7 +98,7 @@ export interface SimulateServiceOptions<
   /** Starts your service in a new process. It may call any mix of the node's methods. */
   readonly service: (node: ClusterNode, tools: ServiceTools<R>) => unknown;
   /** The names of the jobs that must run, and that the faults aim at in turn. Default: all. */
-  readonly jobs?: readonly string[];
+  readonly jobs?: readonly string[] | undefined;
 }
 
 export type AnyOptions<R extends Resources> =

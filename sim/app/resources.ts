@@ -4,7 +4,7 @@ export interface Write {
   readonly atUs: number;
   readonly node: string;
   /** Terms of different elections, such as two items of `distribute`, cannot be compared. */
-  readonly election?: string;
+  readonly election?: string | undefined;
   readonly term: number;
   readonly value: unknown;
   readonly accepted: boolean;
@@ -13,7 +13,7 @@ export interface Write {
 /** The writer of a resource and its clock. The simulator fills it in for each job. */
 export interface Writer {
   readonly node: string;
-  readonly election?: string;
+  readonly election?: string | undefined;
   readonly term: number;
   nowUs(): number;
 }

@@ -173,7 +173,8 @@ class Simulation {
     const { all } = this.#jobs;
     const { service } = this.#method;
     const time = duration(this.#world.nowUs);
-    const advice = 'cron' in this.#options ? '; leave out cron, and it is due every second' : '';
+    const hasCron = 'cron' in this.#options && this.#options.cron !== undefined;
+    const advice = hasCron ? '; leave out cron, and it is due every second' : '';
     const unled = lateStartText(
       outages.filter(({ kind }) => kind === 'total'),
       this.#world.plan,

@@ -223,7 +223,8 @@ function checkSteps(steps: readonly StepIn[], plan: Omit<Plan, 'endUs'>): string
     typeof index !== 'number' || index < plan.nodes.length;
   return steps.flatMap((given, i) => {
     const one = actionOf(given, plan.calmUs) as Step;
-    const isEndless = one.do === 'cut' && given.every !== undefined && !('for' in given);
+    const isEndless =
+      one.do === 'cut' && given.every !== undefined && Reflect.get(given, 'for') === undefined;
     const isLate = given.after === undefined && us(given.at ?? '0us') >= plan.calmUs;
     const hasElection = !('election' in one) || plan.elections.includes(one.election);
     return [

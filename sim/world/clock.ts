@@ -55,8 +55,8 @@ class Line {
 
 /** Resolution of a machine's clocks, in µs. Default: as on Linux. */
 export interface Ticks {
-  readonly wallTickUs?: number;
-  readonly uptimeTickUs?: number;
+  readonly wallTickUs?: number | undefined;
+  readonly uptimeTickUs?: number | undefined;
 }
 
 /**

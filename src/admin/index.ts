@@ -18,12 +18,12 @@ export interface AdminOptions {
    * The path of the Unix socket for commands. With `multiProcess`, each sibling appends `~` and its
    * UDP port. Default: a path at which the command line finds the node by itself.
    */
-  readonly socket?: string;
+  readonly socket?: string | undefined;
   /**
    * Where to serve the read-only routes, such as `127.0.0.1:7947`, to everybody who can reach this
    * address. Default: nowhere.
    */
-  readonly http?: string;
+  readonly http?: string | undefined;
 }
 
 /** Where a node can be reached. */

@@ -8,20 +8,20 @@ export interface DeprecatedOptions {
    *
    * @deprecated Give nodes that must not lead `role: 'observer'`.
    */
-  readonly leaders?: Leaders;
+  readonly leaders?: Leaders | undefined;
   /** @deprecated Has no effect. `releaseOnExit` frees the leases of a process that was killed. */
-  readonly reclaim?: boolean;
+  readonly reclaim?: boolean | undefined;
   /** @deprecated Each voter has one vote. Equal weights have no effect, and others are refused. */
-  readonly weights?: readonly number[];
+  readonly weights?: readonly number[] | undefined;
   /** @deprecated Has no effect: each voter has one vote. */
-  readonly weight?: number;
+  readonly weight?: number | undefined;
   /** @deprecated Has no effect in a cluster that exists. Create a new one with `initCluster`. */
-  readonly bootstrapExpect?: number;
+  readonly bootstrapExpect?: number | undefined;
 }
 
 export interface DeprecatedCampaignOptions {
   /** @deprecated Has no effect: among equal priorities, the longest wait goes first anyway. */
-  readonly fair?: boolean;
+  readonly fair?: boolean | undefined;
 }
 
 const WITHOUT_EFFECT = ['reclaim', 'weights', 'weight', 'bootstrapExpect'] as const;

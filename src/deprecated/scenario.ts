@@ -3,13 +3,13 @@ import type { Leaders } from './options.ts';
 /** The fields of a simulator's plan that release 0.1 had. */
 export interface DeprecatedPlan {
   /** @deprecated Has no effect. Make the nodes that must not lead witnesses. */
-  readonly leaders?: Leaders;
+  readonly leaders?: Leaders | undefined;
   /** @deprecated Has no effect: the first `voters` nodes vote. */
-  readonly founding?: boolean;
+  readonly founding?: boolean | undefined;
   /** @deprecated Has no effect. */
-  readonly reclaim?: boolean;
+  readonly reclaim?: boolean | undefined;
   /** @deprecated Has no effect: each voter has one vote. */
-  readonly weights?: readonly number[];
+  readonly weights?: readonly number[] | undefined;
 }
 
 type Fields = Record<string, unknown>;

@@ -5,11 +5,11 @@ import { EQUAL_WEIGHTS, areEqual } from './options.ts';
 /** Changes to the list of voters. */
 export interface VotersChange extends Change {
   /** @deprecated Does the same as `remove`. */
-  readonly exclude?: readonly string[];
+  readonly exclude?: readonly string[] | undefined;
   /** @deprecated Does the same as `add`. */
-  readonly include?: readonly string[];
+  readonly include?: readonly string[] | undefined;
   /** @deprecated Each voter has one vote, so only 1 is accepted. */
-  readonly weigh?: Readonly<Record<string, number>>;
+  readonly weigh?: Readonly<Record<string, number>> | undefined;
 }
 
 /**

@@ -6,7 +6,7 @@ export interface SqlClient {
   ): Promise<{
     readonly rowCount: number | null;
     readonly rows: readonly Record<string, unknown>[];
-    readonly command?: string;
+    readonly command?: string | undefined;
   }>;
 }
 
@@ -16,7 +16,7 @@ export const BEGIN = Symbol.for('bellwether.fencing.begin');
 export const begin = (
   client: SqlClient & { [BEGIN]?(): Promise<undefined> },
   readWrite = false,
-): Promise<{ readonly command?: string } | undefined> =>
+): Promise<{ readonly command?: string | undefined } | undefined> =>
   client[BEGIN]?.() ?? client.query(readWrite ? 'BEGIN READ WRITE' : 'BEGIN');
 
 /** A connection that was taken from a pool. */

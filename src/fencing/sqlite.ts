@@ -9,8 +9,8 @@ import { IS_FENCED, transactionEnded } from './transaction-guard.ts';
 /** A `DatabaseSync` of `node:sqlite`, or a `Database` of better-sqlite3. */
 export interface SqliteDatabase {
   prepare(text: string): unknown;
-  readonly isTransaction?: boolean;
-  readonly inTransaction?: boolean;
+  readonly isTransaction?: boolean | undefined;
+  readonly inTransaction?: boolean | undefined;
 }
 
 interface Statement {

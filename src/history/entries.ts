@@ -3,27 +3,27 @@ import type { RunEvent } from '../node/events/types.ts';
 
 export interface HistoryOptions {
   /** An election, a schedule or a distribution. Default: all, and what concerns the members. */
-  readonly name?: string;
+  readonly name?: string | undefined;
   /** A date, Unix milliseconds, or a text such as `'12h'`, `'yesterday'` or `'2026-03-02 23:30'`. */
-  readonly since?: Date | number | string;
+  readonly since?: Date | number | string | undefined;
   /** The end of the period, in the same forms. */
-  readonly until?: Date | number | string;
+  readonly until?: Date | number | string | undefined;
   /** Only what happened on this node, and the leases that moved away from it. */
-  readonly node?: string;
+  readonly node?: string | undefined;
   /** Only what went wrong. */
-  readonly trouble?: boolean;
+  readonly trouble?: boolean | undefined;
   /**
    * `true` never folds, and `false` folds an answer of more than 20 entries. By default, an answer
    * is folded only if it has no `limit` and more than 100 entries.
    */
-  readonly all?: boolean;
+  readonly all?: boolean | undefined;
   /**
    * Maximum entries, up to 2,000. Default: 100. A limit that you set keeps the newest entries. The
    * default drops routine before trouble. Without a `name`, so does `all: false`, or `since` with a
    * limit above 20. These and `trouble` keep the last failure of each job longest.
    */
-  readonly limit?: number;
-  readonly signal?: AbortSignal;
+  readonly limit?: number | undefined;
+  readonly signal?: AbortSignal | undefined;
 }
 
 export interface History {

@@ -5,7 +5,7 @@ import { optionsError } from '../options/election-options.ts';
 
 export interface SaveOptions {
   /** Ends the wait. A text that was on its way may still be saved. */
-  readonly signal?: AbortSignal;
+  readonly signal?: AbortSignal | undefined;
 }
 
 /** What a leader finds of the text that was saved last. */

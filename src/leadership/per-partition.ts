@@ -21,23 +21,23 @@ import { type StopSignal, pause, waitFor } from '../waiting.ts';
 
 export interface PartitionOptions {
   /** Ends the candidacy. Under `lead`, it also ends the job. */
-  readonly signal?: AbortSignal;
+  readonly signal?: AbortSignal | undefined;
   /**
    * −1,000 to 1,000. Of the candidates that can reach each other, the one with the highest priority
    * leads. Default: the node's priority.
    */
-  readonly priority?: number;
+  readonly priority?: number | undefined;
   /**
    * A node leads only when no member has come or gone for this long, in milliseconds. So a member
    * that is lost for a moment does not cause a second leader. Default: 2 s, or three times
    * `pauseToleranceMs` if that is longer.
    */
-  readonly stableAfterMs?: number;
+  readonly stableAfterMs?: number | undefined;
   /**
    * Called when this node meets the leader of another part and stays the leader. Reconcile here
    * what both have done.
    */
-  readonly onMerge?: (merge: Merge) => void;
+  readonly onMerge?: ((merge: Merge) => void) | undefined;
 }
 
 const PARTITION_OPTIONS: is.Schema<PartitionOptions> = {

@@ -13,17 +13,17 @@ export interface StepDownOptions {
    * Each such handover doubles the wait for the next one, until ten minutes have passed without
    * one. So a preferred node that comes and goes interrupts the job only a few times.
    */
-  readonly preemptAfterMs?: number;
+  readonly preemptAfterMs?: number | undefined;
   /**
    * The leader leads for at least this long before `preemptAfterMs` applies, so that the job gets
    * something done. Milliseconds; default: one minute.
    */
-  readonly minTenureMs?: number;
+  readonly minTenureMs?: number | undefined;
   /**
    * The leader hands over to the next candidate after this time. If there is no other candidate, it
    * goes on leading. Milliseconds; default: never.
    */
-  readonly maxTenureMs?: number;
+  readonly maxTenureMs?: number | undefined;
   /**
    * The library calls this function once per renewal time (`renewMs`), unless its last promise is
    * still pending. While it answers false, throws or rejects, this node is no candidate. The same
@@ -34,12 +34,12 @@ export interface StepDownOptions {
    * good ones. If no other candidate can lead, it goes on leading and raises the warning
    * `unhealthy-leader`.
    */
-  readonly isHealthy?: () => boolean | PromiseLike<boolean>;
+  readonly isHealthy?: (() => boolean | PromiseLike<boolean>) | undefined;
   /**
    * Whether an unhealthy leader steps down even if no other candidate can lead. Default: false,
    * because an unhealthy leader is often better than none.
    */
-  readonly resignAnyway?: boolean;
+  readonly resignAnyway?: boolean | undefined;
 }
 
 const tenureTime = is.millis(0, 2_147_483_647);

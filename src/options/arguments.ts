@@ -204,6 +204,10 @@ export class Arguments {
 /** For functions that belong to no node, and so have nobody to warn. */
 export const withoutWarnings = new Arguments(() => {});
 
+/** For options that are spread over others, where one that is undefined must not hide a value. */
+export const withoutUndefined = <T extends object>(options: T): T =>
+  Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined)) as T;
+
 /** ` (did you mean isHealthy?)`, or nothing if no known word is near. */
 export function didYouMean(word: string, known: readonly string[]): string {
   const near = nearest(word, known);

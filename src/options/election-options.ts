@@ -42,7 +42,7 @@ export function checkPriority(priority: number): void {
 export function checkCandidacy(
   settings: NodeSettings,
   name: string,
-  { priority, group }: Partial<CandidateOptions>,
+  { priority, group }: { readonly [K in keyof CandidateOptions]?: CandidateOptions[K] | undefined },
 ): CandidateOptions {
   checkElectionName(name);
   // Voters or a state directory would not help a member, so name its role first.

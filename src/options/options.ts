@@ -27,23 +27,23 @@ export interface NodeOptions extends DeprecatedOptions {
   /**
    * The cluster's name. Datagrams of other clusters are counted and ignored. Default: `default`.
    */
-  readonly cluster?: string;
+  readonly cluster?: string | undefined;
   /**
    * This node's name: 1 to 64 printable ASCII characters without spaces. It must be unique in the
    * cluster, and the same after a restart. Default: the host's name.
    */
-  readonly name?: string;
+  readonly name?: string | undefined;
   /**
    * The machine that this node runs on. The cluster spreads its votes over machines. Name it where
    * the node cannot tell, as in a container. Default: detected.
    */
-  readonly machine?: string;
+  readonly machine?: string | undefined;
   /**
    * The address and port to listen on, as `host:port` with a numeric host. With port 0, the system
    * chooses the port. `[::]:7946` takes both IPv6 and IPv4. Without a host, the node listens on
    * all IPv4 addresses, and on IPv6 too if a seed or this host has nothing else. Default: `:7946`.
    */
-  readonly bind?: string;
+  readonly bind?: string | undefined;
   /**
    * Lets several processes with these same options run on one machine. The one that gets the port
    * has the name, the vote and the state directory. The others can lead under names such as
@@ -51,7 +51,7 @@ export interface NodeOptions extends DeprecatedOptions {
    *
    * Default: true in a worker of `node:cluster`, and so in the cluster mode of pm2.
    */
-  readonly multiProcess?: boolean;
+  readonly multiProcess?: boolean | undefined;
   /**
    * The address to which other nodes send: `host:port`, or an interface, such as `eth0` or
    * `eth0:7946`. With a host name or an interface, the node notices when its address changes.
@@ -59,45 +59,45 @@ export interface NodeOptions extends DeprecatedOptions {
    * Default: the address in `bind`. If that is a wildcard, it is the address from which this host
    * reaches the seeds, also after it has changed.
    */
-  readonly advertise?: string;
+  readonly advertise?: string | undefined;
   /**
    * Some members through which this node joins the cluster, up to 64. Each is `host` or
    * `host:port`; the default port is 7946. Host names are looked up. A name such as
    * `_bellwether._udp.example.org` is a DNS service, and means all of its hosts and ports. The node
    * ignores its own address, so all nodes can have the same list.
    */
-  readonly seeds?: readonly string[];
+  readonly seeds?: readonly string[] | undefined;
   /**
    * Whether to find the other nodes on the local network by multicast DNS. This shows everybody on
    * that network this node's port, and a number computed from the cluster's name. Default: true if
    * the node has a key and no `seeds`, and `bind` is not a loopback address.
    */
-  readonly discover?: boolean;
+  readonly discover?: boolean | undefined;
   /**
    * The directory in which the node keeps what a voter must remember, and the addresses of members,
    * so that it finds them again without its seeds. It is created if necessary. Nodes with different
    * names may share it, but never copy or restore a node's files.
    * Default: none, so nothing is kept.
    */
-  readonly stateDir?: string;
+  readonly stateDir?: string | undefined;
   /**
    * The names of the nodes that vote, at most 31. Three or five are best. Give all nodes the same
    * list. A node without this list learns from the others which nodes vote, and can lead only if it
    * has a `stateDir`.
    */
-  readonly voters?: readonly string[];
+  readonly voters?: readonly string[] | undefined;
   /**
    * A voter that has been gone for this long is replaced by a running node that has a state
    * directory and does not vote yet. With 0, voters are never replaced. Default: 600,000.
    */
-  readonly replaceVoterAfterMs?: number;
+  readonly replaceVoterAfterMs?: number | undefined;
   /**
    * How many voters the cluster should have, 1 to 31. If there are fewer, members with a state
    * directory become voters. Default: as many as the cluster was created with, or 3 if
    * `bellwether init` has created it. Without this option, named voters that an operator has
    * reduced to an odd number stay that few.
    */
-  readonly votersWanted?: number;
+  readonly votersWanted?: number | undefined;
   /**
    * Makes this node one of identical replicas that come and go, in place of `voters` and `stateDir`.
    * So many must meet before they begin a cluster, 1 to 64: give the fewest that you ever start
@@ -107,18 +107,18 @@ export interface NodeOptions extends DeprecatedOptions {
    * or cut off. Otherwise `minReplicas` new replicas that reach none of the running ones begin a
    * second cluster, with leaders of its own. Fixed voters need no such condition.
    */
-  readonly minReplicas?: number;
+  readonly minReplicas?: number | undefined;
   /**
    * With `minReplicas`: you vouch that `seeds` always list every running replica. The replicas then
    * also recover by themselves when most voters have crashed. Default: false.
    */
-  readonly seedsListAll?: boolean;
+  readonly seedsListAll?: boolean | undefined;
   /**
    * With `minReplicas`: how old an answer for `seeds` can be, through all caches. Replicas wait that
    * long before they begin a cluster. Default: 35,000, or 0 if all seeds are numeric or in the hosts
    * file.
    */
-  readonly seedsCacheMs?: number;
+  readonly seedsCacheMs?: number | undefined;
   /**
    * - `candidate` (default): this node can lead, and votes if it is a voter.
    * - `witness`: it votes and never leads.
@@ -126,44 +126,44 @@ export interface NodeOptions extends DeprecatedOptions {
    * - `member`: an observer that needs no voters, for a fleet that uses only members, tags, notices
    *   and `perPartition`. It is ready once it has started.
    */
-  readonly role?: Role;
+  readonly role?: Role | undefined;
   /** Sets all times at once. Default: `lan`. */
-  readonly preset?: PresetName;
+  readonly preset?: PresetName | undefined;
   /**
    * Texts that every member sees, by key. All tags together may have 512 bytes. Keys that begin
    * with `~` or `leader:` are reserved for the node itself.
    */
-  readonly tags?: Tags;
+  readonly tags?: Tags | undefined;
   /**
    * −1,000 to 1,000. The candidate with the highest priority becomes the next leader. Default: 0.
    */
-  readonly priority?: number;
+  readonly priority?: number | undefined;
   /**
    * How long a lease lasts, 100 to 300,000. When a leader fails, the next one can lead only after
    * this lease has ended. Each node has its own, up to the voters' `maxLeaseMs`. The other times of
    * the election change in proportion, unless you set them. Default: from the preset.
    */
-  readonly leaseMs?: number;
+  readonly leaseMs?: number | undefined;
   /**
    * How often a lease is renewed. It must be at most a third of `leaseMs`, less a share for clock
    * drift. Default: from the preset, in proportion to `leaseMs`.
    */
-  readonly renewMs?: number;
+  readonly renewMs?: number | undefined;
   /**
    * How long before the end of its lease a leader is told to stop. Default: from the preset, in
    * proportion to `leaseMs`.
    */
-  readonly stopBeforeMs?: number;
+  readonly stopBeforeMs?: number | undefined;
   /**
    * How much too fast or too slow a clock may run, in parts per million. Must be the same on every
    * node. Default: from the preset.
    */
-  readonly driftPpm?: number;
+  readonly driftPpm?: number | undefined;
   /**
    * How long a leader that steps down may take to end its job. Its lease is renewed meanwhile.
    * Default: five times `leaseMs`, but at most 10,000.
    */
-  readonly drainTimeoutMs?: number;
+  readonly drainTimeoutMs?: number | undefined;
   /**
    * Releases the leases however the process ends, even by `kill -9` and while jobs run. A small
    * companion process does this. Use it only if nothing that a job starts outlives the process.
@@ -174,20 +174,20 @@ export interface NodeOptions extends DeprecatedOptions {
    * Default: false. Leases are then released only if the process ends by an exception or
    * `process.exit`, and no job runs under them. Otherwise they run out.
    */
-  readonly releaseOnExit?: boolean;
+  readonly releaseOnExit?: boolean | undefined;
   /**
    * How long the voters elect no other node after `releaseOnExit` has released a lease, so that
    * requests that are still on their way can arrive. Set it to 0 if all resources check the term.
    * At most `leaseMs`. Default: `stopBeforeMs`.
    */
-  readonly crashDrainMs?: number;
+  readonly crashDrainMs?: number | undefined;
   /**
    * What to do if a lease has ended while the event loop was blocked, or while its job still runs.
    * `report` (default) only reports it. With `exit`, a separate thread kills the process with
    * SIGKILL. Work under a lease from `campaign`, `tryAcquire` or `acquireSlot` counts as running
    * until you call `release()`.
    */
-  readonly onOverrun?: 'report' | 'exit';
+  readonly onOverrun?: 'report' | 'exit' | undefined;
   /**
    * For how long the event loop may be blocked, 100 to 86,400,000. With this option the node runs in
    * a worker thread, and keeps its leases, its vote and its membership during such a block. After a
@@ -196,41 +196,41 @@ export interface NodeOptions extends DeprecatedOptions {
    * Default: 2,000 with the preset `fast`. Otherwise no thread, so a block that comes close to
    * `leaseMs` costs the leases.
    */
-  readonly maxBlockMs?: number;
+  readonly maxBlockMs?: number | undefined;
   /**
    * The longest lease that this node grants as a voter, up to 300,000. A node with a longer
    * `leaseMs` does not get its vote. The voter waits this long at its first start, after a crash,
    * and between the steps of a change of the voters. Default, and at least: its own `leaseMs`.
    */
-  readonly maxLeaseMs?: number;
+  readonly maxLeaseMs?: number | undefined;
   /** @deprecated Use `maxLeaseMs`. If both are given, the higher one counts. */
-  readonly previousLeaseMs?: number;
+  readonly previousLeaseMs?: number | undefined;
   /** The time between two probes of other members. Default: from the preset. */
-  readonly probePeriodMs?: number;
+  readonly probePeriodMs?: number | undefined;
   /**
    * A member that is silent for less than this is never declared failed. A partition is known
    * after about three times as long. Default: from the preset.
    */
-  readonly pauseToleranceMs?: number;
+  readonly pauseToleranceMs?: number | undefined;
   /** The largest UDP payload that this node sends, in bytes: 1,100 to 2,048. Default: 1,232. */
-  readonly packetBudgetBytes?: number;
+  readonly packetBudgetBytes?: number | undefined;
   /** The size of the UDP receive buffer to ask the system for, in bytes. Default: 2 MiB. */
-  readonly receiveBufferBytes?: number;
+  readonly receiveBufferBytes?: number | undefined;
   /**
    * A file with the keys that all nodes share, one on each line, as `bellwether keygen` prints
    * them. Only nodes with such a key can read or send datagrams of this cluster. The first key
    * encrypts, and all of them can decrypt. The file is read again every 5 s. Default: the file in
    * the environment variable `BELLWETHER_KEY_FILE`, or the keys in `BELLWETHER_KEY`, or no key.
    */
-  readonly keyFile?: string;
+  readonly keyFile?: string | undefined;
   /** The keys themselves, instead of a file: 1 to 4 keys of 32 bytes each. */
-  readonly keys?: readonly Uint8Array[];
+  readonly keys?: readonly Uint8Array[] | undefined;
   /**
    * Steps on the way from a cluster without a key to one with a key: first `accept` (send plain
    * datagrams, accept both kinds), then `send` (send encrypted ones, accept both kinds), then
    * `require` (default: encrypted ones only).
    */
-  readonly sealing?: Sealing;
+  readonly sealing?: Sealing | undefined;
   /**
    * `console` for plain lines, or an object with `debug`, `info`, `warn` and `error`. Winston,
    * log4js, consola and loglevel get the text first; any other logger is called like pino. A logger
@@ -238,9 +238,9 @@ export interface NodeOptions extends DeprecatedOptions {
    *
    * Default: errors, mistakes, and why the node cannot do its work go to standard error.
    */
-  readonly logger?: Logger;
+  readonly logger?: Logger | undefined;
   /** Closes the node when it aborts. */
-  readonly signal?: AbortSignal;
+  readonly signal?: AbortSignal | undefined;
 }
 
 /** What only a node with `minReplicas` has. */

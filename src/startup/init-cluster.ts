@@ -12,9 +12,9 @@ export interface InitOptions {
   /** The state directory of the first node. Created if necessary. */
   readonly stateDir: string;
   /** The name of the first node, which is the first voter. Default: the host's name. */
-  readonly name?: string;
+  readonly name?: string | undefined;
   /** Default: `default`. */
-  readonly cluster?: string;
+  readonly cluster?: string | undefined;
 }
 
 /**

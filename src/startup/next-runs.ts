@@ -7,11 +7,11 @@ const COUNT_MAX = 1_000;
 
 export interface NextRunsOptions {
   /** As in `schedule`. Default: `UTC`. */
-  readonly timeZone?: string;
+  readonly timeZone?: string | undefined;
   /** A date or Unix milliseconds. Only later times count. Default: now. */
-  readonly from?: Date | number;
+  readonly from?: Date | number | undefined;
   /** 1 to 1,000. Default: 5. */
-  readonly count?: number;
+  readonly count?: number | undefined;
 }
 
 const isTime = (time: unknown): boolean =>

@@ -62,7 +62,7 @@ export interface ClusterStatus {
 
 export interface StatusOptions {
   /** How many elections, and how many schedules, are listed singly. Default: 100. */
-  readonly limit?: number;
+  readonly limit?: number | undefined;
 }
 
 export interface MemberStatus {

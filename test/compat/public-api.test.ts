@@ -5,21 +5,11 @@ import { expect, it } from 'vitest';
 import { COMMANDS } from '../../cli/commands.ts';
 import { COMMANDS as AGENT_COMMANDS } from '../../src/admin/commands/control.ts';
 import { ROUTES } from '../../src/admin/control-server.ts';
-import manifest from '../../package.json' with { type: 'json' };
 import scenarioSchema from '../../sim/scenario.schema.json' with { type: 'json' };
 import { ROOT } from '../support/source.ts';
-import { publicTypes } from './public-types.ts';
+import { entries, publicTypes } from './public-types.ts';
 
 const REPORT = join(ROOT, 'test/compat/public-api.txt');
-
-/** The source of each entry of the package, found through its declarations in `dist`. */
-function entries(): Record<string, string> {
-  const found = Object.entries(manifest.exports).flatMap(([path, conditions]) => {
-    const file = /dist\/([^"]+)\.d\.ts/.exec(JSON.stringify(conditions))?.[1];
-    return file === undefined ? [] : [[`bellwether${path.slice(1)}`, `${file}.ts`]];
-  });
-  return Object.fromEntries(found);
-}
 
 function commandLines(command: Command, above: string): string[] {
   const path = `${above} ${command.name()}`;

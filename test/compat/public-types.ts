@@ -8,6 +8,7 @@ import {
   type Type,
   TypeFlags,
 } from 'typescript/unstable/sync';
+import manifest from '../../package.json' with { type: 'json' };
 
 /** A change from one of these takes nothing away from a program. */
 const SAYS_NOTHING =
@@ -32,6 +33,22 @@ export function publicTypes(
   entries: Readonly<Record<string, string>>,
   expected: readonly string[] = [],
 ): string[] {
+  return withExports(root, entries, (checker, exported) => {
+    const walk = new Walk(checker, new Set(exported.map(({ type }) => type.id)), expected);
+    for (const { path, type } of exported) {
+      walk.lines.add(path);
+      walk.spellOut(path, type, []);
+    }
+    return [...walk.lines];
+  });
+}
+
+/** Calls `use` with the public exports of the entries, whose types are valid only meanwhile. */
+export function withExports<T>(
+  root: string,
+  entries: Readonly<Record<string, string>>,
+  use: (checker: Checker, exported: { path: string; type: Type; symbol: TypeSymbol }[]) => T,
+): T {
   const api = new API({ cwd: root });
   try {
     const [project] = api
@@ -43,17 +60,25 @@ export function publicTypes(
       return checker
         .getExportsOfModule(module)
         .filter((symbol) => !isInternal(checker, symbol))
-        .map((symbol) => ({ path: `${entry} ${symbol.name}`, type: typeOf(checker, symbol) }));
+        .map((symbol) => ({
+          path: `${entry} ${symbol.name}`,
+          type: typeOf(checker, symbol),
+          symbol,
+        }));
     });
-    const walk = new Walk(checker, new Set(exported.map(({ type }) => type.id)), expected);
-    for (const { path, type } of exported) {
-      walk.lines.add(path);
-      walk.spellOut(path, type, []);
-    }
-    return [...walk.lines];
+    return use(checker, exported);
   } finally {
     api.close();
   }
+}
+
+/** The source of each entry of the package, found through its declarations in `dist`. */
+export function entries(): Record<string, string> {
+  const found = Object.entries(manifest.exports).flatMap(([path, conditions]) => {
+    const file = /dist\/([^"]+)\.d\.ts/.exec(JSON.stringify(conditions))?.[1];
+    return file === undefined ? [] : [[`bellwether${path.slice(1)}`, `${file}.ts`]];
+  });
+  return Object.fromEntries(found);
 }
 
 function typeOf(checker: Checker, exported: TypeSymbol): Type {
@@ -63,12 +88,12 @@ function typeOf(checker: Checker, exported: TypeSymbol): Type {
     : checker.getTypeOfSymbol(symbol)!;
 }
 
-const isInternal = (checker: Checker, symbol: TypeSymbol): boolean =>
+export const isInternal = (checker: Checker, symbol: TypeSymbol): boolean =>
   symbol.name.startsWith('#') ||
   symbol.name.startsWith('__#') ||
   symbol.getJsDocTags(checker).some(({ name }) => name === 'internal');
 
-const isForeign = (symbol: TypeSymbol | undefined): boolean =>
+export const isForeign = (symbol: TypeSymbol | undefined): boolean =>
   symbol?.declarations.some(({ path }) => /node_modules|^bundled:/.test(path)) ?? false;
 
 class Walk {

@@ -21,10 +21,10 @@ export interface Configuration extends VoterList {
 
 /** Changes to any list of voters. Applied to their own result, they change nothing. */
 export interface VotersChange {
-  readonly add?: readonly string[];
-  readonly remove?: readonly string[];
+  readonly add?: readonly string[] | undefined;
+  readonly remove?: readonly string[] | undefined;
   /** Old name → new name. */
-  readonly replace?: Readonly<Record<string, string>>;
+  readonly replace?: Readonly<Record<string, string>> | undefined;
 }
 
 /** The name whose leader may change the voters. No application can be a candidate for it. */

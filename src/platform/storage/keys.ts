@@ -83,9 +83,9 @@ export class Keys {
    */
   static async find(
     options: {
-      readonly keys?: readonly Uint8Array[];
-      readonly keyFile?: string;
-      readonly sealing?: Sealing;
+      readonly keys?: readonly Uint8Array[] | undefined;
+      readonly keyFile?: string | undefined;
+      readonly sealing?: Sealing | undefined;
     },
     cluster: string,
   ): Promise<Keys | null> {
