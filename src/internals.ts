@@ -1,4 +1,5 @@
 import type { Jobs } from './jobs/jobs.ts';
+import type { Subscriptions } from './jobs/notices/subscriptions.ts';
 import type { Cordoning } from './leadership/cordoning.ts';
 import type { Pacer } from './leadership/pacer.ts';
 import type { Placement } from './leadership/placement.ts';
@@ -11,6 +12,7 @@ export interface Internals {
   readonly pacer: Pacer;
   readonly placement: Placement;
   readonly cordoning: Cordoning;
+  readonly subscriptions: Subscriptions;
 }
 
 /**

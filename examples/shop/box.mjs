@@ -35,12 +35,12 @@ const node = await createNode({
   tags: { port: String(http.port) },
   logger: console,
 });
-await serveAdmin(node); // for `bellwether members` and `bellwether keys`
 
 // This file stands for the head office and the shop's database.
 const office = async () =>
   JSON.parse(await readFile(new URL('office.json', import.meta.url), 'utf8'));
 const urlOf = ({ host, tags }) => `http://${host}:${tags.port}`;
+// No await comes between createNode and this call, so its listener hears every notice.
 const shop = startShop(node, {
   readPrices: async () => (await office()).prices,
   readStock: async (item) => (await office()).stock[item] ?? 0,
@@ -53,6 +53,7 @@ const shop = startShop(node, {
   sleep: (ms, signal) => sleep(ms, null, { signal, ref: false }),
   log: (text) => console.log(`${name} ${text}`),
 });
+await serveAdmin(node); // for `bellwether members` and `bellwether keys`
 
 const app = Fastify({ forceCloseConnections: true });
 app.get('/peers', () => [...shop.peers.values()].map(urlOf));

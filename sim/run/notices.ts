@@ -89,7 +89,7 @@ class NoticeUsers {
     const world = this.#world;
     const process = machine.process!;
     const receiver = process.node.notices!.noticeReceiver;
-    receiver.deliver = (from, notices) =>
+    receiver.deliverTo((from, notices) =>
       world.later(machine, process, this.#dice.pick([0, 0, this.#slowListenerUs]), () => {
         const skipped: number[] = [];
         const heard: number[] = [];
@@ -105,7 +105,8 @@ class NoticeUsers {
           }
         }
         receiver.confirm(from, { skipped, heard });
-      });
+      }),
+    );
   }
 
   broadcast(machine: Machine, to: readonly string[] | undefined, timeoutUs: number): SentNotice {

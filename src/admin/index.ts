@@ -66,7 +66,7 @@ export async function serveAdmin(
 ): Promise<AdminEndpoints> {
   if (typeof node?.status !== 'function' || internalsOf(node) === undefined)
     throw optionsError('serveAdmin takes the node that `await createNode()` returns');
-  const { port } = internalsOf(node);
+  const { port, subscriptions } = internalsOf(node);
   const { socket, http } = port.check.options('serveAdmin', options, OPTIONS);
   if (node.isClosed) throw new BellwetherError('ERR_CLOSED', 'the node is closed');
   if (served.has(node))
@@ -92,6 +92,7 @@ export async function serveAdmin(
     port.events.warn('no-socket', noSocket(error, SETTING));
     return null;
   };
+  const endStartStep = subscriptions.beginStartStep();
   try {
     // The socket comes first, because a sibling that has the port asks this process there.
     const path = await openSocket().catch(goWithout);
@@ -100,6 +101,8 @@ export async function serveAdmin(
     server.close();
     served.delete(node);
     throw error;
+  } finally {
+    endStartStep();
   }
 }
 
