@@ -71,6 +71,8 @@ export class NodeTags {
   mtu: string | null = null;
   /** The forms of a cordon, the longest first. It may use the room of keys that the node lacks. */
   cordon: readonly Tags[] = [];
+  /** Has `SIBLING_TAG`, which may use what a cordon leaves of that room. */
+  sibling: Tags = {};
   readonly #payloads = new Map<string, string>();
   /** The tags about elections of `perPartition`. */
   #parts: Tags = {};
@@ -87,7 +89,8 @@ export class NodeTags {
   get all(): Tags {
     const own = { ...this.#with(this.#tags, this.#payloads), ...this.#parts, ...this.#shares };
     const cordon = this.cordon.find((form) => tagsBytes({ ...own, ...form }) <= TAGS_MAX_BYTES);
-    const needed = { ...own, ...cordon };
+    const withSibling = { ...own, ...cordon, ...this.sibling };
+    const needed = tagsBytes(withSibling) <= TAGS_MAX_BYTES ? withSibling : { ...own, ...cordon };
     const withHint = (tags: Tags, hint: Tags): Tags =>
       tagsBytesWithReserved({ ...tags, ...hint }) <= TAGS_MAX_BYTES ? { ...tags, ...hint } : tags;
     const jobs = this.jobs === null ? {} : { [JOBS_TAG]: this.jobs };

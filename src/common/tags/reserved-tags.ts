@@ -23,6 +23,8 @@ export const ROSTER_TAG = '~roster';
 export const SERVICES_TAG = '~services';
 /** A member that does not get the node's large datagrams: see `mtu-tag.ts`. */
 export const MTU_TAG = '~mtu';
+/** On a witness that has taken over a machine's name: the port of the sibling that runs it. */
+export const SIBLING_TAG = '~in';
 /** `leader:NAME` → the term, a space, and the leader's payload. */
 export const PAYLOAD_TAG = 'leader:';
 
