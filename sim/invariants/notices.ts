@@ -1,4 +1,4 @@
-import type { BroadcastResult } from '../../src/node/notices/notice-sender.ts';
+import type { BroadcastResult } from '../../src/node/notices/report.ts';
 import type { Machine, Process } from '../world/machine.ts';
 import type { Violations } from './invariants.ts';
 
@@ -7,8 +7,10 @@ export interface SentNotice {
   /** Counts the calls of all processes. */
   readonly id: number;
   readonly sender: Process;
-  /** The names that the result must list. Null while the sender still loads the members. */
+  /** The names that the result must list. Null while the sender still seeks the members. */
   readonly addressees: readonly string[] | null;
+  /** A sender that may be cut off also lists those of its voters that it has not met. */
+  readonly voters: readonly string[];
   /** The members that were handed it, and those of them whose listeners were called. */
   readonly deliveredTo: Set<string>;
   readonly heardBy: Set<string>;
@@ -40,7 +42,11 @@ export class NoticeCheck {
     this.#lastIds.set(machine.process!, lastIds.set(sender, id));
   }
 
-  reported(notice: SentNotice, { reached, heard, missed }: BroadcastResult, nowUs: number): void {
+  reported(
+    notice: SentNotice,
+    { reached, heard, missed, mayBeCutOff }: BroadcastResult,
+    nowUs: number,
+  ): void {
     const { id, heardBy, withoutListener, addressees } = notice;
     const unaware = reached.filter((name) => !heardBy.has(name) && !withoutListener.has(name));
     this.#violations.check(
@@ -59,7 +65,10 @@ export class NoticeCheck {
     );
     if (addressees === null) return;
     const listed = [...reached, ...missed].sort().join(', ');
-    const wanted = addressees.toSorted().join(', ');
+    const voters = mayBeCutOff === true ? notice.voters : [];
+    const wanted = [...new Set([...addressees, ...voters.filter((name) => missed.includes(name))])]
+      .sort()
+      .join(', ');
     this.#violations.check(
       'notice.N3',
       listed === wanted,

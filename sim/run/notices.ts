@@ -113,10 +113,12 @@ class NoticeUsers {
     const sender = machine.process!;
     const { membership, notices } = sender.node;
     const known = [...membership.members.values()].filter(({ state }) => state !== 'left');
+    const isSearching = membership.isLoading || ['joining', 'alone'].includes(membership.selfState);
     const notice: SentNotice = {
       id: this.#sent.length,
       sender,
-      addressees: to ?? (membership.isLoading ? null : known.map(({ name }) => name)),
+      addressees: to ?? (isSearching ? null : known.map(({ name }) => name)),
+      voters: sender.node.election.configuration.voters,
       deliveredTo: new Set(),
       heardBy: new Set(),
       withoutListener: new Set(this.#unsubscribed),

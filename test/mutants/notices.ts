@@ -78,9 +78,9 @@ export const NOTICE_BUGS: readonly Mutant[] = [
   {
     id: 'notice-hides-failed',
     bug: 'the result leaves out failed members',
-    file: SENDER,
-    find: "state !== 'left' &&",
-    replace: 'isRunning({ state }) &&',
+    file: 'src/node/notices/report.ts',
+    find: "state === 'left' ||",
+    replace: "state === 'left' || state === 'failed' ||",
   },
   {
     id: 'notice-not-to-self',

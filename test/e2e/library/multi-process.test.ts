@@ -66,6 +66,18 @@ describe.concurrent('nodes with multiProcess', () => {
     },
   );
 
+  it("hear notices to the machine's name after a reload", { tags: 'slow' }, async ({ expect }) => {
+    const { options } = machine();
+    const [first, second] = [await open(options), await open(options)];
+    second.subscribe('t', () => {});
+    second.setTags({ release: 'new' });
+    await first.close();
+    await expect
+      .poll(() => second.members[0])
+      .toMatchObject({ name: 'a', tags: { release: 'new' } });
+    expect((await second.broadcast('t', '', { to: ['a'] })).heard).toEqual(['a']);
+  });
+
   it(
     'hand on the vote and a saved value in a cluster that `init` has created',
     { tags: 'slow' },
