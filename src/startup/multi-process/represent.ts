@@ -13,7 +13,6 @@ const COPY_GAP_MS = 2_000;
  */
 export function representSibling(witness: LocalNode, sibling: LocalNode): void {
   witness.driver.tags.sibling = { [SIBLING_TAG]: String(portOf(sibling.settings.bind)) };
-  witness.endNoticeHold();
   let isPausing = false;
   let isStale = false;
   const copyTags = (): void => {
