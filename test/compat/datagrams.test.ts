@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { RELEASES as LISTED } from '../../scripts/releases/list.mjs';
 import { silentLogger } from '../../src/common/logger.ts';
 import { electionTables } from '../../src/election/messages.ts';
-import { historyTables } from '../../src/history/messages.ts';
+import { exchangeTables } from '../../src/exchange/messages.ts';
 import { Kind } from '../../src/membership/wire/messages.ts';
 import { clusterTag } from '../../src/transport/envelope.ts';
 import { DatagramMessageTransport, datagramOf } from '../../src/transport/message-transport.ts';
@@ -60,7 +60,7 @@ it('the newest recording has every type of message', () => {
     ...Object.values(Kind),
     ...Object.keys(electionTables.messages),
     // The other tables describe parts of messages.
-    ...Object.keys(historyTables).filter((name) => /^[a-z]/.test(name)),
+    ...Object.keys(exchangeTables).filter((name) => /^[a-z]/.test(name)),
   ];
   expect(new Set(plain.map(({ message }) => message.type ?? message.kind))).toEqual(new Set(types));
 });
