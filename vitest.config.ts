@@ -60,7 +60,7 @@ const projects = [
     name: 'unit-thread',
     env: { TEST_THREAD: '1' },
     include: [
-      'test/{leadership,jobs,status}/**/*.test.ts',
+      'test/{leadership,jobs,notices,status}/**/*.test.ts',
       'test/maintenance/cordon.test.ts',
       'test/guest/{arguments,user-code}.test.ts',
       'test/node/{close,cluster-node,leader-info,status,voters}.test.ts',

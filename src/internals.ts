@@ -1,5 +1,5 @@
 import type { Jobs } from './jobs/jobs.ts';
-import type { Subscriptions } from './jobs/notices/subscriptions.ts';
+import type { Subscriptions } from './notices/subscriptions.ts';
 import type { Cordoning } from './leadership/cordoning.ts';
 import type { Pacer } from './leadership/pacer.ts';
 import type { Placement } from './leadership/placement.ts';

@@ -6,7 +6,7 @@ import { basename, dirname, join, relative } from 'node:path';
 export const PREFIX = 'as-released.';
 
 const BEHAVIOUR =
-  /^test\/(api\.|(admin|deploy|e2e|fencing|guest|history|jobs|leadership|maintenance|sim\/app|status|testing)\/)/;
+  /^test\/(api\.|(admin|deploy|e2e|fencing|guest|history|jobs|leadership|maintenance|notices|sim\/app|status|testing)\/)/;
 const IMPORT = /^import\s[^;]*;$/gm;
 
 const SLOW_TAG = "{ tags: 'slow' },";

@@ -1,12 +1,12 @@
-import { BellwetherError } from '../../common/errors.ts';
-import { NOTICE_TEXT_BYTES_MAX } from '../../exchange/notices.ts';
-import { utf8Bytes } from '../../common/wire/wire-size.ts';
-import type { BroadcastCall } from '../../node/notices/notice-sender.ts';
-import type { BroadcastResult } from '../../node/notices/report.ts';
-import type { NodePort } from '../../node/port.ts';
-import * as is from '../../options/arguments.ts';
-import * as rules from '../../options/method-rules.ts';
-import { onAbort, waitFor } from '../../waiting.ts';
+import { BellwetherError } from '../common/errors.ts';
+import { NOTICE_TEXT_BYTES_MAX } from '../exchange/notices.ts';
+import { utf8Bytes } from '../common/wire/wire-size.ts';
+import type { BroadcastCall } from '../node/notices/notice-sender.ts';
+import type { BroadcastResult } from '../node/notices/report.ts';
+import type { NodePort } from '../node/port.ts';
+import * as is from '../options/arguments.ts';
+import * as rules from '../options/method-rules.ts';
+import { onAbort, waitFor } from '../waiting.ts';
 
 export interface BroadcastOptions {
   /** The names of the receivers. Default: all members that have not left, this node included. */

@@ -1,9 +1,9 @@
-import { callSafely } from '../../common/call-safely.ts';
-import { ms } from '../../common/clocks.ts';
-import { RateLimit } from '../../common/rate-limit.ts';
-import type { WireNotice } from '../../exchange/notices.ts';
-import type { NodePort } from '../../node/port.ts';
-import * as is from '../../options/arguments.ts';
+import { callSafely } from '../common/call-safely.ts';
+import { ms } from '../common/clocks.ts';
+import { RateLimit } from '../common/rate-limit.ts';
+import type { WireNotice } from '../exchange/notices.ts';
+import type { NodePort } from '../node/port.ts';
+import * as is from '../options/arguments.ts';
 
 /** What a listener of `subscribe` gets. */
 export interface Broadcast {
