@@ -211,6 +211,7 @@ function printJson(
     takeoverMs: measure('takeoverMs', result),
     leaderlessMs: measure('leaderlessMs', result),
     detectionMs: measure('detectionMs', result), // JSON has null for Infinity
+    recoveryMs: result.recoveryUs === undefined ? null : result.recoveryUs / 1_000,
     simulatedUs: result.simulatedUs,
     events: result.events,
     acquisitions: result.acquisitions,

@@ -152,11 +152,15 @@ export const warningsOf = (result: RunResult): string[] =>
         ...omissionsOf(result.hits, result.plan),
       ];
 
-function recoveryOf({ views, leaders }: RunResult): string {
+function recoveryOf({ views, leaders, recoveryUs }: RunResult): string {
   if (views.us === null)
     return `${duration(views.boundUs)} after the last fault nodes still disagreed about who is alive`;
   if (leaders.us === null)
     return `${duration(leaders.boundUs)} after the last fault there was still no steady leader`;
+  const agreed = 'all nodes agreed on who is alive and who leads';
+  if (recoveryUs === 0) return `${agreed} when the last fault ended`;
+  if (recoveryUs !== undefined)
+    return `${agreed} ${duration(recoveryUs)} after the last fault ended`;
   const us = Math.max(views.us, leaders.us);
-  return `all nodes agreed on who is alive and who leads ${us === 0 ? 'at the end' : `${duration(us)} after the last fault`}`;
+  return `${agreed} ${us === 0 ? 'at the end' : `${duration(us)} after the time for faults`}`;
 }

@@ -34,6 +34,12 @@ export interface RunResult {
   readonly checks: Readonly<Record<InvariantId, number>>;
   readonly views: Convergence;
   readonly leaders: Convergence;
+  /**
+   * The time from the end of the last fault until all nodes agreed on who is alive and who leads.
+   * `views` and `leaders` count from the plan's calm instead. Absent without a fault or a recovery,
+   * and for a seed's plan that was not recorded.
+   */
+  readonly recoveryUs?: number | undefined;
   /** The steps as they happened. */
   readonly hits: readonly Hit[];
   /** When the simulator's own faults began, and the marks until then; null: it added none. */

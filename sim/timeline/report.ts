@@ -51,14 +51,6 @@ export function reportOf(result: RunResult, recorder: Recorder, subject: Subject
     liveness: 'The cluster did not recover in time, or not as expected.',
     vacuous: 'What the run is about did not happen.',
   };
-  const recoveryUs =
-    views.us === null || leaders.us === null ? null : Math.max(views.us, leaders.us);
-  const recovery = {
-    label: 'Recovery',
-    value:
-      recoveryUs === null ? 'none' : recoveryUs === 0 ? 'at once' : lengthText(recoveryUs / 1_000),
-    detail: 'after the faults ended',
-  };
   return {
     name: subject.name ?? `seed ${plan.seed}`,
     title: subject.question ?? 'Does the cluster survive random faults?',
@@ -71,13 +63,25 @@ export function reportOf(result: RunResult, recorder: Recorder, subject: Subject
       ...figuresOf(plan, own, timeline),
       gapFigure('Without a leader', result.gaps.longestUs / 1_000, result.outages),
       ...detectionFigures(result),
-      ...(verdict === 'safety' ? [] : [recovery]),
+      ...(verdict === 'safety' ? [] : [recoveryFigure(result)]),
     ],
     ...(subject.command === undefined ? {} : { command: subject.command }),
     ...(subject.source === undefined ? {} : { source: subject.source }),
     traceHash: result.traceHash,
     timeline,
   };
+}
+
+function recoveryFigure({ views, leaders, recoveryUs }: RunResult): Figure {
+  const label = 'Recovery';
+  const detail = 'after the last fault ended';
+  if (views.us === null || leaders.us === null) return { label, value: 'none', detail };
+  if (recoveryUs !== undefined)
+    return { label, value: recoveryUs === 0 ? 'at once' : lengthText(recoveryUs / 1_000), detail };
+  const lateUs = Math.max(views.us, leaders.us);
+  return lateUs === 0
+    ? { label, value: '–', detail: 'whole at the end' }
+    : { label, value: lengthText(lateUs / 1_000), detail: 'after the time for faults' };
 }
 
 function detectionFigures({ detections, plan }: RunResult): Figure[] {
