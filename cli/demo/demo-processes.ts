@@ -42,6 +42,7 @@ export class DemoProcesses {
   readonly #reportMs: number | null;
   readonly #onLine: (node: DemoProcess, line: Line) => void;
   readonly #onExit: (node: DemoProcess, how: string) => void;
+  readonly #onStderr: (node: DemoProcess, text: string) => void;
   readonly #frozen = new Set<DemoProcess>();
   #surveyed: ClusterStatus | null = null;
   readonly #key = randomBytes(SECRET_BYTES).toString('base64url');
@@ -52,6 +53,7 @@ export class DemoProcesses {
     reportMs: number | null,
     onLine: (node: DemoProcess, line: Line) => void,
     onExit: (node: DemoProcess, how: string) => void,
+    onStderr: (node: DemoProcess, text: string) => void,
   ) {
     this.all = ports.map((port, i) => ({
       name: `n${i + 1}`,
@@ -66,6 +68,7 @@ export class DemoProcesses {
     this.#reportMs = reportMs;
     this.#onLine = onLine;
     this.#onExit = onExit;
+    this.#onStderr = onStderr;
     // However this process ends, it kills its children, because a stopped child cannot notice the
     // end of its parent.
     process.on('exit', () => this.killAll());
@@ -95,7 +98,7 @@ export class DemoProcesses {
 
   start(node: DemoProcess): void {
     const child = fork(programArgument('child'), [], {
-      stdio: ['pipe', 'pipe', 'inherit', 'ipc'],
+      stdio: ['pipe', 'pipe', 'pipe', 'ipc'],
       execArgv: [],
       env: { ...withoutKeys(process.env), BELLWETHER_KEY: this.#key },
     });
@@ -127,6 +130,7 @@ export class DemoProcesses {
       if (node.child === child && line.event === 'lost') node.leads = null;
       this.#onLine(node, line);
     });
+    createInterface({ input: child.stderr! }).on('line', (text) => this.#onStderr(node, text));
     child.on('message', (message: Status | Surveyed) => {
       if ('cluster' in message) this.#surveyed = message.cluster;
       else node.status = message;

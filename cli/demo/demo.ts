@@ -153,6 +153,16 @@ async function runDemo(plan: DemoPlan): Promise<number> {
     failures.push(`${node.name} ended by itself: ${how}`);
     write(lineOf('demo', 'warning', { code: 'process-ended', details: { node: node.name, how } }));
   };
+  /** The screen shortens and drops lines, so they are printed again if a process has failed. */
+  const stderrLines: string[] = [];
+  // Whatever else reaches the terminal shifts the lines that the screen redraws.
+  const onStderr = ({ name }: DemoProcess, text: string): void => {
+    if (screen === null || !screen.isOpen) return log.writeError(text);
+    stderrLines.push(`${name}  ${text}`);
+    screen.addText(
+      `${timeOf(lineOf(name, 'stderr', {}))}  ${name}  ${text.replace(/^bellwether: /, '')}`,
+    );
+  };
 
   const ports = await freePorts(plan.nodes);
   const voters = Array.from({ length: Math.min(plan.nodes, 5) }, (_, i) => `n${i + 1}`);
@@ -168,6 +178,7 @@ async function runDemo(plan: DemoPlan): Promise<number> {
     screen === null && !plan.hasPage ? null : 100,
     onLine,
     onExit,
+    onStderr,
   );
   const actions = new DemoActions(processes, write);
   const history = plan.hasPage ? new DemoHistory(processes.all, voters, leaseMs) : null;
@@ -207,6 +218,7 @@ async function runDemo(plan: DemoPlan): Promise<number> {
   await actions.wakeLeaders(WAKING_MS); // only they can tell when they lost the lead
   const summary = summarize(lines, endMono);
   screen?.close();
+  if (failures.length > 0) for (const text of stderrLines) log.writeError(text);
   await processes.end(2_000);
   const broken = [...summary.broken, ...failures];
   const final = { ...summary, broken, promisesHeld: broken.length === 0 };

@@ -18,8 +18,10 @@ interface Show {
 }
 
 export interface Screen {
+  readonly isOpen: boolean;
   open(show: Show): void;
   addLine(line: Line): void;
+  addText(text: string): void;
   close(): void;
 }
 
@@ -78,8 +80,16 @@ export function openScreen(): Screen {
     }
     frame();
   };
+  const addText = (text: string): void => {
+    recent.push(text.replace(/[\t\n]/g, ' '));
+    if (recent.length > RECENT) recent.shift();
+  };
 
   return {
+    get isOpen() {
+      return timer !== null;
+    },
+    addText,
     open: (given) => {
       show = given;
       process.stdin.setRawMode(true).resume().on('data', onKey);
@@ -107,15 +117,15 @@ export function openScreen(): Screen {
         !(line.event === 'member' && line['state'] === 'failed')
       )
         return;
-      recent.push(
+      addText(
         line.event === 'action'
           ? `${timeOf(line)}  ${quitting ? 'the demo' : 'you'}  ${formatAction(line)}`
           : `${timeOf(line)}  ${line.node}  ${entryOf(line).text}`,
       );
-      if (recent.length > RECENT) recent.shift();
     },
     close: () => {
       if (timer !== null) clearInterval(timer);
+      timer = null;
       frame();
       update.done();
       process.stdin.setRawMode(false).pause();

@@ -51,7 +51,10 @@ const bold = (text: string): string => styleText('bold', text);
  * it.
  */
 export function draw(scene: Scene): string {
-  const { nodes, leaseMs, takeover } = scene;
+  const { leaseMs, takeover } = scene;
+  const nodes = scene.nodes.map((node) =>
+    isSucceeded(node, scene.nodes) ? { ...node, leads: null } : node,
+  );
   const names = nodes.map(({ name }) => name);
   const wide = names.join(' ').length > NAMES_MAX;
   const seenWidth = wide ? names.length : names.join(' ').length;
@@ -104,6 +107,16 @@ export function draw(scene: Scene): string {
     `  ${key(`1-${Math.min(9, nodes.length)}`, 'choose')}  ${dim(scene.selected === null ? 'keys act on the leader' : `keys act on ${scene.selected}; 0: on the leader again`)}`,
   );
   return lines.map((line) => sliceAnsi(line, 0, scene.columns).trimEnd()).join('\n');
+}
+
+/**
+ * Whether another node was elected after the end of the lease that this one last reported. A leader
+ * that wakes from a pause takes a moment to say that it has lost.
+ */
+function isSucceeded({ leads, status }: DemoProcess, nodes: readonly DemoProcess[]): boolean {
+  if (leads === null || status === null) return false;
+  const endMono = Math.max(leads.sinceMono, status.mono + status.remainingMs);
+  return nodes.some((other) => other.leads !== null && other.leads.sinceMono > endMono);
 }
 
 function beliefOf({ name, state, status }: DemoProcess): string {

@@ -13,6 +13,13 @@ export class ScrollingLog {
     this.#footer(this.#pinned.join('\n'));
   }
 
+  writeError(line: string): void {
+    const hasFooter = this.#pinned.length > 0;
+    if (hasFooter) this.#footer.clear();
+    writeNow(`${line}\n`, 2);
+    if (hasFooter) this.#footer(this.#pinned.join('\n'));
+  }
+
   pin(line: string): void {
     if (!process.stdout.isTTY || process.env['TERM'] === 'dumb') return this.write(line);
     this.#pinned.push(line);

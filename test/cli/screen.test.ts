@@ -104,3 +104,13 @@ it('the first frame, which is drawn before any process exists, shows all as star
   const text = linesOf({ ...scene(3, 100, 30), nodes: all }).join('\n');
   expect(text.match(/starting|dead/g)).toEqual(['starting', 'starting', 'starting']);
 });
+
+it('shows a leader that wakes from a pause as leading only if its lease has lasted', () => {
+  const leadersAfterElectionAt = (sinceMono) => {
+    const given = scene(5, 100, 40);
+    given.nodes[0].leads = { term: 1_795_616_612_346, sinceMono };
+    return linesOf(given).flatMap((line) => /(n\d).*LEADS/.exec(line)?.[1] ?? []);
+  };
+  expect(leadersAfterElectionAt(500)).toEqual(['n1']);
+  expect(leadersAfterElectionAt(400)).toEqual(['n1', 'n3']); // a true overlap stays visible
+});
