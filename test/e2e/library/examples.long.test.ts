@@ -1,17 +1,45 @@
-import { execFileSync, spawn } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { spawn, spawnSync } from 'node:child_process';
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import pg from 'pg';
-import { expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { hasPostgres, postgresMissing, startPostgres } from '../../support/postgres.ts';
-import { ROOT } from '../../support/source.ts';
+import { projectWithPackage } from '../../support/packed.ts';
 
 const TIMEOUT_MS = 60_000;
 
+/** Ctrl-C ends xargs before its children, so this stands in for `node` and prints their exit codes. */
+const NODE = `#!/bin/sh
+trap : INT
+'${process.execPath}' "$@"
+echo "exit code $?"`;
+
+/** All that an example may write to standard error. */
+const EXPECTED_WARNINGS = [
+  /^record-doubtful: .* normal at its first start/, // the examples have no state directories
+  /^(silent-seeds|no-quorum): |voters that a leader needs|is in a minority/, // one starts first, or ends last
+  /^\w lost a connection: terminating/, // the test of PostgreSQL does that
+];
+
+let cwd: string;
+beforeAll(() => {
+  cwd = projectWithPackage(['fastify', 'pg']);
+  cpSync(join(cwd, 'node_modules/bellwether/examples'), join(cwd, 'examples'), { recursive: true });
+  writeFileSync(join(cwd, 'node'), NODE, { mode: 0o755 });
+}, TIMEOUT_MS);
+afterAll(() => rmSync(cwd, { recursive: true }));
+
+/** @returns What a command that ends by itself has printed. */
+function outputOf(command: string): string {
+  const { status, stdout, stderr } = spawnSync('sh', ['-c', command], { cwd, encoding: 'utf8' });
+  expect({ status, stderr }, stdout).toEqual({ status: 0, stderr: '' });
+  return stdout;
+}
+
 /** The command in the first line of an example. */
 function commandOf(file: string): string {
-  const [line] = readFileSync(join(ROOT, 'examples', file), 'utf8').split('\n');
+  const [line] = readFileSync(join(cwd, 'examples', file), 'utf8').split('\n');
   return line!.replace('// ', '');
 }
 
@@ -24,7 +52,9 @@ function commandOf(file: string): string {
  */
 async function run(command: string, expected: RegExp, use = async () => {}): Promise<string> {
   // `detached` makes a new process group, which gets the signals below.
-  const child = spawn('sh', ['-c', command], { cwd: ROOT, detached: true });
+  const child = spawn('sh', ['-c', `PATH=$PWD:$PATH; ${command}`], { cwd, detached: true });
+  let stderr = '';
+  child.stderr.on('data', (text) => (stderr += text));
   let printed = '';
   const ended = new Promise((resolve) => child.on('close', resolve));
   const timer = setTimeout(() => process.kill(-child.pid!, 'SIGKILL'), TIMEOUT_MS);
@@ -44,6 +74,12 @@ async function run(command: string, expected: RegExp, use = async () => {}): Pro
   clearTimeout(timer);
   expect(printed).toMatch(expected);
   await used;
+  expect(new Set(printed.match(/^exit code .*/gm)), printed).toEqual(new Set(['exit code 0']));
+  expect(
+    stderr
+      .split('\n')
+      .filter((line) => line !== '' && !EXPECTED_WARNINGS.some((one) => one.test(line))),
+  ).toEqual([]);
   return printed;
 }
 
@@ -124,7 +160,7 @@ it(
 
 it('the test of the example edge-service passes', () => {
   const command = commandOf('edge-service/service.test.mjs');
-  expect(execFileSync('sh', ['-c', command], { cwd: ROOT, encoding: 'utf8' })).toMatch(/pass 5/);
+  expect(outputOf(command)).toMatch(/pass 5/);
 });
 
 it(
@@ -153,5 +189,5 @@ it(
 
 it('the test of the example shop passes', () => {
   const command = commandOf('shop/shop.test.mjs');
-  expect(execFileSync('sh', ['-c', command], { cwd: ROOT, encoding: 'utf8' })).toMatch(/pass 3/);
+  expect(outputOf(command)).toMatch(/pass 3/);
 });

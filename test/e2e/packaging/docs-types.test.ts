@@ -50,6 +50,7 @@ const compilerOptions = {
   moduleDetection: 'force',
   types: ['node'],
   strict: true,
+  exactOptionalPropertyTypes: true, // as after `tsc --init`
   skipLibCheck: true,
   noEmit: true,
 };
