@@ -1,6 +1,7 @@
 import { type Plugin, defineConfig } from 'vitest/config';
 import { embedded } from './scripts/build/rolldown.plugins.ts';
 import { plainExports } from './test/support/plain-exports.ts';
+import { ProgressReporter } from './test/support/progress-reporter.ts';
 
 /** A file of tests that are all slow, or need root, has such a name. `npm test` leaves it out. */
 const LONG = '**/*.long.test.ts';
@@ -72,6 +73,7 @@ const projects = [
     ...e2e,
     ...patient,
     name: 'e2e',
+    setupFiles: [`${import.meta.dirname}/test/support/process-warnings.ts`],
     include: ['test/e2e/**/*.test.ts'],
     exclude: [LONG],
     maxWorkers: 5, // these do not mind busy cores
@@ -102,6 +104,10 @@ const tags = [
 
 export default defineConfig({
   test: {
+    // For `npm test` and its kin. `npx vitest run FILE` shows the files and all that they log.
+    ...(process.env['npm_lifecycle_event']?.startsWith('test') && {
+      reporters: [new ProgressReporter()],
+    }),
     projects: projects.map((test) => ({
       plugins: [embedded(), uncachedPrograms, plainExports],
       test: { ...test, tags, experimental: { fsModuleCache: true } },

@@ -4,6 +4,7 @@ import { MUTANTS } from '../mutants/index.ts';
 import { DIRECTED, brokenScript } from '../directed/index.ts';
 import { type Score, checkMutants, isMisfit } from '../../sim/harness/score.ts';
 import { interruptible } from '../../cli/sim/options.ts';
+import * as output from '../../cli/common/output.ts';
 import { tableOf } from '../../cli/sim/mutants.ts';
 
 const score = (id: string, killer: string | null, ...seeds: number[]): Score => ({
@@ -54,10 +55,12 @@ it('a patch that names something that is gone does not count as a bug that was f
 });
 
 it('the first Ctrl-C stops a sweep in good order, and none is caught after its end', () => {
+  const written = vi.spyOn(output, 'writeNow').mockReturnValue();
   const interrupt = interruptible();
   expect(interrupt.isStopped()).toBe(false);
   process.emit('SIGINT');
   expect(interrupt.isStopped()).toBe(true);
+  expect(written).toHaveBeenCalledWith(expect.stringContaining('Ctrl-C again'), 2);
   interrupt.done();
   const next = interruptible();
   expect(next.isStopped()).toBe(false);

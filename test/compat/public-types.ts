@@ -68,7 +68,9 @@ export function withExports<T>(
     });
     return use(checker, exported);
   } finally {
-    api.close();
+    // After the SIGTERM of `close`, the compiler may print "context canceled" to our standard error.
+    api.client.channel.child.kill('SIGKILL');
+    api.client.close();
   }
 }
 

@@ -30,10 +30,8 @@ describe('an option that is undefined counts as not given', () => {
     expect(await checkedSettings(unset('createNode(0)'))).toEqual(await checkedSettings({}));
   });
 
-  it('by nextRuns', async () => {
-    expect(await nextRuns('0 0 29 2 *', unset('nextRuns(1)'))).toEqual(
-      await nextRuns('0 0 29 2 *'),
-    );
+  it('by nextRuns', () => {
+    expect(nextRuns('0 0 29 2 *', unset('nextRuns(1)'))).toEqual(nextRuns('0 0 29 2 *'));
   });
 
   it('by planOf and runPlan', { tags: 'slow' }, () => {
