@@ -51,4 +51,8 @@ try {
   process.exit(1);
 }
 rmSync('dist', { recursive: true, force: true });
-npm('run build');
+try {
+  npm('run --silent build');
+} catch (error) {
+  process.exit(error.status ?? 1); // the build has said why
+}

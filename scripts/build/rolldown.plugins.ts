@@ -143,7 +143,7 @@ const packed = (text: string): string =>
   `process.getBuiltinModule('node:zlib').brotliDecompressSync(Buffer.from('${brotliCompressSync(text).toString('base64')}', 'base64')).toString()`;
 
 const NAMES = readdirSync(FOLDER)
-  .filter((file) => !file.endsWith('.d.ts'))
+  .filter((file) => /^[\w-]+\.ts$/.test(file)) // no declarations, and nothing that an editor or macOS has left
   .map((file) => file.replace(/\.ts$/, ''));
 
 /**

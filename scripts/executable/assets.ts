@@ -4,7 +4,9 @@ import { NODE_VERSION } from './downloads.ts';
 
 const read = (file: string): string => readFileSync(file, 'utf8');
 const filesIn = (folder: string): string[] =>
-  readdirSync(folder).map((name) => `${folder}/${name}`);
+  readdirSync(folder)
+    .filter((name) => !name.startsWith('.'))
+    .map((name) => `${folder}/${name}`);
 
 /** Turns a chunk into the function that `boot.cts` calls. Node.js 24 loads no ES module from assets. */
 function asFunction(file: string): string {

@@ -27,6 +27,7 @@ function contents(): Map<string, Buffer> {
     ['usr/share/man/man1/bellwether.1.gz', gzipSync(manPage(builtHelp))],
   ]);
   for (const name of readdirSync('deploy/systemd')) {
+    if (name.startsWith('.')) continue;
     const text = withFullPaths(readFileSync(`deploy/systemd/${name}`, 'utf8'));
     // The sample settings stay out of /etc, or the first start would store their voters.
     const folder = name.endsWith('.service') ? 'usr/lib/systemd/system' : `${DOC}/examples`;

@@ -1,4 +1,4 @@
-import { readFileSync, readdirSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { CHARTS, DETAILS, PAGE, filesOf } from '../../bench/page/page.ts';
@@ -7,6 +7,7 @@ import { currentFiles } from '../../bench/page/write.ts';
 import { ROOT } from '../../bench/support/results.ts';
 import { median, summary } from '../../bench/support/statistics.ts';
 import { formatFigure } from '../../bench/support/table.ts';
+import { visibleFilesIn } from '../support/source.ts';
 
 const ms = (...values) => values.map((value) => ({ value, unit: 'ms' }));
 
@@ -19,7 +20,7 @@ function generate(template, rows) {
 
 describe('the page of benchmarks', () => {
   it('is what the committed results give: run `npm run generate` otherwise', () => {
-    const charts = readdirSync(join(ROOT, CHARTS)).map((name) => `${CHARTS}/${name}`);
+    const charts = visibleFilesIn(join(ROOT, CHARTS)).map((name) => `${CHARTS}/${name}`);
     const committed = [PAGE, DETAILS, ...charts].map((path) => [
       path,
       readFileSync(join(ROOT, path), 'utf8'),

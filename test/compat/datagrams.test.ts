@@ -1,4 +1,4 @@
-import { readFileSync, readdirSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { RELEASES as LISTED } from '../../scripts/releases/list.mjs';
 import { silentLogger } from '../../src/common/logger.ts';
@@ -9,6 +9,7 @@ import { clusterTag } from '../../src/transport/envelope.ts';
 import { DatagramMessageTransport, datagramOf } from '../../src/transport/message-transport.ts';
 import { open, readHeader, sessionKey } from '../../src/transport/sealing/seal.ts';
 import { clusterKey } from '../../src/transport/sealing/secret.ts';
+import { visibleFilesIn } from '../support/source.ts';
 
 /** `npm run record-release` writes these folders. */
 const RELEASES = new URL('releases/', import.meta.url);
@@ -65,7 +66,7 @@ it('the newest recording has every type of message', () => {
   expect(new Set(plain.map(({ message }) => message.type ?? message.kind))).toEqual(new Set(types));
 });
 
-describe.each(readdirSync(RELEASES).filter((version) => version !== '0.1'))(
+describe.each(visibleFilesIn(RELEASES).filter((version) => version !== '0.1'))(
   'a datagram of release %s',
   (version) => {
     const { cluster, plain, sealed } = recordOf(version);

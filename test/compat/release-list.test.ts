@@ -1,15 +1,16 @@
 import { spawnSync } from 'node:child_process';
-import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { RELEASES, RELEASES_FILE, ROOT, recordedSince } from '../../scripts/releases/list.mjs';
 import { RELEASED } from '../platform/storage/helpers.ts';
+import { visibleFilesIn } from '../support/source.ts';
 
 it('the list has each recorded release, and only the newest may lack its commit', () => {
   const listed = new Set(recordedSince('0.1'));
-  expect(new Set(readdirSync(join(ROOT, 'test/compat/releases')))).toEqual(listed);
-  expect(new Set(readdirSync(RELEASED).map((name) => name.split('-')[0]))).toEqual(listed);
+  expect(new Set(visibleFilesIn(join(ROOT, 'test/compat/releases')))).toEqual(listed);
+  expect(new Set(visibleFilesIn(RELEASED).map((name) => name.split('-')[0]))).toEqual(listed);
   for (const { commit } of RELEASES.slice(0, -1)) expect(commit).toMatch(/^[\da-f]{40}$/);
 });
 

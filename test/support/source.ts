@@ -37,6 +37,10 @@ interface Node {
 const isNode = (value: unknown): value is Node =>
   typeof value === 'object' && value !== null && typeof (value as Node).type === 'string';
 
+/** The names in a folder, without hidden files such as the `.DS_Store` of macOS. */
+export const visibleFilesIn = (folder: string): string[] =>
+  readdirSync(folder).filter((name) => !name.startsWith('.'));
+
 /** Every TypeScript file below a folder, as paths from the root. */
 export function filesBelow(folder: string): string[] {
   return readdirSync(join(ROOT, folder), { withFileTypes: true })

@@ -1,8 +1,8 @@
 import { spawnSync } from 'node:child_process';
-import { readFileSync, readdirSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { ROOT } from '../../support/source.ts';
+import { ROOT, visibleFilesIn } from '../../support/source.ts';
 
 it('an uncaught error shows a line as it is in the source', () => {
   const program = `await (await import('bellwether')).createNode({ leaseMs: 'long' });`;
@@ -15,7 +15,7 @@ it.each(['dist/cli', 'dist/lib', 'dist/cjs'])('no file in %s is minified', (fold
   const isMinified = (name) => /\)\{(const|let) /.test(withoutPrograms(name));
   const withoutPrograms = (name) =>
     readFileSync(join(ROOT, folder, name), 'utf8').replace(/^.* = "\(\(\)=>\{.*$/gm, '');
-  const names = readdirSync(join(ROOT, folder));
+  const names = visibleFilesIn(join(ROOT, folder));
   expect(names.length).toBeGreaterThan(3);
   expect(names.filter(isMinified)).toEqual([]);
 });

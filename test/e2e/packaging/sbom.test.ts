@@ -1,9 +1,9 @@
 import { execFileSync } from 'node:child_process';
-import { readFileSync, readdirSync, statSync } from 'node:fs';
+import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import * as esbuild from 'esbuild';
 import { beforeAll, expect, it } from 'vitest';
-import { ROOT } from '../../support/source.ts';
+import { ROOT, visibleFilesIn } from '../../support/source.ts';
 
 const SBOM = 'dist/sbom.cdx.json';
 const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
@@ -22,7 +22,8 @@ beforeAll(() => {
   const args = ['pack', '--dry-run', '--json', '--ignore-scripts'];
   // Some versions of npm run `prepare` all the same, and its build must not run beside the tests.
   const env = { ...process.env, npm_config_script_shell: 'true' };
-  const [{ files }] = JSON.parse(execFileSync('npm', args, { cwd: ROOT, env, encoding: 'utf8' }));
+  const printed = execFileSync('npm', args, { cwd: ROOT, env, encoding: 'utf8', stdio: 'pipe' });
+  const [{ files }] = Object.values(JSON.parse(printed)); // a list up to npm 11, then an object
   packed = files.map(({ path }) => path);
 });
 
@@ -88,7 +89,9 @@ it('it lists the packages of the page, with its font', async () => {
 });
 
 it('it lists the packages of the embedded programs', async () => {
-  const files = readdirSync(join(ROOT, 'src/embedded')).filter((file) => !file.endsWith('.d.ts'));
+  const files = visibleFilesIn(join(ROOT, 'src/embedded')).filter(
+    (file) => !file.endsWith('.d.ts'),
+  );
   const found = await packagesBehind(files.map((file) => `src/embedded/${file}`));
   expect(found).toContain('msgpackr');
   expect(namesIn('library')).toEqual(expect.arrayContaining(found));

@@ -1,12 +1,12 @@
 import { execFile } from 'node:child_process';
-import { readFileSync, readdirSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { Script, createContext } from 'node:vm';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { ROOMY } from '../../support/roomy.ts';
-import { ROOT } from '../../support/source.ts';
+import { ROOT, visibleFilesIn } from '../../support/source.ts';
 
 /** Says what it has loaded after the import, and again after it has taken a lock. */
 const SERVICE = `
@@ -84,7 +84,7 @@ it('the package has the licence of each package that it bundles', () => {
     expect(licences).toMatch(new RegExp(`^${name} \\d+\\.\\d+\\.\\d+\\n\\n.`, 'm'));
 });
 
-it.each(readdirSync(join(ROOT, 'src/embedded')).filter((file) => !file.endsWith('.d.ts')))(
+it.each(visibleFilesIn(join(ROOT, 'src/embedded')).filter((file) => !file.endsWith('.d.ts')))(
   'the embedded program %s declares no globals',
   (file) => {
     const { source } = createRequire(import.meta.url)(`#embedded/${file.replace(/\.ts$/, '')}`);

@@ -1,4 +1,4 @@
-import { readFileSync, readdirSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Logger, silentLogger } from '../../../src/common/logger.ts';
 import type { SavedRecord } from '../../../src/election/messages.ts';
@@ -11,6 +11,7 @@ import type { Start } from '../../../src/platform/storage/earlier-formats.ts';
 import { StateDirectory } from '../../../src/platform/storage/state-directory.ts';
 import { stateFilesOf } from '../../../src/platform/storage/state-files.ts';
 import type { MemoryDisk } from '../../support/memory-disk.ts';
+import { visibleFilesIn } from '../../support/source.ts';
 
 export const MARKER = 'shop.n1.voter.json';
 export const JOURNAL = 'shop.n1.journal';
@@ -90,7 +91,7 @@ export const RELEASED = join(import.meta.dirname, 'released');
 /** The files that a release has written, as `record-release.mjs` describes. */
 export const released = (story: string): Record<string, Buffer> =>
   Object.fromEntries(
-    readdirSync(join(RELEASED, story)).map((file) => [
+    visibleFilesIn(join(RELEASED, story)).map((file) => [
       file,
       readFileSync(join(RELEASED, story, file)),
     ]),
