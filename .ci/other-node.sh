@@ -1,22 +1,19 @@
 #!/usr/bin/env bash
-# .ci/other-node.sh [VERSION] runs `npm ci && npm test` as a user would: without root, without
-# Git's history, and on that Node.js from conda-forge. The default is the newest.
+# .ci/other-node.sh [VERSION] follows the README as a user would: without Git's history, and on that
+# Node.js from conda-forge. The default is the newest, with the newest npm. Tests run without root.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-command -v micromamba >/dev/null || { echo 'this needs micromamba, to install Node.js'; exit 1; }
-home=$(mktemp -d)
-trap 'rm -rf "$home"' EXIT
-micromamba create --quiet --yes --always-copy --prefix "$home/node" --channel conda-forge "nodejs${1:+=$1}"
-mkdir "$home/project"
-git ls-files -z | tar --create --null --files-from - | tar --extract --directory "$home/project"
+source .ci/fresh-copy.sh
 # The test of a rollback runs here too. Its release is built where the history is.
 release=$(node scripts/releases/build.mjs 0.3)
+fresh_copy "${1-}"
 cp --archive --parents "$(realpath --relative-to=. "$release")" "$home/project"
+[ $# -gt 0 ] || npm install --global --prefix "$home/node" --no-prefer-offline --loglevel=error npm@latest
 cd "$home/project"
-export PATH=$home/node/bin:$PATH
-node --version
 # The caller installs, because only its own settings may lead to the registry.
-npm ci --no-audit --no-fund
+quiet_install
+short_demo
+.ci/quick-start.sh
 user=()
 if [ "$EUID" = 0 ]; then
   chown -R nobody: "$home"

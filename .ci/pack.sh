@@ -35,13 +35,9 @@ JS
 http=127.0.0.1:$((20000 + RANDOM % 10000))
 npx bellwether exec --name only --voters only --bind 127.0.0.1:0 --preset loopback --http "$http" --log-level info -- node scrape.mjs "$http" 2> exec.log || { cat exec.log; exit 1; }
 grep -q '"msg":"only#.* started at' exec.log
-# The manual's programs use the default port, so they get a network of their own where possible.
-alone() {
-  if unshare --net ip link set lo up 2> /dev/null; then unshare --net sh -c 'ip link set lo up && exec "$@"' sh "$@"; else "$@"; fi
-}
 (umask 077; npx bellwether keygen > cluster.key)
-alone node "$root/.ci/terminals.mjs" "$root/README.md" job.mjs report
-alone node "$root/.ci/terminals.mjs" "$root/docs/guides/several-processes.md" worker.mjs working
+"$root/.ci/alone.sh" node "$root/.ci/terminals.mjs" "$root/README.md" job.mjs report
+"$root/.ci/alone.sh" node "$root/.ci/terminals.mjs" "$root/docs/guides/several-processes.md" worker.mjs working
 npm install --no-audit --no-fund --silent --ignore-scripts --prefer-offline prom-client
 cat > use.mjs <<'JS'
 import { createNode } from 'bellwether';
