@@ -19,6 +19,18 @@ export async function sourceAddress(to: Address, zones: Zones): Promise<Address 
   return source !== null && isUnspecified(source) ? sourceOnNetworkOf(to) : source;
 }
 
+/** Whether this host has the IP address of `address` now. @throws As `sourceAddress`. */
+export async function hasAddress(address: Address, zones: Zones): Promise<boolean> {
+  const host = hostOf(address);
+  // The list of interfaces is slower, and leaves out those without a carrier.
+  const source = await sourceAddress(address, zones);
+  if (source !== null && hostOf(source) === host) return true;
+  // Packets to a secondary address leave from the primary one.
+  return Object.values(networkInterfaces()).some((infos = []) =>
+    infos.some((info) => info.address === host),
+  );
+}
+
 /** This host's address on the network of `to`; null if `to` is behind a router. */
 export function sourceOnNetworkOf(to: Address, interfaces = networkInterfaces()): Address | null {
   const type = familyOf(to) === 6 ? 'ipv6' : 'ipv4';
