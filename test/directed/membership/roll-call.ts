@@ -30,6 +30,17 @@ class Site extends Cluster {
     return this;
   }
 
+  /** Blocks the first member for 0.9 s in every two. */
+  busyFor(ms: number): this {
+    for (let spentMs = 0; spentMs < ms; spentMs += 2_000) {
+      this.pause(this.near[0]!);
+      this.run(900);
+      this.resume(this.near[0]!);
+      this.run(1_100);
+    }
+    return this;
+  }
+
   /** Null if each member lists exactly the other side as failed. */
   get wrongEntry(): string | null {
     for (const one of this.living)
@@ -127,6 +138,25 @@ export const ROLL_CALL_SCRIPTS: readonly Directed[] = [
       site.pause(caller);
       site.healFor(3_000).resume(caller);
       return noAbsence(site.near);
+    },
+  },
+  {
+    id: 'busy-node-finds-cut',
+    says: 'a node that stalls in every roll call still finishes one (member.D10)',
+    run: () => new Site(1, 16).busyFor(6_000).cutFor(0).busyFor(20_000).wrongEntry,
+  },
+  {
+    id: 'busy-node-calls-longer',
+    says: 'a node that stalls fails nobody in an outage of five pause tolerances (member.D10)',
+    run: () => noAbsence(new Site(1, 16).busyFor(6_000).cutFor(0).busyFor(10_000).near),
+  },
+  {
+    id: 'stall-defers-verdict',
+    says: 'a node that stalls just before its verdict asks once more (member.D10)',
+    run: () => {
+      const site = new Site(1, 6).cutFor(0);
+      while (total(site.near, 'roll-call.ping') < 5 * 12 && site.nowUs < 60e6) site.run(10);
+      return noAbsence(site.healFor(0).busyFor(4_000).near);
     },
   },
   {
