@@ -5,7 +5,9 @@ import { CHARTS, filesOf } from './page.ts';
 
 /** What docs/ must hold for the results in bench/results. */
 export function currentFiles(): Map<string, string> {
-  const names = readdirSync(RESULTS).sort();
+  const names = readdirSync(RESULTS)
+    .filter((file) => file.endsWith('.json'))
+    .sort();
   const results = names.map((file): [string, Result] => [
     basename(file, '.json'),
     JSON.parse(readFileSync(join(RESULTS, file), 'utf8')) as Result,
