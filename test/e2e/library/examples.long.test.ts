@@ -12,8 +12,18 @@ const TIMEOUT_MS = 60_000;
 /** Ctrl-C ends xargs before its children, so this stands in for `node` and prints their exit codes. */
 const NODE = `#!/bin/sh
 trap : INT
-'${process.execPath}' "$@"
+echo 'process begins'
+'${process.execPath}' --require ./ready.cjs "$@"
 echo "exit code $?"`;
+
+/** Two nodes can do the work while the third still starts, and Ctrl-C would kill that one. */
+const READY = `process.on('newListener', function onListener(event) {
+  if (event !== 'SIGINT') return;
+  process.off('newListener', onListener);
+  setImmediate(() => console.log('process handles Ctrl-C'));
+});`;
+const areAllReady = (printed: string): boolean =>
+  printed.split('process begins').length === printed.split('process handles Ctrl-C').length;
 
 /** All that an example may write to standard error. */
 const EXPECTED_WARNINGS = [
@@ -27,6 +37,7 @@ beforeAll(() => {
   cwd = projectWithPackage(['fastify', 'pg']);
   cpSync(join(cwd, 'node_modules/bellwether/examples'), join(cwd, 'examples'), { recursive: true });
   writeFileSync(join(cwd, 'node'), NODE, { mode: 0o755 });
+  writeFileSync(join(cwd, 'ready.cjs'), READY);
 }, TIMEOUT_MS);
 afterAll(() => rmSync(cwd, { recursive: true }));
 
@@ -61,7 +72,7 @@ async function run(command: string, expected: RegExp, use = async () => {}): Pro
   const isSeen = new Promise<void>((resolve) => {
     const read = (text: Buffer): void => {
       printed += text.toString();
-      if (expected.test(printed)) resolve();
+      if (expected.test(printed) && areAllReady(printed)) resolve();
     };
     child.stdout.on('data', read);
     child.stderr.on('data', read);
