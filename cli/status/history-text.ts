@@ -61,5 +61,5 @@ function missingText(missing: readonly string[]): string {
   const rest = missing.length - MISSING_NAMED;
   const who = listed(rest > 0 ? [...missing.slice(0, MISSING_NAMED), `${rest} more`] : missing);
   const whose = missing.length === 1 ? 'its' : 'their';
-  return `${who} did not answer (down, cut off, slow or older than 0.6), so ${whose} own runs may be missing.`;
+  return `${who} did not answer (down, cut off or slow), so ${whose} own runs may be missing.`;
 }

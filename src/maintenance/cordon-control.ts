@@ -38,6 +38,15 @@ interface Calls {
   origins?: ReadonlyMap<string, string>;
 }
 
+/** Without voters there is no quorum to lose, and no lease to move. */
+const MEMBER_MAY_GO: CordonAnswer = {
+  kept: [],
+  maySwitchOff: true,
+  verdict: 'this machine may be switched off',
+  leadingBeside: [],
+  isCordoned: true,
+};
+
 const callsByPort = new WeakMap<NodePort, Calls>();
 
 /**
@@ -76,6 +85,10 @@ export async function runCordon(
     const options = hasReason ? { reason: words.join(' ') } : {};
     const [early] = await Promise.all([cordoning.cordon(options, false, isStrict), begun]);
     const status = await node.status({ limit: 0 });
+    if (status.isMembersOnly) {
+      calls.isOnTrial = false;
+      return MEMBER_MAY_GO;
+    }
     const leadingBeside = leadingBesideOf(status);
     const ofMachines = neighbourObstacle(status, leadingBeside) ?? outageOf(status);
     let obstacle = ofMachines ?? (await guard.obstacle(early.kept, isStrict));
@@ -148,8 +161,8 @@ function neighbourObstacle(status: ClusterStatus, leading: readonly string[]): s
   return `this cordon does not cover ${listed(names)} on the same machine; cordon or stop ${names.length === 1 ? 'that node' : 'those nodes'} too`;
 }
 
-const outageOf = ({ verdict, summary }: ClusterStatus): string | null =>
-  verdict === 'down' ? summary : null;
+const outageOf = ({ verdict, summary, isMembersOnly }: ClusterStatus): string | null =>
+  verdict === 'down' && !isMembersOnly ? summary : null;
 
 /** Whether there is another machine, whose guard a cordon of this node would hold up. */
 function countsForOthers(status: ClusterStatus): boolean {

@@ -6,6 +6,8 @@ import type { NoLeaderReason } from '../election/host.ts';
  * real agent all produce it. Times are milliseconds. Each list is sorted by its first time.
  */
 export interface Timeline {
+  /** The cluster has only members and no election, so it misses no leader. */
+  readonly isMembersOnly?: boolean;
   readonly fromMs: number;
   readonly toMs: number;
   /** `run`: times count from the start of a simulated run. `wall`: they count from 1970. */

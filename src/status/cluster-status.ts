@@ -18,6 +18,11 @@ export interface ClusterStatus {
    * - `ok`: neither. Warnings alone do not change this.
    */
   readonly verdict: 'ok' | 'degraded' | 'down';
+  /**
+   * Set while a node with the role `member` knows no voters. `verdict` and `summary` then judge the
+   * members: `down` if this node reaches no other one, and `degraded` if one has failed.
+   */
+  readonly isMembersOnly?: boolean;
   /** How many more machines may fail, and which jobs need attention, in one sentence. */
   readonly summary: string;
   /** What `health()` of that node returns. */

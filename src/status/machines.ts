@@ -1,4 +1,5 @@
 import { isCordoned } from '../common/tags/cordon.ts';
+import { FLEET_TAG } from '../common/tags/reserved-tags.ts';
 import { type Member, isRunning } from '../common/member.ts';
 import { type ReplicasWait, describeWait } from '../common/text/replica-text.ts';
 import { replicasOf, shortageOf } from '../common/replicas.ts';
@@ -19,7 +20,7 @@ import { condition, fromTable } from './conditions.ts';
 
 export interface MachineFacts extends Pick<
   ClusterStatus,
-  'at' | 'members' | 'voters' | 'quorum' | 'isComplete'
+  'at' | 'members' | 'voters' | 'quorum' | 'isComplete' | 'isMembersOnly'
 > {
   /** The members as the node knows them, without visitors. */
   readonly known: readonly Member[];
@@ -35,7 +36,7 @@ const CORDONS_MAX = 10;
 /** What is wrong with the quorum and the machines. All advice must work in the present state. */
 export function conditionsOfMachines(facts: MachineFacts): CurrentWarning[] {
   return [
-    ...ofQuorum(facts),
+    ...(facts.isMembersOnly ? [] : ofQuorum(facts)),
     ...facts.voters.flatMap((voter) => ofVoter(voter, facts)),
     ...ofClocks(facts),
     ...ofCordons(facts),
@@ -94,6 +95,14 @@ function ofVoter(voter: VoterStatus, { quorum, diskless, known }: MachineFacts):
       : [fromTable('replica-missing', { voter: voter.name })];
   const canReplace = isReplaceable(voter.name, quorum!.reachable >= quorum!.needed, diskless);
   const member = known.find(({ name }) => name === voter.name);
+  if (voter.state === 'silent' && member?.tags[FLEET_TAG] !== undefined)
+    return [
+      condition(
+        'voter-missing',
+        `the voter ${voter.name} has the role member, which never votes`,
+        'restart it with `voters` and a state directory in place of that role',
+      ),
+    ];
   const advice =
     voter.state === 'silent'
       ? adviceOnSilence(voter, known)

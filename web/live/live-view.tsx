@@ -63,10 +63,12 @@ export function LiveView({ source }: { readonly source: Source }): JSX.Element {
 
 function Agent({ data, status, isLost, name }: Live & { readonly name: string }): JSX.Element {
   const { past, hasFailed } = usePast(status);
-  const timeline = useMemo(
-    () => data && withPast(data.timeline, past?.entries ?? []),
-    [data, past],
-  );
+  const isMembersOnly = status?.isMembersOnly === true;
+  const timeline = useMemo(() => {
+    const whole = data && withPast(data.timeline, past?.entries ?? []);
+    // An agent lists its default election even where nobody can stand for it.
+    return whole && isMembersOnly ? { ...whole, elections: [], isMembersOnly } : whole;
+  }, [data, past, isMembersOnly]);
   return (
     <>
       {status !== null && <StatusCards status={status} isStale={isLost} />}
@@ -74,10 +76,10 @@ function Agent({ data, status, isLost, name }: Live & { readonly name: string })
       {hasFailed && !isLost && (
         <Banner tone="warn">The history could not be read. This page keeps trying.</Banner>
       )}
-      {past !== null && past.missing.length > 0 && (
+      {past !== null && past.missing.length > 0 && !isMembersOnly && (
         <Banner tone="plain">
           <b>Missing from the history: {namesText(past.missing)}.</b> A member that is down, cut off
-          or older than 0.6 does not answer, so its own runs and reasons may be missing.
+          or slow does not answer, so its own runs and reasons may be missing.
         </Banner>
       )}
       {status !== null && <HistoryCard status={status} />}
@@ -96,6 +98,7 @@ function Agent({ data, status, isLost, name }: Live & { readonly name: string })
 
 /** What the timeline does not know. */
 function noteOf(name: string, { tenures }: Timeline, status: Live['status']): string {
+  if (status?.isMembersOnly) return 'Times from the history are by each member’s own clock.';
   const followed = new Set(
     tenures.filter(({ toMs }) => toMs === null).map(({ election }) => election),
   ).size;

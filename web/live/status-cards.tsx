@@ -34,10 +34,12 @@ export function StatusCards({
       {!isStale && (
         <>
           <Verdict status={status} />
-          <div class="columns">
-            <WorkCard status={status} />
-            <RebootCard status={status} />
-          </div>
+          {!status.isMembersOnly && (
+            <div class="columns">
+              <WorkCard status={status} />
+              <RebootCard status={status} />
+            </div>
+          )}
         </>
       )}
       <PlacesCard status={status} />
@@ -55,7 +57,7 @@ const VERDICTS = {
 
 function Verdict({ status }: Props): JSX.Element {
   // The verdict is about the voters. A green "OK" above a failing job would mislead.
-  const isMixed = status.verdict === 'ok' && concernsOf(status).length > 0;
+  const isMixed = status.verdict === 'ok' && !status.isMembersOnly && concernsOf(status).length > 0;
   const [tone, word] = isMixed
     ? hasFailingJobs(status)
       ? (['bad', 'Jobs are failing.'] as const)
@@ -78,7 +80,8 @@ const WARNINGS_SHOWN = 4;
 function Warnings({ status }: Props): JSX.Element {
   const { node } = status;
   const warnings = foldedWarnings(status, '`bellwether status --all`');
-  const isRepeated = ({ code }: { readonly code: string }): boolean => ANSWERED.test(code);
+  const isRepeated = ({ code }: { readonly code: string }): boolean =>
+    !status.isMembersOnly && ANSWERED.test(code);
   const fresh = warnings.filter((warning) => !isRepeated(warning));
   const all = [...fresh, ...warnings.filter(isRepeated)];
   const [shown, toggle] = useFirst(all, Math.min(WARNINGS_SHOWN, fresh.length || 1), 'warnings');
@@ -128,9 +131,11 @@ function Members({ status }: Props): JSX.Element {
     ),
     Address: ({ address }) => <code>{address}</code>,
     Version: ({ version }) => version ?? 'not known',
-    Vote: (member) => voteOf(member, status),
-    Leads: ({ leads }) => leads,
   };
+  if (!status.isMembersOnly) {
+    columns['Vote'] = (member) => voteOf(member, status);
+    columns['Leads'] = ({ leads }) => leads;
+  }
   if (members.some(({ name, machine }) => name !== machine))
     columns['Machine'] = ({ machine }) => machine;
   if (members.some(({ tags }) => Object.keys(tags).length > 0))

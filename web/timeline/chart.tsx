@@ -9,7 +9,7 @@ import { useWidth } from '../shell/use-width.ts';
 import { CHARACTER_PX, timeText } from './format.ts';
 import { handleKey, useGestures, xOf } from './gestures.ts';
 import { type Scale, linearScale } from './scale.ts';
-import { HEAD_PX, HeadLanes, NodeLanes, laneHeightOf } from './lanes.tsx';
+import { HeadLanes, NodeLanes, headHeightOf, laneHeightOf } from './lanes.tsx';
 import { placed } from './spans.tsx';
 import type { Viewport } from './viewport.ts';
 
@@ -95,10 +95,10 @@ export function Chart({ timeline, history, viewport, summary }: ChartProps): JSX
         onKeyDown={(event) => handleKey(event, viewport, stopsMs)}
       >
         <div {...useGestures(viewport, x)}>
-          <svg class="head" width={width} height={HEAD_PX} aria-hidden="true">
+          <svg class="head" width={width} height={headHeightOf(timeline)} aria-hidden="true">
             {width > 0 && head}
             {tickLabels}
-            {lines(20, HEAD_PX)}
+            {lines(20, headHeightOf(timeline))}
             {isShown(cursorMs) && (
               <g class="cursor-time" transform={`translate(${pillLeft} 0)`}>
                 <rect width={pillPx} height={20} rx={10} />

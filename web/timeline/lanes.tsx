@@ -29,9 +29,14 @@ const AXIS_PX = 24;
 const ROW_PX = 28;
 /** The most that the label of a failover takes. */
 const LABEL_PX = 180;
-export const HEAD_PX = AXIS_PX + 3 * ROW_PX + 4;
 /** With more nodes, lanes are thin, and those in which something happens come first. */
 const FEW_NODES = 12;
+
+const headRowsOf = ({ isMembersOnly }: Timeline): readonly string[] =>
+  isMembersOnly ? ['Network'] : ['Leader', 'Failover', 'Network'];
+
+export const headHeightOf = (timeline: Timeline): number =>
+  AXIS_PX + headRowsOf(timeline).length * ROW_PX + 4;
 
 export const laneHeightOf = ({ nodes }: Timeline): number => (nodes.length > FEW_NODES ? 18 : 28);
 
@@ -39,6 +44,7 @@ export const laneHeightOf = ({ nodes }: Timeline): number => (nodes.length > FEW
 export function HeadLanes({ timeline, history, x, ticks }: LaneProps): JSX.Element {
   const { toMs } = timeline;
   const [left, right] = x.range();
+  const [rows, headPx] = [headRowsOf(timeline), headHeightOf(timeline)];
   const topOf = (row: number): number => AXIS_PX + row * ROW_PX;
   const classOf = shadesOf(history);
   const tenures = history.tenures.map((tenure) => afterOverlap(tenure, history));
@@ -53,14 +59,14 @@ export function HeadLanes({ timeline, history, x, ticks }: LaneProps): JSX.Eleme
   return (
     <>
       {ticks.map((ms) => (
-        <line class="grid" x1={x(ms)} x2={x(ms)} y1={AXIS_PX - 4} y2={HEAD_PX} key={ms} />
+        <line class="grid" x1={x(ms)} x2={x(ms)} y1={AXIS_PX - 4} y2={headPx} key={ms} />
       ))}
-      {['Leader', 'Failover', 'Network'].map((name, row) => (
+      {rows.map((name, row) => (
         <text class="lane-name summary" x={0} y={topOf(row) + ROW_PX / 2} key={name}>
           {name}
         </text>
       ))}
-      {placed(blindSpans(timeline, history), x, toMs).map((at) => (
+      {placed(timeline.isMembersOnly ? [] : blindSpans(timeline, history), x, toMs).map((at) => (
         <Bar
           at={at}
           top={topOf(0) + 3}
@@ -104,14 +110,14 @@ export function HeadLanes({ timeline, history, x, ticks }: LaneProps): JSX.Eleme
       {cuts.map((at) => (
         <Bar
           at={at}
-          top={topOf(2) + 3}
+          top={topOf(rows.length - 1) + 3}
           height={ROW_PX - 6}
           class={`fault kind-${at.item.cuts.some(isCut) ? 'cut' : 'degraded'}`}
           title={causesText(at.item.cuts)}
           labels={cutLabels(at.item)}
         />
       ))}
-      <line class="rule" x1={0} x2={right} y1={HEAD_PX - 0.5} y2={HEAD_PX - 0.5} />
+      <line class="rule" x1={0} x2={right} y1={headPx - 0.5} y2={headPx - 0.5} />
     </>
   );
 }

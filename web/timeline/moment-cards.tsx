@@ -16,6 +16,13 @@ interface MomentProps {
 
 /** Who leads, in a few words. */
 export function headlineOf({ timeline, history, moment }: MomentProps): [Tone, string] {
+  if (timeline.isMembersOnly) {
+    const seen = [...moment.views.values()].flatMap(({ members }) => [...members]);
+    const failed = new Set(seen.filter(([, state]) => state === 'failed').map(([name]) => name));
+    return failed.size === 0
+      ? ['plain', 'No member is seen as failed']
+      : ['warn', `Seen as failed: ${namesText([...failed].sort())}`];
+  }
   const names = moment.leaders.map(({ node }) => node);
   if (whyUnknown(timeline, history, moment) !== null) return ['plain', 'The leader is not known'];
   if (names.length === 0) return ['warn', 'Nobody leads'];
@@ -55,9 +62,7 @@ export function LeaderCard(props: MomentProps): JSX.Element {
         {problems.slice(0, 3).map(({ text }) => (
           <li class="toned tone-bad">{text}</li>
         ))}
-        {lines.map((line) => (
-          <li>{line}</li>
-        ))}
+        {!timeline.isMembersOnly && lines.map((line) => <li>{line}</li>)}
       </ul>
       {faults.length > 0 && (
         <ul class="row chips" aria-label="Faults in force">
@@ -105,6 +110,7 @@ export function SightingsCard({ timeline, moment }: Omit<MomentProps, 'history'>
         names={names}
         rows={rows}
         views={moment.views}
+        showsLeader={!timeline.isMembersOnly}
         absent={timeline.seenBy === undefined ? 'not running' : 'no record of this time'}
       />
     </Card>
@@ -117,11 +123,12 @@ interface SightingsProps {
   readonly views: Moment['views'];
   /** What to say of an observer that has no view. */
   readonly absent: string;
+  readonly showsLeader: boolean;
 }
 
 const seenBy = (view: View, member: string): Seen => view.members.get(member) ?? 'unknown';
 
-function SightingsTable({ names, rows, views, absent }: SightingsProps): JSX.Element {
+function SightingsTable({ names, rows, views, absent, showsLeader }: SightingsProps): JSX.Element {
   const cells = (observer: string, view: View): JSX.Element => (
     <>
       {names.map((member) => {
@@ -135,13 +142,15 @@ function SightingsTable({ names, rows, views, absent }: SightingsProps): JSX.Ele
           </td>
         );
       })}
-      <td class="belief">
-        {view.leader ?? (
-          <span class="muted" title={view.reason ?? undefined}>
-            {view.reason === null || view.reason === 'unknown' ? 'not known' : 'none'}
-          </span>
-        )}
-      </td>
+      {showsLeader && (
+        <td class="belief">
+          {view.leader ?? (
+            <span class="muted" title={view.reason ?? undefined}>
+              {view.reason === null || view.reason === 'unknown' ? 'not known' : 'none'}
+            </span>
+          )}
+        </td>
+      )}
     </>
   );
   return (
@@ -155,9 +164,11 @@ function SightingsTable({ names, rows, views, absent }: SightingsProps): JSX.Ele
                 {name}
               </th>
             ))}
-            <th scope="col" class="belief">
-              leader
-            </th>
+            {showsLeader && (
+              <th scope="col" class="belief">
+                leader
+              </th>
+            )}
           </tr>
         </thead>
         <tbody>
@@ -169,7 +180,7 @@ function SightingsTable({ names, rows, views, absent }: SightingsProps): JSX.Ele
               {views.has(observer) ? (
                 cells(observer, views.get(observer)!)
               ) : (
-                <td colSpan={names.length + 1} class="absent muted">
+                <td colSpan={names.length + Number(showsLeader)} class="absent muted">
                   {absent}
                 </td>
               )}
@@ -182,7 +193,7 @@ function SightingsTable({ names, rows, views, absent }: SightingsProps): JSX.Ele
 }
 
 /** A picture with a cell for each pair of nodes, and a sentence for each group that agrees. */
-function SightingsMap({ names, rows, views }: SightingsProps): JSX.Element {
+function SightingsMap({ showsLeader, names, rows, views }: SightingsProps): JSX.Element {
   const paths = new Map(STATES.map((state) => [state, '']));
   const opinions: [observer: string, words: string][] = [];
   for (const [row, observer] of rows.entries()) {
@@ -202,7 +213,8 @@ function SightingsMap({ names, rows, views }: SightingsProps): JSX.Element {
         ? `${such.length} ${state}`
         : `${namesText(such)} ${state}`;
     });
-    opinions.push([observer, `${parts.join(', ')}; leader: ${view.leader ?? 'none known'}`]);
+    const leader = showsLeader ? `; leader: ${view.leader ?? 'none known'}` : '';
+    opinions.push([observer, parts.join(', ') + leader]);
   }
   const groups = [...group(opinions, ([, words]) => words)].sort(
     ([, a], [, b]) => b.length - a.length,

@@ -107,10 +107,12 @@ export function TimelineView(props: TimelineProps): JSX.Element {
         </div>
       )}
       {isFolded ? (
-        <Button onClick={() => setFolded(false)}>Show changes of leader and events</Button>
+        <Button onClick={() => setFolded(false)}>
+          {timeline.isMembersOnly ? 'Show events' : 'Show changes of leader and events'}
+        </Button>
       ) : (
         <div class="columns">
-          <FailoverList {...{ timeline, history, viewport }} />
+          {!timeline.isMembersOnly && <FailoverList {...{ timeline, history, viewport }} />}
           <EventList timeline={timeline} viewport={viewport} />
         </div>
       )}
@@ -216,7 +218,7 @@ function Legend({ timeline, history }: Pick<TimelineProps, 'timeline'> & { histo
     <div class="row legend">
       <div class="row keys">
         {timeline.nodes.some(({ isVoter }) => isVoter) && key('voter', 'voter')}
-        {key('leads', 'leads')}
+        {!timeline.isMembersOnly && key('leads', 'leads')}
         {history.overlaps.length > 0 && key('two-lead', 'two leaders')}
         {[...kinds].map((kind) => key(`kind-${kind}`, KIND_NAMES[kind]))}
         {has('phase') && key('phase', 'faults end')}

@@ -1,6 +1,6 @@
 import { type Address, withPort } from '../../common/address.ts';
 import { ms } from '../../common/clocks.ts';
-import { askAgentAt } from '../ask-agent.ts';
+import { askAgentAt, isObject } from '../ask-agent.ts';
 import type { Viewed } from '../commands/control.ts';
 import type { Reply } from '../reply.ts';
 import { sharedAnswers } from './shared-answers.ts';
@@ -38,7 +38,9 @@ const shared = sharedAnswers<Verdict>('probes');
 export async function rolloutView(on: Viewed, httpPort: number | null): Promise<Reply> {
   const { live, ready, reasons, votes } = on.node.health();
   // Require known voters too: a node without a job is ready even if it has not found the cluster.
-  if ((ready && votes !== null) || !live)
+  const hasCluster =
+    votes !== null || (on.port.settings.role === 'member' && on.port.state() !== 'alone');
+  if ((ready && hasCluster) || !live)
     return [ready ? 200 : 503, { proceed: ready, ready, reasons }];
   const { proceed, reason } = await shared(on.node, String(httpPort), () =>
     askSeeds(on, httpPort, ready),
@@ -78,5 +80,8 @@ async function askSeeds(
 async function isReadyAt(address: Address): Promise<boolean> {
   const giveUp = AbortSignal.timeout(ANSWER_WITHIN_MS);
   const { body } = await askAgentAt(`http://${address}`)('GET', '/health', giveUp);
-  return body['ready'] === true && body['votes'] !== null;
+  if (body['ready'] !== true || body['votes'] === null) return false;
+  // A node with the role `member` is ready even without a quorum, and must not hold up the fix.
+  const votes = body['votes'];
+  return !(isObject(votes) && Number(votes['reachable']) < Number(votes['needed']));
 }

@@ -5,6 +5,8 @@ import type { Tags } from '../member.ts';
  * a voter. A replica says more here: see `replicas.ts`.
  */
 export const SPARE_TAG = '~spare';
+/** `1` on a node with the role `member`. It takes the room of `SPARE_TAG`, which that node lacks. */
+export const FLEET_TAG = '~fleet';
 /** The ids of the keys that a node can read with, separated by commas. It seals with the first. */
 export const KEYS_TAG = '~keys';
 /** `~share:NAME` → how many items of that distribution the node holds; see `shareText`. */

@@ -1,4 +1,4 @@
-import { LONGEST_RESERVED, SPARE_TAG } from '../../common/tags/reserved-tags.ts';
+import { FLEET_TAG, LONGEST_RESERVED, SPARE_TAG } from '../../common/tags/reserved-tags.ts';
 import { type Address, decodeAddress, encodeAddress } from '../../common/address.ts';
 import { u32At, u48At, writeU32, writeU48 } from '../../common/wire/bytes.ts';
 import type { Tags } from '../../common/member.ts';
@@ -166,6 +166,6 @@ const areSuspecters = (names: readonly string[], subject: string): boolean =>
   names.every((by, i) => i === 0 || names[i - 1]! < by);
 
 /** Like `tagsBytes`, but with room for the tags that a node writes itself. */
-export const tagsBytesWithReserved = (tags: Tags): number =>
+export const tagsBytesWithReserved = ({ [FLEET_TAG]: _, ...tags }: Tags): number =>
   // The tag of a replica is longer than that of other nodes, and keeps its length.
   tagsBytes({ ...tags, ...LONGEST_RESERVED, [SPARE_TAG]: tags[SPARE_TAG] ?? '1' });

@@ -29,9 +29,17 @@ export function explainNode(
     (name) => name === about || !(isItem(name) || isControls(name)),
   );
   const parts = chosen(partition.names).flatMap((name) => partition.explain(name, now.elapsedUs));
+  const isMembersOnly =
+    driver.settings.role === 'member' && election.configuration.voters.length === 0;
+  const ofMember =
+    elections.length === 0
+      ? []
+      : ['This node has the role member and knows no voters, so it knows no leader.'];
   return [
     ...(isUnknown ? [`This node knows neither a member nor an election called '${about}'.`] : []),
-    ...elections.flatMap((name) => explainElection(election, name, now)),
+    ...(isMembersOnly
+      ? ofMember
+      : elections.flatMap((name) => explainElection(election, name, now))),
     ...parts,
     ...driver.dispatch.foreign.present.map((text) => `Settings differ: ${text}.`),
     ...(isMember

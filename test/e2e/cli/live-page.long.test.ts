@@ -94,6 +94,19 @@ describe.skipIf(lacksBrowser)('the live page', { timeout: 90_000 }, () => {
       .waitFor();
   });
 
+  it('of a fleet judges its members, and misses no leader', async () => {
+    const n1 = agent('n1', '--role', 'member', '--http', '127.0.0.1:0');
+    const join = ['--role', 'member', '--join', await addressOf(n1)];
+    const [n2] = ['n2', 'n3'].map((name) => agent(name, ...join));
+    const page = await browser.open(`http://${(await n1.line('http'))['address']}/ui`);
+    await page.getByText('OK. 3 of 3 members run.').waitFor();
+    n2.kill('SIGKILL');
+    await page.getByText('Degraded. 2 of 3 members run; failed: n2.').waitFor();
+    await page.getByText('Seen as failed: n2').waitFor();
+    expect(await page.locator('body').innerText()).not.toMatch(/vote|quorum|lead/i);
+    expect(await accessibilityFaults(page)).toEqual([]);
+  });
+
   it('has a mark for each run, and asks for them only after a run', async () => {
     const markup = '<img src=x onerror=alert(1)>';
     await using node = await createNode({

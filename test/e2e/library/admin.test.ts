@@ -137,6 +137,25 @@ describe.concurrent('serveAdmin', () => {
     },
   );
 
+  it.runIf(process.platform === 'linux')(
+    'lets a rollout pass a member, which holds up no fix',
+    async ({ expect }) => {
+      const [port, voters] = [freePorts(), ['x', 'y', 'z']];
+      const member = await open({ role: 'member', voters });
+      const voter = await open({ name: 'x', voters, seeds: [member.self.address] });
+      for (const [i, node] of [member, voter].entries()) {
+        const { http } = await serveAdmin(node, {
+          socket: socketPath(),
+          http: `127.0.0.${i + 1}:${port}`,
+        });
+        expect(JSON.parse((await get(http, '/rollout')).text)).toMatchObject({
+          proceed: true,
+          ready: node === member,
+        });
+      }
+    },
+  );
+
   it('halts a rollout at a node that is not ready and can ask nobody', async ({ expect }) => {
     const node = await open({ voters: ['a', 'b', 'c'] });
     const { http } = await serveAdmin(node, { socket: socketPath(), http: '127.0.0.1:0' });
