@@ -9,6 +9,7 @@ import type { World } from '../world/world.ts';
 import type { JobRun } from './jobs.ts';
 import type { Resources } from './options.ts';
 import type { SimulateReport } from './report.ts';
+import { isFleet } from '../plan/plan.ts';
 
 const OUTCOMES = { safe: 'pass', unsafe: 'fail', inconclusive: 'inconclusive' } as const;
 const PROBLEMS_SHOWN = 8;
@@ -39,15 +40,14 @@ export function htmlReportOf(
   };
   return {
     name: 'simulate()',
-    title: 'Is the job safe under these faults?',
+    title: `Is the ${isFleet(world.plan) ? 'service' : 'job'} safe under these faults?`,
     outcome: OUTCOMES[outcome],
     verdict,
     problems: problems.slice(1, PROBLEMS_SHOWN), // the verdict has the first
     warnings: outcome === 'safe' ? [] : warnings, // a safe verdict has them
     figures: [
       ...figuresOf(world.plan, recorded),
-      gapFigure('Without the job', longestGapMs, outages),
-      jobs,
+      ...(isFleet(world.plan) ? [] : [gapFigure('Without the job', longestGapMs, outages), jobs]),
     ],
     traceHash: world.trace.hash,
     timeline: { ...recorded, faults, notes },

@@ -4,7 +4,7 @@ import { electionOf, readItems } from '../../src/jobs/items.ts';
 import type { Run } from '../../src/jobs/schedule/schedule.ts';
 import type { Lease } from '../../src/leadership/lease.ts';
 import { optionsError } from '../../src/options/election-options.ts';
-import { type Plan, orderOf } from '../plan/plan.ts';
+import { type Plan, orderOf, isFleet } from '../plan/plan.ts';
 import type { Machine } from '../world/machine.ts';
 import type { Jobs } from './jobs.ts';
 import type { AnyOptions, Resources } from './options.ts';
@@ -81,7 +81,7 @@ export function methodOf(options: AnyOptions<Resources>, plan: Plan): Method {
   if ('service' in options && has('service')) {
     const service = new Service(options);
     return {
-      elections: [name],
+      elections: isFleet(plan) ? [] : [name],
       hasShortRuns: true,
       targets: service.targets,
       service,
@@ -91,6 +91,10 @@ export function methodOf(options: AnyOptions<Resources>, plan: Plan): Method {
         }),
     };
   }
+  if (isFleet(plan))
+    throw optionsError(
+      'all nodes of the scenario have the role member, which runs no job; pass a `service`',
+    );
   if ('schedule' in options && has('schedule')) {
     const { schedule, cron = '* * * * * *' } = options;
     const more = Object.fromEntries(SCHEDULE_OPTIONS.filter(has).map((key) => [key, options[key]]));

@@ -46,6 +46,8 @@ export interface Findings {
   readonly doubts: readonly string[];
   readonly warnings: readonly string[];
   readonly violations: readonly Violation[];
+  /** Only for a fleet of members, which runs no job. */
+  readonly serviceStarts?: number;
 }
 
 export function reportOf(findings: Findings): SimulateReport {
@@ -71,6 +73,10 @@ export function reportOf(findings: Findings): SimulateReport {
     first = violations[0]?.words ?? (worst === undefined ? 'no problem' : 'no problem came of it'),
     ...more
   ] = problems;
+  const ran =
+    findings.serviceStarts === undefined
+      ? `${counted(runs.length, 'run')} of the job, ${overlap}`
+      : `${counted(findings.serviceStarts, 'start')} of the service, without a job`;
   return {
     runs,
     overlaps,
@@ -84,7 +90,7 @@ export function reportOf(findings: Findings): SimulateReport {
     violations,
     outcome,
     safe: outcome === 'safe',
-    verdict: `${counted(runs.length, 'run')} of the job, ${overlap}; ${first}${more.length > 0 ? ` (and ${more.length} more)` : ''}${outcome === 'safe' && warnings.length > 0 ? `, but ${warnings.join(', and ')}` : ''}`,
+    verdict: `${ran}; ${first}${more.length > 0 ? ` (and ${more.length} more)` : ''}${outcome === 'safe' && warnings.length > 0 ? `, but ${warnings.join(', and ')}` : ''}`,
   };
 }
 

@@ -2,7 +2,7 @@ import { byName } from '../../src/common/text/words.ts';
 import { Observer } from '../invariants/observer.ts';
 import { observePrograms, worldWithPrograms } from '../jobs/program-world.ts';
 import { Trace } from '../kernel/trace.ts';
-import type { Plan } from '../plan/plan.ts';
+import { type Plan, isFleet } from '../plan/plan.ts';
 import { lateStartText } from '../run/gaps.ts';
 import { cutShortText } from '../run/hits.ts';
 import { duration } from '../run/numbers.ts';
@@ -88,6 +88,7 @@ class Simulation {
       observer: new Observer(plan, { checksAllNames: method.service !== undefined }),
       start: (machine, node, local) => {
         this.#nodes.push(local);
+        if (!machine.mayLead && method.service === undefined) return;
         method.program(node, machine, this.#jobs).catch((error) => this.#refusals.push(error));
       },
       isExpected: (error) => this.#jobs.hasThrown(error),
@@ -141,6 +142,7 @@ class Simulation {
       doubts: isBusy ? [BUSY_LOOP] : this.#doubts(outside, outages),
       warnings: this.#warnings(outages),
       violations,
+      ...(isFleet(world.plan) && { serviceStarts: jobs.allServices.length }),
     });
     if (timeline === undefined) return { report, page: null };
     const page = htmlReportOf(report, this.#resources, world, this.#ofJobs(timeline), outages);
@@ -183,7 +185,9 @@ class Simulation {
       unled === null ? [] : [unled],
       // A service that waits for a real timer at its start gets no further.
       service === undefined ? [] : [...outside.doubts, ...service.doubts(time)],
-      all.length === 0 ? [`the job never ran in ${time} of simulated time${advice}`] : [],
+      all.length === 0 && !isFleet(this.#world.plan)
+        ? [`the job never ran in ${time} of simulated time${advice}`]
+        : [],
       outside.doubts,
       service?.targets.underTest.flatMap((target) =>
         alwaysThrows(
@@ -199,8 +203,8 @@ class Simulation {
 
   #unreached(): string[] {
     const { reached, hasSaved } = this.#jobs;
-    // A job that only saves with its lease has no use for the default store.
-    if (this.#options.resources === undefined && hasSaved) return [];
+    // A job that only saves with its lease has no use for the default store. Nor has a fleet.
+    if (this.#options.resources === undefined && (hasSaved || isFleet(this.#world.plan))) return [];
     return Object.entries(this.#resources)
       .filter(([name, { writes }]) => !reached.has(name) && writes.length === 0)
       .map(([name]) => name);

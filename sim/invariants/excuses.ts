@@ -1,6 +1,7 @@
 import { majorityOf } from '../../src/common/majority.ts';
 import { longestLeaseUs } from '../plan/timings.ts';
 import type { World } from '../world/world.ts';
+import { isFleet } from '../plan/plan.ts';
 
 /**
  * Why a cluster could not recover in time, proven from its state; null if there is no such reason.
@@ -9,6 +10,7 @@ import type { World } from '../world/world.ts';
  */
 export function excuseFor(world: World): string | null {
   if (world.plan.replicas !== undefined) return null; // they replace what is missing
+  if (isFleet(world.plan)) return null;
   const { voters } = world.voters();
   const needed = majorityOf(voters.length);
   const running = world.machines.filter(

@@ -118,8 +118,8 @@ export class Observer {
   } {
     const all = [...this.#elections.values()].map(({ vacancies }) => vacancies);
     return {
-      firstUs: all[0]!.firstUs,
-      longestUs: Math.max(...all.map(({ longestUs }) => longestUs)),
+      firstUs: all[0]?.firstUs ?? null,
+      longestUs: Math.max(0, ...all.map(({ longestUs }) => longestUs)),
       leaderlessUs: all.reduce((sum, { totalUs }) => sum + totalUs, 0),
     };
   }

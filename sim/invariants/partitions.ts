@@ -121,7 +121,8 @@ export class PartitionCheck {
       const names = part.map(({ name }) => name).join(', ');
       this.#violations.check(
         'part.P4',
-        leading.length === (part.some(({ plan }) => plan.witness !== true) ? 1 : 0),
+        leading.length ===
+          (part.some(({ plan }) => plan.witness !== true || plan.isMember) ? 1 : 0),
         nowUs,
         () => `leaders of '${this.#name}' in the part ${names}: ${leading.join(', ') || 'none'}`,
       );

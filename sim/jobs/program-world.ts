@@ -27,7 +27,7 @@ export function worldWithPrograms(options: ProgramOptions): World {
       observer.jobEnded(process, election, term);
       jobEnded(election, term);
     };
-    if (machine.mayLead) start(machine, node, local);
+    if (machine.mayLead || machine.plan.isMember === true) start(machine, node, local);
   };
   const world: World = new World({
     plan,

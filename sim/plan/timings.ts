@@ -3,7 +3,7 @@ import { namedVoters } from '../../src/election/reconfiguration/configuration.ts
 import type { MembershipConfig } from '../../src/membership/config.ts';
 import { settingsOf } from '../../src/options/options.ts';
 import { stableAfterMsOf } from '../../src/leadership/per-partition.ts';
-import type { Plan, TimingName, Tuning } from './plan.ts';
+import { type Plan, type TimingName, type Tuning, isFleet } from './plan.ts';
 
 const DAY_US = 86_400_000_000;
 
@@ -37,7 +37,9 @@ export function electionConfigOf(plan: Plan, life: number): ElectionConfig {
   const election = timingOf(plan).election;
   return {
     ...election,
-    founded: namedVoters(plan.nodes.slice(0, plan.voters).map(({ name }) => name)),
+    founded: isFleet(plan)
+      ? null
+      : namedVoters(plan.nodes.slice(0, plan.voters).map(({ name }) => name)),
     ...(earlierGrantUs !== undefined && life === 1 ? { leaseUs: earlierGrantUs } : {}),
     // A node with a state directory finds the earlier lease time there. The others get it as an
     // option, as from an operator.

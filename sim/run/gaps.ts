@@ -43,7 +43,10 @@ export function gapsOf(
   return {
     outages,
     gaps: {
-      firstUs: firstsMs.includes(Infinity) ? null : Math.round(1_000 * Math.max(...firstsMs)),
+      firstUs:
+        firstsMs.length === 0 || firstsMs.includes(Infinity)
+          ? null
+          : Math.round(1_000 * Math.max(...firstsMs)),
       longestUs: Math.max(gaps.longestUs, Math.round(1_000 * longestOutageMs(outages))),
       leaderlessUs: gaps.leaderlessUs + Math.round(1_000 * totalMs),
     },

@@ -6,7 +6,7 @@ import { duration } from './numbers.ts';
 /* What the steps of a scenario really did, in words. It may not be what their author meant. */
 
 /** "at 20 seconds: crash n3 (the leader)", "at 20 seconds: link n1–n2 is cut; n3 leads". */
-export function hitText(hit: Hit, { nodes, steps }: Plan): string {
+export function hitText(hit: Hit, { nodes, steps, elections }: Plan): string {
   const { atUs, step, leader, node, links, hadEffect } = hit;
   const label = (name: string): string => (name === leader ? `${name} (the leader)` : name);
   const spare = steps.some((one) => one.do === 'overlap') ? [`n${nodes.length + 1}`] : [];
@@ -16,7 +16,7 @@ export function hitText(hit: Hit, { nodes, steps }: Plan): string {
       ? cutFault(links, step.degradation ?? step.kind, labels).text
       : `${verbOf(step)}${node === null ? '' : ` ${label(node)}`}`;
   const isTold = step.do === 'heal' || what.includes('(the leader)');
-  const who = isTold ? '' : `; ${leader ?? 'nobody'} leads`;
+  const who = isTold || elections.length === 0 ? '' : `; ${leader ?? 'nobody'} leads`;
   return `at ${duration(atUs)}: ${what}${hadEffect ? '' : ', without effect'}${who}`;
 }
 

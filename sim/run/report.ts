@@ -1,4 +1,4 @@
-import { type Plan, isScenario } from '../plan/plan.ts';
+import { type Plan, isScenario, isFleet } from '../plan/plan.ts';
 import { noiseText } from '../timeline/network-text.ts';
 import { detectionWarnings, longestDetectionUs, unknownDetectionText } from './detection.ts';
 import { lateStartWarnings } from './gaps.ts';
@@ -37,7 +37,7 @@ export function tellRun(result: RunResult, replay: string): string[] {
     `  cluster     ${counted(plan.nodes.length, 'node')}, ${plan.voters} with a vote; ${timingText(plan)}, seed ${plan.seed}`,
     ...faultLines(result),
     ...hitLines(result),
-    `  leaders     ${leadersOf(result)}`,
+    ...(isFleet(plan) ? [] : [`  leaders     ${leadersOf(result)}`]),
     ...failoverLines(result),
     ...detectionLines(result),
     ...(closest === null
@@ -57,7 +57,9 @@ export function tellRun(result: RunResult, replay: string): string[] {
     case 'pass':
       return [
         ...lines,
-        'PASS: there were never two leaders at once, and the cluster recovered from every fault.',
+        isFleet(plan)
+          ? 'PASS: the members found each other again after every fault.'
+          : 'PASS: there were never two leaders at once, and the cluster recovered from every fault.',
       ];
     case 'safety': {
       const [first] = result.violations;
@@ -152,12 +154,12 @@ export const warningsOf = (result: RunResult): string[] =>
         ...omissionsOf(result.hits, result.plan),
       ];
 
-function recoveryOf({ views, leaders, recoveryUs }: RunResult): string {
+function recoveryOf({ plan, views, leaders, recoveryUs }: RunResult): string {
   if (views.us === null)
     return `${duration(views.boundUs)} after the last fault nodes still disagreed about who is alive`;
   if (leaders.us === null)
     return `${duration(leaders.boundUs)} after the last fault there was still no steady leader`;
-  const agreed = 'all nodes agreed on who is alive and who leads';
+  const agreed = `all nodes agreed on who is alive${isFleet(plan) ? '' : ' and who leads'}`;
   if (recoveryUs === 0) return `${agreed} when the last fault ended`;
   if (recoveryUs !== undefined)
     return `${agreed} ${duration(recoveryUs)} after the last fault ended`;

@@ -1,8 +1,9 @@
 import type * as v from 'valibot';
 import { BellwetherError } from '../../src/common/errors.ts';
+import { isNonVoting } from '../../src/options/options.ts';
 import { checkOptions } from '../../src/options/validate.ts';
 import { OF_FIXED_VOTERS } from '../plan/deployment.ts';
-import { type Plan, type ReplicasPlan, TUNING, type Tuning } from '../plan/plan.ts';
+import { type Plan, type ReplicasPlan, TUNING, type Tuning, isFleet } from '../plan/plan.ts';
 import { REPLICA_FIELDS, toPlan } from './fields.ts';
 import type { node, scenarioSchema } from './scenario-schema.ts';
 
@@ -38,8 +39,12 @@ export function wrongOptions(scenario: Parsed): string[] {
   }
 }
 
+const areAllMembers = (nodes: Nodes): boolean =>
+  nodes.length > 0 && nodes.every(({ role }) => role === 'member');
+
 export function defaultVoters(nodes: Nodes): number {
-  const observer = nodes.findIndex(({ role }) => role === 'observer');
+  if (areAllMembers(nodes)) return 0;
+  const observer = nodes.findIndex(({ role }) => isNonVoting(role));
   const witness = nodes.findLastIndex(({ role }) => role === 'witness');
   return Math.min(
     observer < 0 ? nodes.length : Math.max(1, observer),
@@ -79,10 +84,14 @@ export function wrongReplicas(plan: Omit<Plan, 'endUs'>): string[] {
 }
 
 export function wrongRoles(nodes: Nodes, voters: number): string[] {
+  if (areAllMembers(nodes))
+    return voters === 0 ? [] : ['voters: all nodes have the role member, so leave it out'];
   const order = `the first ${voters === 1 ? 'node votes' : `${voters} nodes vote`}; list the voters first, and count them in \`voters\``;
   const wrong = nodes.flatMap(({ role }, i) => {
-    if (role === 'observer' && i < voters)
-      return [`nodes.${i}.role: an observer does not vote, but ${order}`];
+    if (isNonVoting(role) && i < voters)
+      return [
+        `nodes.${i}.role: ${role === 'member' ? 'a member' : 'an observer'} does not vote, but ${order}`,
+      ];
     return role === 'witness' && i >= voters
       ? [`nodes.${i}.role: a witness votes, but only ${order}`]
       : [];
@@ -90,4 +99,29 @@ export function wrongRoles(nodes: Nodes, voters: number): string[] {
   const hasNoCandidate =
     nodes.length > 0 && nodes.every(({ role = 'candidate' }) => role !== 'candidate');
   return hasNoCandidate ? [...wrong, 'nodes: none is a candidate, so nobody could lead'] : wrong;
+}
+
+const FEATURES_OF_VOTERS = [
+  'turns',
+  'handOn',
+  'order',
+  'disaster',
+  'saves',
+  'records',
+  'queues',
+  'otherVoters',
+  'slowVoters',
+  'replacesVoters',
+] as const;
+
+/** Lists what would test nothing in a cluster without voters. */
+export function wrongForFleet(plan: Omit<Plan, 'endUs'>): string[] {
+  if (!isFleet(plan)) return [];
+  const kinds = [...new Set(plan.steps.map((step) => step.do))];
+  return [
+    ...kinds
+      .filter((kind) => kind === 'voters' || kind === 'overlap')
+      .map((kind) => `the step \`${kind}\``),
+    ...FEATURES_OF_VOTERS.filter((key) => plan[key]),
+  ].map((what) => `role: all nodes are members, but ${what} needs voters`);
 }

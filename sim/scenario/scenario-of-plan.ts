@@ -1,5 +1,5 @@
 import { PRESETS } from '../../src/options/presets.ts';
-import { NO_NOISE, type Noise, type Plan } from '../plan/plan.ts';
+import { NO_NOISE, type Noise, type Plan, isFleet } from '../plan/plan.ts';
 import {
   FEATURE_FIELDS,
   JOB_FIELDS,
@@ -115,13 +115,16 @@ export function scenarioOfPlan(plan: Plan, name: string, question: string): Scen
     preset: plan.timing,
     ...plan.tuning,
     seed: plan.seed,
-    voters: plan.voters,
+    ...(!isFleet(plan) && { voters: plan.voters }),
     ...(plan.replicas === undefined
       ? {}
       : { replicas: toFile(REPLICA_FIELDS, plan.replicas) as NonNullable<Scenario['replicas']> }),
-    elections: [...plan.elections] as Scenario['elections'] & [],
+    ...(!isFleet(plan) && { elections: [...plan.elections] as Scenario['elections'] & [] }),
     ...(plan.parts === undefined ? {} : { parts: [...plan.parts] as Scenario['parts'] & [] }),
-    nodes: plan.nodes.map((one) => toFile(NODE_FIELDS, one)),
+    nodes: plan.nodes.map((one) => ({
+      ...toFile(NODE_FIELDS, one),
+      ...(one.isMember === true && { role: 'member' as const }),
+    })),
     ...(changed.length === 0 ? {} : { network: toFile(changed, noise) }),
     ...(plainJobs ? {} : { jobs: toFile(JOB_FIELDS, application) }),
     ...toFile(FEATURE_FIELDS, plan),

@@ -8,6 +8,7 @@ import {
   NO_NOISE,
   type Plan,
   type Step,
+  isFleet,
 } from '../plan/plan.ts';
 import { convergenceUs, timingOf } from '../plan/timings.ts';
 import { MEASURE_IN_ANSWER } from '../run/answer.ts';
@@ -27,6 +28,7 @@ import {
   defaultVoters,
   replicasOf,
   tuningOf,
+  wrongForFleet,
   wrongOptions,
   wrongReplicas,
   wrongRoles,
@@ -71,8 +73,9 @@ export function planOfScenario(json: unknown, seed?: number): Named {
   const s = parsed.output;
   refuse(wrongOptions(s));
   const tuning = tuningOf(s);
-  const list: v.InferOutput<typeof node>[] =
+  const listed: v.InferOutput<typeof node>[] =
     typeof s.nodes === 'number' ? Array.from({ length: s.nodes }, () => ({})) : s.nodes;
+  const list = listed.map((one) => (s.role && !one.role ? { ...one, role: s.role } : one));
   const replicas = replicasOf(s, list.length);
   const voters = s.voters ?? (replicas === undefined ? defaultVoters(list) : 3);
   const calmUs = us(s.duration);
@@ -85,7 +88,7 @@ export function planOfScenario(json: unknown, seed?: number): Named {
     ...(tuning === undefined ? {} : { tuning }),
     voters,
     ...(replicas && { replicas }),
-    elections: s.elections,
+    elections: isFleet({ voters }) ? [] : s.elections,
     ...(s.parts.length === 0 ? {} : { parts: s.parts }),
     calmUs,
     ...toPlan(FEATURE_FIELDS, s),
@@ -104,6 +107,7 @@ export function planOfScenario(json: unknown, seed?: number): Named {
       startUs: i * 1_000,
       ...toPlan(NODE_FIELDS, one),
       ...((one.role ?? 'candidate') !== 'candidate' && { witness: true }),
+      ...(one.role === 'member' && { isMember: true }),
     })),
     noise: { ...DEFAULT_NOISE, ...toPlan(NETWORK_FIELDS, s.network) },
     application: { ...CALM_APPLICATION, ...toPlan(JOB_FIELDS, s.jobs ?? {}) },
@@ -119,6 +123,7 @@ export function planOfScenario(json: unknown, seed?: number): Named {
     ...checkNodes(plan, voters),
     ...(plan.replicas === undefined ? wrongRoles(list, voters) : []),
     ...wrongReplicas(plan),
+    ...wrongForFleet(plan),
     ...checkSteps(s.steps, plan),
     ...checkNames(s.expect, s.marks, s.answer),
   ];
@@ -229,6 +234,10 @@ function checkSteps(steps: readonly StepIn[], plan: Omit<Plan, 'endUs'>): string
     const hasElection = !('election' in one) || plan.elections.includes(one.election);
     return [
       ...(namedIn(one).every(isKnown) ? [] : [`steps.${i}: names a node that is not there`]),
+      ...(isFleet(plan) &&
+      namedIn(one).some((target) => target === 'leader' || target === 'old-leader')
+        ? [`steps.${i}: members have no leader; name a node, such as n1`]
+        : []),
       ...(isLate
         ? [`steps.${i}: would happen at ${given.at}, but \`duration\` has ended by then`]
         : []),

@@ -1,6 +1,6 @@
 import { ms } from '../../src/common/clocks.ts';
 import type { PartitionChange } from '../../src/election/per-partition/partition-claim.ts';
-import { lockNamesOf } from '../plan/plan.ts';
+import { lockNamesOf, isFleet } from '../plan/plan.ts';
 import { timingOf } from '../plan/timings.ts';
 import type { Machine } from '../world/machine.ts';
 import type { Detail, Watcher } from '../world/watcher.ts';
@@ -68,6 +68,7 @@ export class Recorder implements Watcher {
         isVoter: voters.includes(replica ?? name),
       })),
       elections: [...this.#elections],
+      ...(isFleet(plan) && plan.parts === undefined && { isMembersOnly: true }),
       perPartition: plan.parts ?? [],
       locks: lockNamesOf(plan),
       tenures,

@@ -3,7 +3,7 @@ import { longestDetectionUs } from '../run/detection.ts';
 import { counted } from '../run/numbers.ts';
 import { timingText, warningsOf } from '../run/report.ts';
 import type { RunResult } from '../run/run-result.ts';
-import { type Plan, isScenario } from '../plan/plan.ts';
+import { type Plan, isScenario, isFleet } from '../plan/plan.ts';
 import { failoversOf, longestMsOf, timelineUntil } from './failovers.ts';
 import { type Outage, lateStarts } from './outages.ts';
 import type { Figure, Report } from '../../src/page/page-data.ts';
@@ -45,7 +45,10 @@ export function reportOf(result: RunResult, recorder: Recorder, subject: Subject
   const verdicts = {
     pass:
       result.excuse === null
-        ? (answer ?? 'There were never two leaders at once, and the cluster recovered.')
+        ? (answer ??
+          (isFleet(plan)
+            ? 'The members found each other again.'
+            : 'There were never two leaders at once, and the cluster recovered.'))
         : `There were never two leaders at once. The cluster could not recover: ${result.excuse}.`,
     safety: first ?? '',
     liveness: 'The cluster did not recover in time, or not as expected.',
@@ -61,7 +64,9 @@ export function reportOf(result: RunResult, recorder: Recorder, subject: Subject
     warnings: warningsOf(result),
     figures: [
       ...figuresOf(plan, own, timeline),
-      gapFigure('Without a leader', result.gaps.longestUs / 1_000, result.outages),
+      ...(isFleet(plan)
+        ? []
+        : [gapFigure('Without a leader', result.gaps.longestUs / 1_000, result.outages)]),
       ...detectionFigures(result),
       ...(verdict === 'safety' ? [] : [recoveryFigure(result)]),
     ],
@@ -113,7 +118,7 @@ export function figuresOf(plan: Plan, timeline: Timeline, shown = timeline): Fig
   const faults = timeline.faults.filter(({ kind }) => kind !== 'waiting');
   const { length: names } = timeline.elections;
   const isCalm = failovers.length === 0;
-  return [
+  const general = [
     {
       label: 'Cluster',
       value: counted(plan.nodes.length, 'node'),
@@ -124,6 +129,10 @@ export function figuresOf(plan: Plan, timeline: Timeline, shown = timeline): Fig
       value: lengthText(timeline.toMs),
       detail: `${counted(faults.length, 'fault')}, seed ${plan.seed}`,
     },
+  ];
+  if (isFleet(plan)) return general;
+  return [
+    ...general,
     {
       label: 'Longest failover',
       value: isCalm ? '–' : lengthText(longestMsOf(failovers)),

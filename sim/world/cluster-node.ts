@@ -32,7 +32,7 @@ function settingsFor(setup: NodeSetup): NodeSettings {
     advertise: null,
     tags,
     priority: 0,
-    role: 'candidate',
+    role: election.neverVotes === true ? 'member' : 'candidate',
     receiveBufferBytes: null,
     replaceVoterAfterMs,
     votersWanted,

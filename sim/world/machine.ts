@@ -126,6 +126,10 @@ export class Machine {
     return this.plan.witness !== true && !this.isObserver;
   }
 
+  get mayLeadPartition(): boolean {
+    return this.mayLead || this.plan.isMember === true;
+  }
+
   get knowsVoters(): boolean {
     // A process gets its node only after its first look-up.
     return (this.process?.node?.election.configuration.voters.length ?? 0) > 0;
@@ -142,6 +146,7 @@ export class Machine {
       ...this.#mixedTimes(plan),
       ...(this.leaseUs !== null && { leaseUs: this.leaseUs }),
       ...(this.isObserver && { isReplica: false, isDurable: false }),
+      ...(this.plan.isMember === true && { neverVotes: true }),
       ...(this.editedVoters !== null && { founded: namedVoters(this.editedVoters) }),
       persistent: this.disk.read(),
       shutdown: this.handedOn,

@@ -280,15 +280,13 @@ export class Processes {
     const { plan } = this.#stage;
     this.#transitions.enter(machine, () => process.node.begin());
     this.#stage.detections.onReachChanged();
-    if (!machine.mayLead) {
-      for (const election of plan.elections)
-        this.#transitions.enter(machine, () => process.node.watch(election));
-      return;
-    }
     for (const election of plan.elections)
       this.#transitions.enter(machine, () =>
-        process.node.campaign(election, machine.plan.priority, orderOf(plan, election)),
+        machine.mayLead
+          ? process.node.campaign(election, machine.plan.priority, orderOf(plan, election))
+          : process.node.watch(election),
       );
+    if (!machine.mayLeadPartition) return;
     for (const part of plan.parts ?? [])
       this.#transitions.enter(machine, () =>
         process.node.campaignInPartition(part, machine.plan.priority, stableAfterMs(plan)),
