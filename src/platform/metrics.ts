@@ -4,6 +4,7 @@ import { BellwetherError } from '../common/errors.ts';
 import { EventLoopLateness } from './process/event-loop-lateness.ts';
 import { internalsOf } from '../internals.ts';
 import { Mishaps } from './mishaps.ts';
+import { ReleasedLeases } from './released-leases.ts';
 
 const DROPPED = 'wire.dropped.';
 const WARNINGS = 'warnings.';
@@ -71,6 +72,12 @@ export function registerMetrics(node: ClusterNode, registry: Registry | MetricsR
     read: (set) => set({}, node.health().ready ? 1 : 0),
   });
   gauge({
+    name: 'bellwether_role_member',
+    aggregator: 'min',
+    help: 'Whether this node has the role member (1), and so is ready whomever it reaches.',
+    read: (set) => set({}, port.settings.role === 'member' ? 1 : 0),
+  });
+  gauge({
     name: 'bellwether_members',
     aggregator: 'max',
     help: 'Members that this node knows, itself included, by state.',
@@ -119,6 +126,16 @@ export function registerMetrics(node: ClusterNode, registry: Registry | MetricsR
     labelNames: ['election'],
     read: (set) => {
       for (const [election, tenureMs] of jobs.maxTenuresMs) set({ election }, tenureMs / 1_000);
+    },
+  });
+  const released = new ReleasedLeases(node);
+  gauge({
+    name: 'bellwether_lease_released',
+    aggregator: 'max',
+    help: 'Is 1 for five minutes after the application has released a lease without a job, such as a slot.',
+    labelNames: ['election'],
+    read: (set) => {
+      for (const election of released.scrape(elections())) set({ election }, 1);
     },
   });
   const takeovers = new Map<string, number>();
