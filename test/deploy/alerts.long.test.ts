@@ -122,6 +122,12 @@ const TROUBLES = {
     minutes: 6,
     fire: ['ItemsFailing', 'Warning'],
   },
+  'a member that is cut off': {
+    start: ({ cluster }) => cluster.boot('m', { role: 'member' }),
+    later: ({ cluster }) => cluster.isolate('m'),
+    minutes: 7,
+    fire: ['MembersApart', 'Warning'],
+  },
   'half a deploy': {
     start: ({ a, b }) =>
       [a, b].forEach((node, i) => void node.schedule('mail', `${i} 3 * * *`, () => {})),

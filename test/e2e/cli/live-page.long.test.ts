@@ -105,6 +105,7 @@ describe.skipIf(lacksBrowser)('the live page', { timeout: 90_000 }, () => {
     await page.getByText('Seen as failed: n2').waitFor();
     expect(await page.locator('body').innerText()).not.toMatch(/vote|quorum|lead/i);
     expect(await accessibilityFaults(page)).toEqual([]);
+    await page.close(); // or it would still poll when the agents end
   });
 
   it('has a mark for each run, and asks for them only after a run', async () => {
