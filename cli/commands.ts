@@ -55,7 +55,7 @@ const TASKS: Readonly<Record<string, Commands>> = {
     ],
     members: [
       'list the members, as a running agent sees them',
-      async () => (await import('./client/client.ts')).membersCommand(),
+      async () => (await import('./client/members.ts')).membersCommand(),
     ],
     leader: [
       'show who leads, as a running agent sees it',
@@ -94,6 +94,14 @@ const TASKS: Readonly<Record<string, Commands>> = {
     tags: [
       'show or change the tags of a running agent',
       async () => (await import('./client/tags.ts')).tagsCommand(),
+    ],
+    broadcast: [
+      'send a short notice to the members that run now',
+      async () => (await import('./client/notices.ts')).broadcastCommand(),
+    ],
+    subscribe: [
+      'print the notices of a topic as they arrive',
+      async () => (await import('./client/notices.ts')).subscribeCommand(),
     ],
     forget: [
       'stop reporting a job that has crashed and is no longer wanted',

@@ -1,6 +1,6 @@
 openapi: 3.1.0
 info:
-  title: Leases of the Bellwether agent
+  title: Leases, notices and members of the Bellwether agent
   version: '1'
   license: { name: MIT, identifier: MIT }
   description: |
@@ -427,6 +427,93 @@ paths:
                   stopMs: { type: number, format: double }
         '400': { $ref: '#/components/responses/Invalid' }
         '413': { $ref: '#/components/responses/TooLarge' }
+  /v1/notices:
+    post:
+      operationId: broadcast
+      summary: Send a notice, and wait up to 5 s for the members to confirm it
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [topic]
+              additionalProperties: false
+              properties:
+                topic: { $ref: '#/components/schemas/Name' }
+                text: { type: string, default: '', description: At most 900 bytes of UTF-8. }
+                to:
+                  type: array
+                  items: { $ref: '#/components/schemas/Name' }
+                  description: By default all members that have not left, this one included.
+      responses:
+        '200':
+          description: Those of `reached` that had a listener are in `heard`. Those in `missed` have not confirmed.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [reached, heard, missed]
+                properties:
+                  reached: { type: array, items: { type: string } }
+                  heard: { type: array, items: { type: string } }
+                  missed: { type: array, items: { type: string } }
+        '400': { $ref: '#/components/responses/Invalid' }
+        '403': { $ref: '#/components/responses/WrongSocket' }
+        '413': { $ref: '#/components/responses/TooLarge' }
+        '429': { $ref: '#/components/responses/Busy' }
+        '503': { $ref: '#/components/responses/Closing' }
+    get:
+      operationId: subscribe
+      summary: Stream the notices of a topic
+      parameters:
+        - { name: topic, in: query, required: true, schema: { $ref: '#/components/schemas/Name' } }
+      responses:
+        '200':
+          description: |
+            One line for each notice that arrives after the headers. The connection breaks, perhaps
+            within a line, when the agent ends or the reader is 1 MiB behind.
+          content:
+            application/x-ndjson:
+              schema:
+                type: object
+                required: [from, topic, text]
+                properties:
+                  from: { type: string }
+                  topic: { type: string }
+                  text: { type: string }
+        '400': { $ref: '#/components/responses/Invalid' }
+        '403': { $ref: '#/components/responses/WrongSocket' }
+        '413': { $ref: '#/components/responses/TooLarge' }
+        '429': { $ref: '#/components/responses/Busy' }
+  /v1/members:
+    get:
+      operationId: watchMembers
+      summary: Stream the members, and then each change
+      responses:
+        '200':
+          description: |
+            One line for each member, and another whenever its state, boot, address or tags change.
+            The connection breaks as that of `/v1/notices` does.
+          content:
+            application/x-ndjson:
+              schema:
+                type: object
+                required: [name, boot, instance, state, address, host, incarnation, tags]
+                properties:
+                  name: { type: string }
+                  boot: { type: integer, format: int64, description: Changes at each start. }
+                  instance: { type: string }
+                  state: { type: string, enum: [alive, suspect, failed, left] }
+                  address: { type: string }
+                  host: { type: string, description: Ready for a URL. }
+                  incarnation: { type: integer, format: int64 }
+                  tags: { type: object, additionalProperties: { type: string } }
+                  version: { type: [string, 'null'] }
+                  machine: { type: integer, format: int64 }
+        '400': { $ref: '#/components/responses/Invalid' }
+        '413': { $ref: '#/components/responses/TooLarge' }
+        '429': { $ref: '#/components/responses/Busy' }
 components:
   parameters:
     Id: { name: id, in: path, required: true, schema: { type: string } }
@@ -448,8 +535,39 @@ components:
             properties:
               code: { type: string }
               message: { type: string }
+    Busy:
+      description: 1,000 notices are under way, or 256 streams are open.
+      content:
+        application/json:
+          schema:
+            type: object
+            required: [code, message]
+            properties:
+              code: { type: string }
+              message: { type: string }
+    WrongSocket:
+      description: The `--lease-socket` serves no notices.
+      content:
+        application/json:
+          schema:
+            type: object
+            required: [code, message]
+            properties:
+              code: { type: string }
+              message: { type: string }
+    Closing:
+      description: The agent shuts down.
+      content:
+        application/json:
+          schema:
+            type: object
+            required: [code, message]
+            properties:
+              code: { type: string }
+              message: { type: string }
+              reason: { type: string }
     TooLarge:
-      description: The body exceeds 4,096 bytes.
+      description: The body exceeds 4,096 bytes, or 65,536 for a notice.
       content:
         application/json:
           schema:

@@ -12,7 +12,8 @@ import { UsageError, printable } from '../common/output.ts';
 import { endpointOf } from '../../src/admin/sockets/named-pipes.ts';
 import { type LocalAgent, localAgents, siblingSockets } from '../../src/admin/sockets/sockets.ts';
 import { checkOwner, choose, named } from './choose-agent.ts';
-import { askAgentAt, isObject } from '../../src/admin/ask-agent.ts';
+import { parseJson } from '../../src/common/parse.ts';
+import { type AgentAnswer, askAgentAt, isObject } from '../../src/admin/ask-agent.ts';
 import { untrustedOwner } from '../../src/admin/sockets/socket-owner.ts';
 
 const TIMEOUT_MS = 5_000;
@@ -81,7 +82,8 @@ export const lacksCommand = ({ ok, message }: Answer): boolean =>
 
 /** An agent answers an unknown path with its views. If they have this one, the address is wrong. */
 const lacksView = (path: string, message: string): boolean =>
-  message.startsWith('there are /') && !message.split(/,? /).includes(path.split('?')[0]!);
+  /^(there are \/|use one of: )/.test(message) &&
+  !message.split(/,? /).includes(path.split('?')[0]!);
 
 /** A running agent, reached through its Unix socket or its port. */
 export class AgentClient {
@@ -220,6 +222,43 @@ export class AgentClient {
     return this.#ask(path, isIt, undefined, timeoutMs);
   }
 
+  /** @param workMs How long the agent may need. @throws As `view`. */
+  post<T>(
+    path: string,
+    body: object,
+    isIt: (body: unknown) => boolean,
+    workMs: number,
+  ): Promise<T> {
+    return this.#ask(path, isIt, body, TIMEOUT_MS + workMs);
+  }
+
+  /**
+   * Yields the lines of a stream, those that have arrived together at once.
+   *
+   * @throws BellwetherError `ERR_CLOSED` when the stream ends. Before it begins, as `view`.
+   */
+  async *follow<T>(path: string, isIt: (line: unknown) => boolean): AsyncGenerator<readonly T[]> {
+    const hangUp = new AbortController();
+    const timer = setTimeout(() => hangUp.abort(), TIMEOUT_MS);
+    const answer = await askAgentAt(this.#at)('GET', path, hangUp.signal);
+    clearTimeout(timer);
+    if (answer.lines === undefined)
+      this.#fail(path, answer, hangUp.signal.aborted ? TIMEOUT_MS : null);
+    try {
+      for await (const texts of answer.lines) {
+        const lines = texts.map((text) => parseJson(text));
+        if (!lines.every(isIt)) this.#fail(path, answer, null);
+        yield lines as T[];
+      }
+    } finally {
+      hangUp.abort();
+    }
+    throw new BellwetherError(
+      'ERR_CLOSED',
+      `the agent at ${this.#at} has ended, or has disconnected this command because its reader fell 1 MiB behind`,
+    );
+  }
+
   /** Runs a line as the agent's standard input would. @throws As `view`. */
   async command(line: string, timeoutMs = 0): Promise<Answer> {
     const body = { command: line };
@@ -277,19 +316,24 @@ export class AgentClient {
   ): Promise<T> {
     const giveUp = AbortSignal.timeout(Math.ceil(timeoutMs));
     const method = command === undefined ? 'GET' : 'POST';
-    const { status, body, failure } = await askAgentAt(this.#at)(method, path, giveUp, command);
+    const answer = await askAgentAt(this.#at)(method, path, giveUp, command);
+    // 409: the command cannot be carried out. 503: the node is not ready.
+    if ([200, 409, 503].includes(answer.status) && isIt(answer.body)) return answer.body as T;
+    return this.#fail(path, answer, giveUp.aborted ? timeoutMs : null);
+  }
+
+  /** @param timedOutMs The time limit, if it has passed. */
+  #fail(path: string, { status, body, failure }: AgentAnswer, timedOutMs: number | null): never {
     if (failure === 'denied')
       throw new UsageError([
         `${this.#at} answers only to the user that runs the agent and to root: try it with sudo`,
       ]);
     if (failure === 'silent')
       throw new UsageError([
-        giveUp.aborted
-          ? `no answer from ${this.#at} within ${timeoutMs / 1_000} s`
-          : this.#noAnswer,
+        timedOutMs === null
+          ? this.#noAnswer
+          : `no answer from ${this.#at} within ${timedOutMs / 1_000} s`,
       ]);
-    // 409: the command cannot be carried out. 503: the node is not ready.
-    if ([200, 409, 503].includes(status) && isIt(body)) return body as T;
     if (status === 200 || typeof body['message'] !== 'string')
       throw new UsageError([
         `the program that answers at ${this.#at} is not an agent of Bellwether`,

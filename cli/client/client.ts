@@ -1,6 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Command } from 'commander';
-import { IDLE_TAG, ROSTER_TAG } from '../../src/common/tags/reserved-tags.ts';
 import type { VotersEvent } from '../../src/node/events/types.ts';
 import type { Health } from '../../src/node/diagnostics/health.ts';
 import type { VotersChanged, VotersView } from '../../src/node/voters/admin.ts';
@@ -15,7 +14,6 @@ import {
 import { isObject } from '../../src/admin/ask-agent.ts';
 import type { Answer, MemberLine, leaderOf } from '../../src/admin/commands/control.ts';
 import { Exit, UsageError, printable, writeLine, writeNow } from '../common/output.ts';
-import { collect, tagPairsOf } from '../common/tag-pairs.ts';
 
 const WAIT_MAX_S = 86_400;
 /**
@@ -24,26 +22,6 @@ const WAIT_MAX_S = 86_400;
  */
 const FIRST_ANSWER_MS = 3_000;
 const ASK_AGAIN_MS = 100;
-
-export function membersCommand(): Command {
-  return clientCommand('members', { reads: true })
-    .option(
-      '--tag <KEY=VALUE>',
-      'only members with this tag; if repeated, with all of them',
-      collect,
-    )
-    .action(async (flags: ClientFlags & { readonly tag?: string[] }) => {
-      const problems: string[] = [];
-      const wanted = tagPairsOf('--tag', flags.tag ?? [], problems);
-      if (problems.length > 0) throw new UsageError(problems);
-      const agent = await AgentClient.find(flags);
-      const members = (await membersAt(agent)).filter(({ tags }) =>
-        wanted.every(([key, value]) => tags[key] === value),
-      );
-      if (flags.json === true) for (const member of members) writeLine(member);
-      else for (const row of table(members)) print(row);
-    });
-}
 
 type LeaderAnswer = ReturnType<typeof leaderOf>;
 
@@ -222,7 +200,7 @@ export function explainCommand(): Command {
 const explainAt = (agent: AgentClient, about: string | undefined): Promise<readonly string[]> =>
   agent.view(`/explain${queryOf('about', about)}`, Array.isArray);
 
-const queryOf = (key: string, value: string | undefined): string =>
+export const queryOf = (key: string, value: string | undefined): string =>
   value === undefined ? '' : `?${new URLSearchParams({ [key]: value }).toString()}`;
 
 /** Prints the answer to a command, and sets the exit code. */
@@ -246,29 +224,16 @@ export function print(line: string, fd = 1): void {
 
 export const membersAt = (agent: AgentClient): Promise<readonly MemberLine[]> =>
   agent.view('/members', areMembers);
-const areMembers = (body: unknown): boolean =>
-  Array.isArray(body) &&
-  body.every(
-    (one) =>
-      isObject(one) &&
-      isObject(one['tags']) &&
-      ['name', 'state', 'address'].every((field) => typeof one[field] === 'string'),
-  );
+const areMembers = (body: unknown): boolean => Array.isArray(body) && body.every(isMember);
+export const isMember = (one: unknown): boolean =>
+  isObject(one) &&
+  isObject(one['tags']) &&
+  ['name', 'state', 'address'].every((field) => typeof one[field] === 'string');
 const areVoters = (body: unknown): boolean => isObject(body) && Array.isArray(body['voters']);
 const isHealth = (body: unknown): boolean =>
   isObject(body) && typeof body['ready'] === 'boolean' && Array.isArray(body['reasons']);
 const isLeader = (body: unknown): boolean =>
   isObject(body) && typeof body['known'] === 'boolean' && typeof body['election'] === 'string';
-
-function table(members: readonly MemberLine[]): readonly string[] {
-  const rowOf = ({ name, state, address, tags }: MemberLine): string[] => {
-    // Most nodes have these tags, which are meant only for other nodes.
-    const shown = Object.entries(tags).filter(([key]) => key !== IDLE_TAG && key !== ROSTER_TAG);
-    const pairs = shown.map(([key, value]) => `${key}=${value}`);
-    return [name, state, address, pairs.join(' ')];
-  };
-  return rowsOf([['NAME', 'STATE', 'ADDRESS', 'TAGS'], ...members.map(rowOf)]);
-}
 
 /** Joins the cells of each row, so that the columns are aligned. */
 export function rowsOf(cells: readonly (readonly string[])[]): readonly string[] {

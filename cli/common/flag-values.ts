@@ -8,7 +8,7 @@ const GOSSIP_PORT = 7946;
 export const HTTP_PORT = 7947;
 
 /** Flags whose values may hold any printable character, so that commas and quotes belong to them. */
-const NAMES = ['name', 'cluster', 'group', 'election', 'voters', 'tag'];
+const NAMES = ['name', 'cluster', 'group', 'election', 'voters', 'tag', 'to'];
 /** The label of a value that follows no flag. */
 const ARGUMENT = 'the argument';
 
@@ -83,7 +83,7 @@ function namesOf(flag: string, label: string, typed: string): string[] {
   const text = flag === 'tag' ? typed.replace(/\r$/, '') : typed.trim();
   if (bare(text) !== text.trim())
     warn(`the quotes in ${label} are part of its value ${text}; leave them out`);
-  if (flag === 'voters') return itemsOf(text);
+  if (flag === 'voters' || flag === 'to') return itemsOf(text);
   // A name has no space, so `a, b` can only be a list.
   if (flag === 'election' && /\s/.test(text) && text.includes(',')) return itemsOf(text);
   if (flag === 'election' && text.includes(','))

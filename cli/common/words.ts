@@ -36,8 +36,9 @@ export async function readWords(command: Command, typed: readonly string[]): Pro
       if (isOperand) operands += 1;
       const isOfProgram = isOperand && operands > ownOperands;
       if (isOfProgram) program.push(word);
+      const isText = isOperand && command.registeredArguments[operands - 1]?.name() === 'TEXT';
       // A script with Windows line ends leaves a CR at its last word.
-      words.push(isOfProgram ? word : word.replace(/\r$/, ''));
+      words.push(isOfProgram || isText ? word : word.replace(/\r$/, ''));
       continue;
     }
     if (program.length > 0) lateFlags.push(option.long!);

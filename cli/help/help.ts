@@ -61,7 +61,9 @@ function format(command: Command, help: Help, isFull: boolean): string {
     ...(page.notes ?? []),
     ...(isFull ? (page.details ?? []) : hasMore ? [more] : []),
   ].map((text) => help.boxWrap(text, help.helpWidth ?? 80));
-  return `${[usage, about, examples, ...lists, ...paragraphs].join('\n\n')}\n`;
+  // With empty lines between their groups, the commands would not fit one screen.
+  const blocks = command.parent === null && !isFull ? [lists.join('\n')] : lists;
+  return `${[usage, about, examples, ...blocks, ...paragraphs].join('\n\n')}\n`;
 }
 
 function commonOptions(options: readonly Option[], { common }: HelpPage): Option[] {

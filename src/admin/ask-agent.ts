@@ -1,4 +1,6 @@
+import { on } from 'node:events';
 import type { Agent, IncomingMessage } from 'node:http';
+import { JSON_LINES } from './line-stream.ts';
 import { endpointOf } from './sockets/named-pipes.ts';
 
 /** Far more than the members of the largest cluster need. */
@@ -20,6 +22,8 @@ export interface AgentAnswer {
   readonly status: number;
   readonly body: Fields;
   readonly failure?: Failure;
+  /** Of a stream: the whole lines that have arrived together. Ends when the connection does. */
+  readonly lines?: AsyncIterable<readonly string[]>;
 }
 
 /** Never rejects: to the client of a lease, an error and silence are the same. */
@@ -58,6 +62,8 @@ export function askAgentAt(at: string): AskAgent {
       const isRefresh = method === 'PUT' && body === undefined;
       const response = await (isRefresh ? send(kept).catch(() => send(false)) : send(false));
       const status = response.statusCode!;
+      if (response.headers['content-type'] === JSON_LINES && path.startsWith('/v1/'))
+        return { status, body: {}, lines: linesOf(response) };
       const fields = status === 204 ? {} : await jsonOf(response);
       return isObject(fields) ? { status, body: fields } : noAnswer('foreign');
     } catch (error) {
@@ -69,6 +75,22 @@ export function askAgentAt(at: string): AskAgent {
 }
 
 const noAnswer = (failure: Failure): AgentAnswer => ({ status: 0, body: {}, failure });
+
+async function* linesOf(response: IncomingMessage): AsyncGenerator<readonly string[]> {
+  let rest = '';
+  // Iterating the response itself would drop what it has buffered when the connection breaks.
+  const parts = on(response.setEncoding('utf8'), 'data', { close: ['close'] });
+  try {
+    for await (const [part] of parts as AsyncIterable<[string]>) {
+      const lines = (rest + part).split('\n');
+      rest = lines.pop()!;
+      if (rest.length > ANSWER_MAX_BYTES) return;
+      yield lines;
+    }
+  } catch {
+    // A stream has no orderly end, so a broken connection says no more than a closed one.
+  }
+}
 
 async function jsonOf(response: IncomingMessage): Promise<unknown> {
   const parts: Buffer[] = [];

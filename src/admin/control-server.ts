@@ -31,6 +31,7 @@ import {
   readBody,
   respond,
 } from './reply.ts';
+import { NOTICES, NOTICE_BODY_MAX } from './script-api.ts';
 import { rolloutView } from './views/rollout-view.ts';
 import { statusOf } from './views/status-view.ts';
 import { PROCESS, type SharedPort } from './sockets/shared-port.ts';
@@ -208,15 +209,14 @@ export class ControlServer {
     on: Controlled & Lending,
     setting: SocketSetting = '--socket',
   ): Promise<void> {
-    const server = this.#serveLeases(on, (request) => command(on, request));
+    const server = this.#serveLeases(on, on);
     await removeEarlierSockets(path);
     await this.#listen(server, path, setting);
   }
 
   /** @throws BellwetherError `ERR_BIND`, `ERR_CLOSED` */
   async openLeaseSocket(path: string, on: Lending): Promise<void> {
-    const message = "this socket serves leases and views; commands go to the agent's --socket";
-    const server = this.#serveLeases(on, () => [403, { code: 'ERR_OPTIONS', message }]);
+    const server = this.#serveLeases(on, null);
     await this.#listen(server, path, '--lease-socket');
   }
 
@@ -245,16 +245,20 @@ export class ControlServer {
     throw new BellwetherError('ERR_CLOSED', 'the node has closed');
   }
 
-  #serveLeases(on: Lending, answerCommand: Answerer): Server {
+  /** @param controlled What commands act on; null: the socket serves no commands or notices. */
+  #serveLeases(on: Lending, controlled: Controlled | null): Server {
     const server = this.#serve(TRUSTED, async (request, url, hangUp) => {
-      if (url.pathname === COMMAND) return answerCommand(request, url, hangUp);
+      if (url.pathname === COMMAND)
+        return controlled === null ? notAtLeaseSocket('commands') : command(controlled, request);
+      if (url.pathname === NOTICES && controlled === null) return notAtLeaseSocket('notices');
       if (url.pathname.startsWith(`${PROCESS}/`)) return this.#processView(url);
       if (!isLeasePath(url.pathname)) return this.#view(request, url);
       // Node.js delivers the requests of all connections in one turn, which would delay renewals.
       if (url.pathname === '/v1/leases') await on.pacer.turn('intake');
-      const body = await readBody(request);
+      const bytesMax = url.pathname === NOTICES ? NOTICE_BODY_MAX : BODY_MAX;
+      const body = await readBody(request, bytesMax);
       if (body === null)
-        return [413, { code: 'ERR_OPTIONS', message: `a body is at most ${BODY_MAX} bytes` }];
+        return [413, { code: 'ERR_OPTIONS', message: `a body is at most ${bytesMax} bytes` }];
       return answerLease(on, { method: request.method!, url, body, hangUp });
     });
     on.pacer.yieldToRenewals(watchAcceptQueue(server));
@@ -330,6 +334,11 @@ export class ControlServer {
   }
 }
 
+function notAtLeaseSocket(what: string): Reply {
+  const message = `this socket serves leases and views; ${what} go to the agent's --socket`;
+  return [403, { code: 'ERR_OPTIONS', message }];
+}
+
 async function command(on: Controlled, request: IncomingMessage): Promise<Reply> {
   if (request.method !== 'POST')
     return notAllowed(['POST'], { message: 'commands are sent with POST' });
@@ -383,7 +392,10 @@ function refusal(request: IncomingMessage, { pathname }: URL): Reply | null {
   if (isLeasePath(pathname))
     return [
       403,
-      { code: 'ERR_OPTIONS', message: "leases are served through the agent's Unix sockets only" },
+      {
+        code: 'ERR_OPTIONS',
+        message: "notices, streams and leases are served through the agent's Unix sockets only",
+      },
     ];
   const { remoteAddress = '', localAddress } = request.socket;
   const host = (request.headers.host ?? '').replace(/:[0-9]*$/, '').toLowerCase();

@@ -1,6 +1,7 @@
 import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:http';
 import { BellwetherError } from '../common/errors.ts';
 import { messageOf } from '../common/call-safely.ts';
+import { JSON_LINES, type LineSource, streamLines } from './line-stream.ts';
 
 /** The longest body. A command is one line, and needs no more. */
 export const BODY_MAX = 4_096;
@@ -12,7 +13,7 @@ export const VIEW_METHODS = ['GET', 'HEAD', 'OPTIONS'];
 /** A body that is JSON already. */
 export const JSON_TEXT = 'application/json; charset=utf-8';
 
-/** The body is sent as JSON, unless the reply gives another type. */
+/** The body is sent as JSON, unless the reply gives another type. For `JSON_LINES` it is a `LineSource`. */
 export type Reply = readonly [
   status: number,
   body?: unknown,
@@ -64,15 +65,32 @@ export async function respond(
     'x-content-type-options': 'nosniff',
     ...headers,
   });
+  if (type === JSON_LINES) return stream(body as LineSource, response);
   response.end(type === 'application/json' ? `${JSON.stringify(body)}\n` : body);
 }
 
-export async function readBody(request: IncomingMessage): Promise<string | null> {
+/** A client that has the headers misses no later line. */
+function stream(source: LineSource, response: ServerResponse): void {
+  const { socket } = response.req;
+  // A response that waits behind another one of its connection would never learn of a hang-up.
+  if (socket.destroyed || response.socket === null) return void socket.destroy();
+  try {
+    response.flushHeaders();
+    streamLines(source, response);
+  } catch {
+    socket.destroy(); // the node has closed meanwhile
+  }
+}
+
+export async function readBody(
+  request: IncomingMessage,
+  bytesMax = BODY_MAX,
+): Promise<string | null> {
   const parts: Buffer[] = [];
   let bytes = 0;
   for await (const part of request as AsyncIterable<Buffer>) {
     bytes += part.length;
-    if (bytes > BODY_MAX) return null;
+    if (bytes > bytesMax) return null;
     parts.push(part);
   }
   return Buffer.concat(parts).toString('utf8');

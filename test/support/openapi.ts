@@ -41,6 +41,15 @@ export function allowsRequest(operation: string, body: unknown): boolean {
   return schemaAt(`${pointerOf(operation)}/requestBody`)(body) === true;
 }
 
+/** Fails unless the OpenAPI file describes this line of a stream, with each of its fields. */
+export function expectDescribedLine(operation: string, line: object): void {
+  const content = `${pointerOf(operation)}/responses/200/content`;
+  const validate = ajv.getSchema(`api${content}/application~1x-ndjson/schema`)!;
+  expect(validate(line), ajv.errorsText(validate.errors)).toBe(true);
+  const { properties } = validate.schema as { properties: object };
+  expect(Object.keys(properties)).toEqual(expect.arrayContaining(Object.keys(line)));
+}
+
 /** Fails unless the OpenAPI file describes this answer, with each of its fields. */
 export function expectDescribed(operation: string, status: number, body: object | undefined): void {
   const response = DESCRIBED.get(operation)?.responses[status];

@@ -6,8 +6,9 @@ import * as is from '../../options/arguments.ts';
 import { show } from '../../options/describe.ts';
 import { optionsError, refuse } from '../../options/election-options.ts';
 import { REPORT } from './client-schedules.ts';
-import type { Viewed } from '../commands/control.ts';
-import { DRAIN_MAX_MS, type LeaseBroker } from './lease-broker.ts';
+import { SCRIPT_OPERATIONS } from '../script-api.ts';
+import { type Fields, type Lending, type Operation, typed } from './operation.ts';
+import { DRAIN_MAX_MS } from './lease-broker.ts';
 import { type Reply, notAllowed } from '../reply.ts';
 import { SERVICE_REPORT } from './service-board.ts';
 import { JOB_REPORT } from './client-jobs.ts';
@@ -16,9 +17,7 @@ import { CLIENT_FACTS, type ClientFacts } from './client-notes.ts';
 /** The longest wait of a grant or a watch. */
 export const WAIT_MAX_MS = 3_600_000;
 
-export interface Lending extends Viewed {
-  readonly leases: LeaseBroker;
-}
+export type { Lending };
 
 /** What `GET /v1/agent` answers. */
 export interface AgentFacts {
@@ -35,26 +34,6 @@ export interface LeaseRequest {
   /** Aborts if the client closes the connection before it has the answer. */
   readonly hangUp: AbortSignal;
 }
-
-/** The fields of the body, or those of the query for a GET. */
-type Fields = Readonly<Record<string, unknown>>;
-
-interface Call<F> {
-  readonly id: string;
-  readonly fields: F;
-  readonly hangUp: AbortSignal;
-}
-
-interface Operation<F = Fields> {
-  /** The rule of each field that the request may have. */
-  readonly takes: is.Schema<F>;
-  /** The fields that it must have. */
-  readonly needs?: readonly string[];
-  run(on: Lending, call: Call<F>): Reply | Promise<Reply>;
-}
-
-/** Gives `run` the types of the fields, which `takes` has checked by then. */
-const typed = <F>(operation: Operation<F>): Operation => operation as unknown as Operation;
 
 interface GrantFields {
   readonly name: string;
@@ -172,6 +151,7 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
       return [200, { name, cluster, ...times } satisfies AgentFacts];
     },
   },
+  ...SCRIPT_OPERATIONS,
 };
 
 export const isLeasePath = (path: string): boolean => path.startsWith('/v1/');
@@ -189,7 +169,10 @@ export async function answerLease(on: Lending, request: LeaseRequest): Promise<R
     return await operation.run(on, { id, fields, hangUp });
   } catch (error) {
     if (!(error instanceof BellwetherError)) throw error;
-    return refusal(error);
+    const { code, message } = error;
+    // For a lease, this code means that the name is the agent's own, and no retry helps.
+    const isOverLimit = code === 'ERR_BUSY' && `${method} ${path}` in SCRIPT_OPERATIONS;
+    return isOverLimit ? [429, { code, message }] : refusal(error);
   }
 }
 
@@ -214,7 +197,10 @@ function refusal({ code, message, details }: BellwetherError): Reply {
 /** An unknown field is refused: a client that sends `ttlMs` would trust a time that it never got. */
 function fieldsOf({ method, url, body }: LeaseRequest, takes: readonly string[]): Fields {
   const query = Object.fromEntries(
-    [...url.searchParams].map(([field, text]) => [field, /^\d+$/.test(text) ? Number(text) : text]),
+    [...url.searchParams].map(([field, text]) => [
+      field,
+      field.endsWith('Ms') && /^\d+$/.test(text) ? Number(text) : text,
+    ]),
   );
   const [fields, misplaced] = method === 'GET' ? [query, parse(body)] : [parse(body), query];
   const [stray] = Object.keys(misplaced);

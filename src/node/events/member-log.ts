@@ -1,8 +1,7 @@
 import { MANY_MEMBERS, type Member } from '../../common/member.ts';
 import type { MemberEvent } from './types.ts';
 
-export interface MemberFacts
-  extends Omit<Member, 'name' | 'boot' | 'host'>, Omit<MemberEvent, 'member'> {
+export interface MemberFacts extends Omit<Member, 'name'>, Omit<MemberEvent, 'member'> {
   readonly member: string;
   readonly memberInstance: string;
 }
