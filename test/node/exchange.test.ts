@@ -24,6 +24,10 @@ function answersTo(world, from, requests) {
 it('an unknown sender gets no answer', async () => {
   const { world } = await threeVoters();
   const requests = [READ, KEEP, LIST, TELL];
+  // As if the stranger had proved its address, without which nothing of it is read.
+  vi.spyOn(world.machine('a').local.driver.membership, 'receiveOther').mockImplementation(
+    (_from, _sender, _bytes, read) => read(),
+  );
   expect(answersTo(world, 'b', requests)).toEqual(['rows', 'kept', 'listed', 'told']);
   expect(answersTo(world, 'stranger', requests)).toEqual([]);
 });
