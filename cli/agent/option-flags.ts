@@ -161,7 +161,7 @@ export const LEAD_FLAGS = {
   },
   group: text(
     'NAME',
-    'elections of one group are led by one node; the same on every node',
+    'elections of one group prefer one node, but can split; the same on every node',
     LEAD_OPTIONS.group,
   ),
 };

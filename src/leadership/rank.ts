@@ -1,10 +1,10 @@
-import { PRIORITY_MAX } from '../election/messages.ts';
+import { PRIORITY_MAX, PRIORITY_WORKING_MIN } from '../election/messages.ts';
 import type { CandidateOptions } from '../options/election-options.ts';
 
 /** The lowest rank that voters accept. A node that is cordoned or blocked bids with it. */
 export const LAST = -PRIORITY_MAX;
 /** A node whose job has failed bids just above, and lower with each failure, so all get a turn. */
-export const FAILED = LAST + 10;
+export const FAILED = PRIORITY_WORKING_MIN - 1;
 
 /*
  * Applications may use every priority that voters accept, and must still rank above `FAILED`. So

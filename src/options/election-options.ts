@@ -1,4 +1,5 @@
 import type { Ranking } from '../election/candidate/candidacies.ts';
+import type { JobKind } from '../election/candidate/candidacy.ts';
 import { BellwetherError } from '../common/errors.ts';
 import { NAME_RULE, isName } from '../common/wire/read-fields.ts';
 import { VOTERS } from '../election/reconfiguration/configuration.ts';
@@ -17,6 +18,8 @@ export interface CandidateOptions {
   readonly group: string;
   /** Default: `age`, except in the first bid of `lead`. */
   readonly ranking?: Ranking;
+  /** Default: `lock`. */
+  kind?: JobKind;
   /** Only the library works under the lease, so a node that may not lead can take it too. */
   readonly isChore?: boolean;
 }

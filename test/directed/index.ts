@@ -19,6 +19,7 @@ import { MACHINE_SCRIPTS } from './election/machines.ts';
 import { PREDECESSOR_SCRIPTS } from './election/predecessors.ts';
 import { RECORD_SCRIPTS } from './election/records.ts';
 import { DOZING_SCRIPTS } from './election/dozing.ts';
+import { CRASH_LOOP_SCRIPTS, FAVOURITE_SCRIPTS } from './election/favourites.ts';
 import { FORCED_LIST_SCRIPTS } from './election/forced-lists.ts';
 import { REPLICA_SCRIPTS } from './election/replicas.ts';
 import { RESTART_SCRIPTS } from './election/restarts.ts';
@@ -43,6 +44,8 @@ export const DIRECTED: readonly Directed[] = [
   ...VOTER_SCRIPTS,
   ...REPLICA_SCRIPTS,
   ...DOZING_SCRIPTS,
+  ...FAVOURITE_SCRIPTS,
+  ...CRASH_LOOP_SCRIPTS,
   ...FORCED_LIST_SCRIPTS,
   ...NUMBER_SCRIPTS,
   ...LEADER_CLOCK_SCRIPTS,

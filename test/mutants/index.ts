@@ -4,6 +4,7 @@ import { DOUBT_BUGS } from './doubts.ts';
 import { DOZING_BUGS } from './dozing.ts';
 import { DURABILITY_BUGS } from './durability.ts';
 import { ELECTION_BUGS } from './election.ts';
+import { FAVOURITE_BUGS } from './favourites.ts';
 import { FORCED_LIST_BUGS } from './forced-lists.ts';
 import { JOB_BUGS } from './jobs.ts';
 import { LAG_BUGS } from './lag.ts';
@@ -32,6 +33,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...DISK_BUGS,
   ...DOUBT_BUGS,
   ...DOZING_BUGS,
+  ...FAVOURITE_BUGS,
   ...MIXED_LEASE_BUGS,
   ...PREDECESSOR_BUGS,
   ...REPLICA_BUGS,

@@ -37,6 +37,9 @@ const LEFT_OUT = {
     Candidacies.#review Link.#backlogWindow Link.#halvedAtSeq Voter.#sweeps`,
   'it only leaves out repeats, which the model can lose; each step begins without a lag':
     'Link.patienceUs Session.lag Session.#slowPath',
+  'it only lowers the bids of jobs and delays their commits, and the model bids for a lock': `
+    Candidacies.crashLoops Candidacies.favourites NameState.#crashes NameState.#heldSinceUs
+    NameState.#silence Session.#startsAtUs Session.#tripUs Sessions.outages`,
   'the members of the model never change': 'MessageSender.#members',
   'it only delays the write of stamps, which the model makes at once': 'DurableState.#stampsUs',
 };

@@ -8,7 +8,9 @@ import { VOTERS } from '../reconfiguration/configuration.ts';
 import { Urgency } from '../session/link.ts';
 import { type ElectionConfig, namesAtOnce } from '../settings.ts';
 import { Beliefs, type LeaderBelief, UNKNOWN } from './beliefs.ts';
-import { Candidacy, type CandidacyHost, type Intent } from './candidacy.ts';
+import { Candidacy, type CandidacyHost, type Intent, type JobKind } from './candidacy.ts';
+import { CrashLoops } from './crash-loops.ts';
+import { Favourites } from './favourites.ts';
 import { Leases } from './leases.ts';
 import type { VoterSessions } from './voter-sessions.ts';
 import type { Snapshot } from '../snapshot.ts';
@@ -27,6 +29,8 @@ export type Ranking = 'age' | 'hash';
 /** All names that this node is a candidate for, leads or watches. */
 export class Candidacies {
   readonly leases: Leases;
+  readonly favourites: Favourites;
+  readonly crashLoops = new CrashLoops();
   readonly #self: string;
   readonly #sessions: VoterSessions;
   readonly #notify: (change: LeadershipChange) => void;
@@ -58,10 +62,13 @@ export class Candidacies {
     this.#sessions = sessions;
     this.#notify = notify;
     this.#atOnce = namesAtOnce(config);
+    this.favourites = new Favourites(config.renewUs);
     this.#around = {
       sendState: (voter, name) => sessions.mark(voter, name, Urgency.now),
       mayBid: () => this.#mayBid,
       queueMs: () => sessions.queueMs,
+      yields: (name) => this.favourites.yields(name),
+      crashesOf: (name) => this.crashLoops.crashesOf(name),
       endings: { count: 0, lastOf: new Map() },
     };
     this.#beliefs = new Beliefs(sessions, notify);
@@ -96,14 +103,30 @@ export class Candidacies {
 
   // ── what the application wants ──
 
-  campaign(name: string, priority: number, group: string, ranking: Ranking): boolean {
+  campaign(
+    name: string,
+    priority: number,
+    group: string,
+    ranking: Ranking,
+    kind: JobKind = 'lock',
+  ): boolean {
     const candidacy = this.#open(name);
     if (candidacy === null) return false;
     assert(!candidacy.leads, 'the node leads that name already');
     const order = hash32(this.#self, hash32(group === '' ? name : group));
     // The names of a group go to one node only if all are ranked alike.
     const isInLine = ranking === 'age' && group === '';
-    this.#changeIntent(candidacy, { isWanted: true, priority, order, isInLine, successor: '' });
+    // No due run may wait, and schedules find their place by themselves.
+    if (kind === 'worker' || kind === 'item') this.favourites.add(name);
+    else this.favourites.delete(name);
+    this.#changeIntent(candidacy, {
+      isWanted: true,
+      kind,
+      priority,
+      order,
+      isInLine,
+      successor: '',
+    });
     return true;
   }
 
@@ -216,6 +239,10 @@ export class Candidacies {
     if (state.mayBeLostUpTo > 0 && candidacy.isDiscredited)
       this.requireHigherTerm(name, state.mayBeLostUpTo + 1, now);
     if (state.isRefused) this.#giveUpIfRefused(candidacy);
+    if (state.crashes === 0 || candidacy.leads) return;
+    // Its promises were made to the higher bid.
+    if (this.crashLoops.take(name, candidacy.intent.kind, state.crashes, now))
+      this.#release(candidacy);
   }
 
   /** Too few voters have room for the name, so waiting would be in vain (link.K10). */
@@ -305,6 +332,11 @@ export class Candidacies {
     return this.#review !== null;
   }
 
+  /** When `judge` has work without news, on the monotonic clock. */
+  get nextUs(): number {
+    return Math.min(this.favourites.nextUs, this.crashLoops.nextUs);
+  }
+
   /** Whether `judge` has left names for its next call. */
   get isBehind(): boolean {
     return this.#touched.size > 0 || this.#won.length > 0 || this.isSweeping;
@@ -325,6 +357,7 @@ export class Candidacies {
   judge(now: Now): void {
     // Without a quorum, a grant that the review has not reached yet must not be used.
     const mayWin = this.#mayBid || this.#review === null;
+    this.#endWaits(now);
     this.#reviewSome();
     if (this.#touched.size === 0) return this.leases.checkAll(now);
     const names: string[] = [];
@@ -337,14 +370,31 @@ export class Candidacies {
       }
       this.#touched.delete(name);
       const candidacy = this.#candidacies.get(name);
-      if (candidacy === undefined) continue;
+      if (candidacy === undefined || this.favourites.delays(candidacy, needed)) continue;
       const isHeld = candidacy.check(needed, voters.length);
       if (!candidacy.leads && isHeld && candidacy.isWanted && mayWin) this.#lead(candidacy, now);
       if (candidacy.leads) this.leases.check(name, now);
     }
     this.leases.checkAll(now);
-    for (const name of names)
-      if (this.#candidacies.has(name)) this.#beliefs.report(name, this.leaderOf(name));
+    for (const name of names) this.#report(name);
+  }
+
+  #endWaits(now: Now): void {
+    for (const name of this.favourites.takeDue(now)) this.#touched.add(name);
+    if (now.elapsedUs < this.crashLoops.nextUs) return;
+    for (const name of this.crashLoops.takeDue(now)) {
+      const candidacy = this.#candidacies.get(name);
+      if (candidacy !== undefined) this.#change(candidacy, Urgency.bid);
+    }
+  }
+
+  #report(name: string): void {
+    const candidacy = this.#candidacies.get(name);
+    if (candidacy === undefined) return;
+    const belief = this.leaderOf(name);
+    if (this.#mayBid && this.favourites.note(candidacy, belief))
+      this.#change(candidacy, Urgency.bid);
+    this.#beliefs.report(name, belief);
   }
 
   #lead(candidacy: Candidacy, now: Now): void {
@@ -400,6 +450,7 @@ export class Candidacies {
     this.#idle.delete(oldest);
     this.#candidacies.delete(oldest);
     this.#beliefs.forget(oldest);
+    this.favourites.delete(oldest);
     this.#notify({ type: 'dropped', name: oldest });
   }
 

@@ -1,7 +1,14 @@
 import { reachedBy } from '../../common/majority.ts';
 import { CLOCK_TERMS_END, TERM_STEP } from '../../common/step-limit.ts';
 import type { Takeover } from '../host.ts';
-import { type NodeState, NO_RECORD, type SavedRecord, type VoterState } from '../messages.ts';
+import {
+  type NodeState,
+  NO_RECORD,
+  PRIORITY_WORKING_MIN,
+  type SavedRecord,
+  type VoterState,
+  YIELDING_MS,
+} from '../messages.ts';
 import { latestRecordOf, takeoverOf } from './promises.ts';
 import type { Snapshot } from '../snapshot.ts';
 
@@ -19,12 +26,16 @@ interface Vote {
   last: VoterState | null;
 }
 
+/** What a name is for. Workers and items are standing jobs: their node bids again after a loss. */
+export type JobKind = 'worker' | 'schedule' | 'item' | 'lock';
+
 /** What the application wants of a name. */
 export interface Intent {
   /** It wants to lead. */
   readonly isWanted: boolean;
   /** It wants to hear who leads. */
   readonly isWatched: boolean;
+  readonly kind: JobKind;
   readonly priority: number;
   readonly order: number;
   /** Among equal priorities, its bid is ranked by age (voter.V8). */
@@ -40,6 +51,10 @@ export interface CandidacyHost {
   mayBid(): boolean;
   /** The time by which bids are ranked; 0: not all voters rank them so (voter.V8). */
   queueMs(): number;
+  /** See `Favourites.yields`. */
+  yields(name: string): boolean;
+  /** See `CrashLoops.crashesOf`. */
+  crashesOf(name: string): number;
   readonly endings: Endings;
 }
 
@@ -53,6 +68,7 @@ export interface Endings {
 const NO_INTENT: Intent = {
   isWanted: false,
   isWatched: false,
+  kind: 'lock',
   priority: 0,
   order: 0,
   isInLine: false,
@@ -172,11 +188,16 @@ export class Candidacy {
   stateFor(voter: string): NodeState {
     const { done = 0, grant = 0, term = 0 } = this.#votes.get(voter) ?? {};
     const { name } = this;
-    const { order, priority, successor } = this.#intent;
+    const { order, successor } = this.#intent;
     const role = this.#role;
     const committed = term > 0 ? grant : 0;
     const record = this.#leads && term > 0 ? this.#record : null;
-    const sinceMs = role === 'bid' ? this.#takePlace() : 0;
+    const crashes = role === 'bid' ? this.#around.crashesOf(name) : 0;
+    const priority = Math.min(this.#intent.priority, crashes > 0 ? PRIORITY_WORKING_MIN : Infinity);
+    const placeMs = role === 'bid' ? this.#takePlace() : 0;
+    const yields = role === 'bid' && (crashes > 0 || this.#around.yields(name));
+    // Among nodes that all crash, the one with the fewest crashes goes first.
+    const sinceMs = yields ? YIELDING_MS + crashes : placeMs;
     return {
       name,
       role,

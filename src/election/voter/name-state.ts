@@ -1,13 +1,13 @@
 import type { Now } from '../../common/clocks.ts';
-import type { Instance, NodeState, Role } from '../messages.ts';
+import { type Instance, type NodeState, type Role, YIELDING_MS } from '../messages.ts';
+import { Crashes, type Holder } from './crashes.ts';
 import type { Snapshot } from '../snapshot.ts';
 
 /** What a `NameState` needs of a node's session. */
-export interface Bidder {
+export interface Bidder extends Holder {
   readonly instance: Instance;
   readonly isPrompt: boolean;
-  /** When the node was last heard, on the voter's monotonic clock. */
-  readonly heardUs: number;
+  readonly renewUs: number;
   /** The number of the next grant in this session. None is used twice (link.K2). */
   nextGrant(): number;
   /** Makes the session send the present state of `name`. `isNews`: with a little delay. */
@@ -33,13 +33,15 @@ interface Grant {
   next: Bidder | null;
   /** `next` has a better bid than the holder. */
   isOutranked: boolean;
+  /** `next` has a higher priority than the holder. */
+  isNextHigher: boolean;
 }
 
 /** The last leadership that ended. */
 export interface Vacancy {
   readonly leader: string;
   readonly term: number;
-  /** When the leader was last heard, or gave the name up. −Infinity: before this voter started. */
+  /** When the leader was last heard, or gave the name up. −Infinity: not known. */
   readonly sinceUs: number;
 }
 
@@ -59,6 +61,11 @@ export class NameState {
   #successor = '';
   /** The node that gave the name up, until another one leads it. */
   #resigned: Bidder | null = null;
+  /** When the holder was heard before its last silence, and after it; Infinity: not yet. */
+  #silence: { readonly fromUs: number; untilUs: number } | null = null;
+  /** When the last hold began, on the voter's monotonic clock. */
+  #heldSinceUs = -Infinity;
+  #crashes: Crashes | null = null;
 
   constructor(name: string) {
     this.name = name;
@@ -104,11 +111,23 @@ export class NameState {
     return this.#bids.get(bidder)?.priority ?? 0;
   }
 
+  /** How many processes of this node have died in a row with the name. */
+  crashesOf(bidder: Bidder, now: Now): number {
+    return this.#crashes?.before(bidder, now) ?? 0;
+  }
+
   /** Keeps the name for the node that held it in an earlier session (session.S2, restart.R5). */
   keepFor(bidder: Bidder, term: number): void {
     if (this.lead === null) this.#notifyOthers(bidder); // until now it was a candidate
     this.#bids.set(bidder, { role: 'lead', priority: 0, sinceMs: 0, order: 0 });
-    this.#grant = { to: bidder, number: 0, term, next: null, isOutranked: false };
+    this.#grant = {
+      to: bidder,
+      number: 0,
+      term,
+      next: null,
+      isOutranked: false,
+      isNextHigher: false,
+    };
     bidder.sendState(this.name, false);
   }
 
@@ -129,7 +148,8 @@ export class NameState {
       bidder.sendState(this.name, false);
     } else if (grant !== null && (grant.number <= state.done || isOver)) {
       if (lead === grant && !isKept) this.#resigned = bidder;
-      this.#free(isKept ? -Infinity : now.elapsedUs);
+      if (lead === grant) this.#crashes?.clear(bidder);
+      this.#free(isKept || this.#isJustBack(bidder) ? -Infinity : now.elapsedUs);
     }
     if (state.role === 'none') this.#bids.delete(bidder);
     else {
@@ -140,6 +160,7 @@ export class NameState {
       this.#bids.set(bidder, { role, priority, sinceMs, order });
     }
     const term = this.#commit(bidder, state);
+    if (term > 0 && !isHolder) this.#heldSinceUs = now.elapsedUs;
     // A candidate that has not won yet names no successor: the last leader's choice still counts.
     if ((isHolder || term > 0) && state.role !== 'bid') this.#successor = state.successor;
     if (this.lead !== null) this.#resigned = null;
@@ -151,7 +172,10 @@ export class NameState {
 
   /** Removes all that the node had here, because its session has ended. */
   leave(bidder: Bidder): void {
-    if (this.grantOf(bidder) !== null) this.#free(bidder.heardUs);
+    // Any hold counts, because a job can end its process before the voters hear that it leads.
+    if (this.hold?.to === bidder) (this.#crashes ??= new Crashes()).add(bidder, this.#heldSinceUs);
+    if (this.grantOf(bidder) !== null)
+      this.#free(this.#isJustBack(bidder) ? -Infinity : bidder.heardUs);
     this.#bids.delete(bidder);
     this.choose();
     if (this.bids === 0) this.#notifyOthers(bidder);
@@ -173,11 +197,38 @@ export class NameState {
   choose(): void {
     const grant = this.#grant;
     if (grant !== null && grant.term > 0) return this.#compareWith(grant);
+    if (this.#resigned !== null && this.#wereAllCutOff(this.#resigned)) this.#resigned = null;
     const best = this.#best(null);
     if (best === null || best === grant?.to) return;
     grant?.to.sendState(this.name, false);
-    this.#grant = { to: best, number: best.nextGrant(), term: 0, next: null, isOutranked: false };
+    this.#grant = {
+      to: best,
+      number: best.nextGrant(),
+      term: 0,
+      next: null,
+      isOutranked: false,
+      isNextHigher: false,
+    };
     best.sendState(this.name, false);
+  }
+
+  #noteSilence({ isPrompt, heardUs }: Bidder): void {
+    if (this.#silence?.untilUs === Infinity) {
+      if (isPrompt) this.#silence.untilUs = heardUs;
+    } else if (!isPrompt) this.#silence = { fromUs: heardUs, untilUs: Infinity };
+  }
+
+  /** A holder that gives up just after a silence has lost its lease, at an unknown time (voter.V10). */
+  #isJustBack({ heardUs, renewUs }: Bidder): boolean {
+    const silence = this.#silence;
+    return silence !== null && heardUs > silence.fromUs && heardUs < silence.untilUs + renewUs;
+  }
+
+  /** Whether the last leader's lease ran out in an outage that hit the other candidates too. */
+  #wereAllCutOff(resigned: Bidder): boolean {
+    if (this.#vacancy?.sinceUs !== -Infinity) return false;
+    const rival = this.#best(resigned);
+    return rival !== null && this.#bids.get(rival)!.sinceMs >= YIELDING_MS;
   }
 
   #commit(bidder: Bidder, { grant, term }: NodeState): number {
@@ -196,6 +247,7 @@ export class NameState {
       this.#notifyOthers(lead.to);
     }
     this.#grant = null;
+    this.#silence = null;
   }
 
   #notifyOthers(bidder: Bidder): void {
@@ -204,18 +256,22 @@ export class NameState {
 
   /** The holder counts as a candidate here. Otherwise no bid could ever be better (voter.V5). */
   #compareWith(grant: Grant): void {
+    this.#noteSilence(grant.to);
     const best = this.#best(grant.to);
     const next = best?.isPrompt === true ? best : null;
     const own: Bid = { ...this.#bids.get(grant.to)!, role: 'bid' };
     const isOutranked =
       next !== null && this.#goesBefore(next, this.#bids.get(next)!, grant.to, own);
-    if (next === grant.next && isOutranked === grant.isOutranked) return;
-    if (next !== grant.next) {
+    const isNextHigher = next !== null && this.priorityOf(next) > own.priority;
+    const isNextSame = next === grant.next && isNextHigher === grant.isNextHigher;
+    if (isNextSame && isOutranked === grant.isOutranked) return;
+    if (!isNextSame) {
       grant.next?.sendState(this.name, true);
       next?.sendState(this.name, true);
     }
     grant.next = next;
     grant.isOutranked = isOutranked;
+    grant.isNextHigher = isNextHigher;
     grant.to.sendState(this.name, false);
   }
 
@@ -259,6 +315,8 @@ export class NameState {
     this.#successor = snapshot.successor;
     this.#resigned = snapshot.resigned;
     this.#vacancy = null;
+    this.#silence = null;
+    this.#crashes = null;
   }
 }
 

@@ -29,6 +29,7 @@ export function voterStateOf(
     mayBeLostUpTo: 0,
     isRefused: false,
     isDoubtOpen: false,
+    crashes: nameState.crashesOf(to, now),
   };
   if (grant === null) {
     const { lead } = nameState;
@@ -36,6 +37,7 @@ export function voterStateOf(
     state.leader = lead.to.instance.name;
     state.leaderTerm = lead.term;
     if (lead.next === to) state.next = to.instance.name;
+    state.outranked = lead.next === to && lead.isNextHigher;
   } else if (grant.term === 0) {
     const { vacancy } = nameState;
     state.mayBeLostUpTo = records.mayBeLostUpToOf(name);

@@ -122,11 +122,11 @@ export class Bids {
     return isLast ? LAST : priority;
   }
 
-  #bid(name: string, { priority, group, ranking }: CandidateOptions): boolean {
+  #bid(name: string, { priority, group, ranking, kind }: CandidateOptions): boolean {
     const { election } = this.#driver;
     // An application in another thread may ask again before it has learned that the node leads.
     if (this.#state === 'hung' || election.candidacyOf(name)?.leads === true) return true;
-    const bid = (): boolean => election.campaign(name, this.#rank(priority), group, ranking);
+    const bid = (): boolean => election.campaign(name, this.#rank(priority), group, ranking, kind);
     return this.#followed.withRoom(bid);
   }
 

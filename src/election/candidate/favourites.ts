@@ -1,0 +1,158 @@
+import { type Now, us } from '../../common/clocks.ts';
+import type { Member } from '../../common/member.ts';
+import type { LeaderBelief } from './beliefs.ts';
+import type { Candidacy } from './candidacy.ts';
+import type { Comeback } from '../session/outages.ts';
+
+/** A leader's process. All its names share this, so that one leave reaches them all. */
+interface Leader {
+  hasLeft: boolean;
+}
+
+/** What this node knew of a standing job before the quorum last came back. */
+interface Memory {
+  /** How many comebacks there had been by then. */
+  comebacks: number;
+  isFavourite: boolean;
+  /** Null if none was known. */
+  leader: Leader | null;
+  term: number;
+}
+
+/** Stands for a leader that has given its name up. */
+const RELEASED: Leader = { hasLeft: true };
+
+/**
+ * Decides for which standing jobs this node gives way after an outage or a start (candidate.C6, C7).
+ * No bids stand at the voters then, so the first node to reach them would win every job.
+ *
+ * It only ranks bids lower and delays commits, as a slow network could. No lease relies on it.
+ */
+export class Favourites {
+  readonly #renewUs: number;
+  readonly #memories = new Map<string, Memory>();
+  readonly #leaders = new Map<string, Leader>();
+  /** The names to judge again when the wait is over. */
+  #delayed = new Set<string>();
+  #members: ReadonlyMap<string, Member> = new Map();
+  #comebacks = 0;
+  #wait: { readonly untilUs: number; readonly isStart: boolean } | null = null;
+
+  constructor(renewUs: number) {
+    this.#renewUs = renewUs;
+  }
+
+  /** Call this for each bid of a standing job. */
+  add(name: string): void {
+    if (this.#memories.has(name)) return;
+    const comebacks = this.#comebacks;
+    this.#memories.set(name, { comebacks, isFavourite: false, leader: null, term: 0 });
+  }
+
+  delete(name: string): void {
+    this.#memories.delete(name);
+  }
+
+  onView(members: ReadonlyMap<string, Member>): void {
+    this.#members = members;
+    for (const [name, leader] of this.#leaders) {
+      leader.hasLeft = members.get(name)?.state === 'left';
+      if (leader.hasLeft || !members.has(name)) this.#leaders.delete(name);
+    }
+  }
+
+  /** A quorum that flickers neither prolongs a wait nor uses it up. */
+  onComeback({ waitUs, isStart }: Comeback, { elapsedUs }: Now): void {
+    if (this.#members.size < 2 || elapsedUs < (this.#wait?.untilUs ?? -Infinity)) return;
+    this.#comebacks += 1;
+    this.#wait = { untilUs: elapsedUs + waitUs, isStart };
+  }
+
+  /** When to call `takeDue`, on the monotonic clock. */
+  get nextUs(): number {
+    return this.#delayed.size > 0 ? this.#wait!.untilUs : Infinity;
+  }
+
+  /** Ends a wait that is over. @returns The names that it has delayed. */
+  takeDue({ elapsedUs }: Now): Iterable<string> {
+    if (this.#wait === null || elapsedUs < this.#wait.untilUs) return [];
+    const names = this.#delayed;
+    this.#delayed = new Set();
+    this.#wait = null;
+    return names;
+  }
+
+  /**
+   * Whether the bid ranks last among equal priorities. That outlasts the wait, or the node whose
+   * wait ends first would get all jobs of a favourite that has died.
+   */
+  yields(name: string): boolean {
+    const memory = this.#memories.get(name);
+    return memory !== undefined && memory.comebacks < this.#comebacks && !memory.isFavourite;
+  }
+
+  /** Whether this node must not commit yet. If so, `takeDue` returns the name later. */
+  delays(candidacy: Candidacy, needed: number): boolean {
+    const memory = this.#memories.get(candidacy.name);
+    if (memory === undefined || candidacy.leads) return false;
+    if (memory.leader !== RELEASED && this.#isReleased(candidacy, needed)) memory.leader = RELEASED;
+    if (!this.#isWaiting(memory)) return false;
+    this.#delayed.add(candidacy.name);
+    return true;
+  }
+
+  /**
+   * Takes what a quorum says of a name.
+   *
+   * @returns Whether the bid has stopped yielding, and must be sent again.
+   */
+  note(candidacy: Candidacy, { leader, term }: LeaderBelief): boolean {
+    const memory = this.#memories.get(candidacy.name);
+    if (memory === undefined) return false;
+    if (leader === null || !candidacy.isWanted) {
+      if (!candidacy.isWanted && memory.comebacks === this.#comebacks) memory.isFavourite = false;
+      return false;
+    }
+    // After a short outage, the voters still name a leader that has lost its lease.
+    if (term <= memory.term && this.#wait !== null && memory.comebacks < this.#comebacks) {
+      this.#delayed.add(candidacy.name);
+      return false;
+    }
+    const hasYielded = this.yields(candidacy.name);
+    memory.comebacks = this.#comebacks;
+    memory.isFavourite = isFavourite(candidacy);
+    memory.leader = this.#leaderCalled(leader);
+    memory.term = term;
+    return hasYielded && !candidacy.leads;
+  }
+
+  #isWaiting({ comebacks, isFavourite, leader }: Memory): boolean {
+    if (this.#wait === null || comebacks === this.#comebacks) return false;
+    if (this.#wait.isStart) return true;
+    // Only the first outage counts, or a network that flaps could starve the job.
+    return comebacks === this.#comebacks - 1 && !isFavourite && leader?.hasLeft !== true;
+  }
+
+  /** A leader whose session has run out was last heard a whole lease ago. */
+  #isReleased(candidacy: Candidacy, needed: number): boolean {
+    const isFresh = candidacy.agreed(
+      needed,
+      ({ vacantMs }) => (vacantMs > 0 && us(vacantMs) <= this.#renewUs) || null,
+    );
+    return isFresh === true;
+  }
+
+  #leaderCalled(name: string): Leader {
+    if (this.#members.get(name)?.state === 'left') return RELEASED;
+    const leader = this.#leaders.get(name) ?? { hasLeft: false };
+    this.#leaders.set(name, leader);
+    return leader;
+  }
+}
+
+/** The favourite is the leader, or its standby if that has a higher priority. */
+function isFavourite({ answers, intent, leads }: Candidacy): boolean {
+  return leads
+    ? !answers.some(([, { next, nextPriority }]) => next !== '' && nextPriority > intent.priority)
+    : answers.some(([, { grant, outranked }]) => grant === 0 && outranked);
+}

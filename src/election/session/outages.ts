@@ -1,0 +1,62 @@
+import type { Now } from '../../common/clocks.ts';
+import type { ElectionConfig } from '../settings.ts';
+import type { Session } from './session.ts';
+
+/** A hello, a first packet and a bid must travel before a node's bid stands at a voter. */
+const TRIPS_TO_BID = 3;
+
+/** The quorum has come, and other nodes may be about to find that out. */
+export interface Comeback {
+  /** How much later than this node they may bid. */
+  readonly waitUs: number;
+  /** A voter has ended its starting wait, so there may be candidates that nobody knows yet. */
+  readonly isStart: boolean;
+}
+
+/** Tells why this node had no quorum: an outage, a voter's start, or its own pause (candidate.C6). */
+export class Outages {
+  readonly #config: ElectionConfig;
+  readonly #sessions: () => readonly Session[];
+  /** When the next step is due, on the monotonic clock. */
+  #dueUs = Infinity;
+  /** Until then, this node's own start or pause explains a missing quorum. */
+  #excusedUntilUs: number | null = null;
+  #isOutage = false;
+  #hadQuorum = false;
+
+  constructor(config: ElectionConfig, sessions: () => readonly Session[]) {
+    this.#sessions = sessions;
+    this.#config = config;
+  }
+
+  /** Call this first in each step. */
+  onStep(hasQuorum: boolean, { elapsedUs }: Now): void {
+    const { leaseUs, renewUs } = this.#config;
+    this.#excusedUntilUs ??= elapsedUs + leaseUs;
+    // A renewal must be nearly R late to cost the quorum.
+    if (elapsedUs - this.#dueUs >= 0.75 * renewUs)
+      this.#excusedUntilUs = Math.max(this.#excusedUntilUs, elapsedUs + renewUs);
+    if (!hasQuorum && elapsedUs >= this.#excusedUntilUs) this.#isOutage = true;
+  }
+
+  /** Call this last in each step. */
+  expectStep(atUs: number, { elapsedUs }: Now): void {
+    this.#dueUs = Math.max(atUs, elapsedUs);
+  }
+
+  /** Call this when the quorum has come. @returns Null if only this node was away. */
+  end({ elapsedUs }: Now): Comeback | null {
+    const { renewUs } = this.#config;
+    const open = this.#sessions().filter(({ isOpen }) => isOpen);
+    const wasOutage = this.#isOutage;
+    // Nodes greet a silent voter every R/2, but ask silent seeds less often.
+    const waitUs = this.#hadQuorum ? renewUs : 2 * renewUs;
+    this.#isOutage = false;
+    this.#hadQuorum = true;
+    const isStart = open.some((one) => one.startsAtUs > elapsedUs - renewUs);
+    if (!isStart) return wasOutage ? { waitUs, isStart } : null;
+    // All nodes knew when that voter would serve, so they come together.
+    const tripUs = Math.max(...open.map((one) => one.tripUs));
+    return { waitUs: Math.min(renewUs, renewUs / 8 + TRIPS_TO_BID * tripUs), isStart };
+  }
+}
