@@ -68,6 +68,7 @@ const REQUIRED = [
   'record-doubtful',
   'planned-restart',
   'timed-partition',
+  'switch-reboot',
   'timed-mass-crash',
   'not-written',
   'lease-shortened',

@@ -75,6 +75,7 @@ export const INVARIANTS = {
   'live.L16':
     'slow voters stalled once, and leaders or the quiet rate of traffic did not come back',
   'live.L17': 'after a clean cut or a mass crash, some member list was not right in time',
+  'live.L18': 'after an outage, a job went to a lower priority, or moved for no reason',
   'resource.R1': 'a process sent something after its end',
   'resource.R3': 'a received message made a node throw an error',
   'resource.R4': 'nothing went wrong, and still nodes sent more than their timers explain',

@@ -42,6 +42,7 @@ export const Part = {
   reboots: 151,
   editedLists: 152,
   massLoss: 153,
+  outage: 154,
   notices: 160,
   diskLatency: 200,
   records: 201,

@@ -137,6 +137,7 @@ export function planOf(seed: number, wanted: Wanted = {}): Plan {
     ...(stateDirs ? { stateDirs: true } : {}),
     ...more,
     ...(keyed(seed, Domain.ending, 60, 0) % 2 === 1 && { slowVoters: true }),
+    outage: true,
     massLoss: true,
     notices: true,
     ...(turns === null ? {} : { turns }),

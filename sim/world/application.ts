@@ -39,6 +39,7 @@ export class Application implements ApplicationPort {
     switch (change.type) {
       case 'elected':
         marks.hit('elected');
+        if (this.#isOutranked(machine)) marks.hit('lower-priority-elected');
         this.#watchStepDown(machine, process, change.name);
         break;
       case 'lost':
@@ -101,6 +102,13 @@ export class Application implements ApplicationPort {
       if (!process.node.campaign(name, machine.plan.priority, orderOf(world.plan, name)))
         this.#campaignLater(machine, process, name, START_AGAIN_US);
     });
+  }
+
+  /** Whether a running candidate has a higher priority in the plan. */
+  #isOutranked({ plan: { priority } }: Machine): boolean {
+    return this.#world.machines.some(
+      ({ mayLead, plan, process }) => mayLead && process !== null && plan.priority > priority,
+    );
   }
 
   /** Whether another process has the same name, or leases may still depend on its votes. */

@@ -121,6 +121,13 @@ export class MachineClock {
     this.#wall.step(byMs * 1_000);
   }
 
+  /** Moves all clocks ahead, which shifts the phase of the machine's timers. */
+  skip(byUs: number): void {
+    this.course += 1;
+    this.#monotonic.step(byUs);
+    this.#wall.step(byUs);
+  }
+
   suspend(trueUs: number): void {
     assert(this.#asleepSinceUs < 0, 'BUG: suspended twice');
     this.course += 1;
