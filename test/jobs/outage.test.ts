@@ -91,7 +91,7 @@ describe('after an outage', () => {
     cluster.kill('a');
     cluster.heal();
     cluster.block('c', 200);
-    await cluster.advance('1s');
+    await cluster.advance(1_200);
     const shares = cluster.nodes.map((node) => names.filter((name) => node.leaseOf(name)).length);
     expect(shares[0] + shares[1]).toBe(12);
     expect(Math.min(...shares)).toBeGreaterThan(2);

@@ -4,6 +4,8 @@ import type { Session } from './session.ts';
 
 /** A hello, a first packet and a bid must travel before a node's bid stands at a voter. */
 const TRIPS_TO_BID = 3;
+/** A host repeats an unanswered ARP request after this time, and sends nothing to that peer before. */
+const ARP_RETRY_US = 1_000_000;
 
 /** The quorum has come, and other nodes may be about to find that out. */
 export interface Comeback {
@@ -49,8 +51,10 @@ export class Outages {
     const { renewUs } = this.#config;
     const open = this.#sessions().filter(({ isOpen }) => isOpen);
     const wasOutage = this.#isOutage;
-    // Nodes greet a silent voter every R/2, but ask silent seeds less often.
-    const waitUs = this.#hadQuorum ? renewUs : 2 * renewUs;
+    // Nodes greet a silent voter every R/2, so with this a job is delayed by 2R at most.
+    const outageUs = Math.min(Math.max(renewUs, ARP_RETRY_US), 1.5 * renewUs);
+    // Nodes that have just started must first find each other, and ask their seeds less often.
+    const waitUs = this.#hadQuorum ? outageUs : 2 * renewUs;
     this.#isOutage = false;
     this.#hadQuorum = true;
     const isStart = open.some((one) => one.startsAtUs > elapsedUs - renewUs);

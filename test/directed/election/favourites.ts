@@ -69,8 +69,8 @@ export const FAVOURITE_SCRIPTS: readonly Directed[] = [
   },
   {
     id: 'favourite-stays-away',
-    says: 'a favourite that has died delays its job by R (candidate.C6)',
-    run: () => expectLeader(untilQuorum(outage(site()).kill('x').drop(), 'y').run(255), 'y'),
+    says: 'a favourite that has died delays its job by 1.5 R at most (candidate.C6)',
+    run: () => expectLeader(untilQuorum(outage(site()).kill('x').drop(), 'y').run(380), 'y'),
   },
   {
     id: 'favourite-awaited-once',
