@@ -69,13 +69,13 @@ describe('an option that is undefined counts as not given', () => {
     });
     afterEach(() => cluster.close());
 
-    it("by add and restart, which keep the cluster's value", async () => {
+    it('by add and restart, where they restore the default', async () => {
       const own = unset('TestCluster.restart(1)');
       cluster.kill('a');
       const restarted = await cluster.restart('a', own);
       const added = await cluster.add('d', { ...own, ...unset('TestCluster.add(1)') });
       for (const node of [restarted, added])
-        expect(internalsOf(node).port.settings.election.leaseUs).toBe(3_000_000);
+        expect(internalsOf(node).port.settings.election.leaseUs).toBe(2_000_000);
     });
 
     it('by the methods of a node', async () => {
