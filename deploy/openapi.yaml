@@ -458,6 +458,7 @@ paths:
                   reached: { type: array, items: { type: string } }
                   heard: { type: array, items: { type: string } }
                   missed: { type: array, items: { type: string } }
+                  mayBeCutOff: { type: boolean, description: The agent has not found its cluster. }
         '400': { $ref: '#/components/responses/Invalid' }
         '403': { $ref: '#/components/responses/WrongSocket' }
         '413': { $ref: '#/components/responses/TooLarge' }

@@ -31,11 +31,12 @@ export function broadcastCommand(): Command {
     );
 }
 
-function printReport({ reached, heard, missed }: BroadcastResult): void {
+function printReport({ reached, heard, missed, mayBeCutOff }: BroadcastResult): void {
   const unheard = reached.filter((name) => !heard.includes(name));
   print(`heard: ${heard.join(', ') || 'nobody'}`);
   if (unheard.length > 0) print(`reached, with no known listener: ${unheard.join(', ')}`);
   if (missed.length > 0) print(`missed: ${missed.join(', ')}`);
+  if (mayBeCutOff) print('this node has not found its cluster, so it may have missed others');
 }
 
 export function subscribeCommand(): Command {
