@@ -9,6 +9,8 @@ export interface SentNotice {
   readonly sender: Process;
   /** The names that the result must list. Null while the sender still seeks the members. */
   readonly addressees: readonly string[] | null;
+  /** The processes that ran at the call. Null while the sender still seeks the members. */
+  readonly processes: ReadonlySet<Process | null> | null;
   /** A sender that may be cut off also lists those of its voters that it has not met. */
   readonly voters: readonly string[];
   /** The members that were handed it, and those of them whose listeners were called. */
@@ -28,15 +30,21 @@ export class NoticeCheck {
     this.#violations = violations;
   }
 
-  delivered({ id, sender, deliveredTo }: SentNotice, machine: Machine, nowUs: number): void {
+  delivered(
+    { id, sender, processes, deliveredTo }: SentNotice,
+    machine: Machine,
+    nowUs: number,
+  ): void {
     const lastIds = this.#lastIds.get(machine.process!) ?? new Map<Process, number>();
     const lastId = lastIds.get(sender) ?? -1;
     const isAgain = deliveredTo.has(machine.member);
+    const isOld = processes?.has(machine.process) === false;
+    const when = isOld ? 'from before its start' : `after notice ${lastId}`;
     this.#violations.check(
       'notice.N1',
-      !isAgain && id > lastId,
+      !isAgain && !isOld && id > lastId,
       nowUs,
-      () => `${machine.name} got notice ${id} ${isAgain ? 'again' : `after notice ${lastId}`}`,
+      () => `${machine.name} got notice ${id} ${isAgain ? 'again' : when}`,
     );
     deliveredTo.add(machine.member);
     this.#lastIds.set(machine.process!, lastIds.set(sender, id));

@@ -118,6 +118,7 @@ class NoticeUsers {
       id: this.#sent.length,
       sender,
       addressees: to ?? (isSearching ? null : known.map(({ name }) => name)),
+      processes: isSearching ? null : new Set(this.#world.machines.map(({ process }) => process)),
       voters: sender.node.election.configuration.voters,
       deliveredTo: new Set(),
       heardBy: new Set(),

@@ -65,8 +65,8 @@ export const NOTICE_BUGS: readonly Mutant[] = [
     id: 'notice-heard-forgotten',
     bug: 'the receipt that replaces a lost one does not say what was heard',
     file: RECEIVER,
-    find: 'before.heard.filter(isAwaited)',
-    replace: '[]',
+    find: 'return answer(before);',
+    replace: 'return answer({ ...before, heard: [] });',
   },
   {
     id: 'notice-receipt-for-all',

@@ -56,6 +56,20 @@ describe('broadcast', () => {
     expect(await cluster.until(send('b'))).toEqual({ ...ALL, heard: [] });
   });
 
+  it('says who has heard a notice whose receipt only comes with that of the next', async () => {
+    const { world, a, b } = await threeVoters();
+    const texts = listen(b);
+    const { wire } = world.machine('b').local.driver;
+    const send = wire.send.bind(wire);
+    wire.send = (message, to) => {
+      if (message.type !== 'told' || texts.length === 2) send(message, to);
+    };
+    const first = a.broadcast('t');
+    await world.run(20);
+    const results = await world.until(Promise.all([first, a.broadcast('t')]), 5_000);
+    expect(results.map(({ heard }) => heard)).toEqual([['b'], ['b']]);
+  });
+
   it('delivers short and long texts once and in order on a lossy link', async () => {
     const cluster = createTestCluster({ voters });
     const heard = cluster.nodes.map((node) => listen(node));
