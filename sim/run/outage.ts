@@ -40,6 +40,8 @@ export function checkOutage(world: World): void {
         `after an outage of ${seconds(outageUs)}, ${leaderOf(name)?.name ?? 'nobody'} leads '${name}' instead of ${expected.map((one) => one.name).join(' or ')}`,
     );
   }
+  // The next phase times one fault alone, so the roll calls of this one must be over.
+  world.run(world.nowUs + 4 * timingOf(plan).membership.pauseToleranceUs);
 }
 
 /** Steps of the chaos have changed some, but a node bids again with the one in its plan. */
