@@ -143,7 +143,10 @@ describe('a distribution', () => {
     list = () => ['z', 'new', 'y', 'z'];
     await cluster.run(4_000);
     expect([...owners.keys()].sort()).toEqual(['new', 'y', 'z']);
-    expect(new Set(begun)).toEqual(new Set(['new']));
+    // If the new item lands beside another one, either may move to the owner of the removed one.
+    expect(begun[0]).toBe('new');
+    expect(begun.length).toBeLessThanOrEqual(2);
+    expect(new Set(owners.values()).size).toBe(3);
     list = () => {
       throw new Error('no database');
     };
