@@ -98,6 +98,31 @@ describe('after an outage', () => {
   });
 });
 
+describe('when a site starts', () => {
+  function boot(cluster, name) {
+    void cluster.restart(name);
+    void cluster.node(name).lead('job', work, { priority: name === 'c' ? 1 : 0 });
+  }
+
+  it('before its switch, the highest priority leads', async () => {
+    const cluster = site();
+    for (const name of NAMES) cluster.kill(name);
+    for (const name of NAMES) boot(cluster, name);
+    await rebootSwitch(cluster);
+    expect(await cluster.leader('job')).toBe('c');
+  });
+
+  it('box by box after a clean stop, the job begins with the quorum', async () => {
+    const cluster = site();
+    await cluster.close();
+    boot(cluster, 'c');
+    await cluster.advance('10s');
+    boot(cluster, 'b');
+    await cluster.advance(50);
+    expect(cluster.nodes.some((node) => node.isHeld('job'))).toBe(true);
+  });
+});
+
 describe('a preferred node that is back within its lease', { tags: 'slow' }, () => {
   const priorityOf = ({ name }) => (name === 'a' ? 10 : 0);
   const worker = (node) =>

@@ -46,21 +46,25 @@ export class Outages {
     this.#dueUs = Math.max(atUs, elapsedUs);
   }
 
-  /** Call this when the quorum has come. @returns Null if only this node was away. */
+  /** Call this when the quorum has come. @returns Null if there is nobody to wait for. */
   end({ elapsedUs }: Now): Comeback | null {
     const { renewUs } = this.#config;
     const open = this.#sessions().filter(({ isOpen }) => isOpen);
-    const wasOutage = this.#isOutage;
-    // Nodes greet a silent voter every R/2, so with this a job is delayed by 2R at most.
-    const outageUs = Math.min(Math.max(renewUs, ARP_RETRY_US), 1.5 * renewUs);
-    // Nodes that have just started must first find each other, and ask their seeds less often.
-    const waitUs = this.#hadQuorum ? outageUs : 2 * renewUs;
+    const [wasOutage, hadQuorum] = [this.#isOutage, this.#hadQuorum];
     this.#isOutage = false;
     this.#hadQuorum = true;
-    const isStart = open.some((one) => one.startsAtUs > elapsedUs - renewUs);
-    if (!isStart) return wasOutage ? { waitUs, isStart } : null;
-    // All nodes knew when that voter would serve, so they come together.
-    const tripUs = Math.max(...open.map((one) => one.tripUs));
-    return { waitUs: Math.min(renewUs, renewUs / 8 + TRIPS_TO_BID * tripUs), isStart };
+    const startUs = Math.max(...open.map((one) => one.startsAtUs));
+    if (startUs > elapsedUs - renewUs) {
+      // All nodes knew when that voter would serve, so they come together.
+      const tripUs = Math.max(...open.map((one) => one.tripUs));
+      return { waitUs: Math.min(renewUs, renewUs / 8 + TRIPS_TO_BID * tripUs), isStart: true };
+    }
+    if (!wasOutage) return null;
+    // Nodes greet a silent voter every R/2, so with this a job is delayed by 2R at most.
+    const waitUs = Math.min(Math.max(renewUs, ARP_RETRY_US), 1.5 * renewUs);
+    if (hadQuorum) return { waitUs, isStart: false };
+    // Voters whose wait ended earlier were up before their network, as after a power cut. The nodes
+    // must first find each other, and ask their seeds less often. Otherwise they boot one by one.
+    return startUs > -Infinity ? { waitUs: 2 * renewUs, isStart: false } : null;
   }
 }
