@@ -4,6 +4,7 @@ import { Malformed } from '../../src/common/wire/read-fields.ts';
 import { VERSION, versionNumber, versionText } from '../../src/common/version.ts';
 import { decodeMembership, encodeMembership } from '../../src/membership/wire/codec.ts';
 import { Kind } from '../../src/membership/wire/messages.ts';
+import { conditionsOfMachines } from '../../src/status/machines.ts';
 import * as messages from '../support/messages.ts';
 import { INCARNATION, SingleNode, addressOf, update } from '../support/single-node.ts';
 
@@ -23,6 +24,14 @@ describe('the version of a member', () => {
     ['1.0.0-beta.2', '1.0.0'],
   ])('%s travels as %s', (text, read) => {
     expect(versionText(versionNumber(text))).toBe(read);
+  });
+
+  it('is sorted by its numbers in a status', () => {
+    const members = ['0.10.0', '0.9.0'].map((version) => ({ state: 'alive', version, tags: {} }));
+    const facts = { members, known: [], voters: [], clocks: new Map(), isMembersOnly: true };
+    expect(conditionsOfMachines(facts).map(({ message }) => message)).toContain(
+      'the members run different releases: 0.9.0, 0.10.0',
+    );
   });
 
   it('is null if the member tells none', () => {

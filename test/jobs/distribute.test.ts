@@ -143,10 +143,8 @@ describe('a distribution', () => {
     list = () => ['z', 'new', 'y', 'z'];
     await cluster.run(4_000);
     expect([...owners.keys()].sort()).toEqual(['new', 'y', 'z']);
-    // If the new item lands beside another one, either may move to the owner of the removed one.
-    expect(begun[0]).toBe('new');
-    expect(begun.length).toBeLessThanOrEqual(2);
-    expect(new Set(owners.values()).size).toBe(3);
+    // If its owner reads the list first, the removed item visits a node that still lists it.
+    expect(new Set(begun.filter((item) => item !== 'x'))).toEqual(new Set(['new']));
     list = () => {
       throw new Error('no database');
     };

@@ -16,6 +16,13 @@ export const FAVOURITE_BUGS: readonly Mutant[] = [
     replace: '',
   },
   {
+    id: 'outage-unnoticed',
+    bug: 'nobody yields after an outage, which the swarm must notice (candidate.C6, live.L18)',
+    file: OUTAGES,
+    find: 'if (!wasOutage) return null;',
+    replace: 'return null;',
+  },
+  {
     id: 'standby-keeps-rank',
     bug: 'a standby waits for the favourite, but still ranks before it (candidate.C6)',
     script: 'favourite-returns-last',

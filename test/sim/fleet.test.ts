@@ -78,7 +78,7 @@ describe('simulate, for members', { tags: 'slow' }, () => {
       outcome: 'safe',
       verdict: '5 starts of the service, without a job; no problem',
     });
-    expect([...missed].sort()).toEqual(['n1', 'n2']);
+    expect([...missed].map(String).sort()).toEqual(['n1', 'n2']);
   });
 
   it('does not call a listener safe that throws', async () => {

@@ -98,7 +98,7 @@ describe.skipIf(lacksBrowser)('the live page', { timeout: 90_000 }, () => {
     const n1 = agent('n1', '--role', 'member', '--http', '127.0.0.1:0');
     const join = ['--role', 'member', '--join', await addressOf(n1)];
     const [n2] = ['n2', 'n3'].map((name) => agent(name, ...join));
-    const page = await browser.open(`http://${(await n1.line('http'))['address']}/ui`);
+    const page = await browser.open(`http://${String((await n1.line('http'))['address'])}/ui`);
     await page.getByText('OK. 3 of 3 members run.').waitFor();
     n2.kill('SIGKILL');
     await page.getByText('Degraded. 2 of 3 members run; failed: n2.').waitFor();

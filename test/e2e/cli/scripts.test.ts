@@ -42,6 +42,17 @@ function followText(...words) {
   return command;
 }
 
+it('broadcast says if its node has not found the cluster', SLOW, async () => {
+  const options = { ...ROOMY, name: 'n1', bind: '127.0.0.1:0', voters: ['n1', 'n2', 'n3'] };
+  const node = await createNode(options);
+  onTestFinished(() => node.close());
+  await serveAdmin(node, { socket });
+  expect(await ask('broadcast', 't', 'hello')).toMatchObject({
+    code: 1,
+    stdout: expect.stringContaining('missed: n2, n3\nthis node has not found its cluster'),
+  });
+});
+
 describe('beside a service', () => {
   let node, endpoints;
   beforeEach(async () => {
