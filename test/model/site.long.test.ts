@@ -24,7 +24,8 @@ it('no alert depends on the number of elections', () => {
   const totals = read(RULES).match(
     /\b(sum|count|avg)(?! by \(job, election\))( by| without)? ?\(.*/g,
   )!;
-  expect(totals.filter((line) => !line.includes('bellwether_warnings_total'))).toEqual([
+  const withoutElection = /bellwether_(warnings_total|members\{|ready\))/;
+  expect(totals.filter((line) => !withoutElection.test(line))).toEqual([
     expect.stringMatching(/^count [^<=>]*bellwether_job_failing[^<=>]*$/),
   ]);
 });

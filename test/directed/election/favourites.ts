@@ -130,9 +130,10 @@ export const FAVOURITE_SCRIPTS: readonly Directed[] = [
 function crash(world: ElectionWorld, times: number, kind: JobKind = 'worker'): string {
   let leaders = '';
   while (leaders.length < times) {
-    const { leader } = world;
+    const [leader] = world.leaders();
+    if (leader === undefined) return `${leaders}-`;
     bid(world.kill(leader).run(200).start(leader), leader, leader === 'x' ? 0 : -1, kind);
-    leaders += world.run(1_000).leader;
+    leaders += world.run(1_000).leaders().join('');
   }
   return leaders;
 }
