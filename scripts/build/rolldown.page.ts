@@ -19,17 +19,14 @@ const filesIn = (folder: string, ending: string): string[] =>
     .sort()
     .map((file) => readFileSync(join(folder, file), 'utf8'));
 
-const FOR_EDITORS = /"\$schema": ".+",/g;
-
-/** Provides `#embedded/scenarios`, so that the playground needs no files beside it. */
-const scenarios: Plugin = {
-  name: 'scenarios',
-  resolveId: (id) => (id === '#embedded/scenarios' ? '\0scenarios' : null),
-  load: (id) =>
-    id === '\0scenarios'
-      ? `export const scenarios = [${filesIn(SCENARIOS, '.json').join().replace(FOR_EDITORS, '')}]`
-      : null,
-};
+/** The playground needs no files beside it. These are no part of the script, so reports can omit them. */
+function scenarios(): string {
+  const all = filesIn(SCENARIOS, '.json').map((text): object => ({
+    ...JSON.parse(text),
+    $schema: undefined,
+  }));
+  return JSON.stringify(all).replaceAll('<', '\\u003c');
+}
 
 const FONT = fileURLToPath(
   import.meta.resolve('@fontsource-variable/inter/files/inter-latin-wght-normal.woff2'),
@@ -67,6 +64,7 @@ const oneFile: Plugin = {
     const parts: Readonly<Record<string, string>> = {
       SCRIPT_HASH: createHash('sha256').update(script).digest('base64'),
       STYLES: `<style>${styles()}</style>`,
+      SCENARIOS: `<script type="application/json" id="scenarios">${scenarios()}</script>`,
       SCRIPT: `<script type="module">${script}</script>`,
       LICENCES: `<!--\n${withSharedTerms(licenceTexts([...chunk.moduleIds, FONT]))
         .join('\n')
@@ -90,6 +88,6 @@ export const page: RolldownOptions = {
   input: 'web/main.tsx',
   platform: 'browser',
   tsconfig: 'web/tsconfig.json',
-  plugins: [scenarios, sbom('page', async () => [FONT]), oneFile],
+  plugins: [sbom('page', async () => [FONT]), oneFile],
   output: { dir: 'dist/web', cleanDir: true, minify: true, comments: false, codeSplitting: false },
 };

@@ -3,6 +3,7 @@ import { source } from '#embedded/page';
 import type { PageData, Packed } from './page-data.ts';
 
 const DATA = /(<script type="application\/json" id="data">)[^<]*/;
+const SCENARIOS = /(<script type="application\/json" id="scenarios">)[^<]*/;
 /** The data of a larger page is compressed, to about a tenth. */
 const PLAIN_MAX_BYTES = 1_000_000;
 /** Compression with short blocks, which saves 4 % because a timeline's numbers drift. */
@@ -10,7 +11,8 @@ const GZIP = { level: 9, memLevel: 6, strategy: constants.Z_FILTERED };
 
 /** The page as one HTML text that shows `data`. */
 export function pageWith(data: PageData): string {
-  const page = brotliDecompressSync(Buffer.from(source, 'base64')).toString();
+  const whole = brotliDecompressSync(Buffer.from(source, 'base64')).toString();
+  const page = data.view === 'playground' ? whole : whole.replace(SCENARIOS, '$1[]');
   // Without any `<`, no text in the data can end the script element or begin a comment.
   const json = JSON.stringify(data).replaceAll('<', '\\u003c');
   const isSmall = Buffer.byteLength(page) + Buffer.byteLength(json) <= PLAIN_MAX_BYTES;

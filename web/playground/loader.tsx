@@ -1,10 +1,10 @@
-import { scenarios } from '#embedded/scenarios';
 import { FolderOpen } from 'lucide-preact';
 import type { JSX } from 'preact';
 import { useRef } from 'preact/hooks';
 import { parseScenario } from '../../sim/scenario/scenario-text.ts';
 import { Button } from '../shell/widgets.tsx';
 import { Script, blankScenario } from './script.ts';
+import { scenarios } from './scenarios.ts';
 
 const FILE_MAX_BYTES = 1_024 * 1_024;
 
