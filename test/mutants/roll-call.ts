@@ -76,7 +76,7 @@ export const ROLL_CALL_BUGS: readonly Mutant[] = [
   {
     id: 'outage-slows-probes',
     bug: 'probes stay slow after a short outage (member.D10)',
-    script: 'second-cut-known-soon',
+    script: 'outage-explains-health',
     file: 'src/membership/detection/roll-call.ts',
     find: 'if (isWhole) this.#onExplained();',
     replace: 'if (isWhole) return;',

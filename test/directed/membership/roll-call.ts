@@ -171,6 +171,17 @@ export const ROLL_CALL_SCRIPTS: readonly Directed[] = [
     },
   },
   {
+    id: 'outage-explains-health',
+    says: 'a node is in good local health soon after a short outage (member.D10)',
+    run: () => {
+      for (const cutMs of [3_000, 4_000, 5_000]) {
+        const { health } = new Site(1, 8).cutFor(cutMs).healFor(3_000).near[0]!.core;
+        if (health > 0) return `its score is ${health} after a cut of ${cutMs} ms`;
+      }
+      return null;
+    },
+  },
+  {
     id: 'unwell-node-finds-cut',
     says: 'bad local health does not delay the roll call (member.D12)',
     run: () => {
