@@ -55,6 +55,14 @@ export const FAVOURITE_BUGS: readonly Mutant[] = [
     replace: '',
   },
   {
+    id: 'favourite-by-one-voter',
+    bug: 'a standby takes itself for the favourite on the word of one voter (candidate.C6)',
+    script: 'one-voter-names-other-standby',
+    file: FAVOURITES,
+    find: '.length >= needed',
+    replace: '.length > 0',
+  },
+  {
     id: 'wait-never-ends',
     bug: 'nobody takes the job of a favourite that has died (candidate.C6)',
     script: 'favourite-stays-away',

@@ -392,7 +392,7 @@ export class Candidacies {
     const candidacy = this.#candidacies.get(name);
     if (candidacy === undefined) return;
     const belief = this.leaderOf(name);
-    if (this.#mayBid && this.favourites.note(candidacy, belief))
+    if (this.#mayBid && this.favourites.note(candidacy, belief, this.#sessions.needed))
       this.#change(candidacy, Urgency.bid);
     this.#beliefs.report(name, belief);
   }

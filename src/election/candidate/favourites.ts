@@ -106,7 +106,7 @@ export class Favourites {
    *
    * @returns Whether the bid has stopped yielding, and must be sent again.
    */
-  note(candidacy: Candidacy, { leader, term }: LeaderBelief): boolean {
+  note(candidacy: Candidacy, { leader, term }: LeaderBelief, needed: number): boolean {
     const memory = this.#memories.get(candidacy.name);
     if (memory === undefined) return false;
     if (leader === null || !candidacy.isWanted) {
@@ -120,7 +120,7 @@ export class Favourites {
     }
     const hasYielded = this.yields(candidacy.name);
     memory.comebacks = this.#comebacks;
-    memory.isFavourite = isFavourite(candidacy);
+    memory.isFavourite = isFavourite(candidacy, needed);
     memory.leader = this.#leaderCalled(leader);
     memory.term = term;
     return hasYielded && !candidacy.leads;
@@ -150,9 +150,12 @@ export class Favourites {
   }
 }
 
-/** The favourite is the leader, or its standby if that has a higher priority. */
-function isFavourite({ answers, intent, leads }: Candidacy): boolean {
+/**
+ * The favourite is the leader, or its standby if that has a higher priority. A standby needs the word
+ * of a majority: when an outage begins, its own voter hears no better one any more.
+ */
+function isFavourite({ answers, intent, leads }: Candidacy, needed: number): boolean {
   return leads
     ? !answers.some(([, { next, nextPriority }]) => next !== '' && nextPriority > intent.priority)
-    : answers.some(([, { grant, outranked }]) => grant === 0 && outranked);
+    : answers.filter(([, { grant, outranked }]) => grant === 0 && outranked).length >= needed;
 }

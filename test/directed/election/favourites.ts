@@ -1,7 +1,14 @@
 import type { MemberState } from '../../../src/common/member.ts';
 import type { JobKind } from '../../../src/election/candidate/candidacy.ts';
 import type { Directed } from '../directed.ts';
-import { type ElectionWorld, type Rule, at, expectLeader, worldWithoutLeader } from './world.ts';
+import {
+  type ElectionWorld,
+  type Rule,
+  at,
+  between,
+  expectLeader,
+  worldWithoutLeader,
+} from './world.ts';
 
 const everything: Rule = () => true;
 const of =
@@ -61,6 +68,15 @@ export const FAVOURITE_SCRIPTS: readonly Directed[] = [
     id: 'higher-standby-returns-last',
     says: 'a standby of higher priority gets the job, although the leader returns first (candidate.C6)',
     run: () => expectAtOnce(heal(outage(site(1)), 'y'), 'y'),
+  },
+  {
+    id: 'one-voter-names-other-standby',
+    says: 'one voter that misses the best standby makes no other one the favourite (candidate.C6)',
+    run: () => {
+      const world = bid(site(2).start('z'), 'z', 1).drop(between('ay')).run(2_000);
+      untilQuorum(outage(world).drop(of('y')), 'z').run(20);
+      return expectAtOnce(world.drop(), 'y');
+    },
   },
   {
     id: 'favourite-still-listed-failed',
