@@ -15,6 +15,7 @@ import {
   licences,
   noBufferPackage,
   pickedBuiltIns,
+  plainExports,
 } from './rolldown.plugins.ts';
 import { sbom } from './rolldown.sbom.ts';
 import { ROOT } from './root.ts';
@@ -116,6 +117,7 @@ export default defineConfig([
       promClient,
       embeddedFiles({ writes: false }),
       sbom('library', embeddedModules),
+      plainExports,
       ascii,
     ],
     output: {
@@ -124,6 +126,8 @@ export default defineConfig([
       format: 'cjs',
       strict: true,
       comments: false,
+      // Without the recursion, the entries would export internal names too.
+      codeSplitting: { ...chunks(), includeDependenciesRecursively: true },
       dynamicImportInCjs: false, // these loaders have no import() either
       entryFileNames: '[name].cjs',
       chunkFileNames: '[name].cjs',

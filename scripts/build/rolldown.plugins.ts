@@ -38,6 +38,26 @@ export const ascii: Plugin = {
   },
 };
 
+const GETTER =
+  /^Object\.defineProperty\(exports, "([\w$]+)", \{\s+enumerable: true,\s+get: function\(\) \{\s+return ([\w$]+);\s+\}\s+\}\);$/gm;
+
+/** The bundler writes a getter of six lines for each export of a CommonJS chunk. Constants need none. */
+export const plainExports: Plugin = {
+  name: 'plain-exports',
+  generateBundle(_, files) {
+    for (const file of Object.values(files)) {
+      if (file.type !== 'chunk') continue;
+      const declared = file.code.matchAll(
+        /^(?:const|(?:async )?function\*?|var(?= \S+ = class)) ([\w$]+)/gm,
+      );
+      const constants = new Set([...declared].map(([, name]) => name));
+      file.code = file.code.replace(GETTER, (getter, name: string, local: string) =>
+        constants.has(local) ? `exports.${name} = ${local};` : getter,
+      );
+    }
+  },
+};
+
 const BUILT_IN = '\0built-in/';
 
 /**
