@@ -1,3 +1,4 @@
+import { availableParallelism } from 'node:os';
 import hyperid from 'hyperid';
 import { Command } from 'commander';
 import { PRESETS, type PresetName } from '../../src/options/presets.ts';
@@ -16,6 +17,7 @@ import { openBrowser } from '../common/browser.ts';
 import { DemoHistory } from './demo-history.ts';
 import { servePage } from './page-server.ts';
 import { type DemoProcess, DemoProcesses, freePorts } from './demo-processes.ts';
+import { type PresetChoice, fittingPreset } from './fitting-preset.ts';
 import { openScreen } from './live.ts';
 import { DAYS_MAX, LONGEST_MS, type Step, durationMs, parseScript } from './script.ts';
 import { ScrollingLog } from './scrolling-log.ts';
@@ -25,7 +27,7 @@ import { withIgnoredFlags } from '../deprecated.ts';
 
 interface DemoFlags {
   readonly nodes: string;
-  readonly preset: string;
+  readonly preset?: string;
   readonly script?: string;
   readonly seconds?: string;
   readonly json?: boolean;
@@ -41,7 +43,10 @@ const WAKING_MS = 1_000;
 export function demoCommand(): Command {
   const command = new Command('demo')
     .option('--nodes <N>', 'how many processes', '5')
-    .option('--preset <NAME>', `timings: ${Object.keys(PRESETS).join(', ')}`, 'loopback')
+    .option(
+      '--preset <NAME>',
+      `timings: ${Object.keys(PRESETS).join(', ')} (default: loopback, or slower with over five processes a core)`,
+    )
     .option(
       '--script <STEPS>',
       'do these things and nothing else, such as "kill leader @4s; pause leader @8s for 3s"',
@@ -55,9 +60,8 @@ export function demoCommand(): Command {
   return withIgnoredFlags('demo', command);
 }
 
-interface DemoPlan {
+interface DemoPlan extends PresetChoice {
   readonly nodes: number;
-  readonly preset: PresetName;
   readonly steps: readonly Step[];
   /** Null: until the user quits. */
   readonly seconds: number | null;
@@ -70,7 +74,7 @@ function readFlags(flags: DemoFlags): DemoPlan {
   const nodes = Number(flags.nodes);
   if (!Number.isInteger(nodes) || nodes < 1 || nodes > NODES_MAX)
     problems.push(`--nodes must be a whole number from 1 to ${NODES_MAX}; it is "${flags.nodes}"`);
-  if (!Object.hasOwn(PRESETS, flags.preset))
+  if (flags.preset !== undefined && !Object.hasOwn(PRESETS, flags.preset))
     problems.push(
       `--preset must be one of ${Object.keys(PRESETS).join(', ')}; it is "${flags.preset}"`,
     );
@@ -91,7 +95,9 @@ function readFlags(flags: DemoFlags): DemoPlan {
   const unattended = flags.script !== undefined ? lastMs / 1000 + 3 : null;
   return {
     nodes,
-    preset: flags.preset as PresetName,
+    ...(flags.preset === undefined
+      ? fittingPreset(nodes, availableParallelism())
+      : { preset: flags.preset as PresetName, presetNote: null }),
     steps: script.steps,
     seconds: seconds ?? unattended,
     hasPage: flags.open === true,
@@ -186,11 +192,15 @@ async function runDemo(plan: DemoPlan): Promise<number> {
   process.on('SIGINT', () => finish(Exit.interrupted));
   process.on('SIGTERM', () => finish(Exit.interrupted));
   process.on('SIGHUP', () => finish(Exit.interrupted));
-  screen?.open({ processes, actions, leaseMs, preset: plan.preset, quit: () => finish(null) });
+  const { preset, presetNote } = plan;
+  screen?.open({ processes, actions, leaseMs, preset, presetNote, quit: () => finish(null) });
   if (plan.mode === 'lines')
     writeNow(
       `Starting ${plan.nodes} processes; preset ${plan.preset}, a lease lasts ${leaseMs} ms. Press Ctrl-C to stop.\n`,
     );
+  if (presetNote !== null && plan.mode === 'lines') log.write(presetNote);
+  if (presetNote !== null && plan.mode === 'json')
+    writeLine(lineOf('demo', 'preset', { preset, message: presetNote }));
   for (const node of processes.all) processes.start(node);
   if (page !== null) void showPage(page.url, plan.mode, log);
 

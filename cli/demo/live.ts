@@ -14,6 +14,7 @@ interface Show {
   readonly actions: DemoActions;
   readonly leaseMs: number;
   readonly preset: string;
+  readonly presetNote: string | null;
   quit(): void;
 }
 
@@ -46,6 +47,7 @@ export function openScreen(): Screen {
         selected,
         leaseMs: show.leaseMs,
         preset: show.preset,
+        presetNote: show.presetNote,
         takeover,
         recent,
         columns,

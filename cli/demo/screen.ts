@@ -1,4 +1,4 @@
-import { styleText } from 'node:util';
+import { stripVTControlCharacters, styleText } from 'node:util';
 import sliceAnsi from 'slice-ansi';
 import { printable } from '../common/output.ts';
 import { formatCause, type Takeover } from './summary.ts';
@@ -9,6 +9,7 @@ export interface Scene {
   readonly selected: string | null;
   readonly leaseMs: number;
   readonly preset: string;
+  readonly presetNote?: string | null;
   readonly takeover: (Takeover & { readonly leftMs: number | null }) | null;
   /** Oldest first. The screen shows the latest ones, as many as fit. */
   readonly recent: readonly string[];
@@ -24,6 +25,8 @@ const RECENT_MIN = 2;
 const FRAME_LINES = 13;
 /** If all names together are longer than this, the column `sees` shows one sign for each node. */
 const NAMES_MAX = 20;
+/** Width of the column `sees` if the signs do not fit either, and it counts them. */
+const COUNTS = '10● 10? 10× 1–'.length;
 const BELIEF = 19;
 /** Width of the bar that shows how much of a lease is left. A bar below the minimum is left out. */
 const BAR_MAX = 20;
@@ -47,8 +50,7 @@ const bold = (text: string): string => styleText('bold', text);
 /**
  * Draws the whole screen as text, which happens ten times a second. No line is wider than the
  * terminal, because a line that wraps moves all lines below it. The screen is not higher than the
- * terminal either, unless there are too many nodes. The function is pure, so that tests can check
- * it.
+ * terminal either: it leaves out nodes instead. The function is pure, so that tests can check it.
  */
 export function draw(scene: Scene): string {
   const { leaseMs, takeover } = scene;
@@ -57,26 +59,31 @@ export function draw(scene: Scene): string {
   );
   const names = nodes.map(({ name }) => name);
   const wide = names.join(' ').length > NAMES_MAX;
-  const seenWidth = wide ? names.length : names.join(' ').length;
-  const sees = Math.max('sees'.length, seenWidth);
-  const left = '   1 n12  1234567 cut off     '.length + sees + 2 + BELIEF + 1;
-  const bar = Math.min(BAR_MAX, scene.columns - left - MS - 1);
+  const spare = scene.columns - '   1 n12  1234567 cut off     '.length - 2 - BELIEF - 1 - MS;
+  const isCounted = wide && names.length > Math.max(COUNTS, spare);
+  const sees = isCounted
+    ? COUNTS
+    : Math.max('sees'.length, wide ? names.length : names.join(' ').length);
+  const bar = Math.min(BAR_MAX, spare - sees - 1);
+  const shown = shownNodes(nodes, scene);
   const lines = [
     '',
     `  ${bold('Bellwether')}  ${nodes.length} processes agree on one leader over UDP.  ${dim(`${scene.preset}, lease ${leaseMs} ms`)}`,
-    '',
+    scene.presetNote ? dim(`  ${scene.presetNote}`) : '',
     dim(
       `     ${'node'.padEnd(4)} ${'pid'.padEnd(7)} ${'state'.padEnd(11)} ${'sees'.padEnd(sees)}  ${'leader it sees'.padEnd(BELIEF)} lease left`,
     ),
   ];
   for (const [i, node] of nodes.entries()) {
+    if (!shown.includes(node)) continue;
     const { status } = node;
     const running = node.state === 'running';
     const stateAt = (name: string): string | null =>
       running ? (status?.members.find((member) => member.name === name)?.state ?? null) : null;
-    const seen =
-      names.map((name) => dot(stateAt(name), name, wide)).join(wide ? '' : ' ') +
-      ' '.repeat(sees - seenWidth);
+    const signs = isCounted
+      ? countedSigns(names.map(stateAt))
+      : names.map((name) => dot(stateAt(name), name, wide)).join(wide ? '' : ' ');
+    const seen = signs + ' '.repeat(Math.max(0, sees - stripVTControlCharacters(signs).length));
     const leftMs =
       running && status !== null && node.leads !== null ? Math.max(0, status.remainingMs) : null;
     const mark = scene.selected === node.name ? styleText('cyan', '>') : ' ';
@@ -85,7 +92,9 @@ export function draw(scene: Scene): string {
     );
   }
   lines.push(
-    '',
+    shown.length < nodes.length
+      ? dim(`     and ${nodes.length - shown.length} more, which a taller terminal shows`)
+      : '',
     dim(
       `     sees: ${wide ? '● alive' : styleText('green', 'alive')} ${styleText('yellow', 'suspect?')} ${styleText('red', 'failed×')} left–`,
     ),
@@ -107,6 +116,25 @@ export function draw(scene: Scene): string {
     `  ${key(`1-${Math.min(9, nodes.length)}`, 'choose')}  ${dim(scene.selected === null ? 'keys act on the leader' : `keys act on ${scene.selected}; 0: on the leader again`)}`,
   );
   return lines.map((line) => sliceAnsi(line, 0, scene.columns).trimEnd()).join('\n');
+}
+
+/** The nodes that get a row: leaders and the chosen one first, then those with a fault. */
+function shownNodes(nodes: readonly DemoProcess[], { rows, selected }: Scene): DemoProcess[] {
+  const rankOf = ({ name, state, leads, isCut }: DemoProcess): number => {
+    if (leads !== null && state === 'running') return 0;
+    if (name === selected) return 1;
+    return isCut || state === 'dead' || state === 'paused' ? 2 : 3;
+  };
+  return nodes
+    .toSorted((a, b) => rankOf(a) - rankOf(b))
+    .slice(0, Math.max(1, rows - FRAME_LINES - RECENT_MIN));
+}
+
+function countedSigns(states: readonly (string | null)[]): string {
+  return ['alive', 'suspect', 'failed', 'left']
+    .filter((state) => states.includes(state))
+    .map((state) => `${states.filter((one) => one === state).length}${dot(state, '', true)}`)
+    .join(' ');
 }
 
 /**

@@ -114,3 +114,21 @@ it('shows a leader that wakes from a pause as leading only if its lease has last
   expect(leadersAfterElectionAt(500)).toEqual(['n1']);
   expect(leadersAfterElectionAt(400)).toEqual(['n1', 'n3']); // a true overlap stays visible
 });
+
+it.each([10, 21, 22, 31])(
+  'keeps the leader, its lease and the keys on 80×24 with %i nodes',
+  (count) => {
+    const given = { ...scene(count, 80, 24), selected: 'n8', presetNote: 'Chose lan.' };
+    const { leads, status } = given.nodes[2];
+    Object.assign(given.nodes.at(-2), { leads, status });
+    given.nodes[2].leads = null;
+    const lines = linesOf(given);
+    expect(lines.length).toBeLessThan(24);
+    const text = lines.join('\n');
+    expect(text).toMatch(new RegExp(`n${count - 1} .*LEADS.* 450 ms`));
+    expect(text).toMatch(new RegExp(`n${count} .*dead`));
+    expect(text).toContain(count > 21 ? `${count - 1}● 1×` : '●●×');
+    for (const part of ['> 8 n8', `and ${count - 9} more`, 'k kill', 'Chose lan.'])
+      expect(text).toContain(part);
+  },
+);
