@@ -8,13 +8,28 @@ import type { RunResult } from './run-result.ts';
 const lengthUsOf = ({ fromUs, toUs, cutShortUs }: Detection): number =>
   toUs === null || cutShortUs !== null ? Infinity : toUs - fromUs;
 
-/** 0 if there was nothing to detect, and Infinity if any detection has no length. */
+/**
+ * Leaves out brief faults that ended undetected, such as a dropout before a long cut. They kept the
+ * lists wrong for less time than a detected fault did, so they cannot change the longest time.
+ */
+function withoutBrief(detections: readonly Detection[]): Detection[] {
+  const knownUs = longestOf(detections.map(lengthUsOf).filter(Number.isFinite));
+  return detections.filter(
+    ({ fromUs, toUs, cutShortUs }) =>
+      cutShortUs === null || toUs === null || toUs - fromUs >= knownUs,
+  );
+}
+
+const longestOf = (lengthsUs: readonly number[]): number =>
+  lengthsUs.reduce((a, b) => Math.max(a, b), 0);
+
+/** 0 if there was nothing to detect, and Infinity if the longest detection has no length. */
 export const longestDetectionUs = (detections: readonly Detection[]): number =>
-  detections.reduce((longestUs, one) => Math.max(longestUs, lengthUsOf(one)), 0);
+  longestOf(withoutBrief(detections).map(lengthUsOf));
 
 /** Says why `detectionMs` is unknown; null if it is known. */
 export function unknownDetectionText(detections: readonly Detection[]): string | null {
-  const first = detections.find((one) => lengthUsOf(one) === Infinity);
+  const first = withoutBrief(detections).find((one) => lengthUsOf(one) === Infinity);
   if (first === undefined) return null;
   return first.cutShortUs === null
     ? 'the run ended before every member list was right'

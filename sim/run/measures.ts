@@ -11,6 +11,7 @@ const MEASURES = [
   'tenures',
   'slackMs',
   'detectionMs',
+  'recoveryMs',
 ];
 
 /** Says that there is no measure of that name; null if there is one. */
@@ -28,6 +29,7 @@ export function measure(
   {
     failoverUs,
     detections,
+    recoveryUs,
     gaps,
     outages,
     acquisitions,
@@ -35,7 +37,14 @@ export function measure(
     marks,
   }: Pick<
     RunResult,
-    'failoverUs' | 'detections' | 'gaps' | 'outages' | 'acquisitions' | 'closest' | 'marks'
+    | 'failoverUs'
+    | 'detections'
+    | 'recoveryUs'
+    | 'gaps'
+    | 'outages'
+    | 'acquisitions'
+    | 'closest'
+    | 'marks'
   >,
 ): number {
   switch (name) {
@@ -54,6 +63,8 @@ export function measure(
       return (closest?.slackUs ?? Infinity) / 1_000;
     case 'detectionMs':
       return longestDetectionUs(detections) / 1_000;
+    case 'recoveryMs':
+      return (recoveryUs ?? Infinity) / 1_000;
     default:
       return marks[name] ?? 0;
   }

@@ -136,3 +136,21 @@ describe('the mass loss at the end of a run', () => {
   it('breaks live.L17 if the nodes take twice as long', () =>
     expect(runWith(2).violations.map(({ id }) => id)).toEqual(['live.L17']));
 });
+
+it('a brief dropout does not hide the detection of a later cut', () => {
+  const dropout = { do: 'isolate', node: 'n5', for: '500ms' };
+  const { result, detectionMs, lastVerdictMs } = run([dropout, { ...SPLIT, at: '4s' }]);
+  expect(result.detections.map(({ cutShortUs }) => cutShortUs)).toEqual([2_500_000, null]);
+  expect(result.verdict).toBe('pass');
+  expect(detectionMs).toBeCloseTo(lastVerdictMs! - 4_000);
+});
+
+it('the measure recoveryMs bounds the time to heal', () => {
+  const within = (atMost, steps = [{ ...SPLIT, for: '3s' }]) =>
+    run(steps, { expect: [{ measure: 'recoveryMs', atMost }] }).result;
+  const result = within(5_000);
+  expect(result.verdict).toBe('pass');
+  expect(measure('recoveryMs', result)).toBe(result.recoveryUs! / 1_000);
+  expect(within(0).missed).toEqual([expect.stringMatching(/^recoveryMs is \d.*at most 0$/)]);
+  expect(within(5_000, []).missed).toEqual([expect.stringContaining('recoveryMs is unknown')]);
+});
