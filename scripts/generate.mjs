@@ -3,15 +3,10 @@
 import { spawnSync } from 'node:child_process';
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { pathToFileURL } from 'node:url';
-import { build } from 'esbuild';
+import { writeBenchmarks } from './write-benchmarks.mjs';
 
 // The pages of benchmarks come first, because the README takes its figures from them.
-const outfile = 'build/write-benchmarks.mjs';
-const entryPoints = ['bench/page/write.ts'];
-await build({ entryPoints, outfile, bundle: true, format: 'esm', platform: 'node' });
-const { writePage } = await import(pathToFileURL(outfile).href);
-writePage();
+await writeBenchmarks();
 
 // Each other file is the snapshot of a test. They run one at a time, since some share a page.
 const tests = readdirSync('test', { recursive: true, encoding: 'utf8' })

@@ -1,0 +1,32 @@
+// npm run pictures renews the manual's pictures: the charts, and the screenshot of the built playground.
+import { spawnSync } from 'node:child_process';
+import { pathToFileURL } from 'node:url';
+import { chromium } from 'playwright-core';
+import { writeBenchmarks } from './write-benchmarks.mjs';
+
+const FIND = 'command -v chromium || command -v chromium-browser || command -v google-chrome';
+const executablePath =
+  process.env.CHROMIUM ?? spawnSync('sh', ['-c', FIND], { encoding: 'utf8' }).stdout.trim();
+if (executablePath === '') throw new Error('install chromium, or set CHROMIUM');
+
+const FORWARD = 'Fast-forward 10 seconds';
+// The replay takes back the time that has passed before the pause, so each run gives one picture.
+const CLICKS = ['Pause time', 'Replay the faults', FORWARD, 'Split off', FORWARD];
+
+await writeBenchmarks();
+const browser = await chromium.launch({
+  executablePath,
+  args: ['--disable-gpu', '--disable-quic'],
+});
+try {
+  const page = await browser.newPage({ viewport: { width: 1200, height: 856 } });
+  await page.goto(pathToFileURL('dist/web/index.html').href);
+  for (const name of CLICKS) {
+    await page.getByRole('button', { name, exact: true }).click();
+    await page.locator('[aria-busy=false]').waitFor();
+  }
+  await page.mouse.move(0, 0);
+  await page.screenshot({ path: 'docs/images/page.png', animations: 'disabled' });
+} finally {
+  await browser.close();
+}
