@@ -10,6 +10,16 @@ import { ROOT } from './support/source.ts';
 const PAGE = 'docs/reference/command-line.md';
 /** The commands that go into units and scripts. The page leaves the others' flags to the help. */
 const WITH_SECTION = ['agent', 'exec', 'lock'];
+/** How the notes of the help begin that this page, exec.md or http-api.md cover in more detail. */
+const COVERED_NOTES = [
+  'Flags can also',
+  'Commands such as',
+  'SIGTERM, SIGINT or SIGHUP',
+  'With --http,',
+  'Programs in any language',
+  'Without --schedule,',
+  'With --address,',
+];
 const help = new Help();
 
 const pathOf = (command: Command): string =>
@@ -39,14 +49,25 @@ const flagsOf = (command: Command): Option[] =>
     ({ hidden, long, helpGroupHeading }) =>
       !hidden && long !== '--help-all' && helpGroupHeading === undefined,
   );
-const rowOf = (flag: Option): string[] => [code(flag.flags), marked(help.optionDescription(flag))];
+/** The page gives the rule for the names of variables once, so a row names only an exception. */
+function rowOf(flag: Option): string[] {
+  const variable = `env: BELLWETHER_${flag.name().toUpperCase().replaceAll('-', '_')}`;
+  const text = help
+    .optionDescription(flag)
+    .replace(` (${variable})`, '')
+    .replace(`, ${variable})`, ')');
+  return [code(flag.flags), marked(text)];
+}
 
-/** @param base A command whose flags this one shares. They are named, but not explained again. */
+/** @param base A command whose flags this one shares. They are not listed again. */
 function sectionOf(command: Command, base?: Command): string {
   const { examples, notes = [], details = [] } = PAGES[pathOf(command)]!;
   const baseRows = base === undefined ? [] : flagsOf(base).map((flag) => rowOf(flag).join());
   const shared = flagsOf(command).filter((flag) => baseRows.includes(rowOf(flag).join()));
   const own = flagsOf(command).filter((flag) => !shared.includes(flag));
+  const lacking = (base === undefined ? [] : flagsOf(base)).filter(
+    ({ long }) => !flagsOf(command).some((flag) => flag.long === long),
+  );
   const args = help
     .visibleArguments(command)
     .map((argument) => [code(argument.name()), marked(help.argumentDescription(argument))]);
@@ -57,8 +78,10 @@ function sectionOf(command: Command, base?: Command): string {
     ['```sh', ...examples, '```'].join('\n'),
     table([args.length > 0 ? 'Argument or flag' : 'Flag', 'Meaning'], [...args, ...own.map(rowOf)]),
     base &&
-      `It also takes these flags of ${linkTo(base)}: ${shared.map(({ long }) => code(long!)).join(', ')}.`,
-    ...[...notes, ...details].map(marked),
+      `It also takes the flags of ${linkTo(base)}, except ${lacking.map(({ long }) => code(long!)).join(', ')}.`,
+    ...[...notes, ...details]
+      .filter((note) => !COVERED_NOTES.some((start) => note.startsWith(start)))
+      .map(marked),
   ]
     .filter(Boolean)
     .join('\n\n');
