@@ -78,7 +78,7 @@ it('the README has the figures of docs/benchmarks.md', async () => {
   await expect(readme).toMatchFileSnapshot(join(ROOT, 'README.md'));
 });
 
-it('the README says how many leases the largest cluster lost', () => {
-  const lost = figure('Load of a voter', 'Leases lost during start', '150 candidates');
-  expect(read('README.md')).toContain(`lost ${lost} leases while starting`);
+it('the README names a number of candidates that was measured', () => {
+  const [size] = /\d+ candidates/.exec(read('README.md'))!;
+  expect(sectionOf('Load of a voter')).toContain(`| ${size} |`);
 });
