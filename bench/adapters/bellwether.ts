@@ -72,16 +72,20 @@ export const bellwetherMembership: MembershipSystem = {
   member: (place) => node(place, place.servers.includes(place.host)),
 };
 
-export const bellwetherMatched: MembershipSystem = {
+/** @param library The URL of another build. */
+export const bellwetherMatched = (library?: string): MembershipSystem => ({
   ...bellwetherMembership,
   title: 'Bellwether, matched',
   settings: "The same, with memberlist's times as `probePeriodMs` and `pauseToleranceMs`.",
-  member: (place, clusterSize) =>
-    node(place, place.servers.includes(place.host), {
+  member(place, clusterSize) {
+    const options = {
+      bind: `${place.host.address}:7946`,
       probePeriodMs: 1_000,
       pauseToleranceMs: Math.round(4_000 * Math.max(1, Math.log10(clusterSize))),
-    }),
-};
+    };
+    return node(place, place.servers.includes(place.host), options, library);
+  },
+});
 
 /** Membership alone, as Serf has it. @param library The URL of another build. */
 export const bellwetherWithoutVoters = (library?: string): MembershipSystem => ({

@@ -1,5 +1,4 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { monoMs } from '../../cli/common/output.ts';
 import { Network } from '../support/network.ts';
 import { type Command, Program, waitFor } from '../support/processes.ts';
 import { placesOn } from './places.ts';
@@ -37,34 +36,36 @@ export class GossipingCluster {
   readonly reports: FailureReport[] = [];
   #places: readonly Place[];
 
-  constructor(system: MembershipSystem, size: number) {
+  constructor(system: MembershipSystem, size: number, network = new Network(size)) {
     this.system = system;
-    this.network = new Network(size);
+    this.network = network;
     this.#places = placesOn(this.network, SEEDS);
   }
 
   /** One member at a time, because processes that all start at once starve each other. */
   async start(): Promise<void> {
+    await this.spawnAll();
+    await this.whole();
+  }
+
+  /** The part of `start` that keeps a core busy. */
+  async spawnAll(): Promise<void> {
     for (const place of this.#places) {
       const member = this.#spawn(place);
       this.members.push(member);
       if (this.members.length > 1) await this.until('a member joins', () => member.view.size > 0);
     }
-    await this.whole();
   }
 
-  /**
-   * Each process waits at a gate, because the first ones would slow down the spawning.
-   *
-   * @returns When the gate opened.
-   */
-  async startTogether(): Promise<number> {
+  /** Each process waits for `openGate`, because the first ones would slow down the spawning. */
+  async spawnAtGate(): Promise<void> {
     const gate = ['sh', '-c', 'read go; exec "$@"', 'gate'];
     this.members.push(...this.#places.map((place) => this.#spawn(place, gate)));
     await sleep(2_000);
-    const fromMs = monoMs();
+  }
+
+  openGate(): void {
     for (const { program } of this.members) program.type('go');
-    return fromMs;
   }
 
   async restart(index: number): Promise<void> {

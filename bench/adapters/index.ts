@@ -18,7 +18,7 @@ export const ELECTION_SYSTEMS: Readonly<Record<string, ElectionSystem>> = {
 
 export const MEMBERSHIP_SYSTEMS: Readonly<Record<string, MembershipSystem>> = {
   bellwether: bellwetherMembership,
-  matched: bellwetherMatched,
+  matched: bellwetherMatched(),
   memberlist,
   serf,
   'node-discover': nodeDiscoverMembership,

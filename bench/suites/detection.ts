@@ -1,5 +1,4 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
 import { monoMs } from '../../cli/common/output.ts';
 import { bellwetherAt } from '../adapters/bellwether.ts';
@@ -7,7 +6,7 @@ import { GossipingCluster, SEEDS } from '../adapters/gossiping-cluster.ts';
 import { MEMBERSHIP_SYSTEMS, settingsOf, versionsOf } from '../adapters/index.ts';
 import type { MembershipSystem } from '../adapters/system.ts';
 import { chosen, countOf } from '../support/arguments.ts';
-import { LAST_RELEASE, unpackRelease } from '../support/release.ts';
+import { LAST_TITLE, lastLibrary } from '../support/release.ts';
 import { report } from '../support/results.ts';
 import { summary } from '../support/statistics.ts';
 import type { Cell, Row } from '../support/table.ts';
@@ -18,7 +17,7 @@ import { PERIOD_MS, SMALL_SIDE, massLossTable } from './detection/mass-loss.ts';
  *
  * `[--systems bellwether,serf,last] [--size 16] [--rounds 7] [--loss 25,40] [--seconds 60]`
  *
- * Then it times a partition and a mass crash: `[--mass-size 30] [--mass-rounds 2]`. 0 rounds skip that.
+ * Then it times a partition and a mass crash: `[--mass-size 30] [--mass-rounds 3]`. 0 rounds skip that.
  */
 const { values } = parseArgs({
   options: {
@@ -28,13 +27,10 @@ const { values } = parseArgs({
     loss: { type: 'string', default: '25,40' },
     seconds: { type: 'string', default: '60' },
     'mass-size': { type: 'string', default: '30' },
-    'mass-rounds': { type: 'string', default: '2' },
+    'mass-rounds': { type: 'string', default: '3' },
   },
 });
-const former = {
-  ...bellwetherAt(pathToFileURL(unpackRelease(LAST_RELEASE.version)).href),
-  title: `Release ${LAST_RELEASE.version}`,
-};
+const former = { ...bellwetherAt(lastLibrary()), title: LAST_TITLE };
 const names = values.systems ?? Object.keys(MEMBERSHIP_SYSTEMS).join();
 const systems = chosen<MembershipSystem>('--systems', names, {
   ...MEMBERSHIP_SYSTEMS,

@@ -1,29 +1,37 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
+import { bellwetherMatched } from '../adapters/bellwether.ts';
 import { GossipingCluster, type Member, SEEDS } from '../adapters/gossiping-cluster.ts';
 import { MEMBERSHIP_SYSTEMS, versionsOf } from '../adapters/index.ts';
 import type { MembershipSystem } from '../adapters/system.ts';
 import { chosen, countOf } from '../support/arguments.ts';
 import { cpuMs, hostTraffic, memoryMb } from '../support/process-figures.ts';
+import { LAST_TITLE, lastLibrary } from '../support/release.ts';
 import { report } from '../support/results.ts';
-import { mean } from '../support/statistics.ts';
-import type { Figure, Row } from '../support/table.ts';
+import { mean, summary } from '../support/statistics.ts';
+import { type Cell, type Row, type Table, withRatio } from '../support/table.ts';
 
 /**
  * CPU, memory and traffic of an idle member beside memberlist, Serf and node-discover. Needs root.
  *
- * `[--systems bellwether,serf] [--sizes 8,24] [--warm-up 600] [--seconds 60]`
+ * `[--systems bellwether,matched,serf,last] [--sizes 8,24] [--runs 1] [--warm-up 600]
+ * [--seconds 60]`. `last` is the last release with the timings of `matched`. Each run is a cluster of
+ * its own beside the others, so it takes memory and no time.
  */
 const { values } = parseArgs({
   options: {
     systems: { type: 'string' },
     sizes: { type: 'string', default: '8,24' },
+    runs: { type: 'string', default: '1' },
     // V8 takes minutes to optimise code that runs only a few times a second.
     'warm-up': { type: 'string', default: '600' },
     seconds: { type: 'string', default: '60' },
   },
 });
-const systems = chosen('--systems', values.systems, MEMBERSHIP_SYSTEMS);
+const matched = MEMBERSHIP_SYSTEMS['matched']!;
+const former = { ...bellwetherMatched(lastLibrary()), title: `${LAST_TITLE}, matched` };
+const systems = chosen('--systems', values.systems, { ...MEMBERSHIP_SYSTEMS, last: former });
+const runs = countOf('--runs', values.runs);
 const sizes = values.sizes.split(',').map((size) => countOf('--sizes', size, SEEDS + 1));
 const warmUpSeconds = countOf('--warm-up', values['warm-up'], 0);
 const seconds = countOf('--seconds', values.seconds);
@@ -64,14 +72,18 @@ function meter({ program: { pid } }: Member): () => Costs {
 }
 
 async function measure(size: number): Promise<Measured[]> {
-  const clusters = systems.map((system) => new GossipingCluster(system, size));
-  await Promise.all(clusters.map((cluster) => cluster.start()));
+  const clusters: GossipingCluster[] = [];
+  for (let run = 0; run < runs; run += 1) {
+    const added = systems.map((system) => new GossipingCluster(system, size));
+    await Promise.all(added.map((cluster) => cluster.start()));
+    clusters.push(...added);
+  }
   await sleep(warmUpSeconds * 1_000);
   const meters = clusters.map(({ members }) => members.map(meter));
   await sleep(seconds * 1_000);
   const all = meters.map((ofCluster) => ofCluster.map((read) => read()));
   for (const cluster of clusters) cluster.stop();
-  return systems.map((system, i) => {
+  return clusters.map(({ system }, i) => {
     const voters = all[i]!.slice(0, system.voterCount ?? 0);
     return { system, size, voters, members: all[i]!.slice(SEEDS) };
   });
@@ -82,44 +94,63 @@ const measured: Measured[] = [];
 for (const size of sizes) measured.push(...(await measure(size)));
 
 const costNames = Object.keys(COSTS) as Cost[];
-const figureOf = (all: readonly Costs[], cost: Cost): Figure => ({
-  value: mean(all.map((costs) => costs[cost])),
-  unit: COSTS[cost].unit,
-});
-const memberRow = (cost: Cost, size: number): Row => ({
-  label: `${COSTS[cost].label}, ${size} members`,
-  cells: measured.filter((it) => it.size === size).map(({ members }) => figureOf(members, cost)),
-  better: 'lower',
-  chart: size === sizes.at(-1) && cost !== 'packetsSent',
-});
-const ours = measured.filter(({ system }) => system === MEMBERSHIP_SYSTEMS['bellwether']);
-report(
-  [
-    {
-      title: 'Idle cost of a member',
-      method:
-        'Each member is a process on a host of its own, and all systems encrypt their traffic. ' +
-        `The systems run side by side. The figures are means over ${seconds} s, after ` +
-        `${warmUpSeconds} s of warm-up, of the members that are neither seeds nor voters. CPU is ` +
-        "a share of one core, for all threads. Traffic is the kernel's count of IP packets, with " +
-        'their headers and with TCP. Resident memory includes the runtime, which a Node.js ' +
-        'service has anyway. The settings are those of [failure detection](#failure-detection).',
-      columns: systems.map(({ title }) => title),
-      rows: costNames.flatMap((cost) => sizes.map((size) => memberRow(cost, size))),
-    },
-    {
-      title: 'Idle cost of a voter',
-      method:
-        "The mean of Bellwether's three voters in the same run, with the defaults. They are the " +
-        'only candidates of one election. The other three systems have no quorum, and so no ' +
-        'voters.',
-      columns: ours.map(({ size }) => `${size} members`),
-      rows: costNames.map((cost) => ({
-        label: COSTS[cost].label,
-        cells: ours.map(({ voters }) => figureOf(voters, cost)),
-      })),
-    },
-  ],
-  { versions },
-);
+function cellOf(
+  system: MembershipSystem,
+  size: number,
+  who: 'voters' | 'members',
+  cost: Cost,
+): Cell {
+  const clusters = measured.filter((it) => it.system === system && it.size === size);
+  const means = clusters.map((cluster) => mean(cluster[who].map((costs) => costs[cost])));
+  return summary(means, COSTS[cost].unit);
+}
+
+function membersOf(shown: readonly MembershipSystem[]): Pick<Table, 'columns' | 'rows'> {
+  const row = (cost: Cost, size: number): Row => ({
+    label: `${COSTS[cost].label}, ${size} members`,
+    cells: shown.map((system) => cellOf(system, size, 'members', cost)),
+    better: 'lower',
+    chart: size === sizes.at(-1) && cost !== 'packetsSent',
+  });
+  return {
+    columns: shown.map(({ title }) => title),
+    rows: costNames.flatMap((cost) => sizes.map((size) => row(cost, size))),
+  };
+}
+
+const ours = MEMBERSHIP_SYSTEMS['bellwether']!;
+const tables: Table[] = [
+  {
+    title: 'Idle cost of a member',
+    method:
+      'Each member is a process on a host of its own, and all systems encrypt their traffic. ' +
+      `The systems run side by side${runs === 1 ? '' : `, ${runs} clusters each`}. The figures are means over ${seconds} s, after ` +
+      `${warmUpSeconds} s of warm-up, of the members that are neither seeds nor voters. CPU is ` +
+      "a share of one core, for all threads. Traffic is the kernel's count of IP packets, with " +
+      'their headers and with TCP. Resident memory includes the runtime, which a Node.js ' +
+      'service has anyway. The settings are those of [failure detection](#failure-detection).',
+    ...membersOf(systems.filter((system) => system !== former)),
+  },
+  {
+    title: 'Idle cost of a voter',
+    method:
+      "The mean of Bellwether's three voters in the same run, with the defaults. They are the " +
+      'only candidates of one election. The other three systems have no quorum, and so no ' +
+      'voters.',
+    columns: sizes.map((size) => `${size} members`),
+    rows: costNames.map((cost) => ({
+      label: COSTS[cost].label,
+      cells: sizes.map((size) => cellOf(ours, size, 'voters', cost)),
+    })),
+  },
+];
+if (systems.includes(former))
+  tables.push(
+    withRatio({
+      title: 'Idle cost beside the last release',
+      method: 'The [same run](#idle-cost-of-a-member).',
+      ...membersOf([matched, former]),
+    }),
+  );
+report(tables, { versions });
 process.exit();

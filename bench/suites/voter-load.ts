@@ -1,23 +1,30 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { countOf } from '../support/arguments.ts';
-import { bundleLikeRelease } from '../support/bundle.ts';
-import { report } from '../support/results.ts';
-import type { Row, Table } from '../support/table.ts';
+import { chosen, countOf } from '../support/arguments.ts';
+import { LAST_TITLE, lastLibrary, libraryIn } from '../support/release.ts';
+import { ROOT, report } from '../support/results.ts';
+import { summaryOrTimeouts } from '../support/statistics.ts';
+import { type Row, type Table, withRatio } from '../support/table.ts';
 import { type Load, rowsOf } from './voter-load/load.ts';
-import { NODES_PER_PROCESS, RealCluster, type RealLoad } from './voter-load/real.ts';
+import { NODES_PER_PROCESS, RealCluster, type RealLoad, type Start } from './voter-load/real.ts';
 import { REPLAYS, simulate } from './voter-load/simulated.ts';
 import { type Crowd, titleOf } from './voter-load/workload.ts';
 
 /**
  * CPU, memory and traffic of a voter with up to 1,000 candidates, and the leases that they lose.
  *
- * `[--candidates 30,150] [--seconds 600]` runs real nodes, which needs root.
+ * `[--candidates 30,150] [--seconds 600]` runs real nodes, which needs root. The last cluster starts
+ * several times, in turns with the last release: `[--runs 3] [--systems bellwether,last]`.
+ * `--start-only` measures only those starts.
+ *
  * `--simulated [--candidates 30,300,1000] [--seconds 60]` runs them in virtual time.
  */
 const { values } = parseArgs({
   options: {
     simulated: { type: 'boolean', default: false },
+    'start-only': { type: 'boolean', default: false },
+    systems: { type: 'string' },
+    runs: { type: 'string', default: '3' },
     candidates: { type: 'string' },
     seconds: { type: 'string' },
   },
@@ -27,6 +34,11 @@ const sizes = (values.candidates ?? (simulated ? '30,300,1000' : '30,150'))
   .split(',')
   .map((size) => countOf('--candidates', size));
 const seconds = countOf('--seconds', values.seconds ?? (simulated ? '60' : '600'));
+const systems = chosen('--systems', values.systems, {
+  bellwether: 'ours',
+  last: 'former',
+} as const);
+const runs = countOf('--runs', values.runs);
 const WARM_UP_SECONDS = 20;
 
 const crowds: readonly Crowd[] = [
@@ -43,23 +55,64 @@ function perNode(loads: readonly Load[], label: string, of: keyof Load, unit: st
   return { label, cells: crowds.map(cellOf) };
 }
 
-async function runTogether(some: readonly Crowd[], library: string): Promise<RealLoad[]> {
+async function warmUp(some: readonly Crowd[], library: string): Promise<RealCluster[]> {
   const clusters = some.map((crowd) => new RealCluster(crowd, library));
   for (const cluster of clusters) await cluster.start();
   await sleep(WARM_UP_SECONDS * 1_000);
-  const meters = clusters.map((cluster) => cluster.meter());
-  await sleep(seconds * 1_000);
-  const loads = meters.map((read) => read());
-  for (const cluster of clusters) cluster.stop();
-  return loads;
+  return clusters;
 }
 
-async function measureReal(): Promise<Table> {
-  const ours = bundleLikeRelease();
-  const loads = [
-    ...(await runTogether(crowds.slice(0, -1), ours)),
-    ...(await runTogether([last], ours)),
+async function loadsOf(clusters: readonly RealCluster[]): Promise<RealLoad[]> {
+  const meters = clusters.map((cluster) => cluster.meter());
+  await sleep(seconds * 1_000);
+  return meters.map((read) => read());
+}
+
+/** @param columns The runs of each column. */
+function startRows(columns: readonly (readonly Start[])[]): Row[] {
+  const row = (label: string, of: keyof Start, unit: string): Row => ({
+    label,
+    cells: columns.map((starts) =>
+      summaryOrTimeouts(
+        starts.map((start) => start[of]),
+        unit,
+      ),
+    ),
+  });
+  return [
+    row('Time to start all nodes', 'startMs', 'ms'),
+    row('Leases lost during start and warm-up', 'lost', ''),
   ];
+}
+
+async function measureReal(): Promise<Table[]> {
+  const starts = { ours: [] as Start[], former: [] as Start[] };
+  const loads: RealLoad[] = [];
+  for (let run = 1; run <= runs; run += 1)
+    for (const system of systems) {
+      const library = system === 'ours' ? libraryIn(ROOT) : lastLibrary();
+      const cluster = (await warmUp([last], library))[0]!;
+      starts[system].push(cluster.sinceStart);
+      console.error(`${system}, run ${run}:`, cluster.sinceStart);
+      if (system === 'ours' && run === runs && !values['start-only'])
+        loads.push(...(await loadsOf([cluster])));
+      cluster.stop();
+    }
+  const comparison = withRatio({
+    title: `${titleOf(last)} start, beside the last release`,
+    method: 'The last cluster of [Load of a voter](#load-of-a-voter). The releases take turns.',
+    columns: ['Bellwether', LAST_TITLE],
+    rows: startRows([starts.ours, starts.former]),
+  });
+  if (loads.length === 0) return [comparison];
+
+  const smaller = await warmUp(crowds.slice(0, -1), libraryIn(ROOT));
+  const allStarts = [...smaller.map(({ sinceStart }) => [sinceStart]), starts.ours];
+  loads.unshift(...(await loadsOf(smaller)));
+  return [loadTable(loads, allStarts), comparison];
+}
+
+function loadTable(loads: readonly RealLoad[], starts: readonly (readonly Start[])[]): Table {
   const row = (label: string, of: keyof RealLoad, unit = ''): Row => ({
     label,
     cells: loads.map((load) => ({ value: load[of], unit })),
@@ -78,8 +131,7 @@ async function measureReal(): Promise<Table> {
     row('Peak memory of a voter', 'peakMemory', 'MB'),
     row('Peak memory of all processes', 'peakMemoryOfAll', 'MB'),
     row('CPU of all processes', 'cpuOfAll', '%'),
-    row('Time to start all nodes', 'startMs', 'ms'),
-    row('Leases lost during start and warm-up', 'lostBefore'),
+    ...startRows(starts),
     perNode(loads, 'CPU added by each node', 'cpu', '%'),
     perNode(loads, 'Packets added by each node', 'packets', '/s'),
   ];
@@ -100,5 +152,5 @@ async function measureSimulated(): Promise<Table> {
 }
 
 if (simulated) report([await measureSimulated()], { name: 'voter-load-simulated' });
-else report([await measureReal()]);
+else report(await measureReal());
 process.exit();

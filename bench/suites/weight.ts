@@ -1,46 +1,41 @@
 import { execFileSync } from 'node:child_process';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
 import { bellwetherAt } from '../adapters/bellwether.ts';
 import { GossipingCluster, SEEDS } from '../adapters/gossiping-cluster.ts';
 import { chosen, countOf } from '../support/arguments.ts';
 import { install, installedMb, pack } from '../support/installation.ts';
 import { cpuMs } from '../support/process-figures.ts';
-import { buildRelease } from '../support/release.ts';
+import { LAST_RELEASE, buildRelease, libraryIn } from '../support/release.ts';
 import { ROOT, report } from '../support/results.ts';
-import { mean, median } from '../support/statistics.ts';
+import { MEDIAN_SAMPLES_MIN, mean, median } from '../support/statistics.ts';
 import type { Row } from '../support/table.ts';
 import { Contest } from './failover/contest.ts';
 
 /**
- * Size, start, memory, first handover and idle CPU beside release 0.5. Needs root.
+ * Size, start, memory, first handover and idle CPU beside the last release. Needs root.
  *
- * `[--parts start,handover,idle] [--rounds 15] [--seconds 60] [--release DIR]`. DIR is a built
- * checkout of the release. Without it, the release is built from the history.
+ * `[--parts start,handover,idle] [--rounds 15] [--seconds 60] [--release VERSION]`
  */
 const { values } = parseArgs({
   options: {
     parts: { type: 'string' },
     rounds: { type: 'string', default: '15' },
     seconds: { type: 'string', default: '60' },
-    release: { type: 'string' },
+    release: { type: 'string', default: LAST_RELEASE.version },
   },
 });
 const parts = chosen('--parts', values.parts, { start, handover, idle });
-const rounds = countOf('--rounds', values.rounds);
+const rounds = countOf('--rounds', values.rounds, MEDIAN_SAMPLES_MIN);
 const seconds = countOf('--seconds', values.seconds);
 
 const MEMBERS = 8;
 
-const checkouts = [
-  ROOT,
-  values.release === undefined ? buildRelease('0.5') : resolve(values.release),
-];
+const checkouts = [ROOT, buildRelease(values.release)];
 const projects = checkouts.map((checkout) => install(pack(checkout)));
 const systems = projects.map((project) =>
-  bellwetherAt(pathToFileURL(join(project, 'node_modules/bellwether/dist/index.js')).href),
+  bellwetherAt(libraryIn(join(project, 'node_modules/bellwether'))),
 );
 
 const row = (label: string, unit: string, [now, before]: readonly number[]): Row => ({
@@ -128,7 +123,7 @@ report([
       'The handover is the [failover](#failover) after SIGTERM, from a leader that has never ' +
       `handed over to a candidate that has never led. Idle CPU is the mean over ${seconds} s of those of ${MEMBERS} members ` +
       'that do not vote, with the default `bind`.',
-    columns: ['Bellwether', 'Release 0.5', 'Ratio'],
+    columns: ['Bellwether', `Release ${values.release}`, 'Ratio'],
     rows,
   },
 ]);

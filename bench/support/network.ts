@@ -1,4 +1,4 @@
-import { execFile } from 'node:child_process';
+import { execFile, execFileSync } from 'node:child_process';
 import { promisify } from 'node:util';
 import { type Host, Lan } from '../../test/support/hosts.ts';
 import { refuse } from './arguments.ts';
@@ -21,6 +21,22 @@ export class Network {
     this.hosts = Array.from({ length: size }, (_, i) => lan.host(`n${i + 1}`, i + 1));
     this.lan = lan;
     this.#switch = lan.switchNamespace;
+  }
+
+  /**
+   * Tells each host the hardware addresses of all. Otherwise the switch copies each pair's ARP
+   * request to every host, on the cores of the members: over a million frames among 140 hosts.
+   */
+  fillNeighbourTables(): void {
+    const macOf = (i: number): string => `02:00:00:00:00:${i.toString(16)}`;
+    const entries = this.hosts.map(
+      ({ address }, i) =>
+        `neighbour replace ${address} lladdr ${macOf(i)} dev eth0 nud permanent\n`,
+    );
+    for (const [i, { namespace }] of this.hosts.entries()) {
+      const input = `link set eth0 address ${macOf(i)}\n${entries.join('')}`;
+      execFileSync('ip', ['-n', namespace, '-batch', '-'], { input });
+    }
   }
 
   /** The host keeps its carrier, as in a partition. With a pulled cable, it would know at once. */

@@ -21,7 +21,9 @@ export class Program {
     const through = host === null ? [] : ['ip', 'netns', 'exec', host.namespace];
     const [file, ...args] = [...through, ...command];
     // The hosts reach nothing but each other, so a proxy of this machine would swallow gRPC.
-    const env = { ...process.env, no_proxy: '*', NO_PROXY: '*' };
+    const direct = { no_proxy: '*', NO_PROXY: '*' };
+    // With extra certificates, Node.js parses them for longer than it takes to start.
+    const env = { ...process.env, ...direct, NODE_EXTRA_CA_CERTS: undefined };
     this.#child = spawn(file!, args, { stdio: 'pipe', env });
     for (const input of [this.#child.stdout!, this.#child.stderr!])
       createInterface({ input }).on('line', (line) => {
@@ -63,6 +65,15 @@ export class Program {
     for (const pid of this.children) process.kill(pid, signal);
     this.kill(signal);
   }
+}
+
+let turns: Promise<unknown> = Promise.resolve();
+
+/** Runs `work` after all earlier work. A process that starts takes a core from the other systems. */
+export function inTurn<T>(work: () => Promise<T>): Promise<T> {
+  const done = turns.then(work);
+  turns = done;
+  return done;
 }
 
 /** Polls. @returns Whether the condition was met in time. */

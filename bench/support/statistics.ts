@@ -1,4 +1,4 @@
-import type { Figure } from './table.ts';
+import type { Cell, Figure } from './table.ts';
 
 export const sum = (values: Iterable<number>): number => [...values].reduce((a, b) => a + b, 0);
 
@@ -11,8 +11,21 @@ export function median(values: readonly number[]): number {
   return ((sorted[Math.floor(middle)] ?? NaN) + (sorted[Math.ceil(middle)] ?? NaN)) / 2;
 }
 
-/** The median and the highest of the samples. Null if there are none. */
+/** No figure of fewer samples is called a median. */
+export const MEDIAN_SAMPLES_MIN = 3;
+
+/**
+ * The median and the highest of the samples. Null if there are none. The pages call a figure with
+ * a worst case a median, so too few samples give only their mean.
+ */
 export function summary(samples: readonly number[], unit: string): Figure | null {
   if (samples.length === 0) return null;
+  if (samples.length < MEDIAN_SAMPLES_MIN) return { value: mean(samples), unit };
   return { value: median(samples), unit, worst: Math.max(...samples) };
+}
+
+/** The same for samples in which Infinity stands for a run that timed out. */
+export function summaryOrTimeouts(samples: readonly number[], unit: string): Cell {
+  const count = samples.filter((sample) => sample === Infinity).length;
+  return count === 0 ? summary(samples, unit) : `${count} of ${samples.length} runs timed out`;
 }

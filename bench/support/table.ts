@@ -52,6 +52,16 @@ export const isFigure = (cell: Cell | undefined): cell is Figure =>
 
 export const withoutWorst = ({ value, unit = '' }: Figure): Figure => ({ value, unit });
 
+/** Adds a column with the first one's figures divided by the second one's. */
+export function withRatio(table: Table): Table {
+  const rows = table.rows.map(({ label, cells }): Row => {
+    const [now, before] = cells;
+    const hasRatio = isFigure(now) && isFigure(before) && before.value !== 0;
+    return { label, cells: [...cells, hasRatio ? { value: now.value / before.value } : null] };
+  });
+  return { ...table, columns: [...table.columns, 'Ratio'], rows };
+}
+
 /** A table may have several columns for Bellwether, with different settings. */
 export const isOurs = (column: string): boolean => column.startsWith('Bellwether');
 

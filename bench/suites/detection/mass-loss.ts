@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { monoMs } from '../../../cli/common/output.ts';
 import { GossipingCluster, type Member } from '../../adapters/gossiping-cluster.ts';
 import type { MembershipSystem } from '../../adapters/system.ts';
+import { inTurn } from '../../support/processes.ts';
 import { summary } from '../../support/statistics.ts';
 import type { Row, Table } from '../../support/table.ts';
 
@@ -32,8 +33,8 @@ async function startAndSplit(
   cluster: GossipingCluster,
   count: number,
 ): Promise<Record<'rest' | 'lost', readonly Member[]>> {
-  await cluster.reset();
-  await cluster.start();
+  await inTurn(() => cluster.spawnAll());
+  await cluster.whole();
   await sleep(SETTLE_MS + Math.random() * PERIOD_MS);
   await cluster.whole();
   const lost = cluster.members.slice(-count);
@@ -41,35 +42,44 @@ async function startAndSplit(
   return { rest: cluster.members.slice(0, -count), lost };
 }
 
+async function partition(cluster: GossipingCluster, times: Times): Promise<void> {
+  const { lost, rest } = await startAndSplit(cluster, SMALL_SIDE);
+  const [smallMs, largeMs] = await Promise.all([
+    timeUntilRight(cluster, lost),
+    timeUntilRight(cluster, rest),
+  ]);
+  times.smallSide.push(smallMs);
+  times.largeSide.push(largeMs);
+}
+
+async function crash(cluster: GossipingCluster, times: Times): Promise<void> {
+  // They are cut off first, because a host without power refuses no probe.
+  const { lost, rest } = await startAndSplit(cluster, crashedOf(cluster.network.hosts.length));
+  for (const { program } of lost) program.kill('SIGKILL');
+  times.survivors.push(await timeUntilRight(cluster, rest));
+}
+
 async function measure(system: MembershipSystem, size: number, rounds: number): Promise<Times> {
-  const cluster = new GossipingCluster(system, size);
   const times: Times = { smallSide: [], largeSide: [], survivors: [] };
-  for (let round = 1; round <= rounds; round += 1) {
-    console.error(`${system.title}: partition and mass crash ${round} of ${rounds}`);
-    const partition = await startAndSplit(cluster, SMALL_SIDE);
-    const [smallMs, largeMs] = await Promise.all([
-      timeUntilRight(cluster, partition.lost),
-      timeUntilRight(cluster, partition.rest),
-    ]);
-    times.smallSide.push(smallMs);
-    times.largeSide.push(largeMs);
-    // They are cut off first, because a host without power refuses no probe.
-    const crash = await startAndSplit(cluster, crashedOf(size));
-    for (const { program } of crash.lost) program.kill('SIGKILL');
-    times.survivors.push(await timeUntilRight(cluster, crash.rest));
-  }
-  await cluster.reset();
+  const repeat = async (fault: typeof crash): Promise<void> => {
+    const cluster = new GossipingCluster(system, size);
+    for (let round = 1; round <= rounds; round += 1) {
+      await fault(cluster, times);
+      await cluster.reset();
+      console.error(`${system.title}: ${fault.name} ${round} of ${rounds}`);
+    }
+  };
+  await Promise.all([partition, crash].map(repeat));
   return times;
 }
 
-/** Measures one system at a time, or the start of one would starve the members of the others. */
+/** The clusters wait side by side. They start in turns, or they would starve the running ones. */
 export async function massLossTable(
   systems: readonly MembershipSystem[],
   size: number,
   rounds: number,
 ): Promise<Table> {
-  const measured: Times[] = [];
-  for (const system of systems) measured.push(await measure(system, size, rounds));
+  const measured = await Promise.all(systems.map((system) => measure(system, size, rounds)));
   const row = (label: string, who: keyof Times): Row => ({
     label,
     cells: measured.map((times) => summary(times[who], 'ms')),

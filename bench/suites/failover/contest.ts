@@ -4,7 +4,7 @@ import { placesOn } from '../../adapters/places.ts';
 import { type ElectionSystem, LEASE_MS, type Place } from '../../adapters/system.ts';
 import { Network } from '../../support/network.ts';
 import { cpuMs } from '../../support/process-figures.ts';
-import { Program, waitFor } from '../../support/processes.ts';
+import { Program, inTurn, waitFor } from '../../support/processes.ts';
 import { mean, sum } from '../../support/statistics.ts';
 import { Candidate } from './candidate.ts';
 
@@ -28,15 +28,6 @@ export interface Outcome {
   readonly overlapMs?: number;
   /** After a pause: from SIGCONT until only one leads. */
   readonly resolvedMs?: number;
-}
-
-let turns: Promise<unknown> = Promise.resolve();
-
-/** A process that starts takes a core, which would delay another system's handover of a few ms. */
-function inTurn<T>(work: () => Promise<T>): Promise<T> {
-  const done = turns.then(work);
-  turns = done;
-  return done;
 }
 
 /** One system's cluster, whose three candidates want the same lease. */

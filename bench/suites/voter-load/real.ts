@@ -21,8 +21,13 @@ export interface RealLoad extends Load {
   readonly cpuOfAll: number;
   /** How often the first voter heard that a member is suspected or has failed. */
   readonly suspected: number;
+}
+
+/** What has happened since the processes were spawned. */
+export interface Start {
+  /** Until all have started and lead. Infinity: that has timed out. */
   readonly startMs: number;
-  readonly lostBefore: number;
+  readonly lost: number;
 }
 
 /** Three voters and a crowd, as processes on hosts of their own. */
@@ -31,7 +36,7 @@ export class RealCluster {
   readonly #library: string;
   readonly #programs: Program[] = [];
   readonly #counts = new Map<string, number>();
-  #startMs = 0;
+  #startMs = Infinity;
 
   constructor(crowd: Crowd, library: string) {
     this.#crowd = crowd;
@@ -40,9 +45,9 @@ export class RealCluster {
 
   async start(): Promise<void> {
     const { size, areCandidates } = this.#crowd;
-    const fromMs = performance.now();
     const network = new Network(VOTERS.length + Math.ceil(size / NODES_PER_PROCESS));
     const places = placesOn(network, VOTERS.length);
+    const fromMs = performance.now();
     for (const place of places.slice(0, VOTERS.length)) {
       const voter = { ...optionsOf(place, 0), name: place.host.name, stateDir: place.folder };
       this.#run(place, [voter], false);
@@ -52,9 +57,17 @@ export class RealCluster {
       const nodes = Array.from({ length }, (_, i) => optionsOf(place, i));
       this.#run(place, nodes, areCandidates);
     }
-    await this.#until('all have started', () => this.#count('started') === this.#programs.length);
-    await this.#until('all lead', () => this.#held === leasesOf(this.#crowd));
-    this.#startMs = performance.now() - fromMs;
+    const isStarted = (): boolean => {
+      this.#checkRunning();
+      return (
+        this.#count('started') === this.#programs.length && this.#held === leasesOf(this.#crowd)
+      );
+    };
+    if (await waitFor(isStarted, TIMEOUT_MS)) this.#startMs = performance.now() - fromMs;
+  }
+
+  get sinceStart(): Start {
+    return { startMs: this.#startMs, lost: this.#count('lost') };
   }
 
   /** @returns A function that gives the mean load of a voter since this call. */
@@ -77,8 +90,7 @@ export class RealCluster {
     return () => {
       const seconds = (performance.now() - fromMs) / 1_000;
       const after = read();
-      const ended = this.#programs.find(({ isRunning }) => !isRunning);
-      if (ended !== undefined) throw new Error(`a process has ended\n${ended.tail}`);
+      this.#checkRunning();
       return {
         cpu: (after.cpuMs - before.cpuMs) / seconds / 10,
         memory: mean(pids.map(memoryMb)),
@@ -90,8 +102,6 @@ export class RealCluster {
         peakMemoryOfAll: sum(all.map(peakMemoryMb)),
         cpuOfAll: (after.allMs - before.allMs) / seconds / 10,
         suspected: this.#count('suspected') - suspectedBefore,
-        startMs: this.#startMs,
-        lostBefore,
       };
     };
   }
@@ -120,9 +130,9 @@ export class RealCluster {
     this.#programs.push(new Program(command, host, count));
   }
 
-  async #until(what: string, isMet: () => boolean): Promise<void> {
-    if (await waitFor(isMet, TIMEOUT_MS)) return;
-    throw new Error(`waited in vain until ${what}\n${this.#programs.at(-1)!.tail}`);
+  #checkRunning(): void {
+    const ended = this.#programs.find(({ isRunning }) => !isRunning);
+    if (ended !== undefined) throw new Error(`a process has ended\n${ended.tail}`);
   }
 }
 
