@@ -55,7 +55,14 @@ const SECRETS = [
   [':', String.raw`[^\s:@]{1,100}(?=@(?:tcp|unix)\()`],
   [String.raw`(?:/bot\d{1,20}:|hooks\.slack\.com/services/|/api/webhooks/)`, String.raw`[\w/-]+`],
   ['BEGIN [a-z ]{0,12}PRIVATE KEY-----', '[^-]+'],
-].map(([before, secret]) => new RegExp(`(${before})(?!\\*{3})${secret}`, 'gi'));
+];
+let patterns: readonly RegExp[] | undefined;
+
+/**
+ * Each URL and each match of `SECRETS` contains one of these. What a healthy node notes about its
+ * members does not, and so it never compiles the patterns, which is a large part of a start.
+ */
+const HINT = /[=@/]| -|pass|pwd|key|secret|token|signature|credential|session|auth|cookie|bearer/i;
 
 /**
  * Masks the credentials in a URL without its scheme. It masks up to the last `@`, because people
@@ -73,8 +80,13 @@ function withoutUser(url: string): string {
 }
 
 /** Replaces the passwords and tokens of URLs, headers, JSON and command lines with `***`. */
-export const withoutSecrets = (line: string): string =>
-  SECRETS.reduce(
+export function withoutSecrets(line: string): string {
+  if (!HINT.test(line)) return line;
+  patterns ??= SECRETS.map(
+    ([before, secret]) => new RegExp(`(${before})(?!\\*{3})${secret}`, 'gi'),
+  );
+  return patterns.reduce(
     (text, secret) => text.replace(secret, '$1***'),
     line.replace(AFTER_SCHEME, (_, url: string) => `://${withoutUser(url)}`),
   );
+}
