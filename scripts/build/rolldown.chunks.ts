@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import type { CodeSplittingOptions } from 'rolldown';
+import type { CodeSplittingOptions, Plugin } from 'rolldown';
 import { ROOT } from './root.ts';
 
 interface Graph {
@@ -38,3 +38,18 @@ export function chunks(): CodeSplittingOptions {
   }
   return { includeDependenciesRecursively: false, groups: [{ name, debugName: 'layers' }] };
 }
+
+const HELPERS_IMPORT = /^import \{.+\} from "\.\/rolldown-runtime\.js";$/m;
+
+/** The bundler keeps its few helpers in a file of their own. A copy in each layer loads sooner. */
+export const inlinedHelpers: Plugin = {
+  name: 'inlined-helpers',
+  generateBundle(_, files) {
+    const helpers = files['lib/rolldown-runtime.js'];
+    if (helpers?.type !== 'chunk') return;
+    const code = helpers.code.replace(/^export .*/m, '').trim();
+    for (const file of Object.values(files))
+      if (file.type === 'chunk' && file.name in LAYERS)
+        file.code = file.code.replace(HELPERS_IMPORT, () => code);
+  },
+};

@@ -1,7 +1,7 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Plugin, defineConfig } from 'rolldown';
-import { chunks } from './rolldown.chunks.ts';
+import { chunks, inlinedHelpers } from './rolldown.chunks.ts';
 import { clients } from './rolldown.clients.ts';
 import { publicDeclarations } from './rolldown.declarations.ts';
 import { mutantWorkers } from './rolldown.mutants.ts';
@@ -88,6 +88,7 @@ export default defineConfig([
       licences,
       sbom('command line', embeddedModules),
       pickedBuiltIns,
+      inlinedHelpers,
       ascii,
       publicDeclarations(Object.values(LIBRARY)),
     ],

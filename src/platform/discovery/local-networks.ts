@@ -1,4 +1,4 @@
-import { BlockList } from 'node:net';
+import net from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { familyOf, hostOf, isUnspecified, parseAddress } from '../../common/address.ts';
 import type { NodeSettings } from '../../options/options.ts';
@@ -27,14 +27,14 @@ export function localNetworks({
   const host = isUnspecified(bind) ? null : hostOf(bind);
   const name =
     advertise === null || parseAddress(advertise) !== null ? null : advertise.split(':')[0]!;
-  const subnets = new BlockList();
+  const subnets = new net.BlockList();
   const own = Object.entries(networkInterfaces()).flatMap(([interfaceName, infos = []]) => {
     if (name !== null && name !== interfaceName) return [];
     const usable = infos.filter(({ address, internal }) =>
       host === null ? !internal : address === host,
     );
     const ipv4: string[] = [];
-    const reached = new BlockList();
+    const reached = new net.BlockList();
     for (const { family, address, cidr } of usable) {
       if (family !== 'IPv4' || cidr === null) continue;
       // One address for each network is enough. A second one may be virtual, and move away.

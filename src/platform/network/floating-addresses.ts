@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { BlockList } from 'node:net';
+import net from 'node:net';
 import type { NetworkInterfaceInfo } from 'node:os';
 import { hostOf, parseAddress } from '../../common/address.ts';
 import type { Member } from '../../common/member.ts';
@@ -21,7 +21,7 @@ const bitsOf = ({ cidr }: NetworkInterfaceInfo): number => Number(cidr?.split('/
 export class FloatingAddresses {
   readonly #readIPv6: () => string;
   /** By this host's address in them. An address may go for a while, as when DHCP starts anew. */
-  readonly #networks = new Map<string, BlockList>();
+  readonly #networks = new Map<string, net.BlockList>();
   #named: ReadonlySet<string | null> = new Set();
 
   constructor(readIPv6 = readIPv6Table) {
@@ -45,7 +45,7 @@ export class FloatingAddresses {
 
   #noteNetwork(info: NetworkInterfaceInfo): void {
     if (info.family !== 'IPv4' || info.cidr === null || bitsOf(info) > 30) return;
-    const network = new BlockList();
+    const network = new net.BlockList();
     network.addSubnet(info.address, bitsOf(info));
     this.#networks.delete(info.address);
     this.#networks.set(info.address, network);

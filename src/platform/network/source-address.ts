@@ -1,5 +1,5 @@
 import { createSocket } from 'node:dgram';
-import { BlockList } from 'node:net';
+import net from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { type Address, familyOf, hostOf, isUnspecified } from '../../common/address.ts';
 import { addressOf, endpointOf, numericLookup } from './udp-address.ts';
@@ -38,7 +38,7 @@ export function sourceOnNetworkOf(to: Address, interfaces = networkInterfaces())
     .flatMap((infos = []) => infos)
     .find(({ address, family, cidr }) => {
       if (cidr === null || family.toLowerCase() !== type) return false;
-      const network = new BlockList();
+      const network = new net.BlockList();
       network.addSubnet(address, Number(cidr.split('/')[1]), type);
       return network.check(hostOf(to), type);
     });

@@ -1,4 +1,4 @@
-import { readFile, readlink } from 'node:fs/promises';
+import { readFileSync, readlinkSync } from 'node:fs';
 import { hostname, networkInterfaces } from 'node:os';
 import { machineId } from '../../common/machines.ts';
 
@@ -9,15 +9,22 @@ import { machineId } from '../../common/machines.ts';
  * Linux draws its boot id at each start. A container with a network of its own counts as a machine,
  * as a virtual machine does.
  */
-export async function detectMachine(): Promise<number> {
-  const marks = await kernelMarks().catch(hardwareAddresses);
+export function detectMachine(): number {
+  const marks = kernelMarks() ?? hardwareAddresses();
   // Clones of a running machine's snapshot have the same boot id.
   return machineId([hostname(), ...marks].join(), 'detected');
 }
 
-async function kernelMarks(): Promise<readonly string[]> {
-  const boot = await readFile('/proc/sys/kernel/random/boot_id', 'utf8');
-  return [boot, await readlink('/proc/self/ns/net')];
+/** The kernel answers from memory, in less time than a call of the thread pool takes. */
+function kernelMarks(): readonly string[] | null {
+  try {
+    return [
+      readFileSync('/proc/sys/kernel/random/boot_id', 'utf8'),
+      readlinkSync('/proc/self/ns/net'),
+    ];
+  } catch {
+    return null;
+  }
 }
 
 function hardwareAddresses(): readonly string[] {
