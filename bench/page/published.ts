@@ -61,8 +61,10 @@ const VIEWS: Readonly<Record<string, View>> = {
     columns: table.columns.slice(-2),
     rows: table.rows.map((row) => ({ ...row, cells: row.cells.slice(-2) })),
   }),
-  // These rows follow from the method and the other rows.
-  'Load of a voter': (table) => withoutRows(table, /added by each node$/),
+  // These rows follow from the method and the other rows, or describe the harness.
+  'Load of a voter': (table) =>
+    withoutRows(table, /added by each node$|of all processes$|^Leases held/),
+  'Simulated large clusters': (table) => withoutRows(table, /: packets$/),
 };
 
 export function publishedFormOf(table: Table): Table | null {

@@ -3,8 +3,7 @@ import { basename, join } from 'node:path';
 import { RESULTS, ROOT, type Result } from '../support/results.ts';
 import { CHARTS, filesOf } from './page.ts';
 
-/** What docs/ must hold for the results in bench/results. */
-export function currentFiles(): Map<string, string> {
+export function savedResults(): Map<string, Result> {
   const names = readdirSync(RESULTS)
     .filter((file) => file.endsWith('.json'))
     .sort();
@@ -12,8 +11,13 @@ export function currentFiles(): Map<string, string> {
     basename(file, '.json'),
     JSON.parse(readFileSync(join(RESULTS, file), 'utf8')) as Result,
   ]);
+  return new Map(results);
+}
+
+/** What docs/ must hold for the results in bench/results. */
+export function currentFiles(): Map<string, string> {
   const template = (name: string): string => readFileSync(join(ROOT, 'bench/page', name), 'utf8');
-  return filesOf(template('template.md'), new Map(results), template('details.md'));
+  return filesOf(template('template.md'), savedResults(), template('details.md'));
 }
 
 export function writePage(): void {
