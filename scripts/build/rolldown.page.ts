@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { brotliCompressSync } from 'node:zlib';
 import { transformSync } from 'esbuild';
 import type { Plugin, RolldownOptions } from 'rolldown';
-import { PAGE_MODULE, licenceTexts } from './rolldown.plugins.ts';
+import { PAGE_MODULE, licenceTexts, withSharedTerms } from './rolldown.plugins.ts';
 import { sbom } from './rolldown.sbom.ts';
 import { ROOT } from './root.ts';
 
@@ -39,17 +39,6 @@ function styles(): string {
     fontFace +
     transformSync(filesIn(WEB, '.css').join(''), { loader: 'css', minifyWhitespace: true }).code
   );
-}
-
-/** Lists the packages and copyright notices that have the same terms above one copy of those. */
-function withSharedTerms(licences: readonly string[]): string[] {
-  const notices = new Map<string, string>();
-  for (const licence of licences) {
-    const [notice = '', ...terms] = licence.split(/^(?=Permission (?:is hereby|to use))/m);
-    const text = terms.join('').replace(/(?<=\S)\n(?=\S)/g, ' ');
-    notices.set(text, (notices.get(text) ?? '') + notice);
-  }
-  return [...notices].map(([terms, notice]) => notice + terms);
 }
 
 /** Replaces the bundle by one HTML file with the script, all styles and the licences in it. */

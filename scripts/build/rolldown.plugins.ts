@@ -220,6 +220,17 @@ export function licenceTexts(moduleIds: readonly string[]): string[] {
   });
 }
 
+/** Lists the packages and copyright notices that have the same terms above one copy of those. */
+export function withSharedTerms(licences: readonly string[]): string[] {
+  const notices = new Map<string, string>();
+  for (const licence of licences) {
+    const [notice = '', ...terms] = licence.split(/^(?=Permission (?:is hereby|to use))/m);
+    const text = terms.join('').replace(/(?<=\S)\n(?=\S)/g, ' ');
+    notices.set(text, `${notices.get(text) ?? ''}${notice.trimEnd()}\n\n`);
+  }
+  return [...notices].map(([terms, notice]) => notice + terms);
+}
+
 /** The licences of all bundled packages, which must go where their code goes. */
 export const licences: Plugin = {
   name: 'licences',
@@ -229,7 +240,7 @@ export const licences: Plugin = {
     this.emitFile({
       type: 'asset',
       fileName: 'THIRD-PARTY-LICENSES.txt',
-      source: texts.join(`\n${'-'.repeat(80)}\n\n`),
+      source: withSharedTerms(texts).join(`\n${'-'.repeat(80)}\n\n`),
     });
   },
 };

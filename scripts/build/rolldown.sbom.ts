@@ -70,6 +70,6 @@ export const sbom = (part: Part, others = async (): Promise<string[]> => []): Pl
     for (const folder of packageFolders([...ids, ...(await others())]))
       bundled.set(folder, (bundled.get(folder) ?? new Set<Part>()).add(part));
     mkdirSync(join(ROOT, 'dist'), { recursive: true });
-    writeFileSync(join(ROOT, 'dist/sbom.cdx.json'), `${JSON.stringify(bomOf(), null, 2)}\n`);
+    writeFileSync(join(ROOT, 'dist/sbom.cdx.json'), `${JSON.stringify(bomOf(), null, '\t')}\n`);
   },
 });
