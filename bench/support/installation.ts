@@ -9,7 +9,8 @@ const npm = (cwd: string, ...args: string[]): string =>
 /** Packs a checkout as it is built. @returns The path of the tarball. */
 export function pack(checkout: string): string {
   const copy = temporaryFolder();
-  const isWanted = (path: string): boolean => !['node_modules', '.git'].includes(basename(path));
+  const isWanted = (path: string): boolean =>
+    path !== join(checkout, 'build') && !['node_modules', '.git'].includes(basename(path));
   cpSync(checkout, copy, { recursive: true, filter: isWanted });
   npm(copy, 'pkg', 'delete', 'scripts'); // some versions of npm run `prepare` in any case
   return join(copy, npm(copy, 'pack', '--silent'));

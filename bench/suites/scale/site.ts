@@ -82,8 +82,8 @@ export class Site {
     });
     this.nodes.push(node);
     this.#wrongViews += 2 * index;
+    local.driver.tags.keys = { [KEYS_TAG]: KEY.id };
     machine.begin([addressOf(0)]);
-    local.driver.changeTags((tags) => (tags.keys = { [KEYS_TAG]: KEY.id }));
   }
 
   /** Cuts the last members off from all others. 0 ends the partition. */
