@@ -63,7 +63,7 @@ const VIEWS: Readonly<Record<string, View>> = {
   }),
   // These rows follow from the method and the other rows, or describe the harness.
   'Load of a voter': (table) =>
-    withoutRows(table, /added by each node$|of all processes$|^Leases held/),
+    withoutRows(table, /added by each node$|of all processes$|^Leases held|^Peak/),
   'Sharing out items': (table) => withoutRows(table, /items (per|of the dead) node$/),
   'Idle cost of a voter': (table) => withoutRows(table, /^Packets received/),
   'Simulated large clusters': (table) => withoutRows(table, /: packets$/),

@@ -1,4 +1,3 @@
-import { setImmediate } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { countOf } from '../support/arguments.ts';
 import { report } from '../support/results.ts';
@@ -9,6 +8,7 @@ import { Site } from './scale/site.ts';
  * Forming, a join, a notice and a partition among up to 1,000 members, in virtual time.
  *
  * `[--sizes 30,100,300,1000] [--cut 4] [--seed 1]`. Other load on the machine changes no figure.
+ * For 1,000 members, set `NODE_OPTIONS=--max-old-space-size=8192`.
  */
 const { values } = parseArgs({
   options: {
@@ -31,9 +31,15 @@ function heapMb(): number {
   return process.memoryUsage().heapUsed / 2 ** 20;
 }
 
-/** Fills one column, by the labels of its rows. @returns The heap at the end, with the site. */
-async function play(size: number, cells: Map<string, Cell>): Promise<number> {
+/** V8 may free an earlier site late, which would hide the growth of the next. So all stay. */
+const sites: Site[] = [];
+
+/** @returns The cells of one column, by the labels of their rows. */
+async function measure(size: number): Promise<Map<string, Cell>> {
+  const cells = new Map<string, Cell>();
+  const beforeMb = heapMb();
   const site = new Site(size + 1, seed);
+  sites.push(site);
   const { machines, nodes, sent } = site;
   const run = (ms: number): Promise<unknown> => machines.find(() => null, ms);
 
@@ -78,21 +84,15 @@ async function play(size: number, cells: Map<string, Cell>): Promise<number> {
   );
   await event('Partition', () => site.cutOff(cut));
   await event('Healing', () => site.cutOff(0));
-  const fullMb = heapMb();
+  cells.set('Heap', { value: (heapMb() - beforeMb) / nodes.length, unit: 'MB' });
   cells.set('False failures', { value: site.falseFailures });
   // A leave is an ordinary event too, and must reach no limit.
   await machines.until(nodes[1]!.close(), TIMEOUT_S * 1_000);
   cells.set('Limit warnings', [...site.limits].map((it) => `\`${it}\``).join(', ') || 'none');
-  return fullMb;
+  return cells;
 }
 
-async function measure(size: number): Promise<Map<string, Cell>> {
-  const cells = new Map<string, Cell>();
-  const fullMb = await play(size, cells);
-  await setImmediate(); // the simulator's loop ends, and releases the site
-  return cells.set('Heap', { value: (fullMb - heapMb()) / (size + 1), unit: 'MB' });
-}
-
+await measure(4 * cut); // compiles the code, which would count as the first size's heap
 const measured: Map<string, Cell>[] = [];
 for (const size of sizes) measured.push(await measure(size));
 report([
