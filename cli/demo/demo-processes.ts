@@ -11,6 +11,9 @@ import type { AgentFlags } from '../agent/agent-options.ts';
 import type { Line } from '../common/output.ts';
 import type { Order, Status, Surveyed } from './child.ts';
 
+/** A node joins through all its seeds at once. If all were seeds, a large demo would choke on that. */
+const SEEDS_MAX = 5;
+
 export type DemoProcessState = 'starting' | 'running' | 'paused' | 'dead';
 
 /** One process of the demo, as it is known from outside. */
@@ -116,7 +119,7 @@ export class DemoProcesses {
         name: node.name,
         machine: node.name, // each process stands for a machine, and fails by itself
         bind: node.address,
-        join: this.all.map(({ address }) => address),
+        join: this.all.slice(0, SEEDS_MAX).map(({ address }) => address),
       },
     });
     createInterface({ input: child.stdout! }).on('line', (text) => {
