@@ -54,7 +54,8 @@ describe('a limit that is reached', () => {
     expect(node.sent.filter(({ message }) => message.kind === Kind.leave)).toHaveLength(
       LEAVE_TARGETS_MAX,
     );
-    expect(warnings(node)).toEqual([{ limit: 'leave', value: LEAVE_TARGETS_MAX }]);
+    expect(warnings(node)).toEqual([]);
+    expect(node.core.counters['leave.limit']).toBe(1);
   });
 
   it('for the pages of one sync ends a sync that never has a last page, and the next mismatch begins a new one', () => {

@@ -33,7 +33,7 @@ export class Leave {
     const { table, random } = this.#ctx;
     this.#round = 0;
     this.#unanswered.clear();
-    if (table.active.length > LEAVE_TARGETS_MAX) this.#ctx.countLimit('leave', LEAVE_TARGETS_MAX);
+    if (table.active.length > LEAVE_TARGETS_MAX) this.#ctx.count('leave.limit');
     for (const peer of random.sample(table.active, LEAVE_TARGETS_MAX)) {
       this.#unanswered.set(this.#ctx.nextSeq(), { name: peer.update.name, address: peer.address });
     }
