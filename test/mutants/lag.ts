@@ -38,7 +38,7 @@ export const LAG_BUGS: readonly Mutant[] = [
     bug: 'a late voter gets a hello every R/2 (session.S14)',
     script: 'voter-far-behind',
     file: 'src/election/session/session.ts',
-    find: 'Math.max(this.#offerUs, this.lag.patienceUs(elapsedUs))',
+    find: 'this.#offerUs, this.lag.patienceUs(now.elapsedUs)',
     replace: 'this.#offerUs',
   },
   {
@@ -200,5 +200,21 @@ export const LAG_BUGS: readonly Mutant[] = [
     file: 'src/membership/health/strain.ts',
     find: 'Math.max(this.#startEndUs, this.#crowdEndUs)',
     replace: 'this.#startEndUs',
+  },
+  {
+    id: 'crowd-floods-voter',
+    bug: 'a crowd sends a busy voter several packets at a time (session.S16)',
+    script: 'one-packet-in-crowd',
+    file: 'src/election/session/session.ts',
+    find: 'crowdUs > 0',
+    replace: 'false',
+  },
+  {
+    id: 'crowd-repeats-hello',
+    bug: 'an overloaded cluster repeats hellos as a calm one (session.S16)',
+    script: 'few-hellos-in-crowd',
+    file: 'src/election/session/session.ts',
+    find: 'slowdown() - 1',
+    replace: '0',
   },
 ];

@@ -63,6 +63,39 @@ export const LAG_SCRIPTS: readonly Directed[] = [
     },
   },
   {
+    id: 'one-packet-in-crowd',
+    says: 'in a crowd, a busy voter gets one packet at a time, and a distant one its repeats (session.S16)',
+    run: () => {
+      const [busyVoter, distant] = ['a', ''].map((nodes) => {
+        const world = ledByX(nodes);
+        world.slowdown = 8;
+        const { length } = sentToA(world, 300).filter(sent('xa'));
+        return world.terms.length === 1 ? length : NaN;
+      }) as [number, number];
+      if (busyVoter >= 31 && busyVoter <= 34 && distant >= 120) return null;
+      return `${busyVoter} and ${distant} datagrams in 32 R`;
+    },
+  },
+  {
+    id: 'few-hellos-in-crowd',
+    says: 'in an overloaded cluster, a voter that has never answered gets fewer hellos (session.S16)',
+    run: () => {
+      const [calm, overloaded] = [1, 8].map((slowdown) => {
+        const world = worldWithoutLeader('');
+        let hellos = 0;
+        world.slowdown = slowdown;
+        world.network = (flight) => {
+          if (!sent('xa')(flight)) return at(1);
+          if (flight.message.type === 'hello') hellos += 1;
+          return null;
+        };
+        world.start('x').campaign('x').run(4_000);
+        return hellos;
+      }) as [number, number];
+      return overloaded > 0 && 3 * overloaded < calm ? null : `${overloaded} and ${calm} hellos`;
+    },
+  },
+  {
     id: 'no-backlog-no-lag',
     says: 'a delay counts as lag only if one end has a backlog (session.S15)',
     run: () => {

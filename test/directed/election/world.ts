@@ -130,6 +130,8 @@ export class ElectionWorld {
   readonly shutdowns = new Map<string, ShutdownState>();
   /** These nodes say that datagrams may be queuing at their sockets. */
   readonly backlogs = new Set<string>();
+  /** Above 1, the nodes are part of a large and overloaded cluster. */
+  slowdown = 1;
   /** No node can write. */
   isDiskFull = false;
   /** These nodes cannot write. */
@@ -344,6 +346,8 @@ export class ElectionWorld {
       {
         send: (to, message) => this.#onSend({ from: name, to, message, sentUs: this.nowUs }),
         hasBacklog: () => this.backlogs.has(name),
+        slowdown: () => this.slowdown,
+        mayBeInCrowd: () => this.slowdown > 1,
         persist: (written) => {
           this.writes += 1;
           process.write = { change: written, sinceUs: this.nowUs };
