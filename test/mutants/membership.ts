@@ -185,7 +185,7 @@ export const MEMBERSHIP_BUGS: readonly Mutant[] = [
     bug: 'news is sent again for ever',
     seed: 11,
     file: GOSSIP_QUEUE,
-    find: 'if (pending.sent >= (pending.isRoutine ? routineLimit : limit)) {',
+    find: 'if (pending.sent >= (mayBeMissed ? routineLimit : limit)) {',
     replace: 'beginCycle(pending); if (false) {',
   },
   {
