@@ -30,6 +30,8 @@ export class ViewCheck {
   readonly #violations: Violations;
   /** By name and boot. */
   readonly #instances = new Map<string, Map<number, Instance>>();
+  /** The verdicts with `mayBeCutOff` that stand, by observer and member. */
+  readonly #doubted = new Set<string>();
   readonly #seen = new WeakSet<Member>();
   /** The members of each observer's view, by name, as its reported changes add up. */
   readonly #folds = new Map<string, Map<string, Member>>();
@@ -145,8 +147,10 @@ export class ViewCheck {
       );
     }
     if (after.name === observer) this.own(after); // reported before the observer saw it
+    const isRetraction = this.#isRetraction(observer, change);
     if (before !== null) {
-      const steady = newer(after, before) || LATER[before.state].includes(after.state);
+      const steady =
+        isRetraction || newer(after, before) || LATER[before.state].includes(after.state);
       this.#violations.check(
         'member.M5',
         steady,
@@ -164,7 +168,7 @@ export class ViewCheck {
       if (gone(before.state) && !gone(after.state)) {
         this.#violations.check(
           'member.M2',
-          newer(after, before),
+          isRetraction || newer(after, before),
           nowUs,
           () =>
             `${observer} brought ${after.name} back without a newer update: from ${describe(before)} to ${describe(after)}`,
@@ -179,6 +183,14 @@ export class ViewCheck {
         nowUs,
         () => `${observer} takes itself for ${after.state}`,
       );
+  }
+
+  /** Only a verdict that the observer gave while it seemed cut off may be retracted (merge.M8). */
+  #isRetraction(observer: string, change: MembershipChange & { readonly type: 'member' }): boolean {
+    const pair = `${observer} ${change.after.name}`;
+    if (change.mayBeCutOff === true) this.#doubted.add(pair);
+    if (change.after.state === 'failed') return false;
+    return this.#doubted.delete(pair) && change.isRetraction === true;
   }
 
   /** Checks that all that `observer` holds about a member was once true. */

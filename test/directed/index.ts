@@ -10,6 +10,7 @@ import { NETWORK_SCRIPTS } from './election/network.ts';
 import { LEADER_CLOCK_SCRIPTS } from './election/leader-clock.ts';
 import { MEMBERSHIP_SCRIPTS } from './membership/membership.ts';
 import { ROLL_CALL_SCRIPTS } from './membership/roll-call.ts';
+import { SITE_START_SCRIPTS } from './membership/site-start.ts';
 import { STORM_SCRIPTS } from './membership/storms.ts';
 import { LAG_SCRIPTS } from './election/lag.ts';
 import { LATE_MEMBER_SCRIPTS } from './membership/lag.ts';
@@ -53,6 +54,7 @@ export const DIRECTED: readonly Directed[] = [
   ...MEMBERSHIP_SCRIPTS,
   ...ROLL_CALL_SCRIPTS,
   ...STORM_SCRIPTS,
+  ...SITE_START_SCRIPTS,
   ...LAG_SCRIPTS,
   ...LATE_MEMBER_SCRIPTS,
 ];

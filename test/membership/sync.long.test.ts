@@ -108,6 +108,16 @@ describe('a sync request', () => {
     for (let i = 0; i < PAGES_PER_SECOND + 50; i += 1) node.from('b').syncRequest({ token: good });
     expect(node.core.counters['sync-pages.limit']).toBe(50);
   });
+
+  it('admits a newcomer although later pages are at their limit, and warns of nothing', () => {
+    const node = new SingleNode(['b']);
+    const good = token(node, 'b');
+    for (let i = 0; i < PAGES_PER_SECOND + 1; i += 1)
+      node.from('b').syncRequest({ token: good, after: 'a' });
+    node.from('b').syncRequest({ token: good });
+    expect(node.core.counters['sync-pages.limit']).toBe(1);
+    expect(node.changes.filter(({ type }) => type === 'warning')).toEqual([]);
+  });
 });
 
 describe('anti-entropy', () => {

@@ -1,4 +1,5 @@
 import type { Address } from '../../common/address.ts';
+import { RateLimit } from '../../common/rate-limit.ts';
 import type { Context } from '../context.ts';
 import type { FirstVoters } from '../lifecycle/first-voters.ts';
 import type { MemberRecord } from '../state/member-record.ts';
@@ -6,11 +7,18 @@ import { compareIdentity, isActive } from '../state/member-update.ts';
 import { Kind, type MembershipMessage } from '../wire/messages.ts';
 import type { SyncClient } from '../dissemination/sync-client.ts';
 
+/**
+ * Members that are told of a verdict which this node may retract instead (merge.M8). Some must be,
+ * because after an outage of all links nobody can vouch for anybody.
+ */
+const DOUBTS_PER_SECOND = 4;
+
 /** Handles what every message says about its sender. */
 export class Senders {
   readonly #ctx: Context;
   readonly #sync: SyncClient;
   readonly #firstVoters: FirstVoters;
+  readonly #doubtsTold = new RateLimit(DOUBTS_PER_SECOND);
   /** The next sync with an unverified sender does not begin before this. */
   #introduceUs = -Infinity;
 
@@ -48,6 +56,7 @@ export class Senders {
     const active = isActive(update.state);
     if (update.boot === message.boot) {
       peer.lastHeardUs = ctx.nowUs;
+      if (message.kind === Kind.gossip) peer.isContact = true;
       ctx.onHeard();
       // Keep the score from before the suspicion, so that a suspect cannot get itself more time.
       if (update.state !== 'suspect') peer.health = message.health;
@@ -81,6 +90,7 @@ export class Senders {
     // The sender itself said that it left.
     if (update.state === 'left' && compareIdentity(message, update) === 0) return;
     if (nowUs - peer.incidents.notifiedUs < config.probePeriodUs) return;
+    if (this.#ctx.mayRetract(update.name) && !this.#doubtsTold.allow(nowUs)) return;
     peer.incidents.notifiedUs = nowUs;
     this.#ctx.count('answered');
     this.#ctx.sendUpdates(to, [peer.current(nowUs)], true);
@@ -99,6 +109,7 @@ export class Senders {
       dead === undefined ||
       (message === null ? boot !== dead.boot : compareIdentity(message, dead) > 0);
     if (!isNew || lifecycle !== 'joined' || nowUs < this.#introduceUs || this.#sync.busy) return;
+    if (this.#ctx.isPolling) return;
     this.#introduceUs = nowUs + config.probePeriodUs;
     // Unless it calls this node by name, the sender may mean a former owner of this address.
     const isCalled = message?.kind === Kind.ping && message.target === this.#ctx.name;

@@ -8,6 +8,8 @@ import type { Prober } from './probe.ts';
  * members that are gone.
  */
 const ROUND_SLACK = 64;
+/** After polling, one turn of the round in so many makes a new contact. */
+const TURNS_PER_CONTACT = 5;
 
 /**
  * Decides which member the node pings next. It alternates between its successor on the ring and the
@@ -22,6 +24,7 @@ export class ProbeOrder {
   #round: MemberRecord[] = [];
   #next = 0;
   #isRingTurn = false;
+  #contactTurn = 0;
 
   constructor(ctx: Context, prober: Prober) {
     this.#ctx = ctx;
@@ -32,8 +35,21 @@ export class ProbeOrder {
     this.#isRingTurn = !this.#isRingTurn;
     const successor = this.#isRingTurn ? this.#successor() : null;
     if (successor !== null) return { peer: successor, purpose: 'ring' };
-    const peer = this.#nextInRound();
+    const peer = this.#contact() ?? this.#nextInRound();
     return peer === null ? null : { peer, purpose: 'round' };
+  }
+
+  /**
+   * A node that has polled has met few members. It meets the others slowly in its first minute,
+   * because a handshake doubles the cost and the time of a probe (member.J8).
+   */
+  #contact(): MemberRecord | null {
+    const { hasPolled, strain, table, random } = this.#ctx;
+    if (!hasPolled || !strain.isYoung) return null;
+    this.#contactTurn = (this.#contactTurn + 1) % TURNS_PER_CONTACT;
+    if (this.#contactTurn === 0 || this.#round[this.#next]?.askedAgain === true) return null;
+    const contacts = table.helpers.filter(({ acked }) => acked > 0);
+    return random.sample(contacts, 1)[0] ?? null;
   }
 
   /**

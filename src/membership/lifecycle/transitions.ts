@@ -55,7 +55,7 @@ export class Transitions implements LifecycleEvents {
       { ...ctx.own, tags: Object.freeze({ ...tags }), incarnation: ctx.own.incarnation + 1 },
       'tags changed',
     );
-    if (ctx.lifecycle === 'joined') ctx.spread(ctx.own, null);
+    if (ctx.lifecycle === 'joined') ctx.spread(ctx.own, null, true);
   }
 
   changeAddress(address: Address): void {
@@ -77,7 +77,7 @@ export class Transitions implements LifecycleEvents {
     this.#parts.detector.begin();
     this.#parts.sync.begin();
     ctx.host.notify({ type: 'accepted', by });
-    ctx.spread(ctx.own, null);
+    ctx.spread(ctx.own, null, true);
   }
 
   /**

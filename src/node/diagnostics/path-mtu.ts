@@ -55,6 +55,8 @@ export class PathMtuWatch {
 
   async #check(): Promise<void> {
     const driver = this.#driver;
+    // Its large pings would go to the very members that are slow to answer.
+    if (driver.membership.slowdown > 1) return this.#checkLater();
     const path = this.#broken ?? this.#untested();
     if (path === null) return this.#checkLater();
     const loss = await this.#test(path);

@@ -28,7 +28,7 @@ export const STORM_SCRIPTS: readonly Directed[] = [
   },
   {
     id: 'strained-patience',
-    says: 'members with late timers wait longer for a suspect, and only then (member.G3)',
+    says: 'starting members with late timers wait longer for a suspect, and only then (member.G3)',
     run: () => {
       const cluster = new Cluster({ config: lan });
       const all = cluster.grow(20);
@@ -36,9 +36,12 @@ export const STORM_SCRIPTS: readonly Directed[] = [
       cluster.run(10_000);
       cluster.pause(victim);
       cluster.runUntil(() => all[0]!.state(victim.name) === 'suspect', 5_000);
+      cluster.start('newcomer', [all[0]!.address]);
       cluster.run(500);
       for (const process of all) process.latenessUs = us(110);
-      cluster.run(4_000);
+      cluster.run(2_000);
+      cluster.start('another', [all[0]!.address]);
+      cluster.run(2_000);
       cluster.resume(victim);
       for (const process of all) process.latenessUs = 0;
       cluster.run(30_000);

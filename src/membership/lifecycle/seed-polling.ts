@@ -1,0 +1,85 @@
+import type { Context } from '../context.ts';
+import type { Pull, PullEnd, SyncClient } from '../dissemination/sync-client.ts';
+
+/** Probe periods between two syncs. */
+const PAUSE_PERIODS = 2;
+/** So many syncs in a row without an update end the polling. */
+const FRUITLESS_MAX = 2;
+
+/**
+ * Syncs with the seed in place of gossip, while an overloaded site starts (member.J8). Gossip brings
+ * each join eight times, often after a handshake, and takes the CPU that the seed needs to admit
+ * the rest. A sync has one request open, so it runs only as fast as the seed answers.
+ */
+export class SeedPolling {
+  readonly #ctx: Context;
+  readonly #sync: SyncClient;
+  /** The latest sync with the seed that admitted this node; null after the polling. */
+  #pull: Pull | null = null;
+  #fruitless = 0;
+  #dueUs = Infinity;
+
+  constructor(ctx: Context, sync: SyncClient) {
+    this.#ctx = ctx;
+    this.#sync = sync;
+  }
+
+  get nextDeadlineUs(): number {
+    return this.#dueUs;
+  }
+
+  /** Call this before the first page of any sync is read. */
+  onAdmitted(pull: Pull): void {
+    if (!this.#ctx.hasHadMembers) this.#pull = pull;
+    this.#beginIfNeeded();
+  }
+
+  onEnd(pull: Pull, end: PullEnd): void {
+    if (pull !== this.#pull) return;
+    this.#fruitless = pull.gained ? 0 : this.#fruitless + 1;
+    if (end === 'done' && this.#fruitless < FRUITLESS_MAX) return;
+    const { isPolling, own } = this.#ctx;
+    this.stop();
+    // Only the seed was told of this node's last change, and it may be gone.
+    if (isPolling && end !== 'done') this.#ctx.spread(own, null, true);
+  }
+
+  /** Call this after every change. */
+  schedule(): void {
+    const ctx = this.#ctx;
+    const pull = this.#pull;
+    if (pull === null || this.#dueUs !== Infinity) return;
+    if (!ctx.strain.isYoung) return this.stop();
+    this.#beginIfNeeded();
+    if (ctx.polledSeed === null || this.#sync.bySeq(pull.seq) === pull) return;
+    if (!ctx.strain.isStarting) return this.stop();
+    if (!ctx.isPolling) return;
+    ctx.hasPolled = true;
+    this.#dueUs = ctx.nowUs + PAUSE_PERIODS * ctx.config.probePeriodUs;
+  }
+
+  #beginIfNeeded(): void {
+    const { config, strain, queue, polledSeed, isStartOverloaded } = this.#ctx;
+    if (this.#pull === null || polledSeed !== null || !strain.isStarting) return;
+    // Members with CPUs of their own take none from the seed, and their gossip relieves it.
+    if (!strain.isOftenLate) return;
+    const isSeedSlow = this.#pull.waitUs > config.directTimeoutMaxUs;
+    if (isSeedSlow) strain.onLateAnswer();
+    // The first members were admitted promptly, and meet the crowd only in their gossip.
+    if (isSeedSlow || (isStartOverloaded && queue.isCrowded))
+      this.#ctx.polledSeed = this.#pull.address;
+  }
+
+  advance(): void {
+    if (this.#pull === null || this.#ctx.nowUs < this.#dueUs) return;
+    const { address, peer, token, origin } = this.#pull;
+    this.#dueUs = Infinity;
+    this.#pull = this.#sync.start(address, peer, 'poll', token, origin);
+  }
+
+  stop(): void {
+    this.#ctx.polledSeed = null;
+    this.#pull = null;
+    this.#dueUs = Infinity;
+  }
+}
