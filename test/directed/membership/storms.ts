@@ -36,14 +36,14 @@ export const STORM_SCRIPTS: readonly Directed[] = [
       cluster.run(10_000);
       cluster.pause(victim);
       cluster.runUntil(() => all[0]!.state(victim.name) === 'suspect', 5_000);
-      cluster.start('newcomer', [all[0]!.address]);
+      cluster.start('newcomer', [all[0]!.address]).latenessUs = us(110);
       cluster.run(500);
       for (const process of all) process.latenessUs = us(110);
       cluster.run(2_000);
-      cluster.start('another', [all[0]!.address]);
+      cluster.start('another', [all[0]!.address]).latenessUs = us(110);
       cluster.run(2_000);
       cluster.resume(victim);
-      for (const process of all) process.latenessUs = 0;
+      for (const process of cluster.living) process.latenessUs = 0;
       cluster.run(30_000);
       if (hasFailed(all, victim.name)) return 'strained members have declared a slow one failed';
       cluster.kill(victim);
