@@ -1,5 +1,6 @@
 // npm run pictures renews the manual's pictures: the charts, and the screenshot of the built playground.
-import { spawnSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
 import { chromium } from 'playwright-core';
 import { writeBenchmarks } from './write-benchmarks.mjs';
@@ -8,6 +9,7 @@ const FIND = 'command -v chromium || command -v chromium-browser || command -v g
 const executablePath =
   process.env.CHROMIUM ?? spawnSync('sh', ['-c', FIND], { encoding: 'utf8' }).stdout.trim();
 if (executablePath === '') throw new Error('install chromium, or set CHROMIUM');
+if (spawnSync('pngquant', ['--version']).status !== 0) throw new Error('install pngquant');
 
 const FORWARD = 'Fast-forward 10 seconds';
 // The replay takes back the time that has passed before the pause, so each run gives one picture.
@@ -26,7 +28,9 @@ try {
     await page.locator('[aria-busy=false]').waitFor();
   }
   await page.mouse.move(0, 0);
-  await page.screenshot({ path: 'docs/images/page.png', animations: 'disabled' });
+  const input = await page.screenshot({ animations: 'disabled' });
+  // The picture is part of the package, and a palette saves two thirds of its size.
+  writeFileSync('docs/images/page.png', execFileSync('pngquant', ['--nofs', '-'], { input }));
 } finally {
   await browser.close();
 }
