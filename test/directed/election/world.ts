@@ -347,7 +347,7 @@ export class ElectionWorld {
         send: (to, message) => this.#onSend({ from: name, to, message, sentUs: this.nowUs }),
         hasBacklog: () => this.backlogs.has(name),
         slowdown: () => this.slowdown,
-        mayBeInCrowd: () => this.slowdown > 1,
+        crowdDelayUs: (tripUs) => (this.slowdown > 1 ? tripUs : 0),
         persist: (written) => {
           this.writes += 1;
           process.write = { change: written, sinceUs: this.nowUs };

@@ -101,6 +101,19 @@ export const SITE_START_SCRIPTS: readonly Directed[] = [
     },
   },
   {
+    id: 'distance-is-no-crowd',
+    says: 'only the delay beyond that of the network counts, and only at first (session.S16)',
+    run: () => {
+      const cluster = new Cluster({ config: lan });
+      Object.assign(cluster.net, { delayUs: us(90), jitterUs: 0 });
+      const { core } = cluster.grow(18)[9]!;
+      const firstUs = core.crowdDelayUs(us(200));
+      cluster.run(60_000);
+      const laterUs = core.crowdDelayUs(us(200));
+      return firstUs === us(20) && laterUs === 0 ? null : `${firstUs} and ${laterUs} microseconds`;
+    },
+  },
+  {
     id: 'cost-of-a-join',
     says: 'one join costs each of 40 members at most 12 datagrams (member.G4)',
     run: () => {
