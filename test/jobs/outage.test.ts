@@ -112,6 +112,23 @@ describe('when a site starts', () => {
     expect(await cluster.leader('job')).toBe('c');
   });
 
+  it('before its switch, a node without a vote does not jump the queue', async () => {
+    const cluster = site();
+    for (const name of NAMES) cluster.kill(name);
+    for (const name of NAMES) boot(cluster, name);
+    void cluster.add('x');
+    void cluster.node('x').lead('job', work);
+    for (const name of [...NAMES, 'x']) cluster.disconnect(name);
+    await cluster.advance('9s');
+    cluster.heal();
+    cluster.disconnect('c');
+    for (let i = 0; i < 500 && !cluster.node('x').health().ready; i += 1) await cluster.advance(10);
+    await cluster.advance(50);
+    expect(cluster.node('x').isHeld('job')).toBe(false);
+    cluster.heal();
+    expect(await cluster.leader('job')).toBe('c');
+  });
+
   it('box by box after a clean stop, the job begins with the quorum', async () => {
     const cluster = site();
     await cluster.close();

@@ -17,6 +17,7 @@ export interface Comeback {
 
 /** Tells why this node had no quorum: an outage, a voter's start, or its own pause (candidate.C6). */
 export class Outages {
+  readonly #self: string;
   readonly #config: ElectionConfig;
   readonly #sessions: () => readonly Session[];
   /** When the next step is due, on the monotonic clock. */
@@ -26,7 +27,8 @@ export class Outages {
   #isOutage = false;
   #hadQuorum = false;
 
-  constructor(config: ElectionConfig, sessions: () => readonly Session[]) {
+  constructor(self: string, config: ElectionConfig, sessions: () => readonly Session[]) {
+    this.#self = self;
     this.#sessions = sessions;
     this.#config = config;
   }
@@ -65,6 +67,8 @@ export class Outages {
     if (hadQuorum) return { waitUs, isStart: false };
     // Voters whose wait ended earlier were up before their network, as after a power cut. The nodes
     // must first find each other, and ask their seeds less often. Otherwise they boot one by one.
-    return startUs > -Infinity ? { waitUs: 2 * renewUs, isStart: false } : null;
+    // A node without a vote was cut off during those waits, and cannot tell.
+    const isVoter = this.#sessions().some(({ voter }) => voter === this.#self);
+    return startUs > -Infinity || !isVoter ? { waitUs: 2 * renewUs, isStart: false } : null;
   }
 }
