@@ -68,6 +68,14 @@ export const STORM_BUGS: readonly Mutant[] = [
     replace: 'false',
   },
   {
+    id: 'distance-starts-polling',
+    bug: 'a distant seed counts as overloaded (member.J8)',
+    script: 'distant-seed',
+    file: 'src/membership/lifecycle/seed-polling.ts',
+    find: '> 2 * config',
+    replace: '> config',
+  },
+  {
     id: 'start-lasts-a-minute',
     bug: 'late timers are an overload for the whole first minute (member.G3)',
     script: 'young-and-busy',

@@ -35,7 +35,8 @@ export class SeedPolling {
   }
 
   onEnd(pull: Pull, end: PullEnd): void {
-    if (pull !== this.#pull) return;
+    // The join may have begun before the crowd came, and with too short a wait.
+    if (pull !== this.#pull || (pull.reason === 'join' && end === 'silent')) return;
     this.#fruitless = pull.gained ? 0 : this.#fruitless + 1;
     if (end === 'done' && this.#fruitless < FRUITLESS_MAX) return;
     const { isPolling, own } = this.#ctx;
@@ -51,7 +52,7 @@ export class SeedPolling {
     if (pull === null || this.#dueUs !== Infinity) return;
     if (!ctx.strain.isYoung) return this.stop();
     this.#beginIfNeeded();
-    if (ctx.polledSeed === null || this.#sync.bySeq(pull.seq) === pull) return;
+    if (ctx.polledSeed === null || this.#sync.isAsking(pull.address)) return;
     if (!ctx.strain.isStarting) return this.stop();
     if (!ctx.isPolling) return;
     ctx.hasPolled = true;
@@ -63,7 +64,8 @@ export class SeedPolling {
     if (this.#pull === null || polledSeed !== null || !strain.isStarting) return;
     // Members with CPUs of their own take none from the seed, and their gossip relieves it.
     if (!strain.isOftenLate) return;
-    const isSeedSlow = this.#pull.waitUs > config.directTimeoutMaxUs;
+    // The wait doubles once on a link that is merely long, as the handshake takes a round trip too.
+    const isSeedSlow = this.#pull.waitUs > 2 * config.directTimeoutMaxUs;
     if (isSeedSlow) strain.onLateAnswer();
     // The first members were admitted promptly, and meet the crowd only in their gossip.
     if (isSeedSlow || (isStartOverloaded && queue.isCrowded))

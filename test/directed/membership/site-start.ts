@@ -114,6 +114,20 @@ export const SITE_START_SCRIPTS: readonly Directed[] = [
     },
   },
   {
+    id: 'distant-seed',
+    says: 'one repeated request to a distant seed starts no polling (member.J8)',
+    run: () => {
+      const cluster = new Cluster({ config: lan });
+      const [seed] = cluster.grow(18);
+      Object.assign(cluster.net, { delayUs: us(160), jitterUs: 0 });
+      const node = cluster.start('far', [seed!.address]);
+      node.latenessUs = us(20);
+      cluster.run(5_000);
+      if (node.core.others !== 18) return 'it has not joined';
+      return sum([node], 'sync.poll') === 0 ? null : 'it has polled';
+    },
+  },
+  {
     id: 'cost-of-a-join',
     says: 'one join costs each of 40 members at most 12 datagrams (member.G4)',
     run: () => {
