@@ -23,7 +23,7 @@ export interface RealLoad extends Load {
   readonly suspected: number;
 }
 
-/** What has happened since the processes were spawned. */
+/** The duration and the lost leases of one start, counted from the spawn of the processes. */
 export interface Start {
   /** Until all have started and lead. Infinity: that has timed out. */
   readonly startMs: number;
