@@ -135,6 +135,14 @@ export const FAVOURITE_BUGS: readonly Mutant[] = [
     replace: '',
   },
   {
+    id: 'leave-is-silence',
+    bug: 'a leader that closes seems to have lost its lease (voter.V10)',
+    script: 'leave-overtakes-release',
+    file: NAME_STATE,
+    find: '!isPrompt && !hasLeft',
+    replace: '!isPrompt',
+  },
+  {
     id: 'stale-verdict-counts',
     bug: 'a favourite ranks last until the member list has healed (voter.V2)',
     script: 'favourite-still-listed-failed',

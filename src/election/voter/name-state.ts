@@ -7,6 +7,8 @@ import type { Snapshot } from '../snapshot.ts';
 export interface Bidder extends Holder {
   readonly instance: Instance;
   readonly isPrompt: boolean;
+  /** Whether it had left the cluster when `isPrompt` last changed. */
+  readonly hasLeft: boolean;
   readonly renewUs: number;
   /** The number of the next grant in this session. None is used twice (link.K2). */
   nextGrant(): number;
@@ -212,10 +214,11 @@ export class NameState {
     best.sendState(this.name, false);
   }
 
-  #noteSilence({ isPrompt, heardUs }: Bidder): void {
+  /** A leave is no silence. Its news can overtake the release of a node that closes. */
+  #noteSilence({ isPrompt, hasLeft, heardUs }: Bidder): void {
     if (this.#silence?.untilUs === Infinity) {
       if (isPrompt) this.#silence.untilUs = heardUs;
-    } else if (!isPrompt) this.#silence = { fromUs: heardUs, untilUs: Infinity };
+    } else if (!isPrompt && !hasLeft) this.#silence = { fromUs: heardUs, untilUs: Infinity };
   }
 
   /** A holder that gives up just after a silence has lost its lease, at an unknown time (voter.V10). */

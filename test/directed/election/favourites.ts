@@ -132,6 +132,16 @@ export const FAVOURITE_SCRIPTS: readonly Directed[] = [
     },
   },
   {
+    id: 'leave-overtakes-release',
+    says: 'the next leader learns of a release that follows the news of the leave (voter.V10)',
+    run: () => {
+      const world = list(site(), 'x', 'left').run(300).resign('x').endJob('x').run(20);
+      const elected = world.changes('y').find((change) => change.type === 'elected');
+      const leaderlessUs = elected?.takeover.leaderlessUs ?? Infinity;
+      return leaderlessUs < at(20) ? null : `nobody led for ${leaderlessUs} µs`;
+    },
+  },
+  {
     id: 'voters-start',
     says: 'when the voters have started, the highest priority wins over a nearer node (candidate.C7)',
     run: () => {
