@@ -61,16 +61,21 @@ export class MarkedProcesses extends ProcessSet {
 
   /** The guard calls this at each check while the command runs and `lock` is not suspended. */
   watch(nowMs: number): void {
-    if (this.first === null) return;
     // nano suspends itself by SIGSTOP to its group. `lock` must wake to leave its lease to the guard.
     // Two checks in a row, because its message that it has done so may still be unread.
     const { lockPid } = this.#mark;
-    const isStopped = [lockPid, this.first.pid].every((pid) => readProcess(pid)?.isStopped);
+    const isStopped = readProcess(lockPid)?.isStopped === true && this.#isCommandStopped();
     if (isStopped && this.#wasStopped) signal(lockPid, 'SIGCONT');
     this.#wasStopped = isStopped && !this.#wasStopped;
-    if (nowMs < this.#surveyedMs + SURVEY_MS) return;
+    if (this.first === null || nowMs < this.#surveyedMs + SURVEY_MS) return;
     this.#surveyedMs = nowMs;
     this.#noteDaemons(this.first);
+  }
+
+  /** The command can stop `lock` before that has reported its start. */
+  #isCommandStopped(): boolean {
+    const processes = this.first === null ? this.list() : [readProcess(this.first.pid)];
+    return processes.some((one) => one?.isStopped);
   }
 
   #noteDaemons(first: ProcessId): void {

@@ -26,6 +26,15 @@ except KeyboardInterrupt:
     time.sleep(1)
     open('cleaned', 'w')`,
   'status.py': 'import subprocess, sys; print(subprocess.run(sys.argv[1:]).returncode)',
+  // Holds `lock` up after it has started a process, as a busy machine may.
+  'slow.cjs': `const { prototype } = require('node:child_process').ChildProcess;
+const { spawn } = prototype;
+prototype.spawn = function (options) {
+  const result = spawn.call(this, options);
+  if (options.args.join().includes('-STOP'))
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 300);
+  return result;
+};`,
   // With an orphan that has no variables and a group of its own.
   'stubborn.sh': `trap '' TERM HUP
 bash -mc 'env -i sleep 300 & echo $! >orphan'
@@ -330,6 +339,16 @@ describe.skipIf(!hasTools)('lock at a terminal', { timeout: 180_000 }, () => {
       `set -m; $L sh -c 'echo ready; read a; kill -STOP 0; echo on'; echo "code $?"; read a; fg; echo "code $?"`,
     );
     await terminal.at('ready', '\r');
+    await terminal.at('code 147');
+    expect(await terminal.takeLock('--wait-ms', String(2 * LEASE_MS))).toBe(75);
+    await terminal.at('code 147', '\r');
+    expect(await terminal.ended()).toContain('\non\ncode 0');
+  });
+
+  it('keeps the lock of a command that stops its group before its start is reported', async () => {
+    const terminal = new Terminal(
+      `set -m; NODE_OPTIONS="-r $PWD/slow.cjs" $L sh -c 'kill -STOP 0; echo on'; echo "code $?"; read a; fg; echo "code $?"`,
+    );
     await terminal.at('code 147');
     expect(await terminal.takeLock('--wait-ms', String(2 * LEASE_MS))).toBe(75);
     await terminal.at('code 147', '\r');
