@@ -30,6 +30,21 @@ describe('a few members that return to a large cluster (merge.M8)', { tags: 'slo
     expect(refuted()).toBeLessThanOrEqual(12 * few.length);
   });
 
+  it('do not wait for a probe that was lost in the cut', async () => {
+    const { world, alive } = await cutOff(['n39'], { voters: VOTERS });
+    const cut = world.link;
+    for (const restMs of [0, 300, 600, 900]) {
+      world.link = cut;
+      await world.find(() => alive('n39') === 1 || null, 20_000);
+      await world.run(restMs);
+      world.link = () => true;
+      await world.find(() => alive('n39') > 1 || null, 5_000);
+      await world.run(100);
+      expect(alive('n39')).toBe(40);
+      await world.run(2_000);
+    }
+  });
+
   it('bring back no member that has just died, although the others still list it', async () => {
     const { world, alive } = await cutOff(['n39']);
     const seen = [];

@@ -21,8 +21,8 @@ export class Retractions {
 
   /** Call this when a page lists a failed member as alive, in the incarnation of the verdict. */
   onVouchedFor(peer: MemberRecord): void {
-    const { name } = peer.update;
-    if (this.#ctx.mayRetract(name) && !this.#prober.isProbing(name)) this.#waiting.add(peer);
+    // Even if a probe is open, because its ping may have been lost in the cut.
+    if (this.#ctx.mayRetract(peer.update.name)) this.#waiting.add(peer);
   }
 
   /** Call this after every change. */
