@@ -43,6 +43,18 @@ describe('a sender that has started alone', () => {
     expect(await world.until(node.broadcast('t'), 20)).toEqual(joined);
   });
 
+  it('waits for the whole list if a member of the cluster finds it first', async () => {
+    const world = new TestMachines();
+    world.start('a', {}, undefined, ['10.0.0.3:7946']);
+    world.start('b');
+    await world.run(500);
+    const { node, opened } = world.start('c', {}, undefined, ['10.0.0.9:7946']);
+    const report = new Promise((done) => node.on('joined', () => done(node.broadcast('t'))));
+    await world.until(opened, 1_000);
+    const all = { reached: ['a', 'b', 'c'], heard: [], missed: [] };
+    expect(await world.until(report, 5_000)).toEqual(all);
+  });
+
   it('neither waits nor doubts if it has no seeds', async () => {
     const cluster = createTestCluster({ voters: ['a'] });
     const report = cluster.node('a').broadcast('t', '', { timeoutMs: 20 });
