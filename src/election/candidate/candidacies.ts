@@ -68,6 +68,7 @@ export class Candidacies {
       mayBid: () => this.#mayBid,
       queueMs: () => sessions.queueMs,
       yields: (name) => this.favourites.yields(name),
+      hasLedBriefly: (name) => this.favourites.hasLedBriefly(name),
       crashesOf: (name) => this.crashLoops.crashesOf(name),
       endings: { count: 0, lastOf: new Map() },
     };
@@ -398,6 +399,7 @@ export class Candidacies {
   }
 
   #lead(candidacy: Candidacy, now: Now): void {
+    this.favourites.onWon(candidacy, now);
     if (this.leases.begin(candidacy, now)) this.#won.push(candidacy.name);
     else this.#tooShort.add(candidacy.name);
   }

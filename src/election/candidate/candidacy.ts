@@ -53,6 +53,8 @@ export interface CandidacyHost {
   queueMs(): number;
   /** See `Favourites.yields`. */
   yields(name: string): boolean;
+  /** See `Favourites.hasLedBriefly`. */
+  hasLedBriefly(name: string): boolean;
   /** See `CrashLoops.crashesOf`. */
   crashesOf(name: string): number;
   readonly endings: Endings;
@@ -197,7 +199,8 @@ export class Candidacy {
     const placeMs = role === 'bid' ? this.#takePlace() : 0;
     const yields = role === 'bid' && (crashes > 0 || this.#around.yields(name));
     // Among nodes that all crash, the one with the fewest crashes goes first.
-    const sinceMs = yields ? YIELDING_MS + crashes : placeMs;
+    let sinceMs = yields ? YIELDING_MS + crashes : placeMs;
+    if (role === 'bid' && this.#around.hasLedBriefly(name)) sinceMs = YIELDING_MS + 1 + placeMs;
     return {
       name,
       role,

@@ -17,6 +17,8 @@ interface Memory {
   /** Null if none was known. */
   leader: Leader | null;
   term: number;
+  /** This node's last tenure, until it knows of a later one. */
+  won: { readonly term: number; readonly atUs: number; isBrief: boolean } | null;
 }
 
 /** Stands for a leader that has given its name up. */
@@ -46,7 +48,7 @@ export class Favourites {
   add(name: string): void {
     if (this.#memories.has(name)) return;
     const comebacks = this.#comebacks;
-    this.#memories.set(name, { comebacks, isFavourite: false, leader: null, term: 0 });
+    this.#memories.set(name, { comebacks, isFavourite: false, leader: null, term: 0, won: null });
   }
 
   delete(name: string): void {
@@ -91,6 +93,24 @@ export class Favourites {
     return memory !== undefined && memory.comebacks < this.#comebacks && !memory.isFavourite;
   }
 
+  onWon({ name, term }: Candidacy, { elapsedUs }: Now): void {
+    const memory = this.#memories.get(name);
+    if (memory !== undefined) memory.won = { term, atUs: elapsedUs, isBrief: false };
+  }
+
+  onResign(name: string, { elapsedUs }: Now): void {
+    const won = this.#memories.get(name)?.won ?? null;
+    if (won !== null && elapsedUs < won.atUs + this.#renewUs) won.isBrief = true;
+  }
+
+  /**
+   * Whether the bid ranks even behind those that yield. The others may never hear of a brief tenure
+   * (link.K12), and would then go on yielding to a node that resigns again and again.
+   */
+  hasLedBriefly(name: string): boolean {
+    return this.#memories.get(name)?.won?.isBrief === true;
+  }
+
   /** Whether this node must not commit yet. If so, `takeDue` returns the name later. */
   delays(candidacy: Candidacy, needed: number): boolean {
     const memory = this.#memories.get(candidacy.name);
@@ -118,7 +138,10 @@ export class Favourites {
       this.#delayed.add(candidacy.name);
       return false;
     }
-    const hasYielded = this.yields(candidacy.name);
+    const isLater = memory.won !== null && term > memory.won.term;
+    const hasYielded =
+      this.yields(candidacy.name) || (isLater && this.hasLedBriefly(candidacy.name));
+    if (isLater) memory.won = null;
     memory.comebacks = this.#comebacks;
     memory.isFavourite = isFavourite(candidacy, needed);
     memory.leader = this.#leaderCalled(leader);
