@@ -13,7 +13,7 @@ export interface PresetChoice {
 export function fittingPreset(nodes: number, cores: number): PresetChoice {
   const nodesPerCore = nodes / cores;
   if (nodesPerCore <= 5) return { preset: 'loopback', presetNote: null };
-  const preset = nodesPerCore <= 16 ? 'lan' : 'edge';
+  const preset = nodesPerCore <= 10 ? 'lan' : 'edge';
   const machine = cores === 1 ? 'one core' : `${cores} cores`;
   return {
     preset,

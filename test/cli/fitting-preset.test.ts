@@ -11,7 +11,8 @@ it.each([
 
 it.each([
   [11, 2, 'lan'],
-  [31, 2, 'lan'],
+  [20, 2, 'lan'],
+  [30, 2, 'edge'],
   [31, 1, 'edge'],
 ])('a demo of %i nodes on %i cores takes %s, and says so', (nodes, cores, preset) => {
   expect(fittingPreset(nodes, cores)).toEqual({
