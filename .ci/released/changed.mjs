@@ -4,22 +4,24 @@ export const LIST = 'test/compat/changed.txt';
 /**
  * @param {string} text The list.
  * @param {string} changelog Each entry for a corrected result must quote its newest section.
- * @returns {string[]} The entries' names. Each is a file, or `FILE > TEST`.
+ * @returns {string[]} The names, each as `FILE > TEST`. A file alone stands for a failure outside
+ *   its tests. Several names may share the reason that follows them.
  */
 export function readList(text, changelog) {
   const entries = text
     .replace(/^#.*/gm, '')
     .trim()
-    .split(/\n+(?=\S)/)
+    .split(/(?<=^ .*)\n+(?=\S)/m)
     .filter(Boolean);
   const [, news = ''] = changelog.split(/^## /m);
-  return entries.map((entry) => {
-    const [, name, kind, why] = /^(.+)\n +(internal|added|corrected): (\S.*)$/.exec(entry) ?? [];
-    if (name === undefined)
+  return entries.flatMap((entry) => {
+    const [, names, kind, why] =
+      /^((?:\S.*\n)+) +(internal|added|corrected): (\S.*)$/.exec(entry) ?? [];
+    if (names === undefined)
       throw new Error(`${LIST}: give internal, added or corrected, and a reason, for ${entry}`);
     if (kind === 'corrected' && !news.includes(why))
       throw new Error(`${LIST}: the newest section of the changelog does not say "${why}"`);
-    return name;
+    return names.trim().split('\n');
   });
 }
 
@@ -30,13 +32,17 @@ export function readList(text, changelog) {
  * @returns {string[]} The problems found.
  */
 export function judge(names, failures, postponed) {
-  const covers = (whole, part) => part === whole || part.startsWith(`${whole} > `);
-  const broken = failures.filter((failure) => !names.some((name) => covers(name, failure)));
-  const stale = names
-    .filter((name) => !failures.some((failure) => covers(name, failure)))
-    .filter((name) => !postponed.some((file) => covers(file, name)));
+  const contains = (whole, part) => part.startsWith(`${whole} > `);
+  // An entry for a file or a `describe` block would also excuse the next break in it.
+  const broken = failures.filter((failure) => !names.includes(failure));
+  const unused = names.filter((name) => !failures.includes(name));
+  const tooWide = unused.filter((name) => failures.some((failure) => contains(name, failure)));
+  const stale = unused
+    .filter((name) => !tooWide.includes(name))
+    .filter((name) => !postponed.some((file) => file === name || contains(file, name)));
   return [
     ...broken.map((name) => `fails as it was released: ${name}`),
+    ...tooWide.map((name) => `name each failing test in ${LIST}, in place of: ${name}`),
     ...stale.map((name) => `does not fail, so remove it from ${LIST}: ${name}`),
   ];
 }

@@ -34,9 +34,24 @@ it('each entry needs one of the three reasons, and a correction quotes the chang
 });
 
 it('a failure without an entry fails the run, and so does an entry without a failure', () => {
-  expect(judge(['a', 'b > x', 'c > y'], ['a > x', 'b > x'], ['c'])).toEqual([]);
+  expect(judge(['a', 'b > x', 'c > y'], ['a', 'b > x'], ['c'])).toEqual([]);
   expect(judge(['b > x'], ['b > xy'], [])).toEqual([
     'fails as it was released: b > xy',
     expect.stringMatching(/^does not fail.*b > x$/),
   ]);
+});
+
+it('an entry for a file or a group excuses none of its tests', () => {
+  for (const whole of ['a', 'a > group'])
+    expect(judge([whole], ['a > group > x'], ['a'])).toEqual([
+      'fails as it was released: a > group > x',
+      `name each failing test in test/compat/changed.txt, in place of: ${whole}`,
+    ]);
+});
+
+it('tests on adjacent lines share the reason that follows them', () => {
+  const text = 'a > x\na > y\n  added: a field\n\nb > z\n  internal: a name';
+  expect(readList(text, CHANGELOG)).toEqual(['a > x', 'a > y', 'b > z']);
+  for (const entry of ['a > x\n\na > y\n  added: a field', 'a > x\n  added: a field\na > y'])
+    expect(() => readList(entry, CHANGELOG)).toThrow('give internal, added or corrected');
 });
