@@ -277,8 +277,9 @@ it.for([
     CREATE TABLE log (position serial, term int);
     CREATE TRIGGER logged AFTER UPDATE ON invoices FOR EACH ROW INSERT INTO log (term) VALUES (NEW.id)`);
     const endSession = async () => {
+      // InnoDB lists its own background transactions too, with the thread 0.
       const [{ id }] = await rows(
-        'SELECT trx_mysql_thread_id AS id FROM information_schema.innodb_trx',
+        'SELECT trx_mysql_thread_id AS id FROM information_schema.innodb_trx WHERE trx_mysql_thread_id > 0',
       );
       await rows(`KILL ${id}`);
     };
