@@ -55,6 +55,23 @@ describe('a peer’s clock that runs too fast or too slow', () => {
     expect(warned).toEqual([]);
   });
 
+  it.each([
+    ['first', 2_500_000, 0],
+    ['second', 0, 2_500_000],
+  ])('is not confused with a late %s answer', (_, firstUs, secondUs) => {
+    rates.record(peer(), 1_000, firstUs, firstUs);
+    rates.record(peer(), 64_000, 63_000_000 + secondUs, secondUs);
+    expect(warned).toEqual([]);
+  });
+
+  it('is reported over a slow path, by what the round trips cannot explain', () => {
+    for (const [name, theirsMs] of [['fast', 63_000] as const, ['slow', 57_000] as const]) {
+      rates.record(peer(name), 0, 0, 600_000);
+      rates.record(peer(name), theirsMs, MINUTE_US, 600_000);
+    }
+    expect(warned).toEqual(['fast 40000', 'slow -40000']);
+  });
+
   it('is measured for a limited number of peers', () => {
     rates.record(peer('first'), 1_000, 0);
     for (let i = 0; i < RATES_MAX; i += 1) rates.record(peer(`p${i}`), 1_000, 0);
