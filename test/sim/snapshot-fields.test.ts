@@ -27,7 +27,8 @@ const LEFT_OUT = {
   'only counters, warnings and events depend on it': `
     Candidacies.#beliefs Election.#otherConfiguration Election.#received Election.onSurveyed
     LocalVoter.#wasServing Quorum.#wasHeld Records.#evictedWarnUs Records.#fullWarnUs
-    Sessions.#ended Sessions.#rates Sessions.#restoredWarnUs VoterLists.#mismatchUs`,
+    Sessions.#ended Sessions.#rates Sessions.#restoredWarnUs Sessions.outOfReach
+    VoterLists.#mismatchUs`,
   'it times an event; #graceUs, which decides, is taken from a value just set': 'Quorum.#sinceUs',
   'each step writes it before it reads it': 'Election.#now Quorum.#ends Founding.#obstacle',
   'the model stands in for it': 'Founding.#driver Founding.#ended Founding.#seeds',
