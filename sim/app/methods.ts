@@ -1,7 +1,7 @@
 import type { ClusterNode } from '../../src/cluster-node.ts';
 import { BellwetherError } from '../../src/common/errors.ts';
 import { electionOf, readItems } from '../../src/jobs/items.ts';
-import type { Run } from '../../src/jobs/schedule/schedule.ts';
+import type { RunWithCheckpoint } from '../../src/jobs/schedule/schedule.ts';
 import type { Lease } from '../../src/leadership/lease.ts';
 import { optionsError } from '../../src/options/election-options.ts';
 import { type Plan, orderOf, isFleet } from '../plan/plan.ts';
@@ -102,7 +102,7 @@ export function methodOf(options: AnyOptions<Resources>, plan: Plan): Method {
       elections: [name],
       ...aimingAt(name, 'schedule'),
       program: (node, machine, jobs) =>
-        node.schedule(name, cron, jobs.on<Run>(machine, schedule), more),
+        node.schedule(name, cron, jobs.on<RunWithCheckpoint>(machine, schedule), more),
     };
   }
   if ('distribute' in options && has('distribute')) {

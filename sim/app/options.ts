@@ -1,5 +1,5 @@
 import type { ClusterNode } from '../../src/cluster-node.ts';
-import type { Run, ScheduleOptions } from '../../src/jobs/schedule/schedule.ts';
+import type { RunWithCheckpoint, Run, ScheduleOptions } from '../../src/jobs/schedule/schedule.ts';
 import type { Lease } from '../../src/leadership/lease.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { Resource, StoreHandle } from './resources.ts';
@@ -71,7 +71,7 @@ export interface SimulateOptions<R extends Resources = DefaultResources> extends
 export interface SimulateScheduleOptions<R extends Resources = DefaultResources>
   extends CommonOptions<R>, Omit<ScheduleOptions, 'signal'> {
   /** The job, as you would pass it to `node.schedule`. */
-  readonly schedule: (run: SimulatedRun<R>) => unknown;
+  readonly schedule: (run: SimulatedRun<R> & RunWithCheckpoint) => unknown;
   /** It must be due several times within the scenario. Default: every second. */
   readonly cron?: string | undefined;
 }

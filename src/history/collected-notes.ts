@@ -24,7 +24,7 @@ const OTHERS_MAX = 5_000;
 /** Whether the note is sure to become an entry of its own, whatever else is found. */
 const isCertain = ({ kind, isOwn }: HistoryNote): boolean =>
   kind === 'member' ||
-  (isOwn && ['run', 'leader', 'exit', 'cordon', 'pause', 'share'].includes(kind));
+  (isOwn && ['run', 'leader', 'exit', 'cordon', 'pause', 'saved', 'share'].includes(kind));
 
 /** Finds the time from which there are enough notes of one sort. */
 class Horizon {

@@ -107,7 +107,16 @@ export interface ExitEntry extends Entry<'exit'> {
 
 /** `docs/reference/history.md` lists the reasons of each kind. Later releases may add kinds. */
 export interface OtherEntry extends Entry<
-  'member' | 'quorum' | 'contact' | 'voters' | 'cordon' | 'pause' | 'share' | 'warning' | 'summary'
+  | 'member'
+  | 'quorum'
+  | 'contact'
+  | 'voters'
+  | 'cordon'
+  | 'pause'
+  | 'saved'
+  | 'share'
+  | 'warning'
+  | 'summary'
 > {
   readonly name: string | null;
   readonly reason: string | null;

@@ -143,6 +143,7 @@ const TEXTS: Readonly<Record<HistoryEntry['kind'], (note: HistoryNote) => string
   cordon: ({ reason, detail }) => `was ${reason}${aside(detail)}`,
   pause: ({ reason, spanMs, detail }) =>
     `${reason} the schedule${spanMs === null ? '' : ` for ${span(spanMs)}`}${aside(detail)}`,
+  saved: ({ reason }) => `${reason} the saved value for an operator`,
   share: ({ detail }) => detail,
   summary: ({ detail }) => detail,
   warning: ({ reason, detail, item }) => {

@@ -9,6 +9,12 @@ const HEAD_BYTES = 96;
 
 type Recalled = Body<'recalled'>;
 
+/** The answer to a read of one record (record.D15). */
+export function firstRecordOnly(first: Recalled, records: Records): Recalled {
+  const [named] = records.after(first.after, 0);
+  return named === undefined ? first : { ...first, records: [named], isLast: false };
+}
+
 /**
  * The answers to a question for records, in parts that fit into a datagram.
  *

@@ -1,4 +1,5 @@
 import type { Now } from '../../common/clocks.ts';
+import { controlledBy, isRunValue } from '../../common/names/controls-name.ts';
 import type { Warn } from '../host.ts';
 import { isLater, type Received, type SavedRecord } from '../messages.ts';
 import { type ElectionConfig, NAMES_MAX } from '../settings.ts';
@@ -98,7 +99,7 @@ export class Records {
     let unused = 0;
     let oldest: Entry | null = null;
     for (const entry of this.#entries.values()) {
-      if (entry.latest.value === null || this.#options.isInUse(entry.name)) continue;
+      if (entry.latest.value === null || this.#isValueInUse(entry.name)) continue;
       unused += 1;
       if (oldest === null || entry.latest.term < oldest.latest.term) oldest = entry;
     }
@@ -227,8 +228,14 @@ export class Records {
     return false;
   }
 
-  #nextToEvict(): Entry | null {
+  /** Between two runs, nobody holds the lock with their value, but the schedule still needs it. */
+  #isValueInUse(name: string): boolean {
     const { isInUse } = this.#options;
+    return isInUse(name) || (isRunValue(name) && isInUse(controlledBy(name)));
+  }
+
+  #nextToEvict(): Entry | null {
+    const isInUse = (name: string): boolean => this.#isValueInUse(name);
     if (this.#oldest.length === 0)
       this.#oldest = [...this.#entries.values()]
         .filter(({ name, latest }) => latest.value !== null && !isInUse(name))

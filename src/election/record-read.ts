@@ -1,0 +1,82 @@
+import { majorityOf } from '../common/majority.ts';
+import { latestRecordOf } from './candidate/promises.ts';
+import type { Received, SavedRecord } from './messages.ts';
+import type { Configuration } from './reconfiguration/configuration.ts';
+
+type Answer = Received<'recalled'>;
+
+/**
+ * One read of a record without its lease (record.D15). It uses `recall`, because a survey hides
+ * tombstones, so that a voter which has missed a deletion would bring the value back.
+ */
+export class RecordRead {
+  /** A voter answers with the first record after this name. */
+  readonly after: string;
+  readonly #name: string;
+  readonly #drawNonce: () => number;
+  readonly #answers = new Map<string, Answer>();
+  #nonce: number;
+  #isSecondRound = false;
+
+  constructor(name: string, drawNonce: () => number) {
+    this.after = justBefore(name);
+    this.#name = name;
+    this.#drawNonce = drawNonce;
+    this.#nonce = drawNonce();
+  }
+
+  /** Names the present round of questions. */
+  get nonce(): number {
+    return this.#nonce;
+  }
+
+  /** A voter of 0.10 sends further parts, which begin after other names. */
+  take(answer: Answer): void {
+    if (answer.nonce === this.#nonce && answer.after === this.after)
+      this.#answers.set(answer.from, answer);
+  }
+
+  /** Whether a voter has answered under another list, which this node may not know yet. */
+  hasOtherList(list: Configuration): boolean {
+    return [...this.#answers.values()].some((answer) => !isUnder(list, answer));
+  }
+
+  /** The voters that are still to be asked in this round. */
+  missing(list: Configuration): readonly string[] {
+    return list.voters.filter((voter) => !counts(list, this.#answers.get(voter)));
+  }
+
+  /** @returns Null while answers are missing. The call may begin a second round. */
+  finish(list: Configuration): SavedRecord | null {
+    const answers = list.voters
+      .map((voter) => this.#answers.get(voter))
+      .filter((answer) => counts(list, answer));
+    if (answers.length < Math.max(1, majorityOf(list.voters.length))) return null;
+    const states = answers.map(({ records, mayBeLostUpTo, lostUpTo, hasEvicted, unread }) => {
+      const record = records[0]?.name === this.#name ? records[0].record : null;
+      const upTo = Math.max(mayBeLostUpTo, lostUpTo, hasEvicted && record === null ? 1 : 0);
+      return { record, mayBeLostUpTo: upTo, isDoubtOpen: unread !== 0 };
+    });
+    const latest = latestRecordOf(states);
+    // One voter may have dropped a tombstone since another one answered with the deleted value.
+    // Then all voters have had the tombstone by now (record.D8).
+    const mayBeDeleted = latest.value !== null && states.some(({ record }) => record === null);
+    if (!mayBeDeleted || this.#isSecondRound) return latest;
+    this.#isSecondRound = true;
+    this.#nonce = this.#drawNonce();
+    this.#answers.clear();
+    return null;
+  }
+}
+
+const isUnder = ({ epoch, term, version }: Configuration, answer: Answer): boolean =>
+  answer.epoch === epoch && answer.listTerm === term && answer.version === version;
+
+const counts = (list: Configuration, answer: Answer | undefined): answer is Answer =>
+  answer !== undefined && answer.remembers && isUnder(list, answer);
+
+/** The last possible name before `name`. Names have up to 64 characters from `!` to `~`. */
+function justBefore(name: string): string {
+  const [stem, last] = [name.slice(0, -1), name.charCodeAt(name.length - 1)];
+  return name.endsWith('!') ? stem : (stem + String.fromCharCode(last - 1)).padEnd(64, '~');
+}

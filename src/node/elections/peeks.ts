@@ -1,0 +1,144 @@
+import { type Now, ms } from '../../common/clocks.ts';
+import { BellwetherError } from '../../common/errors.ts';
+import { supports } from '../../common/version.ts';
+import type { Received } from '../../election/messages.ts';
+import { RecordRead } from '../../election/record-read.ts';
+import { drawId } from '../../election/session/offers.ts';
+import { waitFor } from '../../waiting.ts';
+import type { NodeDriver } from '../driver.ts';
+import { untilStep } from '../until-step.ts';
+import type { SavedValue } from './records.ts';
+
+/** The answers to a thousand reads at once would crowd out the renewals. */
+const READS_AT_ONCE = 8;
+const TIMEOUT_LEASES = 3;
+
+interface Caller {
+  readonly calledUs: number;
+  readonly done: (value: SavedValue) => void;
+  readonly fail: (reason: unknown) => void;
+}
+
+/** Reads records without their leases, a few at a time. */
+export class Peeks {
+  readonly #driver: NodeDriver;
+  /** The callers of one name share a read, if it has not begun before their calls. */
+  readonly #queue = new Map<string, Set<Caller>>();
+  readonly #reads = new Set<RecordRead>();
+  /** For each voter, the nonces of the questions that it has not answered, the oldest first. */
+  readonly #unanswered = new Map<string, number[]>();
+  #finishedUs = -Infinity;
+
+  constructor(driver: NodeDriver) {
+    this.#driver = driver;
+  }
+
+  /** @throws BellwetherError `ERR_TIMEOUT`, `ERR_CLOSED`; the reason of `signal` if it aborts. */
+  read(name: string, signal: AbortSignal | undefined): Promise<SavedValue> {
+    const driver = this.#driver;
+    driver.election.onPeeked ??= (answer) => this.#take(answer);
+    const enqueue = (done: Caller['done'], fail: Caller['fail']): (() => void) => {
+      const caller = { calledUs: driver.runtime.elapsedUs(), done, fail };
+      const callers = this.#queue.get(name) ?? new Set();
+      this.#queue.set(name, callers.add(caller));
+      this.#beginNext();
+      return () => {
+        callers.delete(caller);
+        if (callers.size === 0 && this.#queue.get(name) === callers) this.#queue.delete(name);
+      };
+    };
+    return waitFor<SavedValue>(driver, { signal }, enqueue, () => {
+      throw signal!.reason;
+    });
+  }
+
+  /** A voter of 0.10 answers each question with up to 16 datagrams. */
+  get #window(): number {
+    const { election, members } = this.#driver;
+    const { voters } = election.configuration;
+    const hasOld = members.some((one) => voters.includes(one.name) && !supports(one, 'briefPeeks'));
+    return hasOld ? 1 : READS_AT_ONCE;
+  }
+
+  #beginNext(): void {
+    if (this.#reads.size >= READS_AT_ONCE) return;
+    const window = this.#window;
+    for (const [name, callers] of this.#queue) {
+      if (this.#reads.size >= window) return;
+      this.#queue.delete(name);
+      const read = new RecordRead(name, () => drawId(this.#driver.runtime.random));
+      this.#reads.add(read);
+      void this.#carryOut(read, callers, window)
+        .catch((error: unknown) => callers.forEach(({ fail }) => fail(error)))
+        .then(() => {
+          this.#reads.delete(read);
+          this.#beginNext();
+        });
+    }
+  }
+
+  async #carryOut(read: RecordRead, callers: ReadonlySet<Caller>, window: number): Promise<void> {
+    const driver = this.#driver;
+    const { election, runtime } = driver;
+    const { leaseUs, renewUs } = driver.settings.election;
+    const asked = new Set<string>();
+    let [nonce, delayUs] = [0, 0];
+    let repeatUs = Infinity;
+    // A majority does not wait for a voter behind a thin link, whose answers would pile up there.
+    const askable = (): readonly string[] =>
+      read
+        .missing(election.configuration)
+        .filter((one) => !asked.has(one) && (this.#unanswered.get(one)?.length ?? 0) < window);
+    const ask = (now: Now): void => {
+      const isRepeat = now.elapsedUs >= repeatUs;
+      if (nonce !== read.nonce || isRepeat) {
+        asked.clear();
+        delayUs = nonce === read.nonce ? Math.min(2 * delayUs, leaseUs) : renewUs / 2;
+        [nonce, repeatUs] = [read.nonce, now.elapsedUs + delayUs];
+      }
+      // A resting node learns of a new list only when it polls.
+      if (isRepeat && read.hasOtherList(election.configuration)) election.pollVoters(now);
+      for (const voter of isRepeat ? read.missing(election.configuration) : askable()) {
+        asked.add(voter);
+        this.#unanswered.set(voter, [...(this.#unanswered.get(voter) ?? []), nonce].slice(-window));
+        election.peek(voter, nonce, read.after);
+      }
+    };
+    const hasNews = (): boolean =>
+      read.finish(election.configuration) !== null || nonce !== read.nonce || askable().length > 0;
+    for (;;) {
+      if (driver.isClosed) throw new BellwetherError('ERR_CLOSED', 'the node has closed');
+      const record = read.finish(election.configuration);
+      if (record !== null) {
+        this.#finishedUs = runtime.elapsedUs();
+        const saved = { value: record.value, mayBeLost: record.mayBeLost === true };
+        return callers.forEach(({ done }) => done(saved));
+      }
+      const endUs = this.#endOverdue(callers);
+      if (callers.size === 0) return;
+      driver.run(ask);
+      const waitUs = Math.min(repeatUs, endUs) - runtime.elapsedUs();
+      await untilStep(driver, hasNews, Math.max(1, Math.ceil(ms(waitUs))));
+    }
+  }
+
+  /** The wait behind other reads does not count. @returns When the next caller is overdue. */
+  #endOverdue(callers: ReadonlySet<Caller>): number {
+    const { runtime, settings } = this.#driver;
+    const limitUs = TIMEOUT_LEASES * settings.election.leaseUs;
+    for (const { calledUs, fail } of callers) {
+      const endUs = Math.max(calledUs, this.#finishedUs) + limitUs;
+      if (runtime.elapsedUs() < endUs) return endUs;
+      const message = `cannot read the saved value: no majority of the voters has answered within ${ms(limitUs)} ms`;
+      fail(new BellwetherError('ERR_TIMEOUT', message, { reason: 'no-quorum' }));
+    }
+    return Infinity;
+  }
+
+  #take(answer: Received<'recalled'>): void {
+    // The questions before this one have had their answers, or were lost.
+    const nonces = this.#unanswered.get(answer.from);
+    nonces?.splice(0, nonces.indexOf(answer.nonce) + 1);
+    for (const read of this.#reads) read.take(answer);
+  }
+}
