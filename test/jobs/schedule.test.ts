@@ -115,12 +115,12 @@ describe('a schedule', () => {
     expect(next()).toBe(20);
   });
 
-  it('gives the job neither the record nor the means to release the lease', async () => {
+  it('gives the job no means to release the lease', async () => {
     let keys: string[] = [];
     const { cluster } = await scheduled((run) => (keys = Object.keys(run).sort()));
     await cluster.runUntil(11);
     expect(keys.join(' ')).toBe(
-      'assertHeld attempt due exclusive manual name signal term token verify',
+      'assertHeld attempt deleteSaved due exclusive inspectSaved manual name save saved signal term token verify',
     );
   });
 

@@ -26,6 +26,7 @@ const LEFT_OUT = {
     Candidacies.#around Candidacy.#around Candidacy.#rawVotes`,
   'only counters, warnings and events depend on it': `
     Candidacies.#beliefs Election.#otherConfiguration Election.#received Election.onSurveyed
+    Election.onPeeked
     LocalVoter.#wasServing Quorum.#wasHeld Records.#evictedWarnUs Records.#fullWarnUs
     Sessions.#ended Sessions.#rates Sessions.#restoredWarnUs Sessions.outOfReach
     VoterLists.#mismatchUs`,
