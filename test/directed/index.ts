@@ -9,6 +9,7 @@ import { LEADER_SCRIPTS } from './election/leaders.ts';
 import { NETWORK_SCRIPTS } from './election/network.ts';
 import { LEADER_CLOCK_SCRIPTS } from './election/leader-clock.ts';
 import { MEMBERSHIP_SCRIPTS } from './membership/membership.ts';
+import { RELAY_SCRIPTS } from './membership/relays.ts';
 import { ROLL_CALL_SCRIPTS } from './membership/roll-call.ts';
 import { SITE_START_SCRIPTS } from './membership/site-start.ts';
 import { STORM_SCRIPTS } from './membership/storms.ts';
@@ -52,6 +53,7 @@ export const DIRECTED: readonly Directed[] = [
   ...LEADER_CLOCK_SCRIPTS,
   ...PARTITION_SCRIPTS,
   ...MEMBERSHIP_SCRIPTS,
+  ...RELAY_SCRIPTS,
   ...ROLL_CALL_SCRIPTS,
   ...STORM_SCRIPTS,
   ...SITE_START_SCRIPTS,

@@ -15,6 +15,7 @@ import { MIXED_LEASE_BUGS } from './mixed-leases.ts';
 import { NOTICE_BUGS } from './notices.ts';
 import { PARTITION_BUGS } from './partitions.ts';
 import { PREDECESSOR_BUGS } from './predecessors.ts';
+import { RELAY_BUGS } from './relays.ts';
 import { REPLICA_BUGS } from './replicas.ts';
 import { ROLL_CALL_BUGS } from './roll-call.ts';
 import { SCHEDULE_BUGS } from './schedules.ts';
@@ -39,6 +40,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...REPLICA_BUGS,
   ...FORCED_LIST_BUGS,
   ...MEMBERSHIP_BUGS,
+  ...RELAY_BUGS,
   ...ROLL_CALL_BUGS,
   ...STORM_BUGS,
   ...LAG_BUGS,
