@@ -209,6 +209,14 @@ paths:
         '400': { $ref: '#/components/responses/Invalid' }
         '410': { $ref: '#/components/responses/Lost' }
         '413': { $ref: '#/components/responses/TooLarge' }
+    delete:
+      operationId: deleteSaved
+      summary: Delete the saved text. An agent before 0.11 answers 405.
+      responses:
+        '204': { description: A majority of the voters has the deletion. }
+        '400': { $ref: '#/components/responses/Invalid' }
+        '410': { $ref: '#/components/responses/Lost' }
+        '413': { $ref: '#/components/responses/TooLarge' }
   /v1/schedules:
     post:
       operationId: reportSchedule

@@ -279,6 +279,11 @@ export class AgentClient {
     return this.#commandInTurn(line, ({ code }) => code === 'ERR_NOT_LEADER');
   }
 
+  /** Runs a command in the process that can have a name, if the others find it busy. */
+  commandAtHolder(line: string, timeoutMs: number): Promise<Answer> {
+    return this.#commandInTurn(line, ({ code }) => code === 'ERR_BUSY', timeoutMs);
+  }
+
   /** Runs a command in the process that has the machine's port, and so its state directory. */
   commandAtMachineNode(line: string, timeoutMs: number): Promise<Answer> {
     return this.#commandInTurn(line, ({ isSibling }) => isSibling === true, timeoutMs);

@@ -40,6 +40,9 @@ export function withExactBytes({ command, env }: Invocation): Invocation {
   };
 }
 
+/** False if Node.js has replaced bytes in an argument of this process. */
+export const hasExactArguments = (): boolean => readOwn('cmdline').every(isText);
+
 /** Each character of the result stands for one byte. */
 function readOwn(name: 'cmdline' | 'environ'): string[] {
   try {

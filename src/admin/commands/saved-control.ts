@@ -1,0 +1,32 @@
+import type { Jobs } from '../../jobs/jobs.ts';
+import type { SavedText } from '../../leadership/lease-record.ts';
+import { checkElectionName, optionsError } from '../../options/election-options.ts';
+
+export const SAVED_USAGE = 'saved NAME [set=PERCENT-ENCODED|delete]';
+const SET = 'set=';
+
+/** @param change A text saves, null deletes, and undefined reads. */
+export function savedWords(name: string, change: string | null | undefined): readonly string[] {
+  if (change === undefined) return [name];
+  return [name, change === null ? 'delete' : SET + encodeURIComponent(change)];
+}
+
+/** Neither the result of a change nor an error repeats the value, because it may be a secret. */
+export async function runSaved(
+  { jobs }: { readonly jobs: Pick<Jobs, 'values'> },
+  [name = '', word]: readonly string[],
+): Promise<SavedText | 'set' | 'deleted'> {
+  checkElectionName(name);
+  if (word === undefined) return jobs.values.read(name);
+  await jobs.values.replace(name, word === 'delete' ? null : textIn(word));
+  return word === 'delete' ? 'deleted' : 'set';
+}
+
+function textIn(word: string): string {
+  if (!word.startsWith(SET)) throw optionsError(`usage: ${SAVED_USAGE}`);
+  try {
+    return decodeURIComponent(word.slice(SET.length));
+  } catch {
+    throw optionsError('the value must be percent-encoded UTF-8');
+  }
+}
