@@ -20,6 +20,8 @@ export interface TransportInfo {
   readonly bound: Address;
   /** Size of the socket's receive buffer; null if there is none. */
   readonly receiveBufferBytes: number | null;
+  /** Size of its send buffer, if that is known. */
+  readonly sendBufferBytes?: number;
 }
 
 /**

@@ -3,7 +3,7 @@ import { Malformed, readName, readWhole } from '../../common/wire/read-fields.ts
 import { binaryBytes, stringBytes } from '../../common/wire/wire-size.ts';
 import { ENVELOPE_BYTES } from '../limits.ts';
 import { HEALTH_MAX } from '../health/local-health.ts';
-import { type Header, MEMBERSHIP_TABLES, type MembershipMessage } from './messages.ts';
+import { type Header, Kind, MEMBERSHIP_TABLES, type MembershipMessage } from './messages.ts';
 
 /** The header's numbers are in one binary, so a ping's size does not depend on their values. */
 const HEADER_BYTES = 17;
@@ -69,3 +69,6 @@ function readHeader<K>(kind: K, fields: readonly unknown[]): Header & { readonly
     seq: u16At(bytes, 15),
   };
 }
+
+/** The kinds that their receiver answers, and that are repeated if it does not. */
+export const REQUEST_KINDS: readonly number[] = [Kind.ping, Kind.syncRequest, Kind.leave];
