@@ -34,6 +34,31 @@ function crowd(latenessMs: number): { cluster: Cluster; all: readonly Process[] 
   return { cluster, all };
 }
 
+const SERVICE = '10.96.0.10:7946';
+
+/**
+ * Starts members whose only seed is a virtual address.
+ *
+ * @param turns For each member, the members to which its new flows go. The last one repeats.
+ * @param flowMs The balancer forgets a flow that has been silent for so long.
+ */
+function behindBalancer(turns: readonly (readonly number[])[], flowMs: number): Cluster {
+  const cluster = new Cluster({ config: lan });
+  const flows = turns.map(() => ({ turn: -1, usedUs: -Infinity }));
+  const addressOf = (index: number): string => `10.0.0.${index + 1}:7946`;
+  cluster.drop = ({ atUs, from, to, message }) => {
+    if (to !== SERVICE) return false;
+    const index = turns.findIndex((_, i) => addressOf(i) === from);
+    const [flow, targets] = [flows[index]!, turns[index]!];
+    if (atUs - flow.usedUs > us(flowMs)) flow.turn += 1;
+    flow.usedUs = atUs;
+    cluster.inject(from, addressOf(targets[flow.turn] ?? targets.at(-1)!), message);
+    return true;
+  };
+  for (const i of turns.keys()) cluster.start(`n${i}`, [SERVICE], { address: addressOf(i) });
+  return cluster;
+}
+
 /** Scripts about the first minute of a large cluster, and about the cost of its gossip. */
 export const SITE_START_SCRIPTS: readonly Directed[] = [
   {
@@ -125,6 +150,41 @@ export const SITE_START_SCRIPTS: readonly Directed[] = [
       cluster.run(5_000);
       if (node.core.others !== 18) return 'it has not joined';
       return sum([node], 'sync.poll') === 0 ? null : 'it has polled';
+    },
+  },
+  {
+    id: 'balanced-seed',
+    says: 'members unite although a balancer has sent them to themselves or in pairs (member.J9)',
+    run: () => {
+      const splits = [
+        { turns: [[0, 1], [2], [1]], flowMs: 30_000, withinMs: 45_000 },
+        { turns: [[1], [1], [3, 0], [3]], flowMs: 30_000, withinMs: 45_000 },
+        { turns: [[0, 1], [1]], flowMs: 120_000, withinMs: 300_000 },
+      ];
+      for (const { turns, flowMs, withinMs } of splits) {
+        const cluster = behindBalancer(turns, flowMs);
+        cluster.run(20_000);
+        if (cluster.agree()) return 'the balancer has not split them';
+        if (!cluster.runUntil(() => cluster.agree(), withinMs - 20_000))
+          return `${turns.length} members are still apart after ${withinMs} ms`;
+      }
+      return null;
+    },
+  },
+  {
+    id: 'replaced-behind-balancer',
+    says: 'a seed is asked soon when the member behind it is gone (member.J9)',
+    run: () => {
+      const cluster = behindBalancer([[0], [0]], 30_000);
+      cluster.run(130_000);
+      cluster.kill(cluster.processes[0]!);
+      const successor = cluster.start('successor', []);
+      cluster.drop = (packet) => {
+        if (packet.to !== SERVICE) return false;
+        cluster.inject(packet.from, successor.address, packet.message);
+        return true;
+      };
+      return cluster.runUntil(() => cluster.agree(), 20_000) ? null : 'the successor stays alone';
     },
   },
   {
