@@ -161,6 +161,8 @@ export interface ClusterSchedule {
   readonly retry: { readonly due: number; readonly attempt: number; readonly at: number } | null;
   /** `running`: a run is still going when the next is due. `missed`: `next` passed without a run. */
   readonly overdue: 'running' | 'missed' | null;
+  /** Present if due times pass without a run until `next`, because the clocks went back this far. */
+  readonly clocksBehindMs?: number;
   readonly paused: {
     readonly since: number;
     /** Null: until it is resumed. */
