@@ -14,8 +14,13 @@ export interface WarningKind<D> {
   readonly repeat?: 'until-cleared' | { readonly everyMs: number };
   /** The details that name its subject. `repeat` counts for each subject by itself. */
   readonly per?: readonly (keyof D & string)[];
-  /** How often a node without a logger prints it. Default: never. */
+  /**
+   * How often a node without a logger prints it. Default: never. Set it if work may run twice or
+   * not at all, or data may be lost, and a healthy cluster never raises it, not even in a deploy.
+   */
   readonly stderr?: 'always' | 'each-minute';
+  /** Limits `stderr` to the cases for which that holds. */
+  readonly stderrIf?: (details: D) => boolean;
   /** Only a voter raises it, so a process that runs its machine's voter passes it on. */
   readonly isOfVoter?: true;
   /** False if another entry of the history says the same. */

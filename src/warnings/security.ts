@@ -42,6 +42,7 @@ export const SECURITY = {
     advice: 'repair the key file',
     repeat: 'until-cleared',
     per: ['problem'],
+    stderr: 'each-minute',
   }),
   /** The node keeps a removed key, because `members` still encrypt with it. */
   'key-in-use': warning<{ key: string; members: string }>({

@@ -102,6 +102,48 @@ describe('a node without a logger says', () => {
     expect(codes()).toEqual(['schedule-overdue']);
   });
 
+  it('that a job goes on after a pause has cost its lease', async () => {
+    const { world, printed, start } = machines();
+    start('a', { voters: ['a'] });
+    void start('b', { voters: ['a'] }).lead('poller', () => new Promise(() => {}));
+    await world.run(5_000);
+    world.pause('b');
+    await world.run(3_000);
+    world.resume('b');
+    await world.run(1_000);
+    expect(printed).toEqual([expect.stringMatching(/^job-outlives-lease: the job of 'poller'/)]);
+  });
+
+  it('that its state directory was emptied', async () => {
+    const { world, start, codes } = machines();
+    for (const name of voters) start(name, { voters, stateDir: 'state' });
+    await world.run(8_000);
+    world.kill('b');
+    world.disks.delete('b');
+    start('b', { voters, stateDir: 'state' });
+    await world.run(8_000);
+    expect(codes()).toEqual(['state-lost']);
+  });
+
+  it('each warning that means a broken guarantee, and none of their harmless cases', async () => {
+    const { world, start, codes } = machines();
+    const { events } = localOf(start('a', { voters: ['a'] }));
+    await world.run(1);
+    const facts = { election: 'job', item: 'x', name: 'b', reason: 'given-up', hasValue: true };
+    const warn = (code, more = {}) => events.warn(code, { ...facts, cause: 'cluster', ...more });
+    warn('record-doubtful', { election: 'new', hasValue: false });
+    warn('run-skipped', { reason: 'too-late' });
+    warn('config-mismatch', { cause: 'their-ceiling' });
+    await world.run(61_000);
+    expect(codes()).toEqual([]);
+    const grave = `clock-rate clock-wrong clock-unset schedule-waits config-mismatch no-companion
+      record-doubtful record-evicted values-in-doubt state-restored state-outdated key-file
+      state-of-other-name run-skipped controls-refused pause-ignored item-crashes`.split(/\s+/);
+    for (const code of grave) warn(code);
+    await world.run(1);
+    expect(codes()).toEqual(grave);
+  });
+
   it('that `isHealthy` throws, but not at each check', async () => {
     const error = vi.spyOn(console, 'error').mockImplementation(() => {});
     const world = new TestMachines();
@@ -128,6 +170,34 @@ describe('a node without a logger is quiet', () => {
       await world.run(20_000);
     }
     expect(runs).toBeGreaterThan(20);
+    expect(printed).toEqual([]);
+  });
+
+  it.each([{}, { stateDir: 'state' }])('in a rolling deploy with %j', async (options) => {
+    const { world, printed, start } = machines();
+    let saves = 0;
+    const deploy = async (name: string) => {
+      const seeds = ['10.0.0.1:7946', ...world.running.map(({ address }) => address)];
+      const node = start(name, { voters, ...options }, undefined, seeds);
+      await world.run(1);
+      void node.schedule('tick', '* * * * * *', () => {});
+      void node.lead('job', async (lease) => {
+        await lease.inspectSaved();
+        await lease.save(String((saves += 1)));
+        await untilAborted(lease.signal);
+        await pause(localOf(node), 1_000);
+      });
+    };
+    for (const name of voters) await deploy(name);
+    await world.run(5_000);
+    for (const name of voters) {
+      void world.node(name).close();
+      await world.run(2_000);
+      world.kill(name);
+      await deploy(name);
+      await world.run(3_000);
+    }
+    expect(saves).toBeGreaterThan(1);
     expect(printed).toEqual([]);
   });
 
