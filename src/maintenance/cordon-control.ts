@@ -72,7 +72,7 @@ export async function runCordon(
   else if (!wasCordoned && countsForOthers(before)) {
     // No work moves for a refusal that is certain.
     const obstacle = outageOf(before) ?? certain;
-    if (obstacle !== null) return { kept: [], ...verdictOf(obstacle), isCordoned: false };
+    if (obstacle !== null) return { kept: [], ...verdictOf(obstacle, before), isCordoned: false };
     calls.isOnTrial = true;
     calls.origins = guard.origins;
   }
@@ -102,7 +102,7 @@ export async function runCordon(
     // Add the failures that the guard saw, because a job in a crash loop may be up at any one look.
     const kept = [...new Set([...late.kept, ...guard.failing])].sort();
     if (obstacle === null) calls.isOnTrial = false;
-    answer = { kept, ...verdictOf(obstacle), leadingBeside, isCordoned: !calls.isOnTrial };
+    answer = { kept, ...verdictOf(obstacle, status), leadingBeside, isCordoned: !calls.isOnTrial };
     const onTrial = kept.filter((job) => cordoning.isInLongTrial(job));
     if (onTrial.length > 0) answer = { ...answer, onTrial };
   } finally {
@@ -129,12 +129,19 @@ export async function runUncordon(
   return 'uncordoned';
 }
 
-const verdictOf = (obstacle: string | null): Pick<CordonAnswer, 'maySwitchOff' | 'verdict'> => ({
+/** A refusal also names the broken links, because they may be its cause. */
+const verdictOf = (
+  obstacle: string | null,
+  { warnings }: ClusterStatus,
+): Pick<CordonAnswer, 'maySwitchOff' | 'verdict'> => ({
   maySwitchOff: obstacle === null,
   verdict:
     obstacle === null
       ? 'this machine may be switched off without losing the quorum'
-      : `do not switch this machine off: ${obstacle}`,
+      : [
+          `do not switch this machine off: ${obstacle}`,
+          ...warnings.flatMap(({ code, message }) => (code === 'link-down' ? message : [])),
+        ].join('; '),
 });
 
 /** The running members on the machine of the node that has made the report. */

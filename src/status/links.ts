@@ -2,13 +2,29 @@ import { majorityOf } from '../common/majority.ts';
 import { type Member, isRunning } from '../common/member.ts';
 import { readMtuTag } from '../common/tags/mtu-tag.ts';
 import { MTU_TAG } from '../common/tags/reserved-tags.ts';
+import { listed } from '../common/text/words.ts';
+import type { Row } from '../job-list/rows.ts';
 import type { Survey } from '../node/elections/survey.ts';
 import type { NodePort } from '../node/port.ts';
-import { NODES_AT_ONCE, type Reach } from '../node/voters/reach.ts';
+import { NODES_AT_ONCE, type Reach, linkDownText } from '../node/voters/reach.ts';
+import { waitFor } from '../waiting.ts';
 import type { CurrentWarning } from './cluster-status.ts';
 import { condition, fromTable } from './conditions.ts';
 
 const LINKS_SHOWN = 10;
+/** Each standby costs four datagrams for each voter, so a large cluster is tested only in part. */
+const STANDBYS_MAX = 4 * NODES_AT_ONCE;
+
+/** A tested node, and the node that it does not reach. */
+export type Link = readonly [node: string, relay: string];
+
+interface Surveyed {
+  readonly survey: Survey;
+  /** Of the voters that answer, and of the leaders. */
+  readonly reach: Reach;
+  /** The links that are down between a voter and another voter, a leader or this node. */
+  readonly links: readonly Link[];
+}
 
 const answeringIn = ({ voters }: Survey): readonly string[] =>
   voters.filter(({ state }) => state === 'answers').map(({ name }) => name);
@@ -20,11 +36,22 @@ function testedIn(survey: Survey): readonly string[] {
 }
 
 /** Surveys the voters, and tests whether they and the leaders reach each other. */
-export async function surveyWithLinks(
+export async function surveyWithLinks(port: NodePort, prefix: Uint8Array): Promise<Surveyed> {
+  const first = await port.survey(prefix);
+  const [{ survey, reach }, ofSilent] = await Promise.all([
+    reachOfAnswering(port, prefix, first),
+    linksOfSilentVoters(port, first),
+  ]);
+  const later = ofSilent.length === 0 || port.isClosed ? survey : await port.survey(prefix);
+  const links = [...linksIn(survey, reach), ...ofSilent.filter(isBetweenRunning(port, later))];
+  return { survey, reach, links };
+}
+
+async function reachOfAnswering(
   port: NodePort,
   prefix: Uint8Array,
-): Promise<{ readonly survey: Survey; readonly reach: Reach }> {
-  const first = await port.survey(prefix);
+  first: Survey,
+): Promise<Omit<Surveyed, 'links'>> {
   const voters = answeringIn(first);
   const nodes = voters.length < majorityOf(first.voters.length) ? [] : testedIn(first);
   const found: [string, readonly string[]][] = [];
@@ -57,14 +84,116 @@ export function conditionsOfMtu(members: readonly Member[]): CurrentWarning[] {
     .slice(0, LINKS_SHOWN);
 }
 
-export function conditionsOfLinks(survey: Survey, reach: Reach): CurrentWarning[] {
-  const links = [...reach].flatMap(([node, reached]) =>
+/** The broken links that `reach` shows. */
+const linksIn = (survey: Survey, reach: Reach): readonly Link[] =>
+  [...reach].flatMap(([node, reached]) =>
     answeringIn(survey)
       .filter((voter) => !reached.includes(voter))
-      .map((voter) => [node, voter].sort().join(' and ')),
+      .map((voter): Link => [node, voter]),
   );
+
+/** The nodes that have jobs, by the voters' findings. */
+export const candidatesIn = (rows: readonly Row[]): readonly string[] =>
+  rows.filter(({ kind }) => kind === 'list').map(({ node }) => node);
+
+/** The broken links of the voters that run, but do not answer this node. */
+function linksOfSilentVoters(port: NodePort, survey: Survey): Promise<readonly Link[]> {
+  const silent = survey.voters.filter(({ state }) => state === 'silent').map(({ name }) => name);
+  return brokenLinks(port, silent, [...new Set([...answeringIn(survey), port.settings.name])]);
+}
+
+/** The broken links between the voters and the candidates that neither vote nor lead. */
+export async function linksOfStandbys(
+  port: NodePort,
+  prefix: Uint8Array,
+  survey: Survey,
+  candidates: readonly string[],
+): Promise<readonly Link[]> {
+  const tested = new Set([...testedIn(survey), ...survey.voters.map(({ name }) => name)]);
+  const standbys = candidates.filter((name) => !tested.has(name)).slice(0, STANDBYS_MAX);
+  const links: Link[] = [];
+  for (let at = 0; at < standbys.length && links.length === 0; at += NODES_AT_ONCE) {
+    const batch = standbys.slice(at, at + NODES_AT_ONCE);
+    links.push(...(await brokenLinks(port, batch, answeringIn(survey))));
+  }
+  if (links.length === 0 || port.isClosed) return [];
+  return links.filter(isBetweenRunning(port, await port.survey(prefix)));
+}
+
+/** Tests the links between `nodes` and `relays`. A node that is dead or paused has no broken link. */
+async function brokenLinks(
+  port: NodePort,
+  nodes: readonly string[],
+  relays: readonly string[],
+): Promise<readonly Link[]> {
+  const alive = aliveNames(port);
+  const tested = nodes.filter((node) => alive.has(node));
+  if (tested.length === 0 || port.isClosed) return [];
+  const reach = new Map(await port.testReach(tested, relays));
+  const stillAlive = aliveNames(port);
+  const unheard = tested.filter((node) => reach.get(node)!.length === 0);
+  for (const node of unheard) reach.delete(node);
+  // A probe also goes through other members. A node that answers it may just have resumed.
+  const probed = unheard.filter((node) => stillAlive.has(node) && !port.isClosed);
+  const answers = await Promise.all(probed.map((node) => answersProbe(port, node)));
+  const running = probed.filter((_, i) => answers[i]);
+  if (running.length > 0 && !port.isClosed)
+    for (const [node, reached] of await port.testReach(running, relays)) reach.set(node, reached);
+  return [...reach].flatMap(([node, reached]) =>
+    relays.filter((relay) => !reached.includes(relay)).map((relay): Link => [node, relay]),
+  );
+}
+
+const answersProbe = (port: NodePort, node: string): Promise<boolean> =>
+  waitFor<boolean>(
+    port,
+    { signal: port.closing.signal },
+    (done, fail) => void port.askIncarnation(node).then((answer) => done(answer !== null), fail),
+    () => false,
+  );
+
+const aliveNames = (port: NodePort): ReadonlySet<string> =>
+  new Set(port.members().flatMap(({ name, state }) => (state === 'alive' ? name : [])));
+
+/** A node that has ended during the test is no broken link. @param survey One from after the test. */
+function isBetweenRunning(port: NodePort, survey: Survey): (link: Link) => boolean {
+  const running = new Set(port.members().flatMap((one) => (isRunning(one) ? one.name : [])));
+  const relays = [...answeringIn(survey), port.settings.name];
+  return ([node, relay]) => running.has(node) && relays.includes(relay);
+}
+
+/** @param candidates Those of them whose broken links leave them too few voters are named too. */
+export function conditionsOfLinks(
+  { voters }: Survey,
+  links: readonly Link[],
+  candidates: readonly string[],
+): CurrentWarning[] {
+  const texts = [...new Set(links.map((link) => linkDownText(...link)))];
   const advice = 'look at the network and the firewalls between the two, in both directions';
-  return [...new Set(links)]
-    .slice(0, LINKS_SHOWN)
-    .map((link) => condition('link-down', `${link} do not reach each other`, advice));
+  const more = `${texts.length - LINKS_SHOWN} more of the kind link-down are left out`;
+  const needed = majorityOf(voters.length);
+  const running = voters
+    .filter(({ state }) => state === 'answers' || state === 'starting' || state === 'silent')
+    .map(({ name }) => name);
+  const unreachedBy = (node: string): readonly string[] =>
+    running.filter((voter) =>
+      links.some((link) => voter !== node && link.includes(node) && link.includes(voter)),
+    );
+  const linked = new Set(running.length < needed ? [] : links.flat());
+  const cutOff = candidates.filter(
+    (node) => linked.has(node) && running.length - unreachedBy(node).length < needed,
+  );
+  return [
+    ...texts.slice(0, LINKS_SHOWN).map((text) => condition('link-down', text, advice)),
+    ...(texts.length > LINKS_SHOWN ? [condition('more', more, 'repair these links first')] : []),
+    ...cutOff
+      .slice(0, LINKS_SHOWN)
+      .map((node) =>
+        condition(
+          'standby-no-quorum',
+          `${node} cannot take over any job, because it has no quorum: it does not reach ${listed(unreachedBy(node))}`,
+          `look at the network and the firewalls between ${node} and these voters, in both directions`,
+        ),
+      ),
+  ];
 }

@@ -1,4 +1,4 @@
-import { warning } from './kind.ts';
+import { EACH_MINUTE, warning } from './kind.ts';
 
 /** Maintenance */
 export const MAINTENANCE = {
@@ -14,6 +14,17 @@ export const MAINTENANCE = {
     repeat: 'until-cleared',
     per: ['election'],
     lasts: 'while-true',
+  }),
+  /**
+   * A cordon wanted to take a job from the node that leads it, and got no answer, as happens when
+   * the link between them is down. The job stays there.
+   */
+  'job-out-of-reach': warning<{ election: string; member: string; link: string }>({
+    message: ({ election, member, link }) =>
+      `'${election}' cannot be taken from ${member}, because ${link}`,
+    advice: 'run `bellwether resign` for the job on that node, or repair the link and cordon again',
+    repeat: EACH_MINUTE,
+    per: ['member'],
   }),
   /** `cordon` or `uncordon` could not write the state directory. */
   'cordon-not-stored': warning<{ isCordoned: boolean; cause: string; member?: string }>({

@@ -1,4 +1,5 @@
 import type { Directed } from './directed.ts';
+import { BROKEN_LINK_SCRIPTS } from './election/broken-links.ts';
 import { DISK_SCRIPTS } from './election/disks.ts';
 import { DOUBT_SCRIPTS } from './election/doubts.ts';
 import { OTHER_SETTINGS_SCRIPTS } from './election/other-settings.ts';
@@ -33,6 +34,7 @@ export const DIRECTED: readonly Directed[] = [
   ...SESSION_SCRIPTS,
   ...LEADER_SCRIPTS,
   ...NETWORK_SCRIPTS,
+  ...BROKEN_LINK_SCRIPTS,
   ...RESTART_SCRIPTS,
   ...PREDECESSOR_SCRIPTS,
   ...MEMORY_SCRIPTS,

@@ -1,4 +1,5 @@
 import type { Mutant } from '../../sim/harness/mutant.ts';
+import { BROKEN_LINK_BUGS } from './broken-links.ts';
 import { DISK_BUGS } from './disks.ts';
 import { DOUBT_BUGS } from './doubts.ts';
 import { DOZING_BUGS } from './dozing.ts';
@@ -35,6 +36,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...DOUBT_BUGS,
   ...DOZING_BUGS,
   ...FAVOURITE_BUGS,
+  ...BROKEN_LINK_BUGS,
   ...MIXED_LEASE_BUGS,
   ...PREDECESSOR_BUGS,
   ...REPLICA_BUGS,

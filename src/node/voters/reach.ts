@@ -13,25 +13,36 @@ const WAIT_MAX_MS = 8_000;
 /** With all their tries, so many nodes take a part of a relay's `OPEN_RELAYS_MAX` only. */
 export const NODES_AT_ONCE = 16;
 
+/** How long a link must carry nothing to count as down. */
+export const linkWaitMs = (renewUs: number): number =>
+  Math.ceil(Math.min(Math.max(4 * ms(renewUs), WAIT_MIN_MS), WAIT_MAX_MS));
+
+export const linkDownText = (one: string, other: string): string =>
+  `${[one, other].sort().join(' and ')} do not reach each other`;
+
 /**
  * Tests the links between `nodes` and `voters`. It takes two round trips if all of them work.
  *
- * @param voters They answer this node, so they serve as the relays.
+ * @param voters They answer this node, so they serve as the relays. This node may be among them.
+ * @param isOneEnough Ends the test as soon as each node has reached one voter.
  * @internal
  */
 export async function testReach(
   driver: NodeDriver,
   nodes: readonly string[],
   voters: readonly string[],
+  isOneEnough = false,
 ): Promise<Reach> {
   const { name: self, election } = driver.settings;
-  const waitMs = Math.ceil(Math.min(Math.max(4 * ms(election.renewUs), WAIT_MIN_MS), WAIT_MAX_MS));
+  const waitMs = linkWaitMs(election.renewUs);
   const reach = new Map(nodes.map((node) => [node, new Set(node === self ? voters : [node])]));
   for (const voter of voters) reach.get(voter)?.add(self);
   const untested = (): (readonly [string, string])[] =>
-    [...reach].flatMap(([node, reached]) =>
-      voters.filter((voter) => !reached.has(voter)).map((voter) => [node, voter] as const),
-    );
+    [...reach]
+      .filter(([, reached]) => !isOneEnough || !voters.some((voter) => reached.has(voter)))
+      .flatMap(([node, reached]) =>
+        voters.filter((voter) => !reached.has(voter)).map((voter) => [node, voter] as const),
+      );
   const ends: (() => void)[] = [];
   const test = (node: string, voter: string): (() => void) =>
     driver.membership.testLink(voter, node, waitMs, () => {
