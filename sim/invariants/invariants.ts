@@ -76,6 +76,7 @@ export const INVARIANTS = {
     'slow voters stalled once, and leaders or the quiet rate of traffic did not come back',
   'live.L17': 'after a clean cut or a mass crash, some member list was not right in time',
   'live.L18': 'after an outage, a job went to a lower priority, or moved for no reason',
+  'live.L19': 'in a large cluster, a slow link to one voter delayed the verdict on another member',
   'resource.R1': 'a process sent something after its end',
   'resource.R3': 'a received message made a node throw an error',
   'resource.R4': 'nothing went wrong, and still nodes sent more than their timers explain',

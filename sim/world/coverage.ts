@@ -93,6 +93,7 @@ const NAMES = [
   'stop-killed',
   'slow-partition',
   'slow-processor',
+  'slow-voter-link',
   'slow-voters-stall',
   'suspended',
   'switch-reboot',
