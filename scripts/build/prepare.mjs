@@ -45,8 +45,9 @@ try {
     npm('ci --include=dev --ignore-scripts --no-audit --no-fund');
   if (isGlobalFromGit) replaceLink();
 } catch (error) {
+  const { version } = JSON.parse(readFileSync('package.json', 'utf8'));
   console.error(
-    `${error.message}\nInstall from a clone: npm ci && npm pack && npm install --global ./bellwether-*.tgz`,
+    `${error.message}\nInstall from a clone: npm ci && npm pack && npm install --global ./bellwether-${version}.tgz`,
   );
   process.exit(1);
 }

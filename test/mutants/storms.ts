@@ -88,8 +88,8 @@ export const STORM_BUGS: readonly Mutant[] = [
     bug: 'a balanced seed is not asked while the member that has answered runs (member.J9)',
     script: 'balanced-seed',
     file: 'src/membership/lifecycle/join.ts',
-    find: 'if (this.#ctx.nowUs >= seed.pauseEndUs) return false;',
-    replace: '',
+    find: 'if (well) this.#beginPause(seed);',
+    replace: 'if (well) seed.pauseEndUs = Infinity;',
   },
   {
     id: 'pause-outlasts-answerer',

@@ -85,7 +85,9 @@ async function install(guest: Guest, steps: Steps): Promise<void> {
 async function upgrade(guest: Guest, steps: Steps): Promise<void> {
   await beginWith('old', guest, steps);
   await steps.step(`Install ${EARLIER.version} in a new cluster`, async () => {
-    await guest.run(`systemctl start n2 n3; cd old; ${MANUAL.installDeb}${MANUAL.execUnit}`);
+    // The guide names the present release, and that folder has only the earlier one.
+    const installOld = MANUAL.installDeb.replace(/(?<=bellwether_)[^_]+/, '*');
+    await guest.run(`systemctl start n2 n3; cd old; ${installOld}${MANUAL.execUnit}`);
     await moveWorkHere(guest, steps);
   });
   await steps.step(`Upgrade from ${EARLIER.version}, one machine at a time`, async () => {

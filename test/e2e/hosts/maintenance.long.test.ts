@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { VERSION } from '../../../src/common/version.ts';
 import { Lan, needsHosts } from '../../support/hosts.ts';
 import { read } from '../../support/manual.ts';
 import { endAll, run } from '../../support/processes.ts';
@@ -46,7 +47,7 @@ it('the procedures of the guide work as written, and lose no count', async () =>
   const files = {
     'etc/hosts': NAMES.map((name, i) => `${addresses[i]} ${name}\n`).join(''),
     'etc/bellwether/cluster.key': key,
-    'bellwether-next.tgz': '',
+    [`bellwether-${VERSION}.tgz`]: '',
   };
   machines = Object.fromEntries(
     NAMES.map((name, i) => [name, new SystemdMachine(lan.host(name, i + 1), directory, files)]),
