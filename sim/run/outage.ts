@@ -30,7 +30,7 @@ export function checkOutage(world: World): void {
   const best = candidates.filter((one) => one.plan.priority === highest);
   for (const [i, name] of plan.elections.entries()) {
     // The chaos may have left a node in a crash loop, which takes its priority (candidate.C8).
-    if (best.some(({ process }) => process!.node.election.crashesOf(name) > 0)) continue;
+    if (best.some(({ process }) => process!.node.election.isInCrashLoop(name))) continue;
     const expected = best.includes(before[i]!) ? [before[i]!] : best;
     observer.violations.check(
       'live.L18',

@@ -1,5 +1,6 @@
 import type { Mutant, TestedMutant } from '../../sim/harness/mutant.ts';
 
+const PLACED_JOB = 'src/leadership/placed-job.ts';
 const PLACEMENT = 'src/leadership/placement.ts';
 const GUARD = 'src/maintenance/reboot-guard.ts';
 const LAST_VOTES = 'src/node/voters/last-votes.ts';
@@ -49,15 +50,15 @@ const BUGS: readonly Omit<Mutant, 'workload'>[] = [
     id: 'cordon-bids-as-usual',
     bug: 'a cordoned node keeps its priority',
     seed: 6,
-    file: PLACEMENT,
-    find: 'if (this.#placement.isCordoned) return LAST;',
+    file: PLACED_JOB,
+    find: "if (isCordoned) return isRetired ? 'retired' : 'cordoned';",
     replace: '',
   },
   {
     id: 'cordon-keeps-all',
     bug: 'a cordoned node hands nothing over',
     seed: 6,
-    file: PLACEMENT,
+    file: PLACED_JOB,
     find: 'isCordoned || this.#hasFailedInTenure',
     replace: 'this.#hasFailedInTenure',
   },
@@ -65,9 +66,10 @@ const BUGS: readonly Omit<Mutant, 'workload'>[] = [
     id: 'cordon-to-cordoned',
     bug: 'a cordoned node hands over to another cordoned one',
     seed: 9,
-    file: PLACEMENT,
-    find: '|| this.#placement.isMemberCordoned(next.name)',
-    replace: '',
+    file: PLACED_JOB,
+    find: 'const placement = this.#placement; const next = placement.port.successor(this.name);',
+    replace:
+      'const placement = this.#placement; const next = placement.port.successor(this.name); if (next !== null && !placement.isBarred(this.name, next.name)) return next;',
   },
   {
     id: 'cordon-stops-run',

@@ -42,6 +42,8 @@ const LEFT_OUT = {
   'it only lowers the bids of jobs and delays their commits, and the model bids for a lock': `
     Candidacies.crashLoops Candidacies.favourites NameState.#crashes NameState.#heldSinceUs
     NameState.#silence Session.#startsAtUs Session.#tripUs Sessions.outages`,
+  'it only lowers bids, and the model has no round trips':
+    'Candidacies.#isTooSlow Session.#isTooSlow Session.#lateSinceUs',
   'the members of the model never change': 'MessageSender.#members',
   'it only delays the write of stamps, which the model makes at once': 'DurableState.#stampsUs',
 };

@@ -1,3 +1,4 @@
+import type { AgentAnswer } from '../../../src/admin/ask-agent.ts';
 import { BellwetherError } from '../../../src/common/errors.ts';
 import type { PlacedSchedule, UseControls } from '../../../src/jobs/schedule/schedule-host.ts';
 import type { Schedule } from '../../../src/jobs/schedule/schedule.ts';
@@ -28,12 +29,18 @@ export class AgentPlacedJob implements PlacedSchedule {
   /** Aborts when the present hold of the controls lock is wanted. */
   #wanted: (() => void) | null = null;
   #backoffMs: number | null = null;
+  /** Goes with `#backoffMs`; see `ScheduleReport.crashes`. */
+  #crashes: number | null = null;
   #isAgentOld = false;
   /** Reports go one at a time, so that no answer overtakes a later one. */
   #report = (): Promise<void> => Promise.resolve();
 
   constructor(leases: AgentLeases) {
     this.#leases = leases;
+  }
+
+  get lineage(): string {
+    return this.#leases.facts.name;
   }
 
   /** Reports until `over` aborts. */
@@ -55,6 +62,12 @@ export class AgentPlacedJob implements PlacedSchedule {
   async failed(backoffMs: number): Promise<void> {
     this.failures += 1;
     this.#backoffMs = Math.ceil(backoffMs);
+    await this.#report();
+  }
+
+  async crashed(count: number, forMs: number): Promise<void> {
+    this.#crashes = count;
+    this.#backoffMs = Math.ceil(forMs);
     await this.#report();
   }
 
@@ -110,9 +123,15 @@ export class AgentPlacedJob implements PlacedSchedule {
       outcomes,
       backoffMs,
     };
-    this.#backoffMs = null;
+    const crashes = this.#crashes;
+    this.#backoffMs = this.#crashes = null;
     const giveUp = AbortSignal.timeout(Math.ceil(leases.facts.leaseMs));
-    const { status, body } = await leases.ask('POST', '/v1/schedules', giveUp, report);
+    const post = (fields: ScheduleReport): Promise<AgentAnswer> =>
+      leases.ask('POST', '/v1/schedules', giveUp, fields);
+    let answer = await post(crashes === null ? report : { ...report, crashes });
+    // An agent of 0.10 refuses that field, and lowers the bid as for a failed run.
+    if (crashes !== null && answer.status === 400) answer = await post(report);
+    const { status, body } = answer;
     if (status !== 0) this.#isAgentOld = status === 404;
     if (status !== 200) return schedule.onLeader(this.#isAgentOld);
     const { hasLeader, shouldMove, isWanted, warnings } = body as unknown as ScheduleAdvice;

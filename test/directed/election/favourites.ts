@@ -1,4 +1,5 @@
 import type { MemberState } from '../../../src/common/member.ts';
+import { Rank } from '../../../src/common/ranks.ts';
 import type { JobKind } from '../../../src/election/candidate/candidacy.ts';
 import type { Directed } from '../directed.ts';
 import {
@@ -167,13 +168,21 @@ function crash(world: ElectionWorld, times: number, kind: JobKind = 'worker'): s
 const expectLeaders = (leaders: string, expected: RegExp): string | null =>
   expected.test(leaders) ? null : `the leaders were ${leaders}`;
 
+function expectNext(world: ElectionWorld, leader: string, priority: number): string | null {
+  const next = world.election(leader).nextOf('job');
+  return next?.priority === priority ? null : `the standby was ${JSON.stringify(next)}`;
+}
+
+/** One way. Sessions last with this delay, but too little of each lease is left. */
+const SLOW_MS = 440;
+
 export const CRASH_LOOP_SCRIPTS: readonly Directed[] = [
   {
     id: 'crash-loop',
-    says: 'a worker moves at the third crash in a row, and a schedule at the second (candidate.C8)',
+    says: 'a worker moves at the third crash in a row; a schedule has its own count (candidate.C8)',
     run: () =>
       expectLeaders(crash(site(-1), 3), /^xxy$/) ??
-      expectLeaders(crash(site(-1, 'schedule'), 2, 'schedule'), /^xy$/),
+      expectLeaders(crash(site(-1, 'schedule'), 3, 'schedule'), /^xxx$/),
   },
   {
     id: 'sole-candidate-crashes',
@@ -182,8 +191,8 @@ export const CRASH_LOOP_SCRIPTS: readonly Directed[] = [
   },
   {
     id: 'all-crash',
-    says: 'nodes that all crash take turns (candidate.C8)',
-    run: () => expectLeaders(crash(site(-1), 9), /^xxyyy(xyxy|yxyx)$/),
+    says: 'nodes that all crash take turns of thirty crashes (candidate.C8)',
+    run: () => expectLeaders(crash(site(-1), 36), /^xxyyy(x{27}y+|y{27}x+)$/),
   },
   {
     id: 'cuts-are-no-crashes',
@@ -205,6 +214,61 @@ export const CRASH_LOOP_SCRIPTS: readonly Directed[] = [
       bid(world.resign('x').endJob('x').run(50), 'x').run(50);
       bid(world.resign('y').endJob('y').run(50), 'y', -1).run(50);
       return expectLeaders(crash(world, 1), /^x$/);
+    },
+  },
+  {
+    id: 'crashes-minutes-apart',
+    says: 'a node that alone dies every three minutes is in a crash loop (voter.V11)',
+    run: () => {
+      const world = site(-1);
+      const leaders = [0, 1].map(() => crash(world.run(130_000), 1)).join('');
+      return expectLeaders(leaders + crash(world.run(130_000), 1), /^xxy$/);
+    },
+  },
+  {
+    id: 'deploys-kill-all',
+    says: 'deaths minutes apart are no crash loop if the standby dies between them (voter.V11)',
+    run: () => {
+      const world = site(-1);
+      let leaders = crash(world, 1);
+      for (let i = 0; i < 2; i += 1) {
+        bid(world.kill('y').run(200).start('y'), 'y', -1).run(130_000);
+        leaders += crash(world, 1);
+      }
+      return expectLeaders(leaders, /^xxx$/);
+    },
+  },
+  {
+    id: 'restart-ends-crash-loop',
+    says: 'a node in a crash loop has its priority again after an orderly restart (voter.V11)',
+    run: () => {
+      const world = site(-1);
+      crash(world, 3);
+      world.election('x').withdraw('job');
+      bid(world.run(50).stop('x').run(50).start('x'), 'x').run(1_000);
+      return expectNext(world, 'y', 0);
+    },
+  },
+  {
+    id: 'crash-loop-is-ended',
+    says: "a node whose wait has ended bids with its priority, whatever the voters' count (candidate.C8)",
+    run: () => {
+      const world = site(-1);
+      crash(world, 3);
+      const before = expectNext(world, 'y', Rank.last);
+      world.election('x').endCrashLoop('job');
+      return before ?? expectNext(world.run(1_000), 'y', 0);
+    },
+  },
+  {
+    id: 'slow-node-bids-last',
+    says: 'a node whose answers come too late for a lease does not block a name (candidate.C11)',
+    run: () => {
+      const world = worldWithoutLeader('xy');
+      world.network = (flight) => at(of('x')(flight) ? SLOW_MS : 1);
+      bid(world, 'x', 1).run(6_000);
+      const blocked = world.leaders().length === 0 ? null : 'the slow node has led';
+      return blocked ?? expectLeader(bid(world, 'y').run(3_000), 'y');
     },
   },
 ];

@@ -1,0 +1,372 @@
+import { ms } from '../common/clocks.ts';
+import { hash32 } from '../common/hash.ts';
+import { HANDICAPS, type HandicapName, Rank, type StandBackCause } from '../common/ranks.ts';
+import { lineageOf } from '../common/restarts.ts';
+import { supports } from '../common/version.ts';
+import type { ChangeReason } from '../history/entries.ts';
+import type { Successor } from '../node/port.ts';
+import type { CandidateOptions } from '../options/election-options.ts';
+import { Stop, type StopSignal, onAbort, pause } from '../waiting.ts';
+import { Challenger } from './challenger.ts';
+import type { Tenure } from './lease.ts';
+import type { Placement } from './placement.ts';
+import { rankOf } from './rank.ts';
+
+/** A schedule moves to a better candidate that has been its successor for this long. */
+const STEADY_MS = 5_000;
+/**
+ * How long a failed run stays listed after its tenure, so that a cordon sees one that goes round.
+ */
+const JUST_FAILED_MS = 5_000;
+/** After this many failed runs here, a standby whose runs have crashed may be the better choice. */
+const FAILURES_TO_TRY_LAST = 2;
+
+/**
+ * - `lead`: `Placement` moves it at any time.
+ * - `schedule`: its owner moves it, between two runs. It also moves to a better candidate.
+ */
+export type PlacedKind = 'lead' | 'schedule';
+
+interface PlacedOptions {
+  readonly spreads?: boolean;
+  readonly distribution?: string;
+}
+
+/** Decides how this node bids for one job, and when it hands the lease over. */
+export class PlacedJob {
+  readonly kind: PlacedKind;
+  /** Why this node makes no bid at present; null if it bids or leads. */
+  absence: 'unhealthy' | 'backoff' | null = null;
+  /** A cordon was asked for in this tenure, so a standby of the last rank gets one try. */
+  mayTryLast = false;
+  readonly #placement: Placement;
+  readonly #spreads: boolean;
+  readonly #distribution: string | undefined;
+  #bid: { readonly name: string; readonly candidate: CandidateOptions } | null = null;
+  #tenure: Tenure | null = null;
+  /** When the last tenure began, on the monotonic clock. */
+  #heldSinceMs = -Infinity;
+  /** How often the job has failed here since it last succeeded. */
+  #failures = 0;
+  #isBackingOff = false;
+  #cancelBackoff = (): void => {};
+  /** Until then this node bids only to keep the job from a cordoned one; see `rest`. */
+  #restEndMs = -Infinity;
+  #hasFailedInTenure = false;
+  /** Null unless a run has failed here within `JUST_FAILED_MS`. */
+  #cancelJustFailed: (() => void) | null = null;
+  #isGivingWay = false;
+  #challenger = new Challenger();
+  /** When this node next looks for a better candidate. */
+  #lookMs = 0;
+
+  /** `spreads`: it moves to a better candidate. `distribution`: it is an item of that one. */
+  constructor(
+    placement: Placement,
+    kind: PlacedKind,
+    { spreads = kind === 'schedule', distribution }: PlacedOptions = {},
+  ) {
+    this.#placement = placement;
+    this.kind = kind;
+    this.#spreads = spreads;
+    this.#distribution = distribution;
+  }
+
+  /** Null unless this node leads, or its job still stops. */
+  get tenure(): Tenure | null {
+    return this.#tenure;
+  }
+
+  /** Its election. Only a job that has entered has one. */
+  get name(): string {
+    return this.#bid!.name;
+  }
+
+  /** The job that it belongs to. All items of a distribution are one job. */
+  get job(): string {
+    return this.#distribution ?? this.name;
+  }
+
+  /** The priority that the application has given. */
+  get priority(): number {
+    return this.#bid!.candidate.priority;
+  }
+
+  /** Whether it moves to a better candidate without `preemptAfterMs`. */
+  get isSpreading(): boolean {
+    return this.#spreads;
+  }
+
+  /** The name that all processes of this node share. */
+  get lineage(): string {
+    return lineageOf(this.#placement.port.self());
+  }
+
+  /** What lowers the bid most; null if it has the application's priority. */
+  get handicap(): HandicapName | null {
+    const { isCordoned, isRetired, standing } = this.#placement;
+    if (isCordoned) return isRetired ? 'retired' : 'cordoned';
+    const cause = standing.of(this.job)?.cause ?? null;
+    const isWorse = cause !== null && HANDICAPS[cause].rank! < Rank.failed;
+    return this.#isBackingOff && !isWorse ? 'failed' : cause;
+  }
+
+  /** It has the lease but has not begun, because a successor may come. */
+  get isGivingWay(): boolean {
+    return this.#isGivingWay;
+  }
+
+  /** It has the lease, and is about to give it up. */
+  get isMoving(): boolean {
+    return this.#tenure !== null && (this.#tenure.isLost || this.moveTarget() !== null);
+  }
+
+  get failures(): number {
+    return this.#failures;
+  }
+
+  /** Whether this node should begin the job only if no other one can. */
+  get isLastResort(): boolean {
+    return this.#placement.isCordoned || this.#nowMs < this.#restEndMs;
+  }
+
+  /** Call this before the first bid. @returns A function to call after the last tenure. */
+  enter(name: string, candidate: CandidateOptions): () => void {
+    this.#bid = { name, candidate };
+    this.#placement.add(name, this);
+    candidate.ceiling = this.#ceiling;
+    return () => {
+      this.#placement.jobs.delete(name);
+      this.#placement.failing.delete(name);
+      this.#bid = null;
+    };
+  }
+
+  /** Call this before each bid. */
+  onBid(): void {
+    this.absence = null;
+    this.#placement.drops.onBid(this.job, this.name);
+  }
+
+  begin(tenure: Tenure): void {
+    this.#tenure = tenure;
+    this.#heldSinceMs = this.#nowMs;
+    this.mayTryLast = false;
+    this.#hasFailedInTenure = false;
+    this.#challenger = new Challenger();
+    void tenure.ended.then(() => {
+      if (this.#tenure === tenure) this.#tenure = null;
+      if (this.kind === 'lead') this.#placement.failing.follow(tenure.lease.name);
+      this.#listRun();
+    });
+  }
+
+  /** The job has failed here: the lease moves if it can, and this node bids last for a while. */
+  failed(backoffMs: number): void {
+    this.#failures += 1;
+    this.#hasFailedInTenure = true;
+    this.#cancelJustFailed?.();
+    this.#cancelJustFailed = this.#placement.port.setTimer(JUST_FAILED_MS, () => {
+      this.#cancelJustFailed = null;
+      this.#listRun();
+    });
+    this.#bidLast(backoffMs);
+  }
+
+  /** The tenure with this term has ended against this node's will. */
+  dropped(term: number, cause: StandBackCause): void {
+    if (this.#bid === null) return;
+    const { job, name: election } = this;
+    this.#placement.drops.onLost({ job, election, term, cause, heldSinceMs: this.#heldSinceMs });
+  }
+
+  /** The last `count` runs here have ended the process: the lease moves if it can. */
+  crashed(count: number, forMs: number): void {
+    if (this.#bid === null) return;
+    this.#hasFailedInTenure = true;
+    this.#placement.standing.onCrashingRuns(this.job, count, forMs);
+    this.updateBid();
+  }
+
+  /**
+   * Waits out the backoff of a job that has resigned after a failure. Beside a cordoned node, this
+   * one must bid all the same, or that node would get the job whenever the others back off. The wait
+   * then ends early, and `giveWay` does the rest of it.
+   */
+  async rest(forMs: number, signal: StopSignal): Promise<void> {
+    const endMs = this.#nowMs + forMs;
+    this.absence = 'backoff';
+    await this.#placement.untilOtherIsCordoned(forMs, signal);
+    this.absence = null;
+    if (signal.aborted || endMs - this.#nowMs < 1) return;
+    this.#restEndMs = endMs;
+    this.#bidLast(endMs - this.#nowMs);
+  }
+
+  /**
+   * Delays the job of a last resort, so that the lease can move before the job has begun. Voters
+   * rank a node that has just resigned last, so even a cordoned node may be elected before it.
+   */
+  async giveWay(tenure: Tenure, signal: StopSignal): Promise<void> {
+    const { port, isCordoned } = this.#placement;
+    const renewMs = ms(port.settings.election.renewUs);
+    const endMs = Math.max(this.#restEndMs, isCordoned ? this.#nowMs + renewMs : -Infinity);
+    if (signal.aborted || tenure.isLost) return;
+    const over = new Stop();
+    const ends = [signal, tenure.lease.signal].map((one) => onAbort(one, () => over.abort()));
+    this.#isGivingWay = true;
+    while (endMs - this.#nowMs >= 1 && !over.aborted) {
+      await pause(port, Math.min(renewMs, endMs - this.#nowMs), over);
+      const next = over.aborted ? null : this.#successor;
+      if (next !== null && (this.#placement.isCordoned || next.priority > Rank.failed))
+        tenure.resign('handover', next.name);
+    }
+    this.#isGivingWay = false;
+    for (const end of ends) end();
+  }
+
+  succeeded(): void {
+    this.#failures = 0;
+    this.#hasFailedInTenure = false;
+    if (this.#isCrashing) this.#placement.standing.giveTry(this.job);
+    this.#backOff(false);
+  }
+
+  updateBid(): void {
+    if (this.#bid === null || this.#bid.candidate.ceiling === this.#ceiling) return;
+    const { name, candidate } = this.#bid;
+    candidate.ceiling = this.#ceiling;
+    this.#placement.port.setPriority(name, rankOf(candidate));
+  }
+
+  /** The node that should lead in place of this one; null if there is none. */
+  moveTarget(): string | null {
+    if (this.#bid === null || this.#tenure?.isLost !== false) return null;
+    const { isCordoned } = this.#placement;
+    const mustMove = isCordoned || this.#hasFailedInTenure;
+    const nowMs = this.#nowMs;
+    if (!mustMove && (!this.#spreads || nowMs < this.#lookMs)) return null;
+    if (mustMove) return this.#successor?.name ?? null;
+    const successor = this.fitSuccessor;
+    const better = successor !== null && this.#isBetter(successor) ? successor.name : null;
+    if (this.#challenger.hasWaited(better, nowMs, STEADY_MS)) return better;
+    this.#lookMs = nowMs + STEADY_MS;
+    return null;
+  }
+
+  /** @returns Whether this node has begun to hand the lease over. */
+  moveIfDue(): boolean {
+    const to = this.moveTarget();
+    if (to !== null) this.noteMove();
+    if (to !== null) this.#tenure?.resign('handover', to);
+    return to !== null;
+  }
+
+  /** Hands the lease over to the node `to`. Does nothing unless that is a candidate. */
+  async handOver(to: string): Promise<void> {
+    const tenure = this.#tenure;
+    if (tenure?.isLost !== false) return;
+    if (await this.#placement.port.prepareHandover(tenure.lease.name, tenure.term, to))
+      tenure.resign('handover', to);
+  }
+
+  /** Tells the history why the lease goes to `moveTarget`. The node knows of a cordon itself. */
+  noteMove(): void {
+    if (this.#placement.isCordoned) return;
+    this.noteEnd(this.#hasFailedInTenure ? 'job-failed' : 'routine');
+    const to = this.#successor?.name;
+    if (to !== undefined && !this.#hasFailedInTenure) this.noteOffer(to);
+  }
+
+  /** Call this before a lease that this node could keep is released for `to`. */
+  noteOffer(to: string): void {
+    if (this.#tenure === null) return;
+    this.#placement.missed.onReleased(this.job, this.name, this.#tenure.term, to);
+  }
+
+  /**
+   * The standby to which this node may hand over although nothing forces it to, as for a priority or
+   * a longest tenure. Null unless the job is likely to work there as well as here.
+   */
+  get fitSuccessor(): Successor | null {
+    const next = this.#successor;
+    if (next === null || this.#placement.missed.isPassedOver(this.job, next.name)) return null;
+    const isAsFit = next.priority === Rank.unsteady && this.#ceiling === Rank.unsteady;
+    return next.priority > Rank.unsteady || isAsFit ? next : null;
+  }
+
+  /** Tells the history why this node is about to give up the lease. */
+  noteEnd(reason: ChangeReason, detail = ''): void {
+    if (this.#tenure?.isLost !== false) return;
+    const { name, term } = this.#tenure.lease;
+    this.#placement.port.note({ kind: 'lost', name, term, reason, detail });
+  }
+
+  get #nowMs(): number {
+    return ms(this.#placement.port.runtime.elapsedUs());
+  }
+
+  get #isCrashing(): boolean {
+    return this.#bid !== null && this.#placement.standing.of(this.job)?.cause === 'crashing-runs';
+  }
+
+  /** The standby that takes over if this node must give the job up. */
+  get #successor(): Successor | null {
+    const placement = this.#placement;
+    const next = placement.port.successor(this.name);
+    if (next === null || placement.isBarred(this.name, next.name)) return null;
+    // Check the successor's cordon tag: the voters may still report its old priority.
+    if (placement.isMemberCordoned(next.name))
+      return this.#isCrashing && this.#hasFailedInTenure && !placement.isCordoned ? next : null;
+    if (next.priority > Rank.last) return next;
+    // Retired processes have no tag, so two of them would pass the job back and forth.
+    if (placement.isRetired) return null;
+    const keepsFailing = this.#failures >= FAILURES_TO_TRY_LAST && !this.#isCrashing;
+    return this.mayTryLast || keepsFailing ? next : null;
+  }
+
+  get #ceiling(): number {
+    const { handicap } = this;
+    if (handicap === null) return Infinity;
+    if (handicap !== 'failed') return HANDICAPS[handicap].rank!;
+    return Math.max(Rank.blocked, Rank.failed - Math.max(0, this.#failures - 1));
+  }
+
+  #bidLast(forMs: number): void {
+    this.#backOff(true);
+    this.#cancelBackoff = this.#placement.port.setTimer(forMs, () => this.#backOff(false));
+  }
+
+  #backOff(isBackingOff: boolean): void {
+    this.#cancelBackoff();
+    this.#isBackingOff = isBackingOff;
+    this.updateBid();
+    this.#listRun();
+  }
+
+  /** Lists a failed run until the schedule has left. This node does not see later runs succeed. */
+  #listRun(): void {
+    if (this.kind !== 'schedule' || this.#bid === null) return;
+    const { failing } = this.#placement;
+    const isRecent =
+      this.#cancelJustFailed !== null || (this.#hasFailedInTenure && this.#tenure !== null);
+    if (this.#failures > 0 && isRecent) failing.addRun(this.name);
+    else failing.delete(this.name);
+  }
+
+  /**
+   * Ranks as the voters do (voter.V1). Each name has an order of the nodes of its own, so schedules
+   * spread without a plan, and a node that returns gets back only those that it had.
+   */
+  #isBetter(successor: Successor): boolean {
+    const { port } = this.#placement;
+    const { name, candidate } = this.#bid!;
+    const margin = successor.priority - rankOf(candidate);
+    const orderOf = (node: string): number => hash32(node, hash32(candidate.group || name));
+    if (successor.priority <= Rank.unsteady || margin < 0) return false;
+    if (margin === 0 && orderOf(successor.name) >= orderOf(port.settings.name)) return false;
+    const member = port.members().find((one) => one.name === successor.name);
+    // No schedule moves to a release without pauses for the sake of balance.
+    return supports(member, 'scheduleControls');
+  }
+}

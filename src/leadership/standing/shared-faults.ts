@@ -1,0 +1,75 @@
+import { ms } from '../../common/clocks.ts';
+import { isKind, rowOf } from '../../job-list/rows.ts';
+import type { NodePort } from '../../node/port.ts';
+import { pause } from '../../waiting.ts';
+import type { JobList } from '../job-list.ts';
+
+/** A node that recovers this long after its successor was worse off than that one. */
+const RECENT_MS = 60_000;
+/** How often a successor is asked. After an outage, it may be listed as failed for some seconds. */
+const ASKS = 5;
+
+/**
+ * Tells a fault of one node from one that has hit all, such as a switch or a database that restarts
+ * (standing.B3). Each node lists its own recent trouble, and one that has lost a job asks its
+ * successor. The subject of a trouble is a job whose health check failed, or empty for the quorum.
+ */
+export class SharedFaults {
+  readonly #port: NodePort;
+  readonly #list: JobList;
+  /** When each listed trouble was last seen, on the monotonic clock. */
+  readonly #seenMs = new Map<string, number>();
+  /** By member, the open question. All jobs that one event has moved there share it. */
+  readonly #questions = new Map<string, Promise<ReadonlySet<string>>>();
+
+  constructor(port: NodePort, list: JobList, hasJobs: () => boolean) {
+    this.#port = port;
+    this.#list = list;
+    let wasLost = false;
+    port.events.on('quorum', ({ held }) => {
+      if (held && wasLost && hasJobs()) this.note('');
+      wasLost = !held;
+    });
+  }
+
+  /** Call this whenever this node has the trouble. */
+  note(subject: string): void {
+    const isListed = this.#seenMs.has(subject);
+    this.#seenMs.set(subject, this.#nowMs);
+    if (isListed) return;
+    this.#list.set(rowOf('shaken', subject));
+    this.#unlistLater(subject);
+  }
+
+  /** Whether `member` has lately had this trouble too. False if it does not say. Never rejects. */
+  async hasHit(member: string, subject: string): Promise<boolean> {
+    const question =
+      this.#questions.get(member) ??
+      this.#ask(member).finally(() => this.#questions.delete(member));
+    this.#questions.set(member, question);
+    return (await question).has(subject);
+  }
+
+  async #ask(member: string): Promise<ReadonlySet<string>> {
+    const port = this.#port;
+    const { signal } = port.closing;
+    for (let asks = 0; asks < ASKS && !signal.aborted; asks += 1) {
+      const answer = await port.askTroubles([member]).catch(() => null); // the node has closed
+      if (answer?.silent.length === 0)
+        return new Set(answer.rows.filter(isKind('shaken')).map(({ name }) => name));
+      await pause(port, ms(port.settings.election.leaseUs), signal);
+    }
+    return new Set();
+  }
+
+  #unlistLater(subject: string): void {
+    const leftMs = this.#seenMs.get(subject)! + RECENT_MS - this.#nowMs;
+    if (leftMs >= 1) return void this.#port.setTimer(leftMs, () => this.#unlistLater(subject));
+    this.#seenMs.delete(subject);
+    this.#list.delete('shaken', subject);
+  }
+
+  get #nowMs(): number {
+    return ms(this.#port.runtime.elapsedUs());
+  }
+}
