@@ -319,6 +319,18 @@ function registerJobMetrics(node: ClusterNode, gauge: Define, counter: Define): 
     },
   });
   gauge({
+    name: 'bellwether_standing_back',
+    aggregator: 'max',
+    help: 'Is 1 for each job that this node gets only if no other can take it, because it is sick.',
+    labelNames: ['election', 'cause'],
+    read: (set) => {
+      for (const election of roster.names) {
+        const back = placement.standing.of(election);
+        if (back !== null) set({ election, cause: back.cause }, 1);
+      }
+    },
+  });
+  gauge({
     name: 'bellwether_job_abandoned',
     aggregator: 'max',
     help: 'Is 1 for each job whose last candidate has crashed, or keeps crashing.',

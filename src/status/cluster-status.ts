@@ -88,6 +88,15 @@ export interface MemberStatus {
     /** The jobs that this member keeps, as `cordon` reports them there. Missing without any. */
     readonly kept?: readonly string[];
   } | null;
+  /** The jobs that it gets only if no other node can take them, and why. Missing without any. */
+  readonly standsBack?: readonly {
+    /** A worker, schedule or distribution; null stands for all jobs. */
+    readonly job: string | null;
+    /** `network`, `pause`, `health`, `crash`, `crash-loop`, `crashing-runs` or `slow`. */
+    readonly cause: string;
+    /** By that member's clock; null if it lasts for as long as its cause. */
+    readonly until: number | null;
+  }[];
   /** The application's tags. */
   readonly tags: Tags;
 }

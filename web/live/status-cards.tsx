@@ -123,10 +123,11 @@ function Members({ status }: Props): JSX.Element {
   const shown = members.toSorted((a, b) => rank(a) - rank(b) || byName(a, b));
   const columns: Record<string, (member: MemberStatus) => ComponentChildren> = {
     Member: ({ name }) => <b>{name}</b>,
-    State: ({ state, cordon }) => (
+    State: ({ state, cordon, standsBack }) => (
       <>
         <Badge tone={STATES[state][0]}>{state}</Badge>{' '}
-        {cordon !== null && <Badge tone="warn">cordoned</Badge>}
+        {cordon !== null && <Badge tone="warn">cordoned</Badge>}{' '}
+        {standsBack !== undefined && <Badge tone="warn">stands back</Badge>}
       </>
     ),
     Address: ({ address }) => <code>{address}</code>,
