@@ -58,6 +58,7 @@ export const INVARIANTS = {
   'jobs.J7': 'a regular run began after its schedule was paused',
   'jobs.J8': 'a call of a control did not end',
   'jobs.J9': 'an item was blamed for crashes that it did not cause',
+  'jobs.J10': 'a run or an operator found a checkpoint that had been replaced, and was not told',
   'live.L1': 'a failed member was not detected in time',
   'live.L3': 'a majority whose nodes reach each other had no leader in time',
   'live.L4': 'a minority had a leader',

@@ -9,6 +9,7 @@ import type { RunResult } from '../run/run-result.ts';
 import type { World } from '../world/world.ts';
 import { JobChecks } from './checks.ts';
 import { Maintenance } from './maintenance.ts';
+import { Pollers, hasPoller, isOfPoller } from './poller.ts';
 import { observePrograms, worldWithPrograms } from './program-world.ts';
 import { Program, isPlanned } from './program.ts';
 import { workloadOf } from './workload.ts';
@@ -21,11 +22,24 @@ const PIECE_US = 100_000;
 /** Beyond the recovery of members and leaders: time for two turns of each caller, and two runs. */
 const RECOVERY_LEASES = 30;
 
-/** Notes are not among the plan's elections: following each of them would slow every event. */
 class JobsObserver extends Observer {
+  /** The nodes that have crashed in the latest event. Promises from before that still go on. */
+  readonly justCrashed = new Set<string>();
+
+  /** Notes and the poller are not among the plan's elections, each of which slows every event. */
   override onChange(...args: Parameters<Observer['onChange']>): void {
     const [, , change] = args;
-    if (!('name' in change && isNote(change.name))) super.onChange(...args);
+    const isApart = 'name' in change && (isNote(change.name) || isOfPoller(change.name));
+    if (!isApart) super.onChange(...args);
+  }
+
+  override crashed(...args: Parameters<Observer['crashed']>): void {
+    this.justCrashed.add(args[0].name);
+    super.crashed(...args);
+  }
+
+  override sent(node: string, bytes: number, isOver: boolean, nowUs: number): void {
+    super.sent(node, bytes, isOver && !this.justCrashed.has(node), nowUs);
   }
 }
 
@@ -50,6 +64,7 @@ export async function runJobs(
     start: (machine, node, local) => {
       maintenance.started(machine, node, local);
       new Program(world, workload, checks, machine, node).start();
+      if (hasPoller(plan.seed)) pollers.start(machine, node);
     },
     isExpected: isPlanned,
     application: {
@@ -59,12 +74,14 @@ export async function runJobs(
     },
   });
   const maintenance = new Maintenance(world, workload.hasCordons);
+  const pollers = new Pollers(world);
   onWorld?.(world);
   const isBroken = (): boolean => observer.violations.list.length > 0;
   const runUntil = async (untilUs: number): Promise<void> => {
     while (!isBroken() && world.step(untilUs)) {
       // The programs go on at this moment of simulated time, until all of them wait.
       await new Promise((resolve) => setImmediate(resolve));
+      observer.justCrashed.clear();
       observePrograms(world);
     }
     if (!isBroken()) world.nowUs = Math.max(world.nowUs, untilUs);

@@ -18,6 +18,7 @@ const CALLS = [
   'removeSchedule',
   'resumeSchedule',
   'runSchedule',
+  'saved',
   'status',
   'tryAcquire',
   'withLock',

@@ -20,6 +20,7 @@ import { NUMBER_SCRIPTS } from './election/numbers.ts';
 import { PARTITION_SCRIPTS } from './election/partitions.ts';
 import { MACHINE_SCRIPTS } from './election/machines.ts';
 import { PREDECESSOR_SCRIPTS } from './election/predecessors.ts';
+import { PEEK_SCRIPTS } from './election/peeks.ts';
 import { RECORD_SCRIPTS } from './election/records.ts';
 import { DOZING_SCRIPTS } from './election/dozing.ts';
 import { CRASH_LOOP_SCRIPTS, FAVOURITE_SCRIPTS } from './election/favourites.ts';
@@ -40,6 +41,7 @@ export const DIRECTED: readonly Directed[] = [
   ...MEMORY_SCRIPTS,
   ...RECOVERY_SCRIPTS,
   ...RECORD_SCRIPTS,
+  ...PEEK_SCRIPTS,
   ...DISK_SCRIPTS,
   ...DOUBT_SCRIPTS,
   ...OTHER_SETTINGS_SCRIPTS,

@@ -319,8 +319,8 @@ export const ELECTION_BUGS: readonly Mutant[] = [
     bug: 'a leader makes room for a candidate that only one voter has named (leader.L4)',
     script: 'room-early',
     file: CANDIDACIES,
-    find: 'agreed(this.#sessions.needed, (state) => state.next || null)',
-    replace: 'agreed(1, (state) => state.next || null)',
+    find: 'unrefuted(needed, mayAgree, ({ next }) => next)',
+    replace: 'unrefuted(1, mayAgree, ({ next }) => next)',
   },
   {
     id: 'resigns-at-once',

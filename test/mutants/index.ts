@@ -1,5 +1,6 @@
 import type { Mutant } from '../../sim/harness/mutant.ts';
 import { BROKEN_LINK_BUGS } from './broken-links.ts';
+import { CHECKPOINT_BUGS } from './checkpoints.ts';
 import { DISK_BUGS } from './disks.ts';
 import { DOUBT_BUGS } from './doubts.ts';
 import { DOZING_BUGS } from './dozing.ts';
@@ -51,6 +52,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...NOTICE_BUGS,
   ...THREAD_BUGS,
   ...SCHEDULE_BUGS,
+  ...CHECKPOINT_BUGS,
   ...JOB_BUGS,
   ...MAINTENANCE_BUGS,
 ];

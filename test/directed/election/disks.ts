@@ -40,7 +40,7 @@ const expectOther = (world: ElectionWorld, node: string, expected: string): stri
  * All voters are down. c has missed Wednesday, and b is back at a backup of Monday. No voter was
  * restarted in between, so c knows only of a later write.
  */
-function restoredB(name = 'job'): ElectionWorld {
+export function restoredB(name = 'job'): ElectionWorld {
   const world = worldWithoutLeader('xy', DURABLE);
   under(world, 'x', name, 'Monday');
   const restore = backUp(world.run(1_000), 'b');

@@ -69,7 +69,7 @@ const storedAt = (world: ElectionWorld, voter: string): number =>
   world.disks.get(voter)!.records.size;
 
 /** a and b have deleted the value that c, which is cut off, still has. */
-function deletedWithoutC(others: string): ElectionWorld {
+export function deletedWithoutC(others: string): ElectionWorld {
   const world = worldWithoutLeader(others, DURABLE);
   under(world, 'x', 'job', 'Monday');
   under(world.run(1_000).drop(isolated('c')), 'x', 'job', null);
