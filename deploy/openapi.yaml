@@ -166,6 +166,9 @@ paths:
                 properties:
                   code: { type: string }
                   message: { type: string }
+                  reason:
+                    type: string
+                    description: With no-quorum, the agent cannot tell now whether there is one. Ask again.
         '410': { $ref: '#/components/responses/Lost' }
         '413': { $ref: '#/components/responses/TooLarge' }
   /v1/leases/{id}/saved:

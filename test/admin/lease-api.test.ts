@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { AgentLease } from '../../cli/exec/via-agent/agent-lease.ts';
 import { OPERATIONS, answerLease } from '../../src/admin/leases/lease-api.ts';
 import { agentNodeOf } from '../../src/admin/agent-node.ts';
 import { LeaseBroker } from '../../src/admin/leases/lease-broker.ts';
@@ -167,6 +168,29 @@ describe('leases over HTTP', () => {
       expect(told.answer).toMatchObject({ status: 410, reason: 'expired' });
     },
   );
+
+  it('lets an unhealthy client go only while a quorum shows a successor', async () => {
+    const { world, node, a, b } = await cluster();
+    const granted = await a.grant('job');
+    const ask = async (method, path, _signal, fields) => {
+      const body = await a.ask(method, path, fields);
+      return { status: body.status, body };
+    };
+    const lease = new AgentLease(ask, { ...granted, name: 'job' }, leaseMs);
+    expect(await lease.resignUnhealthy(true)).toBe(false);
+    b.wait('job');
+    await world.run(renewMs);
+    await a.refresh(granted);
+
+    world.link = () => false;
+    await world.find(() => (internalsOf(node).port.hasQuorum() ? null : true), leaseMs);
+    expect(await lease.resignUnhealthy(true)).toBe(null);
+    expect([lease.signal.aborted, a.leases.isSteppingDown('job')]).toEqual([false, false]);
+
+    world.link = () => true;
+    await world.run(renewMs / 2);
+    expect(await lease.resignUnhealthy(true)).toBe(true);
+  });
 
   it('gives ever less time without a quorum, and then 410 for good', async () => {
     const { world, a } = await cluster();
