@@ -212,6 +212,8 @@ function printJson(
     leaderlessMs: measure('leaderlessMs', result),
     detectionMs: measure('detectionMs', result), // JSON has null for Infinity
     recoveryMs: result.recoveryUs === undefined ? null : result.recoveryUs / 1_000,
+    leaderUnknownMs: result.leaderUnknown === undefined ? null : measure('leaderUnknownMs', result),
+    falseFailures: result.falseFailures ?? null,
     simulatedUs: result.simulatedUs,
     events: result.events,
     acquisitions: result.acquisitions,

@@ -1,7 +1,7 @@
 import { type Plan, type Step, isScenario } from '../plan/plan.ts';
 import { cutFault } from '../timeline/cut-fault.ts';
 import type { Hit } from '../world/hit.ts';
-import { duration } from './numbers.ts';
+import { counted, duration } from './numbers.ts';
 
 /* What the steps of a scenario really did, in words. It may not be what their author meant. */
 
@@ -10,10 +10,15 @@ export function hitText(hit: Hit, { nodes, steps, elections }: Plan): string {
   const { atUs, step, leader, node, links, hadEffect } = hit;
   const label = (name: string): string => (name === leader ? `${name} (the leader)` : name);
   const spare = steps.some((one) => one.do === 'overlap') ? [`n${nodes.length + 1}`] : [];
-  const labels = [...nodes.map(({ name }) => name), ...spare].map(label);
+  const names = [...nodes.map(({ name }) => name), ...spare];
+  const cutText = (kind: Parameters<typeof cutFault>[1]): string => {
+    const plain = cutFault(links, kind, names).text;
+    // In a list of links, the leader's label would repeat.
+    return plain.startsWith('links ') ? plain : cutFault(links, kind, names.map(label)).text;
+  };
   const what =
     step.do === 'cut' && links.length > 0
-      ? cutFault(links, step.degradation ?? step.kind, labels).text
+      ? cutText(step.degradation ?? step.kind)
       : `${verbOf(step)}${node === null ? '' : ` ${label(node)}`}`;
   const isTold = step.do === 'heal' || what.includes('(the leader)');
   const who = isTold || elections.length === 0 ? '' : `; ${leader ?? 'nobody'} leads`;
@@ -52,4 +57,15 @@ export function omissionsOf(hits: readonly Hit[], plan: Plan): string[] {
   const missed = isScenario(plan) ? plan.steps.length - hits.length : 0;
   const never = `${missed} of ${plan.steps.length} steps never happened: their time or event did not come within "duration"`;
   return [...(cutShort === null ? [] : [cutShort]), ...(missed > 0 ? [never] : [])];
+}
+
+/** Says so if the step `handover` has done what the call of that name would not. */
+export function handoverWarnings(hits: readonly Hit[]): string[] {
+  const [first, ...others] = hits.filter(({ rejection }) => rejection !== undefined);
+  if (first === undefined) return [];
+  const more =
+    others.length === 0 ? '' : `; the same holds for ${counted(others.length, 'later handover')}`;
+  return [
+    `at ${duration(first.atUs)} the step made ${first.node} resign, but a real handover() would reject with ERR_HANDOVER and keep the lease, because ${first.rejection}${more}`,
+  ];
 }

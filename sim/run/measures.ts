@@ -12,6 +12,8 @@ const MEASURES = [
   'slackMs',
   'detectionMs',
   'recoveryMs',
+  'leaderUnknownMs',
+  'falseFailures',
 ];
 
 /** Says that there is no measure of that name; null if there is one. */
@@ -30,6 +32,8 @@ export function measure(
     failoverUs,
     detections,
     recoveryUs,
+    leaderUnknown,
+    falseFailures = 0,
     gaps,
     outages,
     acquisitions,
@@ -40,6 +44,8 @@ export function measure(
     | 'failoverUs'
     | 'detections'
     | 'recoveryUs'
+    | 'leaderUnknown'
+    | 'falseFailures'
     | 'gaps'
     | 'outages'
     | 'acquisitions'
@@ -65,6 +71,10 @@ export function measure(
       return longestDetectionUs(detections) / 1_000;
     case 'recoveryMs':
       return (recoveryUs ?? Infinity) / 1_000;
+    case 'leaderUnknownMs':
+      return (leaderUnknown?.lengthUs ?? 0) / 1_000;
+    case 'falseFailures':
+      return falseFailures;
     default:
       return marks[name] ?? 0;
   }

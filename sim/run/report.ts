@@ -2,7 +2,7 @@ import { type Plan, isScenario, isFleet } from '../plan/plan.ts';
 import { noiseText } from '../timeline/network-text.ts';
 import { detectionWarnings, longestDetectionUs, unknownDetectionText } from './detection.ts';
 import { lateStartWarnings } from './gaps.ts';
-import { hitText, omissionsOf } from './hits.ts';
+import { handoverWarnings, hitText, omissionsOf } from './hits.ts';
 import { counted, duration } from './numbers.ts';
 import type { RunResult } from './run-result.ts';
 
@@ -39,7 +39,9 @@ export function tellRun(result: RunResult, replay: string): string[] {
     ...hitLines(result),
     ...(isFleet(plan) ? [] : [`  leaders     ${leadersOf(result)}`]),
     ...failoverLines(result),
+    ...unknownLeaderLines(result),
     ...detectionLines(result),
+    ...falseFailureLines(result),
     ...(closest === null
       ? []
       : [
@@ -125,6 +127,20 @@ function failoverLines({ failoverUs, gaps: { longestUs, leaderlessUs } }: RunRes
   ];
 }
 
+function unknownLeaderLines({ leaderUnknown, plan }: RunResult): string[] {
+  if (!leaderUnknown || !isScenario(plan)) return [];
+  const { node, fromUs, lengthUs } = leaderUnknown;
+  return [
+    `  standbys    with a quorum did not know the leader for at most ${duration(lengthUs)} (${node}, at ${duration(fromUs)})`,
+  ];
+}
+
+function falseFailureLines({ falseFailures, plan }: RunResult): string[] {
+  if (falseFailures === undefined || !isScenario(plan)) return [];
+  const events = counted(falseFailures, '`failed` event');
+  return [`  mistakes    ${events} about members that were running and reachable`];
+}
+
 function detectionLines({ detections, plan }: RunResult): string[] {
   if (!isScenario(plan) || detections.length === 0) return [];
   const whyUnknown = unknownDetectionText(detections);
@@ -152,6 +168,7 @@ export const warningsOf = (result: RunResult): string[] =>
         ...lateStartWarnings(result),
         ...detectionWarnings(result),
         ...omissionsOf(result.hits, result.plan),
+        ...handoverWarnings(result.hits),
       ];
 
 function recoveryOf({ plan, views, leaders, recoveryUs }: RunResult): string {

@@ -3,6 +3,7 @@ import type { CloseCall } from '../invariants/leases.ts';
 import type { StoryLine } from '../kernel/trace.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { Outage } from '../timeline/outages.ts';
+import type { UnknownLeader } from '../timeline/unknown-leaders.ts';
 import type { Detection } from '../world/detections.ts';
 import type { Hit } from '../world/hit.ts';
 import type { NetworkCounters } from '../world/links.ts';
@@ -51,6 +52,13 @@ export interface RunResult {
   readonly failoverUs: number | null;
   /** The times in which a crash or a clean cut had made member lists wrong. */
   readonly detections: readonly Detection[];
+  /**
+   * The longest time in which a running candidate could reach a quorum, but did not name the working
+   * leader; null if there was none. This and `falseFailures` are absent if the run was not recorded.
+   */
+  readonly leaderUnknown?: UnknownLeader | null;
+  /** How many `failed` events were about members that were running and reachable. */
+  readonly falseFailures?: number;
   readonly acquisitions: number;
   readonly takeovers: number;
   /**

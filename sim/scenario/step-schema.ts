@@ -286,7 +286,7 @@ const applicationSteps = [
   stepOf('resign', 'Makes the node resign, if it leads.', { node, election }, { node: 'leader' }),
   stepOf(
     'handover',
-    'Makes the node hand its leadership over, if it leads.',
+    'Makes the node hand its leadership over, if it leads. It resigns even where a real `handover()` would reject, and the run then warns of that.',
     {
       node,
       election,

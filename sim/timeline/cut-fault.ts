@@ -1,15 +1,19 @@
 import type { Degradation } from '../kernel/degraded-links.ts';
 import type { CutKind } from '../plan/plan.ts';
+import { SLOW_US } from '../world/links.ts';
 import { degradationText } from './network-text.ts';
 import type { Fault, Links } from '../../src/page/timeline.ts';
 import { namesText } from './words.ts';
+
+const LINKS_NAMED = 8;
+const SIDES_NAMED = 5;
 
 /** Describes the directed links of a cut by the groups of nodes that they separate. */
 export function cutFault(
   pairs: readonly (readonly [from: number, to: number])[],
   kind: CutKind | Degradation,
   names: readonly string[],
-): Pick<Fault, 'kind' | 'nodes' | 'text' | 'links'> {
+): Pick<Fault, 'kind' | 'nodes' | 'text' | 'links' | 'delayMs' | 'loss'> {
   const targets = names.map(() => new Set<number>());
   for (const [from, to] of pairs) targets[from]!.add(to);
   const byTargets = new Map<string, { from: string[]; to: string[] }>();
@@ -22,12 +26,14 @@ export function cutFault(
   }
   const links: Links[] = [...byTargets.values()];
   if (typeof kind === 'object') return degraded(links, kind);
-  const { nodes, text } = describe(links, pairs.length, names);
+  const { nodes, text } = describe(links, names);
   if (kind === 'slow')
     return {
       kind: 'slow',
       nodes,
       text: `${namesText(nodes)} ${nodes.length === 1 ? 'has' : 'have'} slow links`,
+      links,
+      delayMs: SLOW_US / 1_000,
     };
   return { kind: 'cut', nodes, text: kind === 'jam' ? `${text} (jammed)` : text, links };
 }
@@ -42,12 +48,12 @@ function degraded(links: readonly Links[], degradation: Degradation): ReturnType
     links.length === 1
       ? `${what} from ${namesText(from, 4)} to ${namesText(to, 4)}`
       : `${isSingle ? `link ${nodes.join('–')}` : nodes[0]} has ${what} each way`;
-  return { kind: 'degraded', nodes, text, links };
+  const { delayUs, lossPpm } = degradation;
+  return { kind: 'degraded', nodes, text, links, delayMs: delayUs / 1_000, loss: lossPpm / 1e6 };
 }
 
 function describe(
   links: readonly Links[],
-  count: number,
   names: readonly string[],
 ): Pick<Fault, 'nodes' | 'text'> {
   const senders = links.flatMap(({ from }) => from);
@@ -60,7 +66,7 @@ function describe(
   }
   const isSplit = links.every(({ from, to }) => from.length + to.length === all.length);
   if (!isSplit || senders.length < all.length)
-    return { nodes: all, text: `${count} links are cut` };
+    return { nodes: all, text: `links ${namesText(namesOf(links), LINKS_NAMED)} are cut` };
   if (all.length === 2) return { nodes: all, text: `link ${all.join('–')} is cut` };
   const sides = links.map(({ from }) => from).sort((a, b) => a.length - b.length);
   const [smallest, largest] = [sides[0]!, sides.at(-1)!];
@@ -69,6 +75,8 @@ function describe(
   if (sides.length > 2 || isEven) {
     const bridges = names.filter((name) => !all.includes(name));
     const joined = bridges.length === 0 ? '' : `, joined by ${namesText(bridges, 3)}`;
+    if (sides.length > SIDES_NAMED && largest.length === 1)
+      return { nodes, text: `${namesText(nodes, 4)} are split from each other${joined}` };
     return {
       nodes,
       text: `split: ${sides.map((side) => namesText(side, 3)).join(' | ')}${joined}`,
@@ -76,4 +84,16 @@ function describe(
   }
   const verb = smallest.length === 1 ? 'is' : 'are';
   return { nodes, text: `${namesText(smallest)} ${verb} cut off from ${namesText(largest, 4)}` };
+}
+
+/** "n1–n3" for a link that is cut both ways, and "n1→n3" for one direction. */
+function namesOf(links: readonly Links[]): string[] {
+  const pairs = links.flatMap(({ from, to }) =>
+    from.flatMap((a) => to.map((b) => [a, b] as const)),
+  );
+  const left = new Set(pairs.map(([a, b]) => `${a}→${b}`));
+  return pairs.flatMap(([a, b]) => {
+    if (!left.delete(`${a}→${b}`)) return [];
+    return left.delete(`${b}→${a}`) ? `${a}–${b}` : `${a}→${b}`;
+  });
 }

@@ -5,8 +5,10 @@ import { timingOf } from '../plan/timings.ts';
 import type { Machine } from '../world/machine.ts';
 import type { Detail, Watcher } from '../world/watcher.ts';
 import type { World } from '../world/world.ts';
+import { FalseFailures } from './false-failures.ts';
 import { FaultLog } from './fault-log.ts';
 import { TenureLog } from './tenure-log.ts';
+import { UnknownLeaderWatch } from './unknown-leaders.ts';
 import type { Belief, TimelineEvent, Sighting, Timeline } from '../../src/page/timeline.ts';
 
 /** Lines that would crowd out the others. Sightings and beliefs have most of them as data. */
@@ -17,6 +19,8 @@ const TOLD_AS_FAULT = new Set(['cut', 'paused', 'suspended']);
 
 /** Records the timeline of a simulated world. It only reads, so the run stays the same. */
 export class Recorder implements Watcher {
+  readonly falseFailures: FalseFailures;
+  readonly unknownLeaders: UnknownLeaderWatch;
   readonly #world: World;
   /** With the spare machine, which the world drops when the calm begins. */
   readonly #machines: readonly Machine[];
@@ -30,10 +34,13 @@ export class Recorder implements Watcher {
   readonly #hosts = new Map<string, Machine>();
   /** A node knows its voters only after its first transition, which follows its start at once. */
   #starting: Machine | null = null;
+  #hasNews = false;
 
   /** @param world A world that has not run yet. */
   constructor(world: World) {
     this.#world = world;
+    this.falseFailures = new FalseFailures(world);
+    this.unknownLeaders = new UnknownLeaderWatch(world);
     this.#machines = [...world.machines];
     this.#faults = new FaultLog(world.machines, world.plan.noise);
     this.#elections = new Set(world.plan.elections);
@@ -82,6 +89,12 @@ export class Recorder implements Watcher {
     };
   }
 
+  /** Call this after each event. A line of the story may come before the change that it tells. */
+  onEvent(): void {
+    if (this.#hasNews) this.unknownLeaders.check();
+    this.#hasNews = false;
+  }
+
   touched(machine: Machine): void {
     const { nowUs } = this.#world;
     if (machine === this.#starting) {
@@ -97,6 +110,7 @@ export class Recorder implements Watcher {
     const { nowUs } = this.#world;
     const atMs = ms(nowUs);
     const { change, partChange } = detail;
+    this.#hasNews ||= kind !== 'member' && kind !== 'saved';
     const healed = kind === 'heal' ? this.#faults.cutOf(detail.links) : undefined;
     if (change !== undefined) this.#changed(machine!, change);
     else if (partChange !== undefined) this.#partChanged(machine!, partChange);
@@ -129,6 +143,8 @@ export class Recorder implements Watcher {
       case 'member':
         if (change.before?.state === change.after.state || this.#isFormer(change.after.name))
           return;
+        if (change.after.state === 'failed' && change.before !== null)
+          this.falseFailures.onFailed(machine, change.after);
         return void this.#sightings.push([
           ms(nowUs),
           name,

@@ -4,6 +4,7 @@ import { counted } from '../run/numbers.ts';
 import { timingText, warningsOf } from '../run/report.ts';
 import type { RunResult } from '../run/run-result.ts';
 import { type Plan, isScenario, isFleet } from '../plan/plan.ts';
+import { longestLeaseUs } from '../plan/timings.ts';
 import { failoversOf, longestMsOf, timelineUntil } from './failovers.ts';
 import { type Outage, lateStarts } from './outages.ts';
 import type { Figure, Report } from '../../src/page/page-data.ts';
@@ -67,7 +68,9 @@ export function reportOf(result: RunResult, recorder: Recorder, subject: Subject
       ...(isFleet(plan)
         ? []
         : [gapFigure('Without a leader', result.gaps.longestUs / 1_000, result.outages)]),
+      ...unknownLeaderFigures(result),
       ...detectionFigures(result),
+      ...falseFailureFigures(result),
       ...(verdict === 'safety' ? [] : [recoveryFigure(result)]),
     ],
     ...(subject.command === undefined ? {} : { command: subject.command }),
@@ -87,6 +90,23 @@ function recoveryFigure({ views, leaders, recoveryUs }: RunResult): Figure {
   return lateUs === 0
     ? { label, value: '–', detail: 'whole at the end' }
     : { label, value: lengthText(lateUs / 1_000), detail: 'after the time for faults' };
+}
+
+function unknownLeaderFigures({ leaderUnknown, plan }: RunResult): Figure[] {
+  if (!leaderUnknown || !isScenario(plan)) return [];
+  const { node, lengthUs } = leaderUnknown;
+  const figure = {
+    label: 'Leader unknown',
+    value: lengthText(lengthUs / 1_000),
+    detail: `at most, to ${node} with a quorum`,
+  };
+  return [lengthUs > 2 * longestLeaseUs(plan) ? { ...figure, tone: 'warn' } : figure];
+}
+
+function falseFailureFigures({ falseFailures = 0, plan }: RunResult): Figure[] {
+  if (falseFailures === 0 || !isScenario(plan)) return [];
+  const detail = 'of running, reachable members';
+  return [{ label: 'False failures', value: String(falseFailures), detail, tone: 'warn' }];
 }
 
 function detectionFigures({ detections, plan }: RunResult): Figure[] {

@@ -1,7 +1,8 @@
-import type { Step } from '../plan/plan.ts';
+import { type Step, isScenario } from '../plan/plan.ts';
 import { timingOf } from '../plan/timings.ts';
 import { Cuts } from './cuts.ts';
 import { type DiskFault, describeDiskFault } from './disk.ts';
+import { whyCallRejects } from './handovers.ts';
 import { type Machine, leaseEndOf } from './machine.ts';
 import type { Blocks } from './blocks.ts';
 import { LEAVING_US } from './closing.ts';
@@ -40,12 +41,14 @@ export class Faults {
     const step = isOfRoles ? { ...given, election: roleElection } : given;
     const leader = this.#roles.leader?.name ?? null;
     let machine: Machine | null = null;
+    let rejection: string | null = null;
     if (step.do === 'heal') this.#cuts.healAll();
     else if (step.do === 'deploy') world.orchestrator?.deploy(step.surge);
     else if (step.do === 'scale') world.orchestrator?.scale(step.to);
     else if (step.do !== 'cut') {
       const roles = this.#roles;
       machine = step.do === 'start' ? roles.downMachineOf(step.node) : roles.machineOf(step.node);
+      rejection = this.#rejectionOf(step, machine);
       this.#strike(step, machine);
     }
     const links =
@@ -53,7 +56,22 @@ export class Faults {
     // The story tells of every effect but that of a tag.
     const hadEffect =
       step.do === 'tag' ? machine?.state === 'running' : world.linesTold > linesTold;
-    world.hits.push({ atUs: nowUs, step, leader, node: machine?.name ?? null, links, hadEffect });
+    world.hits.push({
+      atUs: nowUs,
+      step,
+      leader,
+      node: machine?.name ?? null,
+      links,
+      hadEffect,
+      ...(hadEffect && rejection !== null && { rejection }),
+    });
+  }
+
+  #rejectionOf(step: Step, machine: Machine): string | null {
+    const isHandover = step.do === 'resign' && step.reason === 'handover';
+    if (!isHandover || machine.process === null || !isScenario(this.#world.plan)) return null;
+    const to = step.to === null ? null : this.#roles.machineOf(step.to);
+    return whyCallRejects(this.#world, machine, step.election, to);
   }
 
   #strike(step: Extract<Step, { readonly node: unknown }>, machine: Machine): void {

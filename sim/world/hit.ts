@@ -12,4 +12,6 @@ export interface Hit {
   readonly links: readonly (readonly [from: number, to: number])[];
   /** False if the step changed nothing, such as the crash of a node that was down. */
   readonly hadEffect: boolean;
+  /** For a handover: why the real call would have rejected. */
+  readonly rejection?: string;
 }

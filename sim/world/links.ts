@@ -14,7 +14,7 @@ const NOMINAL_BITS = 800;
 /** A link loses further datagrams while its queue is longer than this. */
 const QUEUE_MAX_US = 500_000;
 /** Delay that a slow cut adds to each datagram. */
-const SLOW_US = 400_000;
+export const SLOW_US = 400_000;
 
 /** How many datagrams met each fate. The counts show what a run has tested. */
 export interface NetworkCounters {
@@ -168,6 +168,14 @@ export class Links {
   /** Whether the link is cut, or so degraded that it loses every datagram. */
   isDead(from: number, to: number): boolean {
     return this.isCut(from, to) || this.#degraded.losesAll(from * this.#nodes + to);
+  }
+
+  /** The delay that every datagram on the link has at least. */
+  leastDelayUs(from: number, to: number): number {
+    const link = from * this.#nodes + to;
+    return (
+      this.#noise.baseUs + this.#degraded.delayUs(link) + (this.#slows[link]! > 0 ? SLOW_US : 0)
+    );
   }
 
   /** Ends all noise and all cuts. */

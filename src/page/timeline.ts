@@ -75,7 +75,7 @@ export type FaultKind =
 
 export interface Fault {
   readonly kind: FaultKind;
-  /** The lanes that show it. For a cut: the nodes outside the largest side. */
+  /** The nodes that it hits. For a cut: those outside the largest side, or else all its ends. */
   readonly nodes: readonly string[];
   /** A few words that stand alone, such as `n1 is down`. */
   readonly text: string;
@@ -86,6 +86,9 @@ export interface Fault {
   readonly election?: string;
   /** For a cut: no datagram gets from any node in `from` to any in `to`. Degraded links are listed alike. */
   readonly links?: readonly Links[];
+  /** For slow or degraded links: what each datagram on them suffers. `loss` is from 0 to 1. */
+  readonly delayMs?: number;
+  readonly loss?: number;
   /** For a clock: how much faster than true time it runs. */
   readonly ratePpm?: number;
 }

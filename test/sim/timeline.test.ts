@@ -119,7 +119,8 @@ it.each([
   ['01 02 10 20', 'a is cut off from b and c'],
   ['01 02', 'a cannot send to b and c'],
   ['01 02 10 12 20 21', 'split: a | b | c'],
-  ['01 12', '2 links are cut'],
+  ['01 12', 'links a→b and b→c are cut'],
+  ['01 10 12', 'links a–b and b→c are cut'],
 ])('the cut links %s read "%s"', (links, text) => {
   const pairs = links.split(' ').map((link) => [Number(link[0]), Number(link[1])] as const);
   expect(cutFault(pairs, 'stop', ['a', 'b', 'c']).text).toBe(text);

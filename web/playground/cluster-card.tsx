@@ -4,7 +4,7 @@ import { useState } from 'preact/hooks';
 import type { Fault, Timeline } from '../../src/page/timeline.ts';
 import { namesText } from '../../sim/timeline/words.ts';
 import { Button, Card } from '../shell/widgets.tsx';
-import { ClusterMap } from './cluster-map.tsx';
+import { ClusterMap } from '../timeline/cluster-map.tsx';
 import { DegradeForm } from './degrade-form.tsx';
 import type { Player } from './player.ts';
 import { type Step, UNTIL_UNDONE } from './script.ts';

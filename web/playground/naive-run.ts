@@ -1,12 +1,10 @@
+import { isCutBy } from '../../sim/timeline/network.ts';
 import { type Condition, NaiveLoop } from '../../sim/app/naive-lease.ts';
 import { endOf } from '../../sim/timeline/failovers.ts';
 import type { Fault, Tenure, Timeline } from '../../src/page/timeline.ts';
 
 export const REQUEST_TIMEOUT_MS = 5_000;
 const STORE_DELAY_MS = 5;
-
-export const isCutBy = ({ links }: Fault, from: string, to: string): boolean =>
-  links?.some((link) => link.from.includes(from) && link.to.includes(to)) === true;
 
 /**
  * The naive lease loop under the faults of a Bellwether run.

@@ -2,6 +2,7 @@ import { group } from 'd3-array';
 import type { JSX } from 'preact';
 import type { Failover, History } from '../../sim/timeline/failovers.ts';
 import type { Fault, Tenure, Timeline } from '../../src/page/timeline.ts';
+import { cutOffSpans } from '../../sim/timeline/network.ts';
 import { lengthText } from '../../sim/timeline/words.ts';
 import { type CutSpan, cutSpans } from './cut-spans.ts';
 import {
@@ -193,14 +194,17 @@ export function NodeLanes({ timeline, history, x, ticks }: LaneProps): JSX.Eleme
       items.flatMap((at) => at.item.nodes.map((node) => ({ node, at }))),
       ({ node }) => node,
     );
-  const shown = [...group(timeline.faults, ({ nodes }) => nodes.join()).values()].flatMap((same) =>
+  // A cut shows in the lanes of the nodes that it has cut off, and not at both ends of each link.
+  const ofNodes = [
+    ...cutOffSpans(timeline),
+    ...timeline.faults.filter((fault) => !isCut(fault)),
+  ].sort((a, b) => a.fromMs - b.fromMs);
+  const shown = [...group(ofNodes, ({ nodes }) => nodes.join()).values()].flatMap((same) =>
     placed(same, x, toMs, 2),
   );
   const faults = byNode(shown);
   const overlaps = byNode(placed(history.overlaps, x, toMs, 4));
-  const harmed = new Set(
-    timeline.faults.flatMap(({ kind, nodes }) => (kind === 'clock' ? [] : nodes)),
-  );
+  const harmed = new Set(ofNodes.flatMap(({ kind, nodes }) => (kind === 'clock' ? [] : nodes)));
   const rankOf = (name: string): number => (tenures.has(name) ? 0 : harmed.has(name) ? 1 : 2);
   const nodes =
     timeline.nodes.length > FEW_NODES

@@ -2,6 +2,7 @@ import { ArrowRightToLine, Maximize2, ZoomIn, ZoomOut } from 'lucide-preact';
 import type { ComponentChildren, JSX } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import { type History, historiesOf } from '../../sim/timeline/failovers.ts';
+import { cutOffSpans } from '../../sim/timeline/network.ts';
 import type { Fault, Timeline } from '../../src/page/timeline.ts';
 import { Button, Card } from '../shell/widgets.tsx';
 import { Chart } from './chart.tsx';
@@ -9,6 +10,7 @@ import { ElectionPicker } from './election-picker.tsx';
 import { EventList, FailoverList } from './lists.tsx';
 import { LeaderCard, SightingsCard, headlineOf } from './moment-cards.tsx';
 import { momentAt } from './moment.ts';
+import { NetworkCard } from './network-card.tsx';
 import { type Range, type Viewport, useViewport } from './viewport.ts';
 
 interface TimelineProps {
@@ -87,12 +89,21 @@ export function TimelineView(props: TimelineProps): JSX.Element {
       {note !== undefined && <p class="small-print">{note}</p>}
     </Card>
   );
+  // The playground has its own map beside the lanes.
+  const showsNetwork =
+    aside === undefined && timeline.clock === 'run' && timeline.faults.some(isOfLinks);
+  const cards = (
+    <>
+      <LeaderCard {...at} />
+      {!isFolded && timeline.sightings.length > 0 && <SightingsCard {...at} />}
+    </>
+  );
   const main = (
     <>
       {chart}
       <div class="columns">
-        <LeaderCard {...at} />
-        {!isFolded && timeline.sightings.length > 0 && <SightingsCard {...at} />}
+        {showsNetwork ? <div class="stack beside-network">{cards}</div> : cards}
+        {showsNetwork && <NetworkCard {...at} />}
       </div>
     </>
   );
@@ -134,6 +145,8 @@ function partFor({ election, tenures }: History, timeline: Timeline): Timeline {
   };
 }
 
+const isOfLinks = ({ links }: Fault): boolean => links !== undefined;
+
 const problemOf = ({ notes }: Timeline): Timeline['notes'][number] | undefined =>
   notes.find(({ flag }) => flag === 'problem');
 
@@ -166,7 +179,7 @@ function following({ fromMs, toMs }: Timeline, windowMs: number): Framing {
   return { bounds: [fromMs, endMs], range: [endMs - windowMs, endMs], cursorMs: toMs };
 }
 
-/** A problem is shown from close by. Otherwise the cursor is where nobody leads. */
+/** A problem is shown from close by. Otherwise the cursor is where nobody leads, or links are bad. */
 function overviewOf(timeline: Timeline, { failovers, tenures }: History): Framing {
   const { fromMs, toMs, leaseMs } = timeline;
   const problemMs = problemOf(timeline)?.atMs;
@@ -177,7 +190,9 @@ function overviewOf(timeline: Timeline, { failovers, tenures }: History): Framin
   const bounds: Range = [fromMs, Math.max(toMs, fromMs + 1)];
   const [failover] = failovers;
   const waitMs = (tenures[0]?.fromMs ?? toMs) - fromMs;
-  const calmMs = waitMs > LONG_WAIT_LEASES * leaseMs ? fromMs + waitMs / 2 : toMs;
+  const bad = timeline.faults.find(isOfLinks);
+  const badMs = bad === undefined ? toMs : (bad.fromMs + (bad.toMs ?? toMs)) / 2;
+  const calmMs = waitMs > LONG_WAIT_LEASES * leaseMs ? fromMs + waitMs / 2 : badMs;
   const cursorMs = failover ? failover.to.fromMs - (failover.marginMs ?? 0) / 2 : calmMs;
   return { bounds, range: bounds, cursorMs };
 }
@@ -208,6 +223,7 @@ const KIND_NAMES: Readonly<Record<Fault['kind'], string>> = {
 
 function Legend({ timeline, history }: Pick<TimelineProps, 'timeline'> & { history: History }) {
   const kinds = new Set(timeline.faults.map(({ kind }) => kind));
+  const names = { ...KIND_NAMES, ...(cutOffSpans(timeline).length === 0 && { cut: 'links down' }) };
   const has = (flag: string): boolean => timeline.notes.some((note) => note.flag === flag);
   const key = (look: string, name: string): JSX.Element => (
     <span class="key" key={look}>
@@ -220,7 +236,7 @@ function Legend({ timeline, history }: Pick<TimelineProps, 'timeline'> & { histo
         {timeline.nodes.some(({ isVoter }) => isVoter) && key('voter', 'voter')}
         {!timeline.isMembersOnly && key('leads', 'leads')}
         {history.overlaps.length > 0 && key('two-lead', 'two leaders')}
-        {[...kinds].map((kind) => key(`kind-${kind}`, KIND_NAMES[kind]))}
+        {[...kinds].map((kind) => key(`kind-${kind}`, names[kind]))}
         {has('phase') && key('phase', 'faults end')}
         {has('problem') && key('problem', 'violation')}
       </div>

@@ -1,23 +1,25 @@
-import { Clock, Crown, Pause, Power, Scissors } from 'lucide-preact';
+import { ArrowRight, Clock, Crown, Pause, Power, Scissors } from 'lucide-preact';
 import type { JSX } from 'preact';
+import { NetworkState, isCutBy } from '../../sim/timeline/network.ts';
 import type { Fault, Timeline } from '../../src/page/timeline.ts';
-import { isCutBy } from './naive-run.ts';
+import { LOOK_NAMES, lookOf } from './link-looks.ts';
 
 interface MapProps {
   readonly nodes: Timeline['nodes'];
   readonly faults: readonly Fault[];
   readonly leaders: readonly string[];
   /** From 0 to 1; null: the leader does not know. */
-  readonly leaseLeft: number | null;
-  readonly selected: readonly string[];
-  readonly onNode: (name: string) => void;
+  readonly leaseLeft?: number | null;
+  readonly selected?: readonly string[];
+  /** Without this and `onLink`, the map is only a picture. */
+  readonly onNode?: (name: string) => void;
   /** @param cuts The faults that cut this link now. */
-  readonly onLink: (a: string, b: string, cuts: readonly Fault[]) => void;
+  readonly onLink?: (a: string, b: string, cuts: readonly Fault[]) => void;
 }
 
 const [WIDTH, HEIGHT] = [360, 290];
 /** With more nodes, links would cover each other, so only the nodes are drawn. */
-const LINKED_NODES = 9;
+export const LINKED_NODES = 9;
 
 type Point = readonly [x: number, y: number];
 
@@ -58,9 +60,11 @@ function toggle(label: string, isPressed: boolean, act: () => void) {
   } as const;
 }
 
-/** The nodes and their links. A click selects a node, or cuts or heals a link. */
+/** The nodes and their links. In the playground, a click selects a node, or cuts or heals a link. */
 export function ClusterMap(props: MapProps): JSX.Element {
-  const { nodes, faults, leaders, leaseLeft, selected, onNode, onLink } = props;
+  const { nodes, faults, leaders, leaseLeft = null, selected = [], onNode, onLink } = props;
+  const network = new NetworkState(nodes, faults);
+  const { cutOff } = network;
   const { radius, points } = layoutOf(nodes.length);
   const has = (name: string, kind: Fault['kind']): boolean =>
     faults.some((fault) => fault.kind === kind && fault.nodes.includes(name));
@@ -68,20 +72,15 @@ export function ClusterMap(props: MapProps): JSX.Element {
   const link = (i: number, j: number): JSX.Element => {
     const [a, b] = [nodes[i]!.name, nodes[j]!.name];
     const [[x1, y1], [x2, y2]] = [points[i]!, points[j]!];
-    const harms = faults.filter((fault) => isCutBy(fault, a, b) || isCutBy(fault, b, a));
-    const cuts = harms.filter(({ kind }) => kind === 'cut');
+    const cuts = faults.filter(
+      (fault) => fault.kind === 'cut' && (isCutBy(fault, a, b) || isCutBy(fault, b, a)),
+    );
     const isDead = has(a, 'down') || has(b, 'down');
     const isLed = leaders.length === 1 && (leaders[0] === a || leaders[0] === b);
-    const look =
-      cuts.length > 0
-        ? 'cut'
-        : isDead
-          ? 'dead'
-          : harms.length > 0
-            ? 'kind-degraded'
-            : isLed
-              ? 'led'
-              : '';
+    const back = network.harmOf(b, a);
+    const harm = lookOf(network.harmOf(a, b), back);
+    const isBroken = harm === 'cut' || harm === 'one-way';
+    const look = isBroken ? harm : isDead ? 'dead' : (harm ?? (isLed ? 'led' : ''));
     const length = Math.hypot(x2 - x1, y2 - y1);
     const degrees = (Math.atan2(y2 - y1, x2 - x1) * 180) / Math.PI;
     const middle = `translate(${(x1 + x2) / 2} ${(y1 + y2) / 2})`;
@@ -89,8 +88,9 @@ export function ClusterMap(props: MapProps): JSX.Element {
       <g
         class={`wire ${look}`}
         key={`${a} ${b}`}
-        {...toggle(`Cut the link ${a}–${b}`, cuts.length > 0, () => onLink(a, b, cuts))}
+        {...(onLink && toggle(`Cut the link ${a}–${b}`, cuts.length > 0, () => onLink(a, b, cuts)))}
       >
+        {harm !== null && <title>{`${a}–${b}: ${LOOK_NAMES[harm]}`}</title>}
         <rect
           x={-length / 2}
           y={-9}
@@ -101,7 +101,13 @@ export function ClusterMap(props: MapProps): JSX.Element {
         <line {...{ x1, y1, x2, y2 }} />
         <g class="scissors" transform={middle}>
           <circle r={9} />
-          <Scissors x={-6} y={-6} size={12} />
+          {harm === 'one-way' ? (
+            <g transform={`rotate(${back.isDown ? degrees : degrees + 180})`}>
+              <ArrowRight x={-6} y={-6} size={12} />
+            </g>
+          ) : (
+            <Scissors x={-6} y={-6} size={12} />
+          )}
         </g>
       </g>
     );
@@ -114,14 +120,15 @@ export function ClusterMap(props: MapProps): JSX.Element {
     const Icon = state === 'down' ? Power : state === 'paused' ? Pause : leads ? Crown : null;
     const words = [name, leads && 'leads', state !== 'running' && state, isVoter && 'voter'];
     const label = words.filter(Boolean).join(', ');
-    const isApart = nodes.length > LINKED_NODES && has(name, 'cut');
+    const isApart = cutOff.includes(name);
     return (
       <g
         class={`node ${state} ${role}${isApart ? ' apart' : ''}`}
         transform={`translate(${points[i]!.join(' ')}) scale(${radius / 24})`}
         key={name}
-        {...toggle(label, selected.includes(name), () => onNode(name))}
+        {...(onNode && toggle(label, selected.includes(name), () => onNode(name)))}
       >
+        {isApart && <title>{`${name} is cut off`}</title>}
         <circle class="halo" r={32} />
         <circle class="body" r={24} />
         {role === 'leader' && leaseLeft !== null && (
@@ -140,7 +147,12 @@ export function ClusterMap(props: MapProps): JSX.Element {
   };
 
   return (
-    <svg class="map" viewBox={`0 0 ${WIDTH} ${HEIGHT}`} role="group" aria-label="Nodes and links">
+    <svg
+      class="map"
+      viewBox={`0 0 ${WIDTH} ${HEIGHT}`}
+      role={onNode ? 'group' : 'img'}
+      aria-label="Nodes and links"
+    >
       {nodes.length <= LINKED_NODES &&
         nodes.flatMap((_, i) => nodes.slice(i + 1).map((_other, k) => link(i, i + 1 + k)))}
       {nodes.map(node)}
