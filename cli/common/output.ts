@@ -32,6 +32,13 @@ export function writeNow(text: string, fd = 1): void {
   throw new OutputError(error);
 }
 
+/** Writes a text that a script needs unchanged. Only a terminal gets it escaped. */
+export function writeExactly(text: string): void {
+  if (process.getBuiltinModule('node:tty').isatty(1)) return writeNow(text);
+  const error = writeBytes(Buffer.from(text), 1);
+  if (error !== null && error.code !== 'EPIPE') throw new OutputError(error);
+}
+
 /** Standard output cannot be written, for example because the disk is full. */
 export class OutputError extends Error {
   constructor(cause: Error) {
