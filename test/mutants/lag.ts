@@ -217,4 +217,28 @@ export const LAG_BUGS: readonly Mutant[] = [
     find: 'slowdown() - 1',
     replace: '0',
   },
+  {
+    id: 'lagging-voter-ignored',
+    bug: 'a voter with a long queue is no sign of overload (member.G3)',
+    script: 'busy-voter-strains',
+    file: 'src/membership/health/lateness.ts',
+    find: 'strain.isYoung && this.#hasLaggingVoter()',
+    replace: 'false',
+  },
+  {
+    id: 'slow-link-strains',
+    bug: 'a slow link to a voter counts as overload, as in 0.10 (member.G3)',
+    script: 'slow-link-is-no-strain',
+    file: 'src/membership/health/lateness.ts',
+    find: 'host.hadBacklog?.(voter, nowUs) === true',
+    replace: 'true',
+  },
+  {
+    id: 'backlog-always-told',
+    bug: 'the membership hears of a backlog at every voter (member.G3)',
+    script: 'backlog-is-told',
+    file: 'src/election/session/voter-lag.ts',
+    find: 'this.#hasAnyBacklog || nowUs < this.#crowdEndUs',
+    replace: 'true',
+  },
 ];

@@ -107,6 +107,18 @@ export const LAG_SCRIPTS: readonly Directed[] = [
     },
   },
   {
+    id: 'backlog-is-told',
+    says: 'the membership learns whether a late voter has a backlog or a slow link (member.G3)',
+    run: () => {
+      const hadBacklog = (world: ElectionWorld): boolean => {
+        sentToA(world, 500, 0);
+        return world.election('x').hadBacklog('a', world.nowUs);
+      };
+      if (hadBacklog(ledByX(''))) return 'a slow link counts as a backlog';
+      return hadBacklog(ledByX('a')) ? null : 'a backlog counts as a slow link';
+    },
+  },
+  {
     id: 'congested-link',
     says: 'after a delay that no lease survives, a node repeats less also without a backlog (session.S15)',
     run: () => {

@@ -31,6 +31,18 @@ function findsDeathSoon(newcomers: number): boolean {
   return cluster.runUntil(() => all[0]!.state('n8') === 'failed', 6_000);
 }
 
+/** Whether members in their first minute find a death within six seconds, while a voter lags. */
+function findsDeathBesideLateVoter(hadBacklog: boolean): boolean {
+  const cluster = new Cluster({ config: lan });
+  const all = cluster.grow(20);
+  for (const process of all.slice(1))
+    process.lateVoter = { name: 'n1', patienceUs: us(1_200), hadBacklog };
+  all[0]!.lateVoter = { ...all[1]!.lateVoter!, name: 'n2' };
+  cluster.run(5_000);
+  cluster.kill(all[7]!);
+  return cluster.runUntil(() => all[5]!.state('n8') === 'failed', 6_000);
+}
+
 /** Scripts about members whose answers or timers are late. */
 export const LATE_MEMBER_SCRIPTS: readonly Directed[] = [
   {
@@ -79,6 +91,16 @@ export const LATE_MEMBER_SCRIPTS: readonly Directed[] = [
       }
       return reads > 0 ? null : 'n1 has read nothing of n2';
     },
+  },
+  {
+    id: 'busy-voter-strains',
+    says: 'a voter that lags with a backlog is a sign of overload in the first minute (member.G3)',
+    run: () => (findsDeathBesideLateVoter(true) ? 'members wait no longer than in a calm' : null),
+  },
+  {
+    id: 'slow-link-is-no-strain',
+    says: 'a voter that lags without a backlog does not delay a verdict (member.G3)',
+    run: () => (findsDeathBesideLateVoter(false) ? null : 'members wait as in a storm'),
   },
   {
     id: 'busy-is-no-strain',

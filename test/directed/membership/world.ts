@@ -65,6 +65,8 @@ export class Process implements Sleeper {
 
   /** Whether its election knows of no change of the voters (member.J5). */
   hasFirstVoters = true;
+  /** What its election says of a voter whose answers are late (member.G3). */
+  lateVoter: { name: string; patienceUs: number; hadBacklog: boolean } | null = null;
 
   constructor(
     cluster: Cluster,
@@ -85,6 +87,10 @@ export class Process implements Sleeper {
       send: (to: string, message: MembershipMessage): void => cluster.send(this, to, message),
       probe: (to: string, message: MembershipMessage): void => cluster.probe(this, to, message),
       hasFirstVoters: (): boolean => this.hasFirstVoters,
+      voters: (): string[] => (this.lateVoter === null ? [] : [this.lateVoter.name]),
+      patienceUs: (member: string): number =>
+        member === this.lateVoter?.name ? this.lateVoter.patienceUs : 0,
+      hadBacklog: (): boolean => this.lateVoter?.hadBacklog === true,
       notify: (change: MembershipChange): void => {
         this.changes.push({ atUs: cluster.nowUs, change });
         cluster.changed = true;
