@@ -98,6 +98,7 @@ export function wantedOf(flags: SeedFlags): (seed: number) => Wanted {
     timing: flags.preset,
     chaosUs,
     ...(flags.workload === 'replicas' && { hasReplicas: true }),
+    ...(flags.workload === 'jobs' && { mayBeLarge: false }),
   });
 }
 

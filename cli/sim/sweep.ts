@@ -140,7 +140,7 @@ const REQUIRED_OF_JOBS = [
 export function swarmCommand(): Command {
   return common(new Command('swarm').description('many runs from seeds, each with other faults'))
     .option('--seeds <A..B>', 'which runs', '1..200')
-    .option('--nodes <A..B>', 'how many nodes (default: random, 3 to 7)')
+    .option('--nodes <A..B>', 'how many nodes (default: 3 to 7, seldom 17 to 24)')
     .option(
       '--voters <N>',
       'how many of them vote; there are at least as many nodes (default: random)',

@@ -24,7 +24,7 @@ const USUAL_FAULTS: Scenario = {
 /** @throws ScenarioError */
 export async function planFor(options: CommonOptions<Resources>): Promise<Plan> {
   const { scenario = USUAL_FAULTS, seed } = options;
-  if (typeof scenario === 'number') return planOf(scenario);
+  if (typeof scenario === 'number') return planOf(scenario, { mayBeLarge: false });
   if (isPlan(scenario)) return scenario;
   // Only these modules read files, and load the schema.
   if (typeof scenario === 'string')

@@ -111,7 +111,9 @@ async function scoreOne(mutant: Mutant, options: ScoreOptions): Promise<Score> {
           tasks.map((task) =>
             mutant.workload === 'replicas'
               ? { ...task, wanted: { ...task.wanted, hasReplicas: true } }
-              : { ...task, workload: mutant.workload },
+              : mutant.workload === 'jobs'
+                ? { ...task, workload: 'jobs', wanted: { ...task.wanted, mayBeLarge: false } }
+                : task,
           ),
           {
             jobs: 1,

@@ -96,6 +96,7 @@ function simplifications(plan: Plan): ((plan: Plan) => Plan)[] {
     ({ disaster: _, ...p }) => p,
     ({ otherVoters: _, ...p }) => p,
     ({ slowVoters: _, ...p }) => p,
+    ({ slowVoterLink: _, ...p }) => p,
     ({ outage: _, ...p }) => p,
     ({ massLoss: _, ...p }) => p,
     ({ notices: _, ...p }) => p,

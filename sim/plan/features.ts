@@ -51,6 +51,9 @@ export const Part = {
   fast: 208,
   slowNetwork: 230,
   focus: 231,
+  /** With this number, no seed up to 40 is large, so those that tests name have stayed the same. */
+  large: 240,
+  slowVoterLink: 241,
   /** With this number, no seed that a mutant names has mixed leases. */
   mixedLeases: 547,
   /** The first number of a range: `sickMachinesOf` adds the index of each fault. */

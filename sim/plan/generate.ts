@@ -23,14 +23,29 @@ export interface Wanted {
   readonly nodes?: number | undefined;
   readonly voters?: number | undefined;
   readonly timing?: TimingName | undefined;
-  /** Length of the chaos, the phase with faults, in µs. Default: 40 times `leaseUs`. */
+  /** Length of the chaos, the phase with faults, in µs. Default: 40 leases, or 10 if large. */
   readonly chaosUs?: number | undefined;
   /** Whether the nodes are replicas that come and go. */
   readonly hasReplicas?: boolean | undefined;
+  /** Whether one seed in 25 may draw 17 to 24 nodes. Default: true, except for replicas. */
+  readonly mayBeLarge?: boolean | undefined;
 }
 
-/** The smallest and the largest number of nodes that a seed draws. */
+/** The smallest and the largest number of nodes that most seeds draw. */
 export const NODES_DRAWN = [3, 7] as const;
+/** The same for a large plan. Several rules begin above 16 members. */
+const LARGE_NODES_DRAWN = [17, 24] as const;
+const LARGE_PPM = 40_000;
+/** So short a chaos keeps a large run cheap, and ends while the rules for a start still apply. */
+const LARGE_CHAOS_LEASES = 10;
+
+/** @returns Null if the plan is not large. */
+function largeSizeOf(seed: number, wanted: Wanted): number | null {
+  const { nodes, hasReplicas = false, mayBeLarge = !hasReplicas } = wanted;
+  const dice = new Dice(seed, Part.large);
+  const isLarge = nodes === undefined && mayBeLarge && dice.chance(LARGE_PPM);
+  return isLarge ? dice.between(...LARGE_NODES_DRAWN) : null;
+}
 
 /**
  * Draws the plan of a whole run: first its features, then their strength, then the times of all
@@ -40,13 +55,15 @@ export function planOf(seed: number, wanted: Wanted = {}): Plan {
   const shape = new Dice(seed, Part.shape);
   const production = new Dice(seed, Part.fast).chance(HALF) ? 'fast' : 'lan';
   const timing = wanted.timing ?? (shape.chance(750_000) ? 'loopback' : production);
-  const nodes = Math.max(wanted.nodes ?? shape.between(...NODES_DRAWN), wanted.voters ?? 1);
+  const largeSize = largeSizeOf(seed, wanted);
+  const size = wanted.nodes ?? largeSize ?? shape.between(...NODES_DRAWN);
+  const nodes = Math.max(size, wanted.voters ?? 1);
   const odd = (most: number): number => (most % 2 === 0 ? most - 1 : most);
   const voters = wanted.voters ?? Math.max(1, odd(Math.min(nodes, shape.chance(HALF) ? 3 : 5)));
   const dice = new Dice(seed, Part.features);
   const present = new Set<Feature>(FEATURES.filter(() => dice.chance(HALF)));
   const { leaseUs, driftPpm } = timingOf({ timing }).election;
-  const calmUs = wanted.chaosUs ?? 40 * leaseUs;
+  const calmUs = wanted.chaosUs ?? (largeSize === null ? 40 : LARGE_CHAOS_LEASES) * leaseUs;
   // Has its own `Dice`, because a new feature must not change the plans of existing seeds.
   const many = new Dice(seed, Part.names).chance(HALF / 8);
   const elections = ELECTIONS.slice(
@@ -137,6 +154,7 @@ export function planOf(seed: number, wanted: Wanted = {}): Plan {
     ...(stateDirs ? { stateDirs: true } : {}),
     ...more,
     ...(keyed(seed, Domain.ending, 60, 0) % 2 === 1 && { slowVoters: true }),
+    ...(largeSize !== null && { slowVoterLink: true }),
     outage: true,
     massLoss: true,
     notices: true,
@@ -153,6 +171,7 @@ export function planOf(seed: number, wanted: Wanted = {}): Plan {
       ...sick.features,
       ...blocks.features,
       ...(queues ? ['queues'] : []),
+      ...(largeSize === null ? [] : ['large']),
     ],
   };
   const whole = wanted.hasReplicas === true ? withReplicas(plan) : plan;

@@ -97,6 +97,7 @@ export const FEATURE_FIELDS: Table<File, Plan> = [
   ['queues', 'queues', IF_TRUE],
   ['otherVoters', 'otherVoters', IF_TRUE],
   ['slowVoters', 'slowVoters', IF_TRUE],
+  ['slowVoterLink', 'slowVoterLink', IF_TRUE],
   ['outage', 'outage', IF_TRUE],
   ['massLoss', 'massLoss', IF_TRUE],
   ['notices', 'notices', IF_TRUE],

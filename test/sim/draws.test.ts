@@ -42,6 +42,7 @@ const SELDOM: Readonly<Record<string, number>> = {
   'many-records': 0.3,
   evictions: 0.1,
   threads: 0.3,
+  large: 0.07,
 };
 
 describe('the plans of the seeds', () => {
@@ -89,6 +90,7 @@ describe('the plans of the seeds', () => {
         'own-seeds': plan.ownSeeds === true,
         saves: plan.saves === true,
         queues: plan.queues === true,
+        large: nodes.length > 16 && plan.slowVoterLink === true,
         threads: plan.maxBlockUs !== undefined,
         'disk-latency': plan.diskUs !== undefined,
         'slow-disks': steps.some((step) => step.do === 'disk-slow'),
@@ -100,6 +102,16 @@ describe('the plans of the seeds', () => {
       for (const [feature, has] of Object.entries(is))
         expect(features.includes(feature), `seed ${seed}: ${feature}`).toBe(has);
     }
+  });
+
+  it('are large only if the size is left open, and not for replicas', () => {
+    const large = plans.filter(({ nodes }) => nodes.length > 7);
+    expect(new Set(large.map(({ nodes }) => nodes.length))).toEqual(
+      new Set([17, 18, 19, 20, 21, 22, 23, 24]),
+    );
+    for (const { seed } of large)
+      for (const wanted of [{ nodes: 5 }, { hasReplicas: true }, { mayBeLarge: false }])
+        expect(planOf(seed, wanted).features).not.toContain('large');
   });
 
   it('always have a node that can lead', () => {
