@@ -111,10 +111,16 @@ describe('a sync request', () => {
 
   it('admits a newcomer although later pages are at their limit, and warns of nothing', () => {
     const node = new SingleNode(['b']);
-    const good = token(node, 'b');
+    const [good, newcomers] = [token(node, 'b'), token(node, 'c')];
     for (let i = 0; i < PAGES_PER_SECOND + 1; i += 1)
       node.from('b').syncRequest({ token: good, after: 'a' });
-    node.from('b').syncRequest({ token: good });
+    node.forget();
+    node.from('c').syncRequest({ token: newcomers });
+    expect(node.sent.filter(({ message }) => message.kind === Kind.syncReply)).toMatchObject([
+      { to: addressOf('c'), message: { status: 'page' } },
+    ]);
+    expect(last(node).members.map(({ name }) => name)).toContain('b');
+    expect(node.core.members.get('c')?.state).toBe('alive');
     expect(node.core.counters['sync-pages.limit']).toBe(1);
     expect(node.changes.filter(({ type }) => type === 'warning')).toEqual([]);
   });
