@@ -283,6 +283,11 @@ paths:
                     maximum: 2147483648,
                     description: 'Once after each run: 0 for a success, or how long to bid last.',
                   }
+                crashes:
+                  type: integer
+                  minimum: 1
+                  maximum: 1000
+                  description: With `backoffMs`, if so many runs in a row have ended the client's process.
       responses:
         '200':
           description: The agent shows the schedule in its metrics for five seconds.

@@ -371,3 +371,47 @@ describe('a client that is asked to stop', () => {
     expect([status, message.split(' ')[0]]).toEqual([400, Object.keys(fields)[0]]);
   });
 });
+
+describe('an agent stands back', { tags: 'slow' }, () => {
+  const causeOn = (node) => internalsOf(node).placement.standing.of('job')?.cause;
+
+  /** The client of `a` drops the job three times, and that of `b` takes over each time. */
+  async function dropThrice(drop) {
+    const { world, node, a, b } = await cluster();
+    const causes = [];
+    let held = await a.grant('job');
+    for (let i = 0; i < 3; i += 1) {
+      const next = b.wait('job');
+      await world.run(renewMs);
+      await drop({ world, a, held });
+      const again = a.wait('job');
+      await world.run(renewMs);
+      expect(next.answer.status).toBe(201);
+      causes.push(causeOn(node));
+      await b.revoke(next.answer);
+      await world.run(renewMs);
+      held = again.answer;
+    }
+    return causes;
+  }
+
+  it('when its client has been killed three times with the lease', async () => {
+    const causes = await dropThrice(({ world }) => world.run(leaseMs));
+    expect(causes).toEqual([undefined, undefined, 'crash']);
+  });
+
+  it("when its client's check has failed three times", async () => {
+    const causes = await dropThrice(async ({ a, held }) => {
+      const state = { name: 'job', address: null, mac: null, isAddressFailing: false };
+      await a.ask('POST', '/v1/services', { client: 'c', ...state, isCheckFailing: true });
+      await a.ask('POST', `/v1/leases/${held.id}/step-down`, { ifSuccessor: true });
+      await a.revoke(held);
+    });
+    expect(causes).toEqual([undefined, undefined, 'health']);
+  });
+
+  it('not when its client has given the lease up three times', async () => {
+    const causes = await dropThrice(({ a, held }) => a.revoke(held));
+    expect(causes).toEqual([undefined, undefined, undefined]);
+  });
+});

@@ -86,6 +86,12 @@ export class ServiceBoard {
     return { holders: this.holdersOf(report), takeover };
   }
 
+  isCheckFailing(name: string): boolean {
+    return [...this.#services.values()].some(
+      ({ state }) => state.name === name && state.isCheckFailing,
+    );
+  }
+
   /** The MACs with which machines have held this address, as far as this node has heard. */
   holdersOf({ name, address }: Pick<ServiceState, 'name' | 'address'>): string[] {
     const prefix = `${name} ${address} `;

@@ -23,6 +23,8 @@ export interface Balanced {
   publish(): void;
   /** How many items of this node's share are about to move by themselves, because they fail. */
   leaving(): number;
+  /** Whether this node offers that member nothing for now. */
+  isPassedOver(member: string): boolean;
   /** Called when the shares are steady. */
   onSteady(): void;
 }
@@ -74,7 +76,7 @@ export class Balancer {
   /** Call this when a member has changed. */
   onShares(): void {
     const all = sharesIn(this.#port.members());
-    const seen = textOf(this.shares);
+    const seen = textOf(this.#takers);
     const seenAll = all.size < 2 ? '' : [...all.values()].map(textOf).join();
     if (seen !== this.#seen) this.#balanceLater();
     if (seenAll !== this.#seenAll) this.#after('across', 2 * STEADY_MS, () => this.#evenTotals());
@@ -84,6 +86,14 @@ export class Balancer {
   end(): void {
     this.#isOver = true;
     for (const cancel of this.#timers.values()) cancel();
+  }
+
+  /** The shares among which this node divides the items. */
+  get #takers(): Shares {
+    const { shares } = this;
+    const isTaker = (member: string): boolean => !this.#owner.isPassedOver(member);
+    if ([...shares.keys()].every(isTaker)) return shares;
+    return new Map([...shares].filter(([member]) => isTaker(member)));
   }
 
   #balanceLater(): void {
@@ -100,7 +110,7 @@ export class Balancer {
 
   /** Every node makes the same plan, and does its own part of it. */
   #balance(toleratedSurplus: number): void {
-    const moves = planMoves(this.shares).filter(({ from }) => from === this.#port.settings.name);
+    const moves = planMoves(this.#takers).filter(({ from }) => from === this.#port.settings.name);
     if (moves.length > toleratedSurplus) void this.#give(moves, toleratedSurplus > 0);
   }
 
@@ -114,7 +124,7 @@ export class Balancer {
     // An item that fails everywhere must not push a working one off each node that it visits.
     const takers = moves.slice(this.#owner.leaving()).map(({ to }) => to);
     this.#isMoving = true;
-    await this.#share.give(takers, (member) => !this.#isOver && this.shares.has(member), isBusy);
+    await this.#share.give(takers, (member) => !this.#isOver && this.#takers.has(member), isBusy);
     this.#isMoving = false;
     this.#balanceLater();
   }

@@ -33,12 +33,15 @@ interface Misses {
 export class MissedHandovers {
   readonly #port: NodePort;
   readonly #list: JobList;
+  readonly #onChange: () => void;
   /** By job, the latest handover whose outcome is not known yet. It stands for all items. */
   readonly #offers = new Map<string, Offer>();
   /** By job and member. */
   readonly #misses = new Map<string, Misses>();
 
-  constructor(port: NodePort, list: JobList) {
+  /** @param onChange Called when an answer of `isPassedOver` may have changed. */
+  constructor(port: NodePort, list: JobList, onChange: () => void) {
+    this.#onChange = onChange;
     this.#port = port;
     this.#list = list;
     port.events.on('member', ({ member }) => this.#onMember(member));
@@ -116,6 +119,7 @@ export class MissedHandovers {
   }
 
   #publish(): void {
+    this.#onChange();
     const rows = [...this.#misses.values()].flatMap(({ job, member, count, until }) =>
       until === null ? [] : [rowOf('untaken', job, { member, count, until })],
     );
