@@ -69,7 +69,7 @@ describe('the documents', () => {
 
   it('define every rule and invariant that the code cites, once', () => {
     const ID =
-      /\b(?:member|merge|session|link|voter|candidate|leader|record|restart|config|part|safety|election|live|resource|jobs|thread|wire)\.[A-Z][0-9]+\b/g;
+      /\b(?:member|merge|session|link|voter|candidate|leader|record|restart|config|part|safety|election|live|resource|jobs|standing|thread|wire)\.[A-Z][0-9]+\b/g;
     const defined = [
       ...PAGES.flatMap((page) => [...read(page).matchAll(/^- `([a-z]+\.[A-Z][0-9]+)` /gm)]),
       ...read('docs/internals/invariants.md').matchAll(/^\| `([a-z]+\.[A-Z][0-9]+)`/gm),
