@@ -10,6 +10,7 @@ import { LEADER_SCRIPTS } from './election/leaders.ts';
 import { NETWORK_SCRIPTS } from './election/network.ts';
 import { LEADER_CLOCK_SCRIPTS } from './election/leader-clock.ts';
 import { MEMBERSHIP_SCRIPTS } from './membership/membership.ts';
+import { NOTICE_SCRIPTS } from './notices.ts';
 import { RELAY_SCRIPTS } from './membership/relays.ts';
 import { ROLL_CALL_SCRIPTS } from './membership/roll-call.ts';
 import { SITE_START_SCRIPTS } from './membership/site-start.ts';
@@ -63,6 +64,7 @@ export const DIRECTED: readonly Directed[] = [
   ...SITE_START_SCRIPTS,
   ...LAG_SCRIPTS,
   ...LATE_MEMBER_SCRIPTS,
+  ...NOTICE_SCRIPTS,
 ];
 
 /** Runs all scripts, or the one with that id. Returns the first that is broken, or null. */

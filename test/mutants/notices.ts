@@ -3,7 +3,7 @@ import type { Mutant } from '../../sim/harness/mutant.ts';
 const SENDER = 'src/node/notices/notice-sender.ts';
 const RECEIVER = 'src/node/notices/notice-receiver.ts';
 
-/** The last phase of a run from a seed finds these. */
+/** The last phase of a run from a seed finds those without a script. */
 export const NOTICE_BUGS: readonly Mutant[] = [
   {
     id: 'notice-repeated',
@@ -88,5 +88,29 @@ export const NOTICE_BUGS: readonly Mutant[] = [
     file: SENDER,
     find: 'if (name === settings.name)',
     replace: 'if (false)',
+  },
+  {
+    id: 'loss-timed-as-delay',
+    bug: 'an answer is timed from the first try, so loss looks like a queue (notice.T1)',
+    script: 'answered-try-is-timed',
+    file: 'src/exchange/exchange.ts',
+    find: 'end(answer, nowUs)',
+    replace: 'end(answer, startUs)',
+  },
+  {
+    id: 'delay-timed-as-loss',
+    bug: 'an answer is timed from the last try, so a queue looks like loss (notice.T1)',
+    script: 'answered-try-is-timed',
+    file: 'src/exchange/exchange.ts',
+    find: 'end(answer, nowUs)',
+    replace: 'end(answer, sentUs)',
+  },
+  {
+    id: 'only-retry-answered',
+    bug: 'a slow receiver answers only the last try, which hides its delay (notice.T1)',
+    script: 'slow-listener-shows',
+    file: RECEIVER,
+    find: 'if (firstAnswer !== answer) firstAnswer(receipt);',
+    replace: '',
   },
 ];
