@@ -44,7 +44,7 @@ export function runCommand(): Command {
     .option('--seed <S>', "which run: 0 to 4294967295 (default: the scenario's, or 1)")
     .option(
       '--nodes <N>',
-      'how many nodes: 1 to 9, or the A..B that was given to `sim swarm` (default: random, 3 to 7)',
+      'how many nodes: 1 to 9, or the A..B that was given to `sim swarm` (default: 3 to 7, seldom 17 to 24)',
     )
     .option(
       '--voters <N>',

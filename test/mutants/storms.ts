@@ -123,4 +123,20 @@ export const STORM_BUGS: readonly Mutant[] = [
     find: 'limit / 4 + SPARE_REPEATS',
     replace: 'limit',
   },
+  {
+    id: 'patience-outlasts-start',
+    bug: 'a suspect keeps all its extra time after the overload, as in 0.10 (member.G5)',
+    script: 'lost-during-start',
+    file: 'src/membership/state/merge.ts',
+    find: 'GRACE_TOLERANCES = 3.5',
+    replace: 'GRACE_TOLERANCES = 16',
+  },
+  {
+    id: 'patience-ends-with-start',
+    bug: 'a suspect loses its extra time as soon as the others are calm (member.G5)',
+    script: 'stalled-past-start',
+    file: 'src/membership/state/merge.ts',
+    find: 'GRACE_TOLERANCES = 3.5',
+    replace: 'GRACE_TOLERANCES = 1',
+  },
 ];

@@ -86,9 +86,10 @@ export const RELAY_SCRIPTS: readonly Directed[] = [
       const { cluster, all } = ring();
       const { address } = all[0]!;
       cluster.drop = ({ from, to }) => from === address || to === address;
-      cluster.run(3_000);
-      const count = countOf([all[0]!], 'suspected');
-      return count <= 3 ? null : `it has suspected ${count} members`;
+      const before = countOf([all[0]!], 'probe.ring');
+      cluster.run(5_500);
+      const count = countOf([all[0]!], 'probe.ring') - before;
+      return count <= 2 ? null : `it has probed ${count} successors`;
     },
   },
 ];

@@ -6,6 +6,20 @@ import { Cluster, type Packet, type Process, lan } from './world.ts';
 const hasFailed = (all: readonly Process[], name: string): boolean =>
   all.some(({ events }) => events.some(({ text }) => text === `failed ${name}`));
 
+/** Twenty members that have been late at their start, and have suspected a paused one meanwhile. */
+function afterBusyStart(): { cluster: Cluster; all: readonly Process[]; victim: Process } {
+  const cluster = new Cluster({ config: lan });
+  const all = cluster.grow(20);
+  const victim = all[7]!;
+  cluster.pause(victim);
+  cluster.runUntil(() => all[0]!.state(victim.name) === 'suspect', 5_000);
+  for (const process of all) process.latenessUs = us(110);
+  cluster.start('newcomer', [all[0]!.address]).latenessUs = us(110);
+  cluster.run(4_000);
+  for (const process of cluster.living) process.latenessUs = 0;
+  return { cluster, all, victim };
+}
+
 /** Scripts about large clusters that are short of CPU. */
 export const STORM_SCRIPTS: readonly Directed[] = [
   {
@@ -49,6 +63,27 @@ export const STORM_SCRIPTS: readonly Directed[] = [
       cluster.kill(victim);
       cluster.run(4_000);
       return hasFailed(all, victim.name) ? null : 'calm members still wait longer';
+    },
+  },
+  {
+    id: 'lost-during-start',
+    says: 'a member that was lost in a busy start has failed ten seconds after the calm (member.G5)',
+    run: () => {
+      const { cluster, all, victim } = afterBusyStart();
+      cluster.kill(victim);
+      cluster.run(10_000);
+      return hasFailed(all, victim.name) ? null : 'calm members still wait as in the overload';
+    },
+  },
+  {
+    id: 'stalled-past-start',
+    says: 'a member may stall for five seconds longer than a busy start lasts (member.G5)',
+    run: () => {
+      const { cluster, all, victim } = afterBusyStart();
+      cluster.run(5_000);
+      cluster.resume(victim);
+      cluster.run(5_000);
+      return hasFailed(all, victim.name) ? 'the slowest member was declared failed' : null;
     },
   },
   {
