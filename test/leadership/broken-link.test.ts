@@ -40,7 +40,7 @@ async function conditionsOn(cluster, name) {
   return [verdict, ...ofLinks.map(({ message }) => message)];
 }
 
-describe('with the link between two machines down', () => {
+describe('with the link between two machines down', { tags: 'slow' }, () => {
   it('a handover to a named node fails promptly, and names the link', async () => {
     const { a, leases, timed, ask } = await withLinkDown();
     const { result, tookMs } = await timed(leases[0].handover('b'));
