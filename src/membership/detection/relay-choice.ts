@@ -1,6 +1,6 @@
+import type { Address } from '../../common/address.ts';
 import type { Context } from '../context.ts';
 import type { MemberRecord } from '../state/member-record.ts';
-import type { Target } from './probe.ts';
 
 /**
  * Chooses the relays of a probe. At least one is random, so that the result never depends on the
@@ -16,10 +16,10 @@ export class RelayChoice {
     this.#ctx = ctx;
   }
 
-  relaysFor(target: Target): readonly MemberRecord[] {
+  relaysFor(targetName: string, address: Address): readonly MemberRecord[] {
     const { config, table, random, isPolling } = this.#ctx;
     const able = table.helpers.filter(
-      (peer) => peer.update.name !== target.name && peer.address !== target.address,
+      (peer) => peer.update.name !== targetName && peer.address !== address,
     );
     // One relay can confirm a refusal, and nothing else counts while all start (member.J8).
     const drawn = random.sample(able, Math.min(isPolling ? 1 : Infinity, config.indirectProbes));
