@@ -44,7 +44,7 @@ export const THREAD_BUGS: readonly Mutant[] = [
     bug: 'a blocked candidate is elected before a free one',
     scenario: 'blocked-candidate',
     file: BIDS,
-    find: 'isLast ? LAST : priority',
+    find: 'isLast ? Math.min(priority, Rank.blocked) : priority',
     replace: 'priority',
   },
   {
