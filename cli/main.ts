@@ -1,6 +1,7 @@
 import { type Command, CommanderError } from 'commander';
 import { BellwetherError } from '../src/common/errors.ts';
 import { readOwnFile } from '../src/platform/installation.ts';
+import { NoAgentError, adviceFor } from './client/no-agent.ts';
 import { programFor } from './commands.ts';
 import { showHelp } from './help/help.ts';
 import { ConfigurableCommand } from './common/environment.ts';
@@ -39,6 +40,8 @@ async function main(): Promise<number> {
   const isFirst = command !== undefined && typed[0]!.trimEnd() === asked;
   const args = isFirst ? [asked, ...(await readWords(command, typed.slice(1)))] : typed;
   await program.parseAsync(args, { from: 'user' }).catch((error: unknown) => {
+    if (error instanceof NoAgentError && command !== undefined)
+      throw new UsageError([`${error.message}. ${adviceFor(command)}`]);
     throw error instanceof UsageError && command instanceof ConfigurableCommand
       ? new UsageError(error.problems.map((problem) => command.nameVariables(problem)))
       : error;

@@ -5,12 +5,7 @@ import { flagWith } from '../../src/common/text/shell.ts';
 import { areSiblings } from '../../src/common/names/siblings.ts';
 import { UsageError } from '../common/output.ts';
 import { untrustedOwner } from '../../src/admin/sockets/socket-owner.ts';
-
-const IN_SERVICE = "call serveAdmin from 'bellwether/admin' in your service";
-const WITHOUT_AGENT =
-  '`status`, `history` and `schedule` need neither, with --join HOST --key-file FILE. ' +
-  'For `voters` and `keys`, an agent with --role observer will do. ' +
-  'To move the program of an `exec`, stop it: only `exec --agent` can be cordoned';
+import { NoAgentError } from './no-agent.ts';
 
 /** The name of the node, and its cluster's if that is not `default`. */
 function partsOf(name: string): readonly [node: string, cluster: string] {
@@ -79,13 +74,7 @@ export function choose(
     throw new UsageError([
       `no agent named "${name}" runs here; there are: ${agents.map((agent) => agent.name).join(', ')}`,
     ]);
-  if (process.geteuid?.() === 0)
-    throw new UsageError([
-      `no agent runs here; start one with \`bellwether agent\`, or ${IN_SERVICE}. ${WITHOUT_AGENT}. \`exec\` answers \`members\`, \`leader\`, \`voters\`, \`health\` and \`explain\` at its --http address, but takes no changes there`,
-    ]);
-  throw new UsageError([
-    `this user runs no agent here; if another user does, try it with sudo. Otherwise start one with \`bellwether agent\`, or ${IN_SERVICE}. ${WITHOUT_AGENT}`,
-  ]);
+  throw new NoAgentError();
 }
 
 /** @throws UsageError if root must not rely on the agent at this socket. */

@@ -4,6 +4,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { AgentClient } from '../../cli/client/agent-client.ts';
 import { choose } from '../../cli/client/choose-agent.ts';
+import { NoAgentError, adviceFor } from '../../cli/client/no-agent.ts';
+import { COMMANDS } from '../../cli/commands.ts';
 import { askAgentAt, isObject } from '../../src/admin/ask-agent.ts';
 import { defaultSocket, listenAt } from '../../src/admin/sockets/sockets.ts';
 import { WAIT_MS } from '../support/wait.ts';
@@ -80,8 +82,32 @@ it.each(['', 'null', '<html>'])('the body %j is no answer of an agent', async (b
   expect(answer).toEqual({ status: 0, body: {}, failure: 'foreign' });
 });
 
-it.each([0, 1_000])('user %i is told how to ask a cluster that has no agent', (user) => {
+it.each([0, 1_000])('user %i is told to try sudo only if that can help', (user) => {
   const spy = vi.spyOn(process, 'geteuid').mockReturnValue(user);
   onTestFinished(() => spy.mockRestore());
-  expect(() => choose([], undefined, false)).toThrow(/`history` .* --join HOST --key-file FILE/);
+  expect(() => choose([], undefined, false)).toThrow(NoAgentError);
+  expect(new NoAgentError().message.includes('sudo')).toBe(user !== 0);
 });
+
+it.each([
+  ['status', '--join HOST --key-file FILE'],
+  ['history', '--join HOST --key-file FILE'],
+  ['schedule', '--join HOST --key-file FILE'],
+  ['saved', '--join HOST --key-file FILE'],
+  ['lock', 'Start one'],
+  ['exec', 'Start one'],
+  ['cordon', 'stop that `exec`'],
+  ['voters', '--role observer --bind :0'],
+  ['health', 'add --http'],
+  ['tags', 'serveAdmin'],
+])(
+  'without an agent, `%s` advises "%s" and nothing for other commands',
+  { tags: 'slow' },
+  async (name, way) => {
+    const advice = adviceFor((await COMMANDS[name]![1]()).name(name));
+    const ways =
+      /--join HOST --key-file FILE|Start one|stop that `exec`|--role observer --bind :0|add --http/g;
+    expect(advice).toContain('serveAdmin');
+    expect(advice.match(ways) ?? ['serveAdmin']).toEqual([way]);
+  },
+);
