@@ -8,8 +8,8 @@ import { withSection } from './support/protocol-page.ts';
 import { ROOT } from './support/source.ts';
 
 const PAGE = 'docs/reference/command-line.md';
-/** The commands that go into units and scripts. The page leaves the others' flags to the help. */
-const WITH_SECTION = ['agent', 'exec', 'lock'];
+/** These commands come first, because their flags go into units and scripts. */
+const RUNNING = ['agent', 'exec', 'lock'];
 /** How the notes of the help begin that this page, exec.md or http-api.md cover in more detail. */
 const COVERED_NOTES = [
   'Flags can also',
@@ -20,6 +20,8 @@ const COVERED_NOTES = [
   'Without --schedule,',
   'With --address,',
 ];
+/** A flag that this many commands have is explained once. */
+const SHARED_BY = 4;
 const help = new Help();
 
 const pathOf = (command: Command): string =>
@@ -59,10 +61,24 @@ function rowOf(flag: Option): string[] {
   return [code(flag.flags), marked(text)];
 }
 
-/** @param base A command whose flags this one shares. They are not listed again. */
-function sectionOf(command: Command, base?: Command): string {
-  const { examples, notes = [], details = [] } = PAGES[pathOf(command)]!;
-  const baseRows = base === undefined ? [] : flagsOf(base).map((flag) => rowOf(flag).join());
+const notesOf = (command: Command): string[] => {
+  const { notes = [], details = [] } = PAGES[pathOf(command)]!;
+  return [...notes, ...details]
+    .filter((note) => !COVERED_NOTES.some((start) => note.startsWith(start)))
+    .map((note) =>
+      marked(note)
+        .replace(/:\n +1\./, ':\n\n1.')
+        .replaceAll('\n  ', '\n'),
+    );
+};
+
+/**
+ * @param base A command whose flags this one shares. They are not listed again.
+ * @param common The rows of the flags that the page explains once. They are only named.
+ */
+function sectionOf(command: Command, base?: Command, common: string[][] = []): string {
+  const { examples } = PAGES[pathOf(command)]!;
+  const baseRows = (base === undefined ? common : flagsOf(base).map(rowOf)).map(String);
   const shared = flagsOf(command).filter((flag) => baseRows.includes(rowOf(flag).join()));
   const own = flagsOf(command).filter((flag) => !shared.includes(flag));
   const lacking = (base === undefined ? [] : flagsOf(base)).filter(
@@ -70,6 +86,7 @@ function sectionOf(command: Command, base?: Command): string {
   );
   const args = help
     .visibleArguments(command)
+    .filter((argument) => help.argumentDescription(argument) !== '')
     .map((argument) => [code(argument.name()), marked(help.argumentDescription(argument))]);
   return [
     `### ${pathOf(command)}`,
@@ -79,29 +96,31 @@ function sectionOf(command: Command, base?: Command): string {
     table([args.length > 0 ? 'Argument or flag' : 'Flag', 'Meaning'], [...args, ...own.map(rowOf)]),
     base &&
       `It also takes the flags of ${linkTo(base)}, except ${lacking.map(({ long }) => code(long!)).join(', ')}.`,
-    ...[...notes, ...details]
-      .filter((note) => !COVERED_NOTES.some((start) => note.startsWith(start)))
-      .map(marked),
+    base === undefined &&
+      shared.length > 0 &&
+      `[Shared flags](#shared-flags): ${shared.map(({ long }) => code(long!)).join(', ')}.`,
+    table(
+      ['Subcommand', 'Purpose'],
+      command.commands.map((sub) => [
+        code(sub.name()),
+        [purposeOf(sub), ...notesOf(sub)].join(' '),
+      ]),
+    ),
+    ...notesOf(command),
   ]
     .filter(Boolean)
     .join('\n\n');
 }
 
-/** A row for the command and for each subcommand, if its help names exit codes. */
-function exitCodeRows(command: Command): string[][] {
-  const { notes = [], details = [] } = PAGES[pathOf(command)]!;
-  const sentences = [
-    ...[...notes, ...details].filter((note) => note.startsWith('Exit code ')),
-    ...flagsOf(command)
-      .filter(({ description }) => description.startsWith('exit '))
-      .map(({ long, description }) => `With ${long}: ${description}.`),
-  ];
-  const text = marked(sentences.join(' ').replace(/exit (code|with) /gi, ''));
-  const name = code(pathOf(command).replace('bellwether ', ''));
-  return [...(text === '' ? [] : [[name, text]]), ...command.commands.flatMap(exitCodeRows)];
-}
+/** The rows of the flags that several of these commands have with the same text. */
+const sharedRowsOf = (commands: Command[]): string[][] => {
+  const rows = commands.flatMap((command) => flagsOf(command).map(rowOf));
+  const isShared = (row: string[], i: number): boolean =>
+    rows.filter((other) => other.join() === row.join()).length >= SHARED_BY &&
+    rows.findIndex((other) => other.join() === row.join()) === i;
+  return rows.filter(isShared);
+};
 
-const hasSection = (command: Command): boolean => WITH_SECTION.includes(command.name());
 const load = async (name: string): Promise<Command> =>
   (await programFor([name])).commands.find((command) => command.name() === name)!;
 
@@ -115,16 +134,19 @@ it(`${PAGE} describes every command as its help does`, async () => {
       command.helpGroup() === commands[i - 1]?.helpGroup()
         ? ''
         : command.helpGroup().replace(':', ''),
-      hasSection(command) ? linkTo(command) : code(command.name()),
+      linkTo(command),
       purposeOf(command),
     ]),
   );
   const sections = commands
-    .filter(hasSection)
+    .filter((command) => RUNNING.includes(command.name()))
     .map((command) => sectionOf(command, command.name() === 'exec' ? agent : undefined));
-  const exitCodes = table(['Command', 'Exit codes'], commands.flatMap(exitCodeRows));
+  const others = commands.filter((command) => !RUNNING.includes(command.name()));
+  const shared = sharedRowsOf(others);
+  const otherSections = others.map((command) => sectionOf(command, undefined, shared));
   let page = withSection(read(PAGE), 'list', list);
   page = withSection(page, 'commands', sections.join('\n\n'));
-  page = withSection(page, 'exit codes', exitCodes);
+  page = withSection(page, 'shared flags', table(['Flag', 'Meaning'], shared));
+  page = withSection(page, 'other commands', otherSections.join('\n\n'));
   await expect(page).toMatchFileSnapshot(join(ROOT, PAGE));
 });
