@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { readmeFiguresOf } from '../bench/page/readme.ts';
+import { readmeFiguresOf, readmeReleasesOf } from '../bench/page/readme.ts';
 import { savedResults } from '../bench/page/write.ts';
 import { summary } from '../bench/support/statistics.ts';
 import { read } from './support/manual.ts';
@@ -17,7 +17,8 @@ const savedTables = () => [...savedResults().values()].flatMap(({ tables }) => t
 
 /** To update the README, run `npm run generate`. */
 it('the README has the figures of docs/benchmarks.md', async () => {
-  const readme = withSection(read('README.md'), 'figures', readmeFiguresOf(savedTables()));
+  let readme = withSection(read('README.md'), 'figures', readmeFiguresOf(savedTables()));
+  readme = withSection(readme, 'releases', readmeReleasesOf([...savedResults().values()]));
   await expect(readme).toMatchFileSnapshot(join(ROOT, 'README.md'));
 });
 

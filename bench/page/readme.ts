@@ -1,4 +1,5 @@
 // The README's figures. They come from the results, since the pages have rounded them once already.
+import type { Result } from '../support/results.ts';
 import { type Figure, type Table, formatFigure, isFigure } from '../support/table.ts';
 
 const twoDigits = ({ value, unit = '' }: Figure): string =>
@@ -11,7 +12,27 @@ const isMedian = (figure: Figure | null): boolean => figure?.worst !== undefined
 type Place = readonly [title: string, label: string];
 
 const PARTITION: Place = ['Partitions and mass crashes', 'the small side knows'];
+const LARGE_SIDE: Place = [PARTITION[0], 'the large side knows'];
 const FAILOVER: Place = ['Failover', 'Failover after a cut'];
+const LOST_HOST: Place = ['Failure detection', 'All know of a cut'];
+const MEMORY: Place = ['Idle cost of a voter', 'Resident memory'];
+const CPU: Place = ['Idle cost of each preset', 'CPU of the leader'];
+const FAST: Place = ['The fastest settings', 'Failover after a cut'];
+
+/** Says which releases the README's figures are of, since not every suite runs for each release. */
+export function readmeReleasesOf(results: readonly Result[]): string {
+  function releasesOf(places: readonly Place[]): string {
+    const quoted = results.filter(({ tables }) =>
+      tables.some(({ title }) => places.some(([wanted]) => wanted === title)),
+    );
+    return [...new Set(quoted.map(({ versions }) => versions['Bellwether']))].join(' and ');
+  }
+  const ofTable = releasesOf([LOST_HOST, PARTITION, FAILOVER, MEMORY]);
+  const ofText = releasesOf([CPU, FAST]);
+  return ofTable === ofText
+    ? `All figures are of release ${ofTable}.`
+    : `The table is of release ${ofTable}, and the figures below it are of ${ofText}.`;
+}
 
 /** @throws If a figure is missing, or if a time is no median, as the README says that all are. */
 export function readmeFiguresOf(tables: readonly Table[]): string {
@@ -29,29 +50,38 @@ export function readmeFiguresOf(tables: readonly Table[]): string {
     return found;
   }
   const text = (place: Place, column?: string): string => twoDigits(figure(place, column));
-  const line = (label: string, ours: string, place: Place, peers: readonly string[]): string =>
-    `| ${label} | ${ours} | ${peers.map((peer) => `${peer}: ${text(place, peer)}`).join(' · ')} |`;
+  const line = (
+    label: string,
+    ours: string,
+    place: Place,
+    peers: readonly string[],
+    matched = '',
+  ): string =>
+    `| ${label} | ${ours} | ${matched} | ${peers.map((peer) => `${peer}: ${text(place, peer)}`).join(' · ')} |`;
   // Our defaults are quicker than Serf's, so the figure with its timings stands beside them.
   function detection(label: string, place: Place): string {
-    const ours = `${text(place)} (${text(place, 'Bellwether, matched')} with Serf's timings)`;
-    return line(label, ours, place, ['Serf', 'node-discover']);
+    const matched = text(place, 'Bellwether, matched');
+    return line(label, text(place), place, ['Serf', 'node-discover'], matched);
   }
 
-  const cpu = figure(['Idle cost of each preset', 'CPU of the leader'], '`lan`');
-  const fast = text(['The fastest settings', 'Failover after a cut']);
+  const cpu = figure(CPU, '`lan`');
+  const fast = text(FAST);
   return [
-    '| | Bellwether | In the same run |',
-    '|---|---|---|',
-    detection('All members detect a lost host', ['Failure detection', 'All know of a cut']),
+    "| | Bellwether | With Serf's timings | In the same run |",
+    '|---|---|---|---|',
+    detection('All members detect a lost host', LOST_HOST),
     // This part of the suite is slow, so it can be shortened or skipped.
     ...(isMedian(find(PARTITION))
-      ? [detection('The small side detects a partition', PARTITION)]
+      ? [
+          detection('The small side detects a partition', PARTITION),
+          detection('The large side detects it', LARGE_SIDE),
+        ]
       : []),
     line('Failover after a partition', text(FAILOVER), FAILOVER, ['etcd', 'ZooKeeper']),
     // Every node in the README's examples is a voter.
     line(
       'Memory of an idle voter, including Node.js',
-      text(['Idle cost of a voter', 'Resident memory'], '8 members'),
+      text(MEMORY, '8 members'),
       ['Idle cost of a member', 'Resident memory, 8 members'],
       ['Serf'],
     ),
