@@ -61,7 +61,7 @@ app.get('/prices', (_, reply) => shop.prices() ?? reply.code(503).send());
 app.get('/stock/:item', ({ params }) => shop.stock.get(params.item));
 app.post('/stale/:item', ({ params }) => shop.stock.invalidate(params.item));
 await app.listen(http);
-node.setTags({ ...node.self.tags, role: 'till' }); // only now, so that no peer calls too early
+node.setTags({ ...node.self.tags, kind: 'till' }); // only now, so that no peer calls too early
 
 for (const signal of ['SIGINT', 'SIGTERM'])
   process.once(signal, () => node.close().then(() => app.close()));

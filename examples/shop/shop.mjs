@@ -30,7 +30,7 @@ function followPeers(node, { log }) {
   const update = (member) => {
     const { name, state, tags, boot } = member;
     const isUp = state === 'alive' || state === 'suspect';
-    if (isUp && tags.role === 'till' && name !== node.name) {
+    if (isUp && tags.kind === 'till' && name !== node.name) {
       if (peers.get(name)?.boot !== boot)
         log(`sees ${name} ${peers.has(name) ? 'restart' : 'come'}`);
       peers.set(name, member);

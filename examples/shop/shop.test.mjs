@@ -16,7 +16,7 @@ async function openShop(t) {
   const shops = {};
   const log = [];
   const start = (node) => {
-    node.setTags({ role: 'till' });
+    node.setTags({ kind: 'till' });
     shops[node.name] = startShop(node, {
       readPrices: async () => ({ version: office.version, cents: {} }),
       readStock: async (item) => office[item],
@@ -41,10 +41,10 @@ async function openShop(t) {
 await test('the last box lists the earlier ones, and tells a restart from a new tag', async (t) => {
   const { cluster, log, start, peersOf } = await openShop(t);
   assert.equal(peersOf('e'), 'abcd');
-  start(await cluster.add('f', { tags: { role: 'till' } }));
+  start(await cluster.add('f', { tags: { kind: 'till' } }));
   await cluster.advance('2s');
   log.length = 0;
-  cluster.node('b').setTags({ role: 'till', load: 'high' });
+  cluster.node('b').setTags({ kind: 'till', load: 'high' });
   cluster.kill('f');
   start(await cluster.restart('f'));
   await cluster.advance('2s');
