@@ -51,8 +51,11 @@ export class CheckpointCheck {
         (write) => write.value === value && !before.some((later) => replaces(later, write)),
       );
       const who = by.run === undefined ? by.node : `a run on ${by.node}`;
-      const words = (): string =>
-        `${who} finds ${value ?? 'no value'}, but the last acknowledged checkpoint was ${before.at(-1)!.value ?? 'none'}`;
+      const words = (): string => {
+        const write = this.#writes.findLast((one) => one.value === value);
+        const later = before.findLast((one) => write === undefined || replaces(one, write))!;
+        return `${who} finds ${value ?? 'no value'}, which ${later.value ?? 'a deletion'} had replaced`;
+      };
       this.#violations.check('jobs.J10', isRight || mayBeLost, nowUs, words);
       if (by.run === undefined) return;
       // A run confirms what it has read, so that nothing older may appear after it.
