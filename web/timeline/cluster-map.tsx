@@ -90,7 +90,7 @@ export function ClusterMap(props: MapProps): JSX.Element {
         key={`${a} ${b}`}
         {...(onLink && toggle(`Cut the link ${a}–${b}`, cuts.length > 0, () => onLink(a, b, cuts)))}
       >
-        {harm !== null && <title>{`${a}–${b}: ${LOOK_NAMES[harm]}`}</title>}
+        {!onLink && harm !== null && <title>{`${a}–${b}: ${LOOK_NAMES[harm]}`}</title>}
         <rect
           x={-length / 2}
           y={-9}
@@ -128,7 +128,7 @@ export function ClusterMap(props: MapProps): JSX.Element {
         key={name}
         {...(onNode && toggle(label, selected.includes(name), () => onNode(name)))}
       >
-        {isApart && <title>{`${name} is cut off`}</title>}
+        {!onNode && isApart && <title>{`${name} is cut off`}</title>}
         <circle class="halo" r={32} />
         <circle class="body" r={24} />
         {role === 'leader' && leaseLeft !== null && (

@@ -72,6 +72,20 @@ describe.skipIf(lacksBrowser)('in a browser', { timeout: 120_000 }, () => {
       await expect.poll(() => page.getByRole('img', { name: /: alive/ }).count()).toBe(25);
     });
 
+    it('draws the network at the cursor, and cuts off only a node without a quorum', async () => {
+      const ring = await browser.open(await report(['ring']));
+      await shows(card(ring, 'Network')).toContain('n1–n3, n1–n4, n2–n4, n2–n5 and n3–n5');
+      expect(await ring.locator('.map .wire.cut').count()).toBe(5);
+      expect(await ring.locator('.lane .kind-cut, .node.apart').count()).toBe(0);
+      await cursor(ring).press('End');
+      await shows(card(ring, 'Network')).toContain('All links work');
+
+      const oneWay = await browser.open(await report(['one-way-link']));
+      await shows(card(oneWay, 'Network')).toMatch(/Cut off from a quorum: n\d/);
+      expect(await oneWay.locator('.map .wire.one-way').count()).toBe(2);
+      expect(await oneWay.locator('.lane .kind-cut').count()).toBe(1);
+    });
+
     it('follows the mouse, zooms and pans, and changes its theme', async () => {
       const page = await browser.open(await report(['crash-leader']), { colorScheme: 'dark' });
       const before = await cursorMs(page);
