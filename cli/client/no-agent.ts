@@ -17,15 +17,16 @@ const IN_SERVICE = "If your service runs the node, call serveAdmin from 'bellwet
 const TAKE_LEASES = ['exec', 'lock'];
 /** These commands move work off the node that they reach, so a new agent would not help. */
 const MOVE_WORK = ['cordon', 'resign', 'handover', 'leave'];
-/** These commands concern the whole cluster, so any member can carry them out. */
-const FOR_ANY_MEMBER = ['voters', 'keys', 'forget', 'dismiss', 'broadcast', 'subscribe'];
+/** These commands concern the whole cluster, so even a member that has just joined can carry them out. */
+const FOR_ANY_MEMBER = ['voters', 'keys', 'broadcast', 'subscribe'];
 
 /** @returns The ways in which this command can reach a cluster without a running agent. */
 export function adviceFor(command: Command): string {
   const name = command.name();
   const offers = (flag: string): boolean =>
     command.options.some(({ long, hidden }) => long === flag && !hidden);
-  if (TAKE_LEASES.includes(name)) return `Start one with \`bellwether agent\`. ${IN_SERVICE}`;
+  if (TAKE_LEASES.includes(name))
+    return `${IN_SERVICE} Otherwise start an agent with \`bellwether agent\`.`;
   if (offers('--join'))
     return `To ask the cluster through any member, add --join HOST --key-file FILE. ${IN_SERVICE}`;
   if (MOVE_WORK.includes(name))

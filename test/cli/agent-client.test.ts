@@ -94,19 +94,19 @@ it.each([
   ['history', '--join HOST --key-file FILE'],
   ['schedule', '--join HOST --key-file FILE'],
   ['saved', '--join HOST --key-file FILE'],
-  ['lock', 'Start one'],
-  ['exec', 'Start one'],
+  ['lock', 'start an agent'],
+  ['exec', 'start an agent'],
   ['cordon', 'stop that `exec`'],
   ['voters', '--role observer --bind :0'],
   ['health', 'add --http'],
-  ['tags', 'serveAdmin'],
+  ['dismiss', 'serveAdmin'],
 ])(
   'without an agent, `%s` advises "%s" and nothing for other commands',
   { tags: 'slow' },
   async (name, way) => {
     const advice = adviceFor((await COMMANDS[name]![1]()).name(name));
     const ways =
-      /--join HOST --key-file FILE|Start one|stop that `exec`|--role observer --bind :0|add --http/g;
+      /--join HOST --key-file FILE|start an agent|stop that `exec`|--role observer --bind :0|add --http/g;
     expect(advice).toContain('serveAdmin');
     expect(advice.match(ways) ?? ['serveAdmin']).toEqual([way]);
   },
