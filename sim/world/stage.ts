@@ -34,6 +34,7 @@ export class Stage {
   readonly network: Links;
   readonly messagePath: MessagePath;
   readonly marks = new Marks();
+  /** @internal */
   readonly detections: Detections = new Detections(this);
   readonly trace: Trace;
   readonly observer: Observer;
