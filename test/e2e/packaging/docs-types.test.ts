@@ -39,6 +39,7 @@ ${[
 ]
   .map((name) => `declare const ${name}: typeof import('bellwether').${name};`)
   .join('\n')}
+declare function importOrders(cursor: string | null, options: object): Promise<string | null>;
 declare function createBot(): { start(): Promise<void>; stop(): Promise<void> };
 ${APPLICATION.map((name) => `declare function ${name}(...all: unknown[]): Promise<number>;`).join('\n')}
 `;
