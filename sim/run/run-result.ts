@@ -56,9 +56,9 @@ export interface RunResult {
    * The longest time in which a running candidate could reach a quorum, but did not name the working
    * leader; null if there was none. This and `falseFailures` are absent if the run was not recorded.
    */
-  readonly leaderUnknown?: UnknownLeader | null;
+  readonly leaderUnknown?: UnknownLeader | null | undefined;
   /** How many `failed` events were about members that were running and reachable. */
-  readonly falseFailures?: number;
+  readonly falseFailures?: number | undefined;
   readonly acquisitions: number;
   readonly takeovers: number;
   /**

@@ -13,5 +13,5 @@ export interface Hit {
   /** False if the step changed nothing, such as the crash of a node that was down. */
   readonly hadEffect: boolean;
   /** For a handover: why the real call would have rejected. */
-  readonly rejection?: string;
+  readonly rejection?: string | undefined;
 }

@@ -1,5 +1,5 @@
+import { linkDownText } from '../common/text/voter-text.ts';
 import type { NodePort } from '../node/port.ts';
-import { linkDownText } from '../node/voters/reach.ts';
 
 /**
  * The broken links between the voters and this node or `to`, in words. A named successor needs a

@@ -2,11 +2,12 @@ import { majorityOf } from '../common/majority.ts';
 import { type Member, isRunning } from '../common/member.ts';
 import { readMtuTag } from '../common/tags/mtu-tag.ts';
 import { MTU_TAG } from '../common/tags/reserved-tags.ts';
+import { linkDownText } from '../common/text/voter-text.ts';
 import { listed } from '../common/text/words.ts';
 import type { Row } from '../job-list/rows.ts';
 import type { Survey } from '../node/elections/survey.ts';
 import type { NodePort } from '../node/port.ts';
-import { NODES_AT_ONCE, type Reach, linkDownText } from '../node/voters/reach.ts';
+import { NODES_AT_ONCE, type Reach } from '../node/voters/reach.ts';
 import { waitFor } from '../waiting.ts';
 import type { CurrentWarning } from './cluster-status.ts';
 import { condition, fromTable } from './conditions.ts';
@@ -42,7 +43,9 @@ export async function surveyWithLinks(port: NodePort, prefix: Uint8Array): Promi
     reachOfAnswering(port, prefix, first),
     linksOfSilentVoters(port, first),
   ]);
-  const later = ofSilent.length === 0 || port.isClosed ? survey : await port.survey(prefix);
+  // The later survey shows whether the relays still run, and this node knows that of itself.
+  const isOwnOnly = ofSilent.every(([, relay]) => relay === port.settings.name);
+  const later = isOwnOnly || port.isClosed ? survey : await port.survey(prefix);
   const links = [...linksIn(survey, reach), ...ofSilent.filter(isBetweenRunning(port, later))];
   return { survey, reach, links };
 }

@@ -45,7 +45,7 @@ function measuredMs({ delayMs, lostTries, listenerMs }: Path): number {
   let resultMs = NaN;
   const notices = [{ serial: 1, topic: 'stale', text: 'key' }];
   a.request(memberOf('b'), { type: 'tell', toBoot: 1, notices }, (answer, askedUs) => {
-    if (answer !== null) resultMs = ms(scheduler.nowUs - askedUs);
+    if (answer !== null) resultMs = ms(scheduler.nowUs - askedUs!);
   });
   while (scheduler.step(us(5_000)));
   return resultMs;

@@ -8,7 +8,7 @@ import { planOfScenario } from '../../sim/scenario/scenario.ts';
 import { ROOT } from '../support/source.ts';
 
 const GUIDE = `${ROOT}/docs/guides/simulator.md`;
-const SAMPLE = /(npx bellwether sim run (\S+)\n```\n\n```text\n)[^`]*/g;
+const SAMPLE = /(npx bellwether sim run (\S+)\n```\n\n```text\n)[^]*?(?=```)/g;
 
 /** After a change of the protocol, run `npm run generate`. */
 it('the guide shows what `sim run` prints', async () => {

@@ -49,3 +49,6 @@ export const NO_VOTERS_ADVICE =
   'nodes that have `voters` already wait for one that has the state of their cluster: start it, ' +
   'or if it is gone for good, stop all nodes before you start any again; ' +
   'if the cluster needs no leader, give its nodes the role `member`';
+
+export const linkDownText = (one: string, other: string): string =>
+  `${[one, other].sort().join(' and ')} do not reach each other`;

@@ -7,6 +7,8 @@ export type Reach = ReadonlyMap<string, readonly string[]>;
 
 /** A test takes four datagrams, and mere loss must not look like a broken link. */
 const TRIES = 10;
+/** A voter that has been silent towards this node has lost many datagrams already. */
+const TRIES_OF_SILENT = 3;
 /** Each of its two round trips has two renewal times, as a voter has, but within these bounds. */
 const WAIT_MIN_MS = 1_000;
 const WAIT_MAX_MS = 8_000;
@@ -16,9 +18,6 @@ export const NODES_AT_ONCE = 16;
 /** How long a link must carry nothing to count as down. */
 export const linkWaitMs = (renewUs: number): number =>
   Math.ceil(Math.min(Math.max(4 * ms(renewUs), WAIT_MIN_MS), WAIT_MAX_MS));
-
-export const linkDownText = (one: string, other: string): string =>
-  `${[one, other].sort().join(' and ')} do not reach each other`;
 
 /**
  * Tests the links between `nodes` and `voters`. It takes two round trips if all of them work.
@@ -50,7 +49,15 @@ export async function testReach(
       reach.get(voter)?.add(node);
     });
   const isDone = (): boolean => untested().length === 0;
-  for (let tries = 0; tries < TRIES && !isDone() && !driver.isClosed; tries += 1) {
+  const isOnlySilentLeft = (): boolean => {
+    const { missing } = driver.election.quorum.reachable(driver.runtime.now());
+    const isReachedByOthers = (node: string): boolean => reach.get(node)!.size > 1;
+    return untested().every(
+      ([node, relay]) => relay === self && missing.includes(node) && isReachedByOthers(node),
+    );
+  };
+  for (let left = TRIES; left > 0 && !isDone() && !driver.isClosed; left -= 1) {
+    if (isOnlySilentLeft()) left = Math.min(left, TRIES_OF_SILENT);
     driver.run(() => ends.push(...untested().map(([node, voter]) => test(node, voter))));
     await untilStep(driver, isDone, waitMs / TRIES);
   }
