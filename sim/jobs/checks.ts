@@ -5,6 +5,8 @@ import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import { AT_LEAST_ONCE, AT_MOST_ONCE, CRASHING, LOCK, type Workload } from './workload.ts';
 
+export const UNEVEN_SHARES = 'the shares are';
+
 /** After the chaos, each schedule must run and each node must get the lock this often. */
 const TIMES = 2;
 /** A node may rest for a minute because of an item, and find out in another one that it is well. */
@@ -133,7 +135,7 @@ export class JobChecks {
         .filter((item) => ownersOf(item).length > 0)
         .map((item) => `'${item}' is still led`),
       ...(Math.max(...shares) - Math.min(...shares) > 1
-        ? [`the shares are ${shares.join(', ')}`]
+        ? [`${UNEVEN_SHARES} ${shares.join(', ')}`]
         : []),
     ];
   }

@@ -1,3 +1,4 @@
+import { internalsOf } from '../../src/internals.ts';
 import type { ClusterNode } from '../../src/cluster-node.ts';
 import type { CordonState } from '../../src/common/tags/cordon.ts';
 import { majorityOf } from '../../src/common/majority.ts';
@@ -80,6 +81,13 @@ export class Maintenance {
     if (which === 'cordon') await this.#cordon(machines, pass);
     for (const node of nodes.values()) void node.uncordon();
     await rehearseReboots(world, nodes, pass);
+  }
+
+  /** The faults are repaired, so an operator ends the waits of the nodes that stand back. */
+  endWaits(): void {
+    for (const [{ process, state }, { node, local }] of this.#nodes)
+      if (process !== null && state === 'running' && !local.isClosed)
+        internalsOf(node).placement.giveTryToAll();
   }
 
   #reachesAll(machine: Machine): boolean {

@@ -7,7 +7,7 @@ import { convergenceUs, timingOf } from '../plan/timings.ts';
 import { gapsOf } from '../run/gaps.ts';
 import type { RunResult } from '../run/run-result.ts';
 import type { World } from '../world/world.ts';
-import { JobChecks } from './checks.ts';
+import { JobChecks, UNEVEN_SHARES } from './checks.ts';
 import { Maintenance } from './maintenance.ts';
 import { Pollers, hasPoller, isOfPoller } from './poller.ts';
 import { observePrograms, worldWithPrograms } from './program-world.ts';
@@ -93,6 +93,8 @@ export async function runJobs(
   const boundUs = viewUs + leaderUs + RECOVERY_LEASES * leaseUs + checks.backoffUs;
   let missing = checks.missing(world);
   while (!isBroken() && missing.length > 0 && world.nowUs < plan.calmUs + boundUs) {
+    // All else must recover without that help, because standing back may stop no work.
+    if (missing.every((one) => one.startsWith(UNEVEN_SHARES))) maintenance.endWaits();
     await runUntil(world.nowUs + PIECE_US);
     missing = checks.missing(world);
   }
