@@ -4,13 +4,16 @@ import { HANDICAPS, type HandicapName, Rank, type StandBackCause } from '../comm
 import { lineageOf } from '../common/restarts.ts';
 import { supports } from '../common/version.ts';
 import type { ChangeReason } from '../history/entries.ts';
-import type { Successor } from '../node/port.ts';
+import type { NodePort, Successor } from '../node/port.ts';
 import type { CandidateOptions } from '../options/election-options.ts';
 import { Stop, type StopSignal, onAbort, pause } from '../waiting.ts';
 import { Challenger } from './challenger.ts';
+import type { FailingJobs } from './failing-jobs.ts';
 import type { Tenure } from './lease.ts';
-import type { Placement } from './placement.ts';
 import { rankOf } from './rank.ts';
+import type { Drops } from './standing/drops.ts';
+import type { MissedHandovers } from './standing/missed-handovers.ts';
+import type { Standing } from './standing/standing.ts';
 
 /** A schedule moves to a better candidate that has been its successor for this long. */
 const STEADY_MS = 5_000;
@@ -27,6 +30,22 @@ const FAILURES_TO_TRY_LAST = 2;
  */
 export type PlacedKind = 'lead' | 'schedule';
 
+/** What a job needs of its node's `Placement`. */
+interface JobHost {
+  readonly port: NodePort;
+  readonly failing: FailingJobs;
+  readonly standing: Standing;
+  readonly drops: Drops;
+  readonly missed: MissedHandovers;
+  readonly isCordoned: boolean;
+  readonly isRetired: boolean;
+  add(election: string, job: PlacedJob): void;
+  delete(election: string): void;
+  isMemberCordoned(member: string): boolean;
+  isBarred(job: string, member: string): boolean;
+  untilOtherIsCordoned(timeoutMs: number, signal: StopSignal): Promise<void>;
+}
+
 interface PlacedOptions {
   readonly spreads?: boolean;
   readonly distribution?: string;
@@ -39,7 +58,7 @@ export class PlacedJob {
   absence: 'unhealthy' | 'backoff' | null = null;
   /** A cordon was asked for in this tenure, so a standby of the last rank gets one try. */
   mayTryLast = false;
-  readonly #placement: Placement;
+  readonly #placement: JobHost;
   readonly #spreads: boolean;
   readonly #distribution: string | undefined;
   #bid: { readonly name: string; readonly candidate: CandidateOptions } | null = null;
@@ -62,7 +81,7 @@ export class PlacedJob {
 
   /** `spreads`: it moves to a better candidate. `distribution`: it is an item of that one. */
   constructor(
-    placement: Placement,
+    placement: JobHost,
     kind: PlacedKind,
     { spreads = kind === 'schedule', distribution }: PlacedOptions = {},
   ) {
@@ -136,8 +155,7 @@ export class PlacedJob {
     this.#placement.add(name, this);
     candidate.ceiling = this.#ceiling;
     return () => {
-      this.#placement.jobs.delete(name);
-      this.#placement.failing.delete(name);
+      this.#placement.delete(name);
       this.#bid = null;
     };
   }

@@ -44,7 +44,7 @@ export function sickSite(app, options = {}) {
       [...working]
         .filter(({ node }) => cluster.nodes.includes(node))
         .map(({ node }) => node.name)
-        .sort(),
+        .sort((a, b) => a.localeCompare(b)),
     codes: (code) => site.warned.filter((one) => one.code === code),
     kill(name, downMs) {
       cluster.kill(name);
