@@ -1,3 +1,4 @@
+import { ms } from '../common/clocks.ts';
 import { majorityOf } from '../common/majority.ts';
 import { type Member, isRunning } from '../common/member.ts';
 import { readMtuTag } from '../common/tags/mtu-tag.ts';
@@ -114,10 +115,15 @@ export async function linksOfStandbys(
 ): Promise<readonly Link[]> {
   const tested = new Set([...testedIn(survey), ...survey.voters.map(({ name }) => name)]);
   const standbys = candidates.filter((name) => !tested.has(name)).slice(0, STANDBYS_MAX);
+  if (standbys.length === 0 || port.isClosed) return [];
+  // A test crosses the link to its relay several times, so a slow one would look like a broken link.
+  const slowMs = ms(port.settings.election.renewUs) / 2;
+  const relays = answeringIn(survey).filter((voter) => (port.roundTripMs(voter) ?? 0) <= slowMs);
+  if (relays.length === 0) return [];
   const links: Link[] = [];
   for (let at = 0; at < standbys.length && links.length === 0; at += NODES_AT_ONCE) {
     const batch = standbys.slice(at, at + NODES_AT_ONCE);
-    links.push(...(await brokenLinks(port, batch, answeringIn(survey))));
+    links.push(...(await brokenLinks(port, batch, relays)));
   }
   if (links.length === 0 || port.isClosed) return [];
   return links.filter(isBetweenRunning(port, await port.survey(prefix)));

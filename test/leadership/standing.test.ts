@@ -111,6 +111,16 @@ describe('a node that keeps dropping a job', SLOW, () => {
     expect(sharesOf(site)).toBe('2/2/2');
   });
 
+  it('gives hundreds of jobs a few lines', async () => {
+    const site = await started((node) => {
+      const options = { priority: preferC(node), preemptAfterMs: 0, minTenureMs: 0 };
+      for (let i = 0; i < 40; i += 1) void node.lead(`job${i}`, untilAborted, options);
+    });
+    await flap(site, 3);
+    const counts = site.codes('standing-back').map(({ details }) => 1 + (details.others ?? 0));
+    expect(counts).toEqual([...Array(10).fill(1), 30]);
+  });
+
   it('is not reported for a job that it no longer has', async () => {
     const over = new AbortController();
     const site = await started((node, { work }) => {
@@ -147,6 +157,18 @@ describe('no node stands back', SLOW, () => {
       await site.pass(20_000);
     }
     expect(site.codes('standing-back')).toEqual([]);
+  });
+
+  it('if all are paused, one just after the other', async () => {
+    const site = await started(items);
+    for (let i = 0; i < 4; i += 1) {
+      for (const name of NAMES) {
+        site.cluster.block(name, 3_000);
+        await site.cluster.advance(200);
+      }
+      await site.pass(30_000);
+    }
+    expect([sharesOf(site), site.codes('standing-back')]).toEqual(['2/2/2', []]);
   });
 
   it('if the health checks of all fail, one after the other', async () => {

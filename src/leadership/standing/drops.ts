@@ -41,6 +41,7 @@ export class Drops {
   }
 
   onLost(loss: Loss): void {
+    if (loss.cause === 'pause') this.shared.noteInterruption();
     const lostMs = ms(this.#port.runtime.elapsedUs());
     // The jobs that have ended since will never be judged.
     for (const [job, { lostMs: itsMs }] of this.#open) {

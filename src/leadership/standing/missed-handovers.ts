@@ -63,7 +63,9 @@ export class MissedHandovers {
     const offer = this.#offers.get(job);
     if (offer?.election !== election || term <= offer.term) return;
     this.#offers.delete(job);
-    if (leader !== offer.to) this.#count(job, offer);
+    // A voter that does not hear this node may elect another one, through no fault of the member.
+    const isOwnFault = (): boolean => this.#port.silentVoters().some((one) => one !== offer.to);
+    if (leader !== offer.to && !isOwnFault()) this.#count(job, offer);
   }
 
   /** Whether this node keeps the job rather than offer it to `member`. */

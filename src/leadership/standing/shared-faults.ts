@@ -12,11 +12,13 @@ const ASKS = 5;
 /**
  * Tells a fault of one node from one that has hit all, such as a switch or a database that restarts
  * (standing.B3). Each node lists its own recent trouble, and one that has lost a job asks its
- * successor. The subject of a trouble is a job whose health check failed, or empty for the quorum.
+ * successor. The subject of a trouble is a job whose health check failed, or empty for a lost quorum
+ * or a pause.
  */
 export class SharedFaults {
   readonly #port: NodePort;
   readonly #list: JobList;
+  readonly #hasJobs: () => boolean;
   /** When each listed trouble was last seen, on the monotonic clock. */
   readonly #seenMs = new Map<string, number>();
   /** By member, the open question. All jobs that one event has moved there share it. */
@@ -25,11 +27,17 @@ export class SharedFaults {
   constructor(port: NodePort, list: JobList, hasJobs: () => boolean) {
     this.#port = port;
     this.#list = list;
+    this.#hasJobs = hasJobs;
     let wasLost = false;
     port.events.on('quorum', ({ held }) => {
-      if (held && wasLost && hasJobs()) this.note('');
+      if (held && wasLost) this.noteInterruption();
       wasLost = !held;
     });
+  }
+
+  /** Call this when this node has been paused, or without a quorum. */
+  noteInterruption(): void {
+    if (this.#hasJobs()) this.note('');
   }
 
   /** Call this whenever this node has the trouble. */

@@ -4,6 +4,7 @@ import { CRASH_LOOP, STAND_BACK_MS } from '../../common/restarts.ts';
 import { rowOf } from '../../job-list/rows.ts';
 import type { NodePort } from '../../node/port.ts';
 import type { JobList } from '../job-list.ts';
+import { StandingLog } from './standing-log.ts';
 
 /** The job has changed hands this often since the node stood back: to its successor, and twice more. */
 const LEADERS_MAX = 3;
@@ -36,6 +37,7 @@ const SLOW: StandBack = { cause: 'slow', count: 1, untilMs: null };
 export class Standing {
   readonly #port: NodePort;
   readonly #list: JobList;
+  readonly #log: StandingLog;
   readonly #onChange: () => void;
   readonly #memories = new Map<string, Memory>();
   readonly #timers = new Map<string, () => void>();
@@ -47,6 +49,7 @@ export class Standing {
   constructor(port: NodePort, list: JobList, onChange: () => void) {
     this.#port = port;
     this.#list = list;
+    this.#log = new StandingLog(port);
     this.#onChange = onChange;
   }
 
@@ -144,22 +147,16 @@ export class Standing {
 
   /** @param job Empty for all jobs. */
   #publish(job: string, back: StandBack | null): void {
-    const { events, logger, settings } = this.#port;
     this.#onChange();
+    if (job === '') this.#log.setSlow(back !== null);
     if (back === null) {
-      this.#list.delete('stands-back', job);
-      const from = job === '' ? 'for its slow link' : `from '${job}'`;
-      return logger.info(
-        { node: settings.name, election: job },
-        `${settings.name} no longer stands back ${from}`,
-      );
+      if (job !== '') this.#log.end(job);
+      return this.#list.delete('stands-back', job);
     }
     const { cause, count, untilMs } = back;
     const until = untilMs === null ? '' : new Date(untilMs).toISOString();
     this.#list.set(rowOf('stands-back', job, { cause, count, until }));
-    if (job === '') events.warn('too-slow-to-lead', { member: settings.name });
-    else
-      events.warn('standing-back', { election: job, member: settings.name, cause, count, until });
+    if (job !== '') this.#log.begin({ election: job, cause, count, until });
   }
 
   get #nowMs(): number {
