@@ -62,6 +62,18 @@ describe('joining', () => {
     expect(node.sent.length).toBeGreaterThan(1);
   });
 
+  it('keeps asking a floating address that it holds itself, because that may move away', () => {
+    const node = new SingleNode([], {}, false);
+    const floating = '192.0.2.100:7946';
+    node.core.join([floating], node.nowUs);
+    for (let i = 0; i < 5; i += 1) {
+      const count = node.sent.length;
+      node.core.receive(floating, node.sent.at(-1).message, node.nowUs);
+      for (let ms = 0; ms < 15_000 && node.sent.length === count; ms += 50) node.pass(50);
+      expect(node.sent.length).toBeGreaterThan(count);
+    }
+  });
+
   it('ends after 300 ms if no seed answers, and the node goes on asking with growing pauses', () => {
     const node = new SingleNode(['b'], {}, false);
     node.core.join([addressOf('b')], node.nowUs);

@@ -2,7 +2,8 @@ import { describe, expect, it } from 'vitest';
 import { silentLogger } from '../../src/common/logger.ts';
 import { ELECTION_KIND } from '../../src/election/messages.ts';
 import { Kind } from '../../src/membership/wire/messages.ts';
-import { DatagramMessageTransport } from '../../src/transport/message-transport.ts';
+import { clusterTag } from '../../src/transport/envelope.ts';
+import { DatagramMessageTransport, datagramOf } from '../../src/transport/message-transport.ts';
 import { createUdpTransport } from '../../src/platform/network/udp-socket.ts';
 
 /** What Linux grants with its usual `net.core.wmem_max`. */
@@ -13,7 +14,7 @@ const gossip = { ...head, kind: Kind.gossip, updates: [] };
 const bye = { kind: ELECTION_KIND, from: 'a', boot: 1, config: 0, type: 'bye', id: 1, drainMs: 0 };
 const hosts = (count: number) => Array.from({ length: count }, (_, i) => `10.0.0.${i + 1}:7946`);
 
-async function opened(sendBufferBytes = BUFFER_BYTES) {
+async function opened(sendBufferBytes = BUFFER_BYTES, ofNode = {}) {
   const sent: string[] = [];
   const clock = { nowMs: 0 };
   let handlers;
@@ -22,7 +23,7 @@ async function opened(sendBufferBytes = BUFFER_BYTES) {
     send: (_, to) => void sent.push(to),
   };
   const wire = new DatagramMessageTransport(socket, 'test', silentLogger, () => clock.nowMs);
-  await wire.open({});
+  await wire.open(ofNode);
   const passes = (message, to) => {
     const before = sent.length;
     wire.send(message, to);
@@ -32,7 +33,7 @@ async function opened(sendBufferBytes = BUFFER_BYTES) {
     for (let i = 0; i < rounds; i += 1) for (const to of hosts(count)) wire.send(message, to);
   };
   const hear = (from) => handlers.onDatagram(new Uint8Array(1), from);
-  return { wire, sent, clock, passes, call, hear };
+  return { wire, sent, clock, passes, call, hear, handlers };
 }
 
 describe('with many hosts switched off', () => {
@@ -83,4 +84,15 @@ it.runIf(process.platform === 'linux')('a socket asks for a larger send buffer',
   const { sendBufferBytes } = await socket.open({ onDatagram() {}, onSendFailure() {} });
   await socket.close();
   expect(sendBufferBytes).toBeGreaterThan(212_992);
+});
+
+it('a member that answers from another of its addresses is not taken for switched off', async () => {
+  const [advertised] = hosts(1);
+  const ofNode = { addressOf: () => advertised, onMessage: () => {} };
+  const { passes, handlers } = await opened(BUFFER_BYTES, ofNode);
+  const answer = Uint8Array.from(datagramOf(ping, clusterTag('test')));
+  for (let i = 0; i < 1_000; i += 1) {
+    expect(passes(ping, advertised)).toBe(true);
+    handlers.onDatagram(answer, '10.0.9.9:7946');
+  }
 });

@@ -11,6 +11,8 @@ interface Offer {
   readonly to: string;
   /** When the lease was released, on the monotonic clock. */
   readonly atMs: number;
+  /** When this node has stopped leading, on the same clock; null until then. */
+  freedMs: number | null;
 }
 
 /** How often in a row one process has not taken one job. */
@@ -56,13 +58,18 @@ export class MissedHandovers {
       this.#offers.delete(other);
     }
     this.#offers.delete(job);
-    this.#offers.set(job, { election, term, to, atMs });
+    this.#offers.set(job, { election, term, to, atMs, freedMs: null });
   }
 
-  onLeader(job: string, election: string, leader: string, term: number): void {
+  onLeader(job: string, election: string, leader: string | null, term: number): void {
     const offer = this.#offers.get(job);
-    if (offer?.election !== election || term <= offer.term) return;
+    if (offer?.election !== election) return;
+    if (leader === null) return void (offer.freedMs ??= this.#nowMs);
+    if (term <= offer.term) return;
     this.#offers.delete(job);
+    // A member that passes the job on at once has taken it, although this node never hears of that.
+    const idleMs = this.#nowMs - (offer.freedMs ?? Infinity);
+    if (idleMs < ms(this.#port.settings.election.renewUs)) return;
     // A voter that does not hear this node may elect another one, through no fault of the member.
     const isOwnFault = (): boolean => this.#port.silentVoters().some((one) => one !== offer.to);
     if (leader !== offer.to && !isOwnFault()) this.#count(job, offer);
