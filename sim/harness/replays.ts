@@ -30,6 +30,7 @@ export function replaying(seed: number): MessagePath & Required<Pick<MessagePath
   return {
     ...throughCodec,
     replayed: () => replayed,
+    forgetRecorded: () => void (recorded.length = 0),
     wire: (port) => {
       const transport: Transport = {
         open: async (handlers) => {
@@ -38,7 +39,7 @@ export function replaying(seed: number): MessagePath & Required<Pick<MessagePath
           port.listen(
             (payload, from) => {
               deliver(payload as Uint8Array, from);
-              if (random.below(EVERY) !== 0) return;
+              if (random.below(EVERY) !== 0 || recorded.length === 0) return;
               for (let count = 1 + random.below(AT_ONCE_MAX); count > 0; count -= 1) {
                 const old = recorded[random.below(recorded.length)]!;
                 replayed += 1;

@@ -115,6 +115,9 @@ export function checkCore(world: World, observer: Observer): void {
   const outside = machines.filter((machine) => !core.includes(machine));
   if (outside.length === 0) return;
   world.marks.hit('core-alone');
+  // A datagram that the chaos has lost is new to its receiver. It may prove a later start of a voter,
+  // which then rightly waits again (restart.R6), and the core has no vote to spare for that.
+  world.messagePath.forgetRecorded?.();
   for (const machine of outside) leaveOut(world, machine);
 
   const check = (id: InvariantId, missing: readonly string[], boundUs: number): void =>
