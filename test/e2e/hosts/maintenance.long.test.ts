@@ -10,6 +10,7 @@ import { endAll, run } from '../../support/processes.ts';
 import { SystemdMachine } from '../../support/systemd-machines.ts';
 
 const COUNTER = fileURLToPath(new URL('../fixtures/saving-counter.mjs', import.meta.url));
+const POLLER = fileURLToPath(new URL('../fixtures/scheduled-poller.mjs', import.meta.url));
 const NAMES = ['n1', 'n2', 'n3', 'n4'];
 
 /** The commands of each section, with the machine that their comment names. */
@@ -81,6 +82,11 @@ it('the procedures of the guide work as written, and lose no count', async () =>
   await n3.cutPower();
   n3.install();
   await follow('Replace a disk', ['n1', 'n2', 'n3']);
+  const poller = lan.host('app3', 13).runNode(POLLER, 'app3', keyFile, ...addresses);
+  const cursors = () => poller.lines.map(({ cursor }) => cursor);
+  await expect.poll(cursors, { timeout: 30_000 }).toEqual([null]);
+  await follow('Repair a checkpoint', ['n1', 'n2', 'n3']);
+  await expect.poll(cursors, { timeout: 30_000 }).toContain('4200');
   await follow('Rename hosts', ['n1', 'n3', 'site-n2']);
   expect(history().filter(({ mayBeLost }) => mayBeLost)).toEqual([]);
   for (const { log } of [n1, n2, n3])
