@@ -174,7 +174,7 @@ function expectNext(world: ElectionWorld, leader: string, priority: number): str
 }
 
 /** One way. Sessions last with this delay, but too little of each lease is left. */
-const SLOW_MS = 440;
+const SLOW_MS = 430;
 
 export const CRASH_LOOP_SCRIPTS: readonly Directed[] = [
   {
@@ -262,13 +262,11 @@ export const CRASH_LOOP_SCRIPTS: readonly Directed[] = [
   },
   {
     id: 'slow-node-bids-last',
-    says: 'a node whose answers come too late for a lease does not block a name (candidate.C11)',
+    says: 'a node whose answers come too late for a lease bids with the last rank (candidate.C11)',
     run: () => {
-      const world = worldWithoutLeader('xy');
+      const world = bid(worldWithoutLeader('xy'), 'y').run(250);
       world.network = (flight) => at(of('x')(flight) ? SLOW_MS : 1);
-      bid(world, 'x', 1).run(6_000);
-      const blocked = world.leaders().length === 0 ? null : 'the slow node has led';
-      return blocked ?? expectLeader(bid(world, 'y').run(3_000), 'y');
+      return expectNext(bid(world, 'x', 1).run(8_000), 'y', Rank.last);
     },
   },
 ];
