@@ -43,6 +43,16 @@ export const bellwetherElection: ElectionSystem = {
   candidate: (place) => node(place, true),
 };
 
+export const bellwetherReleasing: ElectionSystem = {
+  ...bellwetherElection,
+  title: 'Bellwether, `releaseOnExit`',
+  settings:
+    'The same with `releaseOnExit: true`. A companion process releases the lease of a process ' +
+    'that dies, after `crashDrainMs`, 0.2 s. The kill spares that companion.',
+  candidate: (place) => node(place, true, { releaseOnExit: true }),
+  hasCompanion: true,
+};
+
 export const bellwetherFast: ElectionSystem = {
   ...bellwetherElection,
   settings:
@@ -70,6 +80,15 @@ export const bellwetherMembership: MembershipSystem = {
   versions: () => ({}),
   voterCount: VOTERS,
   member: (place) => node(place, place.servers.includes(place.host)),
+};
+
+export const bellwetherOneSecond: MembershipSystem = {
+  ...bellwetherMembership,
+  title: 'Bellwether, 1 s',
+  settings:
+    'The same with `pauseToleranceMs: 1000`. node-discover tolerates no longer pause for certain, ' +
+    'because its last broadcast may already be 1 s old when the pause begins.',
+  member: (place) => node(place, place.servers.includes(place.host), { pauseToleranceMs: 1_000 }),
 };
 
 /** @param library The URL of another build. */

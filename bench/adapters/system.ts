@@ -43,6 +43,10 @@ export interface ElectionSystem extends System {
   read?(line: string): Belief | null;
   /** For a candidate that never says `ready`: how long it takes to start. */
   readonly startMs?: number;
+  /** For a candidate whose child process is meant to outlive a kill. */
+  readonly hasCompanion?: boolean;
+  /** For a lock that has no lease: how long to wait for a successor, which may never come. */
+  readonly givesUpAfterMs?: number;
   /** For a candidate that runs inside the application: makes that application produce garbage. */
   readonly garbageSignal?: NodeJS.Signals;
 }

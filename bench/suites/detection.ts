@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { monoMs } from '../../cli/common/output.ts';
-import { bellwetherAt } from '../adapters/bellwether.ts';
+import { bellwetherAt, bellwetherMembership, bellwetherOneSecond } from '../adapters/bellwether.ts';
 import { GossipingCluster, SEEDS } from '../adapters/gossiping-cluster.ts';
 import { MEMBERSHIP_SYSTEMS, settingsOf, versionsOf } from '../adapters/index.ts';
 import type { MembershipSystem } from '../adapters/system.ts';
@@ -10,7 +10,7 @@ import { LAST_TITLE, lastLibrary } from '../support/release.ts';
 import { report } from '../support/results.ts';
 import { summary } from '../support/statistics.ts';
 import type { Cell, Row } from '../support/table.ts';
-import { PERIOD_MS, SMALL_SIDE, massLossTable } from './detection/mass-loss.ts';
+import { PERIOD_MS, SETTLE_MS, SMALL_SIDE, massLossTable } from './detection/mass-loss.ts';
 
 /**
  * Failure detection and false failures beside memberlist, Serf and node-discover. Needs root.
@@ -31,11 +31,13 @@ const { values } = parseArgs({
   },
 });
 const former = { ...bellwetherAt(lastLibrary()), title: LAST_TITLE };
-const names = values.systems ?? Object.keys(MEMBERSHIP_SYSTEMS).join();
-const systems = chosen<MembershipSystem>('--systems', names, {
+const published = {
+  bellwether: bellwetherMembership,
+  'one-second': bellwetherOneSecond,
   ...MEMBERSHIP_SYSTEMS,
-  last: former,
-});
+};
+const names = values.systems ?? Object.keys(published).join();
+const systems = chosen<MembershipSystem>('--systems', names, { ...published, last: former });
 const size = countOf('--size', values.size, SEEDS + 1);
 const rounds = countOf('--rounds', values.rounds);
 const losses = values.loss.split(',').map((percent) => countOf('--loss', percent));
@@ -101,6 +103,7 @@ async function measure(cluster: GossipingCluster): Promise<Measured> {
 
 const clusters = systems.map((system) => new GossipingCluster(system, size));
 await Promise.all(clusters.map((cluster) => cluster.start()));
+await sleep(SETTLE_MS);
 const measured = await Promise.all(clusters.map(measure));
 for (const cluster of clusters) cluster.stop();
 const massTables = massRounds === 0 ? [] : [await massLossTable(systems, massSize, massRounds)];

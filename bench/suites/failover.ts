@@ -1,5 +1,6 @@
 import { parseArgs } from 'node:util';
 import { ELECTION_SYSTEMS, settingsOf, versionsOf } from '../adapters/index.ts';
+import { GIVE_UP_MS } from '../adapters/postgres.ts';
 import { LEASE_MS } from '../adapters/system.ts';
 import { chosen, countOf } from '../support/arguments.ts';
 import { report } from '../support/results.ts';
@@ -8,7 +9,8 @@ import type { Cell, Row, Table } from '../support/table.ts';
 import { Contest, type Fault, type Layout, type Outcome, WATCH_MS } from './failover/contest.ts';
 
 /**
- * Failover beside etcd, ZooKeeper, a Redis lock, node-discover and keepalived. Needs root.
+ * Failover beside etcd, ZooKeeper, locks in PostgreSQL and Redis, node-discover and keepalived.
+ * Needs root.
  *
  * `[--systems bellwether,etcd] [--faults kill,cut,store-cut,term,pause] [--layouts apart,shared]
  * [--rounds 15] [--verbose]`
@@ -69,11 +71,10 @@ function rowsOf(columns: readonly Measured[], fault: Fault): Row[] {
     cells: columns.map(({ outcomes }) => cellOf(outcomes.filter((it) => it.fault === fault))),
     better: 'lower',
   });
-  const times = (field: keyof Outcome) => (outcomes: readonly Outcome[]) =>
-    summary(
-      outcomes.map((outcome) => outcome[field]!),
-      'ms',
-    );
+  const times = (field: keyof Outcome) => (outcomes: readonly Outcome[]) => {
+    const samples = outcomes.flatMap((outcome) => outcome[field] ?? []);
+    return samples.includes(Infinity) ? `over ${GIVE_UP_MS / 1_000} s` : summary(samples, 'ms');
+  };
   const rows: Row[] = [{ ...row(FAULT_LABELS[fault], times('failoverMs')), chart: true }];
   if (fault === 'cut')
     rows.push(

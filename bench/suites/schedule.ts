@@ -1,7 +1,5 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
@@ -10,15 +8,16 @@ import type { InstanceLine, InstanceOptions } from './schedule/cron-instance.ts'
 import { sleep } from '../support/agents.ts';
 import { debianVersion } from '../adapters/system.ts';
 import { report, versionOf } from '../support/results.ts';
-import { writeKeyFile } from '../support/scratch.ts';
+import { atExit, temporaryFolder, writeKeyFile } from '../support/scratch.ts';
 import type { Row } from '../support/table.ts';
 
 /**
  * A cron job under kills, beside node-cron with a lock in Redis.
  *
  * Kills the instance that runs a cron job, around each of its due times, and counts the runs that
- * are missed, doubled and late. Bellwether with both guarantees and node-cron with a lock in Redis
- * run at the same time, with three instances each. `npm run bench -- schedule [KILLS]`.
+ * are missed, doubled and late. Bellwether runs with both guarantees, each with and without
+ * `releaseOnExit`. All systems run at the same time, with three instances each.
+ * `npm run bench -- schedule [KILLS]`.
  */
 const INSTANCE = fileURLToPath(new URL('schedule/cron-instance.js', import.meta.url));
 const NAMES = ['n1', 'n2', 'n3'];
@@ -28,27 +27,47 @@ const JOB_MS = 500;
 /** Kills are spread evenly from this long before the due time until this long after the run. */
 const AROUND_MS = 250;
 const LATE_MS = 1_000;
-const TITLES: Readonly<Record<InstanceOptions['system'], string>> = {
-  'at-least-once': 'Bellwether, `at-least-once`',
-  'at-most-once': 'Bellwether, `at-most-once`',
-  redis: 'node-cron with a lock in Redis',
+/** Five processes that start at once would take both cores from the failovers and companions. */
+const RESTART_MS = 1_000;
+
+interface Setup extends Pick<InstanceOptions, 'system' | 'releaseOnExit'> {
+  readonly title: string;
+}
+
+const OURS: readonly Setup[] = [
+  { title: 'Bellwether, `at-least-once`', system: 'at-least-once', releaseOnExit: false },
+  { title: 'Bellwether, `at-most-once`', system: 'at-most-once', releaseOnExit: false },
+  {
+    title: 'Bellwether, `at-least-once` with `releaseOnExit`',
+    system: 'at-least-once',
+    releaseOnExit: true,
+  },
+  {
+    title: 'Bellwether, `at-most-once` with `releaseOnExit`',
+    system: 'at-most-once',
+    releaseOnExit: true,
+  },
+];
+const REDIS: Setup = {
+  title: 'node-cron with a lock in Redis',
+  system: 'redis',
+  releaseOnExit: false,
 };
 
 const sleepUntil = (atMs: number): Promise<void> => sleep(Math.max(0, atMs - Date.now()));
 
-/** Three instances of one system. Each is started again as soon as it was killed. */
+/** Three instances of one system. A killed one is started again. */
 class Service {
   readonly lines: InstanceLine[] = [];
-  readonly system: InstanceOptions['system'];
+  readonly setup: Setup;
   readonly #ports: InstanceOptions['ports'];
-  readonly #folder: string;
+  readonly #folder = temporaryFolder();
   #starts = 0;
   readonly #children = new Map<string, ChildProcess>();
 
-  constructor(system: InstanceOptions['system'], ports: InstanceOptions['ports'], folder: string) {
-    this.system = system;
+  constructor(setup: Setup, ports: InstanceOptions['ports']) {
+    this.setup = setup;
     this.#ports = ports;
-    this.#folder = folder;
     for (const name of NAMES) this.#start(name);
   }
 
@@ -63,6 +82,7 @@ class Service {
     const victim = this.#children.get(name)!;
     victim.kill('SIGKILL');
     await once(victim, 'exit');
+    await sleep(RESTART_MS);
     this.#start(name);
   }
 
@@ -73,12 +93,13 @@ class Service {
   #start(name: string): void {
     this.#starts += 1;
     const options: InstanceOptions = {
-      system: this.system,
+      system: this.setup.system,
+      releaseOnExit: this.setup.releaseOnExit,
       name,
       cron: `*/${PERIOD_MS / 1_000} * * * * *`,
       jobMs: JOB_MS,
       ports: this.#ports,
-      stateDir: join(this.#folder, this.system, name),
+      stateDir: join(this.#folder, name),
       keyFile,
     };
     const child = spawn(process.execPath, [INSTANCE, JSON.stringify(options)], {
@@ -113,9 +134,9 @@ function cellsOf({ lines }: Service, dueTimes: readonly number[]): readonly numb
 const kills = Number(process.argv[2] ?? 100);
 if (!Number.isInteger(kills) || kills < 1)
   throw new Error('KILLS must be a whole number from 1 on');
-const folder = mkdtempSync(join(tmpdir(), 'bench-schedule-'));
+const folder = temporaryFolder();
 const keyFile = writeKeyFile(folder);
-const [redisPort, ...ports] = await freePorts(7);
+const [redisPort, ...ports] = await freePorts(1 + OURS.length * NAMES.length);
 const redisFlags = ['--bind', '127.0.0.1', '--port', String(redisPort), '--dir', folder];
 const redis = spawn('redis-server', redisFlags, { stdio: 'ignore' });
 await once(redis, 'spawn').catch((cause: unknown) => {
@@ -126,14 +147,12 @@ await once(redis, 'spawn').catch((cause: unknown) => {
 const portsFrom = (first: number): InstanceOptions['ports'] =>
   Object.fromEntries(NAMES.map((name, i) => [name, ports[first + i]!]));
 const services = [
-  new Service('at-least-once', portsFrom(0), folder),
-  new Service('at-most-once', portsFrom(3), folder),
-  new Service('redis', { redis: redisPort! }, folder),
+  ...OURS.map((setup, i) => new Service(setup, portsFrom(i * NAMES.length))),
+  new Service(REDIS, { redis: redisPort! }),
 ];
-process.on('exit', () => {
+atExit(() => {
   for (const service of services) service.stop();
   redis.kill('SIGKILL');
-  rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
 });
 
 const isUp = ({ isWhole, lines }: Service): boolean =>
@@ -172,14 +191,14 @@ const rows = labels.map((label, i): Row => {
 });
 const method =
   `Three instances run a job of ${JOB_MS / 1_000} s that is due every ${PERIOD_MS / 1_000} s. ` +
-  `The instance that leads, or that ran the job last, is killed ${kills} times and started ` +
-  `again. The kills are spread evenly from ${AROUND_MS} ms before the due time until as long ` +
+  `The instance that leads, or that ran the job last, is killed ${kills} times, and started ` +
+  `again ${RESTART_MS / 1_000} s later. The kills are spread evenly from ${AROUND_MS} ms before the due time until as long ` +
   `after the run. The test covers ${dueTimes.length} due times, with at most one kill ` +
   "each. A run is missed if no attempt completed it. Bellwether's instances are " +
   'voters with a key, state directories and a lease of 2 s. node-cron takes a key for each due ' +
   'time with `SET NX`, in one Redis server that is never killed. That lock is at-most-once, and ' +
   'has no leader whose lease must run out.';
-const titles = services.map(({ system }) => TITLES[system]);
+const titles = services.map(({ setup }) => setup.title);
 report([{ title: 'A cron job under kills', method, columns: titles, rows }], {
   versions: {
     'node-cron': versionOf('bench/node_modules/node-cron'),

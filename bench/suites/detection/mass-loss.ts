@@ -8,7 +8,7 @@ import type { Row, Table } from '../../support/table.ts';
 
 export const SMALL_SIDE = 4;
 /** The gossip of the start ends within this time. */
-const SETTLE_MS = 10_000;
+export const SETTLE_MS = 10_000;
 /** The longest period of any system, so that a fault can fall into any phase. */
 export const PERIOD_MS = 2_000;
 /** The small side of memberlist and Serf needs minutes. */

@@ -16,6 +16,8 @@ const TIMEOUT_MS = 60_000;
 export const WATCH_MS = 2_000;
 /** Long enough for a handover. */
 const QUIET_MS = 150;
+/** Long enough for a companion to start Node.js and release the lease. */
+const DRAIN_MS = 400;
 
 /** `apart`: servers and candidates have hosts of their own. `shared`: three hosts have both. */
 export type Layout = 'apart' | 'shared';
@@ -23,11 +25,18 @@ export type Layout = 'apart' | 'shared';
 export type Fault = 'kill' | 'cut' | 'store-cut' | 'term' | 'pause';
 
 export interface Outcome {
+  /** Infinity: nobody took over before the suite gave up. */
   readonly failoverMs: number;
   /** After a cut: for how long both led, up to `WATCH_MS`. */
   readonly overlapMs?: number;
   /** After a pause: from SIGCONT until only one leads. */
   readonly resolvedMs?: number;
+}
+
+/** For how long the former leader goes on after the next one has begun. */
+async function overlapOf(former: Candidate, nextMs: number): Promise<number> {
+  await waitFor(() => !former.leads, WATCH_MS);
+  return former.leads ? WATCH_MS : Math.max(0, former.stoppedMs - nextMs);
 }
 
 /** One system's cluster, whose three candidates want the same lease. */
@@ -68,11 +77,10 @@ export class Contest {
     if (fault === 'pause') return this.#pause(leader);
     const atMs = await inTurn(async () => {
       const nowMs = monoMs();
-      if (fault === 'kill') leader.program.killWithChildren('SIGKILL');
-      else {
-        leader.program.kill('SIGTERM');
-        await sleep(QUIET_MS);
-      }
+      if (fault === 'term') leader.program.kill('SIGTERM');
+      else if (this.system.hasCompanion === true) leader.program.kill('SIGKILL');
+      else leader.program.killWithChildren('SIGKILL');
+      await sleep(fault === 'kill' && this.system.hasCompanion === true ? DRAIN_MS : QUIET_MS);
       return nowMs;
     });
     const nextMs = await this.#successorOf(leader, atMs);
@@ -144,8 +152,7 @@ export class Contest {
   async #cut(leader: Candidate): Promise<Outcome> {
     const atMs = await inTurn(() => this.#network.cut(leader.place.host).then(monoMs));
     const nextMs = await this.#successorOf(leader, atMs);
-    await waitFor(() => !leader.leads, WATCH_MS);
-    const overlapMs = leader.leads ? WATCH_MS : Math.max(0, leader.stoppedMs - nextMs);
+    const overlapMs = nextMs === Infinity ? 0 : await overlapOf(leader, nextMs);
     // A new process is back sooner than connections whose retransmissions have backed off.
     leader.program.killWithChildren('SIGKILL');
     await leader.program.ended;
@@ -165,6 +172,7 @@ export class Contest {
       await sleep(QUIET_MS);
       return nowMs;
     });
+    if (nextMs === Infinity) return { failoverMs: Infinity };
     await this.#until('one of two leaders stops', () => this.#leaders.length < 2);
     const stops = this.#candidates.map(({ stoppedMs }) => stoppedMs);
     const firstStopMs = Math.min(...stops.filter((stoppedMs) => stoppedMs > resumedMs));
@@ -175,11 +183,12 @@ export class Contest {
     return this.#candidates.filter(({ leads }) => leads);
   }
 
-  /** @returns When another candidate began to lead. */
+  /** @returns When another candidate began to lead, or Infinity after `givesUpAfterMs`. */
   async #successorOf(leader: Candidate, sinceMs: number): Promise<number> {
     const starts = (): number[] =>
       this.#candidates.filter((it) => it !== leader && it.ledMs > sinceMs).map((it) => it.ledMs);
     while (starts().length === 0) {
+      if (monoMs() > sinceMs + (this.system.givesUpAfterMs ?? Infinity)) return Infinity;
       if (monoMs() > sinceMs + TIMEOUT_MS) throw this.#failure('another candidate leads');
       await this.#restartEnded(leader);
       await sleep(20);

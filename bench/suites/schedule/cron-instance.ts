@@ -1,11 +1,12 @@
 import { writeSync } from 'node:fs';
-import type { Guarantee } from '../../../src/index.ts';
+import type * as Library from '../../../src/index.ts';
 import { sleep } from '../../support/agents.ts';
 
 // One instance of a service with a cron job. It writes a line when a run begins, and when it is done.
 
 export interface InstanceOptions {
-  readonly system: Guarantee | 'redis';
+  readonly system: Library.Guarantee | 'redis';
+  readonly releaseOnExit: boolean;
   readonly name: string;
   readonly cron: string;
   readonly jobMs: number;
@@ -22,7 +23,9 @@ export interface InstanceLine {
   readonly atMs: number;
 }
 
-const { system, name, cron, jobMs, ports, stateDir, keyFile } = JSON.parse(
+// The package as it is shipped. A literal would make the type check depend on a build.
+const PACKAGE = 'bellwether';
+const { system, releaseOnExit, name, cron, jobMs, ports, stateDir, keyFile } = JSON.parse(
   process.argv[2]!,
 ) as InstanceOptions;
 
@@ -50,15 +53,16 @@ if (system === 'redis') {
   });
   await redis.ping();
 } else {
-  const { createNode } = await import('../../../src/index.ts');
+  const { createNode } = (await import(PACKAGE)) as typeof Library;
   const node = await createNode({
     name,
-    cluster: system,
+    cluster: `${system}-${releaseOnExit}`,
     bind: `127.0.0.1:${ports[name]}`,
     voters: Object.keys(ports),
     seeds: Object.values(ports).map((port) => `127.0.0.1:${port}`),
     stateDir,
     keyFile,
+    releaseOnExit,
   });
   node.on('elected', () => say('leads'));
   void node.schedule('job', cron, ({ due }) => job(due), { guarantee: system });
