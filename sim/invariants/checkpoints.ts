@@ -1,7 +1,7 @@
 import type { SavedText } from '../../src/leadership/lease-record.ts';
 import type { Violations } from './invariants.ts';
 
-/** Who writes or reads. */
+/** The process, and perhaps the run in it, that writes or reads the checkpoint. */
 export interface Accessor {
   readonly node: string;
   /** For a run: its term, and its number among all runs. */

@@ -28,7 +28,7 @@ export const hasPoller = (seed: number): boolean => seed % 3 === 1;
 /** Whether this is the poller's schedule, or one of its locks. */
 export const isOfPoller = (election: string): boolean => controlledBy(election) === POLL;
 
-/** What the pollers of all processes share. */
+/** The counters and the check that the pollers of all processes share. */
 export class Pollers {
   readonly check: CheckpointCheck;
   readonly world: World;
