@@ -2,7 +2,7 @@ import { majorityOf } from '../../src/common/majority.ts';
 import type { Controls } from './controls.ts';
 import type { Machine } from './machine.ts';
 
-/* Who can reach a quorum in truth, whatever the nodes believe. All of this only reads. */
+/* Finds the nodes that can really reach a quorum, whatever they believe. It changes nothing. */
 
 export const isRunning = ({ state, process }: Machine): boolean =>
   state === 'running' && process?.isLeaving === false;
