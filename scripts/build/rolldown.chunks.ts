@@ -10,13 +10,15 @@ interface Graph {
 const LAYERS = {
   api: 'src/index.ts',
   core: 'src/startup/start-node.ts',
-  storage: 'src/platform/storage/state-directory.ts',
+  storage: 'src/startup/storage.ts',
+  replicas: 'src/node/replicas/replica.ts',
 };
 
 /**
  * Names the chunk of each module. A file costs Node's loader about as much as 20 kB of code, and
  * automatic splitting would cut the library into dozens. So an import loads `api`, a node `core`,
- * and a state directory `storage`. All other modules are split automatically.
+ * a state directory `storage`, and `minReplicas` `replicas`. All other modules are split
+ * automatically.
  */
 export function chunks(): CodeSplittingOptions {
   const layerOf = new Map<string, string>();

@@ -4,6 +4,7 @@ import { type Logger, silentLogger } from '../../src/common/logger.ts';
 import { createRandom } from '../../src/common/random.ts';
 import type { Runtime } from '../../src/common/runtime.ts';
 import { LocalNode, type Store } from '../../src/node/local-node.ts';
+import { LocalReplica } from '../../src/node/replicas/replica.ts';
 import type { NodeSettings } from '../../src/options/options.ts';
 import type { MessageTransport } from '../../src/transport/message-transport.ts';
 import { Inbox } from '../kernel/network.ts';
@@ -68,7 +69,8 @@ export class Machine implements Sleeper {
     this.#surroundings = surroundings;
     const { settings, logger = silentLogger, store = null } = setup;
     const wire = setup.wireOf(this.#portOf(setup));
-    this.local = new LocalNode({ settings, wire, runtime: this.#runtimeOf(setup), logger, store });
+    const runtime = this.#runtimeOf(setup);
+    this.local = new LocalNode({ settings, wire, runtime, logger, store, Replica: LocalReplica });
     const { maxBlockMs } = settings;
     const onTimerSet = (): void => surroundings.rescheduled(this);
     this.thread =

@@ -1,6 +1,7 @@
 import { type Logger, silentLogger } from '../../src/common/logger.ts';
 import type { ShutdownState } from '../../src/election/persistence.ts';
 import { LocalNode } from '../../src/node/local-node.ts';
+import { LocalReplica } from '../../src/node/replicas/replica.ts';
 import type { NodeSettings } from '../../src/options/options.ts';
 import { storeOf } from '../run/store.ts';
 import { closing, stepThrough } from './closing.ts';
@@ -76,7 +77,15 @@ export function simulatedNode(
   const store = storeOf(setup.write, (state) => (shutdown = state));
   const { logger, rethrow } = errorTrap(isExpected);
   const settings = settingsFor(setup);
-  const local = new LocalNode({ settings, wire, runtime, logger, store, observer });
+  const local = new LocalNode({
+    settings,
+    wire,
+    runtime,
+    logger,
+    store,
+    observer,
+    Replica: LocalReplica,
+  });
   if (replicas !== undefined) local.search = { lookUp: replicas.lookUp, isDiscovering: false };
   const { driver } = local;
   driver.afterRun(rethrow);

@@ -10,3 +10,5 @@ export const DATAGRAM_MAX = 2_048;
  * such lists in one datagram.
  */
 export const VOTER_NAMES_LENGTH_MAX = 600;
+/** The most addresses of peers that a node remembers, also in its state directory. */
+export const REMEMBERED_MAX = 64;

@@ -1,8 +1,8 @@
 import type { StateDirectory } from '../platform/storage/state-directory.ts';
+import type * as Storage from './storage.ts';
 
 /** The journal and zlib are loaded only by a node that has a directory. */
-export const loadStorage = (): Promise<{ readonly StateDirectory: typeof StateDirectory }> =>
-  import('../platform/storage/state-directory.ts');
+export const loadStorage = (): Promise<typeof Storage> => import('./storage.ts');
 
 /** `StateDirectory.open`. */
 export async function openStateDirectory(

@@ -7,8 +7,10 @@ import { withGivenVoters, withoutUnusedVoters } from '../node/diagnostics/join-e
 import type { LocalNode } from '../node/local-node.ts';
 import { optionsError } from '../options/election-options.ts';
 import { type NodeSettings, isNonVoting } from '../options/options.ts';
+import { openCordonFile } from '../platform/storage/cordon-file.ts';
+import { systemDisk } from '../platform/storage/disk.ts';
 import type { StateDirectory } from '../platform/storage/state-directory.ts';
-import { othersStatesOf } from '../platform/storage/state-files.ts';
+import { othersStatesOf, stateFilesOf } from '../platform/storage/state-files.ts';
 
 /** Reads what the last process of this node has left for the election. */
 export async function restoreState(
@@ -39,6 +41,20 @@ export async function restoreState(
     shutdown: hasOtherVoters ? null : shutdown,
     ...(othersStates.length > 0 && { othersStates }),
   };
+}
+
+/** Reads what the last process has left beside that: the cordon, the history and the jobs. */
+export async function restoreRest(
+  node: LocalNode,
+  directory: StateDirectory,
+  path: string,
+): Promise<void> {
+  const files = stateFilesOf(resolve(path), node.settings.cluster, node.settings.name);
+  node.cordon.keepIn(await openCordonFile(systemDisk, files, node.runtime.now().wallMs));
+  await directory.history.load(node.history.book);
+  node.history.onRestored();
+  await directory.jobs.load();
+  node.jobList.keepIn(directory.jobs);
 }
 
 /** @throws BellwetherError `ERR_OPTIONS` if this node is a voter, and its role does not allow that. */

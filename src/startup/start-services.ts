@@ -1,13 +1,9 @@
-import { resolve } from 'node:path';
 import { isLoopback } from '../common/address.ts';
 import { ms } from '../common/clocks.ts';
 import { assertFounded } from '../deprecated/founding.ts';
 import { PathMtuWatch } from '../node/diagnostics/path-mtu.ts';
 import type { LocalNode } from '../node/local-node.ts';
 import type { NodeOptions } from '../options/options.ts';
-import { openCordonFile } from '../platform/storage/cordon-file.ts';
-import { systemDisk } from '../platform/storage/disk.ts';
-import { stateFilesOf } from '../platform/storage/state-files.ts';
 import type { Keys } from '../platform/storage/keys.ts';
 import type { StateDirectory } from '../platform/storage/state-directory.ts';
 import type { DatagramMessageTransport } from '../transport/message-transport.ts';
@@ -17,11 +13,14 @@ import { type ReleaseDatagrams, startCompanion } from './exit/companion.ts';
 import { updateReleaseDatagrams } from './exit/release-datagrams.ts';
 import { releaseInExitHook } from './exit/release-in-exit-hook.ts';
 import type { Succession } from './multi-process/succession.ts';
+import type * as Storage from './storage.ts';
 import { startWatchdogThread } from './watchdog/watchdog-thread.ts';
 import { Watchdog } from './watchdog/watchdog.ts';
 
 interface ServiceParts {
   readonly keys: Keys | null;
+  /** Both are null without a state directory. */
+  readonly storage: typeof Storage | null;
   readonly directory: StateDirectory | null;
   readonly wire: DatagramMessageTransport;
   readonly zones: Zones;
@@ -33,18 +32,11 @@ interface ServiceParts {
 export async function startServices(
   node: LocalNode,
   options: Omit<NodeOptions, 'logger' | 'signal'>,
-  { keys, directory, wire, zones, succession, keepReleaseDatagrams }: ServiceParts,
+  { keys, storage, directory, wire, zones, succession, keepReleaseDatagrams }: ServiceParts,
 ): Promise<void> {
   const { settings, events } = node;
   try {
-    if (options.stateDir !== undefined) {
-      const files = stateFilesOf(resolve(options.stateDir), settings.cluster, settings.name);
-      node.cordon.keepIn(await openCordonFile(systemDisk, files, node.runtime.now().wallMs));
-      await directory?.history.load(node.history.book);
-      node.history.onRestored();
-      await directory?.jobs.load();
-      if (directory !== null) node.jobList.keepIn(directory.jobs);
-    }
+    if (directory !== null) await storage!.restoreRest(node, directory, options.stateDir!);
     if (options.bootstrapExpect !== undefined) await assertFounded(node.driver);
     if (options.onOverrun === 'exit') {
       const thread = await startWatchdogThread();

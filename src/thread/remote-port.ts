@@ -7,6 +7,7 @@ import { LateLosses } from '../node/elections/late-losses.ts';
 import { Events, lostEvent } from '../node/events/events.ts';
 import type { NodeEvents } from '../node/events/types.ts';
 import { LocalNode, noWire } from '../node/local-node.ts';
+import { LocalReplica } from '../node/replicas/replica.ts';
 import { PendingChanges } from '../node/pending-changes.ts';
 import type { NewsHandler, NodeCalls, NodePort } from '../node/port.ts';
 import { Timers } from '../node/timers.ts';
@@ -302,6 +303,7 @@ function closedNode(settings: NodeSettings, runtime: Runtime): LocalNode {
     wire: noWire(settings.bind),
     runtime: { ...runtime, wakeAt: () => {} },
     logger: silentLogger,
+    Replica: LocalReplica,
   });
   node.begin(settings.bind, []);
   node.halt();

@@ -1,4 +1,5 @@
 import { type Address, parseAddress } from '../../common/address.ts';
+import { REMEMBERED_MAX } from '../../common/limits.ts';
 import type { Logger } from '../../common/logger.ts';
 import { isRunning } from '../../common/member.ts';
 import { areSiblings } from '../../common/names/siblings.ts';
@@ -7,8 +8,8 @@ import { type Disk, attempt, readText, replaceFile } from './disk.ts';
 import type { StateFiles } from './state-files.ts';
 import { realTime } from '../real-time.ts';
 
-/** The largest number of addresses in the file. */
-export const REMEMBERED_MAX = 64;
+export { REMEMBERED_MAX };
+
 /** How soon a change of the members is written. */
 const WRITE_AFTER_MS = 1_000;
 

@@ -36,11 +36,11 @@ beforeAll(async () => {
 });
 
 // Nearly half of a start is V8's first pass over this code, whether it then runs or not.
-it('a plain start loads three files, with at most 1.55 MB of ASCII', () => {
+it('a plain start loads three files, with at most 1.5 MB of ASCII', () => {
   const names = files.map((url) => url.split('/dist/').at(-1));
   expect(names).toEqual(['index.js', 'lib/api.js', 'lib/core.js']);
   const code = Buffer.concat(files.map((url) => readFileSync(new URL(url))));
-  expect(code.length).toBeLessThanOrEqual(1_550_000);
+  expect(code.length).toBeLessThanOrEqual(1_500_000);
   expect(isAscii(code)).toBe(true);
 });
 
