@@ -8,7 +8,7 @@ import { listed } from '../common/text/words.ts';
 import type { Row } from '../job-list/rows.ts';
 import type { Survey } from '../node/elections/survey.ts';
 import type { NodePort } from '../node/port.ts';
-import { NODES_AT_ONCE, type Reach } from '../node/voters/reach.ts';
+import { NODES_AT_ONCE, type Reach, linkWaitMs } from '../node/voters/reach.ts';
 import { waitFor } from '../waiting.ts';
 import type { CurrentWarning } from './cluster-status.ts';
 import { condition, fromTable } from './conditions.ts';
@@ -140,7 +140,10 @@ async function brokenLinks(
   if (tested.length === 0 || port.isClosed) return [];
   const reach = new Map(await port.testReach(tested, relays));
   const stillAlive = aliveNames(port);
-  const unheard = tested.filter((node) => reach.get(node)!.length === 0);
+  // A node whose round trip outlasts the test would fail a second one too.
+  const waitMs = linkWaitMs(port.settings.election.renewUs);
+  const isTooSlow = (node: string): boolean => (port.roundTripMs(node) ?? 0) >= waitMs;
+  const unheard = tested.filter((node) => reach.get(node)!.length === 0 && !isTooSlow(node));
   for (const node of unheard) reach.delete(node);
   // A probe also goes through other members. A node that answers it may just have resumed.
   const probed = unheard.filter((node) => stillAlive.has(node) && !port.isClosed);

@@ -128,6 +128,15 @@ describe('`status`', () => {
     ]);
   });
 
+  it.for(['x', 'c'])('tests the links of a very slow %s only once', async (name) => {
+    const cluster = await withStandby();
+    cluster.degrade(name, { delay: '1200ms' });
+    await cluster.advance('40s');
+    const startMs = cluster.now.getTime();
+    expect(await conditionsOn(cluster, 'a')).toContain(`a and ${name} do not reach each other`);
+    expect(cluster.now.getTime() - startMs).toBeLessThan(2_500);
+  });
+
   it.for(['x', 'c'])('blames no link for %s, which has just died or is blocked', async (name) => {
     const cluster = await withStandby();
     cluster.block(name, '2500ms');
