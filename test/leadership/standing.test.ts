@@ -1,5 +1,7 @@
 import { Registry } from 'prom-client';
 import { describe, expect, it } from 'vitest';
+import { createTestCluster } from '../../sim/testing/index.ts';
+import { silentLogger as logger } from '../../src/common/logger.ts';
 import { HANDICAPS, Rank } from '../../src/common/ranks.ts';
 import { PRIORITY_MAX } from '../../src/election/messages.ts';
 import { rankOf } from '../../src/leadership/rank.ts';
@@ -203,6 +205,36 @@ describe('a node whose runs end its process', SLOW, () => {
     await site.pass(5 * 60_000);
     expect(state.runs.join('')).toMatch(/^cc[ab]{3}$/);
     expect(site.codes('standing-back')[0].details).toMatchObject({ cause: 'crashing-runs' });
+  });
+
+  it('takes over from a cordoned node if its deaths are older than the wait', async () => {
+    const now = '2026-03-02T12:00:00Z';
+    const cluster = createTestCluster({ voters: ['a', 'b', 'w'], stateDir: 'state', now, logger });
+    const runs = [];
+    let isLong = false;
+    const app = (node) => {
+      const job = (run) => (runs.push(node.name), isLong ? untilAborted(run) : undefined);
+      void node.schedule('charge', '* * * * *', job, { priority: node.name === 'a' ? 10 : 0 });
+    };
+    for (const name of 'ab') app(cluster.node(name));
+    await cluster.advance('15s');
+    // A rolling deploy without `close` ends the run on a, and then its repetition on b.
+    for (let deploys = 0; deploys < 2; deploys += 1) {
+      isLong = true;
+      await cluster.advance('1min');
+      for (const name of 'ab') {
+        cluster.kill(name);
+        isLong = name === 'a';
+        await cluster.advance('3s');
+        app(await cluster.restart(name));
+        await cluster.advance('5s');
+      }
+    }
+    await cluster.advance('11min');
+    expect(runs.join('')).toMatch(/^a+ba+ba+$/);
+    expect(await cluster.until(cluster.node('a').cordon())).toEqual({ kept: [] });
+    await cluster.advance('1min');
+    expect(runs.at(-1)).toBe('b');
   });
 
   it('is counted also if the run has saved a checkpoint', async () => {

@@ -46,10 +46,23 @@ export class RunCrashes {
     this.#count = 0;
   }
 
-  /** @param isAttempting An attempt begins or runs, and a death would leave no word of its end. */
-  entriesToSave(entries: readonly number[] = [], isAttempting = false): number[] {
+  /**
+   * @param isAttempting An attempt begins or runs, and a death would leave no word of its end.
+   * @param isWaitOver Whether this node has led for as long as another would stand back. A standby
+   *   reads its count only when it is elected, and must not begin that wait weeks later.
+   */
+  entriesToSave(
+    entries: readonly number[] = [],
+    isAttempting = false,
+    isWaitOver = (): boolean => false,
+  ): number[] {
     const count = (this.#count ??= 0) + Number(isAttempting);
-    const others = entries.filter((entry) => !this.#isOwn(entry));
+    const others = entries
+      .filter((entry) => !this.#isOwn(entry))
+      .map((entry) => {
+        const excess = (entry % BASE) - (this.#most - 1);
+        return excess > 0 && isWaitOver() ? entry - excess : entry;
+      });
     return count === 0 ? others : [...others, this.#node * BASE + count].slice(-NODES_MAX);
   }
 
