@@ -89,7 +89,9 @@ const failover = (some: readonly Outcome[]): Cell =>
     'ms',
   );
 const overlaps = outcomes.map(({ cut }) => cut.map(({ overlapMs }) => overlapMs!));
-const percent = (value: number | null): Cell => (value === null ? null : { value, unit: '%' });
+/** There is no figure if all candidates have lost their sessions and ended. */
+const percent = (value: number | null): Cell =>
+  value === null || Number.isNaN(value) ? null : { value, unit: '%' };
 
 report(
   [

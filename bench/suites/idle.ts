@@ -17,6 +17,9 @@ import { type Cell, type Row, type Table, withRatio } from '../support/table.ts'
  * `[--systems bellwether,matched,serf,last] [--sizes 8,24] [--runs 1] [--warm-up 600]
  * [--seconds 60]`. `last` is the last release with the timings of `matched`. Each run is a cluster of
  * its own beside the others, so it takes memory and no time.
+ *
+ * Keep the machine quiet during the warm-up too. Load in that time has doubled the traffic that
+ * 24 members sent afterwards.
  */
 const { values } = parseArgs({
   options: {

@@ -8,7 +8,7 @@ import type { Row } from '../support/table.ts';
 import { ITEMS, Site } from './sick/site.ts';
 
 /**
- * What one sick node costs, beside a dead one. Needs root.
+ * The cost of one sick node, beside that of a dead one. Needs root.
  *
  * `[--settle 60] [--seconds 120] [--last]`. With `--last`, it measures the last release instead.
  */

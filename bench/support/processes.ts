@@ -62,7 +62,13 @@ export class Program {
   /** The children get it first, or they would see their parent die and shut down in good order. */
   killWithChildren(signal: NodeJS.Signals): void {
     if (!this.isRunning) return;
-    for (const pid of this.children) process.kill(pid, signal);
+    for (const pid of this.children)
+      try {
+        process.kill(pid, signal);
+      } catch (error) {
+        // PostgreSQL ends all its children as soon as one of them is killed.
+        if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error;
+      }
     this.kill(signal);
   }
 }
