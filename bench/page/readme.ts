@@ -14,6 +14,7 @@ type Place = readonly [title: string, label: string];
 const PARTITION: Place = ['Partitions and mass crashes', 'the small side knows'];
 const LARGE_SIDE: Place = [PARTITION[0], 'the large side knows'];
 const FAILOVER: Place = ['Failover', 'Failover after a cut'];
+const KILL: Place = [FAILOVER[0], 'Failover after `kill -9`'];
 const LOST_HOST: Place = ['Failure detection', 'All know of a cut'];
 const MEMORY: Place = ['Idle cost of a voter', 'Resident memory'];
 const CPU: Place = ['Idle cost of each preset', 'CPU of the leader'];
@@ -21,17 +22,13 @@ const FAST: Place = ['The fastest settings', 'Failover after a cut'];
 
 /** Says which releases the README's figures are of, since not every suite runs for each release. */
 export function readmeReleasesOf(results: readonly Result[]): string {
-  function releasesOf(places: readonly Place[]): string {
-    const quoted = results.filter(({ tables }) =>
-      tables.some(({ title }) => places.some(([wanted]) => wanted === title)),
-    );
-    return [...new Set(quoted.map(({ versions }) => versions['Bellwether']))].join(' and ');
-  }
-  const ofTable = releasesOf([LOST_HOST, PARTITION, FAILOVER, MEMORY]);
-  const ofText = releasesOf([CPU, FAST]);
-  return ofTable === ofText
-    ? `All figures are of release ${ofTable}.`
-    : `The table is of release ${ofTable}, and the figures below it are of ${ofText}.`;
+  const titles = [LOST_HOST, PARTITION, FAILOVER, MEMORY, CPU, FAST].map(([title]) => title);
+  const quoted = results.filter(({ tables }) => tables.some(({ title }) => titles.includes(title)));
+  const releases = [...new Set(quoted.map(({ versions }) => versions['Bellwether']!))];
+  const sorted = releases.toSorted((a, b) => a.localeCompare(b, 'en', { numeric: true }));
+  return sorted.length === 1
+    ? `All figures are of release ${sorted[0]}.`
+    : `The figures are of releases ${new Intl.ListFormat('en-GB').format(sorted)}.`;
 }
 
 /** @throws If a figure is missing, or if a time is no median, as the README says that all are. */
@@ -78,6 +75,12 @@ export function readmeFiguresOf(tables: readonly Table[]): string {
         ]
       : []),
     line('Failover after a partition', text(FAILOVER), FAILOVER, ['etcd', 'ZooKeeper']),
+    line(
+      'Failover after `kill -9`',
+      `${text(KILL)}, or ${text(KILL, 'Bellwether, `releaseOnExit`')} with \`releaseOnExit\``,
+      KILL,
+      ['etcd', 'PostgreSQL lock'],
+    ),
     // Every node in the README's examples is a voter.
     line(
       'Memory of an idle voter, including Node.js',
