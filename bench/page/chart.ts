@@ -43,14 +43,17 @@ function panelOf(row: Row, columns: readonly string[]): string[] {
   const highest = Math.max(...row.cells.filter(isFigure).map(({ value }) => value));
   const hint = row.better === 'higher' ? ' (higher is better)' : '';
   const bars = row.cells.flatMap((cell, i) => {
-    if (!isFigure(cell)) return [];
-    const text = escaped(formatFigure(withoutWorst(cell)));
+    if (cell === null) return [];
     const top = TITLE_HEIGHT + i * BAR_PITCH;
     const baseline = top + BAR_HEIGHT - 3;
+    const label = `<text y="${baseline}">${escaped(columns[i]!)}</text>`;
+    if (!isFigure(cell))
+      return [label, `<text x="${labelWidth + 8}" y="${baseline}">${escaped(cell)}</text>`];
+    const text = escaped(formatFigure(withoutWorst(cell)));
     const width = Math.max(1, Math.round((longest * cell.value) / (highest || 1)));
     const kind = row.better === undefined || isOurs(columns[i]!) ? 'ours' : 'peer';
     return [
-      `<text y="${baseline}">${escaped(columns[i]!)}</text>`,
+      label,
       `<rect class="${kind}" x="${labelWidth + 8}" y="${top}" ${sizeOf(width, BAR_HEIGHT)} rx="2"/>`,
       `<text x="${labelWidth + width + 14}" y="${baseline}">${text}</text>`,
     ];

@@ -115,6 +115,13 @@ describe('the page of benchmarks', () => {
     expect(generate('before\n\n{{walk}}\n\nafter', []).get(PAGE)).toBe('before\n\nafter');
   });
 
+  it('gives a cell without a figure its text in place of a bar', () => {
+    const rows = [{ label: 'Cut', cells: [...ms(100, 50, 25), 'over 10 s'], chart: true }];
+    const svg = generate('{{race}}', rows).get(`${CHARTS}/a-race.svg`);
+    expect(svg).toContain('>over 10 s</text>');
+    expect(svg.match(/<rect class="ours"/g)).toHaveLength(3);
+  });
+
   it('draws bars in proportion, and keeps labels text', () => {
     const rows = [{ label: '<a> & b', cells: ms(100, 50, 25, 0), chart: true }];
     const svg = generate('{{race}}', rows).get(`${CHARTS}/a-race.svg`);
