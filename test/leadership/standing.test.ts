@@ -207,14 +207,17 @@ describe('a node whose runs end its process', SLOW, () => {
     expect(site.codes('standing-back')[0].details).toMatchObject({ cause: 'crashing-runs' });
   });
 
-  it('takes over from a cordoned node if its deaths are older than the wait', async () => {
+  it.each([
+['each minute', '* * * * *'],
+['twice a day', '1,2 12 * * *'],
+])('takes over from a cordoned node if its deaths are older than the wait: %s', async (_, cron) => {
     const now = '2026-03-02T12:00:00Z';
     const cluster = createTestCluster({ voters: ['a', 'b', 'w'], stateDir: 'state', now, logger });
     const runs = [];
     let isLong = false;
     const app = (node) => {
       const job = (run) => (runs.push(node.name), isLong ? untilAborted(run) : undefined);
-      void node.schedule('charge', '* * * * *', job, { priority: node.name === 'a' ? 10 : 0 });
+      void node.schedule('charge', cron, job, { priority: node.name === 'a' ? 10 : 0 });
     };
     for (const name of 'ab') app(cluster.node(name));
     await cluster.advance('15s');
@@ -234,7 +237,8 @@ describe('a node whose runs end its process', SLOW, () => {
     expect(runs.join('')).toMatch(/^a+ba+ba+$/);
     expect(await cluster.until(cluster.node('a').cordon())).toEqual({ kept: [] });
     await cluster.advance('1min');
-    expect(runs.at(-1)).toBe('b');
+    expect(await cluster.leader('charge')).toBe('b');
+    if (cron === '* * * * *') expect(runs.at(-1)).toBe('b');
   });
 
   it('is counted also if the run has saved a checkpoint', async () => {
