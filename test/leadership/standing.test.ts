@@ -208,38 +208,46 @@ describe('a node whose runs end its process', SLOW, () => {
   });
 
   it.each([
-['each minute', '* * * * *'],
-['twice a day', '1,2 12 * * *'],
-])('takes over from a cordoned node if its deaths are older than the wait: %s', async (_, cron) => {
-    const now = '2026-03-02T12:00:00Z';
-    const cluster = createTestCluster({ voters: ['a', 'b', 'w'], stateDir: 'state', now, logger });
-    const runs = [];
-    let isLong = false;
-    const app = (node) => {
-      const job = (run) => (runs.push(node.name), isLong ? untilAborted(run) : undefined);
-      void node.schedule('charge', cron, job, { priority: node.name === 'a' ? 10 : 0 });
-    };
-    for (const name of 'ab') app(cluster.node(name));
-    await cluster.advance('15s');
-    // A rolling deploy without `close` ends the run on a, and then its repetition on b.
-    for (let deploys = 0; deploys < 2; deploys += 1) {
-      isLong = true;
-      await cluster.advance('1min');
-      for (const name of 'ab') {
-        cluster.kill(name);
-        isLong = name === 'a';
-        await cluster.advance('3s');
-        app(await cluster.restart(name));
-        await cluster.advance('5s');
+    ['each minute', '* * * * *'],
+    ['twice a day', '1,2 12 * * *'],
+  ])(
+    'takes over from a cordoned node if its deaths are older than the wait: %s',
+    async (_, cron) => {
+      const now = '2026-03-02T12:00:00Z';
+      const cluster = createTestCluster({
+        voters: ['a', 'b', 'w'],
+        stateDir: 'state',
+        now,
+        logger,
+      });
+      const runs = [];
+      let isLong = false;
+      const app = (node) => {
+        const job = (run) => (runs.push(node.name), isLong ? untilAborted(run) : undefined);
+        void node.schedule('charge', cron, job, { priority: node.name === 'a' ? 10 : 0 });
+      };
+      for (const name of 'ab') app(cluster.node(name));
+      await cluster.advance('15s');
+      // A rolling deploy without `close` ends the run on a, and then its repetition on b.
+      for (let deploys = 0; deploys < 2; deploys += 1) {
+        isLong = true;
+        await cluster.advance('1min');
+        for (const name of 'ab') {
+          cluster.kill(name);
+          isLong = name === 'a';
+          await cluster.advance('3s');
+          app(await cluster.restart(name));
+          await cluster.advance('5s');
+        }
       }
-    }
-    await cluster.advance('11min');
-    expect(runs.join('')).toMatch(/^a+ba+ba+$/);
-    expect(await cluster.until(cluster.node('a').cordon())).toEqual({ kept: [] });
-    await cluster.advance('1min');
-    expect(await cluster.leader('charge')).toBe('b');
-    if (cron === '* * * * *') expect(runs.at(-1)).toBe('b');
-  });
+      await cluster.advance('11min');
+      expect(runs.join('')).toMatch(/^a+ba+ba+$/);
+      expect(await cluster.until(cluster.node('a').cordon())).toEqual({ kept: [] });
+      await cluster.advance('1min');
+      expect(await cluster.leader('charge')).toBe('b');
+      if (cron === '* * * * *') expect(runs.at(-1)).toBe('b');
+    },
+  );
 
   it('is counted also if the run has saved a checkpoint', async () => {
     const runs = [];
