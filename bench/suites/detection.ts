@@ -67,6 +67,8 @@ async function detect(cluster: GossipingCluster, fault: Fault, index: number): P
 }
 
 async function detectionTimes(cluster: GossipingCluster): Promise<Record<Fault, number[]>> {
+  await cluster.start();
+  await sleep(SETTLE_MS);
   const times: Record<Fault, number[]> = { kill: [], cut: [] };
   let victims = 0;
   for (let round = 0; round < rounds; round += 1)
@@ -74,6 +76,7 @@ async function detectionTimes(cluster: GossipingCluster): Promise<Record<Fault, 
       times[fault].push(await detect(cluster, fault, SEEDS + (victims % (size - SEEDS))));
       victims += 1;
     }
+  await cluster.reset();
   return times;
 }
 
@@ -94,17 +97,19 @@ interface Measured {
   readonly failed: readonly (readonly string[])[];
 }
 
-async function measure(cluster: GossipingCluster): Promise<Measured> {
-  const times = await detectionTimes(cluster);
+async function measure(cluster: GossipingCluster, times: Measured['times']): Promise<Measured> {
   const failed: string[][] = [];
   for (const percent of losses) failed.push(await falselyFailed(cluster, percent));
   return { times, failed };
 }
 
 const clusters = systems.map((system) => new GossipingCluster(system, size));
-await Promise.all(clusters.map((cluster) => cluster.start()));
+// Side by side, the systems would saturate two cores, and Bellwether slows down under overload.
+const allTimes: Measured['times'][] = [];
+for (const cluster of clusters) allTimes.push(await detectionTimes(cluster));
+for (const cluster of clusters) await cluster.start();
 await sleep(SETTLE_MS);
-const measured = await Promise.all(clusters.map(measure));
+const measured = await Promise.all(clusters.map((cluster, i) => measure(cluster, allTimes[i]!)));
 for (const cluster of clusters) cluster.stop();
 const massTables = massRounds === 0 ? [] : [await massLossTable(systems, massSize, massRounds)];
 
@@ -129,7 +134,8 @@ const rows = [
 const method =
   `Each of ${size} members is a process on a host of its own, and all systems encrypt their ` +
   `traffic. A member is killed ${rounds} times, and cut off as often. The time runs until the ` +
-  'last of the others has declared it failed. Then the switch drops a share of all IP packets ' +
+  'last of the others has declared it failed. For this, the systems run one at a time. Then they ' +
+  'run side by side, and the switch drops a share of all IP packets ' +
   `for ${seconds} s, while all members run. *Members* counts the distinct members that anybody ` +
   'declared failed in that time. *Reports* counts each declaration of each observer, so one ' +
   `false failure that spreads to everybody makes ${size - 1} reports.\n\n${settingsOf(systems)}`;

@@ -13,6 +13,8 @@ export const SETTLE_MS = 10_000;
 export const PERIOD_MS = 2_000;
 /** The small side of memberlist and Serf needs minutes. */
 const TIMEOUT_MS = 600_000;
+/** A cluster that needs longer than this goes on beside the next one, since it only waits for timers. */
+const TURN_MS = 18_000;
 
 type Times = Record<'smallSide' | 'largeSide' | 'survivors', number[]>;
 
@@ -28,22 +30,18 @@ async function timeUntilRight(cluster: GossipingCluster, side: readonly Member[]
   return monoMs() - fromMs;
 }
 
-/** Cuts the last members off a new cluster, because memberlist does not heal a long partition. */
-async function startAndSplit(
+/** @returns Both sides, after the last `count` members are cut off. */
+async function split(
   cluster: GossipingCluster,
   count: number,
 ): Promise<Record<'rest' | 'lost', readonly Member[]>> {
-  await inTurn(() => cluster.spawnAll());
-  await cluster.whole();
-  await sleep(SETTLE_MS + Math.random() * PERIOD_MS);
-  await cluster.whole();
   const lost = cluster.members.slice(-count);
   await cluster.network.split(lost.map(({ place }) => place.host));
   return { rest: cluster.members.slice(0, -count), lost };
 }
 
 async function partition(cluster: GossipingCluster, times: Times): Promise<void> {
-  const { lost, rest } = await startAndSplit(cluster, SMALL_SIDE);
+  const { lost, rest } = await split(cluster, SMALL_SIDE);
   const [smallMs, largeMs] = await Promise.all([
     timeUntilRight(cluster, lost),
     timeUntilRight(cluster, rest),
@@ -54,18 +52,26 @@ async function partition(cluster: GossipingCluster, times: Times): Promise<void>
 
 async function crash(cluster: GossipingCluster, times: Times): Promise<void> {
   // They are cut off first, because a host without power refuses no probe.
-  const { lost, rest } = await startAndSplit(cluster, crashedOf(cluster.network.hosts.length));
+  const { lost, rest } = await split(cluster, crashedOf(cluster.network.hosts.length));
   for (const { program } of lost) program.kill('SIGKILL');
   times.survivors.push(await timeUntilRight(cluster, rest));
 }
 
+/** Each fault hits a new cluster, because memberlist does not heal a long partition. */
 async function measure(system: MembershipSystem, size: number, rounds: number): Promise<Times> {
   const times: Times = { smallSide: [], largeSide: [], survivors: [] };
   const repeat = async (fault: typeof crash): Promise<void> => {
     const cluster = new GossipingCluster(system, size);
     for (let round = 1; round <= rounds; round += 1) {
-      await fault(cluster, times);
-      await cluster.reset();
+      const { ended } = await inTurn(async () => {
+        await cluster.start();
+        await sleep(SETTLE_MS + Math.random() * PERIOD_MS);
+        await cluster.whole();
+        const timed = fault(cluster, times).then(() => cluster.reset());
+        await Promise.race([timed, sleep(TURN_MS)]);
+        return { ended: timed };
+      });
+      await ended;
       console.error(`${system.title}: ${fault.name} ${round} of ${rounds}`);
     }
   };
@@ -73,7 +79,7 @@ async function measure(system: MembershipSystem, size: number, rounds: number): 
   return times;
 }
 
-/** The clusters wait side by side. They start in turns, or they would starve the running ones. */
+/** The clusters take turns, because two of them saturate two cores, and the suite would time that. */
 export async function massLossTable(
   systems: readonly MembershipSystem[],
   size: number,
@@ -91,7 +97,8 @@ export async function massLossTable(
       `Each fault hits a new cluster of ${size} hosts, ${rounds === 1 ? 'once' : `${rounds} times`} for each system, with ` +
       '[the same settings](#failure-detection-settings). The switch drops all frames between the ' +
       'sides, and a host without power answers nothing. The time runs until each member of a side ' +
-      'lists exactly that side as running.',
+      'lists exactly that side as running. The clusters take turns: the next one starts only ' +
+      `when this one is done, or ${TURN_MS / 1_000} s after its fault.`,
     columns: systems.map(({ title }) => title),
     rows: [
       row(`${SMALL_SIDE} of ${size} are cut off: the small side knows`, 'smallSide'),
