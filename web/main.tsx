@@ -1,4 +1,5 @@
 import { type JSX, render } from 'preact';
+import { fromDifferences } from '../src/page/differences.ts';
 import type { Packed, PageData } from '../src/page/page-data.ts';
 import { LiveView } from './live/live-view.tsx';
 import { Playground } from './playground/playground.tsx';
@@ -18,7 +19,7 @@ function App({ data }: { readonly data: PageData }): JSX.Element {
 async function unpacked({ gzip }: Packed): Promise<PageData> {
   const bytes = Uint8Array.from(atob(gzip), (character) => character.charCodeAt(0));
   const stream = new Blob([bytes]).stream().pipeThrough(new DecompressionStream('gzip'));
-  return (await new Response(stream).json()) as PageData;
+  return JSON.parse(fromDifferences(await new Response(stream).text())) as PageData;
 }
 
 const given = JSON.parse(document.getElementById('data')!.textContent) as PageData | Packed;

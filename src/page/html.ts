@@ -1,13 +1,12 @@
-import { brotliDecompressSync, constants, gzipSync } from 'node:zlib';
+import { brotliDecompressSync, gzipSync } from 'node:zlib';
 import { source } from '#embedded/page';
+import { toDifferences } from './differences.ts';
 import type { PageData, Packed } from './page-data.ts';
 
 const DATA = /(<script type="application\/json" id="data">)[^<]*/;
 const SCENARIOS = /(<script type="application\/json" id="scenarios">)[^<]*/;
-/** The data of a larger page is compressed, to about a tenth. */
+/** The data of a larger page is compressed, to a tenth or less. */
 const PLAIN_MAX_BYTES = 1_000_000;
-/** Compression with short blocks, which saves 4 % because a timeline's numbers drift. */
-const GZIP = { level: 9, memLevel: 6, strategy: constants.Z_FILTERED };
 
 /** The page as one HTML text that shows `data`. */
 export function pageWith(data: PageData): string {
@@ -18,6 +17,6 @@ export function pageWith(data: PageData): string {
   const isSmall = Buffer.byteLength(page) + Buffer.byteLength(json) <= PLAIN_MAX_BYTES;
   const text = isSmall
     ? json
-    : JSON.stringify({ gzip: gzipSync(json, GZIP).toString('base64') } satisfies Packed);
+    : JSON.stringify({ gzip: gzipSync(toDifferences(json)).toString('base64') } satisfies Packed);
   return page.replace(DATA, (_, start: string) => start + text);
 }

@@ -14,7 +14,7 @@ export type PageData =
   /** `scenario` is the JSON of a scenario file to begin with. */
   | { readonly view: 'playground'; readonly scenario?: unknown };
 
-/** The JSON of large data, compressed and in Base64. */
+/** The JSON of large data after `toDifferences`, compressed and in Base64. */
 export interface Packed {
   readonly gzip: string;
 }
