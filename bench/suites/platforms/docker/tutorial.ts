@@ -30,6 +30,8 @@ async function makeShop(): Promise<string> {
   const { installShop, startShop, shopFiles } = MANUAL;
   const script = `
     export npm_config_offline=true npm_config_cache=${quoted(await packBaseImage())}/cache
+    # Without addresses in the lock file, npm ci asks for metadata that the cache does not have.
+    export npm_config_omit_lockfile_registry_resolved=false
     ${installShop.replace(lineOf(installShop, 'npm pack'), `cp ${quoted(pack(ROOT))} .`)}
     ${lineOf(startShop, 'keygen')}
     rm -r node_modules`;
