@@ -2,11 +2,13 @@
 //   node test/platform/storage/record-release.mjs 0.2 path/to/its/dist/index.js
 // The nodes of one cluster share a directory there. `term.txt` is the last term that a leader had.
 // A directory that exists is left as it is.
+import { execFile } from 'node:child_process';
 import { Socket } from 'node:dgram';
 import { existsSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
+import { promisify } from 'node:util';
 
 const [release, library] = process.argv.slice(2);
 const { createNode } = await import(pathToFileURL(resolve(library)).href);
@@ -132,6 +134,26 @@ async function rebootSwitch([n1]) {
   writeFileSync(file, `${JSON.stringify(contact, null, 2)}\n`);
 }
 
+/**
+ * Leaves the checkpoint of a run, and the notes of an operator who has set one value and deleted
+ * another. `history.json` holds the entries of those notes.
+ */
+async function keepCheckpoints([n1]) {
+  const stop = new AbortController();
+  const job = ({ save }) => save('größe "0.11"').then(() => stop.abort());
+  await n1.schedule('orders', '* * * * * *', job, { signal: stop.signal });
+  await n1.withLock('export', (lease) => lease.save('row 7'));
+  const main = resolve(library, '../cli/main.js');
+  const saved = [main, 'saved', '--cluster', 'shop', '--join', n1.self.address];
+  await promisify(execFile)(process.execPath, [...saved, 'import', '--set', 'row 5000']);
+  await promisify(execFile)(process.execPath, [...saved, 'export', '--delete']);
+  await sleep(2_000);
+  const { entries } = await n1.history({ all: true });
+  const repairs = entries.filter(({ kind }) => kind === 'saved');
+  const file = join(import.meta.dirname, 'released', `${release}-checkpoint`, 'history.json');
+  writeFileSync(file, `${JSON.stringify(repairs, null, 2)}\n`);
+}
+
 /** Only n1 and n2 grant the lease of n2, and the ceiling of n1 is not its own lease. */
 const MIXED_LEASES = { n1: { leaseMs: 1_000, maxLeaseMs: 3_000 }, n2: { leaseMs: 3_000 } };
 
@@ -182,5 +204,7 @@ if (release === '0.1') {
       await record('interval', 3, { voters }, awaitInterval);
     if (!['0.5', '0.6', '0.7', '0.8'].includes(release))
       await record('contact', 5, { voters }, rebootSwitch);
+    if (!['0.5', '0.6', '0.7', '0.8', '0.9', '0.10'].includes(release))
+      await record('checkpoint', 3, { voters }, keepCheckpoints);
   }
 }
