@@ -110,3 +110,12 @@ it('the deployments open the ports on which agents listen', async () => {
     ]);
   }
 });
+
+describe.each(['kubernetes.yaml', 'kubernetes.replicas.yaml'])('a rollout of %s', (file) => {
+  it('starts no pod beside an old one that has the same state directory', () => {
+    const { kind, spec } = parseAllDocuments(readDeployFile(file))[1]!.toJS();
+    const variables = spec.template.spec.containers[0].env.map(({ name }) => name);
+    const startsFirst = kind === 'Deployment' && spec.strategy?.type !== 'Recreate';
+    expect(startsFirst && variables.includes('BELLWETHER_STATE_DIR')).toBe(false);
+  });
+});

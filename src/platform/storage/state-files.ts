@@ -28,6 +28,8 @@ export interface StateFiles {
 }
 
 export const MARKER_SUFFIX = '.voter.json';
+/** What the name of an `OwnerSocket` begins with. File watchers ignore a name with a dot first. */
+export const OWNER_PREFIX = '.owner-';
 
 /** The nodes of this cluster to which these markers belong. */
 export function othersStatesOf(

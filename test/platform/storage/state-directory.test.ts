@@ -328,6 +328,18 @@ describe('a second process', () => {
     expect(await stateOn(disk)).toEqual(applied(STATE, saving('job', record(2))));
   });
 
+  it('that was overtaken is told so once, and leaves the other files to its successor', async () => {
+    const { disk, directory } = await inUse();
+    directory.onReplaced = vi.fn();
+    await write(await opened(disk), saving('job', record(2)));
+    expect([await directory.isReplaced(), await directory.isReplaced()]).toEqual([true, true]);
+    expect(directory.onReplaced).toHaveBeenCalledOnce();
+    const before = Object.keys(disk.files);
+    directory.jobs.write([]);
+    await directory.close();
+    expect(Object.keys(disk.files)).toEqual(before);
+  });
+
   it('is noticed in a directory that was empty when both started', async () => {
     const disk = new MemoryDisk();
     const [a, b] = [await opened(disk), await opened(disk)];
