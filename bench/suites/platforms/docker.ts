@@ -3,6 +3,7 @@ import { runFixedAgents, runReplicas } from './docker/agents.ts';
 import { importBaseImage } from './docker/base-image.ts';
 import { checkDns } from './docker/dns.ts';
 import { runTutorial } from './docker/tutorial.ts';
+import { shareVolume } from './docker/volume.ts';
 import { onHost, say } from './host.ts';
 import type { Part } from './part.ts';
 
@@ -12,6 +13,7 @@ const START = `
   systemctl start docker
   docker ps --all --quiet | xargs -r docker rm --force
   docker network prune --force
+  docker volume prune --all --force
   rm -rf clone shop jobs.log`;
 
 export const docker: Part = {
@@ -36,6 +38,8 @@ export const docker: Part = {
     await runFixedAgents(guest, steps);
     await runReplicas(guest, steps);
     await checkDns(guest, steps);
+    await guest.run('systemctl stop jobs'); // the next containers bring their own job
+    await shareVolume(guest, steps);
     return {
       'Docker Engine': await guest.run(`docker version --format '{{.Server.Version}}'`),
       Compose: await guest.run('docker compose version --short'),

@@ -10,6 +10,7 @@ import {
   PROGRESS_S,
   SEEDS_CACHE_S,
 } from './kubernetes/times.ts';
+import { VOLUME_MANIFEST, shareVolume } from './kubernetes/volume.ts';
 import { Workload } from './kubernetes/workload.ts';
 import type { Part } from './part.ts';
 import type { Steps } from './steps.ts';
@@ -130,6 +131,11 @@ export const kubernetes: Part = {
     watch(voters, steps);
     await steps.step('StatefulSet: apply', () => voters.rollOut('first'));
     await operate(voters, steps, guest);
+    await voters.scale(0);
+
+    const alone = new Workload(guest, VOLUME_MANIFEST);
+    watch(alone, steps);
+    await shareVolume(alone, steps, guest);
 
     const containerd = await guest.run("containerd --version | cut -d ' ' -f 3");
     return { ...VERSIONS, containerd };

@@ -26,6 +26,9 @@ export interface Pod {
 export class Workload {
   readonly kind: string;
   readonly name: string;
+  /** Set this to false to apply the manifest without that probe. */
+  hasReadinessProbe = true;
+  readonly #replicas: number;
   readonly #service: string;
   readonly #guest: Guest;
   readonly #text: string;
@@ -36,6 +39,7 @@ export class Workload {
     const [service, controller] = parseAllDocuments(this.#text);
     this.kind = controller!.get('kind') as string;
     this.name = controller!.getIn(['metadata', 'name']) as string;
+    this.#replicas = controller!.getIn(['spec', 'replicas']) as number;
     this.#service = service!.getIn(['metadata', 'name']) as string;
   }
 
@@ -48,6 +52,7 @@ export class Workload {
     const setVariable = (name: string, value: string): void =>
       controller.addIn([...container, 'env'], { name, value });
     setVariable('BELLWETHER_PRESET', 'edge');
+    if (!this.hasReadinessProbe) controller.deleteIn([...container, 'readinessProbe']);
     for (const kind of ['startupProbe', 'readinessProbe']) {
       const probe = [...container, kind];
       if (!controller.hasIn(probe)) continue;
@@ -76,7 +81,7 @@ export class Workload {
   }
 
   /** Waits until there are only `count` pods, which are ready. */
-  async settled(count = 3): Promise<void> {
+  async settled(count = this.#replicas): Promise<void> {
     const isReady = ({ metadata, status }: Pod): boolean =>
       metadata.deletionTimestamp === undefined && status.containerStatuses?.[0]?.ready === true;
     await this.#until(
