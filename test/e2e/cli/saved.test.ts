@@ -45,6 +45,38 @@ it('saved gives back the very text, and keeps it after a mistake', { tags: 'slow
   expect(JSON.stringify(agent.lines) + agent.stderr).not.toContain('two\\nlines');
 });
 
+it(
+  'saved --stdin drops what Windows adds to a file, and --set does not',
+  { tags: 'slow' },
+  async () => {
+    const { sh } = await shell();
+    for (const [input, value] of [
+      ['4200\r\n', '4200'],
+      ['\uFEFF4201', '4201'],
+      ['\uFEFFtwo\r\nlines\r\n\r\n', 'two\nlines\n'],
+      ['4202\r', '4202'],
+      [' a\rb\uFEFF \n', ' a\rb\uFEFF '],
+      [`\uFEFF${'x'.repeat(256)}\r\n`, 'x'.repeat(256)],
+    ])
+      expect(await sh('printf %s "$1" | bw saved feed --stdin && bw saved feed', input)).toEqual({
+        code: 0,
+        out: `${value}\n`,
+        err: '',
+      });
+    for (const [bytes, problem] of [
+      ['\\357\\273\\277', 'empty'],
+      ['\\377\\3764\\000', 'UTF-16'],
+    ])
+      expect(await sh('printf "$1" | bw saved feed --stdin', bytes)).toMatchObject({
+        code: 2,
+        err: expect.stringContaining(problem),
+      });
+    expect(await sh('bw saved feed --set "$1" && bw saved feed', '\uFEFF1\r\n')).toMatchObject({
+      out: '\uFEFF1\r\n\n',
+    });
+  },
+);
+
 it('saved uses the lease of lock, until its command has ended', { tags: 'slow' }, async () => {
   const { sh } = await shell();
   const inner = '"$NODE" "$MAIN" saved --set one && echo "$BELLWETHER_SAVED_AT"';
