@@ -1,3 +1,5 @@
+type Fields<D> = readonly (keyof D & string)[];
+
 export interface WarningKind<D> {
   readonly message: (details: D) => string;
   /** What to do, unless the message says so. */
@@ -13,7 +15,12 @@ export interface WarningKind<D> {
    */
   readonly repeat?: 'until-cleared' | { readonly everyMs: number };
   /** The details that name its subject. `repeat` counts for each subject by itself. */
-  readonly per?: readonly (keyof D & string)[];
+  readonly per?: Fields<D> | ((details: D) => Fields<D>);
+  /**
+   * For a code that has harmless cases too. Every limit counts the serious ones by themselves, so
+   * that a harmless one never hides them. Default: `stderrIf`, or else all cases are serious.
+   */
+  readonly isSerious?: (details: D) => boolean;
   /**
    * How often a node without a logger prints it. Default: never. Set it if work may run twice or
    * not at all, or data may be lost, and a healthy cluster never raises it, not even in a deploy.
