@@ -19,7 +19,7 @@ type Source = Extract<PageData, { view: 'live' }>;
 export function LiveView({ source }: { readonly source: Source }): JSX.Element {
   const isDemo = source.source === 'demo';
   const live = useLive(isDemo ? 200 : 1_000);
-  const { data, isLost } = live;
+  const { data, status, isLost, isOld } = live;
   const connection = (
     <span data-testid="connection">
       <Badge tone={isLost ? 'bad' : data === null ? 'plain' : 'good'}>
@@ -54,6 +54,15 @@ export function LiveView({ source }: { readonly source: Source }): JSX.Element {
           </Banner>
         </div>
       )}
+      {isOld && !isLost && (
+        <div class="lost">
+          <Banner tone="warn">
+            <b>The status is out of date.</b> The last report is from{' '}
+            {zonedText(status!.at, 'wall', 1_000)}, and no new one has arrived since. This page
+            keeps asking.
+          </Banner>
+        </div>
+      )}
       <div class={`live${isLost ? ' stale' : ''}`}>
         {isDemo ? <Demo {...live} /> : <Agent {...live} name={name!} />}
       </div>
@@ -61,7 +70,13 @@ export function LiveView({ source }: { readonly source: Source }): JSX.Element {
   );
 }
 
-function Agent({ data, status, isLost, name }: Live & { readonly name: string }): JSX.Element {
+function Agent({
+  data,
+  status,
+  isLost,
+  isOld,
+  name,
+}: Live & { readonly name: string }): JSX.Element {
   const { past, hasFailed } = usePast(status);
   const isMembersOnly = status?.isMembersOnly === true;
   const timeline = useMemo(() => {
@@ -71,7 +86,7 @@ function Agent({ data, status, isLost, name }: Live & { readonly name: string })
   }, [data, past, isMembersOnly]);
   return (
     <>
-      {status !== null && <StatusCards status={status} isStale={isLost} />}
+      {status !== null && <StatusCards status={status} isStale={isLost || isOld} />}
       {past === null && !hasFailed && !isLost && <p class="muted">Reading the history…</p>}
       {hasFailed && !isLost && (
         <Banner tone="warn">The history could not be read. This page keeps trying.</Banner>
@@ -110,7 +125,7 @@ function noteOf(name: string, { tenures }: Timeline, status: Live['status']): st
   return `${part}Times from the history are by each member’s own clock. For items and locks, they are those at which ${name} heard of a change, so a failover may have been longer than it looks.`;
 }
 
-function Demo({ data, status, isLost }: Live): JSX.Element | null {
+function Demo({ data, status, isLost, isOld }: Live): JSX.Element | null {
   if (data === null) return null;
   return (
     <>
@@ -125,7 +140,7 @@ function Demo({ data, status, isLost }: Live): JSX.Element | null {
               cluster.
             </p>
           </div>
-          <StatusCards status={status} isStale={isLost} />
+          <StatusCards status={status} isStale={isLost || isOld} />
         </>
       )}
     </>

@@ -24,7 +24,7 @@ interface Props {
   readonly status: ClusterStatus;
 }
 
-/** @param isStale Old answers are left out, so that "OK" or "yes" never stands under "lost". */
+/** @param isStale Old answers are left out, so that "OK" or "yes" never stands under "lost" or "out of date". */
 export function StatusCards({
   status,
   isStale,

@@ -94,6 +94,23 @@ describe.skipIf(lacksBrowser)('the live page', { timeout: 90_000 }, () => {
       .waitFor();
   });
 
+  it('says that its report is old while it gets no new one', async () => {
+    const n1 = agent('n1', '--voters', 'n1', '--http', '127.0.0.1:0');
+    const url = `http://${String((await n1.line('http'))['address'])}/ui`;
+    const page = await browser.open(url, { expectedErrors: /net::ERR_/ });
+    const [verdict, old] = [page.getByText('OK.'), page.getByText('The status is out of date.')];
+    await verdict.waitFor();
+    expect(await old.count()).toBe(0);
+    await page.route('**/status', (route) => route.abort());
+    await old.waitFor({ timeout: 0 });
+    expect(await verdict.count()).toBe(0);
+    expect(await accessibilityFaults(page)).toEqual([]);
+    await page.unroute('**/status');
+    await verdict.waitFor();
+    expect(await old.count()).toBe(0);
+    await page.close(); // or it would still poll when the agent ends
+  });
+
   it('of a fleet judges its members, and misses no leader', async () => {
     const n1 = agent('n1', '--role', 'member', '--http', '127.0.0.1:0');
     const join = ['--role', 'member', '--join', await addressOf(n1)];
