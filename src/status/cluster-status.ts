@@ -10,6 +10,7 @@ import type { VoterStatus } from '../node/voters/states.ts';
 export interface ClusterStatus {
   /** The node that was asked. */
   readonly node: string;
+  /** When the voters answered. */
   readonly at: number;
   /**
    * - `down`: this node reaches no quorum that can elect a leader.

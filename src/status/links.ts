@@ -20,12 +20,22 @@ const STANDBYS_MAX = 4 * NODES_AT_ONCE;
 /** A tested node, and the node that it does not reach. */
 export type Link = readonly [node: string, relay: string];
 
-interface Surveyed {
-  readonly survey: Survey;
+/** What the link tests have found. A node that has ended meanwhile looks like a broken link here. */
+export interface Tested {
+  /** The voters that served as relays. */
+  readonly relays: readonly string[];
+  readonly reach: Reach;
+  readonly ofSilent: readonly Link[];
+  readonly ofStandbys: readonly Link[];
+}
+
+export interface Links {
   /** Of the voters that answer, and of the leaders. */
   readonly reach: Reach;
   /** The links that are down between a voter and another voter, a leader or this node. */
   readonly links: readonly Link[];
+  /** The links that are down between a voter and a candidate that neither votes nor leads. */
+  readonly ofStandbys: readonly Link[];
 }
 
 const answeringIn = ({ voters }: Survey): readonly string[] =>
@@ -37,44 +47,63 @@ function testedIn(survey: Survey): readonly string[] {
   return [...new Set([...answeringIn(survey), ...leaders])];
 }
 
-/** Surveys the voters, and tests whether they and the leaders reach each other. */
-export async function surveyWithLinks(port: NodePort, prefix: Uint8Array): Promise<Surveyed> {
-  const first = await port.survey(prefix);
-  const [{ survey, reach }, ofSilent] = await Promise.all([
-    reachOfAnswering(port, prefix, first),
-    linksOfSilentVoters(port, first),
+/** Tests whether the voters reach each other, the leaders and the other `candidates`. */
+export async function testLinks(
+  port: NodePort,
+  survey: Survey,
+  candidates: readonly string[],
+): Promise<Tested> {
+  const covered = new Set([...testedIn(survey), ...survey.voters.map(({ name }) => name)]);
+  const standbys = candidates.filter((name) => !covered.has(name)).slice(0, STANDBYS_MAX);
+  const ofVoters = Promise.all([reachOfAnswering(port, survey), linksOfSilentVoters(port, survey)]);
+  // A broken link takes the whole wait, so all are tested at once if the relays have the room.
+  if (covered.size + standbys.length > NODES_AT_ONCE) await ofVoters;
+  const [[reach, ofSilent], ofStandbys] = await Promise.all([
+    ofVoters,
+    linksOfStandbys(port, survey, standbys),
   ]);
-  // The later survey shows whether the relays still run, and this node knows that of itself.
-  const isOwnOnly = ofSilent.every(([, relay]) => relay === port.settings.name);
-  const later = isOwnOnly || port.isClosed ? survey : await port.survey(prefix);
-  const links = [...linksIn(survey, reach), ...ofSilent.filter(isBetweenRunning(port, later))];
-  return { survey, reach, links };
+  return { relays: answeringIn(survey), reach, ofSilent, ofStandbys };
 }
 
-async function reachOfAnswering(
-  port: NodePort,
-  prefix: Uint8Array,
-  first: Survey,
-): Promise<Omit<Surveyed, 'links'>> {
-  const voters = answeringIn(first);
-  const nodes = voters.length < majorityOf(first.voters.length) ? [] : testedIn(first);
-  const found: [string, readonly string[]][] = [];
-  const isWhole = (): boolean => found.every(([, reached]) => reached.length === voters.length);
+const isWhole = (reach: Reach, relays: readonly string[]): boolean =>
+  [...reach.values()].every((reached) => reached.length === relays.length);
+
+export const hasFailures = ({ relays, reach, ofSilent, ofStandbys }: Tested): boolean =>
+  !isWhole(reach, relays) || ofSilent.length + ofStandbys.length > 0;
+
+async function reachOfAnswering(port: NodePort, survey: Survey): Promise<Reach> {
+  const voters = answeringIn(survey);
+  const nodes = voters.length < majorityOf(survey.voters.length) ? [] : testedIn(survey);
+  const reach = new Map<string, readonly string[]>();
   // Each batch with a broken link takes the whole wait, and one is enough to report.
-  for (let at = 0; at < nodes.length && isWhole() && !port.isClosed; at += NODES_AT_ONCE)
-    found.push(...(await port.testReach(nodes.slice(at, at + NODES_AT_ONCE), voters)));
-  if (isWhole() || port.isClosed) return { survey: first, reach: new Map(found) };
-  // A node that has just ended is no broken link. By now such a voter no longer counts as
-  // answering, and such a leader has reached nobody.
-  const survey = await port.survey(prefix);
+  for (let at = 0; at < nodes.length; at += NODES_AT_ONCE) {
+    if (!isWhole(reach, voters) || port.isClosed) break;
+    const batch = nodes.slice(at, at + NODES_AT_ONCE);
+    for (const [node, reached] of await port.testReach(batch, voters)) reach.set(node, reached);
+  }
+  return reach;
+}
+
+/**
+ * Leaves out the nodes that have ended during the tests, because they are no broken links. By now
+ * such a voter no longer counts as answering, and such a leader has reached nobody.
+ *
+ * @param survey One from after the tests, if they have failures.
+ */
+export function confirmLinks(port: NodePort, tested: Tested, survey: Survey): Links {
   const [still, answering] = [testedIn(survey), answeringIn(survey)];
   const reach = new Map<string, readonly string[]>();
-  for (const [node, reached] of found) {
+  for (const [node, reached] of tested.reach) {
     const isUnbroken = (voter: string): boolean =>
-      reached.includes(voter) || !voters.includes(voter);
+      reached.includes(voter) || !tested.relays.includes(voter);
     if (still.includes(node) && reached.length > 0) reach.set(node, answering.filter(isUnbroken));
   }
-  return { survey, reach };
+  const isDown = isBetweenRunning(port, survey);
+  return {
+    reach,
+    links: [...linksIn(survey, reach), ...tested.ofSilent.filter(isDown)],
+    ofStandbys: tested.ofStandbys.filter(isDown),
+  };
 }
 
 /** The paths on which members have found that only large datagrams get lost. */
@@ -107,14 +136,11 @@ function linksOfSilentVoters(port: NodePort, survey: Survey): Promise<readonly L
 }
 
 /** The broken links between the voters and the candidates that neither vote nor lead. */
-export async function linksOfStandbys(
+async function linksOfStandbys(
   port: NodePort,
-  prefix: Uint8Array,
   survey: Survey,
-  candidates: readonly string[],
+  standbys: readonly string[],
 ): Promise<readonly Link[]> {
-  const tested = new Set([...testedIn(survey), ...survey.voters.map(({ name }) => name)]);
-  const standbys = candidates.filter((name) => !tested.has(name)).slice(0, STANDBYS_MAX);
   if (standbys.length === 0 || port.isClosed) return [];
   // A test crosses the link to its relay several times, so a slow one would look like a broken link.
   const slowMs = ms(port.settings.election.renewUs) / 2;
@@ -125,8 +151,7 @@ export async function linksOfStandbys(
     const batch = standbys.slice(at, at + NODES_AT_ONCE);
     links.push(...(await brokenLinks(port, batch, relays)));
   }
-  if (links.length === 0 || port.isClosed) return [];
-  return links.filter(isBetweenRunning(port, await port.survey(prefix)));
+  return links;
 }
 
 /** Tests the links between `nodes` and `relays`. A node that is dead or paused has no broken link. */

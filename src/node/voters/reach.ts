@@ -1,6 +1,7 @@
 import { ms } from '../../common/clocks.ts';
 import type { NodeDriver } from '../driver.ts';
 import { untilStep } from '../until-step.ts';
+import { type LinkTest, beginLinkTest } from './shared-tries.ts';
 
 /** By node: the voters that it has just been shown to reach. A voter reaches itself. */
 export type Reach = ReadonlyMap<string, readonly string[]>;
@@ -42,12 +43,16 @@ export async function testReach(
       .flatMap(([node, reached]) =>
         voters.filter((voter) => !reached.has(voter)).map((voter) => [node, voter] as const),
       );
-  const ends: (() => void)[] = [];
-  const test = (node: string, voter: string): (() => void) =>
-    driver.membership.testLink(voter, node, waitMs, () => {
+  const tests = new Map<string, LinkTest>();
+  const tryLink = (node: string, voter: string): void => {
+    const onReached = (): void => {
       reach.get(node)!.add(voter);
       reach.get(voter)?.add(node);
-    });
+    };
+    const key = JSON.stringify([node, voter]);
+    if (!tests.has(key)) tests.set(key, beginLinkTest(driver, node, voter, onReached));
+    tests.get(key)!.tryOnce(waitMs, waitMs / TRIES);
+  };
   const isDone = (): boolean => untested().length === 0;
   const isOnlySilentLeft = (): boolean => {
     const { missing } = driver.election.quorum.reachable(driver.runtime.now());
@@ -58,9 +63,9 @@ export async function testReach(
   };
   for (let left = TRIES; left > 0 && !isDone() && !driver.isClosed; left -= 1) {
     if (isOnlySilentLeft()) left = Math.min(left, TRIES_OF_SILENT);
-    driver.run(() => ends.push(...untested().map(([node, voter]) => test(node, voter))));
+    driver.run(() => untested().forEach(([node, voter]) => tryLink(node, voter)));
     await untilStep(driver, isDone, waitMs / TRIES);
   }
-  for (const end of ends) end();
+  for (const test of tests.values()) test.end();
   return new Map(nodes.map((node) => [node, voters.filter((one) => reach.get(node)!.has(one))]));
 }
