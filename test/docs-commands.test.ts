@@ -72,6 +72,17 @@ const notesOf = (command: Command): string[] => {
     );
 };
 
+/** A comment becomes the sentence before its block, because zsh takes none at its prompt. */
+const blocksOf = (examples: readonly string[]): string[] =>
+  examples
+    .join('\n')
+    .split(/\n(?=# )/)
+    .map((part) => {
+      const [, first, rest, commands] = /^(?:# (.)(.*)\n)?([^]*)/.exec(part)!;
+      const sentence = first === undefined ? '' : `${first.toUpperCase()}${rest}:\n\n`;
+      return `${sentence}\`\`\`sh\n${commands}\n\`\`\``;
+    });
+
 /**
  * @param base A command whose flags this one shares. They are not listed again.
  * @param common The rows of the flags that the page explains once. They are only named.
@@ -92,7 +103,7 @@ function sectionOf(command: Command, base?: Command, common: string[][] = []): s
     `### ${pathOf(command)}`,
     purposeOf(command),
     `Usage: ${code(help.commandUsage(command))}`,
-    ['```sh', ...examples, '```'].join('\n'),
+    ...blocksOf(examples),
     table([args.length > 0 ? 'Argument or flag' : 'Flag', 'Meaning'], [...args, ...own.map(rowOf)]),
     base &&
       `It also takes the flags of ${linkTo(base)}, except ${lacking.map(({ long }) => code(long!)).join(', ')}.`,

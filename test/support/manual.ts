@@ -45,6 +45,11 @@ export const BLOCKS: readonly Block[] = [...PAGES, ...WITH_EXAMPLES].flatMap((pa
   );
 });
 
+/** The blocks that a reader pastes at a prompt. One that begins with `#!` is a file. */
+export const PASTED = BLOCKS.filter(
+  ({ language, text }) => language === 'sh' && !text.startsWith('#!'),
+);
+
 export const SCRIPTS = BLOCKS.filter(({ language }) => ['js', 'ts'].includes(language));
 
 /** The application's own asynchronous functions, which examples may call without defining them. */

@@ -15,7 +15,7 @@ const deployShop = blockOf(CONTAINERS, '--no-recreate');
 
 /** Commands and files from the manual, so that the suite runs the same ones as a reader. */
 export const MANUAL = {
-  installDeb: blockOf('guides/deploying.md', '# 1. Install the package.'),
+  installDeb: blockOf('guides/deploying.md', 'apt install ./bellwether_'),
   execUnit: blockOf('guides/other-languages.md', 'enable --now bellwether-exec@mail'),
   execDropIn: blockOf('guides/deploying.md', 'ExecStart=bellwether exec'),
   tryAgents: blockOf(CONTAINERS, 'docker build -t bellwether'),

@@ -13,14 +13,13 @@ const COUNTER = fileURLToPath(new URL('../fixtures/saving-counter.mjs', import.m
 const POLLER = fileURLToPath(new URL('../fixtures/scheduled-poller.mjs', import.meta.url));
 const NAMES = ['n1', 'n2', 'n3', 'n4'];
 
-/** The commands of each section, with the machine that their comment names. */
+/** The commands of each section, with the machine that the sentence before them names. */
 const PROCEDURES = new Map(
   read('docs/guides/maintenance.md')
     .split(/^## /m)
     .map((section) => {
-      const blocks = [...section.matchAll(/^```sh\n([\s\S]*?)^```$/gm)].map(([, text]) => text);
-      const steps = blocks.flatMap((text) => text.split(/^(?=# On )/m));
-      return [section.split('\n')[0], steps.map((text) => [/^# On (\w+)/.exec(text)![1], text])];
+      const steps = [...section.matchAll(/(?:On `(\w+)`.*:\n\n)?^```sh\n([\s\S]*?)^```$/gm)];
+      return [section.split('\n')[0], steps.map(([, machine, text]) => [machine, text])];
     })
     .filter(([, steps]) => steps.length > 0),
 );
