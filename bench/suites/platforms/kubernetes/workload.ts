@@ -61,7 +61,8 @@ export class Workload {
         controller.setIn([...probe, 'initialDelaySeconds'], SEEDS_CACHE_S);
     }
     if (this.kind === 'Deployment') {
-      setVariable('BELLWETHER_SEEDS_CACHE_MS', String(SEEDS_CACHE_S * 1_000));
+      if (this.#text.includes('BELLWETHER_MIN_REPLICAS'))
+        setVariable('BELLWETHER_SEEDS_CACHE_MS', String(SEEDS_CACHE_S * 1_000));
       controller.setIn(['spec', 'minReadySeconds'], MIN_READY_S);
       controller.setIn(['spec', 'progressDeadlineSeconds'], PROGRESS_S);
     }
