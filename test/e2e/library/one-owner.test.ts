@@ -23,6 +23,7 @@ afterEach(async () => {
   await endAll();
   vi.restoreAllMocks();
   vi.unstubAllEnvs();
+  vi.unstubAllGlobals();
 });
 afterAll(() => rmSync(root, { recursive: true }));
 
@@ -203,6 +204,21 @@ describe.runIf(process.platform === 'linux')('a state directory has one owner', 
     expect(await old.ended()).toEqual({ code: 1, signal: null });
     expect(old.stderr).toContain(`has taken over the state directory ${stateDir}`);
   });
+
+  it.for([
+    ['granted', 1],
+    ['prompt', 0],
+  ] as const)(
+    'under Deno, whose permissions are %s, a node has %i sockets',
+    async ([state, count]) => {
+      vi.stubGlobal('Deno', { permissions: { querySync: () => ({ state }) } });
+      const statfs = pretendFileSystem(EXT4);
+      const stateDir = newDirectory();
+      await start(stateDir).started;
+      expect(socketsIn(stateDir)).toHaveLength(count);
+      expect(statfs).toHaveBeenCalledTimes(count);
+    },
+  );
 
   it('an owner on a local disk does not poll its journal', { tags: 'slow' }, async () => {
     pretendFileSystem(EXT4);
