@@ -1,7 +1,8 @@
 // npm run record-release                     records this checkout as the release in package.json.
 // npm run record-release -- --commit COMMIT  gives the recorded release its commit.
 import { execFileSync } from 'node:child_process';
-import { readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { format, resolveConfig } from 'prettier';
@@ -23,6 +24,19 @@ async function writeNewest(release) {
   writeFileSync(RELEASES_FILE, await format(JSON.stringify([...finished, release]), options));
 }
 
+/** @param {string} version */
+function recordStateDirectories(version) {
+  console.log('Recording the state directories. Some of their jobs fail on purpose.');
+  const folder = mkdtempSync(join(tmpdir(), 'recording-'));
+  try {
+    run('node', 'test/platform/storage/record-release.mjs', version, 'dist/index.js', folder);
+    const archive = join(STATE_DIRECTORIES, `${version}.tar.gz`);
+    run('tar', '-czf', archive, '-C', folder, ...readdirSync(folder));
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
+}
+
 /** Records what later releases must still read. It replaces a recording that has no commit yet. */
 async function record() {
   const version = JSON.parse(readFileSync('package.json', 'utf8')).version.split('.', 2).join('.');
@@ -35,10 +49,7 @@ async function record() {
   run('npm', 'run', '--silent', 'api-report');
   run('node', 'scripts/releases/record-datagrams.mjs', version, '.');
   run('node', 'scripts/releases/record-lease-api.mjs', version, '.');
-  for (const name of readdirSync(STATE_DIRECTORIES))
-    if (name.startsWith(`${version}-`)) rmSync(join(STATE_DIRECTORIES, name), { recursive: true });
-  console.log('Recording the state directories. Some of their jobs fail on purpose.');
-  run('node', 'test/platform/storage/record-release.mjs', version, 'dist/index.js');
+  recordStateDirectories(version);
   await writeNewest({ version, commit: null });
   run('npx', 'vitest', 'run', 'test/compat', 'test/e2e/library/released-directories');
 }

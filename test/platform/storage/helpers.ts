@@ -11,6 +11,7 @@ import type { Start } from '../../../src/platform/storage/earlier-formats.ts';
 import { StateDirectory } from '../../../src/platform/storage/state-directory.ts';
 import { stateFilesOf } from '../../../src/platform/storage/state-files.ts';
 import type { MemoryDisk } from '../../support/memory-disk.ts';
+import { unpackRecordings } from '../../support/recordings.ts';
 import { visibleFilesIn } from '../../support/source.ts';
 
 export const MARKER = 'shop.n1.voter.json';
@@ -86,7 +87,7 @@ export async function opened(disk: MemoryDisk, logger: Logger = silentLogger) {
 export const stateOn = async (disk: MemoryDisk, start = START, name = 'n1') =>
   (await directoryOn(disk, silentLogger, name).read(start)).persistent;
 
-export const RELEASED = join(import.meta.dirname, 'released');
+export const RELEASED = unpackRecordings();
 
 /** The files that a release has written, as `record-release.mjs` describes. */
 export const released = (story: string): Record<string, Buffer> =>

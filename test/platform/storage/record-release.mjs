@@ -1,5 +1,6 @@
-// Lets a built release write the state directories in `released/`. `npm run record-release` runs it:
-//   node test/platform/storage/record-release.mjs 0.2 path/to/its/dist/index.js
+// Lets a built release write its state directories into a folder. `npm run record-release` runs it,
+// and packs them into `released/VERSION.tar.gz`:
+//   node test/platform/storage/record-release.mjs 0.2 path/to/its/dist/index.js FOLDER
 // The nodes of one cluster share a directory there. `term.txt` is the last term that a leader had.
 // A directory that exists is left as it is.
 import { execFile } from 'node:child_process';
@@ -10,13 +11,13 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
 
-const [release, library] = process.argv.slice(2);
+const [release, library, folder] = process.argv.slice(2);
 const { createNode } = await import(pathToFileURL(resolve(library)).href);
 const voters = ['n1', 'n2', 'n3'];
 
 /** @param options For all nodes, and in `each` for single ones. */
 async function record(story, count, { each = {}, ...options }, act) {
-  const stateDir = join(import.meta.dirname, 'released', `${release}-${story}`);
+  const stateDir = join(folder, `${release}-${story}`);
   if (existsSync(stateDir)) return;
   const nodes = [];
   for (let i = 1; i <= count; i += 1) {
@@ -55,7 +56,7 @@ async function runSchedules(nodes) {
     records[name] = await lease.saved();
     await lease.release();
   }
-  const file = join(import.meta.dirname, 'released', `${release}-schedules`, 'schedules.json');
+  const file = join(folder, `${release}-schedules`, 'schedules.json');
   writeFileSync(file, `${JSON.stringify(records, null, 2)}\n`);
 }
 
@@ -84,7 +85,7 @@ async function controlSchedules([n1, , n3]) {
     await lease.release();
   }
   await n3.cordon({ reason: 'new disk' });
-  const file = join(import.meta.dirname, 'released', `${release}-controls`, 'controls.json');
+  const file = join(folder, `${release}-controls`, 'controls.json');
   writeFileSync(file, `${JSON.stringify(controls, null, 2)}\n`);
 }
 
@@ -103,7 +104,7 @@ async function makeHistory([n1, n2]) {
   await n1.removeSchedule('nightly');
   await sleep(2_000);
   const { entries } = await n1.history({ name: 'nightly' });
-  const file = join(import.meta.dirname, 'released', `${release}-history`, 'history.json');
+  const file = join(folder, `${release}-history`, 'history.json');
   writeFileSync(file, `${JSON.stringify(entries, null, 2)}\n`);
 }
 
@@ -130,7 +131,7 @@ async function rebootSwitch([n1]) {
   await sleep(10_000);
   const { entries } = await n1.history({ all: true });
   const contact = entries.filter(({ kind }) => kind === 'contact');
-  const file = join(import.meta.dirname, 'released', `${release}-contact`, 'history.json');
+  const file = join(folder, `${release}-contact`, 'history.json');
   writeFileSync(file, `${JSON.stringify(contact, null, 2)}\n`);
 }
 
@@ -150,7 +151,7 @@ async function keepCheckpoints([n1]) {
   await sleep(2_000);
   const { entries } = await n1.history({ all: true });
   const repairs = entries.filter(({ kind }) => kind === 'saved');
-  const file = join(import.meta.dirname, 'released', `${release}-checkpoint`, 'history.json');
+  const file = join(folder, `${release}-checkpoint`, 'history.json');
   writeFileSync(file, `${JSON.stringify(repairs, null, 2)}\n`);
 }
 
