@@ -18,25 +18,9 @@ export function peakMemoryMb(pid: number): number {
   return Number(kb) / 1_024;
 }
 
-/** The private dirty memory of the process, in MB. */
-export function privateMb(pid: number): number {
-  const [, kb] = /Private_Dirty:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8'))!;
-  return Number(kb) / 1_024;
-}
-
 /** The processes that the main thread has started. */
 export const childrenOf = (pid: number): readonly number[] =>
   readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').split(' ').filter(Boolean).map(Number);
-
-/** Datagrams that the kernel dropped because the receive buffer of this UDP port was full. */
-export function droppedByKernel(port: number): number {
-  const local = `:${port.toString(16).toUpperCase().padStart(4, '0')}`;
-  const sockets = readFileSync('/proc/net/udp', 'utf8')
-    .trim()
-    .split('\n')
-    .map((line) => line.trim().split(/\s+/));
-  return Number(sockets.find(([, address]) => address!.endsWith(local))?.at(-1) ?? 0);
-}
 
 /** Of all threads. `process.cpuUsage` counts in ticks on some kernels, which is too coarse. */
 export function cpuMs(pid: number): number {
