@@ -3,12 +3,13 @@ export class Challenger {
   #name: string | null = null;
   #sinceMs = 0;
 
-  /**
-   * @param name The better candidate that waits now; null if there is none.
-   * @returns Whether each call has named it for at least `forMs`.
-   */
-  hasWaited(name: string | null, nowMs: number, forMs: number): boolean {
+  /** @param name The better candidate that waits now; null if there is none. */
+  note(name: string | null, nowMs: number): void {
     if (name !== this.#name) [this.#name, this.#sinceMs] = [name, nowMs];
-    return name !== null && nowMs >= this.#sinceMs + forMs;
+  }
+
+  /** When `name` will have waited for `forMs`, if it waits from `nowMs` at the latest. */
+  dueMs(name: string, nowMs: number, forMs: number): number {
+    return (name === this.#name ? this.#sinceMs : nowMs) + forMs;
   }
 }

@@ -1,8 +1,9 @@
 import * as is from '../options/arguments.ts';
+import { type Standby, decideHandover } from '../common/handover.ts';
 import type { LostReason } from '../election/host.ts';
-import type { Successor } from '../node/port.ts';
 import type { CandidateOptions } from '../options/election-options.ts';
 import { Challenger } from './challenger.ts';
+import { preemptionOf } from './rank.ts';
 
 /** When a leader steps down although it could go on. By default, it never does. */
 export interface StepDownOptions {
@@ -58,7 +59,7 @@ const MIN_TENURE_MS = 60_000;
 const DAMPED_FOR_MS = 600_000;
 const DAMPINGS_MAX = 10;
 
-/** Decides, once per renewal time, whether a leader gives way to a better or the next candidate. */
+/** Times the waits of `preemptAfterMs` and `maxTenureMs`, in steps of one renewal time. */
 export class StepDownPolicy {
   readonly #candidate: CandidateOptions;
   readonly #options: StepDownOptions;
@@ -67,7 +68,7 @@ export class StepDownPolicy {
   #preempted = { times: 0, atMs: -Infinity };
   /** These three belong to the present tenure. */
   #ledMs = 0;
-  #preemptMs = Infinity;
+  #factor = 1;
   #challenger = new Challenger();
 
   constructor(candidate: CandidateOptions, options: StepDownOptions, renewMs: number) {
@@ -82,39 +83,49 @@ export class StepDownPolicy {
    * @returns Whether the caller must call `check` once per renewal time.
    */
   begin(nowMs: number): boolean {
-    const { preemptAfterMs, maxTenureMs } = this.#options;
     this.#ledMs = 0;
     this.#challenger = new Challenger();
-    this.#preemptMs = (preemptAfterMs ?? Infinity) * 2 ** this.#dampings(nowMs);
-    return preemptAfterMs !== undefined || maxTenureMs !== undefined;
+    this.#factor = 2 ** this.#dampings(nowMs);
+    return this.preempts || this.tenureLeftMs < Infinity;
+  }
+
+  get preempts(): boolean {
+    return this.#options.preemptAfterMs !== undefined;
+  }
+
+  /** Infinity without `maxTenureMs`. */
+  get tenureLeftMs(): number {
+    return (this.#options.maxTenureMs ?? Infinity) - this.#ledMs;
+  }
+
+  /** How much longer the better candidate `name` waits, and by how much its wait has grown. */
+  waitFor(name: string): { readonly leftMs: number; readonly factor: number } {
+    const { minTenureMs = MIN_TENURE_MS, preemptAfterMs = Infinity } = this.#options;
+    const dueMs = this.#challenger.dueMs(name, this.#ledMs, preemptAfterMs * this.#factor);
+    return { leftMs: Math.max(dueMs, minTenureMs) - this.#ledMs, factor: this.#factor };
   }
 
   /**
    * Decides whether the leader steps down. Call this once per renewal time.
    *
-   * @param successorOf Returns the next leader if this one steps down; null: no other node is a
-   * candidate at a majority of the voters. It may have to ask another thread, so it is called only
-   * if the answer matters.
+   * @param successorOf Returns the standby that would get the job at the end of the longest tenure,
+   * or null. It may have to ask another thread, so it is called only if the answer matters.
    * @returns Why this node steps down, and for which node; null: it goes on leading.
    */
   check(
-    successorOf: () => Successor | null,
+    successorOf: () => Standby | null,
     nowMs: number,
   ): { readonly reason: LostReason; readonly to: string } | null {
-    const { minTenureMs = MIN_TENURE_MS, maxTenureMs = Infinity } = this.#options;
     this.#ledMs += this.#renewMs;
-    if (this.#preemptMs === Infinity && this.#ledMs < maxTenureMs) return null;
+    if (!this.preempts && this.tenureLeftMs > 0) return null;
     const successor = successorOf();
-    const isBetter = successor !== null && successor.priority > this.#candidate.priority;
-    const better = isBetter ? successor.name : null;
-    if (
-      this.#challenger.hasWaited(better, this.#ledMs, this.#preemptMs) &&
-      this.#ledMs >= minTenureMs
-    ) {
+    const better = decideHandover(preemptionOf(this.#candidate.priority), successor).to;
+    this.#challenger.note(better, this.#ledMs);
+    if (better !== null && this.waitFor(better).leftMs <= 0) {
       this.#preempted = { times: this.#dampings(nowMs) + 1, atMs: nowMs };
-      return { reason: 'preempted', to: better! };
+      return { reason: 'preempted', to: better };
     }
-    return successor !== null && this.#ledMs >= maxTenureMs
+    return successor !== null && this.tenureLeftMs <= 0
       ? { reason: 'handover', to: successor.name }
       : null;
   }

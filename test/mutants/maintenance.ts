@@ -59,17 +59,16 @@ const BUGS: readonly Omit<Mutant, 'workload'>[] = [
     bug: 'a cordoned node hands nothing over',
     seed: 6,
     file: PLACED_JOB,
-    find: 'isCordoned || this.#hasFailedInTenure',
-    replace: 'this.#hasFailedInTenure',
+    find: '!isCordoned && !this.#hasFailedInTenure',
+    replace: '!this.#hasFailedInTenure',
   },
   {
     id: 'cordon-to-cordoned',
     bug: 'a cordoned node hands over to another cordoned one',
     seed: 9,
-    file: PLACED_JOB,
-    find: 'const placement = this.#placement; const next = placement.port.successor(this.name);',
-    replace:
-      'const placement = this.#placement; const next = placement.port.successor(this.name); if (next !== null && !placement.isBarred(this.name, next.name)) return next;',
+    file: 'src/common/handover.ts',
+    find: 'if (standby.isCordoned === true) return',
+    replace: "if (why === 'cordon') return null; if (standby.isCordoned === true) return",
   },
   {
     id: 'cordon-stops-run',

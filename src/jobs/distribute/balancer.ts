@@ -1,4 +1,5 @@
 import { ms } from '../../common/clocks.ts';
+import { decideHandover } from '../../common/handover.ts';
 import type { NodePort } from '../../node/port.ts';
 import { type Move, planAcross, planMoves } from './share-plan.ts';
 import { type Shares, sharesIn } from './share-tags.ts';
@@ -23,8 +24,8 @@ export interface Balanced {
   publish(): void;
   /** How many items of this node's share are about to move by themselves, because they fail. */
   leaving(): number;
-  /** Whether this node offers that member nothing for now. */
-  isPassedOver(member: string): boolean;
+  /** See `MissedHandovers.passedOverUntil`. */
+  passedOverUntil(member: string): string | null;
   /** Called when the shares are steady. */
   onSteady(): void;
 }
@@ -91,7 +92,11 @@ export class Balancer {
   /** The shares among which this node divides the items. */
   get #takers(): Shares {
     const { shares } = this;
-    const isTaker = (member: string): boolean => !this.#owner.isPassedOver(member);
+    // Priorities are left to the plan, which also needs the members that must give items away.
+    const isTaker = (name: string): boolean => {
+      const standby = { name, priority: 0, passedOverUntil: this.#owner.passedOverUntil(name) };
+      return decideHandover({ why: 'balance' }, standby).to !== null;
+    };
     if ([...shares.keys()].every(isTaker)) return shares;
     return new Map([...shares].filter(([member]) => isTaker(member)));
   }
