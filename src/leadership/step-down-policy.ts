@@ -61,6 +61,7 @@ const DAMPINGS_MAX = 10;
 
 /** Times the waits of `preemptAfterMs` and `maxTenureMs`, in steps of one renewal time. */
 export class StepDownPolicy {
+  readonly preempts: boolean;
   readonly #candidate: CandidateOptions;
   readonly #options: StepDownOptions;
   readonly #renewMs: number;
@@ -72,6 +73,7 @@ export class StepDownPolicy {
   #challenger = new Challenger();
 
   constructor(candidate: CandidateOptions, options: StepDownOptions, renewMs: number) {
+    this.preempts = options.preemptAfterMs !== undefined;
     this.#candidate = candidate;
     this.#options = options;
     this.#renewMs = renewMs;
@@ -87,10 +89,6 @@ export class StepDownPolicy {
     this.#challenger = new Challenger();
     this.#factor = 2 ** this.#dampings(nowMs);
     return this.preempts || this.tenureLeftMs < Infinity;
-  }
-
-  get preempts(): boolean {
-    return this.#options.preemptAfterMs !== undefined;
   }
 
   /** Infinity without `maxTenureMs`. */
