@@ -3,6 +3,8 @@ import type { TestedMutant } from '../../sim/harness/mutant.ts';
 const TESTS = 'test/leadership/standing.test.ts';
 const DROPS = 'src/leadership/standing/drops.ts';
 const STANDING = 'src/leadership/standing/standing.ts';
+const MISSED = 'src/leadership/standing/missed-handovers.ts';
+const MISSED_TESTS = 'test/leadership/missed-handovers.test.ts';
 const THIRD_DROP = 'stands back at the third drop, and gets one try ten minutes later';
 
 /** The swarm judges no placement over minutes, so tests find these. */
@@ -51,10 +53,26 @@ export const TESTED_STANDING_BUGS: readonly TestedMutant[] = [
   {
     id: 'deaf-node-gets-offers',
     bug: 'items are released again and again for a node that never takes them (standing.B5)',
-    file: 'src/leadership/standing/missed-handovers.ts',
+    file: MISSED,
     find: 'if (leader !== offer.to && !isOwnFault()) this.#count(job, offer);',
     replace: '',
     test: [TESTS, 'offers no items to a node that hears too little to take them'],
+  },
+  {
+    id: 'deaf-node-gets-workers',
+    bug: 'a worker is released again and again for a node that never takes it (standing.B5)',
+    file: 'src/leadership/lead.ts',
+    find: 'placed.noteOffer(verdict.to);',
+    replace: '',
+    test: [MISSED_TESTS, 'is passed over after three in a row, and the leader says so'],
+  },
+  {
+    id: 'taken-handover-keeps-count',
+    bug: 'a handover that is taken leaves the count of missed ones (standing.B5)',
+    file: MISSED,
+    find: 'leader === offer.to && misses &&',
+    replace: 'false &&',
+    test: [MISSED_TESTS, 'is not passed over if it takes one in between'],
   },
   {
     id: 'uncordon-keeps-wait',
