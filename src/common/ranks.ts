@@ -57,6 +57,10 @@ export type HandicapName = keyof typeof HANDICAPS;
 /** Why a node stands back from a job. The list may grow. */
 export type StandBackCause = keyof typeof STANDING_BACK;
 
+/** Whether the cause is that the node's process has ended without `close`. */
+export const isCrash = (cause: string): boolean =>
+  cause === 'crash' || cause === 'crash-loop' || cause === 'crashing-runs';
+
 /** @param cause A member of a later release may report one that this release does not know. */
 export const whyStandsBack = (cause: string, count: number): string =>
   Object.hasOwn(STANDING_BACK, cause)

@@ -199,6 +199,10 @@ function isBetweenRunning(port: NodePort, survey: Survey): (link: Link) => boole
   return ([node, relay]) => running.has(node) && relays.includes(relay);
 }
 
+/** The other ends of the broken links of `node`. */
+export const unreachedBy = (node: string, links: readonly Link[]): readonly string[] =>
+  links.flatMap((link) => (link.includes(node) ? link.filter((end) => end !== node) : []));
+
 /** @param candidates Those of them whose broken links leave them too few voters are named too. */
 export function conditionsOfLinks(
   { voters }: Survey,
@@ -212,13 +216,13 @@ export function conditionsOfLinks(
   const running = voters
     .filter(({ state }) => state === 'answers' || state === 'starting' || state === 'silent')
     .map(({ name }) => name);
-  const unreachedBy = (node: string): readonly string[] =>
-    running.filter((voter) =>
-      links.some((link) => voter !== node && link.includes(node) && link.includes(voter)),
-    );
+  const missingFor = (node: string): readonly string[] => {
+    const unreached = unreachedBy(node, links);
+    return running.filter((voter) => unreached.includes(voter));
+  };
   const linked = new Set(running.length < needed ? [] : links.flat());
   const cutOff = candidates.filter(
-    (node) => linked.has(node) && running.length - unreachedBy(node).length < needed,
+    (node) => linked.has(node) && running.length - missingFor(node).length < needed,
   );
   return [
     ...texts.slice(0, LINKS_SHOWN).map((text) => condition('link-down', text, advice)),
@@ -228,7 +232,7 @@ export function conditionsOfLinks(
       .map((node) =>
         condition(
           'standby-no-quorum',
-          `${node} cannot take over any job, because it has no quorum: it does not reach ${listed(unreachedBy(node))}`,
+          `${node} cannot take over any job, because it has no quorum: it does not reach ${listed(missingFor(node))}`,
           `look at the network and the firewalls between ${node} and these voters, in both directions`,
         ),
       ),

@@ -1,5 +1,7 @@
 import { groupBy } from '../common/group-by.ts';
+import { isCrash } from '../common/ranks.ts';
 import { type Row, isKind } from '../job-list/rows.ts';
+import { ADVICE_ON_CRASHES } from '../warnings/standing.ts';
 import type { CurrentWarning, MemberStatus } from './cluster-status.ts';
 import { fromTable } from './conditions.ts';
 
@@ -11,7 +13,8 @@ export function conditionsOfStanding(rows: readonly Row[]): CurrentWarning[] {
     ...[...backs.values()].map(([{ name, node: member, cause, count, until }, ...rest]) => {
       if (cause === 'slow') return fromTable('too-slow-to-lead', { member });
       const details = { election: name, member, cause, count, until, others: rest.length };
-      return fromTable('standing-back', details);
+      const warning = fromTable('standing-back', details);
+      return isCrash(cause) ? { ...warning, advice: ADVICE_ON_CRASHES } : warning;
     }),
     ...[...untaken.values()].map(([{ name, node, member, count, until }, ...rest]) => {
       const details = { election: name, member, node, count, until, others: rest.length };

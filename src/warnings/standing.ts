@@ -3,7 +3,14 @@ import { EACH_MINUTE, warning } from './kind.ts';
 
 const andMore = (others = 0): string => (others > 0 ? ` and ${others} more` : '');
 
-const UNCORDON = 'run `bellwether uncordon` there or call node.uncordon()';
+/** A program takes commands only with `serveAdmin`, and a standalone `exec` takes none. */
+const UNCORDON =
+  'call `node.uncordon()` there, or run `bellwether uncordon` there if that is an agent or a program with `serveAdmin`';
+
+const END_WAIT = `to end the wait, restart its process in good order, or ${UNCORDON}`;
+
+/** Takes the place of the advice of `standing-back` if the process has died. */
+export const ADVICE_ON_CRASHES = `find out why its process dies, and if a deploy stopped it, make the program await \`node.close()\` before it exits; ${END_WAIT}`;
 
 /** Sick nodes */
 export const STANDING = {
@@ -21,7 +28,7 @@ export const STANDING = {
   }>({
     message: ({ election, member, cause, count, until, others }) =>
       `${member} stands back from '${election}'${andMore(others)} until ${until}, because ${whyStandsBack(cause, count)}`,
-    advice: `repair that machine; to end the wait, ${UNCORDON}, or restart its process in good order`,
+    advice: `repair that machine; ${END_WAIT}`,
     lasts: 'while-true',
     stderr: 'each-minute',
   }),
@@ -48,8 +55,7 @@ export const STANDING = {
   }>({
     message: ({ election, member, node, count, until, others }) =>
       `${member} has not taken '${election}'${andMore(others)} in ${count} handovers, so ${node} offers it none until ${until}`,
-    advice:
-      'repair the link to the first machine; to end the wait, restart its process, or run `bellwether uncordon` on the second',
+    advice: `repair the link to the first machine; to end the wait, restart its process, or go to the second and ${UNCORDON}`,
     lasts: 'while-true',
   }),
 };
