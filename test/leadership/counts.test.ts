@@ -1,5 +1,5 @@
 // Each way to clear a count of failures, by the table in docs/internals/ranks.md.
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { Now } from '../../src/common/clocks.ts';
 import { Crashes, type Holder } from '../../src/election/voter/crashes.ts';
 import { internalsOf } from '../../src/internals.ts';
@@ -312,8 +312,17 @@ describe('ItemFailures', SLOW, () => {
   });
 
   it('is forgotten when the item leaves the list', async () => {
-    const { failures } = await failed();
-    failures.forget('meters/1');
+    const { cluster } = await alone();
+    const spy = vi.spyOn(ItemFailures.prototype, 'failed');
+    onTestFinished(() => spy.mockRestore());
+    const items = ['1'];
+    const job = (): Promise<never> => Promise.reject(new Error('no database'));
+    void cluster.node('a').distribute('meters', () => items, job);
+    await cluster.advance('5s');
+    const failures = spy.mock.contexts[0] as ItemFailures;
+    expect(failures.failing).toEqual(['meters/1']);
+    items.pop();
+    await cluster.advance('2s');
     expect(failures.failing).toEqual([]);
   });
 });
@@ -337,6 +346,27 @@ describe('MissedJobs', SLOW, () => {
     site.cluster.reconnect('w');
     await site.pass(6_000);
     expect(isMissedOn('a')).toBe(false);
+  });
+
+  it('is cleared on a voter that has missed a leave, because the others do not miss the job', async () => {
+    const { site } = await worker();
+    const { cluster } = site;
+    const { port } = internalsOf(cluster.node('a'));
+    const kinds = async (): Promise<string[]> =>
+      (await cluster.until(port.askFindings(['a']))).rows
+        .filter(({ name }) => name === 'mail')
+        .map(({ kind }) => kind);
+    cluster.disconnect('a');
+    await cluster.until(cluster.node('w').close());
+    await site.pass(90_000);
+    expect(await kinds()).toEqual(['abandoned']);
+    cluster.reconnect('a');
+    await site.pass(30_000);
+    expect(await kinds()).toEqual([]);
+    // Without the others' answers, a miss that was only hidden would show again.
+    cluster.disconnect('a');
+    await site.pass(40_000);
+    expect(await kinds()).toEqual([]);
   });
 
   it('is cleared on a node that loses its vote', async () => {
