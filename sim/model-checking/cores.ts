@@ -17,10 +17,14 @@ import {
 } from './numbers.ts';
 import { capture, type StateSnapshot, NOW_US, restore } from './snapshot.ts';
 
-export const NODES = ['a', 'b', 'c'] as const;
+const VOTERS = ['a', 'b', 'c'] as const;
+/** Only the starts about a deletion have d, which does not vote. */
+export const NODES = [...VOTERS, 'd'] as const;
 /** The candidates for `job`. The third node, c, only votes. */
 const CANDIDATES: readonly string[] = ['a', 'b'];
 const JOB = 'job';
+/** An array stands in for the bytes, because datagrams are JSON here. */
+const VALUE = [1] as unknown as Uint8Array;
 
 /**
  * With these numbers, a session ends after three ticks on both sides, to the microsecond. The clock
@@ -31,7 +35,7 @@ const LONG_LEASE_US = 3 * LEASE_US;
 /** No rule looks back further than two leases, or than one long lease and two renewals. */
 const [HORIZON_US, LONG_HORIZON_US] = [7_000_000, 12_000_000];
 const DRIFT_PPM = 50_000;
-const TICK_US = { a: 950_000, b: 1_050_000, c: 1_050_000 };
+const TICK_US = { a: 950_000, b: 1_050_000, c: 1_050_000, d: 1_050_000 };
 
 /** 2025-01-01. Terms that a voter takes from its wall clock count from there. */
 const TERMS_BEGIN_MS = 1_735_689_600_000;
@@ -53,6 +57,9 @@ export const Input = {
   steer: -7,
   found: -8,
   meet: -9,
+  bid: -10,
+  save: -11,
+  delete: -12,
 } as const;
 
 export interface Datagram {
@@ -74,7 +81,10 @@ export interface StepResult {
 /** A node has begun to lead. */
 interface Elected {
   readonly term: number;
-  /** The term of the record that it found; Infinity: it was told that a record may be lost. */
+  /**
+   * The term of the record that it found. Infinity: it was told that a record may be lost, or it
+   * found no value, as it should after a deletion.
+   */
   readonly found: number;
 }
 
@@ -85,7 +95,7 @@ interface NodeSummary {
   /** Whether its application was told to stop. */
   readonly isStopping: boolean;
   readonly term: number;
-  /** The term in which it has saved a record at a majority of the voters; 0: none. */
+  /** The term in which it has saved a record, or the deletion, at a majority of the voters; 0: none. */
   readonly saved: number;
   /** Counts the starts of all nodes. */
   readonly boot: number;
@@ -99,6 +109,11 @@ export interface CoreOptions {
   readonly isDurable: boolean;
   /** Whether each leader saves a record at once. */
   readonly savesRecords: boolean;
+  /**
+   * Whether a saves a value and then deletes it. The only standing candidate is d then, because a
+   * voter drops no tombstone while it has a bid for the name.
+   */
+  readonly deletesValue: boolean;
   /** Whether a and b cannot reach each other. */
   readonly isApart: boolean;
   /** The nodes that lose their state directories, or get an older copy, on the way to the start. */
@@ -149,7 +164,12 @@ export class Cores {
     // Nodes ask only members that are alive for newer lists of voters (config.P10). These messages
     // would multiply the states, and here the voters tell the lists anyway.
     const member = { boot: 0, incarnation: 0, state: 'suspect', tags: {} } as const;
-    this.#members = new Map(NODES.map((name) => [name, { ...member, name, address: name }]));
+    this.#members = new Map(this.names.map((name) => [name, { ...member, name, address: name }]));
+  }
+
+  /** The nodes that take part. */
+  get names(): readonly string[] {
+    return this.#options.deletesValue ? NODES : VOTERS;
   }
 
   /** The number of different states of single nodes so far. */
@@ -189,7 +209,7 @@ export class Cores {
 
   #start(place: number, boot: number, disk: PersistentState | null): StepResult {
     const name = NODES[place]!;
-    const random = new Counter(place + NODES.length * boot);
+    const random = new Counter(place + this.names.length * boot);
     const election = new Election(
       this.#config(name, disk),
       { name, boot },
@@ -217,7 +237,8 @@ export class Cores {
   }
 
   #foundBy(name: string, election: Election): number {
-    const { term, version, mayBeLost } = election.candidacyOf(JOB)!.found;
+    const { term, version, value, mayBeLost } = election.candidacyOf(JOB)!.found;
+    if (this.#options.deletesValue) return value === null ? Infinity : 0;
     if (mayBeLost === true && this.#options.damaged !== '') return Infinity;
     if (!this.#isMajorityDamaged) return term;
     // Those two cannot know what they have lost. The third must not trust what they have read.
@@ -254,6 +275,9 @@ export class Cores {
       election.steerVoters({ remove: removed.split('') }, nowOf(boot));
     else if (input === Input.found) election.forceVoters([NODES[process.place]!], nowOf(boot));
     else if (input === Input.meet) election.onAppeared(this.#members.get('c')!, 1);
+    else if (input === Input.bid) election.campaign(JOB, 1, '');
+    else if (input === Input.save) election.save(JOB, VALUE);
+    else if (input === Input.delete) election.save(JOB, null);
     if (input !== Input.age) advance(process);
     if (!isAnyLate) forgetNames(election);
     const outcome = this.#finish(process, input === Input.age);
@@ -310,20 +334,21 @@ export class Cores {
   #finish(process: Process, isPaused = false): StepResult {
     const { election, boot, place } = process;
     const candidacy = election.candidacyOf(JOB);
-    const isCandidate = CANDIDATES.includes(NODES[place]!);
+    const { deletesValue } = this.#options;
+    const isCandidate = deletesValue ? NODES[place] === 'd' : CANDIDATES.includes(NODES[place]!);
     if (!isPaused && isCandidate && candidacy?.isWanted !== true) {
       election.campaign(JOB, place === 0 ? 1 : 0, '');
       advance(process);
     }
     const isHeld = election.isHeld(JOB, NOW_US);
     if (!isPaused && this.#options.savesRecords && isHeld && candidacy!.record === null) {
-      if (this.#isMajorityDamaged && boot > NODES.length) election.load(JOB);
+      if (this.#isMajorityDamaged && boot > VOTERS.length) election.load(JOB);
       else election.save(JOB, null);
       advance(process);
     }
     const leads = election.leaseEndUs(JOB) > NOW_US;
     const term = election.termOf(JOB);
-    const saved = leads && election.isSaved(JOB, 1) ? term : 0;
+    const saved = leads && election.isSaved(JOB, deletesValue ? 2 : 1) ? term : 0;
     const node = this.#numberOf(capture(process), {
       leads,
       isStopping: leads && !isHeld,
@@ -356,8 +381,9 @@ export class Cores {
   }
 
   #send(name: string, address: string, message: ElectionMessage): void {
-    // A node that only votes needs no sessions with others.
-    if (message.type === 'hello' && !CANDIDATES.includes(name)) return;
+    // A node that only votes needs no sessions with others, unless it is to copy their tombstones.
+    const needsSessions = CANDIDATES.includes(name) || this.#options.deletesValue;
+    if (message.type === 'hello' && !needsSessions) return;
     const [from, to] = [name, address].map((one) => NODES.findIndex((node) => node === one));
     if (this.#options.isApart && from! < 2 && to! < 2) return;
     this.#sent.push(this.#numberOfDatagram(from!, to!, message));
@@ -378,7 +404,7 @@ export class Cores {
     const { hasLongLease, withCeiling, areReplicas } = this.#options;
     const ofReplica = name === 'b' ? null : EARLIER_CLUSTER;
     return {
-      founded: areReplicas ? ofReplica : namedVoters(NODES),
+      founded: areReplicas ? ofReplica : namedVoters(VOTERS),
       isReplica: areReplicas,
       leaseUs: hasLongLease && name === 'a' ? LONG_LEASE_US : LEASE_US,
       renewUs: LEASE_US / 4,

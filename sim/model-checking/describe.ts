@@ -18,7 +18,7 @@ export function traceOf(cores: Cores, start: World, way: readonly Step[]): reado
     const before = new Set([...world.sent, ...world.late]);
     ({ world } = take(cores, world, step));
     const sent = world.sent.filter((datagram) => !before.has(datagram));
-    const leaders = NODES.flatMap((name, node) => {
+    const leaders = cores.names.flatMap((name, node) => {
       const { leads, term } = cores.summaries[world.nodes[node]!]!;
       return leads ? [`${name} (term ${term})`] : [];
     });
@@ -46,6 +46,12 @@ function formatStep(cores: Cores, step: Step): string {
       return `${NODES[step.node]} restarts`;
     case 'damage':
       return `${NODES[step.node]} restarts with ${step.backup === null ? 'an empty' : 'a restored'} state directory`;
+    case 'bid':
+      return `${NODES[step.node]} bids`;
+    case 'save':
+      return `${NODES[step.node]} saves a value`;
+    case 'delete':
+      return `${NODES[step.node]} deletes the value`;
     case 'resign':
       return `${NODES[step.node]} resigns`;
     case 'endJob':

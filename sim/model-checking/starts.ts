@@ -1,4 +1,4 @@
-import { type CoreOptions, Cores, NODES } from './cores.ts';
+import { type CoreOptions, Cores } from './cores.ts';
 import { PLACES, type Step, take, type World } from './world.ts';
 
 const tick: Step = { do: 'tick', stuck: -1 };
@@ -31,6 +31,28 @@ const DISKS = { isDurable: true, isApart: true, savesRecords: true };
 const LONG = { hasLongLease: true, isApart: true };
 /** Like `apart`, but voters wait three times as long, and nodes must first learn each other's leases. */
 const apartLong = [...times(24, ac, tick), ...times(2, ac, bc, tick)];
+
+const ad: Step = { do: 'exchange', nodes: [0, 3] };
+const cd: Step = { do: 'exchange', nodes: [2, 3] };
+/** The session goes on, but d hears nothing more of its hold at this voter. */
+const withoutNews = (voter: number): Step => ({
+  do: 'exchange',
+  nodes: [voter, 3],
+  losesHoldsOf: voter,
+});
+/** a leads, and has deleted a value that c still has. c has promised that value to d. */
+const promisedValue: readonly Step[] = [
+  { do: 'bid', node: 0 },
+  ...times(8, ab, ac, bc, ab, silence),
+  { do: 'save', node: 0 },
+  ...times(3, ab, ac, bc, ab, silence),
+  { do: 'delete', node: 0 },
+  ...times(6, ab, ad, cd, silence),
+];
+const release: readonly Step[] = [
+  { do: 'resign', node: 0 },
+  { do: 'endJob', node: 0 },
+];
 
 interface Start extends Partial<CoreOptions> {
   readonly words: string;
@@ -65,6 +87,34 @@ export const STARTS = {
     way: apart,
     isApart: true,
     savesRecords: true,
+  },
+  'value-deleted': {
+    words: 'c has promised d a value that a has deleted, and b has dropped its tombstone since',
+    way: [
+      ...promisedValue,
+      ...times(5, ab, bc, ad, cd, silence),
+      ab,
+      bc,
+      ad,
+      cd,
+      ...release,
+      ab,
+      silence,
+    ],
+    deletesValue: true,
+  },
+  'tombstone-unheard': {
+    words:
+      'd holds the name at c, which promised it a deleted value; d has not heard of the tombstone, which b has dropped',
+    way: [
+      ...promisedValue,
+      ad,
+      ...release,
+      withoutNews(0),
+      cd,
+      ...times(4, ab, bc, withoutNews(0), withoutNews(2), silence),
+    ],
+    deletesValue: true,
   },
   'other-voters': {
     words: 'a leads, and b is about to take its vote away',
@@ -179,6 +229,7 @@ export function begin(name: ElectionStart, mishaps: number): { cores: Cores; wor
   const cores = new Cores({
     isDurable: false,
     savesRecords: false,
+    deletesValue: false,
     isApart: false,
     damaged: '',
     hasLongLease: false,
@@ -190,7 +241,7 @@ export function begin(name: ElectionStart, mishaps: number): { cores: Cores; wor
   });
   const nodes: number[] = [];
   const sent: number[] = [];
-  for (const place of NODES.keys()) {
+  for (const place of cores.names.keys()) {
     const first = cores.start(place, place + 1);
     nodes.push(first.node);
     sent.push(...first.sent);
@@ -210,7 +261,7 @@ export function begin(name: ElectionStart, mishaps: number): { cores: Cores; wor
   const rest = [...way];
   for (let step = rest.shift(); step !== undefined; step = rest.shift()) {
     if (step === 'first-step') {
-      if (cores.summaries[world.nodes[1]!]!.voters < NODES.length) continue;
+      if (cores.summaries[world.nodes[1]!]!.voters < cores.names.length) continue;
       if ((rounds += 1) > ROUNDS_MAX) return null;
       rest.unshift(ac, bc, tick, step);
       continue;

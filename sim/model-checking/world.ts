@@ -1,3 +1,4 @@
+import type { ElectionMessage } from '../../src/election/messages.ts';
 import { Cores, Input, NODES, type StepResult } from './cores.ts';
 
 /** A state of the cluster. Nodes and datagrams are indices of the lists in `Cores`. */
@@ -34,7 +35,14 @@ export type Step =
   /** A node restarts with the state directory of an earlier state, or with an empty one. */
   | { readonly do: 'damage'; readonly node: number; readonly backup: number | null }
   /** All datagrams on their way between two nodes arrive in order, and so do all answers. */
-  | { readonly do: 'exchange'; readonly nodes: readonly [number, number] }
+  | {
+      readonly do: 'exchange';
+      readonly nodes: readonly [number, number];
+      /** The answers in which this voter confirms a hold get lost instead. */
+      readonly losesHoldsOf?: number;
+    }
+  /** What the application does on the way to a deletion. */
+  | { readonly do: 'bid' | 'save' | 'delete'; readonly node: number }
   | { readonly do: 'restart' | 'wake' | 'resign' | 'endJob' | 'change'; readonly node: number }
   /** What a replica does: it keeps the right to change the voters, uses it, or begins a cluster. */
   | { readonly do: 'stand' | 'steer' | 'found' | 'meet'; readonly node: number };
@@ -43,16 +51,24 @@ const PAIRS = [
   [0, 1],
   [0, 2],
   [1, 2],
+  [0, 3],
+  [1, 3],
+  [2, 3],
 ] as const;
 /**
  * What can be stuck: a process that stands still, with its datagrams waiting, or the path between
  * two nodes, on which all datagrams get lost.
  */
-export const PLACES: readonly (readonly number[])[] = [[0], [1], [2], ...PAIRS];
+export const PLACES: readonly (readonly number[])[] = [[0], [1], [2], [3], ...PAIRS];
 /**
  * Ends an exchange in which two nodes never stop answering each other. That would be another bug.
  */
 const EXCHANGE_MAX = 200;
+
+function confirmsHold(text: string): boolean {
+  const message = JSON.parse(text) as ElectionMessage;
+  return message.type === 'answer' && message.states.some(({ term }) => term > 0);
+}
 
 /** The steps that are possible in a state. */
 export function stepsFrom(cores: Cores, world: World): Step[] {
@@ -60,6 +76,7 @@ export function stepsFrom(cores: Cores, world: World): Step[] {
   const steps: Step[] = [];
   if (sent.length === 0) steps.push({ do: 'tick', stuck: -1 });
   for (const [stuck, place] of PLACES.entries()) {
+    if (place.some((node) => node >= nodes.length)) continue;
     if (stuck === world.stuck ? world.ticksLeft === 0 : mishaps === 0) continue;
     const waits = (datagram: number): boolean => {
       const { from, to } = cores.datagrams[datagram]!;
@@ -140,7 +157,7 @@ export function take(
     }
     const summaries = nodes.map((node) => cores.summaries[node]!);
     saved = Math.max(saved, summaries[at]!.saved);
-    const leaders = NODES.filter((_, node) => summaries[node]!.leads);
+    const leaders = cores.names.filter((_, node) => summaries[node]!.leads);
     if (leaders.length > 1)
       finding ??= {
         invariant: 'safety.S1',
@@ -182,7 +199,9 @@ export function take(
       for (let count = 0; count < EXCHANGE_MAX; count += 1) {
         const at = sent.findIndex((datagram) => isBetween(datagram, step.nodes));
         if (at < 0) break;
-        deliver(sent.splice(at, 1)[0]!);
+        const datagram = sent.splice(at, 1)[0]!;
+        const { from, text } = cores.datagrams[datagram]!;
+        if (from !== step.losesHoldsOf || !confirmsHold(text)) deliver(datagram);
       }
       break;
     case 'wake': {

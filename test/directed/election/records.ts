@@ -8,6 +8,7 @@ import {
   type ElectionWorld,
   expectLeader,
   type Flight,
+  holds,
   type Rule,
   sent,
   text,
@@ -74,6 +75,37 @@ export function deletedWithoutC(others: string): ElectionWorld {
   under(world, 'x', 'job', 'Monday');
   under(world.run(1_000).drop(isolated('c')), 'x', 'job', null);
   return world;
+}
+
+/**
+ * x leads with a and b, and has deleted the value that c has promised to y. c cannot copy the
+ * tombstone yet, and y does not reach b.
+ */
+function withDeletedValuePromised(): ElectionWorld {
+  const world = worldWithoutLeader('xy', DURABLE);
+  under(world, 'x', 'job', 'Monday');
+  world.run(1_000).campaign('x').run(100).drop(between('xc', 'yb'), copies('c'));
+  world.election('x').save('job', null);
+  return world.campaign('y').run(2_000);
+}
+
+/** These answers renew their sessions, but their states are missing. Other datagrams can be lost. */
+function withhold(world: ElectionWorld, withheld: Rule, lost: Rule): ElectionWorld {
+  world.network = (flight) => {
+    const { message } = flight;
+    if (lost(flight)) return null;
+    if (message.type !== 'answer' || !withheld(flight)) return at(1);
+    world.send({ ...flight, message: { ...message, states: [] } });
+    return null;
+  };
+  return world;
+}
+
+/** b has dropped the tombstone, and y comes to lead with b and c. */
+function expectDeletionFound(world: ElectionWorld): string | null {
+  if (storedAt(world, 'b') > 0) return 'b has kept the tombstone';
+  const { value } = world.run(300).election('y').load('job');
+  return value === null ? null : `y finds ${text(value)}, which was deleted`;
 }
 
 /** x leads `job`, and many other names have long values. Datagrams take 25 ms. */
@@ -163,6 +195,31 @@ export const RECORD_SCRIPTS: readonly Directed[] = [
       world.run(5_000);
       for (const flight of late) world.send(flight);
       return expectFound(world.run(10).drop(between('yc'), fromC), 'y', 'none');
+    },
+  },
+  {
+    id: 'deleted-during-election',
+    says: 'a value that was promised before its tombstone was dropped does not come back (record.D16)',
+    run: () => {
+      const world = withDeletedValuePromised().drop(between('xc', 'yb')).run(2_000);
+      // The release misses a, which therefore promises y nothing for a lease.
+      world
+        .drop(between('xa', 'xc', 'yb'))
+        .resign('x')
+        .endJob('x')
+        .run(300);
+      return expectDeletionFound(world.drop(between('xa', 'xc')));
+    },
+  },
+  {
+    id: 'deleted-after-commit',
+    says: 'nor does it if its voter holds the name already, and its news of the tombstone is lost (record.D16)',
+    run: () => {
+      const world = withDeletedValuePromised();
+      const withoutC: Rule = (flight) => between('xc', 'yb')(flight) || copies('c')(flight);
+      withhold(world, holds('ay'), withoutC).resign('x').endJob('x').run(100);
+      withhold(world, holds('ay', 'cy'), between('yb')).run(3_000);
+      return expectDeletionFound(withhold(world, holds('ay'), () => false));
     },
   },
   {

@@ -37,9 +37,9 @@ describe('sim explore', { timeout: 120_000 }, () => {
       expect(lines).toContainEqual(expect.objectContaining({ start, depth: 3 }));
   });
 
-  // From these two, the voters' recovery and an election interleave in too many ways.
+  // From these, the voters' recovery or repair and an election interleave in too many ways.
   const finite = Object.keys(STARTS).filter(
-    (name) => !['new-disks', 'disk-emptied'].includes(name),
+    (name) => !['new-disks', 'disk-emptied', 'value-deleted', 'tombstone-unheard'].includes(name),
   );
   it.each(finite)('sees every state from %s if nothing goes wrong', async (start) => {
     const { code, lines } = await explore('--mishaps', '0', '--start', start);
