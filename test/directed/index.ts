@@ -9,6 +9,7 @@ import { RECOVERY_SCRIPTS } from './election/recovery.ts';
 import { LEADER_SCRIPTS } from './election/leaders.ts';
 import { NETWORK_SCRIPTS } from './election/network.ts';
 import { LEADER_CLOCK_SCRIPTS } from './election/leader-clock.ts';
+import { DROPOUT_SCRIPTS } from './membership/dropouts.ts';
 import { MEMBERSHIP_SCRIPTS } from './membership/membership.ts';
 import { NOTICE_SCRIPTS } from './notices.ts';
 import { RELAY_SCRIPTS } from './membership/relays.ts';
@@ -60,6 +61,7 @@ export const DIRECTED: readonly Directed[] = [
   ...MEMBERSHIP_SCRIPTS,
   ...RELAY_SCRIPTS,
   ...ROLL_CALL_SCRIPTS,
+  ...DROPOUT_SCRIPTS,
   ...STORM_SCRIPTS,
   ...SITE_START_SCRIPTS,
   ...LAG_SCRIPTS,

@@ -4,6 +4,7 @@ import { CHECKPOINT_BUGS } from './checkpoints.ts';
 import { DISK_BUGS } from './disks.ts';
 import { DOUBT_BUGS } from './doubts.ts';
 import { DOZING_BUGS } from './dozing.ts';
+import { DROPOUT_BUGS } from './dropouts.ts';
 import { DURABILITY_BUGS } from './durability.ts';
 import { ELECTION_BUGS } from './election.ts';
 import { FAVOURITE_BUGS } from './favourites.ts';
@@ -45,6 +46,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...MEMBERSHIP_BUGS,
   ...RELAY_BUGS,
   ...ROLL_CALL_BUGS,
+  ...DROPOUT_BUGS,
   ...STORM_BUGS,
   ...LAG_BUGS,
   ...LEAVE_BUGS,
