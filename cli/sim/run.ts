@@ -206,6 +206,7 @@ function printJson(
     steps: plan.steps.length,
     hits: result.hits.map((hit) => hitText(hit, plan)),
     warnings: warningsOf(result),
+    excusedChecks: result.excusedChecks,
     firstLeaderMs: result.gaps.firstUs === null ? null : measure('firstLeaderMs', result),
     failoverMs: result.failoverUs === null ? null : measure('failoverMs', result),
     takeoverMs: measure('takeoverMs', result),

@@ -5,6 +5,7 @@ import {
   type RunSummary,
   type SweepReport,
   isExcusedTooOften,
+  oftenExcusedChecks,
   sweepReport,
 } from '../../sim/harness/summary.ts';
 import { type Plan, Trace, firstDifference, planOf, runPlan } from '../../sim/index.ts';
@@ -69,6 +70,7 @@ const REQUIRED = [
   'planned-restart',
   'timed-partition',
   'switch-reboot',
+  'tags-in-dropout',
   'timed-mass-crash',
   'not-written',
   'lease-shortened',
@@ -314,16 +316,19 @@ async function sweep(
     isSwarm && missing === 0 && report.seeds >= fromSeeds && report.failures.length === 0
       ? required.filter((mark) => report.marks[mark] === undefined)
       : [];
+  const isTypical = isSwarm && report.seeds >= VACUOUS_FROM;
+  const isTooLenient =
+    isExcusedTooOften(report) || (isTypical && oftenExcusedChecks(report).length > 0);
   const code =
     report.failures.length > 0
       ? exitOf(report)
-      : unhit.length > 0 || isExcusedTooOften(report)
+      : unhit.length > 0 || isTooLenient
         ? SimExit.vacuous
         : missing > 0
           ? Exit.interrupted
           : SimExit.pass;
   if (flags.json === true) printJson(report, code, again.replayOf);
-  else print(report, rows, unhit, missing, again.replayOf);
+  else print(report, rows, unhit, isTooLenient, missing, again.replayOf);
   if (flags.keep !== undefined)
     await keepBugs(
       flags.keep,
@@ -343,6 +348,7 @@ function print(
   report: SweepReport,
   rows: readonly RunSummary[],
   unhit: readonly string[],
+  isTooLenient: boolean,
   missing: number,
   replayOf: (row: RunSummary) => string,
 ): void {
@@ -368,6 +374,9 @@ function print(
       ([reason, count]) =>
         `  excused     ${counted(count, 'run')} that could not recover: ${reason}`,
     ),
+    ...Object.entries(report.excusedChecks).map(
+      ([check, count]) => `  excused     ${counted(count, 'run')} from ${check}`,
+    ),
     `  report      ${report.reportHash}, the same whenever these runs are repeated`,
   ];
   for (const row of report.failures.slice(0, 5))
@@ -381,7 +390,7 @@ function print(
     lines.push(
       `FAIL: these faults never happened, so the runs prove too little: ${unhit.join(', ')}`,
     );
-  else if (isExcusedTooOften(report))
+  else if (isTooLenient)
     lines.push('FAIL: so many runs were excused that the others prove too little');
   else if (missing > 0 && report.failures.length === 0)
     lines.push(`STOPPED with ${missing} runs to go. ${ruleOfThree(report)}`);
@@ -404,6 +413,7 @@ function printJson(report: SweepReport, code: number, replayOf: (row: RunSummary
     seeds: report.seeds,
     violations: report.failed,
     excused: report.excused,
+    excusedChecks: report.excusedChecks,
     checks: report.checks,
     marks: report.marks,
     reportHash: report.reportHash,

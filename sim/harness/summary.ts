@@ -11,6 +11,7 @@ export interface RunSummary {
   readonly words: string | null;
   readonly invariant: InvariantId | null;
   readonly excuse: string | null;
+  readonly excusedChecks: readonly string[];
   readonly acquisitions: number;
   readonly takeovers: number;
   readonly closest: CloseCall | null;
@@ -29,6 +30,7 @@ export function summaryOf(result: RunResult): RunSummary {
     verdict: result.verdict,
     invariant: first?.id ?? null,
     excuse: result.excuse,
+    excusedChecks: result.excusedChecks,
     words:
       first?.words ??
       (result.verdict === 'liveness' || result.verdict === 'vacuous'
@@ -56,6 +58,7 @@ export function internalError(seed: number, error: unknown): RunSummary {
     words,
     invariant: null,
     excuse: null,
+    excusedChecks: [],
     acquisitions: 0,
     takeovers: 0,
     closest: null,
@@ -77,6 +80,8 @@ export interface SweepReport {
   readonly failures: readonly RunSummary[];
   /** Number of runs that could not recover in time, by the proven reason. */
   readonly excused: Readonly<Record<string, number>>;
+  /** Number of runs in which a known limit has kept a check from failing, by check and reason. */
+  readonly excusedChecks: Readonly<Record<string, number>>;
   readonly acquisitions: number;
   readonly takeovers: number;
   readonly closest: (CloseCall & { readonly seed: number }) | null;
@@ -109,11 +114,21 @@ export function isExcusedTooOften(report: SweepReport): boolean {
   return excused * 100 > EXCUSED_MAX * report.seeds;
 }
 
+/** A limit is rare. If it excuses more percent of a large swarm, something else hides behind it. */
+const EXCUSED_CHECK_MAX = 5;
+
+/** The checks that were excused in so many runs that they prove too little. */
+export const oftenExcusedChecks = ({ excusedChecks, seeds }: SweepReport): string[] =>
+  Object.keys(excusedChecks).filter(
+    (check) => excusedChecks[check]! * 100 > EXCUSED_CHECK_MAX * seeds,
+  );
+
 export function sweepReport(rows: readonly RunSummary[]): SweepReport {
   const ordered = [...rows].sort((a, b) => a.seed - b.seed);
   const marks = new Map<string, number>();
   const checks = new Map<string, number>();
   const excused = new Map<string, number>();
+  const excusedChecks = new Map<string, number>();
   const add = (to: Map<string, number>, counts: Readonly<Record<string, number>>): void => {
     for (const [name, count] of Object.entries(counts)) to.set(name, (to.get(name) ?? 0) + count);
   };
@@ -126,6 +141,7 @@ export function sweepReport(rows: readonly RunSummary[]): SweepReport {
     add(marks, row.marks);
     add(checks, row.checks);
     if (row.excuse !== null) add(excused, { [row.excuse]: 1 });
+    for (const check of row.excusedChecks) add(excusedChecks, { [check]: 1 });
     low = combine32(combine32(low, row.seed), hash32(`${row.traceHash} ${row.verdict}`));
     high = combine32(high, hash32(row.traceHash, 1));
     if (row.closest !== null && (closest === null || row.closest.slackUs < closest.slackUs))
@@ -141,6 +157,7 @@ export function sweepReport(rows: readonly RunSummary[]): SweepReport {
     failed: failures.length,
     failures: failures.slice(0, FAILURES_KEPT),
     excused: sorted(excused),
+    excusedChecks: sorted(excusedChecks),
     acquisitions: sum((r) => r.acquisitions),
     takeovers: sum((r) => r.takeovers),
     closest,

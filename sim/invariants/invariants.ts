@@ -78,6 +78,7 @@ export const INVARIANTS = {
   'live.L17': 'after a clean cut or a mass crash, some member list was not right in time',
   'live.L18': 'after an outage, a job went to a lower priority, or moved for no reason',
   'live.L19': 'in a large cluster, a slow link to one voter delayed the verdict on another member',
+  'live.L20': 'a node that changed its tags during a short dropout was declared failed',
   'resource.R1': 'a process sent something after its end',
   'resource.R3': 'a received message made a node throw an error',
   'resource.R4': 'nothing went wrong, and still nodes sent more than their timers explain',
@@ -116,6 +117,8 @@ export function placeOf(id: InvariantId): number {
 /** The first few violations of a run. The first one decides its verdict. */
 export class Violations {
   readonly list: Violation[] = [];
+  /** The checks that this run was let off, each with its reason. A sweep counts them. */
+  readonly excused = new Set<string>();
   readonly #checks = new Float64Array(IDS.length);
 
   /** How often each invariant was checked. One that was never checked proves nothing. */
@@ -140,6 +143,11 @@ export class Violations {
   count(place: number, holds: boolean): boolean {
     this.#checks[place]! += 1;
     return holds;
+  }
+
+  /** Call this where a check would have failed, but for a limit that the manual states. */
+  excuse(id: InvariantId, reason: string): void {
+    this.excused.add(`${id}: ${reason}`);
   }
 
   broken(id: InvariantId, atUs: number, words: string): void {

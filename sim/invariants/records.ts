@@ -84,9 +84,12 @@ export class RecordCheck {
     const finds = `${node} finds ${wordsFor(read.value)} for '${this.#election}'`;
     const last = `the last one was ${wordsFor(this.#last.value)}`;
     if (isLater) this.#isLost = false;
-    if (this.#losses.isUndetectable === true) this.#isLost ||= !isRight;
-    else {
-      this.#violations.check('safety.S12', mayBeLost || (isRight && !this.#isLost), nowUs, () =>
+    const isHonest = mayBeLost || (isRight && !this.#isLost);
+    if (this.#losses.isUndetectable === true) {
+      if (!isHonest) this.#violations.excuse('safety.S12', 'no voter could know of the lost state');
+      this.#isLost ||= !isRight;
+    } else {
+      this.#violations.check('safety.S12', isHonest, nowUs, () =>
         isRight
           ? `${finds}, and is not told that a value was lost before`
           : `${finds}, but ${last}, and it is not told that a value may be lost`,

@@ -108,6 +108,7 @@ export async function runJobs(
     verdict: isBroken() ? 'safety' : isLate ? 'liveness' : 'pass',
     missed: [],
     excuse,
+    excusedChecks: [...observer.violations.excused],
     violations: observer.violations.list,
     checks: observer.violations.checks,
     views: { us, boundUs, missing: [] },

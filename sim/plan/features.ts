@@ -43,6 +43,7 @@ export const Part = {
   editedLists: 152,
   massLoss: 153,
   outage: 154,
+  dropout: 155,
   notices: 160,
   diskLatency: 200,
   records: 201,

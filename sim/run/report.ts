@@ -50,6 +50,7 @@ export function tellRun(result: RunResult, replay: string): string[] {
     // A violation ends the run before the recovery is checked.
     ...(result.verdict === 'safety' ? [] : [`  recovery    ${recoveryOf(result)}`]),
     `  network     ${counted(network.sent, 'packet')}, ${(network.lost + network.cut).toLocaleString('en')} of them lost`,
+    ...result.excusedChecks.map((check) => `  excused     from ${check}`),
     ...warningsOf(result).map((text) => `WARNING: ${text}.`),
   ];
   const reasons = [...result.views.missing, ...result.leaders.missing, ...result.missed]

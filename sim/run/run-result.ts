@@ -31,6 +31,8 @@ export interface RunResult {
    * The proven reason why the cluster could not recover in time. Such a run passes, and is counted.
    */
   readonly excuse: string | null;
+  /** The checks that a known limit has kept from failing, each with its reason. */
+  readonly excusedChecks: readonly string[];
   readonly violations: readonly Violation[];
   readonly checks: Readonly<Record<InvariantId, number>>;
   readonly views: Convergence;

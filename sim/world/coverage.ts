@@ -98,6 +98,7 @@ const NAMES = [
   'suspended',
   'switch-reboot',
   'tag-change',
+  'tags-in-dropout',
   'terms-from-clock',
   'timed-mass-crash',
   'timed-partition',
