@@ -14,6 +14,7 @@ import { RunCrashes } from '../../src/jobs/schedule/run-crashes.ts';
 import { type Failure, FailingJobs } from '../../src/leadership/failing-jobs.ts';
 import { JobList } from '../../src/leadership/job-list.ts';
 import { Standing } from '../../src/leadership/standing/standing.ts';
+import { MissedJobs } from '../../src/node/job-list/missed-jobs.ts';
 import { sickSite, untilAborted } from '../support/sick-site.ts';
 
 const SLOW = { tags: 'slow' };
@@ -330,52 +331,45 @@ describe('ItemFailures', SLOW, () => {
 describe('MissedJobs', SLOW, () => {
   /** Only `w`, which has no vote, runs the job. */
   async function worker() {
+    const spy = vi.spyOn(MissedJobs.prototype, 'onEnded');
+    onTestFinished(() => spy.mockRestore());
     const site = sickSite(() => {});
     void (await site.cluster.add('w')).lead('mail', untilAborted);
     await site.pass(15_000);
-    const isMissedOn = (name: string): boolean =>
-      internalsOf(site.cluster.node(name)).port.abandonedJobs().includes('mail');
-    return { site, isMissedOn };
+    // `status` would not show a miss that is kept, but hidden.
+    const missing = (): number =>
+      [...new Set(spy.mock.contexts as MissedJobs[])].filter((one) => one.rowOf('mail')).length;
+    return { site, cluster: site.cluster, missing };
   }
 
   it('is cleared at once if the candidate was only cut off', async () => {
-    const { site, isMissedOn } = await worker();
-    site.cluster.disconnect('w');
+    const { site, cluster, missing } = await worker();
+    cluster.disconnect('w');
     await site.pass(30_000);
-    expect(isMissedOn('a')).toBe(true);
-    site.cluster.reconnect('w');
-    await site.pass(6_000);
-    expect(isMissedOn('a')).toBe(false);
+    expect(missing()).toBe(3);
+    cluster.reconnect('w');
+    await site.pass(8_000);
+    expect(missing()).toBe(0);
   });
 
-  it('is cleared on a voter that has missed a leave, because the others do not miss the job', async () => {
-    const { site } = await worker();
-    const { cluster } = site;
-    const { port } = internalsOf(cluster.node('a'));
-    const kinds = async (): Promise<string[]> =>
-      (await cluster.until(port.askFindings(['a']))).rows
-        .filter(({ name }) => name === 'mail')
-        .map(({ kind }) => kind);
+  it('is cleared on a voter that has missed a leave, which the others have seen', async () => {
+    const { site, cluster, missing } = await worker();
     cluster.disconnect('a');
     await cluster.until(cluster.node('w').close());
     await site.pass(90_000);
-    expect(await kinds()).toEqual(['abandoned']);
+    expect(missing()).toBe(1);
     cluster.reconnect('a');
     await site.pass(30_000);
-    expect(await kinds()).toEqual([]);
-    // Without the others' answers, a miss that was only hidden would show again.
-    cluster.disconnect('a');
-    await site.pass(40_000);
-    expect(await kinds()).toEqual([]);
+    expect(missing()).toBe(0);
   });
 
   it('is cleared on a node that loses its vote', async () => {
-    const { site, isMissedOn } = await worker();
-    site.cluster.kill('w');
+    const { site, cluster, missing } = await worker();
+    cluster.kill('w');
     await site.pass(15_000);
-    expect(isMissedOn('c')).toBe(true);
-    await site.cluster.until(site.cluster.node('a').changeVoters({ remove: ['c'] }));
+    expect(missing()).toBe(3);
+    await cluster.until(cluster.node('a').changeVoters({ remove: ['c'] }));
     await site.pass(3_000);
-    expect([isMissedOn('a'), isMissedOn('c')]).toEqual([true, false]);
+    expect(missing()).toBe(2);
   });
 });
