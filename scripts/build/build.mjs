@@ -1,5 +1,6 @@
 // `npm run build`. It loads the tools only after it has checked that they can run.
 import { spawnSync } from 'node:child_process';
+import { chmodSync, readFileSync } from 'node:fs';
 
 // npm leaves out rolldown's binary on other versions, and rolldown then blames a bug in npm.
 const [major, minor] = process.versions.node.split('.').map(Number);
@@ -21,3 +22,6 @@ const { build } = await import('rolldown');
 const { loadConfig } = await import('rolldown/config');
 for (const options of await loadConfig('scripts/build/rolldown.config.ts'))
   await build({ ...options, checks: { bundlerTimings: false } }); // it warns on any slow machine
+
+// npx makes the command executable only once, when it first links a clone.
+chmodSync(JSON.parse(readFileSync('package.json', 'utf8')).bin.bellwether, 0o755);
