@@ -1,4 +1,6 @@
 import { execFile } from 'node:child_process';
+import { readFileSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, it } from 'vitest';
 import manifest from '../../../package.json' with { type: 'json' };
@@ -87,4 +89,19 @@ it('`ERR_BIND` says if another copy of the library in this process holds the por
     return [whileOpen, afterwards];`);
   expect(whileOpen).toContain('another node in this process holds the port');
   expect(afterwards).toMatch(/: EADDRINUSE: another process .* multiProcess: true.*127.0.0.1:0/);
+});
+
+it('each file of the CommonJS build reads the busiest globals once, because Jest makes that slow', () => {
+  const folder = join(ROOT, 'dist/cjs');
+  const files = readdirSync(folder).map((name) => readFileSync(join(folder, name), 'utf8'));
+  const busy = files.filter((text) => text.includes('Math.'));
+  expect(busy.length).toBeGreaterThan(0);
+  for (const text of busy) {
+    const names = /^const \{([^}]*)\} = globalThis;/m.exec(text)![1].match(/\w+/g);
+    expect(names).toEqual(expect.arrayContaining(['Infinity', 'Map', 'Math']));
+    // A test may fake these after it has loaded the library.
+    expect(
+      names.filter((name) => /^(Date|performance|process|queue|set|clear)/.test(name)),
+    ).toEqual([]);
+  }
 });
