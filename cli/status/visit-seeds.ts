@@ -1,3 +1,4 @@
+import { hostname } from 'node:os';
 import { type Address, familyOf } from '../../src/common/address.ts';
 import { silentLogger } from '../../src/common/logger.ts';
 import { SystemNames } from '../../src/platform/network/name-service.ts';
@@ -51,11 +52,18 @@ export async function lookUpSeeds(
     seeds,
     problems: () =>
       [...failures].map(
-        ([seed, why]) =>
-          `the name ${seed} cannot be looked up (${why}); check it, or give --join an IP address`,
+        ([seed, why]) => `the name ${seed} cannot be looked up (${why}); ${adviceOn(seed)}`,
       ),
     close: () => names.cancel?.(),
   };
+}
+
+/** No name server knows the name of many a laptop. */
+function adviceOn(seed: string): string {
+  const [host = '', port] = seed.split(':');
+  return host.toLowerCase() === hostname().toLowerCase()
+    ? `it is this machine's name, so use --join localhost${port === undefined ? '' : `:${port}`}`
+    : 'check it, or give --join an IP address';
 }
 
 /** The addresses of one IP version, if there are any. A single IPv6 seed turns a node to IPv6. */

@@ -1,3 +1,4 @@
+import { hostname } from 'node:os';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { lookUpSeeds } from '../../cli/status/visit-seeds.ts';
 import { visit } from '../../cli/status/visit.ts';
@@ -47,4 +48,13 @@ it('a failed look-up is blamed on neither the key nor the firewall', async ({ on
   const visited = visit({ join: ['typo'] }, async () => {});
   await expect(visited).rejects.toThrow('the name typo cannot be looked up (ENOTFOUND)');
   await expect(visited).rejects.not.toThrow(/key|firewall/);
+});
+
+it("advises localhost if this machine's own name cannot be looked up", async () => {
+  const unknown = { ...names, addresses: () => Promise.reject(new Error('ENOTFOUND')) };
+  const found = await lookUpSeeds([hostname(), `${hostname()}:7000`], unknown);
+  expect(found.problems()).toEqual([
+    expect.stringMatching(/use --join localhost$/),
+    expect.stringMatching(/use --join localhost:7000$/),
+  ]);
 });

@@ -1,10 +1,11 @@
-import { type ChildProcess, spawn } from 'node:child_process';
+import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import { promisify } from 'node:util';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { type Host, Lan, needsHosts } from '../../support/hosts.ts';
 import { ROOT } from '../../support/source.ts';
@@ -180,3 +181,24 @@ it('the service in the README works on one machine at a time, even during a cras
 
   expect(tenures.length, story).toBeGreaterThan(2);
 }, 120_000);
+
+/** Runs the README's command for the status on a machine. */
+async function statusOn({ host, folder }: Machine): Promise<string> {
+  const [, words] = /^npx bellwether (status .*)$/m.exec(README)!;
+  const command = `hostname ${host.name}; '${process.execPath}' '${ROOT}/dist/cli/main.js' ${words}`;
+  const args = ['netns', 'exec', host.namespace, 'unshare', '--uts', 'sh', '-c', command];
+  return (await promisify(execFile)('ip', args, { cwd: folder })).stdout;
+}
+
+it("the README's command shows the status on each machine, even if its own name is unknown there", async () => {
+  for (const { host } of machines)
+    host.writeHostsFile(
+      machines.flatMap((other) =>
+        other.host === host ? [] : `${other.host.address} ${other.host.name}`,
+      ),
+    );
+  for (const machine of machines) machine.start();
+  await until('one works', () => machines.some(({ workedMs }) => workedMs.length > 0));
+  for (const machine of machines)
+    await expect.poll(() => statusOn(machine)).toMatch(/^ok: 3 of 3 voters[^]*^report /m);
+});
