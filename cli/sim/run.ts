@@ -1,5 +1,5 @@
 import { Command, Option } from 'commander';
-import { answerOf } from '../../sim/run/answer.ts';
+import { reportedAnswerOf } from '../../sim/run/answer.ts';
 import { hitText } from '../../sim/run/hits.ts';
 import { measure } from '../../sim/run/measures.ts';
 import { readScenario } from '../../sim/harness/files.ts';
@@ -119,7 +119,9 @@ async function simRun(name: string | undefined, flags: RunFlags): Promise<number
   const differs = flags.checkDeterminism === true ? differences(plan, result) : [];
   const question = scenario?.question ?? null;
   const answer =
-    scenario === null || scenario.answer === null ? null : answerOf(scenario.answer, result);
+    scenario === null || scenario.answer === null
+      ? null
+      : reportedAnswerOf(scenario.answer, result);
   if (flags.json === true) printJson(result, differs, replay, { question, answer });
   else {
     for (const { atUs, text } of result.story)

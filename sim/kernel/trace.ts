@@ -54,9 +54,13 @@ export class Trace {
     if (this.level === 'full') this.events.push(`${atUs} ${kind} ${node} ${a} ${b}`);
   }
 
-  /** Records an event with a description for people. The description is part of the hash. */
-  tell(atUs: number, kind: string, index: number, node: string, text: string): void {
-    this.record(atUs, kind, index, hash32(text));
+  /**
+   * Records an event with a description for people.
+   *
+   * @param hashed The description that is part of the hash.
+   */
+  tell(atUs: number, kind: string, index: number, node: string, text: string, hashed = text): void {
+    this.record(atUs, kind, index, hash32(hashed));
     if (this.level !== 'hash') this.story.push({ atUs, node, text });
   }
 }

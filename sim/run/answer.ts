@@ -25,3 +25,14 @@ export function answerOf(template: string, result: RunResult): string | null {
   );
   return answer.charAt(0).toUpperCase() + answer.slice(1);
 }
+
+/** A scenario's answer for its report. By itself, a count of leaders reads like split brain. */
+export function reportedAnswerOf(template: string, result: RunResult): string | null {
+  const answer = answerOf(template, result);
+  const isCounted = [...template.matchAll(MEASURE_IN_ANSWER)].some(
+    ([, name]) => name === 'tenures',
+  );
+  if (answer === null || !isCounted || measure('tenures', result) < 2) return answer;
+  const whose = result.plan.elections.length > 1 ? 'The leaders of each election' : 'The leaders';
+  return `${answer} ${whose} led in turn, never at once.`;
+}

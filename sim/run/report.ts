@@ -62,7 +62,9 @@ export function tellRun(result: RunResult, replay: string): string[] {
         ...lines,
         isFleet(plan)
           ? 'PASS: the members found each other again after every fault.'
-          : 'PASS: there were never two leaders at once, and the cluster recovered from every fault.',
+          : result.excuse === null
+            ? `PASS: there were ${neverTwoText(plan)}, and the cluster recovered from every fault.`
+            : `PASS: there were ${neverTwoText(plan)}. The cluster could not recover: ${result.excuse}.`,
       ];
     case 'safety': {
       const [first] = result.violations;
@@ -86,6 +88,10 @@ export function tellRun(result: RunResult, replay: string): string[] {
       ];
   }
 }
+
+/** What a run that passed has shown. Its timeline may have a leader on each side of a partition. */
+export const neverTwoText = ({ parts = [] }: Plan): string =>
+  `never two leaders at once${parts.length === 0 ? '' : ', except where each partition is to have its own'}`;
 
 /** "preset lan", "preset lan with leaseMs 5000". */
 export function timingText({ timing, tuning = {} }: Plan): string {

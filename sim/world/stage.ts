@@ -10,6 +10,7 @@ import { Disk } from './disk.ts';
 import type { Hit } from './hit.ts';
 import { Links } from './links.ts';
 import { Machine, leaseEndOf } from './machine.ts';
+import { sentenceOf } from './sentences.ts';
 import { SharedCpu } from './shared-cpu.ts';
 import type { Detail, Watcher } from './watcher.ts';
 
@@ -121,8 +122,11 @@ export class Stage {
 
   tell(kind: string, machine: Machine | null, text: string, detail?: Detail): void {
     this.linesTold += 1;
-    this.trace.tell(this.nowUs, kind, machine?.index ?? -1, machine?.name ?? '', text);
-    this.watcher?.told(kind, machine, text, detail);
+    const name = machine?.name ?? '';
+    const isRead = this.watcher !== null || this.trace.level !== 'hash';
+    const shown = isRead && detail?.change ? `${name} ${sentenceOf(detail.change)}` : text;
+    this.trace.tell(this.nowUs, kind, machine?.index ?? -1, name, shown, text);
+    this.watcher?.told(kind, machine, shown, detail);
   }
 
   /** The machine that leads by its own clock and can act; null if there is none. */
