@@ -5,6 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { brotliCompressSync } from 'node:zlib';
 import { transformSync } from 'esbuild';
 import type { Plugin, RolldownOptions } from 'rolldown';
+import { Visitor } from 'rolldown/utils';
 import { PAGE_MODULE, licenceTexts, withSharedTerms } from './rolldown.plugins.ts';
 import { sbom } from './rolldown.sbom.ts';
 import { ROOT } from './root.ts';
@@ -40,6 +41,26 @@ function styles(): string {
     transformSync(filesIn(WEB, '.css').join(''), { loader: 'css', minifyWhitespace: true }).code
   );
 }
+
+/** The page checks scenarios, but only the JSON schema and the manual have descriptions and examples. */
+const withoutDescriptions: Plugin = {
+  name: 'without-descriptions',
+  transform: {
+    filter: { id: /sim[\\/]scenario[\\/]/ },
+    handler(code) {
+      const texts: { start: number; end: number }[] = [];
+      new Visitor({
+        CallExpression({ callee, arguments: [, text, , ...examples] }) {
+          if (callee.type === 'Identifier' && ['described', 'stepOf'].includes(callee.name))
+            texts.push(text!, ...examples);
+        },
+      }).visit(this.parse(code, { lang: 'ts' }));
+      return texts
+        .sort((a, b) => b.start - a.start)
+        .reduce((rest, { start, end }) => `${rest.slice(0, start)}''${rest.slice(end)}`, code);
+    },
+  },
+};
 
 /** Replaces the bundle by one HTML file with the script, all styles and the licences in it. */
 const oneFile: Plugin = {
@@ -77,6 +98,6 @@ export const page: RolldownOptions = {
   input: 'web/main.tsx',
   platform: 'browser',
   tsconfig: 'web/tsconfig.json',
-  plugins: [sbom('page', async () => [FONT]), oneFile],
+  plugins: [sbom('page', async () => [FONT]), withoutDescriptions, oneFile],
   output: { dir: 'dist/web', cleanDir: true, minify: true, comments: false, codeSplitting: false },
 };
