@@ -1,4 +1,5 @@
 import type { MemberState } from '../../src/common/member.ts';
+import { COVERAGE_MAX } from '../../src/membership/dissemination/gossip-queue.ts';
 import { seconds } from '../invariants/invariants.ts';
 import { missingViews } from '../invariants/liveness.ts';
 import { Dice } from '../kernel/keyed-random.ts';
@@ -13,8 +14,6 @@ import { until } from './phases.ts';
 const NODES_MIN = 3;
 /** The dropout's share of the pause tolerance. In a shorter one, a sync mostly repairs the views. */
 const SHARE = 0.9;
-/** A refutation may have to wait for one round of gossip, which can cost two ticks (member.G2). */
-const SPREAD_TICKS = 2;
 
 /**
  * The cable of one node is loose for a moment, and its tags change just then. That news is lost,
@@ -52,9 +51,12 @@ export function checkDropout(world: World): void {
     if (failedUs === Infinity && hasFailed()) failedUs = world.nowUs;
     return false;
   });
-  const metUs = meeting.end();
-  // The suspect is told, it answers, and others pass the answer on.
-  const boundUs = SPREAD_TICKS * gossipTickUs + 2 * tripUs;
+  // Bad luck explains no longer wait, because a roll call alone has four rounds in that time.
+  const metUs = Math.min(meeting.end(), endUs + pauseToleranceUs);
+  // The suspect is told, it answers, and others pass the answer on. That takes a round of gossip,
+  // which can cost a large cluster two ticks (member.G2).
+  const spreadTicks = machines.length > COVERAGE_MAX ? 2 : 1;
+  const boundUs = spreadTicks * gossipTickUs + 2 * tripUs;
   const { violations } = world.observer;
   if (failedUs !== Infinity && failedUs <= metUs + boundUs)
     return violations.excuse('live.L20', 'no probe came in time after a dropout');
@@ -63,7 +65,7 @@ export function checkDropout(world: World): void {
     failedUs === Infinity,
     world.nowUs,
     () =>
-      `${machine.name} changed its tags in a dropout of ${seconds(lengthUs)}, and was declared failed ${seconds(failedUs - metUs)} after a member that suspected it had heard it again`,
+      `${machine.name} changed its tags in a dropout of ${seconds(lengthUs)}, and was declared failed ${seconds(failedUs - endUs)} after the others could hear it again`,
   );
 }
 
