@@ -22,7 +22,7 @@ const SHARE = 0.9;
  */
 export function checkDropout(world: World): void {
   const { plan, machines, network } = world;
-  if (machines.length < NODES_MIN) return;
+  if (plan.outage !== true || machines.length < NODES_MIN) return;
   if (until(world, convergenceUs(plan).viewUs, () => missingViews(world)).length > 0) return;
   const { pauseToleranceUs, gossipTickUs } = timingOf(plan).membership;
   const dice = new Dice(plan.seed, Part.dropout);

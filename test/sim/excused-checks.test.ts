@@ -26,6 +26,7 @@ function calmWorld(nodes: number, seed: number, wrongAddresses = 0): World {
   const calm = planOfScenario({ preset: 'lan', nodes, voters: 3, duration: '1s' }, seed).plan;
   const plan = {
     ...calm,
+    outage: true,
     nodes: calm.nodes.map((one, i) => ({ ...one, hasWrongAddress: i >= nodes - wrongAddresses })),
   };
   const [trace, observer] = [new Trace(), new Observer(plan)];
