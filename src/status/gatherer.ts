@@ -4,7 +4,7 @@ import { RECORD_PREFIX } from '../jobs/schedule/schedule-record.ts';
 import type { Survey } from '../node/elections/survey.ts';
 import type { JobsAnswer } from '../node/job-list/merge-findings.ts';
 import type { NodePort } from '../node/port.ts';
-import { type Links, candidatesIn, confirmLinks, hasFailures, testLinks } from './links.ts';
+import { type Links, confirmLinks, hasFailures, testLinks } from './links.ts';
 
 /** If the link tests take longer than this, the voters are asked again. */
 const FRESH_MS = 1_000;
@@ -13,7 +13,6 @@ interface Reading {
   /** When the survey ended, on the wall clock. */
   readonly at: number;
   readonly survey: Survey;
-  readonly lists: JobsAnswer;
 }
 
 /** Asks the cluster for the facts of a status report. Calls may overlap. */
@@ -27,15 +26,17 @@ export class Gatherer {
   }
 
   /** @throws BellwetherError `ERR_CLOSED` */
-  async gather(): Promise<Reading & Links> {
+  async gather(): Promise<Reading & Links & { readonly lists: JobsAnswer }> {
     const port = this.#port;
     const first = await this.#read();
     const beganUs = port.runtime.elapsedUs();
-    const tested = await testLinks(port, first.survey, candidatesIn(first.lists.rows));
+    const listing = this.#askLists(first.survey);
+    const tested = await testLinks(port, first.survey, listing);
     const isOld = ms(port.runtime.elapsedUs() - beganUs) > FRESH_MS;
     const last = isOld || hasFailures(tested) ? await this.#read() : first;
+    const lists = await (last === first ? listing : this.#askLists(last.survey));
     this.#throwIfClosed();
-    return { ...last, ...confirmLinks(port, tested, last.survey) };
+    return { ...last, lists, ...confirmLinks(port, tested, last.survey) };
   }
 
   async #read(): Promise<Reading> {
@@ -48,14 +49,15 @@ export class Gatherer {
     const surveying = port.survey(new TextEncoder().encode(RECORD_PREFIX));
     this.#surveyed = surveying.catch(() => {}); // its callers get the error
     const survey = await surveying;
-    const at = Math.floor(port.runtime.now().wallMs);
+    this.#throwIfClosed();
+    return { at: Math.floor(port.runtime.now().wallMs), survey };
+  }
+
+  #askLists(survey: Survey): Promise<JobsAnswer> {
     const answering = survey.voters
       .filter(({ state }) => state === 'answers' || state === 'starting')
       .map(({ name }) => name);
-    this.#throwIfClosed();
-    const lists = await port.askFindings(answering);
-    this.#throwIfClosed();
-    return { at, survey, lists };
+    return this.#port.askFindings(answering);
   }
 
   #throwIfClosed(): void {

@@ -7,6 +7,7 @@ import { linkDownText } from '../common/text/voter-text.ts';
 import { listed } from '../common/text/words.ts';
 import type { Row } from '../job-list/rows.ts';
 import type { Survey } from '../node/elections/survey.ts';
+import type { JobsAnswer } from '../node/job-list/merge-findings.ts';
 import type { NodePort } from '../node/port.ts';
 import { NODES_AT_ONCE, type Reach, linkWaitMs } from '../node/voters/reach.ts';
 import { waitFor } from '../waiting.ts';
@@ -47,21 +48,29 @@ function testedIn(survey: Survey): readonly string[] {
   return [...new Set([...answeringIn(survey), ...leaders])];
 }
 
-/** Tests whether the voters reach each other, the leaders and the other `candidates`. */
+/**
+ * Tests whether the voters reach each other, the leaders and the other candidates.
+ *
+ * @param listing Names the candidates. It waits for a voter that has just gone silent, and so does
+ * that voter's test, so the two run together.
+ */
 export async function testLinks(
   port: NodePort,
   survey: Survey,
-  candidates: readonly string[],
+  listing: Promise<JobsAnswer>,
 ): Promise<Tested> {
   const covered = new Set([...testedIn(survey), ...survey.voters.map(({ name }) => name)]);
-  const standbys = candidates.filter((name) => !covered.has(name)).slice(0, STANDBYS_MAX);
   const ofVoters = Promise.all([reachOfAnswering(port, survey), linksOfSilentVoters(port, survey)]);
-  // A broken link takes the whole wait, so all are tested at once if the relays have the room.
-  if (covered.size + standbys.length > NODES_AT_ONCE) await ofVoters;
-  const [[reach, ofSilent], ofStandbys] = await Promise.all([
-    ofVoters,
-    linksOfStandbys(port, survey, standbys),
-  ]);
+  const testStandbys = async ({ rows, silent }: JobsAnswer): Promise<readonly Link[]> => {
+    const others = candidatesIn(rows).filter((name) => !covered.has(name));
+    const standbys = others.slice(0, STANDBYS_MAX);
+    // A broken link takes the whole wait, so all are tested at once if the relays have the room.
+    if (covered.size + standbys.length > NODES_AT_ONCE) await ofVoters;
+    const running = runningNames(port);
+    const voters = answeringIn(survey).filter((one) => running.has(one) && !silent.includes(one));
+    return linksOfStandbys(port, voters, standbys);
+  };
+  const [[reach, ofSilent], ofStandbys] = await Promise.all([ofVoters, listing.then(testStandbys)]);
   return { relays: answeringIn(survey), reach, ofSilent, ofStandbys };
 }
 
@@ -138,13 +147,13 @@ function linksOfSilentVoters(port: NodePort, survey: Survey): Promise<readonly L
 /** The broken links between the voters and the candidates that neither vote nor lead. */
 async function linksOfStandbys(
   port: NodePort,
-  survey: Survey,
+  voters: readonly string[],
   standbys: readonly string[],
 ): Promise<readonly Link[]> {
   if (standbys.length === 0 || port.isClosed) return [];
   // A test crosses the link to its relay several times, so a slow one would look like a broken link.
   const slowMs = ms(port.settings.election.renewUs) / 2;
-  const relays = answeringIn(survey).filter((voter) => (port.roundTripMs(voter) ?? 0) <= slowMs);
+  const relays = voters.filter((voter) => (port.roundTripMs(voter) ?? 0) <= slowMs);
   if (relays.length === 0) return [];
   const links: Link[] = [];
   for (let at = 0; at < standbys.length && links.length === 0; at += NODES_AT_ONCE) {
@@ -189,12 +198,15 @@ const answersProbe = (port: NodePort, node: string): Promise<boolean> =>
     () => false,
   );
 
+const runningNames = (port: NodePort): ReadonlySet<string> =>
+  new Set(port.members().flatMap((one) => (isRunning(one) ? one.name : [])));
+
 const aliveNames = (port: NodePort): ReadonlySet<string> =>
   new Set(port.members().flatMap(({ name, state }) => (state === 'alive' ? name : [])));
 
 /** A node that has ended during the test is no broken link. @param survey One from after the test. */
 function isBetweenRunning(port: NodePort, survey: Survey): (link: Link) => boolean {
-  const running = new Set(port.members().flatMap((one) => (isRunning(one) ? one.name : [])));
+  const running = runningNames(port);
   const relays = [...answeringIn(survey), port.settings.name];
   return ([node, relay]) => running.has(node) && relays.includes(relay);
 }

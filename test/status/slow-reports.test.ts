@@ -85,3 +85,14 @@ describe('with the preset wan and a line down', { tags: 'slow' }, () => {
     expect(status.elections.map(({ name }) => name)).toEqual(['job', 'later']);
   });
 });
+
+it('a report waits only once for a voter that has just gone silent', { tags: 'slow' }, async () => {
+  const { cluster, ask } = await withLineDown();
+  cluster.heal();
+  await cluster.advance('1m');
+  await cluster.until(ask());
+  cluster.disconnect('c');
+  const { status, askedMs, cameMs } = await cluster.until(ask());
+  expect(status.verdict).toBe('degraded');
+  expect(cameMs - askedMs).toBeLessThan(TEST_MS + 1_000);
+});
