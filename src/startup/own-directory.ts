@@ -43,7 +43,7 @@ export async function ownDirectory(
   }
   throw new BellwetherError(
     'ERR_STATE',
-    `another running process of this node uses the state directory ${path}; stop that one first. To run a one-off command beside it, give the command another name, no state directory, and that process as its seed`,
+    `another running process of this node uses the state directory ${path}; stop that one first. To run a one-off command beside it, give the command another name, no state directory, the list of voters, and that process as its seed`,
     { directory: path },
   );
 }

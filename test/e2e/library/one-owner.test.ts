@@ -1,9 +1,12 @@
 // Nodes on different ports stand for containers, which share a volume and have a port each.
+import { execFile } from 'node:child_process';
 import fs from 'node:fs/promises';
 import { chmodSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { promisify } from 'node:util';
 import { afterAll, afterEach, describe, expect, it, vi } from 'vitest';
 import type { ClusterNode } from '../../../src/cluster-node.ts';
 import { silentLogger } from '../../../src/common/logger.ts';
@@ -12,9 +15,11 @@ import { OwnerSocket } from '../../../src/platform/storage/owner-socket.ts';
 import { StateDirectory } from '../../../src/platform/storage/state-directory.ts';
 import { stateFilesOf } from '../../../src/platform/storage/state-files.ts';
 import { createNode } from '../../../src/startup/create-node.ts';
+import { initCluster } from '../../../src/startup/init-cluster.ts';
 import { Stop, untilAborted } from '../../../src/waiting.ts';
 import { endAll, run, socketOf } from '../../support/processes.ts';
 import { ROOMY, roomyAgent } from '../../support/roomy.ts';
+import { ROOT } from '../../support/source.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'owner-'));
 const nodes: ClusterNode[] = [];
@@ -92,7 +97,8 @@ describe.runIf(process.platform === 'linux')('a state directory has one owner', 
 
   it('a newcomer fails after 90 s, with advice that works', { tags: 'slow' }, async () => {
     const stateDir = newDirectory();
-    const owner = await start(stateDir).started;
+    await initCluster({ stateDir, name: 'app' });
+    const owner = await start(stateDir, { voters: undefined }).started;
     const setTimer = hostTimers.setTimer.bind(hostTimers);
     const limitsMs: number[] = [];
     const spy = vi.spyOn(hostTimers, 'setTimer').mockImplementation((afterMs, callback) => {
@@ -102,7 +108,7 @@ describe.runIf(process.platform === 'linux')('a state directory has one owner', 
     await expect(start(stateDir).started).rejects.toMatchObject({
       code: 'ERR_STATE',
       message: expect.stringContaining(
-        'another name, no state directory, and that process as its seed',
+        'another name, no state directory, the list of voters, and that process as its seed',
       ),
     });
     spy.mockRestore();
@@ -132,6 +138,17 @@ describe.runIf(process.platform === 'linux')('a state directory has one owner', 
     expect(last.lines.filter(({ code }) => String(code).startsWith('state-dir'))).toMatchObject([
       { code: 'state-dir-exposed', details: { advice: `chmod 700 ${stateDir}` } },
     ]);
+  });
+
+  it.for([{}, { maxBlockMs: 5_000 }])('process.exit leaves no socket, with %o', async (more) => {
+    const stateDir = newDirectory();
+    const options = { name: 'app', voters: ['app'], bind: '127.0.0.1:0', stateDir, ...more };
+    const script = `
+      import { createNode } from '${pathToFileURL(join(ROOT, 'dist/index.js')).href}';
+      await createNode(${JSON.stringify(options)});
+      process.exit();`;
+    await promisify(execFile)(process.execPath, ['--input-type=module', '--eval', script]);
+    expect(socketsIn(stateDir)).toEqual([]);
   });
 
   it('of many that start together, one owns it at a time, and each gets its turn', async () => {
