@@ -61,13 +61,15 @@ export async function testLinks(
 ): Promise<Tested> {
   const covered = new Set([...testedIn(survey), ...survey.voters.map(({ name }) => name)]);
   const ofVoters = Promise.all([reachOfAnswering(port, survey), linksOfSilentVoters(port, survey)]);
-  const testStandbys = async ({ rows, silent }: JobsAnswer): Promise<readonly Link[]> => {
+  const testStandbys = async ({
+    rows,
+    silentVoters = [],
+  }: JobsAnswer): Promise<readonly Link[]> => {
     const others = candidatesIn(rows).filter((name) => !covered.has(name));
     const standbys = others.slice(0, STANDBYS_MAX);
     // A broken link takes the whole wait, so all are tested at once if the relays have the room.
     if (covered.size + standbys.length > NODES_AT_ONCE) await ofVoters;
-    const running = runningNames(port);
-    const voters = answeringIn(survey).filter((one) => running.has(one) && !silent.includes(one));
+    const voters = answeringIn(survey).filter((voter) => !silentVoters.includes(voter));
     return linksOfStandbys(port, voters, standbys);
   };
   const [[reach, ofSilent], ofStandbys] = await Promise.all([ofVoters, listing.then(testStandbys)]);
@@ -198,15 +200,12 @@ const answersProbe = (port: NodePort, node: string): Promise<boolean> =>
     () => false,
   );
 
-const runningNames = (port: NodePort): ReadonlySet<string> =>
-  new Set(port.members().flatMap((one) => (isRunning(one) ? one.name : [])));
-
 const aliveNames = (port: NodePort): ReadonlySet<string> =>
   new Set(port.members().flatMap(({ name, state }) => (state === 'alive' ? name : [])));
 
 /** A node that has ended during the test is no broken link. @param survey One from after the test. */
 function isBetweenRunning(port: NodePort, survey: Survey): (link: Link) => boolean {
-  const running = runningNames(port);
+  const running = new Set(port.members().flatMap((one) => (isRunning(one) ? one.name : [])));
   const relays = [...answeringIn(survey), port.settings.name];
   return ([node, relay]) => running.has(node) && relays.includes(relay);
 }
