@@ -61,7 +61,7 @@ const UNDONE = 'savepoint before the check';
 const block = (folder, kind) =>
   BLOCKS.find(
     ({ page, label, language }) =>
-      page === `docs/${folder}/fencing.md` && (label || language) === kind,
+      page.startsWith(`docs/${folder}/fencing`) && (label || language) === kind,
   ).text;
 const recipe = (name) =>
   name === 'postgres-js 3'
