@@ -58,7 +58,6 @@ export const APPLICATION = [
   'consume',
   'flush',
   'importAll',
-  'importBatch',
   'migrate',
   'poll',
   'read',
