@@ -20,6 +20,14 @@ const COVERED_NOTES = [
   'Without --schedule,',
   'With --address,',
 ];
+/** Notes of the help that other pages cover, by how they begin, and the links in their place. */
+const LINKED_NOTES = {
+  'To change the key':
+    'The guide says how to [rotate the key](../guides/networking.md#rotate-the-key).',
+  'The agent on this machine can take part':
+    'The agent can take part when it is [ready](../guides/monitoring.md#health-checks).',
+  'Changes last until': 'Changes last until the agent restarts. Tags have a [limit](limits.md).',
+};
 /** A flag that this many commands have is explained once. */
 const SHARED_BY = 4;
 const help = new Help();
@@ -65,10 +73,12 @@ const notesOf = (command: Command): string[] => {
   const { notes = [], details = [] } = PAGES[pathOf(command)]!;
   return [...notes, ...details]
     .filter((note) => !COVERED_NOTES.some((start) => note.startsWith(start)))
-    .map((note) =>
-      marked(note)
-        .replace(/:\n +1\./, ':\n\n1.')
-        .replaceAll('\n  ', '\n'),
+    .map(
+      (note) =>
+        Object.entries(LINKED_NOTES).find(([start]) => note.startsWith(start))?.[1] ??
+        marked(note)
+          .replace(/:\n +1\./, ':\n\n1.')
+          .replaceAll('\n  ', '\n'),
     );
 };
 
