@@ -147,7 +147,7 @@ it('an unhealthy leader says that nobody else bids, until it is well again', asy
 
 it('a leader without `preemptAfterMs` says that it lacks it', async () => {
   const site = await pair({}, { priority: 10 });
-  expect(says(site, 'a', 'job')).toContain('gives way only if it has `preemptAfterMs`');
+  expect(says(site, 'a', 'job')).toContain('gives way only if the job has `preemptAfterMs`');
 });
 
 it("a healthy cluster's explain blames nobody", async () => {
@@ -164,4 +164,13 @@ it("a healthy cluster's explain blames nobody", async () => {
     const text = NAMES.flatMap((name) => jobs.map((job) => says(site, name, job))).join('\n');
     expect(text).not.toMatch(/does not hand|stands back|too slow|cordoned/);
   });
+});
+
+it('a leader does not promise its job to a cordoned standby that may rank below it', async () => {
+  const site = await pair({ preemptAfterMs: 1_000, priority: 10 }, { priority: 0 });
+  await site.cluster.until(site.cluster.node('b').cordon());
+  await site.pass(3_000);
+  expect(says(site, 'a', 'job')).toContain(
+    'it is cordoned. b would also have to outrank this node',
+  );
 });

@@ -57,3 +57,19 @@ it('the advice on other drops works without serveAdmin, and blames no deploy', a
   await site.pass(5_000);
   expect(await adviceOnStandingBack(site)).toEqual([]);
 });
+
+it('a node that dies as soon as a run begins still warns of its crashing runs', async () => {
+  let isRunning = false;
+  const site = sickSite((node) => {
+    const job = (run) => ((isRunning = true), untilAborted(run));
+    if (node.name === 'c') void node.schedule('job', '* * * * *', job).catch(() => {});
+  });
+  const die = (): void => {
+    if (isRunning) site.kill('c', 1_000);
+    isRunning = false;
+  };
+  await site.pass(75_000, die, 20);
+  expect(site.codes('standing-back').map(({ details }) => details.cause)).toContain(
+    'crashing-runs',
+  );
+});

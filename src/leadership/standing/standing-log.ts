@@ -1,4 +1,3 @@
-import { isCrash } from '../../common/ranks.ts';
 import type { NodePort } from '../../node/port.ts';
 import type { DetailsOf } from '../../warnings/warnings.ts';
 
@@ -30,7 +29,8 @@ export class StandingLog {
   }
 
   begin(facts: Omit<DetailsOf<'standing-back'>, 'member'>): void {
-    const lines = isCrash(facts.cause) ? this.#crashes : this.#begins;
+    const isOfStart = facts.cause === 'crash' || facts.cause === 'crash-loop';
+    const lines = isOfStart ? this.#crashes : this.#begins;
     lines.add({ ...facts, member: this.#port.settings.name });
   }
 
