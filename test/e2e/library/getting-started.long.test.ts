@@ -40,7 +40,9 @@ const startOf = (heading: string): string =>
 /** A command of a recipe for agents, as it is typed for the shop. */
 function commandOf(heading: string, command: string): string {
   const [line] = new RegExp(`^bellwether ${command} [^&\n]*`, 'm').exec(
-    blocksOf(heading, 'sh')[0].text,
+    blocksOf(heading, 'sh')
+      .map(({ text }) => text)
+      .join(''),
   );
   return `npx ${line.replace('n3', 'app-3')}`;
 }
