@@ -19,6 +19,7 @@ const COVERED_NOTES = [
   'Programs in any language',
   'Without --schedule,',
   'With --address,',
+  'Shows members, voters,',
 ];
 /** Notes of the help that other pages cover, by how they begin, and the links in their place. */
 const LINKED_NOTES = {
@@ -26,6 +27,10 @@ const LINKED_NOTES = {
     'The guide says how to [rotate the key](../guides/networking.md#rotate-the-key).',
   'The agent on this machine can take part':
     'The agent can take part when it is [ready](../guides/monitoring.md#health-checks).',
+  'Controls a schedule':
+    'The guide explains [each action](../guides/operating-schedules.md), also for `exec --schedule`. `cancel` and `remove` succeed also if there is nothing to stop or delete.',
+  'Moves the work of the agent':
+    'The guide says [what moves](../guides/maintenance.md#cordon-a-machine). The last line says whether the machine may be switched off. Ctrl-C ends only the wait.',
   'Changes last until': 'Changes last until the agent restarts. Tags have a [limit](limits.md).',
 };
 /** A flag that this many commands have is explained once. */
