@@ -138,7 +138,7 @@ function unknownLeaderLines({ leaderUnknown, plan }: RunResult): string[] {
   if (!leaderUnknown || !isScenario(plan)) return [];
   const { node, fromUs, lengthUs } = leaderUnknown;
   return [
-    `  standbys    with a quorum did not know the leader for at most ${duration(lengthUs)} (${node}, at ${duration(fromUs)})`,
+    `  standbys    with a quorum knew the leader within ${duration(lengthUs)} (${node}, at ${duration(fromUs)})`,
   ];
 }
 

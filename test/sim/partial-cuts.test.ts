@@ -42,7 +42,7 @@ describe('the measure leaderUnknownMs', { tags: 'slow' }, () => {
       expect: bound,
     });
     expect(result.missed).toEqual([expect.stringMatching(/^leaderUnknownMs is [34]\d\d/)]);
-    expect(summary).toMatch(/did not know the leader for at most [34]\d\d ms \(n4,/);
+    expect(summary).toMatch(/knew the leader within [34]\d\d ms \(n4,/);
     expect(report.figures.find(({ label }) => label === 'Leader unknown').value).toMatch(
       /^[34]\d\d ms/,
     );
