@@ -55,7 +55,8 @@ describe('once it has settled, the preferred node costs no more than a dead one'
       for (const endMs = +cluster.now + forMs; +cluster.now < endMs; isFirst = false)
         await SICKNESSES[sickness](site, isFirst);
     };
-    await suffer(90_000, true);
+    // With 70 % loss, the drops that make the node stand back can take more than 90 s to come.
+    await suffer(sickness === '70 % loss' ? 180_000 : 90_000, true);
 
     const [starts, fromMs] = [site.starts, +cluster.now];
     let [looks, running] = [0, 0];
