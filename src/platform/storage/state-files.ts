@@ -28,7 +28,7 @@ export interface StateFiles {
 }
 
 export const MARKER_SUFFIX = '.voter.json';
-/** What the name of an `OwnerSocket` begins with. File watchers ignore a name with a dot first. */
+/** The prefix of an `OwnerSocket`'s name. Its dot hides it from most file watchers. */
 export const OWNER_PREFIX = '.owner-';
 
 /** The nodes of this cluster to which these markers belong. */
