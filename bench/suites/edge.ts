@@ -1,6 +1,6 @@
 /**
  * examples/edge-service under kills and partitions, with requests running. Needs root, iproute2 and
- * nftables. Takes about 2.5 minutes.
+ * nftables. Takes about three minutes.
  *
  * --faults N    in all (default: 100)
  * --clusters N  that share the faults, side by side (default: 5)
@@ -27,6 +27,8 @@ const { leaseMs } = PRESETS.lan;
 const LIMIT_MS = 60_000;
 /** A restarted voter sits out a lease. Sharing the sensors out has taken a second of that. */
 const SETTLE_MS = leaseMs - 500;
+/** After a third fault, a box would stand back, and take no sensors for ten minutes. */
+const FAULTS_PER_BOX = 2;
 
 const { values } = parseArgs({
   options: {
@@ -54,6 +56,7 @@ class Boxes {
   /** The answer with the highest term of each sensor, and when that term was first seen. */
   readonly #latest = new Map<string, Answer>();
   #withoutLease = 0;
+  #faults = 0;
 
   constructor() {
     const { lan, hosts } = this.#network;
@@ -75,7 +78,8 @@ class Boxes {
   async trial(number: number): Promise<Trial> {
     const { lan, hosts } = this.#network;
     const isKill = number % 2 === 0;
-    const host = hosts[number % hosts.length]!;
+    if (this.#faults === FAULTS_PER_BOX * hosts.length) await this.#restartAll();
+    const host = hosts[this.#faults++ % hosts.length]!;
     await sleep(Math.random() * PRESETS.lan.renewMs);
     const sensors = this.#sensorsOf(host.name);
     if (isKill) this.#programs.get(host)!.kill('SIGKILL');
@@ -101,6 +105,20 @@ class Boxes {
     this.#answers = [];
     this.#withoutLease = 0;
     return { isKill, gapsMs, ...counts };
+  }
+
+  /** The boxes count each other's faults in memory, so they forget them when all are down. */
+  async #restartAll(): Promise<void> {
+    const programs = [...this.#programs.values()];
+    for (const program of programs) program.kill('SIGKILL');
+    await Promise.all(programs.map(({ ended }) => ended));
+    const stoppedMs = monoMs();
+    for (const host of this.#network.hosts) this.#boot(host);
+    const isBack = (sensor: string): boolean => this.#latest.get(sensor)!.sentMs > stoppedMs;
+    await this.#need(() => SENSORS.every(isBack), 'each sensor answers after the restart');
+    await this.balanced();
+    await sleep(SETTLE_MS);
+    this.#faults = 0;
   }
 
   /** An answer is wrong if another box had its term, or had answered in a later one before. */
@@ -161,7 +179,8 @@ report(
         'for each of six sensors five times a second, at the boxes in turn, and also reaches a box ' +
         'that is cut off from the others. An answer counts as without a lease if another box had ' +
         'its term, if a later term had answered before it was asked for, or if its box had been cut ' +
-        `off for longer than a lease. ${clusters} clusters share the faults.`,
+        `off for longer than a lease. ${clusters} clusters share the faults. A cluster is ` +
+        'restarted before any of its boxes would have its third fault, and so stand back.',
       columns: ['SIGKILL', 'Partition'],
       rows: [
         row('Faults', (some) => ({ value: some.length })),
