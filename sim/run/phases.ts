@@ -7,6 +7,7 @@ import { Domain, keyed } from '../kernel/keyed-random.ts';
 import { convergenceUs, timingOf } from '../plan/timings.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
+import { findingBoundUs, misplacedAmong } from './wrong-addresses.ts';
 
 /**
  * The last phases of a run, after the cluster has recovered: quiet, a short pause, and a majority
@@ -27,22 +28,25 @@ export function checkSteady(world: World, observer: Observer): void {
   // First, earlier probes must end, and suspicions and other news must spread. If a node advertises
   // an address that does not work, each of the others needs a probe of its own to find that out.
   const isWrong = plan.nodes.some(({ hasWrongAddress }) => hasWrongAddress === true);
-  world.run(world.nowUs + (16 + (isWrong ? 4 * nodes : 0)) * m.probePeriodUs);
+  const settleUs = 16 * m.probePeriodUs;
+  world.run(world.nowUs + settleUs + (isWrong ? findingBoundUs(plan) : 0));
   // A change of the voters has traffic of its own.
   const { leaderUs } = convergenceUs(plan);
   until(world, leaderUs, () =>
     world.machines.filter(isChangingVoters).map(({ name }) => `${name} is changing the voters`),
   );
-  const before = tallyOf(world);
-  world.run(world.nowUs + lengthUs);
-  const after = tallyOf(world);
-  const quiet =
-    after.suspected === before.suspected &&
-    after.failed === before.failed &&
-    after.elected === before.elected;
+  const misplaced = (): string[] => misplacedAmong(world.machines);
+  const isAnyMisplaced = misplaced().length > 0;
+  let { before, after, isHarmed } = watch(world, lengthUs);
+  if (isAnyMisplaced && !isHarmed && after.suspected > before.suspected) {
+    observer.violations.excuse('live.L5', 'a node had yet to find a member with a wrong address');
+    until(world, findingBoundUs(plan), misplaced);
+    world.run(world.nowUs + settleUs);
+    ({ before, after, isHarmed } = watch(world, lengthUs));
+  }
   observer.violations.check(
     'live.L5',
-    quiet,
+    !isHarmed && after.suspected === before.suspected,
     world.nowUs,
     () =>
       `nothing went wrong for ${Math.round(lengthUs / 1000)} ms, but there were ${after.suspected - before.suspected} suspicions, ${after.failed - before.failed} failures and ${after.elected - before.elected} new leaders`,
@@ -63,6 +67,18 @@ export function checkSteady(world: World, observer: Observer): void {
     () =>
       `nothing went wrong for ${Math.round(lengthUs / 1000)} ms, but nodes sent ${after.sent - before.sent} datagrams; their timers explain ${allowed}`,
   );
+}
+
+/** Lets time pass. Harm is a failure or a new leader. */
+function watch(world: World, lengthUs: number): { before: Tally; after: Tally; isHarmed: boolean } {
+  const before = tallyOf(world);
+  world.run(world.nowUs + lengthUs);
+  const after = tallyOf(world);
+  return {
+    before,
+    after,
+    isHarmed: after.failed > before.failed || after.elected > before.elected,
+  };
 }
 
 export const isChangingVoters = ({ process }: Machine): boolean =>
@@ -321,13 +337,15 @@ function startingVoters(world: World, core: readonly Machine[]): string[] {
   return core.filter(isStarting).map(({ name }) => name);
 }
 
-function tallyOf(world: World): {
+interface Tally {
   readonly sent: number;
   readonly replayed: number;
   readonly suspected: number;
   readonly failed: number;
   readonly elected: number;
-} {
+}
+
+function tallyOf(world: World): Tally {
   const { marks, network } = world;
   return {
     sent: network.counters.sent,

@@ -9,11 +9,22 @@ import type { Machine } from '../world/machine.ts';
 export const findingBoundUs = (plan: Plan): number =>
   4 * plan.nodes.length * timingOf(plan).membership.probePeriodUs;
 
+/** A process that has not noticed its host's new address advertises a wrong one, too. */
+const hasWrongAddress = ({ plan, process, address }: Machine): boolean =>
+  plan.hasWrongAddress === true ||
+  (process !== null && process.node.membership.self.address !== address);
+
 /** The members among `machines` that advertise a wrong address, and that `seeker` still seeks there. */
 export function misplacedBy(seeker: Machine, machines: readonly Machine[]): string[] {
   const members = seeker.process?.node.membership.members;
   return machines
-    .filter((one) => one !== seeker && one.plan.hasWrongAddress === true)
+    .filter((one) => one !== seeker && hasWrongAddress(one))
     .filter(({ member, address }) => (members?.get(member)?.address ?? address) !== address)
     .map(({ member }) => member);
+}
+
+/** The members that advertise a wrong address, and that some node still seeks there. */
+export function misplacedAmong(machines: readonly Machine[]): string[] {
+  const wrong = machines.filter(hasWrongAddress);
+  return [...new Set(machines.flatMap((seeker) => misplacedBy(seeker, wrong)))];
 }

@@ -9,7 +9,7 @@ import { RecordCheck } from '../../sim/invariants/records.ts';
 import { Trace } from '../../sim/kernel/trace.ts';
 import { checkDropout } from '../../sim/run/dropout.ts';
 import { checkNotices } from '../../sim/run/notices.ts';
-import { until } from '../../sim/run/phases.ts';
+import { checkSteady, until } from '../../sim/run/phases.ts';
 import { byReference } from '../../sim/run/transports.ts';
 import { planOfScenario } from '../../sim/scenario/scenario.ts';
 import { clusterNode } from '../../sim/world/cluster-node.ts';
@@ -96,6 +96,31 @@ describe('a notice on a calm network', { tags: 'slow' }, () => {
           process!.node.notices!.noticeReceiver.deliverTo = () => {};
     });
     expect(broken).toContain('notice.N4');
+  });
+});
+
+describe('hosts that got another address, and have not noticed', { tags: 'slow' }, () => {
+  const outcomeAfter = (prepare: (world: World) => void) => {
+    const world = calmWorld(20, 1);
+    for (const machine of world.machines.slice(14)) world.move(machine);
+    prepare(world);
+    checkSteady(world, world.observer);
+    return outcomeOf(world.observer.violations);
+  };
+
+  it('may be suspected until each node has found them', () => {
+    expect(outcomeAfter(() => {})).toEqual({ broken: [], excused: ['live.L5'] });
+  });
+
+  it('excuse no suspicion after that', () => {
+    const outcome = outcomeAfter((world) => {
+      const suspect = () => {
+        world.marks.hit('held-suspect');
+        world.after(1_000_000, suspect);
+      };
+      suspect();
+    });
+    expect(outcome).toEqual({ broken: ['live.L5'], excused: ['live.L5'] });
   });
 });
 
