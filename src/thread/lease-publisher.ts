@@ -19,7 +19,7 @@ export class LeasePublisher {
   readonly #slots = new Map<string, Slot>();
   readonly #isUsed = new Uint8Array(SharedMemory.SLOTS);
   #serial = 0;
-  /** The state of the sessions at the last pass. All leases follow from it. */
+  /** The state of the sessions and their holds at the last pass. All leases follow from it. */
   #passed = { renewals: 0, sessionsEnded: 0, atUs: -Infinity };
   #isPassDue = false;
 

@@ -109,6 +109,17 @@ export const TESTED_MUTANTS: readonly TestedMutant[] = [
       'is named as a suspect by a node that keeps closing, with nobody to see it',
     ],
   },
+  {
+    id: 'hold-not-published',
+    bug: 'with many leases, only renewals reach shared memory, and a new hold does not',
+    file: 'src/election/candidate/leases.ts',
+    find: 'this.news += 1;',
+    replace: '',
+    test: [
+      'test/sim/shrunk.test.ts',
+      'with many leases, a hold that comes just before their end reaches shared memory',
+    ],
+  },
   ...TESTED_DNS_BUGS,
   ...TESTED_FORCED_LIST_BUGS,
   ...TESTED_MAINTENANCE_BUGS,

@@ -30,6 +30,7 @@ const LEFT_OUT = {
     LocalVoter.#wasServing Quorum.#wasHeld Records.#evictedWarnUs Records.#fullWarnUs
     Sessions.#ended Sessions.#rates Sessions.#restoredWarnUs Sessions.outOfReach
     VoterLists.#mismatchUs`,
+  'it only tells when to write the leases to shared memory': 'Leases.news',
   'it times an event; #graceUs, which decides, is taken from a value just set': 'Quorum.#sinceUs',
   'each step writes it before it reads it': 'Election.#now Quorum.#ends Founding.#obstacle',
   'the model stands in for it': 'Founding.#driver Founding.#ended Founding.#seeds',

@@ -30,6 +30,8 @@ interface Options {
 
 /** The names that this node leads, and when each lease ends (leader.L*). */
 export class Leases {
+  /** How often voters have said something about a name that this node leads. */
+  news = 0;
   readonly #options: Options;
   readonly #leases = new Map<string, Lease>();
   #nextUs = Infinity;
@@ -150,6 +152,7 @@ export class Leases {
 
   /** Call this when voters have said something about a name that this node leads. */
   check(name: string, now: Now): void {
+    this.news += 1;
     const lease = this.#leases.get(name)!;
     const { term } = lease.candidacy;
     const version = lease.candidacy.savedVersion(this.#options.sessions.needed);
