@@ -81,3 +81,25 @@ describe('when the clocks go back', () => {
     );
   });
 });
+
+describe('when the clocks go back by hours during a run', () => {
+  async function overdueAfter(runMs: number) {
+    const cluster = await startCluster((node) =>
+      node.schedule('meters', '*/10 * * * * *', () => cluster.sleep(runMs)),
+    );
+    await cluster.runUntil(11);
+    for (const name of voters) cluster.machine(name).moveWallClock(-120 * MINUTE);
+    await cluster.run(30_000);
+    return cluster.warned('schedule-overdue');
+  }
+
+  it('a run that hangs is overdue by the new time', async () => {
+    expect(await overdueAfter(60 * MINUTE)).toMatchObject([
+      { election: 'meters', isRunning: true },
+    ]);
+  });
+
+  it('a run that ends in time is not', async () => {
+    expect(await overdueAfter(5_000)).toEqual([]);
+  });
+});

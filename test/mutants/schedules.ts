@@ -193,4 +193,12 @@ export const TESTED_SCHEDULE_BUGS: readonly TestedMutant[] = [
     replace: 'requestMs: null, rerunMs: null',
     test: [MODEL, 'the ledger is right after a request in doubt'],
   },
+  {
+    id: 'run-overdue-by-old-clocks',
+    bug: 'after the clocks went back by hours, a run that hangs is not reported for that long',
+    file: RUNNER,
+    find: 'nowMs + AHEAD_MS ? nowMs - tookMs : upToMs',
+    replace: 'nowMs + AHEAD_MS ? upToMs : upToMs',
+    test: ['test/jobs/clocks-back.test.ts', 'a run that hangs is overdue by the new time'],
+  },
 ];
