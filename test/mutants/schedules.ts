@@ -201,4 +201,15 @@ export const TESTED_SCHEDULE_BUGS: readonly TestedMutant[] = [
     replace: 'nowMs + AHEAD_MS ? upToMs : upToMs',
     test: ['test/jobs/clocks-back.test.ts', 'a run that hangs is overdue by the new time'],
   },
+  {
+    id: 'run-delays-merge',
+    bug: 'the warning about a late run hides that the next one hangs',
+    file: 'src/jobs/job-watch.ts',
+    find: 'pending!.dueMs !== notes.dueMs',
+    replace: 'false',
+    test: [
+      'test/jobs/overdue-again.test.ts',
+      'a run that hangs is reported, however soon it follows a late one',
+    ],
+  },
 ];
