@@ -27,6 +27,8 @@ export class JobChecks {
   /** Ends the run that hangs after the chaos; null: none does. */
   #endHang: (() => void) | null = null;
   #hasHung = false;
+  /** The schedules that were reported as overdue, and have begun no regular run since. */
+  readonly #overdue = new Set<string>();
   #isBlamed = false;
 
   constructor(workload: Workload, violations: Violations) {
@@ -74,14 +76,18 @@ export class JobChecks {
   }
 
   /** @returns Null unless this run must hang. Otherwise resolves when a node has warned of it. */
-  hang(world: World): Promise<void> | null {
+  hang(schedule: string, isManual: boolean, world: World): Promise<void> | null {
+    if (!isManual) this.#overdue.delete(schedule);
+    // A due time that waits behind two runs is reported only once, so a later run hangs instead.
+    if (this.#overdue.has(schedule)) return null;
     if (!this.#workload.hasHang || !world.isCalm || this.#hasHung) return null;
     this.#hasHung = true;
     return new Promise((resolve) => (this.#endHang = resolve));
   }
 
   /** A node has warned that a run keeps the next one from beginning, or does not stop. */
-  noteOverrun(world: World): void {
+  noteOverrun(schedule: string, world: World): void {
+    this.#overdue.add(schedule);
     if (this.#endHang !== null) world.marks.hit('run-hang-reported');
     this.#endHang?.();
     this.#endHang = null;
