@@ -1,7 +1,9 @@
+import { OVERLOAD_RENEWALS } from '../../src/election/session/voter-lag.ts';
 import { seconds } from '../invariants/invariants.ts';
 import { missingLeaders, missingViews } from '../invariants/liveness.ts';
 import { Domain, keyed } from '../kernel/keyed-random.ts';
 import { convergenceUs, timingOf } from '../plan/timings.ts';
+import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import { isChangingVoters, until } from './phases.ts';
 
@@ -48,17 +50,25 @@ export function checkOverload(world: World): void {
   const allowed = Math.ceil(MARGIN * quietRate * windowUs);
   const sent = (): number => network.counters.sent - (world.messagePath.replayed?.() ?? 0);
   let missing: string[];
+  let isHarmless: boolean;
   do {
-    const before = sent();
-    world.run(world.nowUs + windowUs);
+    const [before, elected] = [sent(), world.marks.of('elected')];
+    const queueUs = eachUs * longestBacklog(world, voters, windowUs);
     const count = sent() - before;
     missing = [...missingLeaders(world), ...missingViews(world)];
+    // Nodes take a short queue for jitter, and their repeats can keep it up (session.S14).
+    isHarmless =
+      missing.length === 0 &&
+      world.marks.of('elected') === elected &&
+      queueUs <= OVERLOAD_RENEWALS * e.renewUs;
     if (count > allowed)
       missing.push(`nodes sent ${count} datagrams in ${seconds(windowUs)}, and not ${allowed}`);
   } while (missing.length > 0 && world.nowUs < endUs);
+  if (missing.length > 0 && isHarmless)
+    world.observer.violations.excuse('live.L16', 'a queue stayed too short to count as overload');
   world.observer.violations.check(
     'live.L16',
-    missing.length === 0,
+    missing.length === 0 || isHarmless,
     world.nowUs,
     () =>
       `${seconds(viewUs)} after slow voters stalled for ${seconds(stallUs)}: ${missing.join('; ')}`,
@@ -71,4 +81,14 @@ export function checkOverload(world: World): void {
   // The next phase begins with a quiet cluster.
   world.run(world.nowUs + windowUs);
   until(world, leaderUs, () => machines.filter(isChangingVoters).map(({ name }) => name));
+}
+
+/** Lets time pass. @returns The most datagrams that have waited at one of these machines. */
+function longestBacklog(world: World, machines: readonly Machine[], forUs: number): number {
+  let most = 0;
+  world.run(world.nowUs + forUs, () => {
+    for (const { backlog } of machines) most = Math.max(most, backlog);
+    return false;
+  });
+  return most;
 }
