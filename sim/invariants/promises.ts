@@ -26,6 +26,8 @@ export class PromiseCheck {
   readonly #driftPpm: number;
   readonly #violations: Violations;
   #last: Promised | null = null;
+  /** The last tenure that was lost. That can be in its first step, before anybody has asked. */
+  #lost: Pick<Promised, 'boot' | 'term'> | null = null;
 
   constructor(election: string, driftPpm: number, violations: Violations) {
     this.#election = election;
@@ -49,9 +51,11 @@ export class PromiseCheck {
     const remainingUs = leaseEndUs - clock.peek(nowUs).leaderUs - LEADER_CLOCK_LAG_US;
     const trueUs = Math.floor((remainingUs * PPM) / (PPM + this.#driftPpm));
     last.untilUs = Math.max(last.untilUs, nowUs + trueUs);
+    last.isLost = this.#lost?.boot === boot && this.#lost.term === term;
   }
 
   lost({ boot }: Process, term: number): void {
+    this.#lost = { boot, term };
     if (this.#last?.boot === boot && this.#last.term === term) this.#last.isLost = true;
   }
 
