@@ -7,7 +7,7 @@ import { Domain, keyed } from '../kernel/keyed-random.ts';
 import { convergenceUs, timingOf } from '../plan/timings.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
-import { findingBoundUs, misplacedAmong } from './wrong-addresses.ts';
+import { findingBoundUs, misplacedAmong, roundsUs } from './wrong-addresses.ts';
 
 /**
  * The last phases of a run, after the cluster has recovered: quiet, a short pause, and a majority
@@ -29,7 +29,7 @@ export function checkSteady(world: World, observer: Observer): void {
   // an address that does not work, each of the others needs a probe of its own to find that out.
   const isWrong = plan.nodes.some(({ hasWrongAddress }) => hasWrongAddress === true);
   const settleUs = 16 * m.probePeriodUs;
-  world.run(world.nowUs + settleUs + (isWrong ? findingBoundUs(plan) : 0));
+  world.run(world.nowUs + settleUs + (isWrong ? roundsUs(plan) : 0));
   // A change of the voters has traffic of its own.
   const { leaderUs } = convergenceUs(plan);
   until(world, leaderUs, () =>

@@ -1,13 +1,21 @@
+import { COVERAGE_MAX } from '../../src/membership/dissemination/gossip-queue.ts';
+import { START_PERIODS } from '../../src/membership/health/strain.ts';
 import type { Plan } from '../plan/plan.ts';
 import { timingOf } from '../plan/timings.ts';
 import type { Machine } from '../world/machine.ts';
 
+/** A pair can go almost four periods for each member without a probe (member.D6). */
+export const roundsUs = (plan: Plan): number =>
+  4 * plan.nodes.length * timingOf(plan).membership.probePeriodUs;
+
 /**
  * How long a node may take to find a member that advertises a wrong address. Only its own probe
- * finds it (member.R1), and a pair can go almost four periods for each member without one (member.D6).
+ * finds it (member.R1), and in a large cluster a young node may put off first contacts (member.J8).
  */
-export const findingBoundUs = (plan: Plan): number =>
-  4 * plan.nodes.length * timingOf(plan).membership.probePeriodUs;
+export function findingBoundUs(plan: Plan): number {
+  const youth = plan.nodes.length > COVERAGE_MAX ? START_PERIODS : 0;
+  return youth * timingOf(plan).membership.probePeriodUs + roundsUs(plan);
+}
 
 /** A process that has not noticed its host's new address advertises a wrong one, too. */
 const hasWrongAddress = ({ plan, process, address }: Machine): boolean =>
