@@ -155,6 +155,22 @@ async function keepCheckpoints([n1]) {
   writeFileSync(file, `${JSON.stringify(repairs, null, 2)}\n`);
 }
 
+/** Leaves the due time of a request that has run. `request.json` holds it, and the controls. */
+async function runRequest([n1]) {
+  const stop = new AbortController();
+  let dueMs;
+  const job = ({ due }) => void (dueMs = due.getTime());
+  const ended = n1.schedule('report', '0 0 29 2 *', job, { signal: stop.signal });
+  await sleep(2_500);
+  await n1.runSchedule('report');
+  await sleep(2_500);
+  stop.abort();
+  await ended;
+  const controls = await n1.withLock('~controls/report', (lease) => lease.saved());
+  const file = join(folder, `${release}-request`, 'request.json');
+  writeFileSync(file, `${JSON.stringify({ dueMs, controls }, null, 2)}\n`);
+}
+
 /** Only n1 and n2 grant the lease of n2, and the ceiling of n1 is not its own lease. */
 const MIXED_LEASES = { n1: { leaseMs: 1_000, maxLeaseMs: 3_000 }, n2: { leaseMs: 3_000 } };
 
@@ -207,5 +223,7 @@ if (release === '0.1') {
       await record('contact', 5, { voters }, rebootSwitch);
     if (!['0.5', '0.6', '0.7', '0.8', '0.9', '0.10'].includes(release))
       await record('checkpoint', 3, { voters }, keepCheckpoints);
+    if (!['0.5', '0.6', '0.7', '0.8', '0.9', '0.10', '0.11'].includes(release))
+      await record('request', 3, { voters }, runRequest);
   }
 }
