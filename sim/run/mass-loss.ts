@@ -39,7 +39,7 @@ export function checkMassLoss(world: World): void {
  * Bad local health delays a node's next probe by its score in periods. Others make up for one such
  * node. With several, a lost member may be watched only by slow ones.
  */
-function slowdownUs({ plan, machines }: World): number {
+export function slowdownUs({ plan, machines }: World): number {
   const scores = machines.map(({ process }) => process?.node.membership.health ?? 0);
   return scores.sort((a, b) => b - a)[1]! * timingOf(plan).membership.probePeriodUs;
 }

@@ -8,6 +8,7 @@ import { between } from '../world/cuts.ts';
 import type { Machine } from '../world/machine.ts';
 import { Reach } from '../world/reach.ts';
 import type { World } from '../world/world.ts';
+import { slowdownUs } from './mass-loss.ts';
 import { until } from './phases.ts';
 
 /**
@@ -40,10 +41,12 @@ export function checkSlowVoterLink(world: World): void {
   world.run(world.nowUs + dice.between(4, 16) * m.probePeriodUs);
   world.crash(lost, true);
   const reach = new Reach(machines, network);
-  const boundUs = detectionBoundUs(plan);
+  const [crashedUs, boundUs] = [world.nowUs, detectionBoundUs(plan) + slowdownUs(world)];
   const unaware = until(world, boundUs, () =>
     others.filter((one) => reach.undetectedBy(one).length > 0).map(({ name }) => name),
   );
+  if (unaware.length === 0 && world.nowUs > crashedUs + detectionBoundUs(plan))
+    observer.violations.excuse('live.L19', 'several nodes were in bad local health');
   observer.violations.check(
     'live.L19',
     unaware.length === 0,
