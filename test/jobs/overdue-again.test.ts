@@ -23,3 +23,7 @@ it(
 it('runs that are all a little late are reported once', async () => {
   expect(await warningsOf(3_350)).toHaveLength(1);
 });
+
+it('runs that stay late are reported, although an earlier one was', async () => {
+  expect(await warningsOf(3_350, 100, 100, 100, 3_000)).toHaveLength(2);
+});

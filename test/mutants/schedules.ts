@@ -205,7 +205,7 @@ export const TESTED_SCHEDULE_BUGS: readonly TestedMutant[] = [
     id: 'run-delays-merge',
     bug: 'the warning about a late run hides that the next one hangs',
     file: 'src/jobs/job-watch.ts',
-    find: 'pending!.dueMs !== notes.dueMs',
+    find: 'pending?.dueMs !== notes.dueMs',
     replace: 'false',
     test: [
       'test/jobs/overdue-again.test.ts',
