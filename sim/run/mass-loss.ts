@@ -25,8 +25,12 @@ export function checkMassLoss(world: World): void {
   const lost = dice.some(machines, dice.between(2, machines.length - 1));
   const fault = dice.chance(HALF) ? split(world, lost, dice) : crash(world, lost, dice);
   const reach = new Reach(machines, network);
-  const boundUs = detectionBoundUs(plan) + slowdownUs(world);
+  const usualUs = detectionBoundUs(plan) + slowdownUs(world);
+  const boundUs = Math.max(usualUs, detectionBoundUs(plan) + loneSlowdownUs(world, reach));
+  const faultUs = world.nowUs;
   const mistakes = until(world, boundUs, () => machines.flatMap((one) => mistakesOf(one, reach)));
+  if (mistakes.length === 0 && world.nowUs > faultUs + usualUs)
+    observer.violations.excuse('live.L17', 'a node in bad local health was left alone');
   observer.violations.check(
     'live.L17',
     mistakes.length === 0,
@@ -42,6 +46,14 @@ export function checkMassLoss(world: World): void {
 export function slowdownUs({ plan, machines }: World): number {
   const scores = machines.map(({ process }) => process?.node.membership.health ?? 0);
   return scores.sort((a, b) => b - a)[1]! * timingOf(plan).membership.probePeriodUs;
+}
+
+/** Nobody makes up for a node that has just lost all others. */
+function loneSlowdownUs({ plan, machines }: World, reach: Reach): number {
+  const scores = machines
+    .filter((one) => reach.undetectedBy(one).length === machines.length - 1)
+    .map(({ process }) => process?.node.membership.health ?? 0);
+  return Math.max(0, ...scores) * timingOf(plan).membership.probePeriodUs;
 }
 
 const mistakesOf = (observer: Machine, reach: Reach): string[] => [

@@ -159,6 +159,7 @@ it.each([
   ['live.L3', 5_001_162, { nodes: 20, timing: 'loopback', chaosUs: 3_000_000 }],
   ['live.L3', 5_056_993, {}],
   ['live.L19', 5_057_590, {}],
+  ['live.L17', 5_058_954, {}],
   ['live.L16', 5_054_045, {}],
   ['live.L18', 5_052_561, {}],
   ['safety.S12', 5_002_620, { nodes: 4, voters: 4, timing: 'loopback', chaosUs: 1_000_000 }],
