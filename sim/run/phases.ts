@@ -36,7 +36,7 @@ export function checkSteady(world: World, observer: Observer): void {
     world.machines.filter(isChangingVoters).map(({ name }) => `${name} is changing the voters`),
   );
   const misplaced = (): string[] => misplacedAmong(world.machines);
-  const isAnyMisplaced = misplaced().length > 0;
+  const isAnyMisplaced = (isWrong || world.marks.of('moved') > 0) && misplaced().length > 0;
   let { before, after, isHarmed } = watch(world, lengthUs);
   if (isAnyMisplaced && !isHarmed && after.suspected > before.suspected) {
     observer.violations.excuse('live.L5', 'a node had yet to find a member with a wrong address');

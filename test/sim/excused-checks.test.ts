@@ -103,6 +103,7 @@ describe('hosts that got another address, and have not noticed', { tags: 'slow' 
   const outcomeAfter = (prepare: (world: World) => void) => {
     const world = calmWorld(20, 1);
     for (const machine of world.machines.slice(14)) world.move(machine);
+    world.marks.hit('moved');
     prepare(world);
     checkSteady(world, world.observer);
     return outcomeOf(world.observer.violations);
