@@ -30,7 +30,7 @@ export function checkMassLoss(world: World): void {
   const faultUs = world.nowUs;
   const mistakes = until(world, boundUs, () => machines.flatMap((one) => mistakesOf(one, reach)));
   if (mistakes.length === 0 && world.nowUs > faultUs + usualUs)
-    observer.violations.excuse('live.L17', 'a node in bad local health was left alone');
+    observer.violations.excuse('live.L17', 'nobody could make up for a node in bad local health');
   observer.violations.check(
     'live.L17',
     mistakes.length === 0,
@@ -48,10 +48,14 @@ export function slowdownUs({ plan, machines }: World): number {
   return scores.sort((a, b) => b - a)[1]! * timingOf(plan).membership.probePeriodUs;
 }
 
-/** Nobody makes up for a node that has just lost all others. */
+/**
+ * Nobody makes up for a node that has just lost all others. Nor does anybody among three nodes,
+ * where only one can confirm a suspicion, which otherwise lasts its longest time.
+ */
 function loneSlowdownUs({ plan, machines }: World, reach: Reach): number {
+  const { length } = machines;
   const scores = machines
-    .filter((one) => reach.undetectedBy(one).length === machines.length - 1)
+    .filter((one) => length === 3 || reach.undetectedBy(one).length === length - 1)
     .map(({ process }) => process?.node.membership.health ?? 0);
   return Math.max(0, ...scores) * timingOf(plan).membership.probePeriodUs;
 }
