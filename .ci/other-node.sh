@@ -5,7 +5,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 source .ci/fresh-copy.sh
 # The test of a rollback runs here too. Its release is built where the history is.
-release=$(node scripts/releases/build.mjs 0.3)
+release=$(node scripts/releases/build.mjs)
 fresh_copy "${1-}"
 cp --archive --parents "$(realpath --relative-to=. "$release")" "$home/project"
 [ $# -gt 0 ] || npm install --global --prefix "$home/node" --no-prefer-offline --loglevel=error npm@latest

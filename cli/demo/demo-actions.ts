@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { type Line, lineOf } from '../common/output.ts';
 import type { DemoProcess, DemoProcesses } from './demo-processes.ts';
 import type { Step, Verb } from './script.ts';
@@ -40,7 +41,7 @@ export class DemoActions {
     if (step.verb === 'heal') return (this.act('heal', null), null);
     let node = this.find(step.target!);
     while ((node === null || node.state === 'starting') && !isOver()) {
-      await new Promise((resolve) => setTimeout(resolve, 5));
+      await sleep(5);
       node = this.find(step.target!);
     }
     if (node === null) return `${step.verb} ${step.target}: there was none`;
@@ -63,7 +64,7 @@ export class DemoActions {
     const areMany = (): boolean => leaders.filter(({ leads }) => leads !== null).length > 1;
     const until = Date.now() + timeoutMs;
     while ((areMany() || paused.some(({ leads }) => leads !== null)) && Date.now() < until)
-      await new Promise((resolve) => setTimeout(resolve, 5));
+      await sleep(5);
   }
 
   find(target: string): DemoProcess | null {

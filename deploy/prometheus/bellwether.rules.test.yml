@@ -147,6 +147,8 @@ tests:
         values: 1 1 1 1 0 0 0 0 1 1 1 1 0 0 0 0 1 1 1 1
       - series: 'bellwether_is_leader{job="bellwether", instance="b:7947", node="b", election="restless"}'
         values: 0 0 0 0 1 1 1 1 0 0 0 0 1 1 1 1 0 0 0 0
+      - series: 'bellwether_unplanned_losses_total{job="bellwether", instance="a:7947", node="a", election="restless"}'
+        values: 0x3 1x7 2x7
     alert_rule_test:
       - alertname: BellwetherLeaderKeepsChanging
         eval_time: 4m45s

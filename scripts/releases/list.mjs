@@ -28,10 +28,3 @@ export function releaseOf(version) {
  */
 export const recordedSince = (first) =>
   RELEASES.slice(RELEASES.indexOf(releaseOf(first))).map(({ version }) => version);
-
-/**
- * @param {string} first
- * @returns {string[]} Those of `recordedSince` that have a commit, for tests that run a release.
- */
-export const runnableSince = (first) =>
-  recordedSince(first).filter((version) => releaseOf(version).commit !== null);

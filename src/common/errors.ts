@@ -12,7 +12,7 @@ export type ErrorCode =
   | 'ERR_LEASE_LOST' // reason of a lost lease's abort signal; `details.reason` says why
   | 'ERR_TIMEOUT' // `withLock` did not get the lock in time; `details.reason` says why
   | 'ERR_CANCELLED' // reason of a scheduled run's abort signal after `cancelRun`
-  | 'ERR_VERSION' // a node runs a release that cannot do what was asked
+  | 'ERR_VERSION' // most members run a release that is too old for this node
   | 'ERR_HANDOVER' // the successor has no bid at a majority of the voters
   | 'ERR_NOT_CANDIDATE' // this node may not lead, because of its role or configuration
   | 'ERR_STATE' // the state directory cannot be used, or belongs to a cluster already

@@ -19,7 +19,7 @@ const hasEnded = (state: Member['state'] | undefined): boolean =>
 
 /**
  * Groups members by machine. Two members share one if they have the same id or the same IP address.
- * The address covers nodes of 0.2, which have no id, and containers behind the ports of one host.
+ * The address covers members whose id is not known, and containers behind the ports of one host.
  * It does not count if the user has named the machine, or if a member with an id has ended: its
  * address may have gone to another machine.
  *

@@ -19,10 +19,10 @@ export interface CordonAnswer extends Cordoned {
   readonly maySwitchOff: boolean;
   /** The same in a sentence, with the cause. */
   readonly verdict: string;
-  /** The other nodes on this machine that still lead. An agent of 0.4 does not tell. */
+  /** The other nodes on this machine that still lead. */
   readonly leadingBeside?: readonly string[];
   /** False if `cordon-strict` was refused, and has left no cordon of its own. */
-  readonly isCordoned?: boolean;
+  readonly isCordoned: boolean;
   /** The jobs that such a refusal has moved, and that have not come back yet. */
   readonly notBack?: readonly string[];
   /** The kept jobs that fail on a standby, which has a minute to take them over. */

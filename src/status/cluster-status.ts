@@ -49,7 +49,7 @@ export interface ClusterStatus {
   readonly leftoverSchedules: { readonly count: number; readonly names: readonly string[] };
   /**
    * The running members whose jobs may be missing from this report, because their lists have not
-   * arrived, or because they or the voters run a release before 0.7.
+   * arrived.
    */
   readonly jobsUnknownOn: readonly string[];
   /** How many jobs need attention, listed or not. */
@@ -75,7 +75,7 @@ export interface MemberStatus {
   readonly name: string;
   readonly address: Address;
   readonly state: MemberState;
-  /** Null for release 0.2, which does not tell. */
+  /** Null while it is not known. */
   readonly version: string | null;
   /** The same for all members on one machine: the name of one of them. */
   readonly machine: string;

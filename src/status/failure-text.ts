@@ -1,22 +1,20 @@
 import { firstOf, listed } from '../common/text/words.ts';
 import type { ClusterStatus, CurrentWarning, SharedFailure } from './cluster-status.ts';
 
-/* How the command and the page tell of failing jobs. An agent of 0.7 sends no `sharedFailures`. */
+/* How the command and the page tell of failing jobs. */
 
 const NAMES_MAX = 3;
-
-type Report = Pick<ClusterStatus, 'warnings' | 'schedules'> & Partial<ClusterStatus>;
 
 export const sizeOf = ({ workers, schedules, distributions }: SharedFailure): number =>
   distributions.reduce((sum, { items }) => sum + items.length, workers.length + schedules.length);
 
 export const hasFailingJobs = ({
-  brokenJobs = [],
-  sharedFailures = [],
+  brokenJobs,
+  sharedFailures,
   jobs,
   schedules,
-}: Report): boolean =>
-  brokenJobs.length + sharedFailures.length + (jobs?.failingItems ?? 0) > 0 ||
+}: ClusterStatus): boolean =>
+  brokenJobs.length + sharedFailures.length + jobs.failingItems > 0 ||
   schedules.some(({ isFailing }) => isFailing);
 
 /** `2 workers (mail, sync) and 50 items of 'meters' (m1, m2, m3 and 47 more)` */
@@ -48,7 +46,7 @@ export const failureText = ({ error, nodes }: SharedFailure): string =>
  * @param listAll How the reader gets the single warnings.
  */
 export function foldedWarnings(
-  { warnings, sharedFailures = [] }: Report,
+  { warnings, sharedFailures }: ClusterStatus,
   listAll: string,
 ): CurrentWarning[] {
   const shared = sharedFailures.map((failure) => ({

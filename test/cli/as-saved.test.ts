@@ -18,10 +18,6 @@ function save(content: string | Buffer): string {
 const ENCODINGS: Record<string, (text: string) => Buffer> = {
   'UTF-8 with a mark and CRLF': (text) => Buffer.from(`\uFEFF${text.replaceAll('\n', '\r\n')}`),
   'UTF-8 with CR': (text) => Buffer.from(text.replaceAll('\n', '\r')),
-  'UTF-16LE': (text) => Buffer.from(`\uFEFF${text}`, 'utf16le'),
-  'UTF-16LE without a mark': (text) => Buffer.from(text, 'utf16le'),
-  'UTF-16BE': (text) => Buffer.from(`\uFEFF${text}`, 'utf16le').swap16(),
-  'Latin-1': (text) => Buffer.from(text, 'latin1'),
 };
 const SCENARIO = {
   name: 'a',
@@ -47,9 +43,14 @@ describe('files as editors save them', () => {
     expect(read({}).question).toBe(SCENARIO.question);
   });
 
-  it('an encoding that cannot be read is named', () => {
-    expect(() => readScenario(save(Buffer.of(0xff, 0xfe, 0, 0, 0x7b, 0, 0, 0)))).toThrow('UTF-32');
-    expect(() => readScenario(save(Buffer.of(0xff, 0xfe, 0x7b, 0, 0x7d)))).toThrow('UTF-16');
+  it.each([
+    ['UTF-16LE', (text) => Buffer.from(`\uFEFF${text}`, 'utf16le')],
+    ['UTF-16BE', (text) => Buffer.from(`\uFEFF${text}`, 'utf16le').swap16()],
+    ['Latin-1', (text) => Buffer.from(text, 'latin1')],
+  ])('%s is refused, with the remedy', async (_, encode) => {
+    const keyFile = save(encode(`# Schlüssel\n${'A'.repeat(43)}\n`));
+    await expect(Keys.find({ keyFile }, 'default')).rejects.toThrow('save it as UTF-8');
+    expect(() => readScenario(save(encode(JSON.stringify(SCENARIO))))).toThrow('save it as UTF-8');
   });
 });
 

@@ -2,6 +2,7 @@ import type { Directed } from './directed.ts';
 import { BROKEN_LINK_SCRIPTS } from './election/broken-links.ts';
 import { DISK_SCRIPTS } from './election/disks.ts';
 import { DOUBT_SCRIPTS } from './election/doubts.ts';
+import { OLD_PEER_SCRIPTS } from './election/old-peers.ts';
 import { OTHER_SETTINGS_SCRIPTS } from './election/other-settings.ts';
 import { MIXED_LEASE_SCRIPTS } from './election/mixed-leases.ts';
 import { MEMORY_SCRIPTS } from './election/memory.ts';
@@ -48,6 +49,7 @@ export const DIRECTED: readonly Directed[] = [
   ...DOUBT_SCRIPTS,
   ...OTHER_SETTINGS_SCRIPTS,
   ...MIXED_LEASE_SCRIPTS,
+  ...OLD_PEER_SCRIPTS,
   ...MACHINE_SCRIPTS,
   ...VOTER_SCRIPTS,
   ...REPLICA_SCRIPTS,

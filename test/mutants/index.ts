@@ -16,6 +16,7 @@ import { MAINTENANCE_BUGS } from './maintenance.ts';
 import { MEMBERSHIP_BUGS } from './membership.ts';
 import { MIXED_LEASE_BUGS } from './mixed-leases.ts';
 import { NOTICE_BUGS } from './notices.ts';
+import { OLD_PEER_BUGS } from './old-peers.ts';
 import { PARTITION_BUGS } from './partitions.ts';
 import { PREDECESSOR_BUGS } from './predecessors.ts';
 import { RELAY_BUGS } from './relays.ts';
@@ -40,6 +41,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...FAVOURITE_BUGS,
   ...BROKEN_LINK_BUGS,
   ...MIXED_LEASE_BUGS,
+  ...OLD_PEER_BUGS,
   ...PREDECESSOR_BUGS,
   ...REPLICA_BUGS,
   ...FORCED_LIST_BUGS,

@@ -7,15 +7,14 @@ import { LAST_RELEASE } from '../../scripts/releases/list.mjs';
 import { endAll } from './processes.ts';
 import { ROOT } from './source.ts';
 
-export { recordedSince, runnableSince } from '../../scripts/releases/list.mjs';
+export { recordedSince } from '../../scripts/releases/list.mjs';
+
+/** The only release that works beside this one, such as `0.12`. */
+export const PREVIOUS: string = LAST_RELEASE.version;
 
 /** A file that `npm run record-release` has written. */
 export const frozen = (version: string, file: string): Buffer =>
   readFileSync(join(ROOT, 'test/compat/releases', version, file));
-
-/** The tags of a test that runs this release. Only `.ci/run --release` runs the older ones. */
-export const tagsOf = (version: string): string[] =>
-  version === LAST_RELEASE.version ? [] : ['release'];
 
 /** A folder for one test. The test's processes are ended before it is removed. */
 export function releaseFolder(): string {
@@ -28,10 +27,9 @@ export function releaseFolder(): string {
   return dir;
 }
 
-/** @returns What to import for the library of that release, which is built if need be. */
-export const unpackLibrary = (version: string): string =>
-  pathToFileURL(join(builtRelease(version), 'dist/index.js')).href;
+/** @returns What to import for the library of the previous release, which is built if need be. */
+export const previousLibrary = (): string =>
+  pathToFileURL(join(builtRelease(PREVIOUS), 'dist/index.js')).href;
 
-/** @returns The script of that release's `bellwether`, which is built if need be. */
-export const unpackCommands = (version: string): string =>
-  join(builtRelease(version), 'dist/cli/main.js');
+/** @returns The script of the previous release's `bellwether`, which is built if need be. */
+export const previousCommands = (): string => join(builtRelease(PREVIOUS), 'dist/cli/main.js');

@@ -160,7 +160,8 @@ function voteOf(
   const state = voters.find((voter) => voter.name === name)?.state;
   if (state === undefined || quorum === null) return '–';
   if (state === 'starting') return 'starting';
-  if (state !== 'answers') return <span class="toned tone-bad">missing</span>;
+  if (state !== 'answers')
+    return <span class="toned tone-bad">{state === 'too-old' ? 'too old' : 'missing'}</span>;
   const isNeeded = quorum.reachable >= quorum.needed && quorum.critical.includes(machine);
   return isNeeded ? <span class="toned tone-warn">yes, needed</span> : 'yes';
 }

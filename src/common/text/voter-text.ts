@@ -1,3 +1,4 @@
+import { OLDEST_PEER } from '../version.ts';
 import { commandLine } from './shell.ts';
 
 /** How a voter stands, in words. Each key is a `state` of `VoterStatus`. */
@@ -5,6 +6,7 @@ const STATES = {
   answers: 'answers',
   starting: 'has just started, and does not vote yet',
   silent: 'is a member, but does not answer as a voter',
+  'too-old': 'runs a release that is too old to vote for this node',
   failed: 'has failed',
   left: 'has left',
   // A node does not hear of members that failed before it joined.
@@ -42,6 +44,8 @@ export function adviceOnVoter(
     return `it was ${isCordoned ? 'cordoned' : 'shut down'}, so wait if it is rebooting: it rejoins by itself. Otherwise ${start}${canReplace ? ', or see `bellwether voters --help` if it is gone for good' : ''}`;
   return `${start}${canReplace ? `, or if it is gone for good, run \`${commandLine('bellwether voters replace', [name, 'NEW'])}\`` : ''}`;
 }
+
+export const OLD_PEER_ADVICE = `upgrade that node; if most nodes are that old, take the whole cluster to ${OLDEST_PEER} first`;
 
 /** A node without a list cannot tell whether others have given theirs up (member.J5). */
 export const NO_VOTERS_ADVICE =

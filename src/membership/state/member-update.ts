@@ -26,12 +26,9 @@ export interface MemberUpdate {
    * for `alive` and `suspect`.
    */
   readonly ageMs: number;
-  /**
-   * The member's release, as `versionNumber` writes it; 0: not known. Nodes of 0.2 have none, and
-   * remove it from the updates that they pass on.
-   */
+  /** The member's release, as `versionNumber` writes it; 0: not known. */
   readonly version: number;
-  /** See `machineId`. Nodes of 0.2 remove it together with the version. */
+  /** See `machineId`. An update without a version lacks it too. */
   readonly machine?: number | undefined;
 }
 

@@ -108,7 +108,7 @@ export const MEMBER_UPDATE = new MessageTable('What the sender knows about one m
   ageMs: field(optional(u32, 0), 'with `failed` and `left`: how long ago it failed or left'),
   version: field(
     optional(u32, 0),
-    'its release: major × 1,000,000 + minor × 1,000 + patch; 0: 0.2, or not known',
+    'its release: major × 1,000,000 + minor × 1,000 + patch; 0: not known',
   ),
   machine: field(optional(u32, 0), 'the id of its machine, odd if a user named it; 0: not known'),
 });

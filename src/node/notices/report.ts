@@ -8,10 +8,7 @@ import { type IsDelisted, replacedReplicas } from '../replicas/replaced.ts';
 export interface BroadcastResult {
   /** These members have called their listeners of the topic, if they had any. */
   readonly reached: readonly string[];
-  /**
-   * Those of `reached` that have called a listener of the topic, even one that threw. A member of
-   * 0.9 cannot say so, and is never listed.
-   */
+  /** Those of `reached` that have called a listener of the topic, even one that threw. */
   readonly heard: readonly string[];
   /** These have not confirmed the notice. They may have got it all the same, or still get it. */
   readonly missed: readonly string[];

@@ -9,10 +9,11 @@ export interface VoterStatus {
    * - `answers`: it votes.
    * - `starting`: it waits until the leases that it may have granted before have ended.
    * - `silent`: it is a running member, but does not answer as a voter.
+   * - `too-old`: it runs a release whose votes this node refuses.
    * - `failed`, `left`: its state as a member.
    * - `never-seen`: this node knows no member of that name.
    */
-  readonly state: 'answers' | 'starting' | 'silent' | 'failed' | 'left' | 'never-seen';
+  readonly state: 'answers' | 'starting' | 'silent' | 'too-old' | 'failed' | 'left' | 'never-seen';
   /** False if it reports that it cannot write to its state directory. */
   readonly canWrite: boolean;
   /** If the name looks like a mistake in the list of voters: which one, in words. */
@@ -20,7 +21,8 @@ export interface VoterStatus {
 }
 
 /** @internal */
-export function voterStates({ election, membership, runtime }: NodeDriver): readonly VoterStatus[] {
+export function voterStates(driver: NodeDriver): readonly VoterStatus[] {
+  const { election, membership, runtime, oldPeers } = driver;
   const now = runtime.now();
   const { voters } = election.configuration;
   const { reachable, starting } = election.quorum.reachable(now);
@@ -28,8 +30,10 @@ export function voterStates({ election, membership, runtime }: NodeDriver): read
   const stateOf = (name: string): VoterStatus['state'] => {
     if (reachable.includes(name)) return 'answers';
     if (starting.includes(name)) return 'starting';
-    const state = membership.members.get(name)?.state ?? 'never-seen';
-    return state === 'alive' || state === 'suspect' ? 'silent' : state;
+    const member = membership.members.get(name);
+    if (member === undefined) return 'never-seen';
+    if (member.state === 'failed' || member.state === 'left') return member.state;
+    return oldPeers.isTooOld(member) ? 'too-old' : 'silent';
   };
   return voters.map((name) => {
     const state = stateOf(name);

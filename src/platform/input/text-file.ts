@@ -1,3 +1,4 @@
+import { isUtf8 } from 'node:buffer';
 import { closeSync, openSync, readSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 
@@ -43,25 +44,10 @@ const tooLarge = (maxBytes: number): Error =>
 
 /** Returns the text without a byte order mark, and with `\n` at the ends of lines. */
 function decodeText(bytes: Buffer): string {
-  return decode(bytes)
+  // A `TextDecoder` could do this too, but not in a Node.js without ICU.
+  if (!isUtf8(bytes)) throw new Error('its encoding is not UTF-8; save it as UTF-8');
+  return bytes
+    .toString()
     .replace(/^\uFEFF+/, '')
     .replace(/\r\n?/g, '\n');
-}
-
-function decode(bytes: Buffer): string {
-  const [first, second, third, fourth] = bytes;
-  if ((first === 0 && second === 0) || (third === 0 && fourth === 0))
-    throw new Error('it is not text, or its encoding is UTF-32; save it as UTF-8');
-  // Our files begin with an ASCII character, so a zero byte shows UTF-16 even without a mark.
-  const isLittleEndian = (first === 0xff && second === 0xfe) || second === 0;
-  const isBigEndian = (first === 0xfe && second === 0xff) || first === 0;
-  if (!isLittleEndian && !isBigEndian) {
-    const text = bytes.toString('utf8');
-    const isUtf8 = Buffer.from(text).equals(bytes);
-    const hasMark = text.startsWith('\uFEFF');
-    return isUtf8 || hasMark ? text : bytes.toString('latin1');
-  }
-  if (bytes.length % 2 !== 0)
-    throw new Error('it begins as UTF-16, but ends within a character; save it as UTF-8');
-  return (isBigEndian ? bytes.swap16() : bytes).toString('utf16le');
 }

@@ -98,12 +98,7 @@ describe('three agents', () => {
       await Promise.all(
         agents.map((a) => a.line('leader', { leader: first.leader.lines[0]!.node })),
       );
-      // While the first bids arrive, the standby that is next anyway can still be overtaken.
-      const standbys = agents.filter((a) => a !== first.leader);
-      const next = await Promise.any(
-        standbys.map((a) => a.line('elect', { next: true }).then(() => a)),
-      );
-      const heir = standbys.find((a) => a !== next)!;
+      const heir = agents.find((a) => a !== first.leader)!;
       const since = heir.lines.length;
       await askUntilOk(first.leader, `handover leader ${heir.lines[0]!.node}`);
       const second = await heir.line('elected', {}, since);

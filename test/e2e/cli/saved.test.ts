@@ -65,7 +65,7 @@ it(
       });
     for (const [bytes, problem] of [
       ['\\357\\273\\277', 'empty'],
-      ['\\377\\3764\\000', 'UTF-16'],
+      ['\\377\\3764\\000', 'UTF-8'],
     ])
       expect(await sh('printf "$1" | bw saved feed --stdin', bytes)).toMatchObject({
         code: 2,

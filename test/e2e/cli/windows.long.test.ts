@@ -86,7 +86,7 @@ describe('Node.js for Windows, under Wine', { timeout: 150_000 }, () => {
   });
 
   it('runs agents that fail over, and that commands find at their named pipes', async () => {
-    writeFileSync(join(folder, 'key'), `\uFEFF${'A'.repeat(43)}\r\n`, 'utf16le');
+    writeFileSync(join(folder, 'key'), `\uFEFF${'A'.repeat(43)}\r\n`);
     const agent = (name: string, ...more: string[]) =>
       start(MAIN, [
         'agent',

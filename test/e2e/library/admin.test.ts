@@ -168,7 +168,7 @@ describe.concurrent('serveAdmin', () => {
   it('leaves the umask, the signals and the warnings of the start to the service', async ({
     expect,
   }) => {
-    const node = await open({ bootstrapExpect: 1 });
+    const node = await open({ keys: [new Uint8Array(32).map((_, i) => i * 7)], sealing: 'accept' });
     const umask = vi.spyOn(process, 'umask');
     const signals = () => process.eventNames().filter((name) => String(name).startsWith('SIG'));
     const before = signals();
@@ -178,7 +178,7 @@ describe.concurrent('serveAdmin', () => {
     expect([umask.mock.calls, signals()]).toEqual([[], before]);
     const codes = [];
     node.on('warning', ({ code }) => codes.push(code));
-    await expect.poll(() => codes).toContain('deprecated');
+    await expect.poll(() => codes).toContain('unsealed');
   });
 
   it('refuses what is wrong, leaves nothing open, and lets the node run on', async ({ expect }) => {
