@@ -62,7 +62,7 @@ function beside(old: string, disguise: Disguise): NodeDriver {
         wakeAt: (atUs, wake) => {
           const timer = (timers += 1);
           if (atUs < Infinity)
-            scheduler.after(atUs - nowUs(), () => void (timer === timers && wake()));
+            scheduler.after(Math.ceil(atUs) - nowUs(), () => void (timer === timers && wake()));
         },
       },
       silentLogger,
