@@ -36,8 +36,8 @@ const patient = {
   env: { TEST_WAIT_MS: String(WAIT_MS) },
 };
 
-/** These replace a module or the platform before the source is loaded, so each needs a process. */
-const ISOLATED = ['test/cli/{as-typed,windows}.test.ts'];
+/** These replace a module or the platform, or need modules that no test has used, so each needs a process. */
+const ISOLATED = ['test/cli/{as-typed,windows}.test.ts', 'test/startup/refusals.test.ts'];
 
 /** Each of these keeps a core busy, and would starve the tests that wait. They run beside the unit tests. */
 const BUSY = [
@@ -97,6 +97,12 @@ const uncachedPrograms: Plugin = {
     defineKey(({ id }) => (id.includes('embedded/') ? false : undefined)),
 };
 
+/**
+ * Most tests need neither a key nor a disk that lasts. Those of the defaults, the manual and
+ * `deploy/` take these back with `withoutConsents`.
+ */
+const CONSENTS = { BELLWETHER_INSECURE: 'true', BELLWETHER_VOLATILE: 'true' };
+
 const tags = [
   { name: 'slow', description: '`npm test` leaves it to `npm run test:slow`.' },
   { name: 'release', description: 'Only `.ci/run --release` runs it.' },
@@ -110,7 +116,12 @@ export default defineConfig({
     }),
     projects: projects.map((test) => ({
       plugins: [embedded(), uncachedPrograms, plainExports],
-      test: { ...test, tags, experimental: { fsModuleCache: true } },
+      test: {
+        ...test,
+        env: { ...CONSENTS, ...('env' in test && test.env) },
+        tags,
+        experimental: { fsModuleCache: true },
+      },
     })),
     // Counts what runs in the tests' own processes, and not in the programs or threads they start.
     coverage: {

@@ -35,9 +35,10 @@ JS
 http=127.0.0.1:$((20000 + RANDOM % 10000))
 npx bellwether exec --name only --voters only --bind 127.0.0.1:0 --preset loopback --http "$http" --log-level info -- node scrape.mjs "$http" 2> exec.log || { cat exec.log; exit 1; }
 grep -q '"msg":"only#.* started at' exec.log
-(umask 077; npx bellwether keygen > cluster.key)
+npx bellwether keygen > cluster.key
 "$root/.ci/alone.sh" node "$root/.ci/terminals.mjs" "$root/README.md" job.mjs report
-"$root/.ci/alone.sh" node "$root/.ci/terminals.mjs" "$root/docs/guides/several-processes.md" worker.mjs working
+# The temporary folder, which is the home here, may lie in memory.
+BELLWETHER_VOLATILE=true "$root/.ci/alone.sh" node "$root/.ci/terminals.mjs" "$root/docs/guides/several-processes.md" worker.mjs working
 npm install --no-audit --no-fund --silent --ignore-scripts --prefer-offline prom-client
 cat > use.mjs <<'JS'
 import { createNode } from 'bellwether';

@@ -48,7 +48,13 @@ function run(suite: string, args: readonly string[]): void {
   const program = fileURLToPath(new URL(`suites/${suite}.js`, import.meta.url));
   const child = spawn(process.execPath, ['--expose-gc', program, ...suiteArgs], {
     stdio: 'inherit',
-    env: { ...process.env, [RUN_VARIABLE]: JSON.stringify(description) },
+    // Most suites measure nodes without a key or a state directory, on hosts of their own.
+    env: {
+      ...process.env,
+      BELLWETHER_INSECURE: 'true',
+      BELLWETHER_VOLATILE: 'true',
+      [RUN_VARIABLE]: JSON.stringify(description),
+    },
   });
   // The suite has processes and namespaces to remove, so it ends first.
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => child.kill(signal));

@@ -14,7 +14,7 @@ import { defaultSocket, noSocket } from '../../src/admin/sockets/sockets.ts';
  */
 export async function openEndpoints(
   on: Controlled & Lending,
-  { http, socket, leaseSocket, settings }: AgentPlan,
+  { http, exposeStatus, socket, leaseSocket, settings }: AgentPlan,
   write: (line: Line) => void,
 ): Promise<void> {
   const { node } = on;
@@ -24,7 +24,8 @@ export async function openEndpoints(
     write(lineOf(node.name, 'socket', { path }));
   };
   try {
-    if (http !== null) write(lineOf(node.name, 'http', { address: await server.openPort(http) }));
+    if (http !== null)
+      write(lineOf(node.name, 'http', { address: await server.openPort(http, exposeStatus) }));
     if (leaseSocket !== null) {
       await server.openLeaseSocket(leaseSocket, on);
       write(lineOf(node.name, 'lease-socket', { path: leaseSocket }));

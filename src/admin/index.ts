@@ -9,6 +9,7 @@ import { ControlServer } from './control-server.ts';
 import type { Controlled } from './commands/control.ts';
 import type { Lending } from './leases/lease-api.ts';
 import { LeaseBroker } from './leases/lease-broker.ts';
+import { exposeStatusInEnvironment, exposeStatusRule } from './port-access.ts';
 import { SharedPort } from './sockets/shared-port.ts';
 import { defaultSocket, noSocket, pathProblem, socketOfProcess } from './sockets/sockets.ts';
 import * as is from '../options/arguments.ts';
@@ -20,10 +21,16 @@ export interface AdminOptions {
    */
   readonly socket?: string | undefined;
   /**
-   * Where to serve the read-only routes, such as `127.0.0.1:7947`, to everybody who can reach this
-   * address. Default: nowhere.
+   * Where to serve the read-only routes, such as `127.0.0.1:7947`. Other machines get only the
+   * probes, `/leading` and `/metrics`. Default: nowhere.
    */
   readonly http?: string | undefined;
+  /**
+   * Shows other machines all routes, and so the members' tags and the texts of errors. They must ask
+   * by address or by this host's name. In place of true, list further host names, such as that of a
+   * reverse proxy. Default: the environment variable `BELLWETHER_EXPOSE_STATUS`, or false.
+   */
+  readonly exposeStatus?: boolean | readonly string[] | undefined;
 }
 
 /** Where a node can be reached. */
@@ -47,6 +54,7 @@ const OPTIONS: is.Schema<AdminOptions> = {
     (address) => typeof address === 'string' && parseAddress(address) !== null,
     'must be HOST:PORT with a numeric address, such as 127.0.0.1:7947',
   ),
+  exposeStatus: exposeStatusRule,
 };
 
 const SETTING = 'the option socket of serveAdmin';
@@ -67,7 +75,9 @@ export async function serveAdmin(
   if (typeof node?.status !== 'function' || internalsOf(node) === undefined)
     throw optionsError('serveAdmin takes the node that `await createNode()` returns');
   const { port, subscriptions } = internalsOf(node);
-  const { socket, http } = port.check.options('serveAdmin', options, OPTIONS);
+  const checked = port.check.options('serveAdmin', options, OPTIONS);
+  const { socket, http } = checked;
+  const exposeStatus = http !== undefined && (checked.exposeStatus ?? exposeStatusInEnvironment());
   if (node.isClosed) throw new BellwetherError('ERR_CLOSED', 'the node is closed');
   if (served.has(node))
     throw new BellwetherError('ERR_BUSY', 'serveAdmin was already called for this node');
@@ -96,7 +106,10 @@ export async function serveAdmin(
   try {
     // The socket comes first, because a sibling that has the port asks this process there.
     const path = await openSocket().catch(goWithout);
-    return { socket: path, http: address === null ? null : await server.openPort(address) };
+    return {
+      socket: path,
+      http: address === null ? null : await server.openPort(address, exposeStatus),
+    };
   } catch (error) {
     server.close();
     served.delete(node);

@@ -1,11 +1,7 @@
 // A node's steps that keep its state directory to one process at a time.
-import { tmpdir } from 'node:os';
-import { resolve, sep } from 'node:path';
-import { isLoopback } from '../common/address.ts';
 import { ms } from '../common/clocks.ts';
 import { BellwetherError } from '../common/errors.ts';
 import type { LocalNode } from '../node/local-node.ts';
-import { isNonVoting } from '../options/options.ts';
 import { hostTimers } from '../platform/host-timers.ts';
 import type { StateDirectory } from '../platform/storage/state-directory.ts';
 import { LinkedStop } from '../waiting.ts';
@@ -89,16 +85,4 @@ export function closeIfReplaced(node: LocalNode, directory: StateDirectory, path
     });
   };
   if (directory.mayBeTakenOver) lookSoon();
-}
-
-/** Warns if the saved values would vanish with the container. */
-export function warnOfOverlay(
-  { settings, events }: LocalNode,
-  directory: StateDirectory,
-  path: string,
-): void {
-  if (directory.fileSystem !== 'overlay' || isNonVoting(settings.role)) return;
-  // Tests often run in a container, and nobody expects a temporary folder to last.
-  if (isLoopback(settings.bind) && resolve(path).startsWith(tmpdir() + sep)) return;
-  events.warn('state-dir-in-overlay', { directory: path });
 }

@@ -152,6 +152,8 @@ describe('variables as people save them', () => {
       DISCOVER: '0',
       STATE_DIR: '~/state\r',
       KEY_FILE: '""\r',
+      INSECURE: '',
+      VOLATILE: ' ',
     });
     expect(command.opts()).toEqual({
       join: ['a', 'b', 'c'],

@@ -4,9 +4,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { withoutConsents } from '../../support/consents.ts';
 import { DEPLOYMENTS } from '../../support/deployments.ts';
 import { Lan, needsHosts } from '../../support/hosts.ts';
 import { MAIN, Started, endAll } from '../../support/processes.ts';
+
+withoutConsents();
 
 const NAME_SERVER = fileURLToPath(new URL('../fixtures/name-server.mjs', import.meta.url));
 

@@ -4,8 +4,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import pg from 'pg';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import { withoutConsents } from '../../support/consents.ts';
 import { hasPostgres, postgresMissing, startPostgres } from '../../support/postgres.ts';
 import { projectWithPackage } from '../../support/packed.ts';
+
+withoutConsents();
 
 const TIMEOUT_MS = 60_000;
 

@@ -6,11 +6,14 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
 import { type TestContext, it, vi } from 'vitest';
+import { withoutConsents } from '../../support/consents.ts';
 import { parse } from 'yaml';
 import { type Host, Lan, needsHosts } from '../../support/hosts.ts';
 import { BLOCKS, read } from '../../support/manual.ts';
 import { MAIN, run } from '../../support/processes.ts';
 import { ROOT } from '../../support/source.ts';
+
+withoutConsents();
 
 const OPERATIONS = 'docs/guides/maintenance.md';
 const PAGES = ['docs/getting-started.md', 'docs/guides/containers.md', OPERATIONS];

@@ -32,7 +32,7 @@ afterEach(async () => {
 });
 afterAll(() => rmSync(root, { recursive: true }));
 
-const [NFS, OVERLAY, EXT4] = [0x6969n, 0x794c7630n, 0xef53n];
+const [NFS, EXT4] = [0x6969n, 0xef53n];
 const pretendFileSystem = (type: bigint) => vi.spyOn(fs, 'statfs').mockResolvedValue({ type });
 const newDirectory = () => mkdtempSync(join(root, 'state-'));
 const socketsIn = (stateDir: string) => readdirSync(stateDir).filter((name) => name[0] === '.');
@@ -244,18 +244,4 @@ describe.runIf(process.platform === 'linux')('a state directory has one owner', 
     await node.withLock('job', () => {}); // that takes a lease, and so several renewal times
     expect(look).not.toHaveBeenCalled();
   });
-});
-
-it.runIf(process.platform === 'linux').for([
-  ['warns in a container without a volume', OVERLAY, false, {}, 1],
-  ['is silent on a volume', EXT4, false, {}, 0],
-  ['is silent on loopback in a temporary folder, as in a test', OVERLAY, true, {}, 0],
-  ['is silent if it never votes', OVERLAY, false, { role: 'observer', voters: ['other'] }, 0],
-] as const)('a node %s', async ([, type, isTemporary, options, count]) => {
-  pretendFileSystem(type);
-  if (!isTemporary) vi.stubEnv('TMPDIR', newDirectory());
-  const stateDir = newDirectory();
-  const { started, said } = start(stateDir, options);
-  await started;
-  expect(said(`${stateDir} lies on an overlay`)).toHaveLength(count);
 });

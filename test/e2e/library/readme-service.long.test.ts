@@ -7,8 +7,11 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { withoutConsents } from '../../support/consents.ts';
 import { type Host, Lan, needsHosts } from '../../support/hosts.ts';
 import { ROOT } from '../../support/source.ts';
+
+withoutConsents();
 
 const README = readFileSync(join(ROOT, 'README.md'), 'utf8');
 const SERVICE = /Save this as `job\.mjs`:\n\n```js\n([\s\S]*?)```/.exec(README)![1]!;
@@ -185,7 +188,8 @@ it('the service in the README works on one machine at a time, even during a cras
 /** Runs the README's command for the status on a machine. */
 async function statusOn({ host, folder }: Machine): Promise<string> {
   const [, words] = /^npx bellwether (status .*)$/m.exec(README)!;
-  const command = `hostname ${host.name}; '${process.execPath}' '${ROOT}/dist/cli/main.js' ${words}`;
+  const [, withKey] = /`status` also needs `(.+?)`/.exec(README)!;
+  const command = `hostname ${host.name}; '${process.execPath}' '${ROOT}/dist/cli/main.js' ${words} ${withKey}`;
   const args = ['netns', 'exec', host.namespace, 'unshare', '--uts', 'sh', '-c', command];
   return (await promisify(execFile)('ip', args, { cwd: folder })).stdout;
 }

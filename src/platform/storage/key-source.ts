@@ -1,0 +1,77 @@
+// Where a node's keys come from, and who else can read them. The application's thread asks that
+// before the node starts, so this file loads none of the encryption.
+import { access, constants, readFile, realpath, stat } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import { readPath } from '../input/typed-text.ts';
+
+export interface KeyOptions {
+  readonly keys?: readonly Uint8Array[] | undefined;
+  readonly keyFile?: string | undefined;
+}
+
+/**
+ * The keys from the environment. They are always removed from it, so that child processes do not
+ * inherit them.
+ */
+let fromEnvironment: string | undefined;
+export function secretInEnvironment(): string | undefined {
+  fromEnvironment = process.env['BELLWETHER_KEY'] ?? fromEnvironment;
+  delete process.env['BELLWETHER_KEY'];
+  return fromEnvironment;
+}
+
+/** The file from which the keys are read; undefined if they come from elsewhere, or there are none. */
+export function keyFileOf({ keys, keyFile }: KeyOptions): string | undefined {
+  if (keys !== undefined) return undefined;
+  const named = process.env['BELLWETHER_KEY_FILE'];
+  return keyFile ?? (named === undefined ? undefined : readPath(named));
+}
+
+export const hasKey = (options: KeyOptions): boolean =>
+  (options.keys ?? keyFileOf(options) ?? process.env['BELLWETHER_KEY'] ?? fromEnvironment) !==
+  undefined;
+
+/** Whether every user can reach this file and read it. False if that cannot be told. */
+export async function mayAllRead(file: string): Promise<boolean> {
+  if (process.platform === 'win32') return false; // there, the mode says nothing about other users
+  try {
+    const stats = await stat(file);
+    if (!stats.isFile() || (stats.mode & constants.S_IROTH) === 0) return false;
+    for (let path = await realpath(file); path !== '/'; path = dirname(path))
+      if (((await stat(dirname(path))).mode & constants.S_IXOTH) === 0) return false;
+    return true;
+  } catch {
+    return false; // reading the file reports the cause
+  }
+}
+
+/** Whether a file lies on a read-only mount, as the secrets of Docker and Kubernetes do. */
+export async function isOnReadOnlyMount(file: string): Promise<boolean> {
+  try {
+    // Linux answers EACCES in place of EROFS to a user who could not write the file anyway.
+    const [path, table] = await Promise.all([
+      realpath(file),
+      readFile('/proc/self/mountinfo', 'utf8'),
+    ]);
+    return mountOptionsOf(path, table).includes('ro');
+  } catch {
+    return access(file, constants.W_OK).then(
+      () => false,
+      ({ code }: NodeJS.ErrnoException) => code === 'EROFS',
+    );
+  }
+}
+
+/** The options of the innermost and latest mount that contains a path; see proc_pid_mountinfo(5). */
+export function mountOptionsOf(path: string, table: string): readonly string[] {
+  let found = { point: '', options: '' };
+  for (const line of table.trim().split('\n')) {
+    const [escaped = '', options = ''] = line.split(' ').slice(4);
+    const point = escaped.replace(/\\([0-7]{3})/g, (_, octal: string) =>
+      String.fromCharCode(parseInt(octal, 8)),
+    );
+    const isInside = point === '/' || `${path}/`.startsWith(`${point}/`);
+    if (isInside && point.length >= found.point.length) found = { point, options };
+  }
+  return found.options.split(',');
+}

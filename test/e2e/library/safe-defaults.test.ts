@@ -1,0 +1,52 @@
+import { execFileSync } from 'node:child_process';
+import { chmodSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { createNode } from '../../../src/startup/create-node.ts';
+import { withoutConsents } from '../../support/consents.ts';
+import { MAIN } from '../../support/processes.ts';
+import { ROOMY } from '../../support/roomy.ts';
+
+withoutConsents();
+
+function folderIn(parent: string): string {
+  const folder = mkdtempSync(join(parent, 'bw-scratch-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  return folder;
+}
+
+it.for([{}, { maxBlockMs: 5_000 }])('createNode refuses to run without a key: %j', async (more) => {
+  await expect(createNode({ bind: ':0', ...more })).rejects.toThrow(/no key.*insecure/);
+});
+
+it.runIf(process.platform === 'linux').for([
+  ['doubts a missing value', false],
+  ['has no doubt in the temporary folder, as in a test', true],
+] as const)('a voter on loopback with its state in memory %s', async ([, isTemporary]) => {
+  const stateDir = folderIn('/dev/shm');
+  vi.stubEnv('TMPDIR', isTemporary ? '/dev/shm' : '/tmp');
+  const node = await createNode({
+    name: 'a',
+    voters: ['a'],
+    bind: '127.0.0.1:0',
+    stateDir,
+    ...ROOMY,
+  });
+  const found = await node.withLock('job', (lease) => lease.inspectSaved());
+  await node.close();
+  expect(found).toMatchObject({ mayBeLost: !isTemporary });
+});
+
+it.for([
+  [0o644, 0o600],
+  [0o660, 0o600],
+  [0o640, 0o640],
+])('keygen takes a file of mode %i to %i', ([before, after]) => {
+  const file = join(folderIn(tmpdir()), 'cluster.key');
+  writeFileSync(file, '');
+  chmodSync(file, before!);
+  execFileSync('sh', ['-c', '"$0" "$1" keygen >> "$2"', process.execPath, MAIN, file]);
+  expect(statSync(file).mode & 0o777).toBe(after);
+  expect(readFileSync(file, 'utf8')).toMatch(/^[\w-]{43}\n$/);
+});
