@@ -57,3 +57,36 @@ test('time passes', async () => {
   );
   passes('timers.test.js');
 });
+
+it('the mock in docs/guides/testing.md ends a sleep when its signal aborts', () => {
+  const mock = block((_, text) => text.startsWith('vi.mock'));
+  const [timers] = block((_, text) => text.startsWith('vi.useFakeTimers')).split('// …\n');
+  writeFileSync(
+    join(dir, 'signal.test.js'),
+    `import { getEventListeners } from 'node:events';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { createTestCluster } from 'bellwether/testing';
+import { expect, test, vi } from 'vitest';
+${mock}
+test('one worker runs at a time', async () => {
+  ${timers}
+  const running = [];
+  let count = 0;
+  for (const node of cluster.nodes)
+    node.lead('worker', async ({ signal }) => {
+      running.push((count += 1));
+      await sleep(60_000, null, { signal }).finally(() => (count -= 1));
+    });
+  await cluster.until(cluster.node(await cluster.leader('worker')).close());
+  await cluster.advance('5s');
+  expect(running).toEqual([1, 1]);
+
+  await expect(sleep(1, null, { signal: AbortSignal.abort() })).rejects.toThrow('aborted');
+  const { signal } = new AbortController();
+  expect(await cluster.until(sleep(1_000, 'value', { signal }))).toBe('value');
+  expect(getEventListeners(signal, 'abort')).toEqual([]);
+  await cluster.close();
+});`,
+  );
+  passes('signal.test.js');
+});
