@@ -1,8 +1,9 @@
 import { Command } from 'commander';
-import { PICTURES, draw, legend, tellPicture } from '../../sim/app/pictures.ts';
+import { PICTURES, draw } from '../../sim/app/pictures.ts';
 import { readScenario } from '../../sim/harness/files.ts';
 import { writeLine, writeNow } from '../common/output.ts';
 import { SimExit, SimUsage } from './options.ts';
+import { legend, tellPicture } from './picture-text.ts';
 
 export function pictureCommand(): Command {
   return new Command('picture')

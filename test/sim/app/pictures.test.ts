@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { naiveLease, overlapMs } from '../../../sim/app/naive-lease.ts';
-import { PICTURES, draw, tellPicture } from '../../../sim/app/pictures.ts';
+import { tellPicture } from '../../../cli/sim/picture-text.ts';
+import { PICTURES, draw } from '../../../sim/app/pictures.ts';
 import { readScenario } from '../../../sim/harness/files.ts';
 
 /** The node whose clock runs slow in a scenario. In the picture it must be the leader. */
