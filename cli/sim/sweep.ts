@@ -9,7 +9,7 @@ import {
   sweepReport,
 } from '../../sim/harness/summary.ts';
 import { type Plan, Trace, firstDifference, planOf, runPlan } from '../../sim/index.ts';
-import { counted, duration } from '../../sim/run/numbers.ts';
+import { counted, inWords } from '../../sim/run/numbers.ts';
 import { quoted } from '../../src/common/text/shell.ts';
 import { PRESETS } from '../../src/options/presets.ts';
 import { Exit, writeLine, writeNow } from '../common/output.ts';
@@ -356,7 +356,7 @@ function print(
   const met = Object.entries(report.marks).map(([name, count]) => `${name} ${count}`);
   const late = rows.filter(({ marks }) => 'first-leader-late' in marks).map(({ seed }) => seed);
   const lines = [
-    `  runs        ${report.seeds}, together ${duration(report.simulatedUs)} of simulated time`,
+    `  runs        ${report.seeds}, together ${inWords(report.simulatedUs)} of simulated time`,
     `  leaders     ${report.acquisitions} elected, ${report.takeovers} of them after another one`,
     ...(late.length === 0
       ? []
@@ -366,7 +366,7 @@ function print(
     ...(closest === null
       ? []
       : [
-          `  close call  a leader's lease was over ${duration(closest.slackUs)} before the next one began (seed ${closest.seed}: ${closest.from}, then ${closest.to})`,
+          `  close call  a leader's lease was over ${inWords(closest.slackUs)} before the next one began (seed ${closest.seed}: ${closest.from}, then ${closest.to})`,
         ]),
     `  network     ${counted(report.datagrams, 'packet')}`,
     `  happened    ${met.join(', ')}`,

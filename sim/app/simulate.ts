@@ -5,7 +5,7 @@ import { Trace } from '../kernel/trace.ts';
 import { type Plan, isFleet } from '../plan/plan.ts';
 import { lateStartText } from '../run/gaps.ts';
 import { cutShortText } from '../run/hits.ts';
-import { duration } from '../run/numbers.ts';
+import { inWords } from '../run/numbers.ts';
 import type { RealWaits } from './real-wait.ts';
 import { type Outage, outagesOf } from '../timeline/outages.ts';
 import type { Report } from '../../src/page/page-data.ts';
@@ -174,7 +174,7 @@ class Simulation {
   #doubts(outside: OutsideWaits, outages: readonly Outage[]): string[] {
     const { all } = this.#jobs;
     const { service } = this.#method;
-    const time = duration(this.#world.nowUs);
+    const time = inWords(this.#world.nowUs);
     const hasCron = 'cron' in this.#options && this.#options.cron !== undefined;
     const advice = hasCron ? '; leave out cron, and it is due every second' : '';
     const unled = lateStartText(

@@ -1,5 +1,5 @@
 import { measure } from './measures.ts';
-import { counted, duration } from './numbers.ts';
+import { counted, inWords } from './numbers.ts';
 import type { RunResult } from './run-result.ts';
 
 /** `{failoverMs}`, or `{tenures leader}`. */
@@ -19,7 +19,7 @@ export function answerOf(template: string, result: RunResult): string | null {
     (_, name: string, thing: string | undefined) =>
       thing === undefined
         ? name.endsWith('Ms')
-          ? duration(1_000 * measure(name, own))
+          ? inWords(1_000 * measure(name, own))
           : String(measure(name, own))
         : counted(measure(name, own), thing),
   );

@@ -1,5 +1,5 @@
 import type { Detection } from '../world/detections.ts';
-import { duration } from './numbers.ts';
+import { inWords } from './numbers.ts';
 import type { RunResult } from './run-result.ts';
 
 /* The measure `detectionMs`, and what a run says about it. */
@@ -33,7 +33,7 @@ export function unknownDetectionText(detections: readonly Detection[]): string |
   if (first === undefined) return null;
   return first.cutShortUs === null
     ? 'the run ended before every member list was right'
-    : `a fault ended at ${duration(first.cutShortUs)}, before every member list was right`;
+    : `a fault ended at ${inWords(first.cutShortUs)}, before every member list was right`;
 }
 
 /** An upper bound on the detection of nothing is met, and proves nothing. */

@@ -11,7 +11,7 @@ import {
 } from '../timeline/outages.ts';
 import type { Hit } from '../world/hit.ts';
 import type { World } from '../world/world.ts';
-import { counted, duration } from './numbers.ts';
+import { counted, inWords } from './numbers.ts';
 import type { RunResult } from './run-result.ts';
 
 /* The times without a leader: their figures, and what a run says about a late first leader. */
@@ -60,8 +60,8 @@ export function lateStartText(outages: readonly Outage[], plan: Plan): string | 
   const more = others.filter(({ kind }) => kind === worst.kind).length;
   const names = `'${worst.election}'${more === 0 ? '' : ` and ${counted(more, 'other election')}`}`;
   return worst.kind === 'total'
-    ? `nobody led ${names} in the ${duration(plan.calmUs)} for which the faults lasted`
-    : `${names} waited ${duration(1_000 * (worst.toMs - worst.fromMs))} for a first leader, and a cold start takes at most ${duration(1_000 * coldStartMs(plan))}`;
+    ? `nobody led ${names} in the ${inWords(plan.calmUs)} for which the faults lasted`
+    : `${names} waited ${inWords(1_000 * (worst.toMs - worst.fromMs))} for a first leader, and a cold start takes at most ${inWords(1_000 * coldStartMs(plan))}`;
 }
 
 const boundsWaits = ({ expect = [] }: Plan): boolean =>

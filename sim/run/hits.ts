@@ -1,7 +1,7 @@
 import { type Plan, type Step, isScenario } from '../plan/plan.ts';
 import { cutFault } from '../timeline/cut-fault.ts';
 import type { Hit } from '../world/hit.ts';
-import { counted, duration } from './numbers.ts';
+import { counted, inWords } from './numbers.ts';
 
 /* What the steps of a scenario really did, in words. It may not be what their author meant. */
 
@@ -22,7 +22,7 @@ export function hitText(hit: Hit, { nodes, steps, elections }: Plan): string {
       : `${verbOf(step)}${node === null ? '' : ` ${label(node)}`}`;
   const isTold = step.do === 'heal' || what.includes('(the leader)');
   const who = isTold || elections.length === 0 ? '' : `; ${leader ?? 'nobody'} leads`;
-  return `at ${duration(atUs)}: ${what}${hadEffect ? '' : ', without effect'}${who}`;
+  return `at ${inWords(atUs)}: ${what}${hadEffect ? '' : ', without effect'}${who}`;
 }
 
 function verbOf(step: Step): string {
@@ -43,7 +43,7 @@ export function cutShortText(hits: readonly Hit[], plan: Plan): string | null {
   if (short.length === 0) return null;
   const last = short.reduce((most, hit) => (endUsOf(hit) > endUsOf(most) ? hit : most));
   const others = short.length === 1 ? '' : `, and so were ${short.length - 1} more`;
-  return `the fault at ${duration(last.atUs)} was cut short from ${duration(lengthUsOf(last.step))} to ${duration(plan.calmUs - last.atUs)}${others}; to play all of it, set "duration": "${Math.ceil(endUsOf(last) / 1e6)}s"`;
+  return `the fault at ${inWords(last.atUs)} was cut short from ${inWords(lengthUsOf(last.step))} to ${inWords(plan.calmUs - last.atUs)}${others}; to play all of it, set "duration": "${Math.ceil(endUsOf(last) / 1e6)}s"`;
 }
 
 function lengthUsOf(step: Step): number {
@@ -66,6 +66,6 @@ export function handoverWarnings(hits: readonly Hit[]): string[] {
   const more =
     others.length === 0 ? '' : `; the same holds for ${counted(others.length, 'later handover')}`;
   return [
-    `at ${duration(first.atUs)} the step made ${first.node} resign, but a real handover() would reject with ERR_HANDOVER and keep the lease, because ${first.rejection}${more}`,
+    `at ${inWords(first.atUs)} the step made ${first.node} resign, but a real handover() would reject with ERR_HANDOVER and keep the lease, because ${first.rejection}${more}`,
   ];
 }

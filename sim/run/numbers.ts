@@ -1,10 +1,12 @@
-/** "0.7 ms", "425 ms", "1.8 seconds", "60 seconds". */
-export function duration(us: number): string {
-  if (us === Infinity) return 'an unknown time';
-  const seconds = Number((us / 1_000_000).toFixed(1));
-  if (us >= 999_500) return `${seconds} second${seconds === 1 ? '' : 's'}`;
-  return `${(us / 1_000).toFixed(us > 0 && us < 9_950 ? 1 : 0)} ms`;
-}
+import { duration } from '../../src/common/text/words.ts';
+
+/** A `duration` for a sentence, which spells its seconds out: "1.8 seconds", "60 seconds". */
+export const inWords = (us: number): string =>
+  us === Infinity
+    ? 'an unknown time'
+    : duration(us / 1_000).replace(/^([0-9.]+) s$/, (_, seconds: string) =>
+        seconds === '1.0' ? '1 second' : `${Number(seconds)} seconds`,
+      );
 
 /** "one leader", "3 leaders". */
 export function counted(count: number, thing: string): string {

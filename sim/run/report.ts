@@ -3,7 +3,7 @@ import { noiseText } from '../timeline/network-text.ts';
 import { detectionWarnings, longestDetectionUs, unknownDetectionText } from './detection.ts';
 import { lateStartWarnings } from './gaps.ts';
 import { handoverWarnings, hitText, omissionsOf } from './hits.ts';
-import { counted, duration } from './numbers.ts';
+import { counted, inWords } from './numbers.ts';
 import type { RunResult } from './run-result.ts';
 
 const HITS_SHOWN = 5;
@@ -45,7 +45,7 @@ export function tellRun(result: RunResult, replay: string): string[] {
     ...(closest === null
       ? []
       : [
-          `  close call  a leader's lease was over ${duration(closest.slackUs)} before the next one began`,
+          `  close call  a leader's lease was over ${inWords(closest.slackUs)} before the next one began`,
         ]),
     // A violation ends the run before the recovery is checked.
     ...(result.verdict === 'safety' ? [] : [`  recovery    ${recoveryOf(result)}`]),
@@ -70,7 +70,7 @@ export function tellRun(result: RunResult, replay: string): string[] {
       const [first] = result.violations;
       return [
         ...lines,
-        `FAIL: ${first!.words} (${first!.id}, after ${duration(first!.atUs)})`,
+        `FAIL: ${first!.words} (${first!.id}, after ${inWords(first!.atUs)})`,
         `See it happen: ${replay}`,
       ];
     }
@@ -111,7 +111,7 @@ function hitLines({ hits, plan }: RunResult): string[] {
 
 function leadersOf({ acquisitions, failoverUs, gaps: { firstUs }, plan }: RunResult): string {
   if (acquisitions === 0) return 'none';
-  const after = `after ${duration(firstUs ?? 0)}`;
+  const after = `after ${inWords(firstUs ?? 0)}`;
   if (plan.elections.length === 1)
     return acquisitions === 1
       ? `one, elected ${after}`
@@ -123,10 +123,10 @@ function leadersOf({ acquisitions, failoverUs, gaps: { firstUs }, plan }: RunRes
 }
 
 function failoverLines({ failoverUs, gaps: { longestUs, leaderlessUs } }: RunResult): string[] {
-  const [longest, total] = [duration(longestUs), duration(leaderlessUs)];
+  const [longest, total] = [inWords(longestUs), inWords(leaderlessUs)];
   return [
     ...(failoverUs
-      ? [`  failover    at most ${duration(failoverUs)}, from the fault to the next leader`]
+      ? [`  failover    at most ${inWords(failoverUs)}, from the fault to the next leader`]
       : []),
     ...(longestUs > 0
       ? [`  no leader   for ${longest}${total === longest ? '' : ` at most, and ${total} in all`}`]
@@ -138,7 +138,7 @@ function unknownLeaderLines({ leaderUnknown, plan }: RunResult): string[] {
   if (!leaderUnknown || !isScenario(plan)) return [];
   const { node, fromUs, lengthUs } = leaderUnknown;
   return [
-    `  standbys    with a quorum knew the leader within ${duration(lengthUs)} (${node}, at ${duration(fromUs)})`,
+    `  standbys    with a quorum knew the leader within ${inWords(lengthUs)} (${node}, at ${inWords(fromUs)})`,
   ];
 }
 
@@ -152,7 +152,7 @@ function detectionLines({ detections, plan }: RunResult): string[] {
   if (!isScenario(plan) || detections.length === 0) return [];
   const whyUnknown = unknownDetectionText(detections);
   if (whyUnknown !== null) return [`  detection   unknown: ${whyUnknown}`];
-  const longest = duration(longestDetectionUs(detections));
+  const longest = inWords(longestDetectionUs(detections));
   return [`  detection   at most ${longest}, from the fault until every member list was right`];
 }
 
@@ -162,7 +162,7 @@ function faultLines({ plan }: RunResult): string[] {
   const network = noiseText(noise);
   const count = steps.length + (network === null ? 0 : 1);
   return [
-    `  faults      ${count || 'none'} in ${duration(calmUs)}${what}`,
+    `  faults      ${count || 'none'} in ${inWords(calmUs)}${what}`,
     ...(network === null ? [] : [`              all the time, ${network}`]),
   ];
 }
@@ -180,13 +180,13 @@ export const warningsOf = (result: RunResult): string[] =>
 
 function recoveryOf({ plan, views, leaders, recoveryUs }: RunResult): string {
   if (views.us === null)
-    return `${duration(views.boundUs)} after the last fault nodes still disagreed about who is alive`;
+    return `${inWords(views.boundUs)} after the last fault nodes still disagreed about who is alive`;
   if (leaders.us === null)
-    return `${duration(leaders.boundUs)} after the last fault there was still no steady leader`;
+    return `${inWords(leaders.boundUs)} after the last fault there was still no steady leader`;
   const agreed = `all nodes agreed on who is alive${isFleet(plan) ? '' : ' and who leads'}`;
   if (recoveryUs === 0) return `${agreed} when the last fault ended`;
   if (recoveryUs !== undefined)
-    return `${agreed} ${duration(recoveryUs)} after the last fault ended`;
+    return `${agreed} ${inWords(recoveryUs)} after the last fault ended`;
   const us = Math.max(views.us, leaders.us);
-  return `${agreed} ${us === 0 ? 'at the end' : `${duration(us)} after the time for faults`}`;
+  return `${agreed} ${us === 0 ? 'at the end' : `${inWords(us)} after the time for faults`}`;
 }

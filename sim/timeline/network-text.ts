@@ -1,12 +1,13 @@
 import type { Degradation } from '../kernel/degraded-links.ts';
 import type { Noise } from '../plan/plan.ts';
-import { lengthText, namesText } from './words.ts';
+import { duration } from '../../src/common/text/words.ts';
+import { namesText } from './words.ts';
 
 /** A local network may be this slow without being at fault. */
 const LOCAL_US = 5_000;
 
 const share = (ppm: number): string => `${Number((ppm / 10_000).toPrecision(4))}%`;
-const length = (us: number): string => lengthText(us / 1_000);
+const length = (us: number): string => duration(us / 1_000);
 const listed = (parts: readonly (string | false)[]): string =>
   namesText(
     parts.filter((part) => part !== false),

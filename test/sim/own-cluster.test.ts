@@ -146,7 +146,7 @@ describe('the figures', () => {
     const isolate = { do: 'isolate', node: 'n1' };
     const { text, report } = run([{ ...isolate, for: '6min' }]);
     expect(text).toContain(
-      'cut short from 360 seconds to 4 seconds; to play all of it, set "duration": "363s"',
+      'cut short from 6 min to 4 seconds; to play all of it, set "duration": "363s"',
     );
     expect(report.warnings).toHaveLength(1);
     expect(run([isolate]).text).not.toContain('WARNING');

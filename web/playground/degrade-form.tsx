@@ -1,7 +1,8 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { LINK_DELAY_MAX_MS } from '../../sim/kernel/degraded-links.ts';
-import { lengthText, namesText } from '../../sim/timeline/words.ts';
+import { duration } from '../../src/common/text/words.ts';
+import { namesText } from '../../sim/timeline/words.ts';
 import type { Step } from './script.ts';
 
 interface DegradeProps {
@@ -49,7 +50,7 @@ export function DegradeForm({ targets, add }: DegradeProps): JSX.Element {
       </div>
       <p class="small-print">
         Both apply to each direction
-        {delayMs > 0 && `: a round trip takes ${lengthText(2 * delayMs)} longer`}.
+        {delayMs > 0 && `: a round trip takes ${duration(2 * delayMs)} longer`}.
       </p>
       <div class="row">
         <button class="button primary" disabled={isIdle}>

@@ -4,7 +4,7 @@ import { useMemo, useState } from 'preact/hooks';
 import { historiesOf } from '../../sim/timeline/failovers.ts';
 import type { Report } from '../../src/page/page-data.ts';
 import type { Timeline } from '../../src/page/timeline.ts';
-import { lengthText } from '../../sim/timeline/words.ts';
+import { duration } from '../../src/common/text/words.ts';
 import type { Detection } from '../../sim/world/detections.ts';
 import { ReportView } from '../report/report-view.tsx';
 import { Shell } from '../shell/shell.tsx';
@@ -130,16 +130,16 @@ function detectionNote(detection: Detection | null, nowMs: number): string {
   if (detection === null) return 'Detection: no crash or partition yet.';
   const { fromUs, toUs, cutShortUs } = detection;
   const fromMs = fromUs / 1_000;
-  const fault = `the fault at ${lengthText(fromMs)}`;
+  const fault = `the fault at ${duration(fromMs)}`;
   if (toUs === null)
-    return `Detection: ${lengthText(nowMs - fromMs)} after ${fault}, some member lists are still wrong.`;
+    return `Detection: ${duration(nowMs - fromMs)} after ${fault}, some member lists are still wrong.`;
   if (cutShortUs !== null)
-    return `Detection: a fault ended at ${lengthText(cutShortUs / 1_000)}, before every member list was right.`;
-  return `Detection: ${lengthText(toUs / 1_000 - fromMs)} after ${fault}, every member list was right.`;
+    return `Detection: a fault ended at ${duration(cutShortUs / 1_000)}, before every member list was right.`;
+  return `Detection: ${duration(toUs / 1_000 - fromMs)} after ${fault}, every member list was right.`;
 }
 
 const naiveNote = ({ leaseMs }: Timeline): string =>
-  `The loop that people write by hand: take a key that expires after ${lengthText(leaseMs)} in a store such as Redis, renew it, and lead until the store says no or a request times out after ${lengthText(REQUEST_TIMEOUT_MS)}. The store never fails, and stays on the largest side of a partition. Delay and loss do not affect the loop.`;
+  `The loop that people write by hand: take a key that expires after ${duration(leaseMs)} in a store such as Redis, renew it, and lead until the store says no or a request times out after ${duration(REQUEST_TIMEOUT_MS)}. The store never fails, and stays on the largest side of a partition. Delay and loss do not affect the loop.`;
 
 /** For how long a system has had two leaders. */
 function Score({ name, timeline }: { readonly name: string; readonly timeline: Timeline }) {
@@ -147,7 +147,7 @@ function Score({ name, timeline }: { readonly name: string; readonly timeline: T
   const totalMs = overlaps.reduce((sum, { fromMs, toMs }) => sum + toMs - fromMs, 0);
   return (
     <Badge tone={overlaps.length > 0 ? 'bad' : 'good'}>
-      {name}: {overlaps.length > 0 ? `two leaders for ${lengthText(totalMs)}` : 'no split brain'}
+      {name}: {overlaps.length > 0 ? `two leaders for ${duration(totalMs)}` : 'no split brain'}
     </Badge>
   );
 }

@@ -1,5 +1,5 @@
 import type { Failover } from '../../sim/timeline/failovers.ts';
-import { lengthText } from '../../sim/timeline/words.ts';
+import { duration } from '../../src/common/text/words.ts';
 import type { ChangeReason } from '../../src/history/entries.ts';
 import type { Fault, Timeline } from '../../src/page/timeline.ts';
 import { dayText, zoneAt } from '../shell/text.ts';
@@ -82,7 +82,7 @@ export const isUnseen = ({ lengthMs, marginMs }: Failover): boolean =>
 
 /** How long nobody led. Unless the successor has measured it, the agent knows it only by hearsay. */
 export const gapText = ({ from, lengthMs, marginMs }: Failover): string =>
-  lengthText(lengthMs) + (marginMs === null && from.isGapKnown !== true ? ' (estimate)' : '');
+  duration(lengthMs) + (marginMs === null && from.isGapKnown !== true ? ' (estimate)' : '');
 
 /** Why a tenure ended, as a clause about its leader. */
 export const endingText = (reason: string | undefined): string =>

@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import type { Failover, History } from '../../sim/timeline/failovers.ts';
 import type { Fault, Tenure, Timeline } from '../../src/page/timeline.ts';
 import { cutOffSpans } from '../../sim/timeline/network.ts';
-import { lengthText } from '../../sim/timeline/words.ts';
+import { duration } from '../../src/common/text/words.ts';
 import { type CutSpan, cutSpans } from './cut-spans.ts';
 import {
   CHARACTER_PX,
@@ -143,7 +143,7 @@ const spanOf = (failover: Failover): FailoverSpan => ({
 });
 
 export function marginText(marginMs: number): string {
-  return marginMs < 0 ? `overlap ${lengthText(-marginMs)}` : `margin ${lengthText(marginMs)}`;
+  return marginMs < 0 ? `overlap ${duration(-marginMs)}` : `margin ${duration(marginMs)}`;
 }
 
 interface MarkProps {

@@ -1,5 +1,5 @@
 import type { Harm } from '../../sim/timeline/network.ts';
-import { lengthText } from '../../sim/timeline/words.ts';
+import { duration } from '../../src/common/text/words.ts';
 
 /** How a harmed link is drawn. These are class names. */
 export type LinkLook = 'cut' | 'one-way' | 'lossy' | 'slow';
@@ -22,7 +22,7 @@ export function lookOf(there: Harm, back: Harm): LinkLook | null {
 export function harmText({ isDown, delayMs, loss }: Harm): string {
   if (isDown) return 'Down';
   return [
-    ...(delayMs > 0 ? [`${lengthText(delayMs)} of delay`] : []),
+    ...(delayMs > 0 ? [`${duration(delayMs)} of delay`] : []),
     ...(loss > 0 ? [`${Number((100 * loss).toPrecision(3))}% loss`] : []),
   ].join(' and ');
 }

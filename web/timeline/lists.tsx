@@ -4,7 +4,7 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Failover, History } from '../../sim/timeline/failovers.ts';
 import type { TimelineEvent, Timeline } from '../../src/page/timeline.ts';
-import { lengthText } from '../../sim/timeline/words.ts';
+import { duration } from '../../src/common/text/words.ts';
 import { zoneAt } from '../shell/text.ts';
 import { Badge, Button, Card, Scrolls } from '../shell/widgets.tsx';
 import {
@@ -138,7 +138,7 @@ export function FailoverList(props: ListProps & { readonly history: History }): 
                   <td class={`number${(marginMs ?? 0) < 0 ? ' toned tone-bad' : ''}`}>
                     {marginMs === null
                       ? 'not seen'
-                      : `${marginMs < 0 ? '−' : ''}${lengthText(Math.abs(marginMs))}`}
+                      : `${marginMs < 0 ? '−' : ''}${duration(Math.abs(marginMs))}`}
                   </td>
                 </tr>
               );

@@ -2,7 +2,8 @@ import { group } from 'd3-array';
 import type { JSX } from 'preact';
 import type { History } from '../../sim/timeline/failovers.ts';
 import type { Timeline } from '../../src/page/timeline.ts';
-import { lengthText, namesText } from '../../sim/timeline/words.ts';
+import { duration } from '../../src/common/text/words.ts';
+import { namesText } from '../../sim/timeline/words.ts';
 import type { MemberState } from '../../src/common/member.ts';
 import { Card, Scrolls, type Tone } from '../shell/widgets.tsx';
 import { dayBefore, zonedText } from './format.ts';
@@ -50,7 +51,7 @@ export function LeaderCard(props: MomentProps): JSX.Element {
         : [unknown]
       : leaders.map(
           ({ node, term, fromMs, mayBeOlder }) =>
-            `${node} has held the lease for ${mayBeOlder === true ? 'at least ' : ''}${lengthText(atMs - fromMs)}${term === 0 ? '' : `, in term ${term}`}.${isPaused(node) ? ' It is paused, so it does no work.' : ''}`,
+            `${node} has held the lease for ${mayBeOlder === true ? 'at least ' : ''}${duration(atMs - fromMs)}${term === 0 ? '' : `, in term ${term}`}.${isPaused(node) ? ' It is paused, so it does no work.' : ''}`,
         );
   const problems = timeline.notes.filter(
     (note) => note.flag === 'problem' && note.atMs <= atMs && atMs < note.atMs + timeline.leaseMs,

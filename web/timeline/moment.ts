@@ -1,7 +1,8 @@
 import { group } from 'd3-array';
 import { type History, endOf } from '../../sim/timeline/failovers.ts';
 import type { Fault, Tenure, Timeline } from '../../src/page/timeline.ts';
-import { lengthText, namesText } from '../../sim/timeline/words.ts';
+import { duration } from '../../src/common/text/words.ts';
+import { namesText } from '../../sim/timeline/words.ts';
 import type { MemberState } from '../../src/common/member.ts';
 import type { NoLeaderReason } from '../../src/election/host.ts';
 import { compareNames } from '../shell/text.ts';
@@ -127,7 +128,7 @@ export function whyNobodyLed({ atMs, faults, views }: Moment, { tenures }: Histo
   const last = tenures.findLast((tenure) => endOf(tenure) <= atMs);
   if (last !== undefined) {
     const why = last.reason === undefined ? '' : `: ${endingText(last.reason)}`;
-    lines.push(`${last.node} stopped leading ${lengthText(atMs - endOf(last))} ago${why}.`);
+    lines.push(`${last.node} stopped leading ${duration(atMs - endOf(last))} ago${why}.`);
   }
   const nodesWith = (kind: Fault['kind']): string[] =>
     sorted(faults.filter((fault) => fault.kind === kind).flatMap(({ nodes }) => nodes));

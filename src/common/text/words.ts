@@ -7,9 +7,14 @@ export function listed(names: readonly string[]): string {
 export const firstOf = (names: readonly string[], most: number, total = names.length): string =>
   names.slice(0, most).join(', ') + (total > most ? ` and ${total - most} more` : '');
 
-/** A duration for people: `80 ms`, `2.1 s`. */
+/** A duration for people: `0.7 ms`, `80 ms`, `2.1 s`, `3 min 20 s`, `5 h`. */
 export function duration(ms: number): string {
-  return ms < 1_000 ? `${Math.round(ms)} ms` : `${(ms / 1_000).toFixed(1)} s`;
+  if (ms < 9.95) return `${Number(ms.toFixed(ms < 0.1 ? 3 : 1))} ms`;
+  if (ms < 999.5) return `${Math.round(ms)} ms`;
+  if (ms < 120_000) return `${(ms / 1_000).toFixed(1)} s`;
+  const [count, large, small] =
+    ms < 3_599_500 ? [Math.round(ms / 1_000), 'min', 's'] : [Math.round(ms / 60_000), 'h', 'min'];
+  return `${Math.floor(count / 60)} ${large}${count % 60 === 0 ? '' : ` ${count % 60} ${small}`}`;
 }
 
 /** What to add to the loss of a lease if the event loop was blocked for `blockedMs`. */
