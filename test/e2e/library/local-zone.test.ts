@@ -17,3 +17,12 @@ it.each([
   const { status, stderr } = spawnSync(process.execPath, args, { cwd: ROOT, env: { TZ } });
   expect([status, stderr.includes('run in UTC')]).toEqual([0, warns]);
 });
+
+it.each([
+  ['Asia/Tokyo', 'UTC', true],
+  ['UTC', 'Asia/Tokyo', false],
+])('CRON_TZ=%s counts before TZ=%s', (CRON_TZ, TZ, warns) => {
+  const args = ['--input-type=module', '--eval', SERVICE];
+  const { stderr } = spawnSync(process.execPath, args, { cwd: ROOT, env: { CRON_TZ, TZ } });
+  expect(stderr.includes('to Asia/Tokyo')).toBe(warns);
+});

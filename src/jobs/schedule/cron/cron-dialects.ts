@@ -72,8 +72,8 @@ export function strayStarIn(fields: readonly string[]): string | null {
 export const dependsOnZone = (fields: readonly string[]): boolean =>
   fields.slice(-4).some((field) => !/^([*?](\/1)?|@hourly)$/.test(field));
 
-/** Advice for a schedule without a zone, where `TZ` is `zone`. That may also be a path or a rule. */
+/** Advice for a schedule without a zone, where the local one is `zone`: a name, a path or a rule. */
 export function localZoneAdvice(zone: string): string {
   const name = /(?:^:?|\/)((?:[A-Z][\w+-]*\/)+[A-Z][\w+-]*)$/.exec(zone)?.[1];
-  return `schedules without a zone run in UTC, although TZ is ${zone}; set timeZone (--time-zone for exec) to ${name ?? 'a name such as Europe/Berlin'}, or to UTC if you mean it`;
+  return `schedules without a zone run in UTC, although the local zone is ${zone}; set timeZone (--time-zone for exec) to ${name ?? 'a name such as Europe/Berlin'}, or to UTC if you mean it`;
 }
