@@ -51,6 +51,7 @@ it.each(DEPLOYMENTS)(
       host.useNameServer(dns.address);
       const own = {
         ...variables,
+        BELLWETHER_ELECTION: 'leader',
         BELLWETHER_JSON: 'true',
         BELLWETHER_SOCKET: join(directory, `${name}.sock`),
         BELLWETHER_LEASE_SOCKET: join(directory, `${name}-leases.sock`),
