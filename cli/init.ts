@@ -2,6 +2,8 @@ import { checkedSettings } from '../src/startup/create-node.ts';
 import { initCluster, type InitOptions } from '../src/startup/init-cluster.ts';
 import { flagFor } from './agent/agent-options.ts';
 import { ConfigurableCommand } from './common/environment.ts';
+import { UsageError } from './common/output.ts';
+import { type QuotedFlags, quotesProblem } from './common/quoted-names.ts';
 import { print } from './client/client.ts';
 
 export function initCommand(): ConfigurableCommand {
@@ -9,7 +11,8 @@ export function initCommand(): ConfigurableCommand {
     .requiredOption('--state-dir <DIR>', "the first node's state directory")
     .option('--name <NAME>', "the first node's name (default: the host's name)")
     .option('--cluster <NAME>', 'the name of the cluster', 'default')
-    .action(async (flags: InitOptions) => {
+    .action(async ({ quotedNames = [], ...flags }: InitOptions & QuotedFlags) => {
+      if (quotedNames.length > 0) throw new UsageError(quotedNames.map(quotesProblem));
       const { name, cluster } = await checkedSettings(flags, flagFor);
       const { stateDir } = flags;
       await initCluster({ stateDir, name, cluster });

@@ -1,10 +1,7 @@
-import { existsSync } from 'node:fs';
-import { silentLogger } from '../../src/common/logger.ts';
-import type { PersistentState } from '../../src/election/persistence.ts';
-import { describeVoters } from '../../src/election/reconfiguration/configuration.ts';
 import type { NodeOptions, NodeSettings } from '../../src/options/options.ts';
 import { describeComment } from '../common/env-comments.ts';
 import { warn } from '../common/flag-values.ts';
+import { storedNames } from './stored-names.ts';
 
 /** Names may have any printable character, so only these shapes count as slips. */
 const SLIPS: readonly (readonly [shape: RegExp, cause: string])[] = [
@@ -45,18 +42,6 @@ function mayBeMeant(voters: readonly string[], own = ''): boolean {
   return slipIn(plain, undefined) === null;
 }
 
-/** Changes no file. */
-async function storedIn(stateDir: string, settings: NodeSettings): Promise<PersistentState | null> {
-  if (!existsSync(stateDir)) return null;
-  const { StateDirectory } = await import('../../src/platform/storage/state-directory.ts');
-  const directory = await StateDirectory.open(stateDir, settings, silentLogger);
-  try {
-    return await directory.peek({ founded: settings.election.founded, wallMs: Date.now() });
-  } finally {
-    await directory.close();
-  }
-}
-
 /**
  * Finds a comment or another language's list that would silently become voters. A cluster that has
  * stored such voters must still start.
@@ -76,13 +61,7 @@ export async function checkVoterList(
     warn(`${slip}; the voters are ${voters.map((voter) => JSON.stringify(voter)).join(', ')}`);
     return [];
   }
-  const stored = settings && stateDir !== undefined ? await storedIn(stateDir, settings) : null;
-  const lists = stored && [
-    stored.founding,
-    stored.givenVoters,
-    describeVoters(stored.configuration.voters),
-  ];
-  if (!lists?.includes(describeVoters(settings?.election.founded?.voters ?? [])))
+  if (!(await storedNames(stateDir, settings)).hasVoters)
     return [`${slip}; write only the names, such as n1,n2,n3`];
   warn(
     `${slip}. The state directory has this list, so it counts; \`bellwether voters\` shows and changes the voters`,

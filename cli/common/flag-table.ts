@@ -1,4 +1,5 @@
 import type { Command } from 'commander';
+import { parseDurationUs } from '../../src/common/text/duration.ts';
 import * as is from '../../src/options/arguments.ts';
 import { UsageError } from './output.ts';
 
@@ -59,6 +60,12 @@ export const repeatable = (value: string, help: string): Flag<readonly string[]>
 export const numberOf = (typed: string): number | string =>
   typed.trim() === '' || Number.isNaN(Number(typed)) ? typed : Number(typed);
 
+/** Turns a duration such as `5s` into the text of its milliseconds. Other text stays as it is. */
+export function inMillis(typed: string): string {
+  const us = parseDurationUs(typed.trim());
+  return us === null ? typed : String(us / 1_000);
+}
+
 export const longFlag = (key: string): string =>
   `--${key.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;
 
@@ -87,7 +94,8 @@ export function readFlags<Options>(table: FlagTable, flags: object, problems: st
         problems.push(`${longFlag(key)} needs ${longFlag(flag.needs)}`);
       continue;
     }
-    const value = flag.read(typed, problems);
+    const isTime = key.endsWith('Ms') && typeof typed === 'string';
+    const value = flag.read(isTime ? inMillis(typed) : typed, problems);
     problems.push(...is.problemsOf(longFlag(key), value, flag.rule ?? is.anything));
     if (value !== undefined) options[flag.option ?? key] = value;
   }

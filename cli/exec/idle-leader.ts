@@ -3,6 +3,9 @@ import { idleElectionsOf } from '../../src/common/tags/idle-tag.ts';
 import { IDLE_TAG } from '../../src/common/tags/reserved-tags.ts';
 import type { AgentNode } from '../../src/admin/agent-node.ts';
 
+/** The time in which an agent hears of this program, and leaves the default election to it. */
+const GIVE_WAY_MS = 5_000;
+
 /** Whether `leader` is an agent that leads the election by itself, and so runs nothing for it. */
 export function isIdleLeader(
   members: readonly Pick<Member, 'name' | 'tags'>[],
@@ -15,14 +18,15 @@ export function isIdleLeader(
 /** Warns once for each tenure of an idle agent. The program runs nowhere for that time. */
 export function warnOfIdleLeaders({ node, port }: AgentNode, election: string): void {
   let warnedTerm = 0;
-  const check = (): void => {
+  const check = (isOverdue = false): void => {
     const { name: leader, term } = port.knownLeader(election);
     if (leader === null || term === warnedTerm) return;
     if (!isIdleLeader(node.members, leader, election)) return;
+    if (!isOverdue) return void port.setTimer(GIVE_WAY_MS, () => check(true));
     warnedTerm = term;
     port.events.warn('idle-leader', { election, leader });
   };
-  node.on('leader', check);
+  node.on('leader', () => check());
   // Tags spread by gossip, so they may come later than the voters' word.
   node.on('member', ({ member }) => IDLE_TAG in member.tags && check());
 }

@@ -1,8 +1,12 @@
+import { basename } from 'node:path';
+import { findProgram } from './find-program.ts';
+
 /** Operators, redirections, substitutions, and paths that a shell would expand. */
 const IN_WORD = /^(?:\|[|&]?$|&&?$|[\d&]?>|<(?!.*>)|~\/)|;$|>\/|>&|`|\$[({]|\$(?=[A-Z_]{2})/;
 const PATH_PATTERN = /^\.{0,2}\/.*\*/;
 /** The word after one of these is a script or a pattern for the program itself. */
-const TAKES_CODE = /^(?:-[a-z]{0,3}[ce]|-path|--(?:eval|command|exclude|include))$/;
+const TAKES_CODE =
+  /^(?:-[a-z]{0,3}[ce]|-i?(?:name|path)|-cp|-classpath|--(?:class-path|eval|command|exclude|include))$/;
 const QUOTED = /\\.|'[^']*'|"(?:\\.|[^"\\])*"/g;
 const IN_LINE = /[|&;<>`]+|\$(?=[\w({])|(?<=\s)~|(?<=\s[^\s=]*)\*/;
 
@@ -15,34 +19,91 @@ const IN_LINE = /[|&;<>`]+|\$(?=[\w({])|(?<=\s)~|(?<=\s[^\s=]*)\*/;
  */
 export function shellSyntaxIn(command: readonly string[], line = ''): string | null {
   if (/^[A-Za-z_]\w*=/.test(command[0] ?? '')) return '=';
-  const isOfFind = command.some((word) => /^-(?:exec|ok)(?:dir)?$/.test(word));
-  const words = command.filter(
-    (word, i) => !TAKES_CODE.test(command[i - 1] ?? '') && !(isOfFind && word === ';'),
-  );
-  const bare = (text: string): string => text.replace(/[\s"'\\]/g, '');
-  if (bare(line) === bare(command.join(''))) {
-    // Double quotes do not keep a shell from substituting.
-    const unquoted = line.replace(QUOTED, (part) =>
-      part.startsWith('"') && words.some((word) => word.includes(part.slice(1, -1)))
-        ? part.replace(/[^$`\w({]/g, '-')
-        : '-',
-    );
-    return IN_LINE.exec(isOfFind ? unquoted.replace(' ;', '') : unquoted)?.[0] ?? null;
-  }
+  if (comesFrom(line, command)) return syntaxInLine(command, line);
   // Somebody has quoted a word with a space on purpose.
-  for (const word of words.filter((one) => !/\s/.test(one))) {
+  for (const word of plainWords(command).filter((one) => !/\s/.test(one))) {
     const found = IN_WORD.exec(word)?.[0] ?? (PATH_PATTERN.test(word) ? '*' : null);
     if (found !== null) return found;
   }
   return null;
 }
 
-/** Begins a shell command. Otherwise SIGTERM would end the shell, and hide how its command ends. */
-export const AWAIT_COMMAND = "trap 'exit $?' TERM; ";
+const isOfFind = (command: readonly string[]): boolean =>
+  command.some((word) => /^-(?:exec|ok)(?:dir)?$/.test(word));
+
+/** The words that are no script or pattern for the program itself. */
+const plainWords = (command: readonly string[]): string[] =>
+  command.filter(
+    (word, i) => !TAKES_CODE.test(command[i - 1] ?? '') && !(word === ';' && isOfFind(command)),
+  );
+
+function syntaxInLine(command: readonly string[], line: string): string | null {
+  const words = plainWords(command);
+  // Double quotes do not keep a shell from substituting.
+  const unquoted = line
+    .replace(OWN_PATTERN, (word) => word.replaceAll('*', '-'))
+    .replace(QUOTED, (part) =>
+      part.startsWith('"') && words.some((word) => word.includes(part.slice(1, -1)))
+        ? part.replace(/[^$`\w({]/g, '-')
+        : '-',
+    );
+  return IN_LINE.exec(isOfFind(command) ? unquoted.replace(' ;', '') : unquoted)?.[0] ?? null;
+}
+
+const withoutQuoting = (text: string): string => text.replace(/[\s"'\\]/g, '');
+
+const comesFrom = (line: string, command: readonly string[]): boolean =>
+  withoutQuoting(line) === withoutQuoting(command.join(''));
+
+/** A URL or a setting, in which `&`, `;`, `|` and `*` are ordinary text. */
+const VALUE = /(?<=:\/\/|=)(?:(?!>[/&>]|;(?:\s|$))[^\s$`])+/g;
+/** A pattern that the program expands by itself. */
+const OWN_PATTERN =
+  /(?<=\s(?:-i?(?:name|path)|-cp|-classpath|--class-path|--(?:ex|in)clude)\s+)\S+/g;
+
+/**
+ * As `shellSyntaxIn`, but only for what no program is likely to expect as an argument. Such a
+ * command would succeed without doing its work.
+ *
+ * @returns The reason to refuse it, or null.
+ */
+export function unreadSyntaxProblem(command: readonly string[], line = ''): string | null {
+  if (command.length === 0) return null;
+  if (comesFrom(line, command)) {
+    const plain = line.replace(/(["']).*?\1|[^"']+/g, (part, quote) =>
+      quote === undefined ? part.replace(VALUE, '-') : part,
+    );
+    const syntax = /^[A-Za-z_]\w*=/.test(line) ? '=' : syntaxInLine(command, plain);
+    if (syntax === null) return null;
+    return `no shell reads COMMAND, so its "${syntax}" would be plain text; rename COMMAND to BELLWETHER_SHELL_COMMAND, or put that word in single quotes if the program should get it`;
+  }
+  // ssh gives its words to a shell on the other machine.
+  if (command.some((word) => basename(word) === 'ssh')) return null;
+  const syntax = command.find(
+    (word, i) =>
+      /^[\d&]?(?:>&\d$|>>?\/)/.test(word) ||
+      (/^(?:\|\|?|&&)$/.test(word) && findProgram(command[i + 1] ?? '') !== null),
+  );
+  if (syntax === undefined) return null;
+  return `no shell reads the words after --, so "${/^[^/]+/.exec(syntax)![0]}" would be plain text; pass the line as --shell-command 'LINE'`;
+}
 
 export const hasUncheckedPipe = (line: string): boolean =>
   !line.includes('pipefail') && /(?<!\|)\|(?!\|)/.test(line.replace(QUOTED, ''));
 
-/** Whether a shell goes to its directory anew with each run, and so follows a link that has moved. */
-export const changesDirectory = ([, flag, line = '']: readonly string[]): boolean =>
-  flag === '-c' && /^\s*cd\s+["']?[/~]/.test(line.replace(AWAIT_COMMAND, ''));
+/** Double quotes keep the meaning of `$`, so these count there too. */
+const BASH_EXPANSION =
+  /\$\{(?:!\w|\w+(?:[/^,[]|:[\d $]))|\$\{?(?:RANDOM|SECONDS|E?UID|PIPESTATUS|EPOCH\w+|BASH\w*)\b|\$\(<|\(\([^)]*\bRANDOM\b/;
+const BASH_OPERATOR =
+  /&>|\|&|>& ?[^\d\s$-]|<<<|[<>]\(|\$'|(?<!\$)\{[^{}\s]*(?:,|\.\.)[^{}\s]*\}|\[ [^\]]* == |pipefail|\w\+=|\w=\(/;
+const BASH_COMMAND =
+  /(?<=(?:^|[\n;&|({!]|\b(?:if|elif|then|else|while|until|do|for)\s)\s*)(?<!\$)(?:\[\[|\(\(|(?:source|shopt|declare|pushd|disown|let|function|mapfile|echo -n?en?)(?=\s))/;
+
+/** Finds syntax of bash that a POSIX shell lacks. @returns Null if there is none. */
+export function bashSyntaxIn(line: string): string | null {
+  const expanded = line.replace(QUOTED, (part) => (part.startsWith('"') ? part : '-'));
+  const unquoted = line.replace(QUOTED, (part) => `${part[0]!}-`);
+  const found =
+    BASH_EXPANSION.exec(expanded) ?? BASH_OPERATOR.exec(unquoted) ?? BASH_COMMAND.exec(unquoted);
+  return found?.[0] ?? null;
+}

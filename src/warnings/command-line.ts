@@ -9,16 +9,10 @@ export const COMMAND_LINE = {
     message: ({ message }) => message,
     advice: 'install the program, or correct its path and rights',
   }),
-  /** The command of `exec` has a pipe or other [syntax of a shell](exec.md#shell-commands), but no shell reads it. */
+  /** An argument of the program of `exec` looks like [syntax of a shell](exec.md#shell-commands), but no shell reads it. */
   'needs-shell': warning<{ election: string; syntax: string }>({
     message: ({ election, syntax }) =>
       `no shell reads the command of '${election}', so its "${syntax}" is plain text; pass the line as --shell-command 'LINE', or rename COMMAND to BELLWETHER_SHELL_COMMAND`,
-    repeat: EACH_HOUR,
-  }),
-  /** A deploy has replaced the [working directory](exec.md#the-working-directory) of `exec`, or moved a link to it. */
-  'directory-moved': warning<{ election: string; path: string }>({
-    message: ({ election, path }) =>
-      `'${election}' still runs in the old directory, although ${path} now leads to another; restart exec to run the new release`,
     repeat: EACH_HOUR,
   }),
   /** `exec` is process 1 of a container. */
@@ -29,7 +23,7 @@ export const COMMAND_LINE = {
       'use `docker run --init`, `shareProcessNamespace: true` in a pod, or tini as the entry point',
     lasts: 'until-restart',
   }),
-  /** The program of `exec` or `lock` has ended, and what it has left running is stopped. */
+  /** A service of `exec` or a command of `lock` has ended, or a run was killed, and what it has left running is stopped. */
   'leftovers-stopped': warning<{ election: string }>({
     message: ({ election }) =>
       `the program has left processes running, which are stopped because nothing may outlast '${election}'; let it wait for them, or start a server through a service manager`,

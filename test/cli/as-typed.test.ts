@@ -11,6 +11,7 @@ import { healthCommand } from '../../cli/client/client.ts';
 import { readFlagValues } from '../../cli/common/flag-values.ts';
 import { readWords } from '../../cli/common/words.ts';
 import { execCommand } from '../../cli/exec/exec.ts';
+import { lockCommand } from '../../cli/exec/lock.ts';
 import { silentLogger } from '../../src/common/logger.ts';
 import { foundedBy } from '../../src/startup/init-cluster.ts';
 import { StateDirectory } from '../../src/platform/storage/state-directory.ts';
@@ -140,6 +141,14 @@ describe('the words around a program', () => {
   });
 });
 
+it('times may have a unit, and a flag without its -ms is corrected', async () => {
+  const { options, lead } = await plan(['--preempt', '2min'], { LEASE_MS: '5s' });
+  expect([options.leaseMs, lead.preemptAfterMs]).toEqual([5_000, 120_000]);
+  await expect(readWords(lockCommand(), ['x', '--wait', '5s', '--', 'true'])).rejects.toThrow(
+    'write --wait-ms',
+  );
+});
+
 describe('variables as people save them', () => {
   it('may have a CR, quotes, spaces and a trailing comma', async () => {
     const command = await parse([], {
@@ -168,9 +177,31 @@ describe('variables as people save them', () => {
     expect(printed).toEqual([]);
   });
 
-  it('keep quotes in a name, with a warning', async () => {
-    expect((await plan([], { CLUSTER: '"prod"' })).settings.cluster).toBe('"prod"');
-    expect(printed.join()).toContain('the quotes in BELLWETHER_CLUSTER are part of its value');
+  it.each([
+    ['CLUSTER', '"prod"'],
+    ['NAME', "'a'"],
+    ['VOTERS', '"a,b,c"'],
+    ['VOTERS', '"a","b","c"'],
+    ['ELECTION', '"backup"'],
+    ['ELECTION', '"backup,report"'],
+  ])('are refused with quotes in a name: %s=%s', async (variable, value) => {
+    await expect(plan([], { VOTERS: 'a', [variable]: value })).rejects.toThrow(
+      `the quotes in --${variable.toLowerCase()} would be part of the name ${value}`,
+    );
+  });
+
+  it('lose the quotes around what no cluster stores', async () => {
+    const variables = { TAG: '"zone=a,rack=2"', GROUP: "'shop'", ELECTION: '"false"', VOTERS: 'a' };
+    expect(await plan([], variables)).toMatchObject({
+      options: { tags: { zone: 'a', rack: '2' } },
+      lead: { group: 'shop' },
+      elections: [],
+    });
+  });
+
+  it('keep the quotes of a name inside a second pair', async () => {
+    const { settings, options } = await plan([], { CLUSTER: `'"prod"'`, VOTERS: `'"a,b"'` });
+    expect([settings.cluster, options.voters, printed]).toEqual(['"prod"', ['"a', 'b"'], []]);
   });
 
   it('keep an odd state directory that exists, with a warning', async () => {

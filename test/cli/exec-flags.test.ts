@@ -44,3 +44,12 @@ it('--resign-anyway needs something that can fail', async () => {
     '--resign-anyway needs --check, --check-running or --address',
   ]);
 });
+
+it('a flag that ends in -ms also takes a duration', async () => {
+  const flags = { schedule: '@daily', timeoutMs: '1.5h', maxLateMs: '90s' };
+  expect((await planExec(flags, ['true'])).schedule?.options).toMatchObject({
+    timeoutMs: 5_400_000,
+    maxLateMs: 90_000,
+  });
+  expect(await problemsOf({ schedule: '@daily', retries: '5s' })).toHaveLength(1);
+});

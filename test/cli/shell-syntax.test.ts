@@ -1,6 +1,11 @@
 import { expect, it } from 'vitest';
 import { planExec } from '../../cli/exec/exec-flags.ts';
-import { changesDirectory, hasUncheckedPipe, shellSyntaxIn } from '../../cli/exec/shell-syntax.ts';
+import {
+  bashSyntaxIn,
+  hasUncheckedPipe,
+  shellSyntaxIn,
+  unreadSyntaxProblem,
+} from '../../cli/exec/shell-syntax.ts';
 import { CRONTAB_LINES } from '../support/crontab.ts';
 
 const wordsOf = (line: string) =>
@@ -40,9 +45,80 @@ it('refuses a program beside --shell-command', async () => {
   });
 });
 
-it('tells a pipeline that hides failures, and a line that finds its own directory', async () => {
+it('tells a pipeline that hides failures', () => {
   const lines = ['dump | gzip', 'a || b', "grep 'a|b'", 'set -o pipefail; a | b'];
   expect(lines.filter(hasUncheckedPipe)).toEqual(['dump | gzip']);
-  const { command } = await planExec({ shellCommand: 'cd /srv/current && ./job' }, []);
-  expect([command, ['sh', '-c', 'cd bin && ./job']].map(changesDirectory)).toEqual([true, false]);
 });
+
+it.each([
+  ...CRONTAB_LINES,
+  'dump -a|gzip',
+  'dump -c | gzip',
+  'dump --db=shop > out',
+  'dump --db=shop>/srv/out',
+  'dump --to=backup-$(date +%F)',
+  'curl https://example.org/ping; dump',
+  'rm -f *.log',
+  'worker &',
+])('COMMAND=%s is refused', (line) => {
+  expect(unreadSyntaxProblem(wordsOf(line), line)).toContain('BELLWETHER_SHELL_COMMAND');
+});
+
+it.each([
+  "sh -c 'dump | gzip > out'",
+  'bash -lc "$JOB"',
+  'find /tmp -name *.log -exec rm {} ;',
+  'curl -fsS https://example.org/?a=1&b=2',
+  'java -cp /opt/app/lib/* Main',
+  'sync --from=Server=db;Database=shop --match=a|b',
+  'rsync -a --exclude=*.tmp --include *.db a b',
+  "cut -d '|' file",
+  "worker --queues '*'",
+  'php -r "echo 1 > 0;"',
+  'aws s3 sync s3://bucket/* /srv',
+])('COMMAND=%s is accepted', (line) => {
+  expect(unreadSyntaxProblem(wordsOf(line), line)).toBeNull();
+});
+
+it.each([
+  ['dump -c | cat', true],
+  ['dump && true', true],
+  ['dump >/srv/out', true],
+  ['dump > out 2>&1', true],
+  ['cut -d | file.txt', false],
+  ['grep > genes.fa', false],
+  ['ssh db dump | cat', false],
+])('the words %s are refused: %s', (line, isRefused) => {
+  expect(unreadSyntaxProblem(line.split(' ')) !== null).toBe(isRefused);
+});
+
+it.each([
+  'backup &> log',
+  'backup &>>log',
+  'backup >& log',
+  'backup |& logger',
+  'source env.sh; backup',
+  'if [[ -e ready ]]; then backup; fi',
+  '[ "$(date +%d)" == 01 ] && backup',
+  'sleep $((RANDOM % 60)); backup',
+  'sleep $(( $RANDOM % 60 )); backup',
+  '(( $(date +%s) % 2 )) || backup',
+  'rm -f log.{1,2}',
+  'for i in {1..3}; do backup; done',
+  'echo "${HOSTNAME//-/_}"',
+  'diff <(a) <(b)',
+  'mail root <<< done',
+  "printf $'a\\n'",
+  'echo -e "a\\tb"',
+  'set -o pipefail; dump | gzip',
+])('%s needs bash', (line) => expect(bashSyntaxIn(line)).not.toBeNull());
+
+it.each([
+  ...CRONTAB_LINES,
+  "echo 'a &> b' >&2",
+  'echo "a\\nb" $((1 + 2)) ${HOME:-/root} ${file%.gz}',
+  "awk '{print $1,$2}' source file",
+  'find . -exec rm {} +',
+  'backup & > log',
+  '{ a; b; } >log',
+])('%s needs no bash', (line) => expect(bashSyntaxIn(line)).toBeNull());

@@ -44,6 +44,8 @@ export type ToGuard =
   | { readonly type: 'release-datagrams'; readonly releaseDatagrams: ReleaseDatagrams }
   /** The floating address that the guard must remove if exec is killed; null: none any more. */
   | { readonly type: 'address'; readonly held: HeldAddress | null }
+  /** Pass this signal on to the command. */
+  | { readonly type: 'signal'; readonly name: NodeJS.Signals }
   /** Ask the command to end. */
   | { readonly type: 'stop' }
   /** Kill the command. */
@@ -56,6 +58,8 @@ export type FromGuard =
   | { readonly type: 'watching' }
   /** The command has ended by itself, and the processes that it has left are being stopped. */
   | { readonly type: 'leftovers' }
+  /** A scheduled command has ended, and its run goes on with the processes that it has left. */
+  | { readonly type: 'background' }
   /**
    * The command has opened another session. Once the process that opened it has ended, exec could
    * not find it by itself.
@@ -85,13 +89,16 @@ export interface GuardOptions {
   readonly stopBeforeMs: number;
   /** How long the command may take to end after it was asked to, if the lease lasts that long. */
   readonly drainMs: number;
-  /** How long processes may outlast a command that has ended by itself. Default: 0. */
-  readonly lingerMs?: number | undefined;
+  /** The path that each start follows anew. Default: the directory of the guard. */
+  readonly directory?: string | undefined;
   /**
-   * Whether the command should run until it is stopped, so that an exit code other than 0 is a
-   * crash. A script may fail and still mean to leave a daemon.
+   * Default: a command of `lock`.
+   *
+   * - `service` should run until it is stopped, so an exit code other than 0 is a crash. A script
+   *   may fail and still mean to leave a daemon.
+   * - `scheduled` lasts until the processes that it has put into the background have ended.
    */
-  readonly isService?: boolean | undefined;
+  readonly kind?: 'service' | 'scheduled' | undefined;
 }
 
 export function send(socket: Socket, message: ToGuard | FromGuard): void {

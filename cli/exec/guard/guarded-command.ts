@@ -1,5 +1,6 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import type { Socket } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { programArgument } from '../../../src/platform/installation.ts';
 import type { ReleaseDatagrams } from '../../../src/startup/exit/companion.ts';
 import { withoutSettings } from '../../common/environment.ts';
@@ -71,6 +72,7 @@ export class GuardedCommand {
   /** Resolves if the guard ends while no command runs: none could be started any more. */
   readonly lost: Promise<CommandEnding>;
   onLeftovers = (): void => {};
+  onBackground = (): void => {};
   readonly #job: MarkedJob | null;
   /** Settles when the process that the job has started is over. Only its parent learns how. */
   #jobEnding: Promise<Partial<CommandEnding>> | null = null;
@@ -145,6 +147,11 @@ export class GuardedCommand {
     this.#watchLease(); // less may be left now
   }
 
+  /** Does nothing unless the command runs. */
+  passOn(name: NodeJS.Signals): void {
+    this.#send({ type: 'signal', name });
+  }
+
   kill(): void {
     this.#send({ type: 'kill' });
   }
@@ -203,6 +210,8 @@ export class GuardedCommand {
         return;
       case 'leftovers':
         return this.onLeftovers();
+      case 'background':
+        return this.onBackground();
       case 'watching':
         return this.#startJob(this.#job!, this.#run!);
       case 'started':
@@ -275,7 +284,7 @@ export class GuardedCommand {
     const processes = this.#processes ?? findByEnvironment(this.#run!.env);
     while (processes?.isAlive() === true) {
       processes.kill(); // again and again, because the command may start others meanwhile
-      await new Promise((resolve) => setTimeout(resolve, CHECK_GONE_MS));
+      await sleep(CHECK_GONE_MS);
     }
     this.#end(GUARD_LOST);
   }

@@ -1,9 +1,9 @@
 import {
   type Process,
+  findProcess,
   isRunning,
   isShell,
-  readProcess,
-  readProcesses,
+  listProcesses,
   signal,
 } from './process-table.ts';
 
@@ -37,7 +37,7 @@ export abstract class ProcessSet {
    */
   abstract isAlive(): boolean;
 
-  /** Sends SIGTERM as well as is possible without /proc. */
+  /** Sends SIGTERM as well as is possible without a list of the processes. */
   protected abstract askWithoutSearch(): void;
 
   /** Whether a process belongs to the command, whatever its parent and its session are. */
@@ -86,7 +86,7 @@ export abstract class ProcessSet {
    */
   askOrphans(all: boolean): void {
     const running = this.#leftToParents.filter(isRunning);
-    const orphans = running.filter(({ parent }) => all || readProcess(parent) === null);
+    const orphans = running.filter(({ parent }) => all || findProcess(parent) === null);
     this.#leftToParents = running.filter((one) => !orphans.includes(one));
     const ours = new Set(this.found.map(({ pid }) => pid));
     const late = this.found.filter(
@@ -99,9 +99,9 @@ export abstract class ProcessSet {
     this.#ask([...orphans, ...late]);
   }
 
-  /** Returns null if /proc does not show the processes of this system. */
+  /** Returns null if neither /proc nor `ps` shows the processes of this system. */
   protected find(): readonly Process[] | null {
-    const all = readProcesses();
+    const all = listProcesses();
     if (all === null) return null;
     const ours = new Set(all.filter((one) => this.isKnown(one, all)).map(({ pid }) => pid));
     for (let before = -1; before < ours.size + this.#sessions.size;) {

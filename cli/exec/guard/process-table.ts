@@ -1,5 +1,6 @@
 import { readFileSync, readdirSync, readlinkSync } from 'node:fs';
 import { basename } from 'node:path';
+import { type ListedProcess, askPs, listedByPs } from './ps-table.ts';
 
 /** One process, as /proc shows it. */
 export interface Process {
@@ -18,6 +19,8 @@ export interface Process {
   readonly stopSignal: number;
   /** Bit N - 1 is set if it ignores signal N. */
   readonly ignoredSignals: number;
+  /** The same for the signals that it has a handler for. */
+  readonly caughtSignals: number;
 }
 
 export type ProcessId = Pick<Process, 'pid' | 'startedAt'>;
@@ -66,10 +69,41 @@ export function readProcesses(): readonly Process[] | null {
   return pids && pids.map(readProcess).filter((one) => one !== null);
 }
 
-/** Returns null if /proc does not show the processes of this system. */
-function processIds(): readonly number[] | null {
+/** As `readProcesses`, but without /proc it asks `ps`. */
+export const listProcesses = (): readonly Process[] | null =>
+  hasProc() ? readProcesses() : (askPs()?.map(fromPs) ?? null);
+
+/** As `readProcess`, for a process that `listProcesses` has returned. */
+export function findProcess(pid: number): Process | null {
+  if (hasProc()) return readProcess(pid);
+  const listed = listedByPs(pid);
+  return listed && fromPs(listed);
+}
+
+/** The `ps` of macOS shows no session, so the process group stands for it. */
+const fromPs = (listed: ListedProcess): Process => ({
+  ...listed,
+  session: listed.group,
+  startedAt: 0,
+  foregroundGroup: 0,
+  stopSignal: 0,
+  ignoredSignals: 0,
+  caughtSignals: 0,
+});
+
+/** Whether /proc shows the processes of this system, and not those of another container. */
+export function hasProc(): boolean {
   try {
-    if (readlinkSync('/proc/self') !== String(process.pid)) return null; // of another container
+    return readlinkSync('/proc/self') === String(process.pid);
+  } catch {
+    return false;
+  }
+}
+
+/** Returns null without /proc. */
+function processIds(): readonly number[] | null {
+  if (!hasProc()) return null;
+  try {
     return readdirSync('/proc')
       .filter((entry) => /^[0-9]+$/.test(entry))
       .map(Number);
@@ -107,17 +141,19 @@ export function readStat(pid: number): (Process & { readonly hasEnded: boolean }
     isStopped: state === 'T',
     stopSignal: Number(numbers[48] ?? 0),
     ignoredSignals: Number(numbers[29]),
+    caughtSignals: Number(numbers[30]),
   };
 }
 
 export const isRunning = ({ pid, startedAt }: ProcessId): boolean =>
-  readProcess(pid)?.startedAt === startedAt;
+  findProcess(pid)?.startedAt === startedAt;
 
 /**
  * Checks the file that runs and the name by which it was called, such as the `sh` of a script's
  * first line. The process name would be that of the script.
  */
 export function isShell(pid: number): boolean {
+  if (!hasProc()) return SHELL.test(basename(listedByPs(pid)?.program ?? ''));
   // If its witness got SIGTERM too, a nested `lock` would think that its command has the signal.
   if (readProcessFile(pid, 'cmdline').endsWith(`\0${WITNESS_NAME}\0`)) return false;
   const names = [

@@ -1,17 +1,19 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { monoMs } from '../../common/output.ts';
 import {
+  PASSED_ON_SIGNALS,
+  PROGRAM_STOP_SIGNALS,
   SAME_REQUEST_MS,
-  STOP_SIGNALS,
   type SignalSource,
   type StopSignal,
 } from '../../common/stop-signals.ts';
+import { passOn } from '../guard/pass-on.ts';
 import { readProcess, signal } from '../guard/process-table.ts';
 import { SignalWitness } from './signal-witness.ts';
 import { hasTerminal } from './terminal.ts';
 
 /** Signals that mean nothing to `lock` itself. */
-const PASSED_ON = ['SIGQUIT', 'SIGTSTP', 'SIGWINCH', 'SIGUSR1', 'SIGUSR2', 'SIGALRM'] as const;
+const PASSED_ON = ['SIGTSTP', 'SIGWINCH', 'SIGALRM', ...PASSED_ON_SIGNALS] as const;
 const CAUGHT: readonly NodeJS.Signals[] = [...PASSED_ON, 'SIGTTIN', 'SIGTTOU'];
 
 /**
@@ -23,7 +25,7 @@ export class JobSignals implements SignalSource {
   hasLateInterrupt = false;
   /** The command's first process; null unless it runs. */
   commandPid: number | null = null;
-  readonly #witness = new SignalWitness([...STOP_SIGNALS, ...PASSED_ON, 'SIGCONT']);
+  readonly #witness = new SignalWitness([...PROGRAM_STOP_SIGNALS, ...PASSED_ON, 'SIGCONT']);
   readonly #stopListeners = new Map<NodeJS.Signals, () => void>();
   #isCatching = false;
 
@@ -58,9 +60,7 @@ export class JobSignals implements SignalSource {
 
   /** The signals that end a process, of those that the whole group has got since that time. */
   endingSignalsSince(sinceMs: number): NodeJS.Signals[] {
-    return [...STOP_SIGNALS, 'SIGQUIT' as const].filter((name) =>
-      this.#witness.hasSeen(name, sinceMs),
-    );
+    return PROGRAM_STOP_SIGNALS.filter((name) => this.#witness.hasSeen(name, sinceMs));
   }
 
   /** Acts on a signal that this process has got, and the group perhaps too since `sinceMs`. */
@@ -75,7 +75,8 @@ export class JobSignals implements SignalSource {
     // A hang-up goes to the session's leader alone, which without `lock` would be the command.
     const stop = name === 'SIGHUP' && !hasTerminal() ? undefined : this.#stopListeners.get(name);
     if (stop !== undefined) stop();
-    else if (pid !== null) signal(pid, name);
+    else if (pid !== null)
+      (PASSED_ON_SIGNALS.some((one) => one === name) ? passOn : signal)(pid, name);
   }
 
   /** Returns when this process is continued. */

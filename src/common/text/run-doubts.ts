@@ -2,7 +2,7 @@
  * Why a run that is `done` may not have finished its work:
  *
  * - `stopped`: the job returned after it was told to stop.
- * - `leftovers`: the program of `exec` left processes running, which had to be stopped.
+ * - `leftovers`: an `exec` of release 0.12 stopped processes that its program had left running.
  */
 export type DoneReason = 'stopped' | 'leftovers';
 

@@ -134,7 +134,7 @@ it.each([
   [[], 'name the program to run'],
   [['--check', ' ', '--', 'true'], '--check must be a command'],
   [['--check-grace-ms', '5', '--', 'true'], '--check-grace-ms needs --check-running'],
-  [['--check-running', 'true', '--check-grace-ms', '5s', '--', 'true'], 'it is "5s"'],
+  [['--check-running', 'true', '--check-grace-ms', 'soon', '--', 'true'], 'it is "soon"'],
   [['--check-running', 'true', '--schedule', '@daily', '--', 'true'], 'not for --schedule'],
 ])('refuses %j', async (words, problem) => {
   const { code, stderr } = await run('exec', ...ALONE, ...words);

@@ -256,11 +256,23 @@ describe('exec --agent', () => {
 });
 
 it('a waiting exec says who leads, warns of an idle agent and of a missing program', async () => {
-  const { started } = await alone();
+  const { started } = await alone('--election', 'leader');
   await started.line('elected');
   const cluster = ['--voters', 'n1', '--cluster', `e2e-${process.pid}`, '--bind', '127.0.0.1:0'];
   const seed = ['--join', await addressOf(started)];
   const exec = new Started(['exec', '--name', 'mail', ...cluster, ...seed, '--', './typo.sh']);
   for (const text of ["n1 leads 'leader'", 'idle-leader: ', 'no-program: '])
     await expect.poll(() => exec.stderr, SOON).toContain(text);
+});
+
+it('an agent leaves the default election to an exec for as long as that runs', async () => {
+  const { started } = await alone();
+  await started.line('elected');
+  const cluster = ['--voters', 'n1', '--cluster', `e2e-${process.pid}`, '--bind', '127.0.0.1:0'];
+  const seed = ['--join', await addressOf(started)];
+  const exec = new Started(['exec', '--name', 'mail', ...cluster, ...seed, '--', 'true']);
+  expect((await exec.ended()).code).toBe(0);
+  expect(exec.stderr).not.toContain('idle-leader');
+  const tenures = () => started.lines.filter(({ event }) => event === 'elected').length;
+  await expect.poll(tenures, SOON).toBeGreaterThan(1);
 });

@@ -308,6 +308,7 @@ describe.skipIf(!hasTools)('lock at a terminal', { timeout: 180_000 }, () => {
   it.each([
     ['SIGINT', 'TERM'],
     ['SIGTERM', 'TERM'],
+    ['SIGQUIT', 'TERM'],
     ['SIGUSR1', 'USR1'],
   ])('turns %s to itself alone into %s', async (sent, got) => {
     const terminal = new Terminal(`$L sh -c 'echo $PPID >lock; exec $INNER python3 handles.py'`);

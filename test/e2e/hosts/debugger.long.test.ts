@@ -28,7 +28,7 @@ it('SIGUSR1 opens no debugger in a process of ours, and the library leaves that 
   const ports = () => host.run('ss -Hltn').match(/:\d+/g) ?? [];
   const agent = host.agent('--voters', 'a', '--no-election', '--cluster', `usr1-${process.pid}`);
   const socket = await socketOf(agent);
-  const program = ['--', 'sh', '-c', `echo '{"event":"runs"}'; exec sleep 60`];
+  const program = ['--', 'sh', '-c', `trap '' USR1; echo '{"event":"runs"}'; exec sleep 60`];
   const runners = [
     host.start('exec', '--name', 'e', '--voters', 'e', '--bind', '127.0.0.1:0', ...program),
     host.start('exec', '--agent', '--socket', socket, '--election', 'job', ...program),

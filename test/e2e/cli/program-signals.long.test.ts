@@ -1,0 +1,125 @@
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { readProcess, readProcesses } from '../../../cli/exec/guard/process-table.ts';
+import { needsHosts } from '../../support/hosts.ts';
+import { Started, endAll } from '../../support/processes.ts';
+import { ROOMY_FLAGS } from '../../support/roomy.ts';
+import { WAIT_MS } from '../../support/wait.ts';
+
+const root = mkdtempSync(join(tmpdir(), 'signals-'));
+const SOCKET = ['--socket', join(root, 'agent.sock')];
+const NODE = ['--name', 'a', '--voters', 'a', '--bind', '127.0.0.1:0', ...ROOMY_FLAGS];
+const SOON = { timeout: WAIT_MS };
+const SERVER = join(root, 'server.cjs');
+let names = 0;
+
+beforeAll(async () => {
+  writeFileSync(
+    SERVER,
+    `const say = (event) => console.log(JSON.stringify({ event, pid: process.pid }));
+    for (const name of ['SIGUSR1', 'SIGUSR2']) process.on(name, () => say(name));
+    process.on('SIGTERM', () => setTimeout(() => (say('saved'), process.exit()), 100));
+    setInterval(() => {}, 1_000);
+    say('up');`,
+  );
+  await new Started(['agent', '--json', ...NODE, ...SOCKET]).line('elected');
+});
+afterAll(async () => {
+  await endAll();
+  rmSync(root, { recursive: true });
+});
+
+const WORDS = {
+  exec: () => ['exec', ...NODE],
+  'exec --agent': () => ['exec', '--agent', ...SOCKET, '--election', `job${(names += 1)}`],
+  lock: () => ['lock', `job${(names += 1)}`, ...SOCKET],
+};
+type Kind = keyof typeof WORDS;
+const SERVE = `'${process.execPath}' ${SERVER}`;
+
+/** `setsid` keeps the terminal of whoever runs the tests away. */
+const start = (kind: Kind, line: string, ...before: string[]): Started =>
+  new Started([...WORDS[kind](), '--', 'sh', '-c', line], ['setsid', ...before]);
+
+const guardOf = ({ child }: Started): number =>
+  readProcesses()!.find(({ parent }) => parent === child.pid)!.pid;
+
+describe.each(Object.keys(WORDS) as Kind[])('%s', (kind) => {
+  it.each([
+    ['the program', `exec ${SERVE}`],
+    ['the one that handles them in a pipeline', `${SERVE} | (trap '' TERM; exec cat)`],
+  ])('passes SIGUSR1 and SIGUSR2 on to %s, and drains at SIGQUIT', async (_, line) => {
+    const command = start(kind, line);
+    await command.line('up');
+    for (const name of ['SIGUSR1', 'SIGUSR2'] as const) {
+      command.kill(name);
+      await command.line(name);
+    }
+    command.kill('SIGQUIT');
+    expect((await command.ended()).signal).toBeNull();
+    expect(command.lines.map(({ event }) => event)).toEqual(['up', 'SIGUSR1', 'SIGUSR2', 'saved']);
+  });
+
+  it.each([
+    ['a child of its shell', `${SERVE}; true`],
+    ['in another group', `timeout 600 ${SERVE}; true`],
+    ['in another session', `setsid --fork --wait ${SERVE}; true`],
+  ])('leaves no work that is %s, if it is killed together with its guard', async (_, line) => {
+    const command = start(kind, line);
+    const pid = Number((await command.line('up'))['pid']);
+    const both = [command.child.pid!, guardOf(command)];
+    // Stopped first, so that neither can act on the death of the other.
+    for (const name of ['SIGSTOP', 'SIGKILL']) for (const one of both) process.kill(one, name);
+    await expect.poll(() => readProcess(pid), SOON).toBeNull();
+  });
+});
+
+it('a script gets a signal that it has a trap for', async () => {
+  const say = (event: string): string => `echo '{"event":"${event}"}'`;
+  const line = `got() { ${say('trapped')}; }; trap got USR2; ${say('up')}; while sleep 0.1; do :; done`;
+  const command = start('exec --agent', line);
+  await command.line('up');
+  command.kill('SIGUSR2');
+  expect(await command.line('trapped')).toBeDefined();
+});
+
+it('a run is not done if a supervisor signals all its processes, and exec hears of it last', async () => {
+  const schedule = ['--json', '--schedule', '* * * * * *', '--', process.execPath, SERVER];
+  const command = new Started([...WORDS['exec --agent'](), ...schedule]);
+  const pid = Number((await command.line('up'))['pid']);
+  for (const one of [guardOf(command), pid]) process.kill(one, 'SIGTERM');
+  await expect.poll(() => /"outcome":"(\w+)"/.exec(command.stderr)?.[1], SOON).toBe('interrupted');
+  command.kill('SIGTERM');
+  await command.ended();
+});
+
+it.for([
+  ['is asked to end', `timeout 600 ${SERVE}; true`],
+  [
+    'is killed',
+    `timeout 600 sh -c 'trap "" TERM; echo "{\\"event\\":\\"up\\",\\"pid\\":$$}"; while :; do sleep 0.1; done'; true`,
+  ],
+])('without /proc, work under timeout %s with its script', async ([fate, line], context) => {
+  needsHosts(context);
+  // The stand-in accepts only options that the `ps` of macOS has, and reads /proc in another place.
+  const bin = mkdtempSync(join(root, 'bin-'));
+  const options = '-A -o pid= -o ppid= -o pgid= -o stat= -o comm=';
+  const ps = `#!/bin/sh
+    [ "$*" = '${options}' ] || exit 1
+    echo >> ${bin}/asked
+    exec unshare --mount sh -c 'mount --bind ${bin}/proc /proc && exec /bin/ps ${options}'`;
+  writeFileSync(join(bin, 'ps'), ps, { mode: 0o755 });
+  const hide = `mkdir ${bin}/proc && mount --bind /proc ${bin}/proc && mount -t tmpfs none /proc`;
+  const command = new Started(
+    [...WORDS['exec --agent'](), '--drain-timeout-ms', '3s', '--', 'sh', '-c', line!],
+    ['unshare', '--mount', 'sh', '-c', `${hide} && PATH=${bin}:$PATH exec "$@"`, 'sh'],
+  );
+  const pid = Number((await command.line('up'))['pid']);
+  command.kill('SIGTERM');
+  await expect.poll(() => command.stderr, SOON).toContain('the program has ended');
+  expect(readProcess(pid)).toBeNull();
+  expect(command.lines.some(({ event }) => event === 'saved')).toBe(fate === 'is asked to end');
+  expect(readFileSync(join(bin, 'asked'), 'utf8')).not.toBe('');
+});
