@@ -17,6 +17,9 @@ const deployShop = blockOf(CONTAINERS, '--no-recreate');
 export const MANUAL = {
   installDeb: blockOf('guides/deploying.md', 'apt install ./bellwether_'),
   execUnit: blockOf('guides/other-languages.md', 'enable --now bellwether-exec@mail'),
+  cronSettings: blockOf('guides/other-languages.md', 'BELLWETHER_SHELL_COMMAND='),
+  cronDropIn: blockOf('guides/other-languages.md', 'DynamicUser=no'),
+  reloadDropIn: blockOf('guides/other-languages.md', 'ExecReload='),
   execDropIn: blockOf('guides/deploying.md', 'ExecStart=bellwether exec'),
   tryAgents: blockOf(CONTAINERS, 'docker build -t bellwether'),
   // The same deploy for the agent's replicas, whose image is already built.

@@ -5,6 +5,7 @@ import type { Guest } from './guest.ts';
 import { MANUAL } from './manual.ts';
 import type { Part } from './part.ts';
 import type { Steps } from './steps.ts';
+import { moveCrontab } from './systemd/crontab.ts';
 import { EARLIER, copyPackages } from './systemd/packages.ts';
 
 const LEASE_S = 2;
@@ -63,6 +64,7 @@ async function install(guest: Guest, steps: Steps): Promise<void> {
     await guest.run(`systemctl start n2 n3; ${MANUAL.execUnit}`);
     await moveWorkHere(guest, steps);
   });
+  await moveCrontab(guest, steps);
   for (const unit of UNITS)
     for (const [what, kill] of [
       ['the main process', `kill -9 ${pidOf(unit)}`],
