@@ -57,9 +57,9 @@ const projects = [
   { ...unit, ...patient, name: 'unit-isolated', isolate: true, include: ISOLATED },
   {
     ...unit,
-    // The tests of the API once more, across the boundary that `maxBlockMs` puts into each node.
-    name: 'unit-thread',
-    env: { TEST_THREAD: '1' },
+    // The tests of the API once more, with each node in its application's thread.
+    name: 'unit-no-thread',
+    env: { TEST_NO_THREAD: '1' },
     include: [
       'test/{leadership,jobs,notices,status}/**/*.test.ts',
       'test/maintenance/cordon.test.ts',

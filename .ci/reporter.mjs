@@ -8,9 +8,6 @@ const MAY_SKIP = [
   // Debian packages neither Node.js for Windows nor .NET, and its Go is a large download.
   /^e2e-long test\/e2e\/cli\/windows\.long\.test\.ts > /,
   /^e2e-long \S+\/lease-clients\.long\.test\.ts > the client in '(go|csharp)' /,
-  // These two cannot happen across a thread. `npm test` runs them.
-  /^unit-thread \S+ > the timer is set again after an exception inside the node$/,
-  /^unit-thread \S+ > .*the election is won at the moment when the signal aborts$/,
 ];
 
 /** @returns Why a test fails although vitest does not say so, or null. */

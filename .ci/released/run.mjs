@@ -26,7 +26,7 @@ function run(tests) {
   const record = resolve('build/released-tests.jsonl');
   writeScratch(record, '');
   for (const { copy, text } of tests) writeScratch(copy, text);
-  const args = ['vitest', 'run', ...tests.map(({ copy }) => copy), '--project=!unit-thread'];
+  const args = ['vitest', 'run', ...tests.map(({ copy }) => copy), '--project=!unit-no-thread'];
   args.push('--reporter=default', '--reporter=./.ci/reporter.mjs');
   if (!isRelease) args.push('--tags-filter=!release');
   // Use a scratch home: the manual's samples keep state there, and a released test may not know.

@@ -12,7 +12,7 @@ const STOPPED: Readonly<Record<ChangeReason, string>> = {
   failed: 'stopped answering',
   'no-quorum': 'could not reach a quorum',
   suspended: 'was frozen or blocked until its lease had ended',
-  blocked: 'blocked its event loop for longer than maxBlockMs',
+  blocked: 'blocked its event loop for too long',
   violation: 'learned of a higher term',
   unhealthy: 'failed its health check',
   'job-failed': 'gave way because its job had failed',

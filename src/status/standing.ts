@@ -10,6 +10,9 @@ export function conditionsOfStanding(rows: readonly Row[]): CurrentWarning[] {
   const backs = groupBy(distinct(rows, 'stands-back'), ({ node, cause }) => `${node} ${cause}`);
   const untaken = groupBy(distinct(rows, 'untaken'), ({ node, member }) => `${node} ${member}`);
   return [
+    ...distinct(rows, 'long-block').map(({ node, count, kept }) =>
+      fromTable('long-block', { member: node, blockedMs: count, kept }),
+    ),
     ...[...backs.values()].map(([{ name, node: member, cause, count, until }, ...rest]) => {
       if (cause === 'slow') return fromTable('too-slow-to-lead', { member });
       const details = { election: name, member, cause, count, until, others: rest.length };
@@ -39,7 +42,7 @@ export function standingIn(
 }
 
 /** A voter's own rows come twice: from its list, and from its copy. Sorted by node and job. */
-function distinct<K extends 'stands-back' | 'untaken'>(
+function distinct<K extends 'stands-back' | 'untaken' | 'long-block'>(
   rows: readonly Row[],
   kind: K,
 ): Extract<Row, { kind: K }>[] {

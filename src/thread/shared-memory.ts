@@ -9,8 +9,11 @@ const BEAT = 0;
 const EARLIEST = 1;
 const CLOCK = 2;
 const DELIVERED = 5;
-const ENDS = 6;
+const HEALTH_VERSION = 6;
+const HEALTH_LENGTH = 7;
+const ENDS = 8;
 const NUMBERS = ENDS + NAMES_MAX;
+const HEALTH_BYTES = 8_192;
 
 /** Stands for infinity, and is exact as a number. */
 const FAR = 2 ** 53;
@@ -19,15 +22,21 @@ const REASONS: readonly LostReason[] = ['no-quorum', 'suspended', 'blocked', 'sh
 
 /** What the node and the application read of each other without waiting. */
 export class SharedMemory {
-  static readonly BYTES = NUMBERS * 8 + NAMES_MAX * 4;
+  static readonly BYTES = NUMBERS * 8 + NAMES_MAX * 4 + HEALTH_BYTES;
   static readonly SLOTS = NAMES_MAX;
   readonly #numbers: BigInt64Array;
   readonly #serials: Int32Array;
+  readonly #health: Uint8Array;
+  #healthRead: { readonly version: number; readonly text: string | null } = {
+    version: 0,
+    text: null,
+  };
 
   /** @param buffer `BYTES` long and zeroed. */
   constructor(buffer: ArrayBufferLike) {
     this.#numbers = new BigInt64Array(buffer, 0, NUMBERS);
     this.#serials = new Int32Array(buffer, NUMBERS * 8, NAMES_MAX);
+    this.#health = new Uint8Array(buffer, SharedMemory.BYTES - HEALTH_BYTES);
   }
 
   // ── written by the application ──
@@ -90,6 +99,28 @@ export class SharedMemory {
     // The end of a later tenure is written after its serial, so it cannot pass this check.
     if (Atomics.load(this.#serials, index) !== serial) return 'no-quorum';
     return REASONS[endUs + FAR] ?? endUs;
+  }
+
+  /** The version is odd while the text changes, and stays odd if the text has no room. */
+  writeHealth(text: string): void {
+    const bytes = new TextEncoder().encode(text);
+    const version = this.#load(HEALTH_VERSION);
+    const odd = version + 1 + (version % 2);
+    this.#store(HEALTH_VERSION, odd);
+    if (bytes.length > HEALTH_BYTES) return;
+    this.#health.set(bytes);
+    this.#store(HEALTH_LENGTH, bytes.length);
+    this.#store(HEALTH_VERSION, odd + 1);
+  }
+
+  /** @returns Null if there is no whole text at this moment. */
+  readHealth(): string | null {
+    const version = this.#load(HEALTH_VERSION);
+    if (version === this.#healthRead.version) return this.#healthRead.text;
+    const bytes = this.#health.slice(0, this.#load(HEALTH_LENGTH));
+    if (version % 2 === 1 || this.#load(HEALTH_VERSION) !== version) return null;
+    this.#healthRead = { version, text: new TextDecoder().decode(bytes) };
+    return this.#healthRead.text;
   }
 
   #load(at: number): number {

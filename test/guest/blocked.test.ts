@@ -14,14 +14,16 @@ async function three(options = { maxBlockMs: 5_000 }) {
   return { world, a, b, c, block };
 }
 
-it('without maxBlockMs, a lease that was lost to a block says for how long, and names the option', async () => {
-  const { world, a, block } = await three({ maxBlockMs: undefined });
+it('without a thread, a lease that was lost to a block says for how long, and names the option', async () => {
+  const { world, a, block } = await three({ maxBlockMs: false });
   const lease = await world.until(a.campaign('job'), 1_000);
   const lost = [];
   a.on('lost', (event) => lost.push(event));
   block('a', 3_000);
   await world.run(3_100);
-  expect(lease.signal.reason.message).toMatch(/blocked for 3\.[01] s, and the option maxBlockMs/);
+  expect(lease.signal.reason.message).toMatch(
+    /blocked for 3\.[01] s, .* the option maxBlockMs is false/,
+  );
   expect(lost[0].blockedMs).toBeCloseTo(3_000, -2);
 
   const next = await world.until(a.campaign('job'), 3_000);

@@ -4,7 +4,8 @@ import { untilAborted } from '../../src/waiting.ts';
 
 it.each([
   ['keeps its job with maxBlockMs', { maxBlockMs: 30_000 }, 1],
-  ['loses its job without it', {}, 2],
+  ['keeps its job by default', {}, 1],
+  ['loses its job without a thread', { maxBlockMs: false }, 2],
   ['loses its job after maxBlockMs', { maxBlockMs: 3_000 }, 2],
 ])('in a test cluster, a leader that is blocked for 10 s %s', async (_, options, starts) => {
   const cluster = createTestCluster({ voters: ['a', 'b', 'c'], ...options });

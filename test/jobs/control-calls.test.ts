@@ -7,6 +7,7 @@ import { internalsOf } from '../../src/internals.ts';
 import type { Run, ScheduleOptions } from '../../src/jobs/schedule/schedule.ts';
 import { stateOf } from '../support/promises.ts';
 import { JobCluster, aborted } from './cluster.ts';
+import { MODE } from '../support/machines.ts';
 
 const MINUTELY = '0 * * * * *';
 const NIGHTLY = '0 3 * * *';
@@ -24,7 +25,7 @@ function start(options = {}) {
     stateDir: 'state',
     now: at('11:59:50'),
     logger: silentLogger,
-    ...(process.env['TEST_THREAD'] && { maxBlockMs: 60_000 }),
+    ...MODE,
     ...options,
   });
   const [runs, events, warnings]: string[][] = [[], [], []];

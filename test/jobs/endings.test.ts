@@ -3,7 +3,7 @@ import { createTestCluster } from '../../sim/testing/index.ts';
 import { silentLogger } from '../../src/common/logger.ts';
 import type { JobErrorEvent } from '../../src/index.ts';
 import { untilAborted } from '../../src/waiting.ts';
-import { IS_THREADED, voters } from '../support/machines.ts';
+import { MODE, voters } from '../support/machines.ts';
 
 const DUE = new Date('2026-03-02T03:00:00Z');
 const nightly = (job, options?) => (node) => void node.schedule('bills', '0 3 * * *', job, options);
@@ -19,7 +19,7 @@ async function running(app) {
     stateDir: 'state',
     now: '2026-03-02T02:59:40Z',
     logger: { ...silentLogger, warn: keep, error: keep },
-    ...(IS_THREADED && { maxBlockMs: 5_000 }),
+    ...MODE,
   });
   cluster.nodes.forEach(app);
   await cluster.advance('30s');

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { createTestCluster } from '../../sim/testing/index.ts';
 import { silentLogger } from '../../src/common/logger.ts';
-import { IS_THREADED } from '../support/machines.ts';
+import { MODE } from '../support/machines.ts';
 
 function logging() {
   const lines = [];
@@ -9,7 +9,7 @@ function logging() {
   const cluster = createTestCluster({
     voters: ['a'],
     logger: { ...silentLogger, warn: keep, error: keep },
-    ...(IS_THREADED && { maxBlockMs: 60_000 }),
+    ...MODE,
   });
   const stacks = () => lines.filter((line) => 'err' in line);
   return { cluster, node: cluster.node('a'), lines, stacks };

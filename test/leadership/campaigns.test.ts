@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import type { Lease } from '../../src/leadership/lease.ts';
 import type { ClusterNode } from '../../src/cluster-node.ts';
-import { IS_THREADED, TestMachines, threeVoters, voters } from '../support/machines.ts';
+import { TestMachines, threeVoters, voters } from '../support/machines.ts';
 import { stateOf, tolerate } from '../support/promises.ts';
 
 let world: TestMachines;
@@ -64,33 +64,30 @@ describe('campaign', () => {
   });
 
   // Across a thread, the abort comes first, and the node releases what it has won.
-  it.skipIf(IS_THREADED)(
-    'resolves with the lease if the election is won at the moment when the signal aborts',
-    async () => {
-      const alone = new TestMachines();
-      const { node, opened } = alone.start('a', { voters: ['a'] });
-      await alone.run(1);
-      const first = node.campaign('first');
-      await alone.run(5_000);
-      await first;
-      const abort = new AbortController();
-      const campaign = node.campaign('job', { signal: abort.signal });
-      const other = node.campaign('other');
-      // The timers of `a` are late. The next call finds that its lease has run out, and runs them.
-      alone.pause('a');
-      await alone.run(2_000);
-      expect(alone.log('a').join()).not.toContain('elected job');
-      abort.abort(new Error('enough'));
-      const lease = await campaign;
-      expect([lease.held, alone.leader('job')]).toEqual([true, 'a']);
-      await lease.release();
-      alone.resume('a');
-      await alone.run(2_000);
-      await opened;
-      expect(alone.leader('job')).toBe(null);
-      expect((await other).held).toBe(true);
-    },
-  );
+  it('resolves with the lease if the election is won at the moment when the signal aborts', async () => {
+    const alone = new TestMachines();
+    const { node, opened } = alone.start('a', { voters: ['a'], maxBlockMs: false });
+    await alone.run(1);
+    const first = node.campaign('first');
+    await alone.run(5_000);
+    await first;
+    const abort = new AbortController();
+    const campaign = node.campaign('job', { signal: abort.signal });
+    const other = node.campaign('other');
+    // The timers of `a` are late. The next call finds that its lease has run out, and runs them.
+    alone.pause('a');
+    await alone.run(2_000);
+    expect(alone.log('a').join()).not.toContain('elected job');
+    abort.abort(new Error('enough'));
+    const lease = await campaign;
+    expect([lease.held, alone.leader('job')]).toEqual([true, 'a']);
+    await lease.release();
+    alone.resume('a');
+    await alone.run(2_000);
+    await opened;
+    expect(alone.leader('job')).toBe(null);
+    expect((await other).held).toBe(true);
+  });
 
   it('rejects beyond the limit of names, and an aborted campaign makes room at once', async () => {
     world.namesMax = 100;

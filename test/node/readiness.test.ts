@@ -13,7 +13,7 @@ it.for([
   { count: 300, options: {} },
   { count: 300, options: { stateDir: '/state' } },
 ])('a restarted voter is ready only when all leases have its vote: %j', async (given) => {
-  const cluster = createTestCluster({ voters, ...given.options });
+  const cluster = createTestCluster({ voters, maxBlockMs: false, ...given.options });
   const leader = cluster.node('a');
   const names = Array.from({ length: given.count }, (_, i) => `job-${i}`);
   for (const name of names) void leader.lead(name, job);

@@ -32,7 +32,7 @@ describe('the pause that a leader survives', () => {
   it.each(['loopback', 'lan', 'edge', 'wan'] as const)(
     'costs no lease with %s whenever it begins, and a longer one does',
     async (preset) => {
-      const { cluster, terms, leader } = await leading({ preset });
+      const { cluster, terms, leader } = await leading({ preset, maxBlockMs: false });
       const { leaseMs, renewMs } = PRESETS[preset];
       const pauseAtEachPhase = async (ms: number): Promise<void> => {
         for (let phase = 0; phase < 8 && terms.length === 1; phase += 1) {

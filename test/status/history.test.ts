@@ -15,7 +15,7 @@ async function running(app, options: object = { voters, stateDir: 'state' }) {
   const cluster = createTestCluster({
     now: '2026-03-02T01:59:30Z',
     logger: silentLogger,
-    ...(IS_THREADED && { maxBlockMs: 5_000 }),
+    maxBlockMs: IS_THREADED && 5_000,
     ...options,
   });
   cluster.nodes.forEach(app);

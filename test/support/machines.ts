@@ -19,9 +19,9 @@ import type { Transport, TransportHandlers } from '../../src/transport/transport
 import { recordEvents } from './event-log.ts';
 import { locals } from './local-node.ts';
 
-/** The project `unit-thread` runs the tests of the API again, with a thread's boundary in each node. */
-export const IS_THREADED = process.env['TEST_THREAD'] === '1';
-const MODE = IS_THREADED ? { maxBlockMs: 60_000 } : {};
+/** The project `unit-no-thread` runs the tests of the API again, with `maxBlockMs: false`. */
+export const IS_THREADED = process.env['TEST_NO_THREAD'] !== '1';
+export const MODE = IS_THREADED ? {} : ({ maxBlockMs: false } as const);
 
 /**
  * The machines of our own tests: any node with any options, the real codec, and disks. Each start
@@ -170,11 +170,11 @@ function isMistake(error: unknown): boolean {
 export const voters = ['a', 'b', 'c'];
 
 /** Starts three voters that know each other. */
-export async function threeVoters(): Promise<
-  Record<'a' | 'b' | 'c', ClusterNode> & { readonly world: TestMachines }
-> {
+export async function threeVoters(
+  options: NodeOptions = {},
+): Promise<Record<'a' | 'b' | 'c', ClusterNode> & { readonly world: TestMachines }> {
   const world = new TestMachines();
-  const started = voters.map((name) => world.start(name, { voters }));
+  const started = voters.map((name) => world.start(name, { voters, ...options }));
   await world.run(500);
   await Promise.all(started.map(({ opened }) => opened));
   const [a, b, c] = started.map(({ node }) => node) as [ClusterNode, ClusterNode, ClusterNode];

@@ -18,9 +18,11 @@ export function duration(ms: number): string {
 }
 
 /** What to add to the loss of a lease if the event loop was blocked for `blockedMs`. */
-export function blockedAdvice(blockedMs: number | undefined): string {
+export function blockedAdvice(blockedMs: number | undefined, whyNoThread?: string): string {
   if (blockedMs === undefined) return '';
-  return `; the event loop was blocked for ${duration(blockedMs)}, and the option maxBlockMs keeps leases through such a block`;
+  const why =
+    whyNoThread === undefined ? '' : `, and the node has no thread because ${whyNoThread}`;
+  return `; the event loop was blocked for ${duration(blockedMs)}${why}`;
 }
 
 /** How long ago something began: `40 s`, `12 min`, `5 h`, `3 days`. Clocks differ, so never below 0. */

@@ -9,6 +9,6 @@ export const LOST: Readonly<Record<LostReason, string>> = {
   unhealthy: 'the application reported that it is not healthy',
   suspended: 'the process or its host was paused until the lease had ended',
   shutdown: 'it is shutting down',
-  blocked: 'its event loop was blocked for longer than maxBlockMs',
+  blocked: 'its event loop was blocked for too long',
   violation: 'a database or service has seen a higher term, or the voters have lost state',
 };

@@ -1,5 +1,6 @@
 import { ms, us } from '../../common/clocks.ts';
 import { duration } from '../../common/text/words.ts';
+import { beatPeriodMs } from '../../options/block-limits.ts';
 import type { ApplicationState, Bids } from './bids.ts';
 import type { NodeDriver } from '../driver.ts';
 
@@ -7,18 +8,15 @@ import type { NodeDriver } from '../driver.ts';
 const REPORTED_US = 60_000_000;
 /** A heartbeat may be this late before the application counts as blocked, in periods. */
 const LATE = 0.25;
-/** Each heartbeat wakes both threads, so more frequent ones would cost too much CPU. */
-const BEAT_MIN_MS = 250;
-
-/** The time between two heartbeats of the application's event loop. */
-export const beatPeriodMs = (renewUs: number, maxBlockMs: number): number =>
-  Math.min(Math.max(ms(renewUs), BEAT_MIN_MS), maxBlockMs / 4);
 
 /** Tells from the application's heartbeat whether its event loop turns, is blocked, or hangs. */
 export class BlockWatch {
+  /** Called at each check with the length of the present block, which is 0 if there is none. */
+  onCheck = (_blockedMs: number): void => {};
   readonly #driver: NodeDriver;
   readonly #bids: Bids;
   readonly #maxBlockMs: number;
+  readonly #idleUs: number;
   readonly #periodUs: number;
   readonly #lastBeatUs: () => number;
   #state: ApplicationState = 'free';
@@ -27,6 +25,7 @@ export class BlockWatch {
   /** For how long since that heartbeat the node itself did not run, as after SIGSTOP. */
   #excusedUs = 0;
   #dueUs: number;
+  #cancel: () => void;
   #hang: { readonly atUs: number; readonly forUs: number } | null = null;
 
   /** @param lastBeatUs Reads the time of the last heartbeat, on the monotonic clock. */
@@ -34,10 +33,11 @@ export class BlockWatch {
     this.#driver = driver;
     this.#bids = bids;
     this.#maxBlockMs = maxBlockMs;
+    this.#idleUs = us(driver.settings.idleBlockMs ?? Infinity);
     this.#periodUs = us(beatPeriodMs(driver.settings.election.renewUs, maxBlockMs));
     this.#lastBeatUs = lastBeatUs;
     this.#dueUs = driver.runtime.elapsedUs();
-    driver.setTimer(0, () => this.#check());
+    this.#cancel = driver.setTimer(0, () => this.#check());
   }
 
   get isHung(): boolean {
@@ -49,34 +49,58 @@ export class BlockWatch {
     const hang = this.#hang;
     if (hang === null || this.#driver.runtime.elapsedUs() > hang.atUs + REPORTED_US) return null;
     const what = `for ${duration(ms(hang.forUs))}, longer than maxBlockMs (${duration(this.#maxBlockMs)})`;
+    const except = this.#idleUs === Infinity ? '' : ', except for locks and runs in progress';
     return this.isHung
-      ? `the event loop has been blocked ${what}; this node leads nothing until it turns again`
-      : `the event loop was blocked ${what}, so this node gave up its leases`;
+      ? `the event loop has been blocked ${what}; this node leads nothing until it turns again${except}`
+      : `the event loop was blocked ${what}, so this node gave up its leases${except}`;
+  }
+
+  /** Reads the heartbeat before that is due, so that the node bids as soon as a block has ended. */
+  checkNow(): void {
+    this.#cancel();
+    this.#check();
   }
 
   #check(): void {
-    const beatUs = this.#lastBeatUs();
+    // The clock comes first: `RemoteNode.beat` relies on a block never being overstated.
     const nowUs = this.#driver.runtime.elapsedUs();
+    const beatUs = this.#lastBeatUs();
     const lateUs = nowUs - this.#dueUs;
     if (beatUs !== this.#beatUs) this.#excusedUs = 0;
-    if (lateUs > this.#periodUs) this.#excusedUs += Math.min(lateUs, nowUs - beatUs);
+    if (lateUs > this.#periodUs) this.#excusedUs += Math.min(lateUs, Math.max(0, nowUs - beatUs));
     this.#beatUs = beatUs;
     // The block may have begun at any time until the next heartbeat was due.
     const blockedUs = nowUs - beatUs - this.#periodUs - this.#excusedUs;
-    const graceUs = LATE * this.#periodUs;
-    const isHung = blockedUs > us(this.#maxBlockMs);
-    const state = isHung ? 'hung' : blockedUs >= graceUs ? 'blocked' : 'free';
-    // A hang must be noticed when it begins, and not up to a quarter of a period later.
-    const untilHungUs = isHung ? Infinity : us(this.#maxBlockMs) - blockedUs + 1;
-    const waitUs = Math.ceil(
-      state === 'free' ? graceUs - blockedUs : Math.min(graceUs, untilHungUs),
-    );
+    const state = this.#stateAfter(blockedUs);
+    const waitUs = Math.ceil(this.#waitUs(state, blockedUs));
     this.#dueUs = nowUs + waitUs;
-    this.#driver.setTimer(ms(waitUs), () => this.#check());
-    if (isHung) this.#hang = { atUs: nowUs, forUs: blockedUs };
-    if (state === this.#state) return;
+    this.#cancel = this.#driver.setTimer(ms(waitUs), () => this.#check());
+    if (state === 'hung') this.#hang = { atUs: nowUs, forUs: blockedUs };
+    if (state !== this.#state) this.#enter(state);
+    this.onCheck(state === 'free' ? 0 : ms(blockedUs));
+  }
+
+  #stateAfter(blockedUs: number): ApplicationState {
+    if (blockedUs > us(this.#maxBlockMs)) return 'hung';
+    if (blockedUs > this.#idleUs) return 'stalled';
+    return blockedUs >= LATE * this.#periodUs ? 'blocked' : 'free';
+  }
+
+  /** A limit must be noticed when it is passed, and not up to a quarter of a period later. */
+  #waitUs(state: ApplicationState, blockedUs: number): number {
+    const graceUs = LATE * this.#periodUs;
+    if (state === 'free') return graceUs - blockedUs;
+    const ahead = [this.#idleUs, us(this.#maxBlockMs)].filter((limitUs) => limitUs >= blockedUs);
+    return Math.min(graceUs, ...ahead.map((limitUs) => limitUs - blockedUs + 1));
+  }
+
+  #enter(state: ApplicationState): void {
     this.#state = state;
-    if (isHung) this.#driver.events.warn('blocked-too-long', { maxBlockMs: this.#maxBlockMs });
+    if (state === 'hung')
+      this.#driver.events.warn('blocked-too-long', {
+        maxBlockMs: this.#maxBlockMs,
+        ...(this.#idleUs < Infinity && { keepsWork: true }),
+      });
     this.#bids.setState(state);
   }
 }

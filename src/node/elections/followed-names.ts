@@ -19,6 +19,8 @@ export class FollowedNames {
   readonly #lookups = new Set<string>();
   /** Called when a name has lost its place. */
   onDropped: (name: string) => void = () => {};
+  /** Called when such a name was one that the application had asked about. */
+  onUnfollowed: (name: string) => void = () => {};
 
   constructor(driver: NodeDriver) {
     this.#driver = driver;
@@ -110,7 +112,7 @@ export class FollowedNames {
   }
 
   #drop(name: string): void {
-    this.#askedUs.delete(name);
+    if (this.#askedUs.delete(name)) this.onUnfollowed(name);
     this.#lookups.delete(name);
     if (this.#ofJobs.has(name)) return;
     this.#driver.election.unwatch(name);

@@ -38,6 +38,9 @@ const newDirectory = () => mkdtempSync(join(root, 'state-'));
 const socketsIn = (stateDir: string) => readdirSync(stateDir).filter((name) => name[0] === '.');
 const agentOn = (stateDir: string) => roomyAgent('app', '--voters', 'app', '--state-dir', stateDir);
 
+/** A mock does not reach another thread. */
+const MOCKED = { maxBlockMs: false };
+
 /** Begins to start an only voter. */
 function start(stateDir: string | undefined, options: object = {}) {
   const log: string[] = [];
@@ -105,7 +108,7 @@ describe.runIf(process.platform === 'linux')('a state directory has one owner', 
       if (afterMs >= 1_000) limitsMs.push(afterMs);
       return setTimer(Math.min(afterMs, 100), callback);
     });
-    await expect(start(stateDir).started).rejects.toMatchObject({
+    await expect(start(stateDir, MOCKED).started).rejects.toMatchObject({
       code: 'ERR_STATE',
       message: expect.stringContaining(
         'another name, no state directory, the list of voters, and that process as its seed',
@@ -195,13 +198,13 @@ describe.runIf(process.platform === 'linux')('a state directory has one owner', 
           await untilAborted(signal);
           steps.push(`${who} ends`);
         });
-      const first = start(stateDir);
+      const first = start(stateDir, MOCKED);
       const old = await first.started;
       work(old, 'old');
       await expect.poll(() => steps).toEqual(['old begins']);
       // Another host cannot connect to the socket, and so takes it for a dead one.
       for (const name of socketsIn(stateDir)) rmSync(join(stateDir, name));
-      work(await start(stateDir).started, 'new');
+      work(await start(stateDir, MOCKED).started, 'new');
       await expect.poll(() => steps).toContain('new begins');
       expect(steps).toEqual(['old begins', 'old ends', 'new begins']);
       await expect.poll(() => old.health()).toMatchObject({ live: false, ready: false });
@@ -231,7 +234,7 @@ describe.runIf(process.platform === 'linux')('a state directory has one owner', 
       vi.stubGlobal('Deno', { permissions: { querySync: () => ({ state }) } });
       const statfs = pretendFileSystem(EXT4);
       const stateDir = newDirectory();
-      await start(stateDir).started;
+      await start(stateDir, MOCKED).started;
       expect(socketsIn(stateDir)).toHaveLength(count);
       expect(statfs).toHaveBeenCalledTimes(count);
     },
@@ -239,7 +242,7 @@ describe.runIf(process.platform === 'linux')('a state directory has one owner', 
 
   it('an owner on a local disk does not poll its journal', { tags: 'slow' }, async () => {
     pretendFileSystem(EXT4);
-    const node = await start(newDirectory()).started;
+    const node = await start(newDirectory(), MOCKED).started;
     const look = vi.spyOn(StateDirectory.prototype, 'isReplaced');
     await node.withLock('job', () => {}); // that takes a lease, and so several renewal times
     expect(look).not.toHaveBeenCalled();

@@ -9,6 +9,7 @@ it('a node that takes part in an election has a private one rehearse a handover'
     voters: ['a'],
     bind: '127.0.0.1:0',
     preset: 'loopback',
+    maxBlockMs: false, // a spy does not reach another thread
   });
   onTestFinished(() => node.close());
   void node.lead('job', () => {});

@@ -47,7 +47,7 @@ describe('createNode over real UDP', () => {
     { tags: 'slow' },
     async () => {
       const a = await open('a', [], { voters: ['a'] });
-      const x = await open('x', [a.self.address], { voters: ['a'] });
+      const x = await open('x', [a.self.address], { voters: ['a'], maxBlockMs: false });
       const { election, runtime } = localOf(x).driver;
       await expect.poll(() => x.health().ready).toBe(true);
       const isResting = () => {

@@ -48,7 +48,7 @@ async function resultsOf(mutants: readonly TestedMutant[]) {
   const files = mutants.map(({ test: [file] }) => file);
   const titles = mutants.map(({ test: [, title] }) => `${title.replace(/[^\w ]/g, '.')}$`);
   const flags = ['--maxWorkers=1', '--reporter=./reporter.mjs', '-t', titles.join('|')];
-  flags.push('--project=!unit-thread'); // it would run some of the tests a second time
+  flags.push('--project=!unit-no-thread'); // it would run some of the tests a second time
   const vitest = join(ROOT, 'node_modules/vitest/vitest.mjs');
   rmSync(join(copy, 'results.json'), { force: true });
   const child = spawn(process.execPath, [vitest, 'run', ...files, ...flags], {

@@ -4,11 +4,12 @@ import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { Script, createContext } from 'node:vm';
+import { brotliDecompressSync } from 'node:zlib';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { ROOMY } from '../../support/roomy.ts';
 import { ROOT, visibleFilesIn } from '../../support/source.ts';
 
-/** Says what it has loaded after the import, and again after it has taken a lock. */
+/** Says what it has loaded after the import, and again after it has taken a lock. Its argument has options. */
 const SERVICE = `
   import { Session } from 'node:inspector';
 
@@ -34,7 +35,7 @@ const SERVICE = `
   const { createNode } = await import('bellwether');
   const imported = loaded();
   const keys = [new Uint8Array(32).map((_, i) => i * 7)];
-  const node = await createNode({ name: 'a', voters: ['a'], bind: '127.0.0.1:0', ...${JSON.stringify(ROOMY)}, keys });
+  const node = await createNode({ name: 'a', voters: ['a'], bind: '127.0.0.1:0', ...${JSON.stringify(ROOMY)}, keys, ...JSON.parse(process.argv[1]) });
   await node.withLock('x', () => {});
   const started = loaded();
   await node.close();
@@ -50,11 +51,20 @@ const modulesIn = (scripts: string[]): string[] =>
     .map(([, path]) => path!);
 
 describe('a service', () => {
+  const serve = async (options: object) => {
+    const args = ['--input-type=module', '--eval', SERVICE, JSON.stringify(options)];
+    return JSON.parse((await promisify(execFile)(process.execPath, args, { cwd: ROOT })).stdout);
+  };
   let imported, started;
-  beforeAll(async () => {
-    const args = ['--input-type=module', '--eval', SERVICE];
-    const { stdout } = await promisify(execFile)(process.execPath, args, { cwd: ROOT });
-    ({ imported, started } = JSON.parse(stdout));
+  // The inspector sees only its own thread.
+  beforeAll(async () => void ({ imported, started } = await serve({ maxBlockMs: false })));
+
+  it("by default leaves the protocols, the unpacking and Node's lexer to the node's thread", async () => {
+    const { icu, scripts } = (await serve({})).started;
+    const files = scripts.flatMap((url) => url.split('/dist/').slice(1));
+    expect(files.sort()).toEqual(['embedded/node.js', 'index.js', 'lib/api.js', 'lib/thread.js']);
+    expect(modulesIn(scripts)).not.toContain('src/election/election.ts');
+    expect([...icu, ...scripts.filter((url) => /node:zlib$|lexer/.test(url))]).toEqual([]);
   });
 
   it('does not load ICU', () => {
@@ -87,7 +97,9 @@ it('the package has the licence of each package that it bundles', () => {
 it.each(visibleFilesIn(join(ROOT, 'src/embedded')).filter((file) => !file.endsWith('.d.ts')))(
   'the embedded program %s declares no globals',
   (file) => {
-    const { source } = createRequire(import.meta.url)(`#embedded/${file.replace(/\.ts$/, '')}`);
+    const program = createRequire(import.meta.url)(`#embedded/${file.replace(/\.ts$/, '')}`);
+    const { packed } = program;
+    const source = packed ? brotliDecompressSync(Buffer.from(packed, 'base64')) : program.source;
     // A script declares its globals before its first statement runs, and cannot declare a `const` twice.
     const script = new Script(`throw 'declared';${source}`);
     const context = createContext();
