@@ -127,10 +127,11 @@ function sectionOf(command: Command, base?: Command, common: string[][] = []): s
       `[Shared flags](#shared-flags): ${shared.map(({ long }) => code(long!)).join(', ')}.`,
     table(
       ['Subcommand', 'Purpose'],
-      command.commands.map((sub) => [
-        code(sub.name()),
-        [purposeOf(sub), ...notesOf(sub)].join(' '),
-      ]),
+      command
+        .createHelp()
+        .visibleCommands(command)
+        .filter((sub) => command.commands.includes(sub))
+        .map((sub) => [code(sub.name()), [purposeOf(sub), ...notesOf(sub)].join(' ')]),
     ),
     ...notesOf(command),
   ]

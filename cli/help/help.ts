@@ -44,7 +44,9 @@ function format(command: Command, help: Help, isFull: boolean): string {
   if (!isFull) {
     const options = commonOptions(help.visibleOptions(command), page);
     help.visibleOptions = () => options;
-    help.visibleCommands = () => [...command.commands];
+    // This leaves out `help`, which commander adds by itself.
+    const commands = help.visibleCommands(command).filter((sub) => command.commands.includes(sub));
+    help.visibleCommands = () => commands;
   }
   const standard = Help.prototype.formatHelp.call(help, command, help);
   const [usage, about, ...lists] = standard.trimEnd().split('\n\n');

@@ -1,4 +1,4 @@
-import { Command, Option } from 'commander';
+import { Command } from 'commander';
 import type { Exploration } from '../../sim/model-checking/explore.ts';
 import { type StartName, ALL_STARTS } from '../../sim/model-checking/all-starts.ts';
 import { exploreAll } from '../../sim/harness/explorer.ts';
@@ -8,6 +8,7 @@ import {
   interruptible,
   jobsOf,
   mutantOf,
+  ownOption,
   SimExit,
   timeUs,
   wholeNumber,
@@ -31,8 +32,8 @@ export function exploreCommand(): Command {
     .option('--depth <N>', 'steps from each start, if the budget allows', '1000')
     .option('--budget <D>', 'time for each start, such as 30s or 5min', '30s')
     .option('--mishaps <N>', 'how many things may go wrong on each path', '1')
-    .addOption(new Option('--start <NAME>', 'begin only here').choices(NAMES))
-    .option('--mutant <ID>', 'plant this bug first')
+    .addOption(ownOption('--start <NAME>').choices(NAMES))
+    .addOption(ownOption('--mutant <ID>'))
     .option('--jobs <N>', 'worker threads (default: all processors)')
     .option('--json', 'one JSON object per line')
     .action(run);

@@ -17,11 +17,11 @@ const CHOSEN: Readonly<Record<string, string>> = {
   'rolling-restart': 'all nodes restart, one after the other',
   'two-nodes-and-a-witness': 'either of two nodes is lost',
   'isolate-leader-heals': 'the leader is cut off, and comes back',
+  'two-racks': 'the uplink between two racks flaps',
   'even-split': 'four voters are split two and two',
   'switch-fails': 'three of twelve nodes are cut off: when do all know?',
   'cloudflare-2020': "a partial partition, as in Cloudflare's etcd outage",
   'quorum-loss': 'all nodes reach only one in the middle (Omni-Paxos)',
-  chained: 'three nodes form a chain (Omni-Paxos)',
   bridge: 'one node joins two halves (Jepsen)',
   'one-way-link': 'the leader sends, but receives nothing',
   'uniform-loss-25': 'a quarter of all packets is lost',
@@ -51,7 +51,7 @@ interface ListFlags {
 export function listCommand(): Command {
   return new Command('list')
     .description('the scenarios to begin with')
-    .option('--all', 'all scenarios and invariants; in a clone, also scripts and mutants')
+    .option('--all', 'all scenarios and invariants')
     .option('--json', 'all of these, one JSON object per line')
     .option('--schema', 'print the JSON Schema of scenario files')
     .action((flags: ListFlags) => {

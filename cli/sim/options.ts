@@ -57,6 +57,9 @@ export interface SeedFlags {
   readonly workload?: 'elections' | 'jobs' | 'replicas';
 }
 
+/** A flag for our own tests, which the help leaves out. docs/internals/simulator.md lists them. */
+export const ownOption = (flags: string): Option => new Option(flags).hideHelp();
+
 export const workloadOption = (): Option =>
   new Option(
     '--workload <NAME>',

@@ -1,5 +1,8 @@
 import { Command, Option } from 'commander';
 import { reportedAnswerOf } from '../../sim/run/answer.ts';
+import { underSeed } from '../../sim/plan/reseed.ts';
+import { extentOf, storyOf } from '../../sim/run/closing.ts';
+import { outsideText, qualified } from '../../sim/run/guarantees.ts';
 import { hitText } from '../../sim/run/hits.ts';
 import { measure } from '../../sim/run/measures.ts';
 import { readScenario } from '../../sim/harness/files.ts';
@@ -18,6 +21,7 @@ import {
   SimUsage,
   flagsToRepeat,
   mutantOf,
+  ownOption,
   refuseSeedFlags,
   wantedOf,
   wholeNumber,
@@ -76,11 +80,11 @@ export function replayCommand(): Command {
 function options(command: Command): Command {
   return command
     .addOption(workloadOption())
-    .option('--codec', 'send messages through the real codec and envelope')
+    .addOption(ownOption('--codec'))
     .option('--story', 'tell what happened, line by line')
     .option('--html <FILE>', 'write a report with a timeline: one page that needs no network')
-    .option('--check-determinism', 'run twice, by reference and through the codec, and compare')
-    .option('--mutant <ID>', 'plant this bug first')
+    .addOption(ownOption('--check-determinism'))
+    .addOption(ownOption('--mutant <ID>'))
     .option('--json', 'one JSON object per line');
 }
 
@@ -88,8 +92,11 @@ async function simRun(name: string | undefined, flags: RunFlags): Promise<number
   const seed =
     flags.seed === undefined ? undefined : wholeNumber('--seed', flags.seed, 0, 0xffff_ffff);
   if (name !== undefined) refuseSeedFlags(flags);
-  const scenario = name === undefined ? null : readScenario(name, seed);
-  const plan = scenario?.plan ?? planOf(seed ?? 1, wantedOf(flags)(seed ?? 1));
+  const scenario = name === undefined ? null : readScenario(name);
+  const plan =
+    scenario === null
+      ? planOf(seed ?? 1, wantedOf(flags)(seed ?? 1))
+      : underSeed(scenario.plan, seed);
   const command = [
     'bellwether sim run',
     ...(name === undefined
@@ -124,7 +131,7 @@ async function simRun(name: string | undefined, flags: RunFlags): Promise<number
       : reportedAnswerOf(scenario.answer, result);
   if (flags.json === true) printJson(result, differs, replay, { question, answer });
   else {
-    for (const { atUs, text } of result.story)
+    for (const { atUs, text } of storyOf(result))
       writeNow(`${(atUs / 1_000_000).toFixed(6).padStart(12)}  ${text}\n`);
     for (const line of question === null
       ? tellRun(result, replay)
@@ -158,7 +165,7 @@ async function mutantRun(plan: Plan, subject: Subject, flags: RunFlags): Promise
       });
     else
       writeNow(
-        `seed ${plan.seed} with the bug '${flags.mutant}': ${row!.verdict}${row!.invariant === null ? '' : ` ${row!.invariant}`}${row!.words === null ? '' : `: ${row!.words}`}\n`,
+        `seed ${plan.seed} with the bug '${flags.mutant}': ${qualified(row!.verdict, row!.outsideGuarantees)}${row!.invariant === null ? '' : ` ${row!.invariant}`}${row!.words === null ? '' : `: ${row!.words}`}\n`,
       );
     if (recorded?.report !== undefined) writeReport(flags.html!, recorded.report, flags);
     return SimExit[row!.verdict];
@@ -192,7 +199,8 @@ function printJson(
   replay: string,
   asked: Asked,
 ): void {
-  for (const { atUs, node, text } of result.story) writeLine({ event: 'story', atUs, node, text });
+  for (const { atUs, node, text } of storyOf(result))
+    writeLine({ event: 'story', atUs, node, text });
   for (const violation of result.violations) writeLine({ event: 'violation', ...violation });
   const { plan, verdict } = result;
   writeLine({
@@ -200,6 +208,7 @@ function printJson(
     schema: 1,
     verdict: verdict === 'pass' && differs.length === 0 ? 'pass' : 'fail',
     failed: verdict === 'pass' ? (differs.length === 0 ? null : 'nondeterminism') : verdict,
+    outsideGuarantees: outsideText(result),
     seed: plan.seed,
     nodes: plan.nodes.length,
     voters: plan.voters,
@@ -217,7 +226,8 @@ function printJson(
     recoveryMs: result.recoveryUs === undefined ? null : result.recoveryUs / 1_000,
     leaderUnknownMs: result.leaderUnknown === undefined ? null : measure('leaderUnknownMs', result),
     falseFailures: result.falseFailures ?? null,
-    simulatedUs: result.simulatedUs,
+    twoLeadersMs: (result.twoLeadersUs ?? 0) / 1_000,
+    ...extentOf(result),
     events: result.events,
     acquisitions: result.acquisitions,
     takeovers: result.takeovers,
@@ -225,7 +235,6 @@ function printJson(
     views: result.views,
     leaders: result.leaders,
     checks: result.checks,
-    marks: result.marks,
     network: result.network,
     traceHash: result.traceHash,
     replay,

@@ -16,6 +16,7 @@ import {
   SimExit,
   SimUsage,
   mutantOf,
+  ownOption,
   refuseSeedFlags,
   wantedOf,
   wholeNumber,
@@ -42,7 +43,7 @@ export function shrinkCommand(): Command {
     .addOption(new Option('--preset <NAME>', 'its timings').choices(Object.keys(PRESETS)))
     .option('--time <D>', 'how long things went wrong in it')
     .addOption(workloadOption())
-    .option('--mutant <ID>', 'plant this bug first')
+    .addOption(ownOption('--mutant <ID>'))
     .option('--out <FILE>', 'where to write the scenario (default: a name that says what broke)')
     .option('--json', 'one JSON object per line')
     .action(async (what: string, flags: ShrinkFlags) => {

@@ -1,15 +1,11 @@
 import { Command, Option } from 'commander';
 import { readScenario } from '../../sim/harness/files.ts';
 import { type Task, runTasks, seedTasks } from '../../sim/harness/pool.ts';
-import {
-  type RunSummary,
-  type SweepReport,
-  isExcusedTooOften,
-  oftenExcusedChecks,
-  sweepReport,
-} from '../../sim/harness/summary.ts';
+import { isExcusedTooOften, oftenExcusedChecks, sweepReport } from '../../sim/harness/summary.ts';
+import { sweepFigures } from '../../sim/harness/sweep-figures.ts';
 import { type Plan, Trace, firstDifference, planOf, runPlan } from '../../sim/index.ts';
-import { counted, inWords } from '../../sim/run/numbers.ts';
+import { underSeed } from '../../sim/plan/reseed.ts';
+import type { Named } from '../../sim/scenario/scenario.ts';
 import { quoted } from '../../src/common/text/shell.ts';
 import { PRESETS } from '../../src/options/presets.ts';
 import { Exit, writeLine, writeNow } from '../common/output.ts';
@@ -23,14 +19,15 @@ import {
   interruptible,
   jobsOf,
   mutantOf,
+  ownOption,
   progress,
   range,
-  ruleOfThree,
   wantedOf,
   wholeNumber,
   workloadOf,
   workloadOption,
 } from './options.ts';
+import { type Outcome, printSweep, printSweepJson } from './sweep-output.ts';
 
 interface SweepFlags extends SeedFlags {
   readonly seeds: string;
@@ -152,8 +149,8 @@ export function swarmCommand(): Command {
     )
     .option('--time <D>', 'how long things go wrong in each, such as 10min (default: 40 leases)')
     .addOption(workloadOption())
-    .option('--focus <FEATURES>', 'only plans with all of these, such as saves,restart-chains')
-    .option('--replays', 'seal all datagrams, while an attacker delivers recorded ones again')
+    .addOption(ownOption('--focus <FEATURES>'))
+    .addOption(ownOption('--replays'))
     .action(async (flags: SweepFlags & { readonly replays?: boolean; readonly focus?: string }) => {
       const [from, to] = range('--seeds', flags.seeds, 0, 0xffff_ffff);
       const wanted = wantedOf(flags);
@@ -165,13 +162,13 @@ export function swarmCommand(): Command {
       const tasks = plain.map((task) =>
         flags.replays === true ? { ...task, replays: true, codecEvery: 0 } : { ...task, workload },
       );
-      const replayOf = ({ seed }: RunSummary): string => {
+      const replayOf = (seed: number): string => {
         const nodes = flags.nodes === undefined ? {} : { nodes: String(wanted(seed).nodes) };
         const words = [seed, ...flagsToRepeat({ ...flags, ...nodes })].join(' ');
         if (flags.replays === true) return `bellwether sim swarm --replays --seeds ${words}`;
         return `bellwether sim run --seed ${words}${flags.mutant === undefined ? ' --story' : ''}`;
       };
-      const again: Again = { replayOf, planOf: ({ seed }) => planOf(seed, wanted(seed)) };
+      const again: Again = { replayOf, planOf: (seed) => planOf(seed, wanted(seed)) };
       // A focus leaves out marks that a whole swarm must hit.
       process.exitCode = await sweep(tasks, to - from + 1, flags, again, flags.focus === undefined);
     });
@@ -180,26 +177,29 @@ export function swarmCommand(): Command {
 export function sweepCommand(): Command {
   return common(
     new Command('sweep')
-      .description('one scenario under many seeds')
+      .description(
+        'one scenario under many seeds: how often and how long it fails over, and who leads',
+      )
       .argument('<NAME|FILE>', 'a scenario'),
   )
     .option('--seeds <A..B>', 'which seeds', '1..200')
     .action(async (name: string, flags: SweepFlags) => {
       const [from, to] = range('--seeds', flags.seeds, 0, 0xffff_ffff);
+      const scenario = readScenario(name);
       const tasks: Task[] = [];
       for (let seed = from; seed <= to; seed += 1)
         tasks.push({
           id: tasks.length,
           seeds: [],
           wanted: {},
-          plans: [readScenario(name, seed).plan],
+          plans: [underSeed(scenario.plan, seed)],
           codecEvery: CODEC_EVERY,
           untilFailure: false,
         });
       const again: Again = {
-        replayOf: ({ seed }) =>
-          `bellwether sim run ${quoted(name)} --seed ${seed} ${toldBy(flags)}`,
-        planOf: ({ seed }) => readScenario(name, seed).plan,
+        scenario,
+        replayOf: (seed) => `bellwether sim run ${quoted(name)} --seed ${seed} ${toldBy(flags)}`,
+        planOf: (seed) => underSeed(scenario.plan, seed),
       };
       process.exitCode = await sweep(tasks, to - from + 1, flags, again, false);
     });
@@ -258,7 +258,7 @@ function whereTheyPart(plan: Plan): ReturnType<typeof firstDifference> {
 function common(command: Command): Command {
   return command
     .option('--jobs <N>', 'worker threads (default: all processors)')
-    .option('--mutant <ID>', 'plant this bug first')
+    .addOption(ownOption('--mutant <ID>'))
     .option('--keep <DIR>', 'write the plans of failures there, as they were and shrunk')
     .option('--json', 'one JSON object per line');
 }
@@ -279,8 +279,9 @@ const toldBy = ({ mutant }: SweepFlags): string =>
 
 /** How to repeat a run of a sweep. */
 interface Again {
-  readonly replayOf: (row: RunSummary) => string;
-  readonly planOf: (row: RunSummary) => Plan;
+  readonly scenario?: Named;
+  readonly replayOf: (seed: number) => string;
+  readonly planOf: (seed: number) => Plan;
 }
 
 async function sweep(
@@ -327,12 +328,26 @@ async function sweep(
         : missing > 0
           ? Exit.interrupted
           : SimExit.pass;
-  if (flags.json === true) printJson(report, code, again.replayOf);
-  else print(report, rows, unhit, isTooLenient, missing, again.replayOf);
+  const { scenario, replayOf } = again;
+  const answer = scenario
+    ? { question: scenario.question, ...sweepFigures(rows, scenario.plan) }
+    : null;
+  const outcome: Outcome = {
+    report,
+    rows,
+    answer,
+    exitCode: code,
+    unhit,
+    isTooLenient,
+    missing,
+    replayOf,
+  };
+  if (flags.json === true) printSweepJson(outcome);
+  else printSweep(outcome);
   if (flags.keep !== undefined)
     await keepBugs(
       flags.keep,
-      report.failures.map(again.planOf),
+      report.failures.map(({ seed }) => again.planOf(seed)),
       mutantOf(flags.mutant),
       (words) =>
         flags.json === true
@@ -342,86 +357,4 @@ async function sweep(
             ),
     );
   return code;
-}
-
-function print(
-  report: SweepReport,
-  rows: readonly RunSummary[],
-  unhit: readonly string[],
-  isTooLenient: boolean,
-  missing: number,
-  replayOf: (row: RunSummary) => string,
-): void {
-  const { closest } = report;
-  const met = Object.entries(report.marks).map(([name, count]) => `${name} ${count}`);
-  const late = rows.filter(({ marks }) => 'first-leader-late' in marks).map(({ seed }) => seed);
-  const lines = [
-    `  runs        ${report.seeds}, together ${inWords(report.simulatedUs)} of simulated time`,
-    `  leaders     ${report.acquisitions} elected, ${report.takeovers} of them after another one`,
-    ...(late.length === 0
-      ? []
-      : [
-          `  no leader   for longer than a cold start at the beginning of ${counted(late.length, 'run')}, such as seed ${late.reduce((a, b) => Math.min(a, b))}`,
-        ]),
-    ...(closest === null
-      ? []
-      : [
-          `  close call  a leader's lease was over ${inWords(closest.slackUs)} before the next one began (seed ${closest.seed}: ${closest.from}, then ${closest.to})`,
-        ]),
-    `  network     ${counted(report.datagrams, 'packet')}`,
-    `  happened    ${met.join(', ')}`,
-    ...Object.entries(report.excused).map(
-      ([reason, count]) =>
-        `  excused     ${counted(count, 'run')} that could not recover: ${reason}`,
-    ),
-    ...Object.entries(report.excusedChecks).map(
-      ([check, count]) => `  excused     ${counted(count, 'run')} from ${check}`,
-    ),
-    `  report      ${report.reportHash}, the same whenever these runs are repeated`,
-  ];
-  for (const row of report.failures.slice(0, 5))
-    lines.push(
-      `seed ${row.seed}: ${row.verdict}${row.invariant === null ? '' : ` ${row.invariant}`}: ${row.words ?? ''}`,
-      `  see it happen: ${replayOf(row)}`,
-      ...asPage(replayOf(row), row),
-    );
-  if (report.failed > 5) lines.push(`and ${report.failed - 5} more`);
-  if (unhit.length > 0)
-    lines.push(
-      `FAIL: these faults never happened, so the runs prove too little: ${unhit.join(', ')}`,
-    );
-  else if (isTooLenient)
-    lines.push('FAIL: so many runs were excused that the others prove too little');
-  else if (missing > 0 && report.failures.length === 0)
-    lines.push(`STOPPED with ${missing} runs to go. ${ruleOfThree(report)}`);
-  else lines.push(report.failures.length === 0 ? `PASS. ${ruleOfThree(report)}` : 'FAIL');
-  writeNow(`${lines.join('\n')}\n`);
-}
-
-/** Names the command that writes the report of a failed run. Only `sim run` can. */
-function asPage(replay: string, { seed }: RunSummary): string[] {
-  if (!replay.startsWith('bellwether sim run ')) return [];
-  return [`  on a timeline: ${replay.replace(/ --story$/, '')} --html seed-${seed}.html`];
-}
-
-function printJson(report: SweepReport, code: number, replayOf: (row: RunSummary) => string): void {
-  for (const row of report.failures) writeLine({ event: 'failure', ...row, replay: replayOf(row) });
-  writeLine({
-    event: 'verdict',
-    schema: 1,
-    verdict: code === SimExit.pass ? 'pass' : code === Exit.interrupted ? 'stopped' : 'fail',
-    seeds: report.seeds,
-    violations: report.failed,
-    excused: report.excused,
-    excusedChecks: report.excusedChecks,
-    checks: report.checks,
-    marks: report.marks,
-    reportHash: report.reportHash,
-    acquisitions: report.acquisitions,
-    takeovers: report.takeovers,
-    closest: report.closest,
-    events: report.events,
-    datagrams: report.datagrams,
-    simulatedUs: report.simulatedUs,
-  });
 }

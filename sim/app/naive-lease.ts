@@ -1,3 +1,6 @@
+import { coveredMs } from '../timeline/failovers.ts';
+import type { Writable } from '../timeline/tenure-log.ts';
+
 /**
  * A model of the lease loop that people write by hand on a store with expiry (Redis, a database
  * row): `SET name me IF ABSENT EXPIRE ttl`, then renew every ttl/3, and lead until the store
@@ -38,6 +41,8 @@ export interface Believed {
   readonly node: string;
   readonly fromMs: number;
   readonly toMs: number;
+  /** The node has believed it since before a pause. */
+  readonly isResumed?: boolean;
 }
 
 /** What befalls a node in one millisecond. */
@@ -60,7 +65,8 @@ interface Node {
   /** The next answer, with its arrival in true time; null if none is on its way. */
   answer: { readonly atMs: number; readonly ok: boolean } | null;
   askedMs: number;
-  last: { node: string; fromMs: number; toMs: number } | null;
+  /** The latest time in which it has acted on its present belief that it leads. */
+  last: Writable<Believed> | null;
 }
 
 /** The loop on several nodes, in steps of a millisecond of true time. It is deterministic. */
@@ -99,7 +105,8 @@ export class NaiveLoop {
       const node = this.#nodes[i]!;
       const { state, reachesStore, ratePpm } = conditions[i]!;
       const localMs = readClock(node, ratePpm, nowMs);
-      if (state === 'down') Object.assign(node, { leads: false, answer: null, askedMs: -1 });
+      if (state === 'down')
+        Object.assign(node, { leads: false, answer: null, askedMs: -1, last: null });
       if (state !== 'running') continue;
       if (node.answer !== null && nowMs >= node.answer.atMs) {
         node.leads = node.answer.ok;
@@ -119,9 +126,13 @@ export class NaiveLoop {
         node.askedMs = localMs;
         if (reachesStore) this.#ask(node, nowMs, this.#rivalOf(node, favourites, conditions));
       }
-      if (!node.leads) continue;
-      if (node.last?.toMs === nowMs) node.last.toMs = nowMs + 1;
-      else this.believed.push((node.last = { node: node.name, fromMs: nowMs, toMs: nowMs + 1 }));
+      if (!node.leads) node.last = null;
+      else if (node.last?.toMs === nowMs) node.last.toMs = nowMs + 1;
+      else {
+        const resumed = node.last !== null && { isResumed: true };
+        node.last = { node: node.name, fromMs: nowMs, toMs: nowMs + 1, ...resumed };
+        this.believed.push(node.last);
+      }
     }
   }
 
@@ -182,19 +193,4 @@ export function naiveLease(options: NaiveOptions): readonly Believed[] {
 }
 
 /** How long two or more nodes believed this at the same time, in milliseconds. */
-export function overlapMs(believed: readonly Believed[]): number {
-  const edges = believed.flatMap(({ fromMs, toMs }) => [
-    { atMs: fromMs, by: 1 },
-    { atMs: toMs, by: -1 },
-  ]);
-  edges.sort((a, b) => a.atMs - b.atMs || a.by - b.by);
-  let count = 0;
-  let sinceMs = 0;
-  let totalMs = 0;
-  for (const { atMs, by } of edges) {
-    if (count >= 2) totalMs += atMs - sinceMs;
-    count += by;
-    sinceMs = atMs;
-  }
-  return totalMs;
-}
+export const overlapMs = (believed: readonly Believed[]): number => coveredMs(believed, 2);

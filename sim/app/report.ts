@@ -46,12 +46,16 @@ export interface Findings {
   readonly doubts: readonly string[];
   readonly warnings: readonly string[];
   readonly violations: readonly Violation[];
+  /** What `outsideText` says. */
+  readonly outside: string | null;
   /** Only for a fleet of members, which runs no job. */
   readonly serviceStarts?: number;
 }
 
 export function reportOf(findings: Findings): SimulateReport {
-  const { runs, outages, harms, doubts, warnings, violations } = findings;
+  const { runs, outages, harms, doubts, violations, outside } = findings;
+  const beyond = outside === null ? [] : [`the run is outside the guarantees: ${outside}`];
+  const warnings = [...beyond, ...findings.warnings];
   const elections = [...new Set(runs.map(({ election }) => election))].map((name) =>
     runs.filter(({ election }) => election === name),
   );
@@ -77,6 +81,7 @@ export function reportOf(findings: Findings): SimulateReport {
     findings.serviceStarts === undefined
       ? `${counted(runs.length, 'run')} of the job, ${overlap}`
       : `${counted(findings.serviceStarts, 'start')} of the service, without a job`;
+  const buts = outcome === 'safe' ? warnings : beyond;
   return {
     runs,
     overlaps,
@@ -90,7 +95,7 @@ export function reportOf(findings: Findings): SimulateReport {
     violations,
     outcome,
     safe: outcome === 'safe',
-    verdict: `${ran}; ${first}${more.length > 0 ? ` (and ${more.length} more)` : ''}${outcome === 'safe' && warnings.length > 0 ? `, but ${warnings.join(', and ')}` : ''}`,
+    verdict: `${ran}; ${first}${more.length > 0 ? ` (and ${more.length} more)` : ''}${buts.length > 0 ? `, but ${buts.join(', and ')}` : ''}`,
   };
 }
 

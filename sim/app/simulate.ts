@@ -4,6 +4,7 @@ import { observePrograms, worldWithPrograms } from '../jobs/program-world.ts';
 import { Trace } from '../kernel/trace.ts';
 import { type Plan, isFleet } from '../plan/plan.ts';
 import { lateStartText } from '../run/gaps.ts';
+import { outsideText } from '../run/guarantees.ts';
 import { cutShortText } from '../run/hits.ts';
 import { inWords } from '../run/numbers.ts';
 import type { RealWaits } from './real-wait.ts';
@@ -142,6 +143,7 @@ class Simulation {
       doubts: isBusy ? [BUSY_LOOP] : this.#doubts(outside, outages),
       warnings: this.#warnings(outages),
       violations,
+      outside: outsideText(world),
       ...(isFleet(world.plan) && { serviceStarts: jobs.allServices.length }),
     });
     if (timeline === undefined) return { report, page: null };

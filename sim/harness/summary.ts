@@ -1,6 +1,9 @@
 import type { CloseCall } from '../invariants/leases.ts';
 import type { InvariantId } from '../invariants/invariants.ts';
 import { combine32, hash32 } from '../../src/common/hash.ts';
+import { isScenario } from '../plan/plan.ts';
+import { extentOf, isBrokenLate } from '../run/closing.ts';
+import { outsideText } from '../run/guarantees.ts';
 import type { RunResult } from '../run/run-result.ts';
 
 /** A short summary of one run, as plain data that workers can send. */
@@ -21,10 +24,24 @@ export interface RunSummary {
   readonly datagrams: number;
   readonly simulatedUs: number;
   readonly traceHash: string;
+  /** What `outsideText` says. */
+  readonly outsideGuarantees: string | null;
+  /** Only for a scenario. */
+  readonly figures?: RunFigures;
+}
+
+/** What a run answers to the question of its scenario. */
+export interface RunFigures {
+  /** The longest one; 0 without a failover. */
+  readonly failoverUs: number;
+  readonly leaderlessUs: number;
+  readonly ledBy: readonly string[];
 }
 
 export function summaryOf(result: RunResult): RunSummary {
   const [first] = result.violations;
+  const { failoverUs, gaps, ledBy = [] } = result;
+  const isOwn = isScenario(result.plan) && isBrokenLate(result);
   return {
     seed: result.plan.seed,
     verdict: result.verdict,
@@ -32,7 +49,7 @@ export function summaryOf(result: RunResult): RunSummary {
     excuse: result.excuse,
     excusedChecks: result.excusedChecks,
     words:
-      first?.words ??
+      (first && `${first.words}${isOwn ? " (in the simulator's own checks)" : ''}`) ??
       (result.verdict === 'liveness' || result.verdict === 'vacuous'
         ? [...result.views.missing, ...result.leaders.missing, ...result.missed]
             .slice(0, 6)
@@ -41,12 +58,14 @@ export function summaryOf(result: RunResult): RunSummary {
     acquisitions: result.acquisitions,
     takeovers: result.takeovers,
     closest: result.closest,
-    marks: result.marks,
+    ...extentOf(result),
     checks: result.checks,
     events: result.events,
     datagrams: result.network.sent,
-    simulatedUs: result.simulatedUs,
     traceHash: result.traceHash,
+    outsideGuarantees: outsideText(result),
+    ...(isScenario(result.plan) &&
+      failoverUs !== null && { figures: { failoverUs, leaderlessUs: gaps.leaderlessUs, ledBy } }),
   };
 }
 
@@ -68,6 +87,7 @@ export function internalError(seed: number, error: unknown): RunSummary {
     datagrams: 0,
     simulatedUs: 0,
     traceHash: '',
+    outsideGuarantees: null,
   };
 }
 
@@ -95,6 +115,8 @@ export interface SweepReport {
    * program, with any number of workers.
    */
   readonly reportHash: string;
+  /** Why the first run that is outside the guarantees is so; null if none is. */
+  readonly outsideGuarantees: string | null;
 }
 
 const FAILURES_KEPT = 32;
@@ -166,6 +188,8 @@ export function sweepReport(rows: readonly RunSummary[]): SweepReport {
     events: sum((r) => r.events),
     datagrams: sum((r) => r.datagrams),
     simulatedUs: sum((r) => r.simulatedUs),
+    outsideGuarantees:
+      ordered.find((row) => row.outsideGuarantees !== null)?.outsideGuarantees ?? null,
     reportHash: high.toString(16).padStart(8, '0') + low.toString(16).padStart(8, '0'),
   };
 }

@@ -23,6 +23,7 @@ export const Domain = {
   damage: 14,
   lie: 15,
   ending: 16,
+  phase: 17,
   disk: 40,
   records: 41,
   lease: 42,

@@ -9,12 +9,13 @@ import { counted, inWords } from './numbers.ts';
 export function hitText(hit: Hit, { nodes, steps, elections }: Plan): string {
   const { atUs, step, leader, node, links, hadEffect } = hit;
   const label = (name: string): string => (name === leader ? `${name} (the leader)` : name);
-  const spare = steps.some((one) => one.do === 'overlap') ? [`n${nodes.length + 1}`] : [];
-  const names = [...nodes.map(({ name }) => name), ...spare];
+  const spare = steps.some((one) => one.do === 'overlap') ? [{ name: `n${nodes.length + 1}` }] : [];
+  const cluster = [...nodes, ...spare];
+  const labelled = cluster.map((one) => ({ ...one, name: label(one.name) }));
   const cutText = (kind: Parameters<typeof cutFault>[1]): string => {
-    const plain = cutFault(links, kind, names).text;
+    const plain = cutFault(links, kind, cluster).text;
     // In a list of links, the leader's label would repeat.
-    return plain.startsWith('links ') ? plain : cutFault(links, kind, names.map(label)).text;
+    return plain.startsWith('links ') ? plain : cutFault(links, kind, labelled).text;
   };
   const what =
     step.do === 'cut' && links.length > 0

@@ -73,7 +73,7 @@ export function watchComeback(world: World): void {
 }
 
 /** Without faults, a rolling deploy stops each replica in time, and begins no cluster (live.L14). */
-export function checkDeploy(world: World): void {
+export function checkDeploy(world: World, beforeDeploy: () => void): void {
   const { plan, marks, machines } = world;
   const orchestrator = world.orchestrator!;
   const leaseUs = longestLeaseUs(plan);
@@ -90,6 +90,7 @@ export function checkDeploy(world: World): void {
   let problems = until(world, withinUs, unsettled);
   const [{ epoch }, killed] = [world.voters(), marks.of('stop-killed')];
   if (problems.length === 0) {
+    beforeDeploy();
     orchestrator.deploy(1);
     problems = until(world, withinUs, unsettled);
   }

@@ -1,7 +1,10 @@
 import { type Plan, isScenario, isFleet } from '../plan/plan.ts';
 import { noiseText } from '../timeline/network-text.ts';
+import { groupsOf, namesText } from '../timeline/words.ts';
+import { isBrokenLate } from './closing.ts';
 import { detectionWarnings, longestDetectionUs, unknownDetectionText } from './detection.ts';
 import { lateStartWarnings } from './gaps.ts';
+import { outsideText, qualified } from './guarantees.ts';
 import { handoverWarnings, hitText, omissionsOf } from './hits.ts';
 import { counted, inWords } from './numbers.ts';
 import type { RunResult } from './run-result.ts';
@@ -32,12 +35,16 @@ export function tellAnswer(
  * @param replay The command that shows the same run again.
  */
 export function tellRun(result: RunResult, replay: string): string[] {
-  const { plan, network, closest } = result;
+  const { plan, network, closest, twoLeadersUs } = result;
   const lines = [
     `  cluster     ${counted(plan.nodes.length, 'node')}, ${plan.voters} with a vote; ${timingText(plan)}, seed ${plan.seed}`,
+    ...[...groupsOf(plan.nodes)].map(
+      ([group, names]) => `              ${group}: ${namesText(names, 8)}`,
+    ),
     ...faultLines(result),
     ...hitLines(result),
     ...(isFleet(plan) ? [] : [`  leaders     ${leadersOf(result)}`]),
+    ...(twoLeadersUs ? [`  two leaders for ${inWords(twoLeadersUs)} in all`] : []),
     ...failoverLines(result),
     ...unknownLeaderLines(result),
     ...detectionLines(result),
@@ -56,34 +63,37 @@ export function tellRun(result: RunResult, replay: string): string[] {
   const reasons = [...result.views.missing, ...result.leaders.missing, ...result.missed]
     .slice(0, 8)
     .join('; ');
+  const word = qualified(result.verdict === 'pass' ? 'PASS' : 'FAIL', outsideText(result));
   switch (result.verdict) {
     case 'pass':
       return [
         ...lines,
         isFleet(plan)
-          ? 'PASS: the members found each other again after every fault.'
+          ? `${word}: the members found each other again after every fault.`
           : result.excuse === null
-            ? `PASS: there were ${neverTwoText(plan)}, and the cluster recovered from every fault.`
-            : `PASS: there were ${neverTwoText(plan)}. The cluster could not recover: ${result.excuse}.`,
+            ? `${word}: there were ${neverTwoText(plan)}, and the cluster recovered from every fault.`
+            : `${word}: there were ${neverTwoText(plan)}. The cluster could not recover: ${result.excuse}.`,
       ];
     case 'safety': {
       const [first] = result.violations;
+      const whose =
+        isScenario(plan) && isBrokenLate(result) ? ", in the simulator's own checks" : '';
       return [
         ...lines,
-        `FAIL: ${first!.words} (${first!.id}, after ${inWords(first!.atUs)})`,
+        `${word}: ${first!.words} (${first!.id}, after ${inWords(first!.atUs)}${whose})`,
         `See it happen: ${replay}`,
       ];
     }
     case 'liveness':
       return [
         ...lines,
-        `FAIL: the cluster did not recover in time, or not as expected: ${reasons}`,
+        `${word}: the cluster did not recover in time, or not as expected: ${reasons}`,
         `See it happen: ${replay}`,
       ];
     case 'vacuous':
       return [
         ...lines,
-        `FAIL: what the run is about did not happen: ${reasons}`,
+        `${word}: what the run is about did not happen: ${reasons}`,
         `See it happen: ${replay}`,
       ];
   }

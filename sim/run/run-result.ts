@@ -52,6 +52,12 @@ export interface RunResult {
    * that was not recorded, because a swarm has no use for it.
    */
   readonly failoverUs: number | null;
+  /**
+   * The nodes that have led any election, and for how long two led at once (null: never). The first
+   * leader of the first election comes first. Absent if the run was not recorded.
+   */
+  readonly ledBy?: readonly string[] | undefined;
+  readonly twoLeadersUs?: number | null | undefined;
   /** The times in which a crash or a clean cut had made member lists wrong. */
   readonly detections: readonly Detection[];
   /**

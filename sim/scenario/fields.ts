@@ -1,17 +1,11 @@
 import type * as v from 'valibot';
 import { parseDurationUs } from '../../src/common/text/duration.ts';
-import type { ApplicationPlan, NodePlan, Noise, Plan, Step, Target } from '../plan/plan.ts';
+import type { ApplicationPlan, NodePlan, Noise, Plan, Step } from '../plan/plan.ts';
 import type { node, scenarioSchema } from './scenario-schema.ts';
 import type { StepIn } from './step-schema.ts';
 
 // The fields of a scenario file that differ from those of its plan only in name and unit. Each
 // table serves both directions. The schema has checked all that is read here.
-
-export const who = (name: string): Target =>
-  /^n[0-9]+$/.test(name) ? Number(name.slice(1)) - 1 : (name as Target);
-
-export const targetText = (target: Target | 'rest'): string =>
-  typeof target === 'number' ? `n${target + 1}` : target;
 
 export function us(text: string): number {
   const sizeUs = parseDurationUs(text.replace(/^[+-]/, ''))!;
@@ -62,7 +56,6 @@ const MS: Unit = {
   write: (ms: number) => usText(ms * 1_000),
 };
 const PPM: Unit = { read: ppm, write: ppmText };
-const TARGET: Unit = { read: who, write: targetText };
 
 const nested = <Key extends keyof File & keyof Plan>(
   key: Key,
@@ -87,6 +80,7 @@ export const FEATURE_FIELDS: Table<File, Plan> = [
   ['earlierLease', 'earlierGrantUs', US],
   ['mixedLeases', 'mixedLeasesUs', US],
   nested('order', [['groups', 'groups', SAME]]),
+  ['tieSeed', 'tieSeed', SAME],
   ['disaster', 'disaster', IF_TRUE],
   ['ownSeeds', 'ownSeeds', IF_TRUE],
   ['saves', 'saves', IF_TRUE],
@@ -113,6 +107,8 @@ export const REPLICA_FIELDS: Table<File['replicas'], Plan['replicas']> = [
 ];
 
 export const NODE_FIELDS: Table<v.InferOutput<typeof node>, NodePlan> = [
+  ['name', 'name', SAME],
+  ['group', 'group', SAME],
   ['rate', 'ratePpm', PPM],
   ['wall', 'wallMs', MS],
   ['wallDrifts', 'wallDrifts', SAME],
@@ -151,10 +147,8 @@ export const JOB_FIELDS: Table<File['jobs'], ApplicationPlan> = [
   ['standAgainWithin', 'standMaxUs', US],
 ];
 
-/** For the steps whose `do` is the same in both. Cuts and resignations change their shape. */
+/** All but `do` and `node` of the steps that have one shape in both, unlike cuts and resignations. */
 export const STEP_FIELDS: Table<StepIn, Step> = [
-  ['do', 'do', SAME],
-  ['node', 'node', TARGET],
   ['down', 'downUs', US],
   ['newAddress', 'newAddress', SAME],
   ['offline', 'offlineUs', US],

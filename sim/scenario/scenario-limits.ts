@@ -1,4 +1,5 @@
 import { parseDurationUs } from '../../src/common/text/duration.ts';
+import type { NodeNames } from './node-names.ts';
 import type { StepIn } from './step-schema.ts';
 
 /* Limits on the size of a scenario. Each is checked before the work that it bounds. */
@@ -29,17 +30,27 @@ export function oversizeParts(value: unknown, path: readonly string[] = []): str
   return Object.entries(value).flatMap(([key, inner]) => oversizeParts(inner, [...path, key]));
 }
 
-/** Lists the steps that would repeat without end, or too often. */
-export function endlessSteps(steps: readonly StepIn[], durationUs: number): string[] {
+/** Lists the steps that would repeat without end, or too often. Each node of a group counts. */
+export function endlessSteps(
+  steps: readonly StepIn[],
+  durationUs: number,
+  names: NodeNames,
+): string[] {
   let count = 0;
-  for (const [i, { after, at = '0us', every, until }] of steps.entries()) {
-    if (after !== undefined || every === undefined) continue;
-    const everyUs = parseDurationUs(every)!;
-    if (everyUs === 0) return [`steps.${i}.every: must be at least 1us; it is ${every}`];
-    const untilUs = until === undefined ? durationUs : parseDurationUs(until)!;
-    count += Math.max(0, Math.ceil((untilUs - parseDurationUs(at)!) / everyUs));
+  for (const [i, step] of steps.entries()) {
+    const { after, at = '0us', every, until } = step;
+    const nodes = 'node' in step ? names.membersOf(step.node).length : 1;
+    const isRepeated = after === undefined && every !== undefined;
+    if (isRepeated) {
+      const everyUs = parseDurationUs(every)!;
+      if (everyUs === 0) return [`steps.${i}.every: must be at least 1us; it is ${every}`];
+      const untilUs = until === undefined ? durationUs : parseDurationUs(until)!;
+      count += nodes * Math.max(0, Math.ceil((untilUs - parseDurationUs(at)!) / everyUs));
+    } else count += nodes - 1;
     if (count > STEPS_MAX)
-      return [`steps.${i}.every: steps may repeat at most ${STEPS_MAX} times in all, not ${count}`];
+      return [
+        `steps.${i}.${isRepeated ? 'every' : 'node'}: steps may repeat at most ${STEPS_MAX} times in all, not ${count}`,
+      ];
   }
   return [];
 }

@@ -1,5 +1,5 @@
 import { PRESETS } from '../../src/options/presets.ts';
-import { NO_NOISE, type Noise, type Plan, isFleet } from '../plan/plan.ts';
+import { NO_NOISE, type Noise, type Plan, type Target, isFleet } from '../plan/plan.ts';
 import {
   FEATURE_FIELDS,
   JOB_FIELDS,
@@ -8,7 +8,6 @@ import {
   REPLICA_FIELDS,
   STEP_FIELDS,
   ppmText,
-  targetText,
   toFile,
   usText,
 } from './fields.ts';
@@ -29,6 +28,15 @@ export function scenarioOfPlan(plan: Plan, name: string, question: string): Scen
     const deciding = CHANCE_OF[field] ?? field;
     return noise[deciding] !== NO_NOISE[deciding];
   });
+  const targetText = (target: Target | 'rest'): string =>
+    typeof target === 'number' ? (plan.nodes[target]?.name ?? `n${target + 1}`) : target;
+  /** Only a group puts several nodes at one end of a degraded link. */
+  const endText = ([first, ...others]: readonly (Target | 'rest')[]): string | undefined =>
+    first === undefined
+      ? undefined
+      : others.length > 0
+        ? plan.nodes[first as number]!.group
+        : targetText(first);
   const steps = plan.steps.flatMap((one): object => {
     const time =
       one.when === undefined
@@ -40,15 +48,15 @@ export function scenarioOfPlan(plan: Plan, name: string, question: string): Scen
       case 'cut': {
         const lasts = one.isOpen === true ? {} : { for: usText(one.forUs) };
         if (one.degradation !== undefined && 'sides' in one.cut) {
-          const [from, to] = one.cut.sides.map(([end]) => end);
+          const [from, to] = one.cut.sides.map(endText);
           // Shrinking may have taken the node at one end away.
           if (from === undefined || to === undefined) return [];
           const [node, peer] = from === 'rest' ? [to, from] : [from, to];
           return {
             ...time,
             do: 'degrade',
-            node: targetText(node),
-            ...(peer === 'rest' ? {} : { peer: targetText(peer) }),
+            node,
+            ...(peer === 'rest' ? {} : { peer }),
             delay: usText(one.degradation.delayUs),
             loss: ppmText(one.degradation.lossPpm),
             direction: !one.cut.oneWay ? 'both' : from === 'rest' ? 'in' : 'out',
@@ -98,11 +106,19 @@ export function scenarioOfPlan(plan: Plan, name: string, question: string): Scen
               do: 'handover',
               node: targetText(one.node),
               election: one.election,
-              to: one.to === null ? null : targetText(one.to),
+              to:
+                one.to === null
+                  ? (plan.nodes.find(({ group }) => group === one.toGroup)?.group ?? null)
+                  : targetText(one.to),
             }
           : { ...time, do: 'resign', node: targetText(one.node), election: one.election };
       default:
-        return { ...time, ...toFile(STEP_FIELDS, one) };
+        return {
+          ...time,
+          do: one.do,
+          ...('node' in one && { node: targetText(one.node) }),
+          ...toFile(STEP_FIELDS, one),
+        };
     }
   });
   const plainJobs =
@@ -121,8 +137,8 @@ export function scenarioOfPlan(plan: Plan, name: string, question: string): Scen
       : { replicas: toFile(REPLICA_FIELDS, plan.replicas) as NonNullable<Scenario['replicas']> }),
     ...(!isFleet(plan) && { elections: [...plan.elections] as Scenario['elections'] & [] }),
     ...(plan.parts === undefined ? {} : { parts: [...plan.parts] as Scenario['parts'] & [] }),
-    nodes: plan.nodes.map((one) => ({
-      ...toFile(NODE_FIELDS, one),
+    nodes: plan.nodes.map((one, i) => ({
+      ...toFile(NODE_FIELDS, { ...one, name: one.name === `n${i + 1}` ? undefined : one.name }),
       ...(one.isMember === true && { role: 'member' as const }),
     })),
     ...(changed.length === 0 ? {} : { network: toFile(changed, noise) }),

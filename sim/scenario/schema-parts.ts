@@ -7,6 +7,17 @@ import { nearest } from '../../src/options/describe.ts';
 const DURATION = new RegExp(`^${DURATION_PATTERN}$`);
 const RATIO = /^([0-9]+(?:\.[0-9]+)?)(%|ppm)$/;
 
+/**
+ * The fields and steps that serve our own tests, and second spellings. Files may have them, as kept
+ * failures do, but neither the shipped schema nor an error offers them.
+ */
+export const OWN_NAMES: ReadonlySet<string> = new Set(
+  `disaster earlierLease handOn kill lyingView massLoss maxBlock mixedLeases notices observe order
+  otherVoters outage overlap ownSeeds queues records replacesVoters saves slowVoterLink slowVoters
+  tag tieSeed witness`.split(/\s+/),
+);
+const isOffered = (name: string): boolean => !OWN_NAMES.has(name);
+
 /** Types for which valibot has another name than readers expect. */
 const KINDS: Readonly<Record<string, string>> = {
   strict_object: 'object',
@@ -30,7 +41,7 @@ export function messageOf({
       ? `Invalid option: expected one of ${words.replaceAll(' | ', '|')}`
       : `Invalid input: expected ${words}`;
   if (type === 'variant' && path !== undefined)
-    return `must be one of ${words.replaceAll('"', '').replaceAll(' | ', ', ')}`;
+    return `must be one of ${words.replaceAll('"', '').split(' | ').filter(isOffered).join(', ')}`;
   if (type === 'union') return 'Invalid input';
   if (type === 'min_value') return `Too small: expected number to be >=${String(requirement)}`;
   if (type === 'max_value') return `Too big: expected number to be <=${String(requirement)}`;
@@ -80,7 +91,7 @@ export const strict = <const Entries extends v.ObjectEntries>(entries: Entries) 
     return unknown.map((key) => unknownKeyText(key, Object.keys(entries))).join(', ');
   });
 function unknownKeyText(key: string, known: readonly string[]): string {
-  const meant = nearest(key, known);
+  const meant = nearest(key, known.filter(isOffered));
   return `unknown key "${key}" (${meant === null ? 'remove it' : `did you mean "${meant}"?`})`;
 }
 export const isUnknownKey = (issue: v.BaseIssue<unknown>): boolean =>
@@ -110,12 +121,14 @@ export const ratio = described(
   v.pipe(withUnit(SHARE), v.regex(RATIO, SHARE)),
   'a share: a number with % or ppm',
 );
+export const ROLES = ['leader', 'old-leader', 'follower'] as const;
+/** The roles are listed for an editor's completion. */
 export const target = described(
-  matching(
-    /^(n[1-9][0-9]*|leader|old-leader|follower)$/,
-    'must be a node such as n2, or leader, old-leader or follower',
+  v.union(
+    [v.picklist(ROLES), v.string()],
+    'must be the name of a node or a group, or leader, old-leader or follower',
   ),
-  'a node, by its name or its role',
+  'a node or a group by its name, or a node by its role',
 );
 export const signedMs = timeLike(
   new RegExp(`^[+-]?${DURATION_PATTERN}$`),

@@ -1,5 +1,6 @@
 import * as v from 'valibot';
 import {
+  ROLES,
   allOf,
   atLeast,
   between,
@@ -66,11 +67,8 @@ const kind = v.optional(
   'stop',
 );
 
-const MEMBER = 'must be a node such as n2, or leader, old-leader, follower or rest';
-const member = v.pipe(
-  v.string(MEMBER),
-  v.regex(/^(n[1-9][0-9]*|leader|old-leader|follower|rest)$/, MEMBER),
-);
+const MEMBER = 'must be the name of a node or a group, or leader, old-leader, follower or rest';
+export const member = v.union([v.picklist([...ROLES, 'rest']), v.string()], MEMBER);
 const side = v.union(
   [member, v.pipe(v.array(member), v.minLength(1, 'must name at least one node'))],
   `${MEMBER}, or a list of these`,
@@ -79,7 +77,7 @@ const side = v.union(
 const networkSteps = [
   stepOf(
     'partition',
-    'Splits the network into sides that cannot reach each other. A side is a node, a role, or a list of these. `rest` stands for all other nodes; without it, they form one more side. `leader` and `old-leader` take their node even from a side that names it. Each `follower` is another node that is not named and does not lead: the first one that runs, so voters come first.',
+    'Splits the network into sides that cannot reach each other. A side is a node, a group, a role, or a list of these. `rest` stands for all other nodes; without it, they form one more side. `leader` and `old-leader` take their node even from a side that names it. Each `follower` is another node that is not named and does not lead: the first one that runs, so voters come first.',
     {
       sides: described(
         v.pipe(v.array(side), v.minLength(1, 'must have at least one side')),
@@ -97,11 +95,14 @@ const networkSteps = [
   stepOf('heal', 'Ends all partitions, cuts and degraded links.', {}, { at: '40s' }),
   stepOf(
     'isolate',
-    'Cuts one node off from the others.',
+    'Cuts one node or group off from the others.',
     {
       node,
       for: lastsOrStays,
-      company: v.optional(described(atLeast(0), 'so many other nodes stay with it, from n1 on'), 0),
+      company: v.optional(
+        described(atLeast(0), 'so many other nodes stay with it, from the first on'),
+        0,
+      ),
       oneWay: v.optional(
         described(
           v.union(
@@ -159,7 +160,7 @@ const networkSteps = [
   ),
   stepOf(
     'degrade',
-    'Gives the links of one node, or a single link, delay and loss. Both apply to each direction: with a `delay` of 300 ms, a round trip takes 600 ms longer. They come on top of `network`, and of other such steps.',
+    'Gives the links of one node or group, or those to its `peer`, delay and loss. Both apply to each direction: with a `delay` of 300 ms, a round trip takes 600 ms longer. They come on top of `network`, and of other such steps.',
     {
       node,
       peer: v.optional(described(target, 'the other end of the link; default: every other node')),
@@ -290,7 +291,13 @@ const applicationSteps = [
     {
       node,
       election,
-      to: v.optional(described(v.nullable(target), 'the successor; null: any'), null),
+      to: v.optional(
+        described(
+          v.nullable(target),
+          'the successor; of a group, the first other candidate that runs; null: any',
+        ),
+        null,
+      ),
     },
     { node: 'leader', to: 'follower' },
   ),
@@ -316,7 +323,7 @@ const applicationSteps = [
           add: described(v.array(target), 'nodes that become voters'),
           remove: described(v.array(target), 'voters that vote no more'),
           replace: described(
-            noList(v.record(target, target), 'record'),
+            noList(v.record(v.string(), target), 'record'),
             'voters, each with its replacement',
           ),
         }),

@@ -73,7 +73,7 @@ function successionOf(
     const marginMs = isSecondHand ? null : to.fromMs - stopMs;
     // A lock that was given back, or that nobody wanted, has not failed over.
     const isIdle = cause === null || to.fromMs - stopMs > LOCK_WANTED_LEASES * timeline.leaseMs;
-    if (!isIdle || timeline.locks?.includes(from.election) !== true)
+    if (to.isResumed !== true && (!isIdle || timeline.locks?.includes(from.election) !== true))
       failovers.push({ from, to, cause, causes, startMs, lengthMs: to.fromMs - startMs, marginMs });
     if (endOf(to) >= endOf(from)) from = to;
   }
@@ -112,6 +112,29 @@ export const failoversOf = (timeline: Timeline): Failover[] =>
 
 export const longestMsOf = (failovers: readonly Failover[]): number =>
   failovers.reduce((most, { lengthMs }) => Math.max(most, lengthMs), 0);
+
+type Span = Pick<Overlap, 'fromMs' | 'toMs'>;
+
+/** For how long at least `count` of the spans went on at once. */
+export function coveredMs(spans: readonly Span[], count: number): number {
+  const edges = spans.flatMap(({ fromMs, toMs }) => [
+    { atMs: fromMs, by: 1 },
+    { atMs: toMs, by: -1 },
+  ]);
+  let [open, sinceMs, totalMs] = [0, 0, 0];
+  for (const { atMs, by } of edges.sort((a, b) => a.atMs - b.atMs)) {
+    if (open >= count) totalMs += atMs - sinceMs;
+    open += by;
+    sinceMs = atMs;
+  }
+  return totalMs;
+}
+
+/** For how long some election had more than one leader; null if none ever had. */
+export function twoLeadersMsOf(timeline: Timeline): number | null {
+  const overlaps = historiesOf(timeline).flatMap((history) => history.overlaps);
+  return overlaps.length === 0 ? null : coveredMs(overlaps, 1);
+}
 
 /** A timeline as it was just before `toMs`. */
 export function timelineUntil(timeline: Timeline, toMs: number): Timeline {

@@ -5,6 +5,7 @@ import type { Detail } from '../world/watcher.ts';
 import { cutFault } from './cut-fault.ts';
 import { noiseText } from './network-text.ts';
 import type { Writable } from './tenure-log.ts';
+import { driftText } from './words.ts';
 import type { Fault, FaultKind } from '../../src/page/timeline.ts';
 
 type Begun = Omit<Fault, 'fromMs' | 'toMs'>;
@@ -30,8 +31,8 @@ export class FaultLog {
     const { links, cutKind = 'stop' } = detail;
     if (kind === 'heal') return this.#close(links, nowUs);
     if (links !== undefined && links.length > 0) {
-      const names = this.#machines.map(({ name }) => name);
-      return this.#begin(links, cutFault(links, cutKind, names), nowUs);
+      const nodes = this.#machines.map(({ plan }) => plan);
+      return this.#begin(links, cutFault(links, cutKind, nodes), nowUs);
     }
     if (kind === 'calm')
       for (const key of this.#open.keys()) if (Array.isArray(key)) this.#close(key, nowUs);
@@ -96,8 +97,7 @@ export class FaultLog {
 
   #drift({ name }: Machine, ratePpm: number, nowUs: number): void {
     if (ratePpm === 0) return this.#close(`${name} clock`, nowUs);
-    const how = `${Number((Math.abs(ratePpm) / 10_000).toPrecision(2))}% ${ratePpm > 0 ? 'fast' : 'slow'}`;
-    const text = `the clock of ${name} runs ${how}`;
+    const text = driftText(name, ratePpm);
     this.#begin(`${name} clock`, { kind: 'clock', nodes: [name], text, ratePpm }, nowUs);
   }
 

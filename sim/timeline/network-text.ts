@@ -6,7 +6,7 @@ import { namesText } from './words.ts';
 /** A local network may be this slow without being at fault. */
 const LOCAL_US = 5_000;
 
-const share = (ppm: number): string => `${Number((ppm / 10_000).toPrecision(4))}%`;
+export const share = (ppm: number): string => `${Number((ppm / 10_000).toPrecision(4))}%`;
 const length = (us: number): string => duration(us / 1_000);
 const listed = (parts: readonly (string | false)[]): string =>
   namesText(

@@ -70,9 +70,10 @@ export class Recorder implements Watcher {
       toMs: lastMs,
       clock: 'run',
       leaseMs: ms(timingOf(plan).election.leaseUs),
-      nodes: this.#machines.map(({ name, replica }) => ({
+      nodes: this.#machines.map(({ name, replica, plan: { group } }) => ({
         name,
         isVoter: voters.includes(replica ?? name),
+        ...(group !== undefined && { group }),
       })),
       elections: [...this.#elections],
       ...(isFleet(plan) && plan.parts === undefined && { isMembersOnly: true }),

@@ -4,6 +4,7 @@ import type { PartitionChange } from '../../src/election/per-partition/partition
 import { Domain, chance, keyed } from '../kernel/keyed-random.ts';
 import { StepDownPolicy } from '../../src/leadership/step-down-policy.ts';
 import { type Plan, orderOf } from '../plan/plan.ts';
+import { priorityInPartition } from '../plan/reseed.ts';
 import { stableAfterMs, timingOf } from '../plan/timings.ts';
 import type { Machine, Process } from './machine.ts';
 import type { ApplicationPort } from './application-port.ts';
@@ -137,7 +138,7 @@ export class Application implements ApplicationPort {
     this.#world.later(machine, process, 0, () =>
       process.node.campaignInPartition(
         change.claim.name,
-        machine.plan.priority,
+        priorityInPartition(plan, machine.plan),
         stableAfterMs(plan),
       ),
     );

@@ -1,4 +1,6 @@
+import { ms } from '../../src/common/clocks.ts';
 import { majorityOf } from '../../src/common/majority.ts';
+import { duration } from '../../src/common/text/words.ts';
 import type { Degradation } from '../kernel/degraded-links.ts';
 import type { Cut, CutKind, Target } from '../plan/plan.ts';
 import { degradationText } from '../timeline/network-text.ts';
@@ -8,6 +10,13 @@ import type { Roles } from './roles.ts';
 
 type Link = readonly [from: number, to: number];
 type Partition = Extract<Cut, { readonly partition: unknown }>;
+
+interface Described {
+  readonly links: readonly Link[];
+  /** For the trace's hash, and for readers too unless there are `words`. */
+  readonly description: string;
+  readonly words?: string;
+}
 
 const VERBS: Readonly<Record<CutKind, string>> = {
   stop: 'cut',
@@ -30,19 +39,28 @@ export class Cuts {
   /** @returns The links that were cut. */
   cut(cut: Cut, forUs: number, kind: CutKind | Degradation): readonly Link[] {
     const world = this.#world;
-    const { links, description } = 'partition' in cut ? this.#split(cut) : this.#single(cut);
+    const {
+      links,
+      description,
+      words = description,
+    } = 'partition' in cut ? this.#split(cut) : this.#single(cut);
     if (links.length === 0) return links;
     for (const [from, to] of links) world.network.cut(from, to, kind, 1);
     world.detections.onFault();
     if (typeof kind === 'string') this.#mark(cut, kind);
     const verb = typeof kind === 'string' ? VERBS[kind] : degradationText(kind);
-    const length = forUs >= world.plan.calmUs ? '' : ` for ${Math.round(forUs / 1000)} ms`;
-    world.tell('cut', null, `${verb}${length}: ${description}`, { links, cutKind: kind });
+    const lasting = (length: string): string =>
+      forUs >= world.plan.calmUs ? verb : `${verb} for ${length}`;
+    world.tell('cut', null, `${lasting(`${Math.round(forUs / 1000)} ms`)}: ${description}`, {
+      links,
+      cutKind: kind,
+      words: `${lasting(duration(ms(forUs)))}: ${words}`,
+    });
     const heal = (): void => {
       if (!this.#open.delete(heal) || world.isCalm) return;
       for (const [from, to] of links) world.network.cut(from, to, kind, -1);
       world.detections.onReachChanged();
-      world.tell('heal', null, `healed: ${description}`, { links });
+      world.tell('heal', null, `healed: ${description}`, { links, words: `healed: ${words}` });
       world.release();
     };
     this.#open.add(heal);
@@ -62,7 +80,7 @@ export class Cuts {
     this.#markIsolation();
   }
 
-  #split(cut: Partition): { links: Link[]; description: string } {
+  #split(cut: Partition): Described {
     const sides = this.#sidesOf(cut);
     const links = between(sides, cut.oneWay);
     const names = sides.map((side) => side.map((i) => this.#world.machines[i]!.name).join(' '));
@@ -94,9 +112,14 @@ export class Cuts {
     return sides.filter((side) => side.length > 0);
   }
 
-  #single(cut: Exclude<Cut, Partition>): { links: readonly Link[]; description: string } {
+  #single(cut: Exclude<Cut, Partition>): Described {
     const links = this.#linksOf(cut);
-    return { links, description: links.map(([from, to]) => `${from + 1}→${to + 1}`).join(' ') };
+    const { machines } = this.#world;
+    return {
+      links,
+      description: links.map(([from, to]) => `${from + 1}→${to + 1}`).join(' '),
+      words: links.map(([from, to]) => `${machines[from]!.name}→${machines[to]!.name}`).join(' '),
+    };
   }
 
   #linksOf(cut: Exclude<Cut, Partition>): readonly Link[] {

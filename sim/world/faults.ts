@@ -1,5 +1,8 @@
+import { ms } from '../../src/common/clocks.ts';
+import { duration } from '../../src/common/text/words.ts';
 import { type Step, isScenario } from '../plan/plan.ts';
 import { timingOf } from '../plan/timings.ts';
+import { driftText } from '../timeline/words.ts';
 import { Cuts } from './cuts.ts';
 import { type DiskFault, describeDiskFault } from './disk.ts';
 import { whyCallRejects } from './handovers.ts';
@@ -70,8 +73,12 @@ export class Faults {
   #rejectionOf(step: Step, machine: Machine): string | null {
     const isHandover = step.do === 'resign' && step.reason === 'handover';
     if (!isHandover || machine.process === null || !isScenario(this.#world.plan)) return null;
-    const to = step.to === null ? null : this.#roles.machineOf(step.to);
-    return whyCallRejects(this.#world, machine, step.election, to);
+    return whyCallRejects(
+      this.#world,
+      machine,
+      step.election,
+      this.#roles.successorOf(machine, step),
+    );
   }
 
   #strike(step: Extract<Step, { readonly node: unknown }>, machine: Machine): void {
@@ -157,7 +164,7 @@ export class Faults {
           'drift',
           machine,
           `the clock of ${machine.name} now runs ${step.ratePpm} ppm off`,
-          { ratePpm: step.ratePpm },
+          { ratePpm: step.ratePpm, words: driftText(machine.name, step.ratePpm) },
         );
         return this.#world.clockChanged(machine);
       case 'wall':
@@ -167,12 +174,16 @@ export class Faults {
           'wall',
           machine,
           `the wall clock of ${machine.name} steps by ${step.stepMs} ms`,
+          {
+            words: `the wall clock of ${machine.name} is set ${duration(Math.abs(step.stepMs))} ${step.stepMs < 0 ? 'back' : 'ahead'}`,
+          },
         );
         return this.#world.clockChanged(machine);
       case 'resign': {
         const { process } = machine;
         if (process === null) return;
-        const to = step.to === null ? null : nameOf(this.#roles.machineOf(step.to));
+        const successor = this.#roles.successorOf(machine, step);
+        const to = successor && nameOf(successor);
         return this.#world.enter(machine, () => {
           // `isHeld` is a transition, too: it reads the clock, and may end a lease.
           if (!process.node.isHeld(step.election)) return;
@@ -278,7 +289,9 @@ export class Faults {
       world.marks.hit(`leader-${state}`);
       if (forUs > timingOf(world.plan).election.leaseUs) world.marks.hit(`leader-${state}-past-T`);
     }
-    world.tell(state, machine, `${machine.name} is ${state} for ${Math.round(forUs / 1000)} ms`);
+    world.tell(state, machine, `${machine.name} is ${state} for ${Math.round(forUs / 1000)} ms`, {
+      words: `${machine.name} is ${state} for ${duration(ms(forUs))}`,
+    });
     machine.become(state);
     world.stopped(machine);
     if (state === 'suspended') machine.clock.suspend(world.nowUs);
@@ -311,6 +324,9 @@ export class Faults {
       'slow',
       machine,
       `${machine.name} needs ${Math.round(eachUs / 1000)} ms for everything, for ${Math.round(forUs / 1000)} ms`,
+      {
+        words: `${machine.name} needs ${duration(ms(eachUs))} for everything, for ${duration(ms(forUs))}`,
+      },
     );
     machine.eachUs = eachUs;
     machine.strainUntilUs = Infinity;
@@ -327,11 +343,10 @@ export class Faults {
     const { disk, name } = machine;
     if (world.plan.stateDirs !== true) return;
     world.marks.hit(`disk-${fault.kind}`);
-    world.tell(
-      `disk-${fault.kind}`,
-      machine,
-      `the state directory of ${name} ${describeDiskFault(fault)} for ${Math.round(forUs / 1000)} ms`,
-    );
+    const what = `the state directory of ${name} ${describeDiskFault(fault)}`;
+    world.tell(`disk-${fault.kind}`, machine, `${what} for ${Math.round(forUs / 1000)} ms`, {
+      words: `${what} for ${duration(ms(forUs))}`,
+    });
     disk.fault = fault;
     world.after(forUs, () => {
       if (disk.fault === fault) disk.fault = null;

@@ -12,6 +12,7 @@ import type { MembershipChange } from '../../src/membership/host.ts';
 import { AbsenceCheck } from '../invariants/absences.ts';
 import { Domain, keyed } from '../kernel/keyed-random.ts';
 import { lockNamesOf, orderOf } from '../plan/plan.ts';
+import { priorityInPartition } from '../plan/reseed.ts';
 import { membershipConfigOf, stableAfterMs } from '../plan/timings.ts';
 import type { ApplicationPort } from './application-port.ts';
 import { ProcessClock } from './clock.ts';
@@ -289,7 +290,11 @@ export class Processes {
     if (!machine.mayLeadPartition) return;
     for (const part of plan.parts ?? [])
       this.#transitions.enter(machine, () =>
-        process.node.campaignInPartition(part, machine.plan.priority, stableAfterMs(plan)),
+        process.node.campaignInPartition(
+          part,
+          priorityInPartition(plan, machine.plan),
+          stableAfterMs(plan),
+        ),
       );
   }
 

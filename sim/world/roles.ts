@@ -1,6 +1,6 @@
 import type { VotersChange } from '../../src/election/reconfiguration/configuration.ts';
 import { Domain, keyed } from '../kernel/keyed-random.ts';
-import type { Target } from '../plan/plan.ts';
+import type { Step, Target } from '../plan/plan.ts';
 import type { Controls } from './controls.ts';
 import type { Machine } from './machine.ts';
 
@@ -37,6 +37,14 @@ export class Roles {
       case 'follower':
         return pick(machines.length > 1 ? machines.filter((m) => m !== leader) : machines);
     }
+  }
+
+  /** The machine that a handover names; null: any. */
+  successorOf(from: Machine, { to, toGroup }: Extract<Step, { do: 'resign' }>): Machine | null {
+    if (toGroup === undefined) return to === null ? null : this.machineOf(to);
+    const group = this.#world.machines.filter(({ plan }) => plan.group === toGroup);
+    const others = group.filter((machine) => machine !== from);
+    return others.find(({ state, mayLead }) => state === 'running' && mayLead) ?? others[0] ?? from;
   }
 
   /** Call this before a step ends the machine's process. */

@@ -63,7 +63,7 @@ export class Stage {
       const { length } = plan.nodes;
       this.spare = new Machine(
         length,
-        { ...plan.nodes[0]!, name: `n${length + 1}`, witness: false },
+        { ...plan.nodes[0]!, name: `n${length + 1}`, group: undefined, witness: false },
         this.#diskFor(length),
       );
       this.machines.push(this.spare);
@@ -124,7 +124,8 @@ export class Stage {
     this.linesTold += 1;
     const name = machine?.name ?? '';
     const isRead = this.watcher !== null || this.trace.level !== 'hash';
-    const shown = isRead && detail?.change ? `${name} ${sentenceOf(detail.change)}` : text;
+    const shown =
+      isRead && detail?.change ? `${name} ${sentenceOf(detail.change)}` : (detail?.words ?? text);
     this.trace.tell(this.nowUs, kind, machine?.index ?? -1, name, shown, text);
     this.watcher?.told(kind, machine, shown, detail);
   }

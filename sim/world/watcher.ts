@@ -13,6 +13,8 @@ export interface Detail {
   readonly links?: readonly (readonly [from: number, to: number])[];
   readonly cutKind?: CutKind | Degradation;
   readonly ratePpm?: number;
+  /** What a reader is told in place of the line's text, which is part of the trace's hash. */
+  readonly words?: string;
 }
 
 /** Follows a world without changing it. */

@@ -27,6 +27,8 @@ export interface Report {
   readonly outcome: 'pass' | 'fail' | 'inconclusive';
   /** The answer to the title, or what went wrong. */
   readonly verdict: string;
+  /** The condition of the guarantees that the run has broken, which qualifies its outcome. */
+  readonly outside?: string;
   /** What else went wrong. */
   readonly problems: readonly string[];
   /** What the run has left out of its scenario, and a first leader that came late. */

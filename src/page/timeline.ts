@@ -32,6 +32,8 @@ export interface Timeline {
 export interface TimelineNode {
   readonly name: string;
   readonly isVoter: boolean;
+  /** Its rack or site in a scenario. */
+  readonly group?: string;
 }
 
 /** The time in which a node could act as the leader of an election. */
@@ -52,6 +54,8 @@ export interface Tenure {
   readonly isSecondHand?: boolean;
   /** It is the first that the agent has heard of, and may have begun long before. */
   readonly mayBeOlder?: boolean;
+  /** The node goes on with an earlier tenure after a pause, so it has followed nobody. */
+  readonly isResumed?: boolean;
   /** The history says that nobody led between its end and the next tenure. */
   readonly isGapKnown?: boolean;
 }

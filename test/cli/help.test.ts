@@ -103,3 +103,14 @@ it.each(['exec', 'exec --agent', 'lock name'])(
     expect(ran.processedArgs.at(-1)).toEqual(['program', '--help-all']);
   },
 );
+
+it.each(['', 'run', 'sweep', 'swarm', 'explore', 'replay', 'shrink', 'list'])(
+  'the help of sim %s names nothing that only our own tests use',
+  async (command) => {
+    for (const flag of ['--help', '--help-all']) {
+      const { text } = await type(...`sim ${command} ${flag}`.split(/ +/));
+      expect(text).toContain('Usage: bellwether sim');
+      expect(text).not.toMatch(/mutant|planted|codec|determinism|--focus|--replays|in-office/);
+    }
+  },
+);

@@ -71,5 +71,11 @@ it('does not call a node cut off from others while a further one may relay', () 
     [1, 0],
     [2, 0],
   ] as const;
-  expect(cutFault(pairs, 'stop', ['a', 'b', 'c', 'd']).text).toBe('no direct links: a | b and c');
+  expect(
+    cutFault(
+      pairs,
+      'stop',
+      ['a', 'b', 'c', 'd'].map((name) => ({ name })),
+    ).text,
+  ).toBe('no direct links: a | b and c');
 });

@@ -1,19 +1,22 @@
 import { readFileSync } from 'node:fs';
-import { toJsonSchema } from '@valibot/to-json-schema';
 import { format, resolveConfig } from 'prettier';
 import { describe, expect, it } from 'vitest';
 import { runPlan } from '../../sim/index.ts';
 import { SCHEMA } from '../../sim/harness/files.ts';
 import { ownPath } from '../../src/platform/installation.ts';
-import { scenarioSchema } from '../../sim/scenario/scenario-schema.ts';
 import { planOfScenario } from '../../sim/scenario/scenario.ts';
-import { when } from '../../sim/scenario/step-schema.ts';
-import { type Schema, scenarioPage, stepsIn } from '../support/scenario-page.ts';
+import { OWN_NAMES, target } from '../../sim/scenario/schema-parts.ts';
+import { member, when } from '../../sim/scenario/step-schema.ts';
+import {
+  type Schema,
+  acceptedSchema,
+  scenarioPage,
+  shippedSchema,
+  stepsIn,
+} from '../support/scenario-page.ts';
 import { ROOT } from '../support/source.ts';
 
-// `output` leaves out the custom checks of `noList` and `pair`, which JSON Schema cannot express.
-const FORM = { target: 'draft-2020-12', typeMode: 'output' } as const;
-const schema = toJsonSchema(scenarioSchema, FORM);
+const schema = shippedSchema();
 
 /** After a change of the schema, run `npm run generate`. */
 describe('what is generated from the schema', () => {
@@ -21,13 +24,13 @@ describe('what is generated from the schema', () => {
     const filepath = ownPath(SCHEMA);
     const options = { ...(await resolveConfig(filepath)), filepath };
     // Repeated in each step, the shared fields would be half of the file.
-    const shipped = toJsonSchema(scenarioSchema, { ...FORM, definitions: when });
+    const shipped = shippedSchema({ ...when, node: target, member });
     await expect(await format(JSON.stringify(shipped), options)).toMatchFileSnapshot(filepath);
   });
 
   it('the reference page', async () => {
     const path = `${ROOT}/docs/reference/scenarios.md`;
-    const page = scenarioPage(readFileSync(path, 'utf8'), schema as Schema);
+    const page = scenarioPage(readFileSync(path, 'utf8'), schema);
     await expect(page).toMatchFileSnapshot(path);
   });
 });
@@ -44,9 +47,21 @@ it('the schema describes every field, since the manual leaves that to it', () =>
       fieldsIn,
     ),
   ];
-  const fields = fieldsIn(schema as Schema).filter(([name]) => name !== 'do');
+  const fields = fieldsIn(schema).filter(([name]) => name !== 'do');
   expect(fields.length).toBeGreaterThan(100);
   expect(fields.filter(([, { description }]) => !description)).toEqual([]);
+});
+
+it('neither the shipped schema nor an error offers what only our own tests use', () => {
+  const shipped = JSON.stringify(schema);
+  const accepted = JSON.stringify(acceptedSchema());
+  for (const name of OWN_NAMES) {
+    const use = new RegExp(`"${name}":|"const": ?"${name}"`);
+    expect(accepted).toMatch(use);
+    expect(shipped).not.toMatch(use);
+  }
+  expect(() => planOfScenario({ steps: [{ do: 'burn' }] })).toThrow(/ suspend, drift, .* scale$/);
+  expect(() => planOfScenario({ steps: [], lyingVieww: true })).toThrow('(remove it)');
 });
 
 describe('the example of each step', () => {
@@ -75,10 +90,10 @@ describe('the example of each step', () => {
     if (!hashes.has(key)) hashes.set(key, run(steps).traceHash);
     return hashes.get(key)!;
   };
-  const examples = stepsIn(schema as Schema).flatMap((step) => step.examples!);
+  const examples = stepsIn(acceptedSchema()).flatMap((step) => step.examples!);
 
   it('exists', () => {
-    for (const step of stepsIn(schema as Schema)) expect(step.examples).not.toHaveLength(0);
+    for (const step of stepsIn(acceptedSchema())) expect(step.examples).not.toHaveLength(0);
   });
 
   it.each(examples)('passes, and changes the run: $do', (example) => {

@@ -87,7 +87,7 @@ describe('the language of scenarios', () => {
     );
     const crash = (at: string, node: string): object => ({ at, do: 'crash', node });
     expect(read({ steps: [crash('5s', 'n9'), crash('1s', 'n1')] })).toBe(
-      'steps.0: names a node that is not there',
+      'steps.0: names a node that is not there: "n9"; there are n1, n2, n3, leader, old-leader and follower',
     );
     expect(read({ steps: [crash('10s', 'n1')] })).toContain('steps.0: would happen at 10s');
     const handover = { at: '1s', do: 'handover', node: 'leader', to: 'n6' };

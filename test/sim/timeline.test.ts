@@ -123,5 +123,11 @@ it.each([
   ['01 10 12', 'links a–b and b→c are cut'],
 ])('the cut links %s read "%s"', (links, text) => {
   const pairs = links.split(' ').map((link) => [Number(link[0]), Number(link[1])] as const);
-  expect(cutFault(pairs, 'stop', ['a', 'b', 'c']).text).toBe(text);
+  expect(
+    cutFault(
+      pairs,
+      'stop',
+      ['a', 'b', 'c'].map((name) => ({ name })),
+    ).text,
+  ).toBe(text);
 });

@@ -1,3 +1,6 @@
+import { toJsonSchema } from '@valibot/to-json-schema';
+import { scenarioSchema } from '../../sim/scenario/scenario-schema.ts';
+import { OWN_NAMES } from '../../sim/scenario/schema-parts.ts';
 import { withSection } from './protocol-page.ts';
 
 /** The parts of JSON Schema that the scenario schema uses. */
@@ -14,11 +17,26 @@ export interface Schema {
   readonly oneOf?: readonly Schema[];
 }
 
+// `output` leaves out the custom checks of `noList` and `pair`, which JSON Schema cannot express.
+const FORM = { target: 'draft-2020-12', typeMode: 'output' } as const;
+
+/** All that the simulator accepts in a scenario. */
+export const acceptedSchema = (definitions = {}): Schema =>
+  toJsonSchema(scenarioSchema, { ...FORM, definitions }) as Schema;
+
+/** The same without the fields and steps that serve our own tests. */
+export function shippedSchema(definitions = {}): Schema {
+  const isOffered = (name: unknown): boolean => !OWN_NAMES.has(String(name));
+  return JSON.parse(JSON.stringify(acceptedSchema(definitions)), (key, value) => {
+    if (key === 'properties')
+      return Object.fromEntries(Object.entries(value).filter(([name]) => isOffered(name)));
+    if (key === 'required') return value.filter(isOffered);
+    return key === 'oneOf' ? value.filter((step: Schema) => isOffered(nameOf(step))) : value;
+  });
+}
+
 const TIMING = ['at', 'after', 'every', 'until'];
 const FIELDS_HEAD = ['| field | default | meaning |', '|---|---|---|'];
-
-/** Steps for the project's own tests, and second spellings. Users need none of them. */
-const OWN_STEPS = ['kill', 'tag', 'overlap', 'observe'];
 
 /** The steps with values whose form a table cannot show. */
 const WITH_EXAMPLE = ['partition', 'cut-links', 'degrade', 'drift', 'wall', 'voters'];
@@ -33,7 +51,7 @@ export function scenarioPage(page: string, schema: Schema): string {
   const steps = stepsIn(schema);
   const sections = {
     timing: table(steps[0]!, (name) => TIMING.includes(name)),
-    steps: stepTables(steps.filter((step) => !OWN_STEPS.includes(nameOf(step)))),
+    steps: stepTables(steps),
     examples: examplesOf(steps.filter((step) => WITH_EXAMPLE.includes(nameOf(step)))),
   };
   return Object.entries(sections).reduce(

@@ -13,7 +13,7 @@ export class Malformed extends Error {
 /** Longest name of a member, voter or election. */
 export const NAME_MAX = 64;
 /** Names are part of packets, logs and file names, so they are printable ASCII without spaces. */
-const NAME = /^[\x21-\x7e]{1,64}$/;
+export const NAME = /^[\x21-\x7e]{1,64}$/;
 /** What an error says of a wrong name. */
 export const NAME_RULE = `must be 1 to ${NAME_MAX} printable ASCII characters without spaces`;
 

@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
@@ -25,6 +25,39 @@ describe('sim', { timeout: 120_000 }, () => {
     const { code, stdout } = await run('sim', 'run', 'isolate-leader-heals');
     expect(code).toBe(0);
     expect(stdout).toContain('PASS');
+  });
+
+  it('sweeps a scenario for its figures, and names a command that draws the worst run', async () => {
+    const sweep = ['sim', 'sweep', 'two-racks', '--seeds', '1..6'];
+    const { failover, leaders, worst } = JSON.parse((await run(...sweep, '--json')).stdout);
+    const small = leaders.filter(({ group }) => group === 'rack-b');
+    expect(failover.runs).toBeGreaterThan(0);
+    expect(failover.runs).toBe(small[0].firstIn + small[1].firstIn);
+    const { stdout } = await run(...sweep);
+    expect(stdout).toMatch(`failover    in ${failover.runs} of 6 runs: median `);
+    expect(stdout).toMatch(/led first +rack-a: a1 in \d runs?, a2 in \d, a3 in \d; rack-b: b1 in/);
+    expect(stdout).toContain(`worst run   seed ${failover.worstSeed}: ${worst.command}`);
+    const words = worst.command.split(' ').slice(1);
+    const drawn = await run(...words.with(-1, join(folder, words.at(-1))), '--json');
+    expect(verdictOf(drawn.stdout)).toMatchObject({ failoverMs: failover.worstMs });
+    expect(readFileSync(join(folder, words.at(-1)), 'utf8')).toContain('<!doctype html>');
+  });
+
+  it('says that runs with a clock beyond the limit prove nothing, and tells only their faults', async () => {
+    const file = join(folder, 'drift.json');
+    const steps = [{ at: '4s', do: 'drift', node: 'n1', rate: '6%' }];
+    writeFileSync(file, JSON.stringify({ nodes: 3, steps, duration: '5s' }));
+    for (const args of [
+      ['run', file, '--story'],
+      ['sweep', file, '--seeds', '1..2'],
+    ]) {
+      const { stdout } = await run('sim', ...args);
+      expect(stdout).toContain('PASS, but outside the guarantees (the clock of n1 runs 6% fast');
+      expect(stdout).not.toMatch(/confidence|crashes|stands still/);
+      expect(verdictOf((await run('sim', ...args, '--json')).stdout)).toMatchObject({
+        outsideGuarantees: expect.stringContaining('6% fast'),
+      });
+    }
   });
 
   it('gives the same report with any number of workers', { tags: 'release' }, async () => {
