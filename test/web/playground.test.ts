@@ -1,9 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { loadScenario } from '../../sim/harness/files.ts';
 import { planOfScenario } from '../../sim/scenario/scenario.ts';
-import { historiesOf } from '../../sim/timeline/failovers.ts';
+import { historiesOf, twoLeadersMsOf } from '../../sim/timeline/failovers.ts';
 import { recordPlan } from '../../sim/timeline/record-plan.ts';
+import { duration } from '../../src/common/text/words.ts';
 import type { Timeline } from '../../src/page/timeline.ts';
+import { sparedFrom } from '../../web/playground/naive-run.ts';
 import { Player } from '../../web/playground/player.ts';
 import { Script, type Step, UNTIL_UNDONE, blankScenario } from '../../web/playground/script.ts';
 
@@ -140,6 +142,95 @@ describe('the playground', () => {
     player.undo(inForce().at(-1)!);
     pass(100);
     expect(overlapsOf(player.frame.naive)).toHaveLength(1);
+  });
+
+  it('exports the run that was played, also after a replay', () => {
+    const { player, pass, leader } = play();
+    const node = leader();
+    player.add({ do: 'drift', node, rate: '-50%' });
+    pass(1_000);
+    player.add({ do: 'partition', sides: [[node], 'rest'] });
+    pass(6_000);
+    const file = player.toFile();
+    player.rewind();
+    pass(0);
+    expect(player.frame.nowMs).toBeLessThan(4_000);
+    expect(player.toFile()).toEqual(file);
+    expect(recordPlan(planOfScenario(file).plan, {}).report.outcome).toBe('fail');
+  });
+
+  it('cuts the naive loop off by total loss, and does not compare it under less', () => {
+    const degraded = (loss: string) => {
+      const { player, pass, leader } = play();
+      player.add({ do: 'degrade', node: leader(), loss });
+      pass(8_000);
+      return [overlapsOf(player.frame.naive).length, sparedFrom(player.frame.naive)];
+    };
+    expect(degraded('100%')).toEqual([1, undefined]);
+    expect(degraded('99%')).toEqual([0, 'delay or loss']);
+  });
+
+  it('counts a time with three leaders once', () => {
+    const { player, pass, leader } = play();
+    for (const ms of [2_500, 9_000]) {
+      player.add({ do: 'partition', sides: [[leader()], 'rest'] });
+      pass(ms);
+    }
+    const { naive } = player.frame;
+    let crowdedMs = 0;
+    for (let atMs = 0; atMs < naive.toMs; atMs += 1) {
+      const leaders = naive.tenures.filter(
+        ({ fromMs, toMs }) => fromMs <= atMs && atMs < (toMs ?? Infinity),
+      );
+      if (leaders.length > 1) crowdedMs += 1;
+    }
+    const sumMs = overlapsOf(naive).reduce((sum, { fromMs, toMs }) => sum + toMs - fromMs, 0);
+    expect(sumMs).toBeGreaterThan(crowdedMs);
+    expect(twoLeadersMsOf(naive)).toBe(crowdedMs);
+  });
+
+  it('has the same time with two leaders as the report of its export', () => {
+    const { player, pass, leader } = play();
+    for (let round = 0; round < 2; round += 1) {
+      const node = leader();
+      player.add({ do: 'drift', node, rate: '-50%' }, { do: 'partition', sides: [[node], 'rest'] });
+      pass(6_000);
+    }
+    const { bellwether } = player.frame;
+    const { result, report } = recordPlan(planOfScenario(player.toFile()).plan, {});
+    expect(overlapsOf(bellwether)).toHaveLength(2);
+    expect(result.twoLeadersUs! / 1_000).toBeCloseTo(twoLeadersMsOf(bellwether)!);
+    expect(report.figures).toContainEqual(
+      expect.objectContaining({
+        label: 'Two leaders',
+        value: duration(twoLeadersMsOf(bellwether)!),
+      }),
+    );
+  });
+
+  it.each([
+    [100, 0],
+    [4_000, 1],
+  ])('lists no failover to a naive leader that resumes after %d ms', (pauseMs, count) => {
+    const { player, pass, inForce, leader } = play();
+    const node = leader();
+    player.add({ do: 'pause', node, for: UNTIL_UNDONE });
+    pass(pauseMs);
+    player.undo(...inForce());
+    pass(2_000);
+    const { tenures, failovers } = historiesOf(player.frame.naive)[0]!;
+    expect(tenures.filter((tenure) => tenure.node === node)).toHaveLength(2);
+    expect(failovers.map(({ from }) => from.node)).toEqual(Array(count).fill(node));
+    expect(failovers.map(({ to }) => to.node)).not.toContain(node);
+  });
+
+  it('starts a node again whatever its name is', () => {
+    const { player, pass, inForce } = play({ nodes: [{ name: 'r17' }, {}, {}] });
+    player.add({ do: 'crash', node: 'r17' });
+    pass(500);
+    player.undo(...inForce());
+    pass(500);
+    expect(inForce()).toEqual([]);
   });
 
   it('shows the split brain that a clock beyond the limit causes', () => {

@@ -2,8 +2,10 @@ import { ChartGantt, Download, X } from 'lucide-preact';
 import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { planOfScenario } from '../../sim/scenario/scenario.ts';
+import { quoted } from '../../src/common/text/shell.ts';
 import type { Report } from '../../src/page/page-data.ts';
 import { recordPlan } from '../../sim/timeline/record-plan.ts';
+import { Verdict } from '../report/report-view.tsx';
 import { Banner, Button, Command } from '../shell/widgets.tsx';
 import type { Scenario } from './script.ts';
 
@@ -22,6 +24,12 @@ function textOf({ steps = [], ...settings }: Scenario): string {
   return ['{', ...fields, '  "steps": [', list, '  ]', '}', ''].join('\n');
 }
 
+/** Browsers change some characters of a download's name, and the command would then miss the file. */
+function fileNameOf({ name }: Scenario): string {
+  const words = name.slice(0, 60).match(/[\p{L}\p{M}\p{N}_]+/gu) ?? ['scenario'];
+  return `${words.join('-')}.json`;
+}
+
 function download(name: string, text: string): void {
   const href = URL.createObjectURL(new Blob([text], { type: 'application/json' }));
   Object.assign(document.createElement('a'), { href, download: name }).click();
@@ -32,8 +40,8 @@ function download(name: string, text: string): void {
 export function ExportDialog({ scenario, onReport, onClose }: ExportProps): JSX.Element {
   const dialog = useRef<HTMLDialogElement>(null);
   const [report, setReport] = useState<Report | null>(null);
-  const file = `${scenario.name}.json`;
-  const command = `bellwether sim run ${file}`;
+  const file = fileNameOf(scenario);
+  const command = `bellwether sim run ${quoted(file)}`;
   const text = textOf(scenario);
   useEffect(() => {
     dialog.current!.showModal();
@@ -61,11 +69,11 @@ export function ExportDialog({ scenario, onReport, onClose }: ExportProps): JSX.
         {report === null ? (
           <Banner tone="plain">Running the scenario…</Banner>
         ) : (
-          <Banner tone={report.outcome === 'pass' ? 'good' : 'bad'}>
-            <b>{report.outcome === 'pass' ? 'Passed' : 'Failed'}</b>, with trace hash{' '}
-            <code data-testid="trace-hash">{report.traceHash}</code>
-            <p class="muted">{report.verdict}</p>
-          </Banner>
+          <Verdict report={report} word={report.outcome === 'pass' ? 'Passed' : 'Failed'}>
+            <p class="muted">
+              Trace hash <code data-testid="trace-hash">{report.traceHash}</code>
+            </p>
+          </Verdict>
         )}
         <div class="row">
           <Button icon={Download} isPrimary onClick={() => download(file, text)}>

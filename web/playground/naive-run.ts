@@ -1,10 +1,20 @@
-import { isCutBy } from '../../sim/timeline/network.ts';
+import { NetworkState } from '../../sim/timeline/network.ts';
 import { type Condition, NaiveLoop } from '../../sim/app/naive-lease.ts';
 import { endOf } from '../../sim/timeline/failovers.ts';
 import type { Fault, Tenure, Timeline } from '../../src/page/timeline.ts';
 
 export const REQUEST_TIMEOUT_MS = 5_000;
 const STORE_DELAY_MS = 5;
+
+const SPARED: Partial<Record<Fault['kind'], string>> = {
+  degraded: 'delay or loss',
+  slow: 'slow links or CPUs',
+  other: 'a new address',
+};
+
+/** Names a kind of fault in the timeline that the loop's model lacks. Total loss is a cut to it. */
+export const sparedFrom = ({ faults }: Timeline): string | undefined =>
+  faults.flatMap(({ kind, loss = 0 }) => (loss < 1 && SPARED[kind]) || [])[0];
 
 /**
  * The naive lease loop under the faults of a Bellwether run.
@@ -52,20 +62,20 @@ export class NaiveRun {
   }
 
   #timelineBeside(timeline: Timeline, election: string): Timeline {
-    const tenures = this.#loop.believed.map(({ node, fromMs, toMs }): Tenure => {
-      return { election, node, term: 0, fromMs, toMs: toMs >= this.#nowMs ? null : toMs };
+    const tenures = this.#loop.believed.map(({ toMs, ...believed }): Tenure => {
+      return { ...believed, election, term: 0, toMs: toMs >= this.#nowMs ? null : toMs };
     });
     const faults = timeline.faults.filter(({ kind }) => kind !== 'waiting');
     const notes = [
       ...faults.map(({ fromMs, text }) => ({ atMs: fromMs, text })),
-      ...tenures.flatMap(({ node, fromMs, toMs }) => [
-        { atMs: fromMs, text: `${node} acts as the leader` },
+      ...tenures.flatMap(({ node, fromMs, toMs, isResumed }) => [
+        { atMs: fromMs, text: `${node} ${isResumed ? 'goes on' : 'acts'} as the leader` },
         ...(toMs === null ? [] : [{ atMs: toMs, text: `${node} stops` }]),
       ]),
     ].sort((a, b) => a.atMs - b.atMs);
     return {
       ...timeline,
-      nodes: timeline.nodes.map(({ name }) => ({ name, isVoter: false })),
+      nodes: timeline.nodes.map((node) => ({ ...node, isVoter: false })),
       elections: [election],
       ...{ tenures, faults, notes, sightings: [], beliefs: [] },
     };
@@ -74,9 +84,9 @@ export class NaiveRun {
   /** The store is on the largest side of a partition, beside the best connected node. */
   #conditionsUnder(faults: readonly Fault[]): Condition[] {
     const names = this.#names;
-    const cuts = faults.filter(({ kind }) => kind === 'cut');
+    const network = new NetworkState([], faults);
     const areJoined = (a: string, b: string): boolean =>
-      !cuts.some((cut) => isCutBy(cut, a, b) || isCutBy(cut, b, a));
+      !network.harmOf(a, b).isDown && !network.harmOf(b, a).isDown;
     const reach = names.map((a) => names.filter((b) => areJoined(a, b)).length);
     const host = names[reach.lastIndexOf(Math.max(...reach))]!;
     return names.map((name) => {

@@ -1,6 +1,6 @@
 import type { Fault } from '../../src/page/timeline.ts';
 import { type Frame, Run } from './run.ts';
-import type { Script, Step } from './script.ts';
+import type { Scenario, Script, Step } from './script.ts';
 
 /** A run begins this long before its first step, but not before it has a leader. */
 const LEAD_IN_MS = 3_000;
@@ -20,6 +20,8 @@ export class Player {
   #run: Run;
   /** The present. The run lags behind it after an edit or a jump. */
   #targetMs = 0;
+  /** How far the run had come before it was rewound. */
+  #playedMs = 0;
 
   constructor(script: Script) {
     this.#run = new Run(script);
@@ -41,9 +43,21 @@ export class Player {
   }
 
   /** Goes back to the start, from where the same faults happen again. */
-  rewind(script = this.#run.script): void {
+  rewind(): void {
+    const { script } = this.#run;
+    this.#playedMs = Math.max(this.#playedMs, this.#targetMs);
     this.#run = new Run(script);
     this.#targetMs = Math.max(LEAD_IN_MS, script.firstStepMs - LEAD_IN_MS);
+  }
+
+  /** Whether the user has added or undone a fault. */
+  get isEdited(): boolean {
+    return this.#run.script.isEdited;
+  }
+
+  /** The scenario of all that has been played, also if a replay has not come as far yet. */
+  toFile(): Scenario {
+    return this.#run.script.toFile(Math.max(this.#playedMs, this.#targetMs));
   }
 
   skip(ms: number): void {

@@ -1,19 +1,20 @@
 import { ArrowLeft, Download } from 'lucide-preact';
 import type { JSX } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
-import { historiesOf } from '../../sim/timeline/failovers.ts';
+import { twoLeadersMsOf } from '../../sim/timeline/failovers.ts';
 import type { Report } from '../../src/page/page-data.ts';
 import type { Timeline } from '../../src/page/timeline.ts';
 import { duration } from '../../src/common/text/words.ts';
 import type { Detection } from '../../sim/world/detections.ts';
 import { ReportView } from '../report/report-view.tsx';
 import { Shell } from '../shell/shell.tsx';
-import { Badge, Banner, Button } from '../shell/widgets.tsx';
+import { Badge, Banner, Button, type Tone } from '../shell/widgets.tsx';
 import { TimelineView } from '../timeline/timeline-view.tsx';
 import { ClusterCard } from './cluster-card.tsx';
+import { DiscardDialog } from './discard-dialog.tsx';
 import { ExportDialog } from './export-dialog.tsx';
 import { Loader } from './loader.tsx';
-import { REQUEST_TIMEOUT_MS } from './naive-run.ts';
+import { REQUEST_TIMEOUT_MS, sparedFrom } from './naive-run.ts';
 import { Player } from './player.ts';
 import { type Scenario, Script, blankScenario } from './script.ts';
 import { SeedForm } from './seed-form.tsx';
@@ -32,14 +33,23 @@ export function Playground({ scenario }: { readonly scenario: unknown }): JSX.El
   const [error, setError] = useState<string | null>(null);
   const [exported, setExported] = useState<Scenario | null>(null);
   const [report, setReport] = useState<Report | null>(null);
-  const act = usePlayer(player, exported === null && report === null);
-  const loader = useMemo(() => {
-    const load = (script: Script): void => {
-      setLoaded((before) => start(script, before.count + 1));
-      setError(null);
-    };
-    return <Loader onLoad={load} onError={setError} />;
-  }, []);
+  /** The script that waits for the user's consent to lose the present run. */
+  const [offered, setOffered] = useState<Script | null>(null);
+  const act = usePlayer(player, exported === null && report === null && offered === null);
+  const load = (script: Script): void => {
+    setLoaded((before) => start(script, before.count + 1));
+    setError(null);
+    setOffered(null);
+  };
+  const loader = useMemo(
+    () => (
+      <Loader
+        onLoad={(script) => (player.isEdited ? setOffered(script) : load(script))}
+        onError={setError}
+      />
+    ),
+    [player],
+  );
   const showReport = (shown: Report | null): void => {
     setExported(null);
     setReport(shown);
@@ -58,10 +68,13 @@ export function Playground({ scenario }: { readonly scenario: unknown }): JSX.El
   const { name, question } = script.original;
   const timeline = isNaive ? naive : bellwether;
   const problem = bellwether.notes.find(({ flag }) => flag === 'problem');
+  const isOutside = bellwether.faults.some(
+    ({ ratePpm = 0 }) => Math.abs(ratePpm) > player.frame.driftPpm,
+  );
   const actions = (
     <>
       {loader}
-      <Button icon={Download} onClick={() => setExported(script.toFile(nowMs))}>
+      <Button icon={Download} onClick={() => setExported(player.toFile())}>
         Export
       </Button>
     </>
@@ -81,7 +94,7 @@ export function Playground({ scenario }: { readonly scenario: unknown }): JSX.El
         <Transport player={player} act={act} />
         <div class="row">
           <Score name="Bellwether" timeline={bellwether} />
-          <Score name="Naive loop" timeline={naive} />
+          <Score name="Naive loop" timeline={naive} spared={sparedFrom(naive)} />
           <label class="switch">
             <input
               type="checkbox"
@@ -98,10 +111,8 @@ export function Playground({ scenario }: { readonly scenario: unknown }): JSX.El
       )}
       {problem !== undefined && !isNaive && (
         <Banner tone="bad">
-          <b>An invariant is broken:</b> {problem.text}
-          {bellwether.faults.some(
-            ({ ratePpm = 0 }) => Math.abs(ratePpm) > player.frame.driftPpm,
-          ) && (
+          <b>{isOutside ? 'Outside the guarantees' : 'An invariant is broken'}:</b> {problem.text}
+          {isOutside && (
             <p class="muted">
               A clock was off by more than the {player.frame.driftPpm / 10_000}% that this preset
               allows for. No lease is safe then: only fencing protects a resource.
@@ -119,6 +130,9 @@ export function Playground({ scenario }: { readonly scenario: unknown }): JSX.El
         note={isNaive ? naiveNote(timeline) : detectionNote(detection, nowMs)}
       />
       <SeedForm onReport={showReport} />
+      {offered !== null && (
+        <DiscardDialog onDiscard={() => load(offered)} onClose={() => setOffered(null)} />
+      )}
       {exported !== null && (
         <ExportDialog scenario={exported} onReport={showReport} onClose={() => setExported(null)} />
       )}
@@ -139,15 +153,27 @@ function detectionNote(detection: Detection | null, nowMs: number): string {
 }
 
 const naiveNote = ({ leaseMs }: Timeline): string =>
-  `The loop that people write by hand: take a key that expires after ${duration(leaseMs)} in a store such as Redis, renew it, and lead until the store says no or a request times out after ${duration(REQUEST_TIMEOUT_MS)}. The store never fails, and stays on the largest side of a partition. Delay and loss do not affect the loop.`;
+  `The loop that people write by hand: take a key that expires after ${duration(leaseMs)} in a store such as Redis, renew it, and lead until the store says no or a request times out after ${duration(REQUEST_TIMEOUT_MS)}. The store never fails, and stays on the largest side of a partition. Delay, slow CPUs, new addresses and loss below 100% do not affect the loop.`;
+
+interface ScoreProps {
+  readonly name: string;
+  readonly timeline: Timeline;
+  /** A fault that this system was spared, so that one leader proves nothing. */
+  readonly spared?: string | undefined;
+}
 
 /** For how long a system has had two leaders. */
-function Score({ name, timeline }: { readonly name: string; readonly timeline: Timeline }) {
-  const overlaps = historiesOf(timeline).flatMap((history) => history.overlaps);
-  const totalMs = overlaps.reduce((sum, { fromMs, toMs }) => sum + toMs - fromMs, 0);
+function Score({ name, timeline, spared }: ScoreProps): JSX.Element {
+  const twoLeadersMs = twoLeadersMsOf(timeline);
+  const [tone, score]: [Tone, string] =
+    twoLeadersMs !== null
+      ? ['bad', `two leaders for ${duration(twoLeadersMs)}`]
+      : spared === undefined
+        ? ['good', 'no split brain']
+        : ['plain', `not compared under ${spared}`];
   return (
-    <Badge tone={overlaps.length > 0 ? 'bad' : 'good'}>
-      {name}: {overlaps.length > 0 ? `two leaders for ${duration(totalMs)}` : 'no split brain'}
+    <Badge tone={tone}>
+      {name}: {score}
     </Badge>
   );
 }

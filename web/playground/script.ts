@@ -37,12 +37,12 @@ export function blankScenario(nodes: number, voters: number): Scenario {
 export class Script {
   readonly original: Scenario;
   readonly steps: readonly Step[];
-  readonly #isEdited: boolean;
+  readonly isEdited: boolean;
 
   private constructor(original: Scenario, steps: readonly Step[], isEdited: boolean) {
     this.original = original;
     this.steps = steps;
-    this.#isEdited = isEdited;
+    this.isEdited = isEdited;
   }
 
   /** @throws ScenarioError */
@@ -60,6 +60,12 @@ export class Script {
   get nodeCount(): number {
     const { nodes } = this.original;
     return typeof nodes === 'number' ? nodes : nodes.length;
+  }
+
+  get #names(): string[] {
+    const { nodes } = this.original;
+    const list = typeof nodes === 'number' ? [] : nodes;
+    return Array.from({ length: this.nodeCount }, (_, i) => list[i]?.name ?? `n${i + 1}`);
   }
 
   get horizonMs(): number {
@@ -92,7 +98,7 @@ export class Script {
   without(fault: Fault, all: readonly Fault[], atMs: number): Script | null {
     const [node = ''] = fault.nodes;
     if (node === '') return null; // the whole network is a setting, and no step
-    const isSpare = Number(node.slice(1)) > this.nodeCount;
+    const isSpare = !this.#names.includes(node);
     if (fault.kind === 'down') return isSpare ? null : this.with(atMs, [{ do: 'start', node }]);
     if (fault.ratePpm !== undefined) return this.with(atMs, [{ do: 'drift', node, rate: '0%' }]);
     const together = all.filter(
@@ -116,7 +122,7 @@ export class Script {
   /** The scenario up to `nowMs`, or to its last step. The simulator ends all faults after that. */
   toFile(nowMs: number): Scenario {
     const { original } = this;
-    if (!this.#isEdited && nowMs <= msOf(original.duration)) return original;
+    if (!this.isEdited && nowMs <= msOf(original.duration)) return original;
     const lastMs = this.steps.reduce((most, { at = '0s' }) => Math.max(most, msOf(at)), nowMs);
     const wholeSecondMs = 1_000 * (Math.floor(lastMs / 1_000) + 1);
     const endMs = Math.min(DAY_MS, Math.max(msOf(original.duration), wholeSecondMs));

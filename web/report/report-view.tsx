@@ -1,4 +1,5 @@
 import type { ComponentChildren, JSX } from 'preact';
+import { qualified } from '../../sim/run/guarantees.ts';
 import type { Report } from '../../src/page/page-data.ts';
 import { Shell } from '../shell/shell.tsx';
 import { Banner, Card, Command, Stats, WithCode } from '../shell/widgets.tsx';
@@ -11,9 +12,28 @@ interface ReportProps {
 
 const TONES = { pass: 'good', fail: 'bad', inconclusive: 'warn' } as const;
 
+interface VerdictProps {
+  readonly report: Report;
+  readonly word: string;
+  readonly children: ComponentChildren;
+}
+
+export function Verdict({ report, word, children }: VerdictProps): JSX.Element {
+  const { outcome, verdict, outside, warnings = [] } = report;
+  const isWarned = warnings.length > 0 || outside !== undefined;
+  return (
+    <Banner tone={outcome === 'pass' && isWarned ? 'warn' : TONES[outcome]}>
+      <b class="toned">{qualified(word, outside ?? null)}</b>
+      <p>
+        <WithCode text={verdict} />
+      </p>
+      {children}
+    </Banner>
+  );
+}
+
 export function ReportView({ report, actions }: ReportProps): JSX.Element {
-  const { name, title, outcome, verdict, problems, figures, command, traceHash } = report;
-  const isWarned = (report.warnings ?? []).length > 0;
+  const { name, title, outcome, problems, figures, command, traceHash } = report;
   const hash = (
     <span class="muted">
       Trace hash <code data-testid="trace-hash">{traceHash}</code>
@@ -26,11 +46,7 @@ export function ReportView({ report, actions }: ReportProps): JSX.Element {
         <h1>{title}</h1>
         {report.source !== undefined && <p class="small-print source">Source: {report.source}</p>}
       </div>
-      <Banner tone={outcome === 'pass' && isWarned ? 'warn' : TONES[outcome]}>
-        <b class="toned">{outcome.toUpperCase()}</b>
-        <p>
-          <WithCode text={verdict} />
-        </p>
+      <Verdict report={report} word={outcome.toUpperCase()}>
         {problems.length > 0 && (
           <details open={problems.length <= 3}>
             <summary>Details</summary>
@@ -39,7 +55,7 @@ export function ReportView({ report, actions }: ReportProps): JSX.Element {
             ))}
           </details>
         )}
-      </Banner>
+      </Verdict>
       {report.warnings?.map((warning) => (
         <Banner tone="warn">
           <b>Warning:</b> {warning}.

@@ -1,7 +1,7 @@
 import { max, ticks as roundNumbers } from 'd3-array';
 import { timeTicks } from 'd3-time';
 import type { JSX } from 'preact';
-import { useMemo, useRef } from 'preact/hooks';
+import { useEffect, useMemo, useRef } from 'preact/hooks';
 import type { History } from '../../sim/timeline/failovers.ts';
 import type { Timeline } from '../../src/page/timeline.ts';
 import { dayText } from '../shell/text.ts';
@@ -9,7 +9,7 @@ import { useWidth } from '../shell/use-width.ts';
 import { CHARACTER_PX, timeText } from './format.ts';
 import { handleKey, useGestures, xOf } from './gestures.ts';
 import { type Scale, linearScale } from './scale.ts';
-import { HeadLanes, NodeLanes, headHeightOf, laneHeightOf } from './lanes.tsx';
+import { HeadLanes, NodeLanes, headHeightOf, laneHeightOf, laneNameOf } from './lanes.tsx';
 import { placed } from './spans.tsx';
 import type { Viewport } from './viewport.ts';
 
@@ -28,7 +28,11 @@ export function Chart({ timeline, history, viewport, summary }: ChartProps): JSX
   const scroller = useRef<HTMLDivElement>(null);
   const width = useWidth(scroller);
   const { range, bounds, cursorMs } = viewport;
-  const longest = max(timeline.nodes, ({ name }) => name.length) ?? 0;
+  // The list that asks for a closer look may be a screen away.
+  useEffect(() => {
+    if (viewport.focusCount > 0) scroller.current!.scrollIntoView({ block: 'center' });
+  }, [viewport.focusCount]);
+  const longest = max(timeline.nodes, (node) => laneNameOf(node).length) ?? 0;
   const left = Math.max(60, Math.min(longest * CHARACTER_PX + 24, width / 4, 180));
   const right = Math.max(left + 1, width - 2);
   const x = linearScale(range, [left, right]);

@@ -1,8 +1,15 @@
 import { ArrowRight, Clock, Crown, Pause, Power, Scissors } from 'lucide-preact';
 import type { JSX } from 'preact';
-import { NetworkState, isCutBy } from '../../sim/timeline/network.ts';
+import { NetworkState } from '../../sim/timeline/network.ts';
 import type { Fault, Timeline } from '../../src/page/timeline.ts';
+import { fitted } from './format.ts';
 import { LOOK_NAMES, lookOf } from './link-looks.ts';
+
+/** What a click on a link does. */
+export interface LinkClick {
+  readonly label: string;
+  readonly act: () => void;
+}
 
 interface MapProps {
   readonly nodes: Timeline['nodes'];
@@ -11,15 +18,18 @@ interface MapProps {
   /** From 0 to 1; null: the leader does not know. */
   readonly leaseLeft?: number | null;
   readonly selected?: readonly string[];
-  /** Without this and `onLink`, the map is only a picture. */
+  /** Without this and `clickOnLink`, the map is only a picture. */
   readonly onNode?: (name: string) => void;
-  /** @param cuts The faults that cut this link now. */
-  readonly onLink?: (a: string, b: string, cuts: readonly Fault[]) => void;
+  readonly clickOnLink?: (a: string, b: string) => LinkClick;
 }
 
 const [WIDTH, HEIGHT] = [360, 290];
 /** With more nodes, links would cover each other, so only the nodes are drawn. */
 export const LINKED_NODES = 9;
+
+/** A longer name does not fit the circle of its node, and stands below it. */
+const NAME_IN_CIRCLE = 5;
+const CAPTION_PX = 90;
 
 type Point = readonly [x: number, y: number];
 
@@ -44,8 +54,8 @@ function layoutOf(count: number): { readonly radius: number; readonly points: re
   return { radius: Math.min(24, cell * 0.38), points: places.map(at) };
 }
 
-/** Makes an SVG element act as a toggle button. */
-function toggle(label: string, isPressed: boolean, act: () => void) {
+/** Makes an SVG element act as a button. */
+function asButton(label: string, act: () => void, isPressed?: boolean) {
   return {
     role: 'button',
     tabindex: 0,
@@ -62,19 +72,20 @@ function toggle(label: string, isPressed: boolean, act: () => void) {
 
 /** The nodes and their links. In the playground, a click selects a node, or cuts or heals a link. */
 export function ClusterMap(props: MapProps): JSX.Element {
-  const { nodes, faults, leaders, leaseLeft = null, selected = [], onNode, onLink } = props;
+  const { nodes, faults, leaders, leaseLeft = null, selected = [], onNode, clickOnLink } = props;
   const network = new NetworkState(nodes, faults);
   const { cutOff } = network;
   const { radius, points } = layoutOf(nodes.length);
+  const areNamesShort = nodes.every(({ name }) => name.length <= NAME_IN_CIRCLE);
   const has = (name: string, kind: Fault['kind']): boolean =>
     faults.some((fault) => fault.kind === kind && fault.nodes.includes(name));
+
+  const placeOf = (i: number): string => `translate(${points[i]!.join(' ')}) scale(${radius / 24})`;
 
   const link = (i: number, j: number): JSX.Element => {
     const [a, b] = [nodes[i]!.name, nodes[j]!.name];
     const [[x1, y1], [x2, y2]] = [points[i]!, points[j]!];
-    const cuts = faults.filter(
-      (fault) => fault.kind === 'cut' && (isCutBy(fault, a, b) || isCutBy(fault, b, a)),
-    );
+    const click = clickOnLink?.(a, b);
     const isDead = has(a, 'down') || has(b, 'down');
     const isLed = leaders.length === 1 && (leaders[0] === a || leaders[0] === b);
     const back = network.harmOf(b, a);
@@ -85,12 +96,9 @@ export function ClusterMap(props: MapProps): JSX.Element {
     const degrees = (Math.atan2(y2 - y1, x2 - x1) * 180) / Math.PI;
     const middle = `translate(${(x1 + x2) / 2} ${(y1 + y2) / 2})`;
     return (
-      <g
-        class={`wire ${look}`}
-        key={`${a} ${b}`}
-        {...(onLink && toggle(`Cut the link ${a}–${b}`, cuts.length > 0, () => onLink(a, b, cuts)))}
-      >
-        {!onLink && harm !== null && <title>{`${a}–${b}: ${LOOK_NAMES[harm]}`}</title>}
+      <g class={`wire ${look}`} key={`${a} ${b}`} {...(click && asButton(click.label, click.act))}>
+        {click && <title>{click.label}</title>}
+        {!click && harm !== null && <title>{`${a}–${b}: ${LOOK_NAMES[harm]}`}</title>}
         <rect
           x={-length / 2}
           y={-9}
@@ -113,20 +121,20 @@ export function ClusterMap(props: MapProps): JSX.Element {
     );
   };
 
-  const node = ({ name, isVoter }: Timeline['nodes'][number], i: number): JSX.Element => {
+  const node = ({ name, isVoter, group }: Timeline['nodes'][number], i: number): JSX.Element => {
     const leads = leaders.includes(name);
     const state = has(name, 'down') ? 'down' : has(name, 'paused') ? 'paused' : 'running';
     const role = !leads ? '' : leaders.length > 1 ? 'rival' : 'leader';
     const Icon = state === 'down' ? Power : state === 'paused' ? Pause : leads ? Crown : null;
-    const words = [name, leads && 'leads', state !== 'running' && state, isVoter && 'voter'];
+    const words = [name, group, leads && 'leads', state !== 'running' && state, isVoter && 'voter'];
     const label = words.filter(Boolean).join(', ');
     const isApart = cutOff.includes(name);
     return (
       <g
         class={`node ${state} ${role}${isApart ? ' apart' : ''}`}
-        transform={`translate(${points[i]!.join(' ')}) scale(${radius / 24})`}
+        transform={placeOf(i)}
         key={name}
-        {...(onNode && toggle(label, selected.includes(name), () => onNode(name)))}
+        {...(onNode && asButton(label, () => onNode(name), selected.includes(name)))}
       >
         {!onNode && isApart && <title>{`${name} is cut off`}</title>}
         <circle class="halo" r={32} />
@@ -134,8 +142,8 @@ export function ClusterMap(props: MapProps): JSX.Element {
         {role === 'leader' && leaseLeft !== null && (
           <circle class="lease" r={28} pathLength={1} stroke-dasharray={`${leaseLeft} 1`} />
         )}
-        {Icon && <Icon x={-7} y={-17} size={14} />}
-        <text y={Icon ? 8 : 0}>{name}</text>
+        {Icon && <Icon x={-7} y={areNamesShort ? -17 : -7} size={14} />}
+        {areNamesShort && <text y={Icon ? 8 : 0}>{name}</text>}
         {has(name, 'clock') && (
           <g class="skew" transform="translate(20 -19)">
             <circle r={9} />
@@ -145,6 +153,15 @@ export function ClusterMap(props: MapProps): JSX.Element {
       </g>
     );
   };
+
+  const captions = ({ name, group }: Timeline['nodes'][number], i: number): JSX.Element[] =>
+    [...(areNamesShort ? [] : [name]), ...(group === undefined ? [] : [group])].map(
+      (text, line) => (
+        <text class="caption" transform={placeOf(i)} y={42 + 13 * line}>
+          {fitted(nodes.length > LINKED_NODES ? 64 : CAPTION_PX, text)}
+        </text>
+      ),
+    );
 
   return (
     <svg
@@ -156,6 +173,7 @@ export function ClusterMap(props: MapProps): JSX.Element {
       {nodes.length <= LINKED_NODES &&
         nodes.flatMap((_, i) => nodes.slice(i + 1).map((_other, k) => link(i, i + 1 + k)))}
       {nodes.map(node)}
+      {nodes.flatMap(captions)}
     </svg>
   );
 }

@@ -1,7 +1,7 @@
 import { group } from 'd3-array';
 import type { JSX } from 'preact';
 import type { Failover, History } from '../../sim/timeline/failovers.ts';
-import type { Fault, Tenure, Timeline } from '../../src/page/timeline.ts';
+import type { Fault, Tenure, Timeline, TimelineNode } from '../../src/page/timeline.ts';
 import { cutOffSpans } from '../../sim/timeline/network.ts';
 import { duration } from '../../src/common/text/words.ts';
 import { type CutSpan, cutSpans } from './cut-spans.ts';
@@ -40,6 +40,9 @@ export const headHeightOf = (timeline: Timeline): number =>
   AXIS_PX + headRowsOf(timeline).length * ROW_PX + 4;
 
 export const laneHeightOf = ({ nodes }: Timeline): number => (nodes.length > FEW_NODES ? 18 : 28);
+
+export const laneNameOf = ({ name, group: site }: TimelineNode): string =>
+  site === undefined ? name : `${name} · ${site}`;
 
 /** The rows about the whole cluster: the leader, failovers and cuts. */
 export function HeadLanes({ timeline, history, x, ticks }: LaneProps): JSX.Element {
@@ -220,7 +223,8 @@ export function NodeLanes({ timeline, history, x, ticks }: LaneProps): JSX.Eleme
       {placed(cutSpans(timeline.faults.filter(isCut)), x, toMs, 2).map((at) => (
         <rect class="band" x={at.left} width={at.width} y={0} height={heightPx} />
       ))}
-      {nodes.map(({ name, isVoter }, row) => {
+      {nodes.map((node, row) => {
+        const { name, isVoter } = node;
         const own = (faults.get(name) ?? []).map(({ at }) => at);
         const led = placed(tenures.get(name) ?? [], x, toMs);
         const faultBar = (at: Placed<Fault>): JSX.Element => {
@@ -248,8 +252,8 @@ export function NodeLanes({ timeline, history, x, ticks }: LaneProps): JSX.Eleme
             <line class="grid" x1={left} x2={right} y1={lanePx - 0.5} y2={lanePx - 0.5} />
             <circle class={isVoter ? 'vote' : 'no-vote'} cx={4} cy={lanePx / 2} r={3} />
             <text class="lane-name" x={13} y={lanePx / 2}>
-              <title>{isVoter ? `${name}, a voter` : name}</title>
-              {fitted(left - 16, name)}
+              <title>{`${laneNameOf(node)}${isVoter ? ', a voter' : ''}`}</title>
+              {fitted(left - 16, laneNameOf(node), name)}
             </text>
             {own.map(faultBar)}
             {led.map((at) => (

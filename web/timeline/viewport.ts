@@ -24,6 +24,8 @@ export interface Viewport {
   readonly point: (atMs: number) => void;
   /** Shows a range with the cursor in it. */
   readonly focus: (range: Range, atMs: number) => void;
+  /** How often `focus` has been called. */
+  readonly focusCount: number;
   /** @param factor Above 1 magnifies. */
   readonly zoom: (factor: number, aroundMs?: number) => void;
   readonly pan: (byMs: number) => void;
@@ -42,6 +44,7 @@ interface Defaults {
 export function useViewport({ bounds, lastMs, ...defaults }: Defaults): Viewport {
   const [chosenRange, setRange] = useState<Range | null>(null);
   const [chosenMs, setCursor] = useState<number | null>(null);
+  const [focusCount, setFocusCount] = useState(0);
   const within = (atMs: number): number => Math.min(Math.max(atMs, bounds[0]), lastMs);
   const range = clamped(chosenRange ?? defaults.range, bounds);
   const cursorMs = within(chosenMs ?? defaults.cursorMs);
@@ -65,7 +68,9 @@ export function useViewport({ bounds, lastMs, ...defaults }: Defaults): Viewport
     focus: (next, atMs) => {
       setRange(next);
       setCursor(atMs);
+      setFocusCount(focusCount + 1);
     },
+    focusCount,
     zoom: (factor, aroundMs = isShown(cursorMs) ? cursorMs : (fromMs + toMs) / 2) =>
       change(([a, b]) => {
         const by = Math.min(factor, (b - a) / SPAN_MIN_MS);

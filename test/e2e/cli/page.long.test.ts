@@ -145,6 +145,31 @@ describe.skipIf(lacksBrowser)('in a browser', { timeout: 120_000 }, () => {
       expect(await page.locator('.lane .overlap').count()).toBe(2);
     });
 
+    it('shows names and groups, and brings the chart into view for a failover', async () => {
+      const page = await browser.open(await report(['two-racks', '--seed', '3']), PHONE);
+      await expect.poll(() => page.locator('.lane').last().textContent()).toContain('b2 · rack-b');
+      await shows(card(page, 'Failovers')).toContain('b2');
+      expect(await page.locator('.map .caption').allTextContents()).toContain('rack-b');
+      const time = card(page, 'Failovers').getByRole('button').first();
+      await time.scrollIntoViewIfNeeded();
+      const top = async () => (await cursor(page).boundingBox())!.y;
+      expect(await top()).toBeLessThan(0);
+      await time.tap();
+      await expect.poll(top).toBeGreaterThanOrEqual(0);
+      expect(await accessibilityFaults(page)).toEqual([]);
+      expect(await overflows(page)).toBe(false);
+    });
+
+    it('says that a run is outside the guarantees', async () => {
+      const steps = [{ at: '4s', do: 'drift', node: 'n1', rate: '6%' }];
+      const page = await browser.open(
+        await report([fileOf('fast.json', { steps, duration: '5s' })]),
+      );
+      await shows(page.locator('.banner.tone-warn')).toContain(
+        'PASS, but outside the guarantees (the clock of n1 runs 6% fast',
+      );
+    });
+
     it('keeps the texts of a scenario as text', async () => {
       const scenario = { question: HOSTILE, answer: HOSTILE.replace('`', ''), duration: '5s' };
       const page = await browser.open(
@@ -316,6 +341,87 @@ describe.skipIf(lacksBrowser)('in a browser', { timeout: 120_000 }, () => {
       );
       expect(await accessibilityFaults(page)).toEqual([]);
       expect(await overflows(page)).toBe(false);
+    });
+
+    async function paused(scenario?: object): Promise<Page> {
+      const page = await browser.open(PAGE);
+      if (scenario !== undefined) {
+        await page.locator('input[type=file]').setInputFiles(fileOf('loaded.json', scenario));
+        await page
+          .getByRole('heading', { name: 'Does the cluster survive these faults?' })
+          .waitFor();
+      }
+      await click(page, 'Pause time');
+      await page.locator('.node.leader').waitFor();
+      return page;
+    }
+
+    it('exports two leaders as a failure after a replay, with a command that runs as pasted', async () => {
+      const page = await paused({ name: "Two sites & a witness: Tom's /", duration: '1s' });
+      for (const name of ['Skew the clock', /^Half speed/, 'Split off', 'Fast-forward 10 seconds'])
+        await click(page, name);
+      const [, length] = /Bellwether: two leaders for (.*)/.exec(
+        await page.locator('main').innerText(),
+      )!;
+      await click(page, 'Replay the faults');
+      await click(page, 'Export');
+      await shows(page.getByRole('dialog')).toContain('Failed, but outside the guarantees');
+      const [download] = await Promise.all([
+        page.waitForEvent('download'),
+        click(page, /^Download/),
+      ]);
+      await download.saveAs(fileOf(download.suggestedFilename()));
+      const script = `bellwether() { "$NODE" "$MAIN" "$@"; }\n${await page.locator('dialog .command').innerText()}`;
+      const env = { NODE: process.execPath, MAIN: join(ROOT, 'dist/cli/main.js') };
+      await expect(
+        promisify(execFile)('/bin/sh', ['-c', script], { cwd: browser.dir(), env }),
+      ).rejects.toMatchObject({ code: 1, stdout: expect.stringContaining('two leaders for') });
+      await button(page, 'Show its report').click();
+      await shows(page.locator('.stats')).toMatch(new RegExp(`Two leaders\\s+${length}`, 'i'));
+    });
+
+    it('gives the naive loop no green badge for a fault that it was spared', async () => {
+      const page = await paused();
+      await click(page, /^Degrade/);
+      await click(page, /^All links of/);
+      await shows(page.locator('.badge.tone-plain')).toBe(
+        'Naive loop: not compared under delay or loss',
+      );
+    });
+
+    it('loads nothing by an arrow key, and asks before it discards a run', async () => {
+      const page = await paused();
+      await click(page, 'Kill');
+      const list = page.getByLabel('Load a scenario');
+      await list.press('ArrowDown');
+      await page.keyboard.press('Escape');
+      expect(await page.getByRole('dialog').count()).toBe(0);
+      await list.selectOption('two-racks');
+      await page.getByRole('dialog').waitFor();
+      expect(await accessibilityFaults(page)).toEqual([]);
+      await click(page, 'Keep it');
+      await shows(undoable(page)).toContain('is down');
+      await list.selectOption('two-racks');
+      await click(page, 'Discard it and load');
+      await shows(page.getByRole('heading', { level: 1 })).toContain('two racks');
+    });
+
+    it('splits a group off once for a double click, and says what a click on a link heals', async () => {
+      const nodes = ['a', 'a', 'a', 'b', 'b'].map((group) => ({ group }));
+      const page = await paused({ nodes, duration: '1s' });
+      expect(await accessibilityFaults(page)).toEqual([]);
+      await click(page, 'b');
+      await button(page, 'Split off').dblclick();
+      await page.locator('[aria-busy=false]').waitFor();
+      await expect
+        .poll(() => undoable(page).allInnerTexts())
+        .toEqual([expect.stringContaining('b is cut off from a')]);
+      await click(page, 'b');
+      expect(await button(page, 'Split off').isDisabled()).toBe(true);
+      await button(page, 'Heal all 6 links that were cut with n1–n4').press('Enter');
+      await expect.poll(() => undoable(page).count()).toBe(0);
+      await button(page, 'Cut the link n1–n4').press('Enter');
+      await button(page, 'Heal the link n1–n4').waitFor();
     });
 
     it('loads a file, and says what is wrong with one that is no scenario', async () => {
