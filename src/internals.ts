@@ -1,5 +1,6 @@
 import type { Jobs } from './jobs/jobs.ts';
 import type { Subscriptions } from './notices/subscriptions.ts';
+import type { Closing } from './leadership/closing.ts';
 import type { Cordoning } from './leadership/cordoning.ts';
 import type { Pacer } from './leadership/pacer.ts';
 import type { Placement } from './leadership/placement.ts';
@@ -11,6 +12,7 @@ export interface Internals {
   readonly jobs: Jobs;
   readonly pacer: Pacer;
   readonly placement: Placement;
+  readonly closing: Closing;
   readonly cordoning: Cordoning;
   readonly subscriptions: Subscriptions;
 }

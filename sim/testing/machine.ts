@@ -3,6 +3,7 @@ import type { Address } from '../../src/common/address.ts';
 import { type Logger, silentLogger } from '../../src/common/logger.ts';
 import { createRandom } from '../../src/common/random.ts';
 import type { Runtime } from '../../src/common/runtime.ts';
+import { internalsOf } from '../../src/internals.ts';
 import { LocalNode, type Store } from '../../src/node/local-node.ts';
 import { LocalReplica } from '../../src/node/replicas/replica.ts';
 import type { NodeSettings } from '../../src/options/options.ts';
@@ -85,9 +86,14 @@ export class Machine implements Sleeper {
     this.local.begin(this.address, seeds);
   }
 
+  /** A closed node may still linger for a job. */
+  get hasEnded(): boolean {
+    return internalsOf(this.node).port.isClosed;
+  }
+
   /** When a timer of the process is due, or its block ends, in the time of all machines. */
   get wakeAtUs(): number {
-    if (this.node.isClosed) return Infinity;
+    if (this.hasEnded) return Infinity;
     const localUs = Math.min(this.#timer?.localUs ?? Infinity, this.thread?.wakeAtUs ?? Infinity);
     return Math.min(this.#blockedUntilUs, this.#dueUs(localUs));
   }

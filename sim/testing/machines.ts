@@ -49,7 +49,7 @@ export class Machines {
   readonly #alarms = new Alarms<Machine>(() => this.nowUs);
   readonly #scheduler = new Scheduler(() => [this.#alarms]);
   readonly #network = new Network<Datagram, Machine>(this.#scheduler, ({ payload, from }, host) => {
-    if (host?.node.isClosed === false) host.deliver(payload, from);
+    if (host?.hasEnded === false) host.deliver(payload, from);
   });
   readonly #waiters = new Set<Waiter>();
   readonly #degraded = new DegradedLinks(1);
@@ -125,7 +125,7 @@ export class Machines {
 
   heal(): void {
     this.#degraded.clear();
-    for (const machine of this.running) machine.isConnected = true;
+    for (const machine of this.all) machine.isConnected ||= !machine.hasEnded;
   }
 
   /** Lets time pass in which no code runs, as while the event loop is blocked. */
@@ -219,7 +219,7 @@ export class Machines {
 
   #send(payload: Payload, from: Machine, to: Address): void {
     const host = this.#network.hostAt(to);
-    if (!this.link(from.label, host?.node.isClosed === false ? host.label : to)) return;
+    if (!this.link(from.label, host?.hasEnded === false ? host.label : to)) return;
     const datagram = { from: from.address, to, payload };
     if (this.#degraded.isEmpty || host === undefined) return this.#network.send(datagram, DELAY_US);
     const link = this.#linkOf(from.label, host.label);

@@ -27,4 +27,6 @@ export interface Runtime {
    * was empty. A runtime in which work takes no time can leave it out.
    */
   hasIdled?(): boolean;
+  /** Whether the timer keeps the process alive, as it does at first. */
+  keepProcessAlive?(isOn: boolean): void;
 }

@@ -27,3 +27,7 @@ export function untilStep(
   };
   return waitFor(driver, { timeoutMs: mostMs }, watch, () => false);
 }
+
+export async function untilDone(driver: NodeDriver, waits: Waits): Promise<void> {
+  for (const { until = () => false, mostMs } of waits) await untilStep(driver, until, mostMs);
+}

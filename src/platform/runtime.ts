@@ -22,7 +22,7 @@ export function createRuntime(boot: number, clocks: Clocks = ownClocks()): Runti
     ...clocks,
     random: createRandom(randomBytes(4).readInt32LE(0)),
     boot,
-    wakeAt: createTimer(() => clocks.elapsedUs()),
+    ...createTimer(() => clocks.elapsedUs()),
     hasIdled: createIdleCheck(),
   };
 }
@@ -64,7 +64,7 @@ function monotonicUs(): number {
  * is set again. Otherwise a flood of datagrams, each of which sets a new deadline, could put off
  * the timer for ever.
  */
-function createTimer(elapsedUs: () => number): Runtime['wakeAt'] {
+function createTimer(elapsedUs: () => number): Pick<Runtime, 'wakeAt' | 'keepProcessAlive'> {
   // A timer inherits the AsyncLocalStorage of whichever caller happens to set it.
   const context = new AsyncResource('bellwether');
   let timeout: NodeJS.Timeout | null = null;
@@ -72,6 +72,7 @@ function createTimer(elapsedUs: () => number): Runtime['wakeAt'] {
   let dueUs = Infinity;
   let armedUs = Infinity;
   let wake = (): void => {};
+  let keepsAlive = true;
 
   const disarm = (): void => {
     if (timeout !== null) realTime.clearTimeout(timeout);
@@ -83,6 +84,7 @@ function createTimer(elapsedUs: () => number): Runtime['wakeAt'] {
       onTimeout,
       Math.min(Math.max(0, Math.ceil((dueUs - elapsedUs()) / 1000)), SLEEP_MAX_MS),
     );
+    if (!keepsAlive) timeout.unref();
   };
   // Each answered probe leaves a timeout that is too early. It needs no further turn of the loop.
   const onTimeout = (): void => (elapsedUs() < dueUs ? arm() : fire());
@@ -99,7 +101,7 @@ function createTimer(elapsedUs: () => number): Runtime['wakeAt'] {
     });
   };
 
-  return (atElapsedUs, then) => {
+  const wakeAt: Runtime['wakeAt'] = (atElapsedUs, then) => {
     dueUs = atElapsedUs;
     wake = then;
     if (draining === null && elapsedUs() >= dueUs) {
@@ -114,4 +116,10 @@ function createTimer(elapsedUs: () => number): Runtime['wakeAt'] {
       arm();
     }
   };
+  const keepProcessAlive = (isOn: boolean): void => {
+    keepsAlive = isOn;
+    if (isOn) timeout?.ref();
+    else timeout?.unref();
+  };
+  return { wakeAt, keepProcessAlive };
 }

@@ -44,6 +44,8 @@ export interface Transport {
    * this method, `bytes` is that datagram.
    */
   prepare?(bytes: Uint8Array, to: Address): Uint8Array;
+  /** Whether the open socket keeps the process alive, as it does at first. */
+  keepProcessAlive?(isOn: boolean): void;
   close(): Promise<void>;
   /** What the transport itself has done and dropped. */
   readonly counters?: Readonly<Record<string, number>>;

@@ -67,12 +67,11 @@ describe('lead', () => {
     expect(await stateOf(leading)).toBe('resolved');
   });
 
-  it('lets the lease run out if the job does not end, and warns', async () => {
-    const abort = new AbortController();
-    void a.lead('job', () => new Promise(() => {}), { signal: abort.signal });
+  it('lets the lease run out if a job that has resigned does not end, and warns', async () => {
+    void a.lead('job', () => new Promise(() => {}));
     await world.run(2_000);
     const next = b.campaign('job');
-    abort.abort();
+    a.leaseOf('job').resign();
     await world.run(5_000);
     expect(await stateOf(next)).toBe('resolved');
     expect(world.log('a')).toContain('warning job-outlives-lease');

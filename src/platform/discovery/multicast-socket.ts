@@ -126,7 +126,7 @@ export class MulticastSocket {
       reuseAddr: true,
       lookup: numericLookup,
     });
-    this.#sockets.push(socket);
+    this.#sockets.push(socket.unref());
     const address = bindAddressOf(this.#group.address, process.platform);
     await new Promise<void>((resolve, reject) => {
       socket.on('error', reject); // stays, because an error without a listener ends the process

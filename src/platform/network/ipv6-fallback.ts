@@ -45,6 +45,7 @@ export class IPv6Fallback {
     this.#ipv6 = this.#create(this.#opened.port);
     try {
       await this.#ipv6.open(this.#opened.handlers);
+      this.#ipv6?.keepProcessAlive?.(false); // the first socket decides that
     } catch (error) {
       this.#ipv6 = null;
       throw error;

@@ -48,7 +48,7 @@ export class ProbeSockets {
       ipv6Only: false,
       lookup: numericLookup,
     });
-    this.#open.add(socket);
+    this.#open.add(socket.unref());
     const timer = realTime.setTimeout(() => end(), OPEN_MS);
     timer.unref();
     const end = (error?: unknown): void => {

@@ -1,0 +1,27 @@
+/** Counts the calls of a closing node that wait for the voters. */
+export class OpenCalls {
+  readonly #closing: AbortSignal;
+  #count = 0;
+  #onChange = (_areAny: boolean): void => {};
+
+  constructor(closing: AbortSignal) {
+    this.#closing = closing;
+  }
+
+  /** Calls `onChange` now, and whenever the first call begins or the last one ends. */
+  watch(onChange: (areAny: boolean) => void): void {
+    this.#onChange = onChange;
+    onChange(this.#count > 0);
+  }
+
+  /** @returns `call` itself. */
+  track<T>(call: Promise<T>): Promise<T> {
+    if (!this.#closing.aborted) return call;
+    if ((this.#count += 1) === 1) this.#onChange(true);
+    const end = (): void => {
+      if ((this.#count -= 1) === 0) this.#onChange(false);
+    };
+    call.then(end, end);
+    return call;
+  }
+}
