@@ -8,6 +8,7 @@ import { MODE, voters } from '../support/machines.ts';
 const DUE = new Date('2026-03-02T03:00:00Z');
 const nightly = (job, options?) => (node) => void node.schedule('bills', '0 3 * * *', job, options);
 const untilStopped = ({ signal }) => untilAborted(signal);
+const AT_MOST_ONCE = { guarantee: 'at-most-once' };
 const fail = () => Promise.reject(new Error('no'));
 
 /** A cluster that has run `app` on each node until ten seconds after `DUE`. */
@@ -29,9 +30,9 @@ async function running(app) {
   return { cluster, logged, status, lastRun };
 }
 
-it('a run that returns after it was told to stop is reported everywhere, and not repeated', async () => {
+it('under at-most-once, a run that returns after it was told to stop is reported everywhere', async () => {
   const { cluster, logged, status, lastRun } = await running(
-    nightly((run) => run.manual || untilStopped(run)),
+    nightly((run) => run.manual || untilStopped(run), AT_MOST_ONCE),
   );
   await cluster.until(cluster.node(await cluster.leader('bills')).close());
   await cluster.advance('20s');
@@ -155,7 +156,7 @@ it.each([
   async (_, last, reason) => {
     let finish;
     const { cluster, status } = await running(
-      nightly((run) => new Promise((done) => (finish = done)).then(() => last(run))),
+      nightly((run) => new Promise((done) => (finish = done)).then(() => last(run)), AT_MOST_ONCE),
     );
     const closed = cluster.node(await cluster.leader('bills')).close();
     await cluster.advance('1s');

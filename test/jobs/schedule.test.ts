@@ -266,7 +266,7 @@ describe('a run that is interrupted', () => {
   });
 
   it.each([
-    ['returns', [10, 20], ['10 done stopped', '20 done']],
+    ['returns', [10, '10#2', 20], ['10 interrupted', '10 done', '20 done']],
     ['throws', [10, '10#2', 20], ['10 interrupted', '10 done', '20 done']],
   ])('by a shutdown, and whose job then %s', async (how, expectedRuns, expectedOutcomes) => {
     const { cluster, runs, outcomes, leader } = await scheduled(async (run) => {
