@@ -1,6 +1,8 @@
 import { messageOf } from '../common/call-safely.ts';
 import type { BellwetherError } from '../common/errors.ts';
+import type { LeaseEnd } from '../leadership/lease-end.ts';
 import { optionsError } from '../options/election-options.ts';
+import { onAbort } from '../waiting.ts';
 import { connectionOf } from './client-proxy.ts';
 import { TRANSACTION_ID, type Term, isImitation, raiseTerm, stale } from './fence-row.ts';
 import { connectTo, outerClientOn, runAsOuter } from './nesting.ts';
@@ -29,7 +31,7 @@ import {
 import { Turn } from './turn.ts';
 
 type Database = SqlClient | SqlPool;
-type Caller = Term & { readonly signal: unknown };
+type Caller = Term & { readonly signal: () => unknown; readonly leaseEnd?: LeaseEnd | undefined };
 
 /** Tells transactions apart in a database that lacks some functions of PostgreSQL. */
 const TRANSACTION_START = 'SELECT extract(epoch FROM now())::text AS id';
@@ -40,18 +42,21 @@ export function runFenced<T>(
   fence: Caller,
   work: (client: never) => Promise<T>,
 ): Promise<T> {
-  const { name, term } = fence;
-  const outcome: Promise<T> = transact(database, fence, async (client, isPostgres, turn) => {
+  const { name, term, leaseEnd } = fence;
+  const transaction = transact(database, fence, async (client, isPostgres, turn) => {
     const id = await passFence(client, fence, isPostgres);
     const refencing: Refencing = {
       passFence: () =>
         id === undefined
           ? passFence(client, fence, false)
           : passFenceInside((sql) => client.query(sql), name, term),
-      sendLate: lateSender(database, client, fence, outcome),
+      // The term fences a late statement, and a lock may be released before that is sent.
+      sendLate: lateSender(database, client, { ...fence, leaseEnd: undefined }, outcome),
     };
-    const run = (given: SqlClient): Promise<T> =>
-      runAsOuter({ database, name, connection: client, given }, () => work(given as never));
+    const run = async (given: SqlClient): Promise<T> => {
+      leaseEnd?.().throwIfAborted();
+      return runAsOuter({ database, name, connection: client, given }, () => work(given as never));
+    };
     if (id === undefined && !isDriver(client))
       return turn.run(() => guardTransaction(client, run, refencing), isPool(database));
     const identity =
@@ -66,7 +71,18 @@ export function runFenced<T>(
       isPool(database),
     );
   });
+  // The caller's own connection stays in the transaction until the callback has ended.
+  const outcome: Promise<T> = isPool(database) ? endWith(leaseEnd?.(), transaction) : transaction;
   return outcome;
+}
+
+/** Rejects as soon as `signal` aborts. A statement to a server that is gone waits for TCP. */
+function endWith<T>(signal: AbortSignal | undefined, transaction: Promise<T>): Promise<T> {
+  if (signal === undefined) return transaction;
+  return new Promise((resolve, reject) => {
+    const stopListening = onAbort(signal, () => reject(signal.reason));
+    void transaction.then(resolve, reject).finally(stopListening);
+  });
 }
 
 /** Gives each statement that comes after the callback's end a transaction of its own. */
@@ -106,10 +122,16 @@ function lateSender(
 /** Runs `body` between BEGIN and COMMIT, on a connection that no other call uses meanwhile. */
 async function transact<T>(
   database: Database,
-  { name, term, signal, readWrite }: Caller,
+  { name, term, signal, leaseEnd, readWrite }: Caller,
   body: (client: SqlClient, isPostgres: boolean, turn: Turn) => Promise<T>,
 ): Promise<T> {
+  const over = leaseEnd?.();
+  over?.throwIfAborted();
   const pooled = isPool(database) ? await connectTo(database, name, term) : null;
+  if (over?.aborted === true) {
+    pooled?.release();
+    throw over.reason;
+  }
   const client = pooled ?? connectionOf(database as SqlClient);
   const turn = new Turn(client, name, term, signal);
   // Outside the `try`, whose rollback would end the transaction of another call.
@@ -122,6 +144,12 @@ async function transact<T>(
   let hasBegun = false;
   let isPostgres = false;
   let isBroken = false;
+  let isCut = false as boolean;
+  // The pool closes a broken connection, and so the server rolls the transaction back.
+  const stopWatching = onAbort(pooled === null ? undefined : over, () => {
+    isCut = isBroken = true;
+    pooled!.release(true);
+  });
   try {
     await checkUsable(client);
     const isAdapted = pooled === null && (await refuseHiddenPool(client));
@@ -129,6 +157,7 @@ async function transact<T>(
     isPostgres = (await begin(client, readWrite))?.command === 'BEGIN' || isAdapted;
     hasBegun = true;
     const result = await body(client, isPostgres, turn);
+    if (isCut) throw over!.reason;
     // If a statement has failed and `work` went on, PostgreSQL reports no error at COMMIT, but
     // rolls back.
     if ((await client.query('COMMIT')).command === 'ROLLBACK') throw statementFailed();
@@ -143,9 +172,10 @@ async function transact<T>(
     if (isBroken && isPostgres && pooled === null) abandon(client);
     throw error;
   } finally {
+    stopWatching();
     turn.end();
     if (!isBroken) stopListening();
-    pooled?.release(isBroken || !hasBegun);
+    if (!isCut) pooled?.release(isBroken || !hasBegun);
   }
 }
 

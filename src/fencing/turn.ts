@@ -21,20 +21,25 @@ interface Connection {
 export class Turn {
   readonly name: string;
   readonly term: number;
-  /** That of the lease, if the fence is one. */
-  readonly signal: AbortSignal | undefined;
   /** Whether the code that calls this was started by this turn's callback, which still runs. */
   isCaller = (): boolean => false;
   wake = (): void => {};
   readonly #connection: Connection;
+  readonly #readSignal: () => unknown;
 
-  constructor(client: SqlClient, name: string, term: number, signal: unknown) {
+  constructor(client: SqlClient, name: string, term: number, readSignal: () => unknown) {
     this.name = name;
     this.term = term;
-    this.signal = signal instanceof AbortSignal ? signal : undefined;
+    this.#readSignal = readSignal;
     const all = sharedByCopies('turns', () => new WeakMap<SqlClient, Connection>());
     this.#connection = all.get(client) ?? { turns: new Set(), context: new AsyncLocalStorage() };
     all.set(client, this.#connection);
+  }
+
+  /** That of the lease, if the fence is one. */
+  get signal(): AbortSignal | undefined {
+    const signal = this.#readSignal();
+    return signal instanceof AbortSignal ? signal : undefined;
   }
 
   /**
