@@ -10,14 +10,20 @@ export interface Work {
   stop: { readonly leaseEndUs: number; readonly course: number } | null;
   /** Whether other work on the same thing has begun meanwhile. */
   wasOvertaken: boolean;
+  /** The lease that its node must keep until it ends, as last seen; null if a limit applies. */
+  kept: Work['stop'];
+  /** Whether its node has given that lease away while it could have kept it. */
+  wasDropped: boolean;
 }
 
 /**
  * Checks that no two jobs work on one thing (jobs.J1). It goes by what the jobs are given, not by
- * the names of elections. A job may only be overtaken once its lease has run out.
+ * the names of elections. A job may only be overtaken once its lease has run out, and after a
+ * planned stop only if its node could not renew that lease (jobs.J11).
  */
 export class OwnerCheck {
   readonly #violations: Violations;
+  readonly #kept = new Set<Work>();
   readonly #jobRunning = new Map<string, Set<Work>>();
 
   constructor(violations: Violations) {
@@ -39,18 +45,49 @@ export class OwnerCheck {
       nowUs,
       () => `${machine.name} began work on '${thing}' while ${rival!.machine.name} was still at it`,
     );
+    const dropped = others.find(({ wasDropped }) => wasDropped);
+    this.#violations.check(
+      'jobs.J11',
+      dropped === undefined,
+      nowUs,
+      () => `${dropped!.machine.name} gave '${thing}' to ${machine.name} while its job still ran`,
+    );
     for (const other of others) other.wasOvertaken = true;
-    const work = { machine, process: machine.process!, election, stop: null, wasOvertaken: false };
+    const untouched = { stop: null, wasOvertaken: false, kept: null, wasDropped: false };
+    const work = { machine, process: machine.process!, election, ...untouched };
     this.#jobRunning.set(thing, new Set([...others, work]));
     return work;
   }
 
-  /** While a job stops, its node must keep the name, at least for the time that was left then. */
-  toldToStop(work: Work, nowUs: number): void {
-    work.stop = { leaseEndUs: trueLeaseEndUs(work, nowUs), course: work.machine.clock.course };
+  /**
+   * While a job stops, its node must keep the name, at least for the time that was left then.
+   *
+   * @param isPlanned No stated limit applies, so the node must keep it until the job ends.
+   */
+  toldToStop(work: Work, nowUs: number, isPlanned: boolean): void {
+    work.stop = leaseOf(work, nowUs);
+    if (!isPlanned) return;
+    work.kept = work.stop;
+    this.#kept.add(work);
+  }
+
+  /** Call this after each event. A lease that is gone before its end was given away. */
+  observe(nowUs: number): void {
+    for (const work of this.#kept) {
+      const lease = leaseOf(work, nowUs);
+      const isOver = work.machine.process !== work.process || work.process.node.isClosed === true;
+      if (!isOver && lease.leaseEndUs > nowUs) {
+        work.kept = lease;
+        continue;
+      }
+      const isGone = isOver || leaseEndOf(work.process, work.election) === -Infinity;
+      work.wasDropped = isGone && lasts(work.kept!, work.machine, nowUs);
+      this.#kept.delete(work);
+    }
   }
 
   ended(thing: string, work: Work): void {
+    this.#kept.delete(work);
     this.#jobRunning.get(thing)?.delete(work);
   }
 }
@@ -59,9 +96,17 @@ function mayAct(work: Work, nowUs: number): boolean {
   const { machine, stop } = work;
   if (machine.state === 'suspended') return false;
   if (stop === null) return trueLeaseEndUs(work, nowUs) > nowUs;
-  // After a change of its clocks, that time is no longer known.
-  return stop.course === machine.clock.course && stop.leaseEndUs > nowUs;
+  return lasts(stop, machine, nowUs);
 }
+
+/** After a change of the machine's clocks, the end of a lease is no longer known. */
+const lasts = (lease: NonNullable<Work['stop']>, { clock }: Machine, nowUs: number): boolean =>
+  lease.course === clock.course && lease.leaseEndUs > nowUs;
+
+const leaseOf = (work: Work, nowUs: number): NonNullable<Work['stop']> => ({
+  leaseEndUs: trueLeaseEndUs(work, nowUs),
+  course: work.machine.clock.course,
+});
 
 const trueLeaseEndUs = ({ process, election }: Work, nowUs: number): number =>
   process.clock.when(leaseEndOf(process, election), nowUs);

@@ -222,15 +222,17 @@ export class Maintenance {
     const stoppingVoters = stopping.filter(({ member }) => voters.includes(member));
     const keepsQuorum = hasQuorumWithout(stopping, voters);
     const { node, local } = this.#nodes.get(holder)!;
+    // A voter that the quorum needs waits only for its own drain, of two leases.
+    const leases = keepsQuorum && this.#dice.chance(HALF) ? 3.5 : 1.6;
     let isWorking = false;
     void node.lead(DRAINER, async ({ signal, term }) => {
       isWorking = true;
       await untilAborted(signal);
-      await this.#sleep(holder, 1.6 * this.#leaseUs);
+      await this.#sleep(holder, leases * this.#leaseUs);
       isWorking = false;
       violations.check(
-        'jobs.G1',
-        local.termOf(DRAINER) === term,
+        leases > 2 ? 'jobs.G3' : 'jobs.G1',
+        !local.isClosed && local.termOf(DRAINER) === term,
         world.nowUs,
         () => `${holder.name} lost its lease while its job drained`,
       );

@@ -83,6 +83,7 @@ export async function runJobs(
       await new Promise((resolve) => setImmediate(resolve));
       observer.justCrashed.clear();
       observePrograms(world);
+      checks.owners.observe(world.nowUs);
     }
     if (!isBroken()) world.nowUs = Math.max(world.nowUs, untilUs);
   };

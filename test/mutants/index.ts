@@ -23,6 +23,7 @@ import { RELAY_BUGS } from './relays.ts';
 import { REPLICA_BUGS } from './replicas.ts';
 import { ROLL_CALL_BUGS } from './roll-call.ts';
 import { SCHEDULE_BUGS } from './schedules.ts';
+import { SLOW_STOP_BUGS } from './slow-stops.ts';
 import { STORM_BUGS } from './storms.ts';
 import { THREAD_BUGS } from './thread.ts';
 import { VOTER_BUGS } from './voters.ts';
@@ -59,4 +60,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...CHECKPOINT_BUGS,
   ...JOB_BUGS,
   ...MAINTENANCE_BUGS,
+  ...SLOW_STOP_BUGS,
 ];

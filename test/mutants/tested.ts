@@ -4,6 +4,7 @@ import { TESTED_FORCED_LIST_BUGS } from './forced-lists.ts';
 import { TESTED_MAINTENANCE_BUGS } from './maintenance.ts';
 import { TESTED_REPLICA_BUGS } from './replicas.ts';
 import { TESTED_SCHEDULE_BUGS } from './schedules.ts';
+import { TESTED_SLOW_STOP_BUGS } from './slow-stops.ts';
 import { TESTED_STANDING_BUGS } from './standing.ts';
 
 const GUARD = 'cli/exec/guard/guard.ts';
@@ -125,5 +126,6 @@ export const TESTED_MUTANTS: readonly TestedMutant[] = [
   ...TESTED_MAINTENANCE_BUGS,
   ...TESTED_REPLICA_BUGS,
   ...TESTED_SCHEDULE_BUGS,
+  ...TESTED_SLOW_STOP_BUGS,
   ...TESTED_STANDING_BUGS,
 ];
