@@ -68,6 +68,7 @@ export function Playground({ scenario }: { readonly scenario: unknown }): JSX.El
   const { name, question } = script.original;
   const timeline = isNaive ? naive : bellwether;
   const problem = bellwether.notes.find(({ flag }) => flag === 'problem');
+  const spared = sparedFrom(naive);
   const isOutside = bellwether.faults.some(
     ({ ratePpm = 0 }) => Math.abs(ratePpm) > player.frame.driftPpm,
   );
@@ -93,8 +94,16 @@ export function Playground({ scenario }: { readonly scenario: unknown }): JSX.El
       <div class="row toolbar">
         <Transport player={player} act={act} />
         <div class="row">
-          <Score name="Bellwether" timeline={bellwether} />
-          <Score name="Naive loop" timeline={naive} spared={sparedFrom(naive)} />
+          <Score
+            name="Bellwether"
+            timeline={bellwether}
+            doubt={isOutside ? 'outside the guarantees' : undefined}
+          />
+          <Score
+            name="Naive loop"
+            timeline={naive}
+            doubt={spared && `not compared under ${spared}`}
+          />
           <label class="switch">
             <input
               type="checkbox"
@@ -158,19 +167,19 @@ const naiveNote = ({ leaseMs }: Timeline): string =>
 interface ScoreProps {
   readonly name: string;
   readonly timeline: Timeline;
-  /** A fault that this system was spared, so that one leader proves nothing. */
-  readonly spared?: string | undefined;
+  /** Why it proves nothing that the system has had one leader. */
+  readonly doubt: string | undefined;
 }
 
 /** For how long a system has had two leaders. */
-function Score({ name, timeline, spared }: ScoreProps): JSX.Element {
+function Score({ name, timeline, doubt }: ScoreProps): JSX.Element {
   const twoLeadersMs = twoLeadersMsOf(timeline);
   const [tone, score]: [Tone, string] =
     twoLeadersMs !== null
       ? ['bad', `two leaders for ${duration(twoLeadersMs)}`]
-      : spared === undefined
+      : doubt === undefined
         ? ['good', 'no split brain']
-        : ['plain', `not compared under ${spared}`];
+        : ['plain', doubt];
   return (
     <Badge tone={tone}>
       {name}: {score}

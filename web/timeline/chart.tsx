@@ -33,7 +33,7 @@ export function Chart({ timeline, history, viewport, summary }: ChartProps): JSX
     if (viewport.focusCount > 0) scroller.current!.scrollIntoView({ block: 'center' });
   }, [viewport.focusCount]);
   const longest = max(timeline.nodes, (node) => laneNameOf(node).length) ?? 0;
-  const left = Math.max(60, Math.min(longest * CHARACTER_PX + 24, width / 4, 180));
+  const left = Math.max(60, Math.min(longest * CHARACTER_PX + 24, width / 4, 220));
   const right = Math.max(left + 1, width - 2);
   const x = linearScale(range, [left, right]);
   const heightPx = laneHeightOf(timeline) * timeline.nodes.length;

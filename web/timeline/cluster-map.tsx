@@ -2,7 +2,6 @@ import { ArrowRight, Clock, Crown, Pause, Power, Scissors } from 'lucide-preact'
 import type { JSX } from 'preact';
 import { NetworkState } from '../../sim/timeline/network.ts';
 import type { Fault, Timeline } from '../../src/page/timeline.ts';
-import { fitted } from './format.ts';
 import { LOOK_NAMES, lookOf } from './link-looks.ts';
 
 /** What a click on a link does. */
@@ -29,7 +28,10 @@ export const LINKED_NODES = 9;
 
 /** A longer name does not fit the circle of its node, and stands below it. */
 const NAME_IN_CIRCLE = 5;
-const CAPTION_PX = 90;
+
+/** Names of machines often differ only in their last characters, so these stay. */
+const shortened = (text: string, most: number): string =>
+  text.length <= most ? text : `${text.slice(0, most - 5)}…${text.slice(-4)}`;
 
 type Point = readonly [x: number, y: number];
 
@@ -158,7 +160,7 @@ export function ClusterMap(props: MapProps): JSX.Element {
     [...(areNamesShort ? [] : [name]), ...(group === undefined ? [] : [group])].map(
       (text, line) => (
         <text class="caption" transform={placeOf(i)} y={42 + 13 * line}>
-          {fitted(nodes.length > LINKED_NODES ? 64 : CAPTION_PX, text)}
+          {shortened(text, nodes.length > LINKED_NODES ? 10 : 16)}
         </text>
       ),
     );

@@ -389,6 +389,12 @@ describe.skipIf(lacksBrowser)('in a browser', { timeout: 120_000 }, () => {
       );
     });
 
+    it('gives Bellwether no green badge with a clock beyond the limit', async () => {
+      const page = await paused();
+      for (const name of ['Skew the clock', /^Half speed/]) await click(page, name);
+      await shows(page.locator('.badge.tone-plain')).toBe('Bellwether: outside the guarantees');
+    });
+
     it('loads nothing by an arrow key, and asks before it discards a run', async () => {
       const page = await paused();
       await click(page, 'Kill');
