@@ -131,6 +131,8 @@ async function simRun(name: string | undefined, flags: RunFlags): Promise<number
       : reportedAnswerOf(scenario.answer, result);
   if (flags.json === true) printJson(result, differs, replay, { question, answer });
   else {
+    if (scenario !== null && workload === 'jobs')
+      writeNow("With --workload jobs, the simulator adds faults of its own to the scenario's.\n");
     for (const { atUs, text } of storyOf(result))
       writeNow(`${(atUs / 1_000_000).toFixed(6).padStart(12)}  ${text}\n`);
     for (const line of question === null

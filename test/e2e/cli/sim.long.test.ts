@@ -60,6 +60,13 @@ describe('sim', { timeout: 120_000 }, () => {
     }
   });
 
+  it('says that the jobs workload adds faults to a scenario', async () => {
+    const file = join(folder, 'calm.json');
+    writeFileSync(file, JSON.stringify({ nodes: 3, duration: '5s' }));
+    const { stdout } = await run('sim', 'run', file, '--workload', 'jobs', '--story');
+    expect(stdout.split('\n')[0]).toContain('the simulator adds faults of its own');
+  });
+
   it('gives the same report with any number of workers', { tags: 'release' }, async () => {
     const report = async (jobs: string) =>
       verdictOf(
