@@ -55,7 +55,7 @@ export class Observer {
   readonly #watchOther: ((name: string) => [string, Watched]) | null;
   /** The locks that each process has led since it was last checked. Others need no check. */
   readonly #locks = new WeakMap<Process, Map<string, Watched>>();
-  readonly #losses: Losses = { count: 0, mayEvict: false };
+  readonly #losses: Losses = { count: 0 };
   /** The nodes whose state directories were emptied or restored. */
   readonly #damaged = new Set<string>();
   readonly #epochs = new Set<number>();
@@ -340,8 +340,7 @@ export class Observer {
   #countLosses(machine: Machine, change: MembershipChange | ElectionChange): void {
     const losses = this.#losses;
     const hasState = machine.hasStateDir(this.#plan) && !this.#damaged.has(machine.name);
-    if (change.type === 'warning' && change.code === 'record-evicted') losses.mayEvict = true;
-    else if (this.#plan.replicas !== undefined) losses.count += Number(this.#isNewCluster(change));
+    if (this.#plan.replicas !== undefined) losses.count += Number(this.#isNewCluster(change));
     else if (change.type === 'terms-from-clock' && !hasState) losses.count += 1;
     else if (change.type === 'voters' && change.configuration.epoch > 0) losses.count += 1;
   }

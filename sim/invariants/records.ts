@@ -17,8 +17,6 @@ export interface Attempt {
 export interface Losses {
   /** How often a voter without its state went on without a quorum, or voters were forced. */
   count: number;
-  /** Whether a voter has had more records than it keeps. */
-  mayEvict: boolean;
   /** No voter that serves can know that state was lost, so readers need not be told for now. */
   isUndetectable?: boolean;
 }
@@ -77,6 +75,11 @@ export class RecordCheck {
     this.#settle(attempt);
   }
 
+  /** The voters had no room for a save, so nobody may find its value. */
+  refused(attempt: Attempt): void {
+    this.#open = this.#open.filter((open) => open !== attempt);
+  }
+
   /** A quorum has confirmed a read. */
   found(node: string, read: Attempt, mayBeLost: boolean, nowUs: number): void {
     const isLater = this.#open.some(({ value }) => value === read.value);
@@ -94,8 +97,7 @@ export class RecordCheck {
           ? `${finds}, and is not told that a value was lost before`
           : `${finds}, but ${last}, and it is not told that a value may be lost`,
       );
-      const { count, mayEvict } = this.#losses;
-      const hasReason = count > this.#last.losses || (mayEvict && read.value === null);
+      const hasReason = this.#losses.count > this.#last.losses;
       if (mayBeLost && !this.#isOutranked)
         this.#violations.check(
           'safety.S14',

@@ -80,6 +80,7 @@ const NAMES = [
   'record-deleted',
   'record-doubtful',
   'record-found',
+  'record-refused',
   'record-saved',
   'refusal',
   'refused',

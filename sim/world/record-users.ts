@@ -25,7 +25,10 @@ interface User {
   /** The locks that it waits for or holds. */
   readonly locks: Map<string, Purpose>;
   /** The confirmations that it waits for, by name. */
-  readonly waits: Map<string, { term: number; version: number; confirmed: () => void }>;
+  readonly waits: Map<
+    string,
+    { term: number; version: number; confirmed: (isRefused: boolean) => void }
+  >;
 }
 
 /**
@@ -63,7 +66,7 @@ export class RecordUsers {
       const wait = waits.get(name);
       if (wait?.term !== change.term || change.version < wait.version) return true;
       waits.delete(name);
-      wait.confirmed();
+      wait.confirmed(wait.version < change.retracted);
     } else if (change.type === 'elected') {
       const tenure = { machine, process, name, term: change.term };
       if (purpose !== undefined) this.#then(tenure, 0, () => this.#useLock(tenure, purpose));
@@ -162,14 +165,21 @@ export class RecordUsers {
     const attempt = check.begin(isDeletion);
     const length = this.#draw(2) === 0 ? NUMBER_BYTES : RECORD_MAX;
     const value = attempt.value === null ? null : valueOf(attempt.value, length);
-    this.#await(tenure, tenure.process.node.save(tenure.name, value).version, () => {
-      check.saved(attempt);
-      world.marks.hit(isDeletion ? 'record-deleted' : 'record-saved');
+    this.#await(tenure, tenure.process.node.save(tenure.name, value).version, (isRefused) => {
+      if (isRefused) check.refused(attempt);
+      else check.saved(attempt);
+      world.marks.hit(
+        isRefused ? 'record-refused' : isDeletion ? 'record-deleted' : 'record-saved',
+      );
       done();
     });
   }
 
-  #await({ process, name, term }: Tenure, version: number, confirmed: () => void): void {
+  #await(
+    { process, name, term }: Tenure,
+    version: number,
+    confirmed: (isRefused: boolean) => void,
+  ): void {
     this.#users.get(process)!.waits.set(name, { term, version, confirmed });
   }
 

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { ElectionWorld } from '../directed/election/world.ts';
 import { NAMES_MAX } from '../../src/election/settings.ts';
 
-it('65,536 names are led and saved; one more is refused, and one more value evicts the oldest', () => {
+it('65,536 names are led and saved; one more is refused, and so is one more value', () => {
   const world = new ElectionWorld(['a']).start('a', 'x').run(1_200);
   const [a, x] = [world.election('a'), world.election('x')];
   const names = Array.from({ length: NAMES_MAX }, (_, i) => `n${i}`);
@@ -20,10 +20,8 @@ it('65,536 names are led and saved; one more is refused, and one more value evic
   a.jobEnded('n7', a.termOf('n7'));
   world.run(20).election('x').campaign('one-more', 0, '');
   world.run(20).election('x').save('one-more', new Uint8Array(1));
-  const warnings = world
-    .run(20)
-    .changes('a')
-    .filter(({ type }) => type === 'warning');
-  expect(warnings).toMatchObject([{ code: 'record-evicted', details: { election: 'n7' } }]);
+  expect(world.run(20).changes('x')).toContainEqual(
+    expect.objectContaining({ type: 'saved', name: 'one-more', retracted: 2 }),
+  );
   expect(world.log.filter((line) => line.includes(' lost '))).toHaveLength(1);
 }, 120_000);

@@ -33,7 +33,7 @@ class Model {
 
   read(name: string, value: string, mayBeLost: boolean) {
     if (!mayBeLost) expect([...this.#possible.get(name)!]).toContain(value);
-    else if (!this.mayLose) expect(value, 'only eviction causes doubt here').toBe('');
+    else expect(this.mayLose, 'only a lost disk causes doubt here').toBe(true);
     if (!mayBeLost) this.confirmed(name, value);
     else this.tried(name, value);
   }
@@ -59,7 +59,7 @@ function access(world: ElectionWorld, model: Model, { do: what, node, name }, va
 }
 
 function play(steps) {
-  // Room for three values, so that the fourth name evicts one.
+  // Room for three values, so that the fourth name is refused.
   const world = new ElectionWorld(['a', 'b', 'c'], { isDurable: true, namesMax: 3 });
   world.start(...MACHINES, 'x', 'y').run(1_500);
   const model = new Model();

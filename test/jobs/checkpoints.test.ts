@@ -127,7 +127,7 @@ describe('the checkpoint of a run', () => {
     expect(await until((await next()).run.saved())).toBeNull();
   });
 
-  it('is not evicted between two runs', SLOW, async () => {
+  it('stays between two runs, while locks fill the voters', SLOW, async () => {
     const cluster = new JobCluster();
     cluster.namesMax = 10;
     const { next, until } = await polling({}, cluster);
@@ -135,11 +135,28 @@ describe('the checkpoint of a run', () => {
     await until(run.save('page 2'));
     await until(cluster.node('a').pauseSchedule('poll'));
     end();
-    for (let i = 0; i < 15; i += 1)
-      await until(cluster.node('a').withLock(`lock-${i}`, ({ save }) => save('x')));
+    const fill = async (): Promise<void> => {
+      for (let i = 0; i < 15; i += 1)
+        await until(cluster.node('a').withLock(`lock-${i}`, ({ save }) => save('x')));
+    };
+    await expect(fill()).rejects.toMatchObject({ code: 'ERR_FULL' });
     await cluster.run(2_000);
-    expect(cluster.warned('record-evicted')).not.toEqual([]);
     expect(await until(cluster.node('b').saved('poll'))).toBe('page 2');
+  });
+
+  it('has room at full voters, as has the record of a new schedule', SLOW, async () => {
+    const cluster = new JobCluster();
+    cluster.namesMax = 10;
+    const node = cluster.boot('a', { voters: ['a'], stateDir: 'state' });
+    for (let i = 0; i < 10; i += 1)
+      await cluster.until(
+        node.withLock(`lock-${i}`, ({ save }) => save('x')),
+        9_000,
+      );
+    const name = 'long-'.repeat(12);
+    void node.schedule(name, '* * * * * *', ({ save }) => save('page 2'));
+    await cluster.run(5_000);
+    expect(await cluster.until(node.saved(name), 9_000)).toBe('page 2');
   });
 
   it('costs a job that does not use it no message', async () => {

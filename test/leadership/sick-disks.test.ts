@@ -42,14 +42,22 @@ describe('a saved text', () => {
     expect(warnings('a', 'record-doubtful')).toEqual([]);
   });
 
-  it('is evicted at the limit with a warning, and its next reader is told', async () => {
-    for (let i = 0; i < 6; i += 1) await under(a, `job-${i}`, (lease) => lease.save('done'));
-    expect(warnings('a', 'record-evicted')).toHaveLength(1);
-    expect(await under(b, 'job-0', (lease) => lease.saved())).toBe(null);
-    expect(warnings('b', 'record-doubtful')).toHaveLength(1);
-    const found = await under(b, 'job-0', (lease) => lease.inspectSaved());
-    expect(found).toEqual({ value: null, mayBeLost: true });
-    expect(await under(b, 'job-1', (lease) => lease.saved())).toBe('done');
+  it('is refused at the limit, until another one is deleted', async () => {
+    const save = (lease) => lease.save('done');
+    for (let i = 0; i < 5; i += 1) await under(a, `job-${i}`, save);
+    const lease = await within(100, a.campaign('late'));
+    const calls = [lease.save('one'), lease.inspectSaved(), lease.deleteSaved(), lease.save('two')];
+    const refused = { reason: { code: 'ERR_FULL' } };
+    expect(await within(100, Promise.allSettled(calls))).toMatchObject([
+      refused,
+      { value: { value: null, mayBeLost: false } },
+      { status: 'fulfilled' },
+      refused,
+    ]);
+    await expect(within(100, save(lease))).rejects.toThrow('keep at most 5 values');
+    expect(await under(b, 'job-0', (other) => other.saved())).toBe('done');
+    await under(b, 'job-0', (other) => other.deleteSaved());
+    await within(100, save(lease));
   });
 
   it('waits for stalled disks with a warning, until its signal aborts, and costs no lease', async () => {

@@ -138,11 +138,11 @@ export const VOTER_BUGS: readonly Mutant[] = [
   },
   {
     id: 'records-for-ever',
-    bug: 'a voter never forgets a record, so names that were used long ago leave no room for new ones (link.K10)',
-    script: 'evicted-gone',
+    bug: 'a voter takes values without a limit, until no name has room for a read (record.D17)',
+    script: 'values-full',
     file: RECORDS,
-    find: 'this.#entries.size - this.#tombstones.size > this.#valuesMax',
-    replace: 'false',
+    find: 'value !== null || this.#values < this.#valuesMax',
+    replace: 'true',
   },
   {
     id: 'reads-early',

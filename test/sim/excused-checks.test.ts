@@ -67,7 +67,7 @@ it('a node that leads during a hang is excused only while its process is stopped
 it('a read counts as excused only if it is stale while nobody can know of the loss', () => {
   const outcomeIf = (found: number | null) => {
     const violations = new Violations();
-    const losses = { count: 1, mayEvict: false, isUndetectable: true };
+    const losses = { count: 1, isUndetectable: true };
     const check = new RecordCheck('job', violations, losses);
     check.saved(check.begin(false));
     check.found('a', check.beginRead(found), false, 0);

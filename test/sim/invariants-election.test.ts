@@ -111,7 +111,7 @@ describe('the check of saved values', () => {
   }) => void;
   const after = (history: History) =>
     breaks((violations) => {
-      const losses = { count: 0, mayEvict: false };
+      const losses = { count: 0 };
       const check = new RecordCheck('job', violations, losses);
       const save = (isConfirmed = true, isDeletion = false) => {
         const attempt = check.begin(isDeletion);
@@ -160,17 +160,12 @@ describe('the check of saved values', () => {
     expect(lost(1, 0, true)).toEqual(['safety.S14']);
   });
 
-  it('accepts after an eviction that a value is gone, but no older one and no silence', () => {
-    const evicted = (...reads: readonly [number | null, boolean][]) =>
-      after(({ save, find, losses }) => {
-        save();
-        save();
-        losses.mayEvict = true;
-        for (const read of reads) find(...read);
-      });
-    expect(evicted([null, true], [null, true])).toEqual([]);
-    expect(evicted([1, true])).toEqual(['safety.S14']);
-    expect(evicted([null, true], [null, false])).toEqual(['safety.S12']);
+  it('reports a value that is found although its save was refused', () => {
+    const found = after(({ check, find }) => {
+      check.refused(check.begin(false));
+      find(1);
+    });
+    expect(found).toEqual(['safety.S12']);
   });
 
   it('accepts that the records of a leader are lost whose term had fallen, if the reader is told', () => {

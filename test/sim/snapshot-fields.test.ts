@@ -27,7 +27,7 @@ const LEFT_OUT = {
   'only counters, warnings and events depend on it': `
     Candidacies.#beliefs Election.#otherConfiguration Election.#received Election.onSurveyed
     Election.onPeeked
-    LocalVoter.#wasServing Quorum.#wasHeld Records.#evictedWarnUs Records.#fullWarnUs
+    LocalVoter.#wasServing Quorum.#wasHeld Records.#fullWarnUs
     Sessions.#ended Sessions.#rates Sessions.#restoredWarnUs Sessions.outOfReach
     VoterLists.#mismatchUs`,
   'it only tells when to write the leases to shared memory': 'Leases.news',

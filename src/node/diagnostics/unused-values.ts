@@ -3,7 +3,7 @@ import type { NodeDriver } from '../driver.ts';
 
 const CHECK_MS = 30_000;
 
-/** Warns long before a voter has to evict. Values in use are no cause, however many they are. */
+/** Warns long before a voter has to refuse a save. Values in use are no cause, however many they are. */
 export function warnOfUnusedValues(driver: NodeDriver): void {
   const { election, events, runtime } = driver;
   const { values } = election;

@@ -66,6 +66,23 @@ export const expectFound = (
   return value === expected ? null : `${node} finds ${value}, not ${expected}`;
 };
 
+/** Lets `node` save a value, and returns false if the voters refuse it. */
+function isTaken(world: ElectionWorld, node: string, name: string): boolean {
+  const election = world.election(node);
+  election.campaign(name, 0, '');
+  for (let ms = 0; ms < 5_000 && election.termOf(name) === 0; ms += 1) world.run(1);
+  const { term, version } = election.save(name, bytes('new'));
+  const outcome = world
+    .run(100)
+    .changes(node)
+    .findLast((change) => change.type === 'saved' && change.name === name && change.term === term);
+  if (outcome?.type !== 'saved') throw new Error(`'${name}' is neither saved nor refused`);
+  election.resign(name, 'released', world.now(node));
+  election.jobEnded(name, term);
+  world.run(3);
+  return outcome.retracted < version;
+}
+
 const storedAt = (world: ElectionWorld, voter: string): number =>
   world.disks.get(voter)!.records.size;
 
@@ -235,37 +252,70 @@ export const RECORD_SCRIPTS: readonly Directed[] = [
   },
   {
     id: 'reads-take-no-place',
-    says: 'reads push no value out, however many there are while a voter is away (record.D5)',
+    says: 'reads take no place from values, however many there are while a voter is away (record.D5)',
     run: () => {
       const world = worldWithoutLeader('xy', SMALL);
       under(world, 'x', 'job', 'Monday');
       under(world.run(1_000).drop(isolated('c')), 'x', 'job', 'Tuesday');
       for (let i = 0; i < 50; i += 1) under(world, 'x', `order-${i}`, 'read');
+      if (!isTaken(world, 'x', 'one-more')) return 'a value has no room';
       return expectFound(world.drop(isolated('a'), repair).run(2_000), 'y', 'Tuesday');
     },
   },
   {
-    id: 'evicted-stale',
-    says: 'after an eviction, a reader gets no older value, and hears that one may be lost (record.D6)',
-    run: () => {
-      const world = worldWithoutLeader('xy', SMALL);
-      under(world, 'x', 'job', 'Monday');
-      under(world.run(1_000).drop(isolated('c')), 'x', 'job', 'Tuesday');
-      for (let i = 0; i < 12; i += 1) under(world, 'x', `order-${i}`, 'paid');
-      if (!world.log.some((line) => line.includes('warning record-evicted'))) return 'no warning';
-      return expectFound(world.drop(isolated('a'), repair).run(2_000), 'y', 'none?');
-    },
-  },
-  {
     id: 'evicted-gone',
-    says: 'the same when the tombstone of the eviction is gone, and after a restart (record.D6)',
+    says: 'a reader hears that a value may be lost if the previous release has evicted it, also when its tombstone is gone (record.D6)',
     run: () => {
       const world = worldWithoutLeader('xy', SMALL);
       if (found(world, 'x') !== 'none') return 'a new cluster doubts that nothing was saved';
-      under(world, 'x', 'job', 'Monday');
-      for (let i = 0; i < 12; i += 1) under(world, 'x', `order-${i}`, 'paid');
-      if (storedAt(world.run(5_000), 'a') !== 10) return `a keeps ${storedAt(world, 'a')} records`;
+      const evicted = { ...under(world, 'x', 'job', 'Monday'), value: null, mayBeLost: true };
+      for (const voter of ['a', 'b', 'c']) {
+        const disk = world.stop(voter).disks.get(voter)!;
+        world.disks.set(voter, { ...disk, records: new Map([['job', evicted]]) });
+      }
+      world.start('a', 'b', 'c').run(8_000);
+      if (storedAt(world, 'a') !== 0) return 'a keeps the tombstone';
       return expectFound(world.kill('a', 'b', 'c').start('a', 'b', 'c').run(3_000), 'y', 'none?');
+    },
+  },
+  {
+    id: 'values-full',
+    says: 'full voters refuse a further name, keep and change the values that they have, and take it after a deletion (record.D17)',
+    run: () => {
+      const world = worldWithoutLeader('xy', SMALL);
+      under(world, 'x', 'job', 'Monday');
+      for (let i = 0; i < 9; i += 1) under(world, 'x', `order-${i}`, 'paid');
+      if (isTaken(world, 'x', 'one-more')) return 'the voters have no limit';
+      if (found(world, 'y', 'one-more') !== 'none') return 'the refused name is not empty';
+      if (found(world, 'y') !== 'Monday') return 'a confirmed value has gone';
+      if (!isTaken(world, 'x', 'order-0')) return 'a value cannot be changed';
+      under(world, 'x', 'order-0', null);
+      return isTaken(world, 'x', 'one-more') ? null : 'a deletion makes no room';
+    },
+  },
+  {
+    id: 'refused-surfaces',
+    says: 'nobody finds a refused value, even if one voter had room for it (record.D17)',
+    run: () => {
+      const world = worldWithoutLeader('xy', SMALL);
+      for (let i = 0; i < 9; i += 1) under(world, 'x', `order-${i}`, 'paid');
+      under(world.drop(between('xc'), repair), 'x', 'order-9', 'paid');
+      world.drop(repair).run(2_000);
+      if (isTaken(world, 'x', 'job')) return 'two full voters have taken the value';
+      return expectFound(world.drop(isolated('a'), repair).run(2_000), 'y', 'none');
+    },
+  },
+  {
+    id: 'full-changes',
+    says: 'a full voter that has missed a value takes its change (record.D17)',
+    run: () => {
+      const world = worldWithoutLeader('xy', SMALL);
+      under(world.drop(between('xc'), repair), 'x', 'job', 'Monday');
+      world.drop(between('xa'), repair).run(2_000);
+      for (let i = 0; i < 9; i += 1) under(world, 'x', `order-${i}`, 'paid');
+      under(world, 'x', '~controls/nightly', 'paused');
+      if (!isTaken(world, 'x', 'job')) return 'the change is refused';
+      return expectFound(world, 'y', 'new');
     },
   },
   {
