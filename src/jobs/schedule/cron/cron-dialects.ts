@@ -1,4 +1,5 @@
 /* Recognises what means something else in another scheduler, and says how to write it for us. */
+import { FIELDS } from './cron-fields.ts';
 
 const isAny = (field: string): boolean => /^[*?]/.test(field);
 
@@ -11,20 +12,41 @@ export function otherMeaningOf(fields: readonly string[]): string | null {
   const hasSeconds = fields.length === 6;
   const [day = '', month = '', weekday = ''] = fields.slice(-3);
   const time = fields.slice(0, -3);
-  if (isOfEventBridge(fields))
-    return `in Amazon EventBridge the sixth field is the year, but here six fields begin with the second; leave out the year${
-      hasNumberedDays(month) ? `, and ${NAME_THE_DAYS}` : ''
-    }`;
+  const withWeekday = (text: string): string => quoted([...fields.slice(0, -1), text]);
+  if (isOfEventBridge(fields)) {
+    const days = hasNumberedDays(month) ? ', and write the days of the week as names' : '';
+    const theirs = starred([...fields.slice(0, 4), namedDays(month, 1)]);
+    return `in Amazon EventBridge the sixth field is the year, but here six fields begin with the second; leave out the year${days}: ${quoted(theirs)}. If the first field is the second, write * for each ?`;
+  }
   if (time.some((field) => field.includes('?')))
-    return 'some schedulers put their starting time for a ? in the time of day, but here it means *; write a number or *';
+    return `some schedulers put their starting time for a ? in the time of day, but here it means *; write a number for one fixed time, or ${quoted(starred(fields))} for every one`;
   if (hasSeconds && day === '?' && hasNumberedDays(weekday))
-    return `in Quartz Sunday is day 1, but here and in Spring Monday is; ${NAME_THE_DAYS}`;
-  if (hasSeconds && !isAny(day) && !isAny(weekday) && !weekday.startsWith('+'))
-    return `in Spring and node-cron both days must match, but here either is enough; write +${weekday.toUpperCase()} for both, or make two schedules for either`;
+    return `in Quartz Sunday is day 1, but here and in Spring Monday is; write ${withWeekday(namedDays(weekday, 1))} for Quartz's days, or ${withWeekday(namedDays(weekday, 0))} for Spring's`;
+  if (hasTwoDays(fields))
+    return `in Spring and node-cron both days must match, but here either is enough; write ${withWeekday(`+${weekday}`)} for both, or ${fields[0] === '0' ? quoted(fields.slice(1)) : 'make two schedules'} for either`;
   return null;
 }
 
-const NAME_THE_DAYS = 'write the days of the week as names, such as MON-FRI, FRIL or MON#2';
+/** Only five fields say plainly that either day is enough, and they cannot name another second. */
+export const canWriteBothMeanings = (fields: readonly string[]): boolean =>
+  fields[0] === '0' || fields.join().includes('?') || !hasTwoDays(fields);
+
+function hasTwoDays(fields: readonly string[]): boolean {
+  const [day = '', , weekday = ''] = fields.slice(-3);
+  return fields.length === 6 && !isAny(day) && !isAny(weekday) && !weekday.startsWith('+');
+}
+
+const quoted = (fields: readonly string[]): string => `"${fields.join(' ').toUpperCase()}"`;
+
+const starred = (fields: readonly string[]): readonly string[] =>
+  fields.map((field) => field.replaceAll('?', '*'));
+
+/** Puts names for the numbers of days, but not for a step or the number after `#`. */
+const namedDays = (weekday: string, sunday: 0 | 1): string =>
+  weekday.replace(
+    /(?<![/#\d])[0-7](?!\d)/g,
+    (digit) => FIELDS.dayOfWeek.words[(Number(digit) - sunday) % 7] ?? digit,
+  );
 
 /** Whether the field names other days if Sunday is 1. A field with a 0 does not count that way. */
 function hasNumberedDays(weekday: string): boolean {
@@ -48,9 +70,31 @@ export function adviceFor(fields: readonly string[]): string | null {
 /** Names of three letters that mean here what they mean everywhere. */
 const PLAIN_ZONES = 'UTC UCT GMT CET EET MET WET CAT EAT HST JST PRC ROC ROK'.split(' ');
 
-/** Whether ICU takes the name, but perhaps for another place, or without its summer time. */
-export const isZoneAbbreviation = (timeZone: string): boolean =>
-  /^[a-z]{3}$/i.test(timeZone) && !PLAIN_ZONES.includes(timeZone.toUpperCase());
+/** The places that people mean by the abbreviations that ICU takes. */
+const PLACES: Readonly<Record<string, string>> = {
+  AST: 'America/Halifax',
+  BST: 'Europe/London',
+  CST: 'America/Chicago',
+  EST: 'America/New_York',
+  IST: 'Asia/Kolkata',
+  MST: 'America/Denver',
+  NST: 'America/St_Johns',
+  PST: 'America/Los_Angeles',
+};
+
+/**
+ * Advice for a name that ICU takes, but perhaps for another place, or without its summer time. Null
+ * for any other name.
+ */
+export function abbreviationAdvice(timeZone: string): string | null {
+  const name = timeZone.toUpperCase();
+  if (!/^[A-Z]{3}$/.test(name) || PLAIN_ZONES.includes(name)) return null;
+  const read = new Intl.DateTimeFormat('en-US', { timeZone }).resolvedOptions().timeZone;
+  const place = PLACES[name] ?? read;
+  const other =
+    read === place || read === name ? '' : `, or '${read}', which ${timeZone} would mean`;
+  return `an abbreviation may mean another place, or have no summer time; write a name such as '${place}'${other}`;
+}
 
 /**
  * Advice for a star that was probably meant as 0: one before a step, or for the second of a fixed
