@@ -84,6 +84,15 @@ export const COMMAND_LINE = {
     repeat: 'until-cleared',
     per: ['path', 'problem'],
   }),
+  /** The Unix sockets have too many connections, so the node closes those that ask nothing. */
+  'socket-crowded': warning<{ connections: number }>({
+    message: ({ connections }) =>
+      `${connections} connections to this node's Unix sockets are open, so it closes idle ones, and new ones if none is idle`,
+    advice:
+      'find a client that leaks connections with `ss -xp`, or raise the limit on open files (LimitNOFILE, ulimit -n)',
+    repeat: EACH_MINUTE,
+    stderr: 'each-minute',
+  }),
   /** The reader of the output stalled, and `lines` lines were dropped. */
   'log-dropped': warning<{ lines: number }>({
     message: ({ lines }) =>
