@@ -11,6 +11,7 @@ import { type Announcement, announcementReader, encodeAnnouncement } from './ann
 import { type LocalNetworks, localNetworks } from './local-networks.ts';
 import { type MulticastGroup, MulticastSocket, multicastGroups } from './multicast-socket.ts';
 import { PacedStep } from './paced-step.ts';
+import { interfaceAddresses } from '../network/interfaces.ts';
 import { realTime } from '../real-time.ts';
 
 /** How often to check for new networks, and whether it is time for a question. */
@@ -93,7 +94,7 @@ export class Discovery {
     this.#port = port;
     let timer: NodeJS.Timeout | undefined;
     const check = async (): Promise<void> => {
-      await this.#check().catch(() => {}); // on some systems, listing the interfaces can fail
+      await this.#check().catch(() => {}); // the next check tries again
       if (!this.#isClosed) timer = realTime.setTimeout(() => void check(), CHECK_MS).unref();
     };
     void check();
@@ -118,6 +119,11 @@ export class Discovery {
   async #check(): Promise<void> {
     this.#announcementsSinceCheck = 0;
     const networks = localNetworks(this.#settings);
+    if (networks.own.length === 0 && interfaceAddresses().length === 0)
+      this.#node.events.warn('discovery-unavailable', {
+        step: 'list',
+        error: 'no interface is listed',
+      });
     if (networks.own.join() !== this.#networks.own.join()) {
       this.#networks = networks;
       this.#closeSockets();

@@ -1,7 +1,7 @@
 import net from 'node:net';
-import { networkInterfaces } from 'node:os';
 import { familyOf, hostOf, isUnspecified, parseAddress } from '../../common/address.ts';
 import type { NodeSettings } from '../../options/options.ts';
+import { listInterfaces } from '../network/interfaces.ts';
 
 /** The networks on which a node looks for other nodes. */
 export interface LocalNetworks {
@@ -28,7 +28,7 @@ export function localNetworks({
   const name =
     advertise === null || parseAddress(advertise) !== null ? null : advertise.split(':')[0]!;
   const subnets = new net.BlockList();
-  const own = Object.entries(networkInterfaces()).flatMap(([interfaceName, infos = []]) => {
+  const own = Object.entries(listInterfaces()).flatMap(([interfaceName, infos = []]) => {
     if (name !== null && name !== interfaceName) return [];
     const usable = infos.filter(({ address, internal }) =>
       host === null ? !internal : address === host,

@@ -1,8 +1,8 @@
-import { networkInterfaces } from 'node:os';
 import { type Address, hostOf, isLoopback, isUnspecified } from '../../common/address.ts';
 import { silentLogger } from '../../common/logger.ts';
 import { realTime } from '../real-time.ts';
 import { Seeds } from './seeds.ts';
+import { interfaceAddresses, listInterfaces } from './interfaces.ts';
 
 /** How soon the name is looked up again, while it has no address and while it has one. */
 const UNKNOWN_MS = 5_000;
@@ -29,7 +29,7 @@ export class AdvertisedName {
   }
 
   async refresh(): Promise<void> {
-    const interfaces = networkInterfaces();
+    const interfaces = listInterfaces();
     this.#isInterface ||= Object.hasOwn(interfaces, this.name);
     if (this.#isInterface) this.addresses = [];
     if (this.#isInterface || realTime.monotonicMs() < this.#nextMs) return;
@@ -37,7 +37,7 @@ export class AdvertisedName {
     const found = (await this.#lookUps.find()).filter(
       (address) => !isUnspecified(address) && (!isLoopback(address) || this.name === 'localhost'),
     );
-    const hosts = Object.values(interfaces).flatMap((infos = []) => infos.map((i) => i.address));
+    const hosts = interfaceAddresses(interfaces).map(({ address }) => address);
     const own = found.filter((address) => hosts.includes(hostOf(address)));
     this.addresses = own.length === 0 && this.#mayBeElsewhere ? found : own;
     this.#nextMs = realTime.monotonicMs() + (this.addresses.length === 0 ? UNKNOWN_MS : KNOWN_MS);

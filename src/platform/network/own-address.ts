@@ -1,4 +1,3 @@
-import { type NetworkInterfaceInfo, networkInterfaces } from 'node:os';
 import {
   type Address,
   familyOf,
@@ -21,6 +20,7 @@ import type { Seeds } from './seeds.ts';
 import { sourceAddress } from './source-address.ts';
 import type { Zones } from '../../transport/zones.ts';
 import { realTime } from '../real-time.ts';
+import { interfaceAddresses, listInterfaces } from './interfaces.ts';
 
 /** How often to check whether this host's address has changed. A check takes about 0.1 ms. */
 const CHECK_MS = 1_000;
@@ -158,7 +158,7 @@ export class OwnAddress {
    */
   #warnOfInterface(node: LocalNode): void {
     if (!this.#isInterfaceMissing) return node.events.clearWarning('interface-not-ready');
-    const interfaces = Object.keys(networkInterfaces())
+    const interfaces = Object.keys(listInterfaces())
       .filter((name) => this.#sorted(this.#addressesOf(name)).length > 0)
       .join(', ');
     node.events.warn('interface-not-ready', {
@@ -212,12 +212,7 @@ export class OwnAddress {
       if (ipv4 === undefined) return true;
       if (!(await hasRoute(ipv4)) && (await hasRoute(addresses.find(isIPv6)!))) return true;
     }
-    if (!seeds.flat().every(isLoopback)) return false;
-    try {
-      return hasOnlyIPv6(this.#addressesOf(null));
-    } catch {
-      return false; // a sandbox may hide the interfaces
-    }
+    return seeds.flat().every(isLoopback) && hasOnlyIPv6(this.#addressesOf(null));
   }
 
   /** The address from which packets to these targets leave. */
@@ -237,11 +232,7 @@ export class OwnAddress {
     const host = hostOf(source);
     if (this.#floating.isNamed(host)) return true;
     if (this.#present !== null && host === hostOf(this.#present)) return false;
-    try {
-      return this.#floating.among(infosOf(networkInterfaces())).includes(host);
-    } catch {
-      return false; // a sandbox may hide the interfaces, and still route
-    }
+    return this.#floating.among(interfaceAddresses()).includes(host);
   }
 
   /**
@@ -263,8 +254,8 @@ export class OwnAddress {
    * lead out of this host.
    */
   #addressesOf(name: string | null): readonly Address[] {
-    const interfaces = networkInterfaces();
-    const all = infosOf(interfaces);
+    const interfaces = listInterfaces();
+    const all = interfaceAddresses(interfaces);
     const floating = this.#floating.among(all);
     const infos = (name === null ? all : (interfaces[name] ?? [])).filter(
       ({ address, internal }) =>
@@ -294,9 +285,6 @@ const isIPv6 = (address: Address): boolean => familyOf(address) === 6;
  */
 const hasOnlyIPv6 = (addresses: readonly Address[]): boolean =>
   addresses.every(isIPv6) && !addresses.every(isLinkLocal);
-
-const infosOf = (interfaces: ReturnType<typeof networkInterfaces>): NetworkInterfaceInfo[] =>
-  Object.values(interfaces).flatMap((infos = []) => infos);
 
 /** IPv4 comes first, because every node can send to it. Link-local addresses come last. */
 function rank(address: Address): number {

@@ -1,4 +1,3 @@
-import { networkInterfaces } from 'node:os';
 import {
   type Address,
   familyOf,
@@ -7,6 +6,7 @@ import {
   parseAddress,
   portOf,
 } from '../../common/address.ts';
+import { interfaceAddresses } from './interfaces.ts';
 
 /**
  * Drops this host's IPv6 addresses from those of a name that leads to the IPv4 socket at `bind`.
@@ -24,12 +24,7 @@ export function withoutOwnIPv6(addresses: readonly Address[], bind: Address): re
 }
 
 function addressesOfHost(port: number): readonly Address[] {
-  try {
-    return Object.values(networkInterfaces())
-      .flatMap((all = []) => all)
-      .map(({ address, family }) => (family === 'IPv6' ? `[${address}]` : address))
-      .flatMap((host) => parseAddress(`${host}:${port}`) ?? []);
-  } catch {
-    return []; // a sandbox may hide the interfaces
-  }
+  return interfaceAddresses()
+    .map(({ address, family }) => (family === 'IPv6' ? `[${address}]` : address))
+    .flatMap((host) => parseAddress(`${host}:${port}`) ?? []);
 }

@@ -1,9 +1,9 @@
 import { createSocket } from 'node:dgram';
 import net from 'node:net';
-import { networkInterfaces } from 'node:os';
 import { type Address, familyOf, hostOf, isUnspecified } from '../../common/address.ts';
 import { addressOf, endpointOf, numericLookup } from './udp-address.ts';
 import type { Zones } from '../../transport/zones.ts';
+import { interfaceAddresses, listInterfaces } from './interfaces.ts';
 
 /**
  * Returns the address of this host from which packets to `to` leave. Connecting a UDP socket asks
@@ -26,22 +26,18 @@ export async function hasAddress(address: Address, zones: Zones): Promise<boolea
   const source = await sourceAddress(address, zones);
   if (source !== null && hostOf(source) === host) return true;
   // Packets to a secondary address leave from the primary one.
-  return Object.values(networkInterfaces()).some((infos = []) =>
-    infos.some((info) => info.address === host),
-  );
+  return interfaceAddresses().some((info) => info.address === host);
 }
 
 /** This host's address on the network of `to`; null if `to` is behind a router. */
-export function sourceOnNetworkOf(to: Address, interfaces = networkInterfaces()): Address | null {
+export function sourceOnNetworkOf(to: Address, interfaces = listInterfaces()): Address | null {
   const type = familyOf(to) === 6 ? 'ipv6' : 'ipv4';
-  const own = Object.values(interfaces)
-    .flatMap((infos = []) => infos)
-    .find(({ address, family, cidr }) => {
-      if (cidr === null || family.toLowerCase() !== type) return false;
-      const network = new net.BlockList();
-      network.addSubnet(address, Number(cidr.split('/')[1]), type);
-      return network.check(hostOf(to), type);
-    });
+  const own = interfaceAddresses(interfaces).find(({ address, family, cidr }) => {
+    if (cidr === null || family.toLowerCase() !== type) return false;
+    const network = new net.BlockList();
+    network.addSubnet(address, Number(cidr.split('/')[1]), type);
+    return network.check(hostOf(to), type);
+  });
   return own === undefined ? null : addressOf({ ...own, port: 1 });
 }
 

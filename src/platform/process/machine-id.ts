@@ -1,6 +1,7 @@
 import { readFileSync, readlinkSync } from 'node:fs';
-import { hostname, networkInterfaces } from 'node:os';
+import { hostname } from 'node:os';
 import { machineId } from '../../common/machines.ts';
+import { interfaceAddresses } from '../network/interfaces.ts';
 
 /**
  * Returns an id that all processes of this machine share, and no other machine has.
@@ -27,11 +28,5 @@ function kernelMarks(): readonly string[] | null {
   }
 }
 
-function hardwareAddresses(): readonly string[] {
-  try {
-    const infos = Object.values(networkInterfaces()).flatMap((all) => all ?? []);
-    return [...new Set(infos.map(({ mac }) => mac))].sort();
-  } catch {
-    return []; // a sandbox may hide the interfaces
-  }
-}
+const hardwareAddresses = (): readonly string[] =>
+  [...new Set(interfaceAddresses().map(({ mac }) => mac))].sort();
