@@ -78,11 +78,19 @@ export function closeIfReplaced(node: LocalNode, directory: StateDirectory, path
     const message = `another process with this node's name has taken over the state directory ${path}, so this node stops its jobs and closes; stop the old process before you start a new one`;
     node.closeFor(new BellwetherError('ERR_STATE', message, { directory: path }));
   };
+  let isLooking = false;
   const lookSoon = (): void => {
-    if (driver.isClosed) return;
+    if (isLooking || driver.isClosed) return;
+    isLooking = true;
     driver.setTimer(ms(settings.election.renewUs), () => {
-      void directory.isReplaced().then((isReplaced) => isReplaced || lookSoon());
+      // The last look comes after the socket is back, because a newcomer may have come and gone.
+      const isLast = !directory.mayBeTakenOver;
+      void directory.isReplaced().then((isReplaced) => {
+        isLooking = false;
+        if (!isReplaced && (!isLast || directory.mayBeTakenOver)) lookSoon();
+      });
     });
   };
+  directory.onExposed = lookSoon;
   if (directory.mayBeTakenOver) lookSoon();
 }

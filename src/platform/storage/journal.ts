@@ -53,6 +53,9 @@ const NO_CHANGE: StateChange = { fields: {}, records: new Map() };
 /** Another process has written to the state directory, so this one's state is out of date. */
 export class SecondWriter extends Error {}
 
+/** Which file a journal is, and how many writes it has. */
+export type JournalEnd = Pick<Position, 'id' | 'write'>;
+
 interface StoredChange {
   readonly fields: object;
   readonly records: readonly RecordEntry[];
@@ -97,10 +100,12 @@ export class Journal {
   /**
    * Reads the file without changing it.
    *
+   * @param end Where the last process has left the journal, if it stopped in good order. No power
+   * cut explains a shorter one.
    * @returns Null if there is no file.
    * @throws {Damaged | NewerFormat | Malformed}
    */
-  async read(): Promise<PersistentState | null> {
+  async read(end: JournalEnd | null = null): Promise<PersistentState | null> {
     const file = await unlessMissing(this.#disk.open(this.#path, 'r'));
     if (file === null) return null;
     const changes: StoredChange[] = [];
@@ -109,6 +114,11 @@ export class Journal {
       this.#inherited = await readWrites(file, start, decodeChange, (parts) => {
         changes.push(...parts);
       });
+      const { id, write } = this.#inherited;
+      if (end?.id === id && write < end.write)
+        throw new Damaged(
+          `it has ${write} of the ${end.write} writes that it had when the node stopped, as after an incomplete copy`,
+        );
       // The last process may have died between a write and its sync. A disk that refuses this
       // sync also refuses the first write, where the failure is reported.
       await attempt(file.datasync());
@@ -130,6 +140,12 @@ export class Journal {
   /** Deletes a file that never counted, because a migration to it did not finish. */
   async discard(): Promise<void> {
     if (!this.hasWritten) await unlessMissing(this.#disk.unlink(this.#path));
+  }
+
+  /** How far the file is durable; null if that is not known. */
+  get end(): JournalEnd | null {
+    const position = this.hasWritten ? this.#own?.position : this.#inherited;
+    return position ? { id: position.id, write: position.write } : null;
   }
 
   /** Whether this process may have replaced the file. */

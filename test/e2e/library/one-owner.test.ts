@@ -1,7 +1,16 @@
 // Nodes on different ports stand for containers, which share a volume and have a port each.
 import { execFile } from 'node:child_process';
 import fs from 'node:fs/promises';
-import { chmodSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import {
+  chmodSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -11,13 +20,13 @@ import { afterAll, afterEach, describe, expect, it, vi } from 'vitest';
 import type { ClusterNode } from '../../../src/cluster-node.ts';
 import { silentLogger } from '../../../src/common/logger.ts';
 import { hostTimers } from '../../../src/platform/host-timers.ts';
-import { OwnerSocket } from '../../../src/platform/storage/owner-socket.ts';
+import { OwnerSocket, RECLAIM_MS } from '../../../src/platform/storage/owner-socket.ts';
 import { StateDirectory } from '../../../src/platform/storage/state-directory.ts';
 import { stateFilesOf } from '../../../src/platform/storage/state-files.ts';
 import { createNode } from '../../../src/startup/create-node.ts';
 import { initCluster } from '../../../src/startup/init-cluster.ts';
 import { Stop, untilAborted } from '../../../src/waiting.ts';
-import { endAll, run, socketOf } from '../../support/processes.ts';
+import { endAll } from '../../support/processes.ts';
 import { ROOMY, roomyAgent } from '../../support/roomy.ts';
 import { ROOT } from '../../support/source.ts';
 
@@ -35,7 +44,8 @@ afterAll(() => rmSync(root, { recursive: true }));
 const [NFS, EXT4] = [0x6969n, 0xef53n];
 const pretendFileSystem = (type: bigint) => vi.spyOn(fs, 'statfs').mockResolvedValue({ type });
 const newDirectory = () => mkdtempSync(join(root, 'state-'));
-const socketsIn = (stateDir: string) => readdirSync(stateDir).filter((name) => name[0] === '.');
+const socketsIn = (stateDir: string) =>
+  readdirSync(stateDir).filter((name) => name.startsWith('.owner-'));
 const agentOn = (stateDir: string) => roomyAgent('app', '--voters', 'app', '--state-dir', stateDir);
 
 /** A mock does not reach another thread. */
@@ -170,6 +180,44 @@ describe.runIf(process.platform === 'linux')('a state directory has one owner', 
     expect(ownersAtOnce).toEqual(Array(12).fill(1));
   });
 
+  it.for([
+    ['its socket is deleted', (at: string) => rmSync(join(at, socketsIn(at)[0]!))],
+    ['its directory is swapped', (at: string) => (renameSync(at, `${at}.old`), mkdirSync(at))],
+  ] as const)('an owner claims the directory again if %s', async ([, damage]) => {
+    for (const options of [{}, { maxBlockMs: 5_000 }]) {
+      const stateDir = newDirectory();
+      const owner = await start(stateDir, options).started;
+      damage(stateDir);
+      await expect.poll(() => socketsIn(stateDir)).toHaveLength(1);
+      const next = start(stateDir);
+      await next.waits();
+      await owner.close();
+      await next.started;
+    }
+  });
+
+  it.for(['state', 'x'.repeat(120)])(
+    'a newcomer makes a directory that was deleted during its wait: %s',
+    async (folder) => {
+      const stateDir = join(newDirectory(), folder);
+      const owner = await start(stateDir).started;
+      const next = start(stateDir);
+      await next.waits();
+      await fs.rename(stateDir, `${stateDir}.old`);
+      await owner.close();
+      await next.started;
+      expect(socketsIn(stateDir)).toHaveLength(1);
+    },
+  );
+
+  it('hides a directory from tools that scan a project, unless other programs use it', async () => {
+    const [own, shared] = [newDirectory(), newDirectory()];
+    writeFileSync(join(shared, 'orders.db'), '');
+    for (const stateDir of [own, shared]) await start(stateDir).started;
+    expect(readFileSync(join(own, '.gitignore'), 'utf8')).toBe('*\n');
+    expect(readdirSync(shared)).not.toContain('.gitignore');
+  });
+
   it('nodes with other names or of other clusters share it', async () => {
     const stateDir = newDirectory();
     const others = [{}, { name: 'other', voters: ['other'] }, { cluster: 'other' }];
@@ -202,7 +250,12 @@ describe.runIf(process.platform === 'linux')('a state directory has one owner', 
       const old = await first.started;
       work(old, 'old');
       await expect.poll(() => steps).toEqual(['old begins']);
-      // Another host cannot connect to the socket, and so takes it for a dead one.
+      // Another host cannot connect to the socket, and so takes it for a dead one. The owner does
+      // not hear of a deletion there.
+      const setTimer = hostTimers.setTimer.bind(hostTimers);
+      vi.spyOn(hostTimers, 'setTimer').mockImplementation((afterMs, callback) =>
+        afterMs === RECLAIM_MS ? () => {} : setTimer(afterMs, callback),
+      );
       for (const name of socketsIn(stateDir)) rmSync(join(stateDir, name));
       work(await start(stateDir, MOCKED).started, 'new');
       await expect.poll(() => steps).toContain('new begins');
@@ -216,11 +269,10 @@ describe.runIf(process.platform === 'linux')('a state directory has one owner', 
     const stateDir = newDirectory();
     const old = agentOn(stateDir);
     await old.line('elected');
+    old.kill('SIGSTOP');
     for (const name of socketsIn(stateDir)) rmSync(join(stateDir, name));
     await agentOn(stateDir).line('elected');
-    // On a local disk, the agent notices that at its next write.
-    const saved = await run('saved', 'note', '--set', 'stale', '--socket', await socketOf(old));
-    expect(saved.code).not.toBe(0);
+    old.kill('SIGCONT');
     expect(await old.ended()).toEqual({ code: 1, signal: null });
     expect(old.stderr).toContain(`has taken over the state directory ${stateDir}`);
   });

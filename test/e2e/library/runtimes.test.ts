@@ -35,7 +35,7 @@ describe("under Node's permission model, a voter with a state directory", () => 
 
   it('does not start if it may not sync, but a node that does not vote does', async () => {
     expect(await run(writable(), { stateDir }, 'no-fsync')).toMatch(/^ERR_STATE: .*fsync/);
-    expect(readdirSync(stateDir)).toEqual([]);
+    expect(readdirSync(stateDir).filter((file) => file !== '.gitignore')).toEqual([]);
     expect(await run(writable(), { stateDir, voters: ['b'] }, 'no-fsync')).toContain('runs\n');
   });
 });

@@ -50,3 +50,21 @@ it.for([
   expect(statSync(file).mode & 0o777).toBe(after);
   expect(readFileSync(file, 'utf8')).toMatch(/^[\w-]{43}\n$/);
 });
+
+it('a voter refuses a journal that has lost its end since a graceful stop', async () => {
+  const stateDir = folderIn(tmpdir());
+  const options = { name: 'a', voters: ['a'], bind: '127.0.0.1:0', stateDir, ...ROOMY };
+  const node = await createNode(options);
+  await node.withLock('job', (lease) => lease.save('last'));
+  await node.close();
+  const file = join(stateDir, 'default.a.journal');
+  const whole = readFileSync(file);
+  writeFileSync(file, whole.subarray(0, whole.lastIndexOf('"job"')));
+  for (let tries = 0; tries < 2; tries += 1)
+    await expect(createNode(options)).rejects.toThrow(/writes that it had when the node stopped/);
+
+  writeFileSync(file, whole);
+  const next = await createNode(options);
+  expect(await next.withLock('job', (lease) => lease.saved())).toBe('last');
+  await next.close();
+});

@@ -67,8 +67,8 @@ it(
     expect(await run()).toEqual([]);
     expect(permissions(stateDir)).toBe('700');
     const files = readdirSync(stateDir);
-    expect(new Set(files.map((file) => file.split('.')[2]))).toEqual(
-      new Set(['history', 'journal', 'peers', 'shutdown', 'starts', 'voter']),
+    expect(new Set(files.map((file) => file.split('.')[2] ?? file))).toEqual(
+      new Set(['.gitignore', 'history', 'journal', 'peers', 'shutdown', 'starts', 'voter']),
     );
     for (const file of files) expect(permissions(join(stateDir, file)), file).toBe('600');
     chmodSync(stateDir, 0o750);
