@@ -1,3 +1,5 @@
+import { cutText } from './text/huge.ts';
+
 /**
  * Why an error was thrown. Users test these codes, so never rename one.
  * `docs/reference/errors.md` has a row for each.
@@ -45,7 +47,7 @@ export class BellwetherError extends Error {
     // Not `ErrorOptions`, which a user with `target: es2021` does not have.
     options?: { readonly cause?: unknown },
   ) {
-    super(message, options);
+    super(cutText(message), options); // it may quote a huge argument
     this.name = 'BellwetherError';
     this.code = code;
     this.details = details;

@@ -1,4 +1,5 @@
 import { callSafely } from './call-safely.ts';
+import { cutError, cutText } from './text/huge.ts';
 
 /** A logger like pino: the object comes first, then the text. */
 export interface Logger {
@@ -57,9 +58,15 @@ export class GuardedLogger implements Logger {
   #level(level: keyof Logger): (facts: object, text: string) => void {
     const failed = (): void => void (this.failures += 1);
     return (facts, text) =>
-      callSafely(() => this.inContext(() => this.#logger[level](facts, text)), failed);
+      callSafely(
+        () => this.inContext(() => this.#logger[level](withCutError(facts), cutText(text))),
+        failed,
+      );
   }
 }
+
+const withCutError = (facts: { readonly err?: unknown }): object =>
+  facts.err === undefined ? facts : { ...facts, err: cutError(facts.err) };
 
 /**
  * Adapts the logger that the user gave to the order of arguments that it expects.

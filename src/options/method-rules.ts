@@ -1,3 +1,4 @@
+import { TAGS_MAX_BYTES } from '../membership/limits.ts';
 import { PRIORITY_MAX } from '../election/messages.ts';
 import {
   NOT_WELL_FORMED,
@@ -28,9 +29,17 @@ export const tag = (key: string): Rule =>
     rule((value: string) => isWellFormed(key) && isWellFormed(value), NOT_WELL_FORMED),
   );
 
+/** Each tag takes over a byte. Counting them first spares a huge object all other work. */
+export const fewTags: Rule = rule(
+  (given: object) => Object.keys(given).length <= TAGS_MAX_BYTES,
+  `must be at most ${TAGS_MAX_BYTES} bytes encoded`,
+);
+
 /** Other nodes drop every datagram that has a tag which is not a text. */
 export const tags: Rule = (value) => {
   if (!isObject(value)) return { wrong: 'must be an object of strings' };
+  const tooMany = fewTags(value);
+  if (tooMany !== null) return tooMany;
   for (const [key, one] of Object.entries(value as object)) {
     const verdict = tag(key)(one);
     if (verdict !== null && 'wrong' in verdict)

@@ -23,13 +23,16 @@ export function isSameKey(a: ClusterKey, b: ClusterKey): boolean {
 /** A secret as text: 43 characters of base64url. */
 const SECRET = /^[A-Za-z0-9_-]{43}$/;
 
+/** A wrong file has one on each line. */
+const PROBLEMS_MAX = 5;
+
 export const isSecret = (text: string): boolean => SECRET.test(text);
 
 /**
  * Reads a key file: one secret per line; `#` begins a comment. A node seals with the first secret,
  * and opens with all of them.
  *
- * @returns The secrets, or every problem found. A problem names the line, and never shows its text.
+ * @returns The secrets, or the first problems found. A problem names the line, and never shows its text.
  */
 export function readSecrets(text: string): {
   readonly secrets: readonly Uint8Array[];
@@ -53,5 +56,7 @@ export function readSecrets(text: string): {
     problems.push(
       `there are ${secrets.length} keys; at most ${KEYS_MAX} may be in use at one time`,
     );
+  const more = problems.length - PROBLEMS_MAX;
+  if (more > 0) problems.splice(PROBLEMS_MAX, more, `and ${more} more problems`);
   return { secrets, problems };
 }
