@@ -10,6 +10,7 @@ import {
   PROGRESS_S,
   SEEDS_CACHE_S,
 } from './kubernetes/times.ts';
+import { addVolumes } from './kubernetes/claims.ts';
 import { VOLUME_MANIFEST, shareVolume } from './kubernetes/volume.ts';
 import { Workload } from './kubernetes/workload.ts';
 import type { Part } from './part.ts';
@@ -129,7 +130,7 @@ export const kubernetes: Part = {
 
     const voters = new Workload(guest, 'deploy/kubernetes.yaml');
     watch(voters, steps);
-    await steps.step('StatefulSet: apply', () => voters.rollOut('first'));
+    await addVolumes(voters, steps, guest);
     await operate(voters, steps, guest);
     await voters.scale(0);
 

@@ -8,9 +8,9 @@ const KEY = 'export BELLWETHER_KEY=$(cat /root/key)';
 const UP = 'docker compose up --detach --wait';
 
 const ALL_VOTE = `
-  curl -sS --max-time 5 $(docker network inspect bellwether-replicas_default \
-    --format '{{range .Containers}}{{.IPv4Address}} {{end}}' | sed 's|/[0-9]*|:7947/voters|g') \
-    > voters &&
+  (for pid in $(docker inspect --format '{{.State.Pid}}' $(docker ps --quiet)); do
+    nsenter --net --target $pid curl -sS --max-time 5 127.0.0.1:7947/voters || exit 1
+  done) > voters &&
   ! grep -v '"settled":true.*"total":3' voters && ! grep '"missing"' voters`;
 
 /** Each health check starts Node.js, which takes the emulator several seconds. */
@@ -43,8 +43,34 @@ export async function runFixedAgents(guest: Guest, steps: Steps): Promise<void> 
   await steps.step('`compose.yaml`: kill the holder', async () => {
     await guest.run(`${compose} kill ${await steps.holder()}`);
   });
-  await guest.run(`${compose} down`);
+  await guest.run(`${compose} down --volumes`);
+  await addVolume(guest, steps, compose);
 }
+
+/** Takes the agents of the Compose file without volumes to ours, as the changelog says. */
+async function addVolume(guest: Guest, steps: Steps, compose: string): Promise<void> {
+  const ours = await guest.run('cat clone/deploy/compose.yaml');
+  await guest.write('volatile.yaml', withoutVolumes(ours));
+  await watchJobs(guest, steps);
+  await steps.step('`compose.yaml` without volumes: `up`', async () => {
+    await guest.run(`${KEY}; docker compose -f volatile.yaml up --detach --wait`);
+    await guest.run(`${compose} exec -T n1 bellwether saved note --set kept`);
+  });
+  await steps.step('`compose.yaml`: add the volume, one service at a time', async () => {
+    for (const name of ['n1', 'n2', 'n3']) await guest.run(`${compose} up --detach --wait ${name}`);
+  });
+  await steps.step('`compose.yaml`: `down` and `up`', async () => {
+    await guest.run(`${compose} down; ${compose} up --detach --wait`);
+    assert.equal(await guest.run(`${compose} exec -T n1 bellwether saved note`), 'kept');
+    return 'the saved value is still there';
+  });
+  await guest.run(`${compose} down --volumes`);
+}
+
+const withoutVolumes = (file: string): string =>
+  file
+    .replace(/BELLWETHER_STATE_DIR: .*/, "BELLWETHER_VOLATILE: 'true'")
+    .replace(/^ *volumes: .*/gm, '');
 
 /** deploy/compose.replicas.yaml. A holder's name is the id of its container. */
 export async function runReplicas(guest: Guest, steps: Steps): Promise<void> {

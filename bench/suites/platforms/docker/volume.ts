@@ -17,6 +17,7 @@ services:
       BELLWETHER_NAME: app
       BELLWETHER_VOTERS: app
       BELLWETHER_STATE_DIR: /home/node/state
+      BELLWETHER_INSECURE: 'true' # nobody else is on its network
     healthcheck: { disable: true }
     volumes: ['state:/home/node', '/root/clone/bench/suites/platforms/job.sh:/job.sh:ro']
 volumes: { state: {} }
@@ -47,11 +48,10 @@ export async function shareVolume(guest: Guest, steps: Steps): Promise<void> {
     return 'the successor waits, and then takes over';
   });
   await steps.check('A state directory without a volume', async () => {
-    await guest.run(`! grep overlay ${LOGS} || exit 1`);
     const inLayer = '--env BELLWETHER_STATE_DIR=/tmp/state';
-    await guest.run(`${compose} run --detach ${inLayer} app agent`);
-    await guest.until('the warning', `grep -q 'lies on an overlay' ${LOGS}`);
-    return 'the node warns';
+    const run = `${compose} run --rm -T ${inLayer} app agent 2>&1 || echo "exit code $?"`;
+    assert.match(await guest.run(run), /on an overlay.*exit code 2$/s);
+    return 'the node refuses to start';
   });
   await guest.run(`${compose} down --volumes --remove-orphans`);
 }

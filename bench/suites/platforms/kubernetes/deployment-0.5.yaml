@@ -36,6 +36,7 @@ spec:
             - { name: BELLWETHER_MIN_REPLICAS, value: '3' }
             - { name: BELLWETHER_JOIN, value: app-replicas }
             - { name: BELLWETHER_HTTP, value: '0.0.0.0:7947' }
+            - { name: BELLWETHER_EXPOSE_STATUS, value: 'true' } # its liveness probe asks /members
             - name: BELLWETHER_MACHINE # the votes go to pods on different nodes
               valueFrom: { fieldRef: { fieldPath: spec.nodeName } }
             - name: BELLWETHER_KEY

@@ -23,6 +23,7 @@ spec:
             - { name: BELLWETHER_NAME, value: app }
             - { name: BELLWETHER_VOTERS, value: app }
             - { name: BELLWETHER_STATE_DIR, value: /data/state }
+            - { name: BELLWETHER_BIND, value: '127.0.0.1:7946' } # so it needs no key
             - { name: BELLWETHER_HTTP, value: '0.0.0.0:7947' }
           readinessProbe:
             httpGet: { path: /live, port: 7947 }

@@ -61,7 +61,7 @@ done
 
 alone=(--kubeconfig config --leader-elect=false --secure-port 0)
 start kube-controller-manager "${alone[@]}" \
-  --controllers deployment,replicaset,statefulset,endpointslice,disruption
+  --controllers deployment,replicaset,statefulset,endpointslice,disruption,persistentvolume-binder,garbagecollector
 start kube-scheduler "${alone[@]}"
 
 cat >Corefile <<END

@@ -28,6 +28,8 @@ export class Workload {
   readonly name: string;
   /** Set this to false to apply the manifest without that probe. */
   hasReadinessProbe = true;
+  /** Set this to false to apply a StatefulSet without its volumes and state directories. */
+  hasVolumes = true;
   readonly #replicas: number;
   readonly #service: string;
   readonly #guest: Guest;
@@ -45,7 +47,10 @@ export class Workload {
 
   /** Applies the manifest, with no other changes than these. @param key Its name in the secret. */
   async apply(release: Release, key: 'key' | 'wrong' = 'key'): Promise<void> {
-    const documents = parseAllDocuments(this.#text.replace('key: key }', `key: ${key} }`));
+    const manifest = this.hasVolumes
+      ? this.#text
+      : this.#text.replace(/STATE_DIR, value: \S+/, "VOLATILE, value: 'true'");
+    const documents = parseAllDocuments(manifest.replace('key: key }', `key: ${key} }`));
     const controller = documents[1]!;
     const container = ['spec', 'template', 'spec', 'containers', 0];
     controller.setIn([...container, 'image'], imageOf(release));
@@ -53,6 +58,10 @@ export class Workload {
       controller.addIn([...container, 'env'], { name, value });
     setVariable('BELLWETHER_PRESET', 'edge');
     if (!this.hasReadinessProbe) controller.deleteIn([...container, 'readinessProbe']);
+    if (!this.hasVolumes) {
+      controller.deleteIn(['spec', 'volumeClaimTemplates']);
+      controller.deleteIn([...container, 'volumeMounts', 1]);
+    }
     for (const kind of ['startupProbe', 'readinessProbe']) {
       const probe = [...container, kind];
       if (!controller.hasIn(probe)) continue;
@@ -108,6 +117,13 @@ export class Workload {
   async signal({ status }: Pod, signal: 'KILL' | 'STOP' | 'CONT'): Promise<void> {
     const id = status.containerStatuses![0]!.containerID!.replace('containerd://', '');
     await this.#guest.run(`ctr --namespace k8s.io tasks kill --signal SIG${signal} ${id}`);
+  }
+
+  /** Runs a command in the first pod's container, with its variables. @returns The output. */
+  async exec(command: string): Promise<string> {
+    const [{ status }] = (await this.pods()) as [Pod];
+    const id = status.containerStatuses![0]!.containerID!.replace('containerd://', '');
+    return this.#guest.run(`ctr --namespace k8s.io tasks exec --exec-id ask ${id} ${command}`);
   }
 
   /** Sets off the fault of the release `faulty` in every pod. */
