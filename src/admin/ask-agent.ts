@@ -51,7 +51,8 @@ export function askAgentAt(at: string): AskAgent {
     try {
       const [url, where] = at.startsWith('http://')
         ? [`${at}${path}`, {}]
-        : [`http://agent${path}`, { socketPath: endpointOf(at) }];
+        : // Without a `servername`, Node.js compiles a costly pattern to test the host for IPv6.
+          [`http://agent${path}`, { socketPath: endpointOf(at), servername: '' }];
       const send = (agent: Agent | false): Promise<IncomingMessage> =>
         new Promise((answered, failed) => {
           http

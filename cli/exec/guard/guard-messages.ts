@@ -89,6 +89,8 @@ export interface GuardOptions {
   readonly stopBeforeMs: number;
   /** How long the command may take to end after it was asked to, if the lease lasts that long. */
   readonly drainMs: number;
+  /** Variables of `exec` that the command gets, and the guard does not. */
+  readonly withheld?: NodeJS.ProcessEnv;
   /** The path that each start follows anew. Default: the directory of the guard. */
   readonly directory?: string | undefined;
   /**

@@ -94,6 +94,8 @@ export class GuardedCommand {
   constructor(options: GuardOptions, job: MarkedJob | null = null) {
     refuseOnWindows();
     this.#job = job;
+    // Node.js 20 parses these certificates at its start, which doubles the cost of the guard.
+    const { NODE_EXTRA_CA_CERTS, ...env } = withoutSettings(process.env);
     // In its own session, the guard does not get Ctrl-C from the terminal. Only exec gets it, and
     // ends the command in good order.
     this.#guard = spawn(process.execPath, [programArgument('guard')], {
@@ -103,7 +105,7 @@ export class GuardedCommand {
           ? ['inherit', 'inherit', 'inherit', 'pipe']
           : ['ignore', 'ignore', 'ignore', 'pipe'],
       detached: true,
-      env: withoutSettings(process.env),
+      env,
     });
     this.#socket = this.#guard.stdio[3] as Socket;
     this.#socket.on('error', () => {});
@@ -117,7 +119,7 @@ export class GuardedCommand {
         else void this.#onGuardLost();
       });
     });
-    this.#send({ type: 'prepare', ...options });
+    this.#send({ type: 'prepare', ...options, withheld: { NODE_EXTRA_CA_CERTS } });
   }
 
   /**

@@ -120,12 +120,8 @@ export function readProcess(pid: number): Process | null {
 
 /** Returns null if there is no such process, not even a zombie. */
 export function readStat(pid: number): (Process & { readonly hasEnded: boolean }) | null {
-  let stat: string;
-  try {
-    stat = readFileSync(`/proc/${pid}/stat`, 'latin1');
-  } catch {
-    return null;
-  }
+  const stat = readProcessFile(pid, 'stat');
+  if (stat === '') return null;
   // The second field is the program's name in parentheses, and may contain anything.
   const [state, ...numbers] = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
   const threads = Number(numbers[16]);

@@ -123,3 +123,9 @@ it.for([
   expect(command.lines.some(({ event }) => event === 'saved')).toBe(fate === 'is asked to end');
   expect(readFileSync(join(bin, 'asked'), 'utf8')).not.toBe('');
 });
+
+it('the program gets the certificates of Node.js, which its guard is spared', async () => {
+  const line = `printf '{"event":"has","file":"%s"}\\n' "$NODE_EXTRA_CA_CERTS"`;
+  const command = start('lock', line, 'env', 'NODE_EXTRA_CA_CERTS=/dev/null');
+  expect(await command.line('has')).toMatchObject({ file: '/dev/null' });
+});
