@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { silentLogger } from '../../src/common/logger.ts';
 import { describeVoters } from '../../src/election/reconfiguration/configuration.ts';
+import { Notebook } from '../../src/history/notebook.ts';
 import type { NodeSettings } from '../../src/options/options.ts';
 import { warn } from '../common/flag-values.ts';
 import { type QuotedName, quotesProblem, quotesWarning } from '../common/quoted-names.ts';
@@ -10,7 +11,7 @@ export interface StoredNames {
   /** Its name, together with its cluster's. */
   readonly hasNode: boolean;
   readonly hasVoters: boolean;
-  /** The elections with a saved value, a schedule or a job. */
+  /** The elections with a saved value, a job or a note in the history. */
   readonly elections: readonly string[];
 }
 
@@ -27,7 +28,8 @@ export async function storedNames(
   try {
     const { founded } = settings.election;
     const state = await directory.peek({ founded, wallMs: Date.now() });
-    await directory.jobs.load();
+    const history = new Notebook();
+    await Promise.all([directory.jobs.load(), directory.history.load(history)]);
     const lists =
       state === null
         ? []
@@ -37,7 +39,7 @@ export async function storedNames(
       hasVoters: lists.includes(describeVoters(founded?.voters ?? [])),
       elections: [
         ...(state?.records.keys() ?? []),
-        ...directory.jobs.stored.map(({ name }) => name),
+        ...[...directory.jobs.stored, ...history.after(0)].flatMap(({ name }) => name ?? []),
       ],
     };
   } finally {

@@ -1,5 +1,5 @@
 import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process';
-import { existsSync } from 'node:fs';
+import { existsSync, realpathSync } from 'node:fs';
 
 /**
  * Starts a command in a session of its own, by which its children can be found.
@@ -12,9 +12,24 @@ export function spawnIn(
   [file, ...args]: readonly string[],
   { stdio, env }: Required<Pick<SpawnOptions, 'stdio' | 'env'>>,
 ): ChildProcess {
-  if (directory === undefined) return spawn(file!, args, { stdio, env, detached: true });
-  // `spawn` would say that the program is missing.
-  if (!existsSync(directory)) throw new Error(`the working directory ${directory} does not exist`);
-  const there = { cwd: directory, env: { ...env, PWD: directory } };
-  return spawn(file!, args, { stdio, ...there, detached: true });
+  if (directory !== undefined && existsSync(directory))
+    return spawn(file!, args, {
+      stdio,
+      cwd: directory,
+      env: { ...env, PWD: directory },
+      detached: true,
+    });
+  // A deleted directory has no old release that could run, and many programs need none.
+  if (directory !== undefined && !isOwnDirectoryDeleted())
+    throw new Error(`the working directory ${directory} does not exist`);
+  return spawn(file!, args, { stdio, env, detached: true });
+}
+
+function isOwnDirectoryDeleted(): boolean {
+  try {
+    realpathSync.native('.');
+    return false;
+  } catch {
+    return true;
+  }
 }

@@ -76,6 +76,20 @@ it.each([
   expect(/"outcome":"(\w+)"/.exec(job.stderr)![1]).toBe(outcome);
 });
 
+it.each([
+  ['rm current', 'the working directory'],
+  ['rm -r releases', 'ran after the deploy'],
+])('after %s, a run says: %s', async (deploy, text) => {
+  const cwd = home();
+  execSync('mkdir -p releases/1 && ln -s releases/1 current', { cwd });
+  const line = `[ ! -e ${cwd}/deployed ] || echo ran after the deploy >&2`;
+  const job = exec(join(cwd, 'current'), [...AGENT, ...OFTEN, '--shell-command', line]);
+  await says(job, '"outcome":"done"');
+  execSync(`${deploy} && touch deployed`, { cwd });
+  await says(job, text);
+  await stop(job);
+});
+
 it('a check that needs bash can fail', async () => {
   const job = exec(root, [...AGENT, '--check', 'false &> /dev/null', '--', 'sleep', '60']);
   await says(job, 'check-failed');
@@ -167,21 +181,10 @@ describe.each([
   it('keeps a name with quotes that the cluster has, and refuses another', async () => {
     const state = flags === NODE ? ['--state-dir', join(home(), 'state')] : [];
     const start = (name: string) =>
-      new Started([
-        'exec',
-        '--json',
-        '--election',
-        name,
-        ...flags,
-        ...state,
-        ...OFTEN,
-        '--',
-        'true',
-      ]);
+      new Started(['exec', '--json', '--election', name, ...flags, ...state, '--', 'true']);
     for (const name of [`'"old"'`, '"old"']) {
       const job = start(name);
-      await says(job, '"outcome":"done"');
-      await stop(job);
+      expect((await job.ended()).code, job.stderr).toBe(0);
     }
     const refused = start('"new"');
     expect((await refused.ended()).code).toBe(2);
