@@ -37,7 +37,10 @@ const patient = {
 };
 
 /** These replace a module or the platform, or need modules that no test has used, so each needs a process. */
-const ISOLATED = ['test/cli/{as-typed,windows}.test.ts', 'test/startup/refusals.test.ts'];
+const ISOLATED = [
+  'test/cli/{as-typed,windows,without-bash}.test.ts',
+  'test/startup/refusals.test.ts',
+];
 
 /** Each of these keeps a core busy, and would starve the tests that wait. They run beside the unit tests. */
 const BUSY = [
