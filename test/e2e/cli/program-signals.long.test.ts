@@ -89,7 +89,12 @@ it('a run is not done if a supervisor signals all its processes, and exec hears 
   const schedule = ['--json', '--schedule', '* * * * * *', '--', process.execPath, SERVER];
   const command = new Started([...WORDS['exec --agent'](), ...schedule]);
   const pid = Number((await command.line('up'))['pid']);
-  for (const one of [guardOf(command), pid]) process.kill(one, 'SIGTERM');
+  const guard = guardOf(command);
+  // The guard learns of its signal and of the program's end together, however slow the machine is.
+  process.kill(guard, 'SIGSTOP');
+  for (const one of [guard, pid]) process.kill(one, 'SIGTERM');
+  await expect.poll(() => readProcess(pid), SOON).toBeNull();
+  process.kill(guard, 'SIGCONT');
   await expect.poll(() => /"outcome":"(\w+)"/.exec(command.stderr)?.[1], SOON).toBe('interrupted');
   command.kill('SIGTERM');
   await command.ended();
