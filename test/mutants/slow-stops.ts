@@ -8,6 +8,7 @@ export const SLOW_STOP_BUGS: readonly Mutant[] = [
     id: 'drain-ends-lease',
     bug: 'a lease ends after the drain although its job still runs (leader.L9)',
     workload: 'jobs',
+    seed: 5,
     file: 'src/election/candidate/leases.ts',
     find: 'lease.isKeptForJob ? Infinity : lease.drainUs',
     replace: 'lease.drainUs',
@@ -16,6 +17,7 @@ export const SLOW_STOP_BUGS: readonly Mutant[] = [
     id: 'close-leaves-job',
     bug: 'a node that closes leaves although a job is slow to stop (jobs.G3)',
     workload: 'jobs',
+    seed: 5,
     file: 'src/leadership/closing.ts',
     find: 'kept.length === 0',
     replace: 'true',
@@ -23,6 +25,14 @@ export const SLOW_STOP_BUGS: readonly Mutant[] = [
 ];
 
 export const TESTED_SLOW_STOP_BUGS: readonly TestedMutant[] = [
+  {
+    id: 'signal-drops-job',
+    bug: "after its caller's signal, a job loses its lease although it still runs (leader.L9)",
+    file: 'src/leadership/lease.ts',
+    find: "stopJob: () => resign('released', null)",
+    replace: "stopJob: () => resign('released', null, false)",
+    test: [SLOW_STOPS, 'when the signal of its caller aborts'],
+  },
   {
     id: 'drain-outlasts-ill-health',
     bug: 'a job that hangs in its drain keeps its lease although its node is unhealthy',
