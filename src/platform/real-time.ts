@@ -4,6 +4,7 @@ type Timers = Pick<typeof timers, `${'set' | 'clear'}${'Timeout' | 'Interval' | 
 
 interface RealTime extends Timers {
   queueMicrotask(this: void, callback: () => void): void;
+  nextTick(this: void, callback: () => void): void;
   /** `performance.now()` */
   monotonicMs(this: void): number;
   /** `process.hrtime.bigint()`, which is the same in all threads. */
@@ -29,6 +30,7 @@ function capture(): RealTime {
     setImmediate,
     clearImmediate,
     queueMicrotask: queueMicrotask.bind(globalThis),
+    nextTick: process.nextTick.bind(process),
     monotonicMs: performance.now.bind(performance),
     monotonicNs: process.hrtime.bigint.bind(process.hrtime),
     wallMs: () => date.now(),

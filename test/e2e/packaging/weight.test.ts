@@ -4,7 +4,6 @@ import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { Script, createContext } from 'node:vm';
-import { brotliDecompressSync } from 'node:zlib';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { ROOMY } from '../../support/roomy.ts';
 import { ROOT, visibleFilesIn } from '../../support/source.ts';
@@ -97,9 +96,7 @@ it('the package has the licence of each package that it bundles', () => {
 it.each(visibleFilesIn(join(ROOT, 'src/embedded')).filter((file) => !file.endsWith('.d.ts')))(
   'the embedded program %s declares no globals',
   (file) => {
-    const program = createRequire(import.meta.url)(`#embedded/${file.replace(/\.ts$/, '')}`);
-    const { packed } = program;
-    const source = packed ? brotliDecompressSync(Buffer.from(packed, 'base64')) : program.source;
+    const { source } = createRequire(import.meta.url)(`#embedded/${file.replace(/\.ts$/, '')}`);
     // A script declares its globals before its first statement runs, and cannot declare a `const` twice.
     const script = new Script(`throw 'declared';${source}`);
     const context = createContext();
