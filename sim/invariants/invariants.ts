@@ -39,6 +39,7 @@ export const INVARIANTS = {
   'thread.T2': 'an application read a lease as lost that its node was renewing',
   'thread.T3': 'a node gave up a lease after a block that was shorter than `maxBlockMs`',
   'thread.T4': 'a node led or was a candidate long after its application had begun to hang',
+  'thread.T5': 'a block cost the lease of a lock or a run, or that of an item before the limit',
   'notice.N1': "a member got a notice twice, or out of its sender's order",
   'notice.N2': 'a member was reported as reached before its listeners had got the notice',
   'notice.N3': 'the result of a notice did not list each addressed member once',

@@ -86,6 +86,26 @@ export class OwnerCheck {
     }
   }
 
+  /**
+   * A node gives up a lease because its application is blocked (thread.T5).
+   *
+   * @param mayEnd Whether the block has outlasted the limit that is stated for this kind of lease.
+   */
+  endedByBlock(process: Process, election: string, mayEnd: boolean, nowUs: number): void {
+    const all = [...this.#jobRunning.values()].flatMap((works) => [...works]);
+    const work = all.find((one) => one.process === process && one.election === election);
+    this.#violations.check(
+      'thread.T5',
+      work === undefined || mayEnd,
+      nowUs,
+      () => `a block made ${work!.machine.name} give up '${election}' while its job still ran`,
+    );
+    if (work === undefined) return;
+    this.#kept.delete(work);
+    // The job has not learned of that, and may act on the time that it has read.
+    work.stop ??= leaseOf(work, nowUs);
+  }
+
   ended(thing: string, work: Work): void {
     this.#kept.delete(work);
     this.#jobRunning.get(thing)?.delete(work);

@@ -2,6 +2,7 @@ import { ClusterNode } from '../../src/cluster-node.ts';
 import type { LocalNode } from '../../src/node/local-node.ts';
 import { simulatedNode } from '../world/cluster-node.ts';
 import type { NodeSetup, SimulatedNode } from '../world/node-interface.ts';
+import { behindThread, blockLimitsOf } from './threaded-program.ts';
 
 /**
  * A whole node as an application has it. Its program decides what it leads.
@@ -14,9 +15,13 @@ export function nodeWithProgram(
   start: (node: ClusterNode, local: LocalNode) => void,
   isExpected: (error: unknown) => boolean,
 ): SimulatedNode {
-  const { local, node: plain } = simulatedNode(setup, isExpected);
-  const node = new ClusterNode(local);
+  const maxBlockMs = setup.thread?.maxBlockMs;
+  const blockLimits = maxBlockMs === undefined ? {} : blockLimitsOf(setup, maxBlockMs);
+  const { local, node: plain } = simulatedNode({ ...setup, blockLimits }, isExpected);
+  const thread = maxBlockMs === undefined ? null : behindThread(local, maxBlockMs);
+  const node = thread?.node ?? new ClusterNode(local);
   const own: Partial<SimulatedNode> = {
+    ...(thread !== null && { setBlocked: thread.setBlocked }),
     begin: () => {
       plain.begin();
       start(node, local);

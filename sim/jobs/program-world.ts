@@ -13,17 +13,21 @@ interface ProgramOptions extends Pick<WorldOptions, 'plan' | 'trace' | 'observer
   /** Whether an error that a node logs is one that a job threw. Any other one is a bug. */
   readonly isExpected: (error: unknown) => boolean;
   readonly application: Partial<ApplicationPort>;
+  /** In a plan with `maxBlockUs`, a block stops only the program. Default: the whole process. */
+  readonly hasThreads?: boolean;
 }
 
 /** A world whose processes run asynchronous programs against the library's public methods. */
 export function worldWithPrograms(options: ProgramOptions): World {
-  const { plan, trace, observer, start, isExpected, application } = options;
+  const { plan, trace, observer, start, isExpected, application, hasThreads = false } = options;
   const begin = (boot: number, node: ClusterNode, local: LocalNode): void => {
     const machine = world.machines.find(({ process }) => process?.boot === boot)!;
     const process = machine.process!;
     // The observer must know when a job has ended, and there is no event for that.
-    const jobEnded = local.jobEnded.bind(local);
-    local.jobEnded = (election, term) => {
+    // A node with a thread also ends idle leases by itself, which thread.T5 checks.
+    const ender = process.node.setBlocked === undefined ? local : local.driver.election;
+    const jobEnded = ender.jobEnded.bind(ender);
+    ender.jobEnded = (election, term) => {
       observer.jobEnded(process, election, term);
       jobEnded(election, term);
     };
@@ -36,7 +40,11 @@ export function worldWithPrograms(options: ProgramOptions): World {
     messagePath: messagePathOf(plan),
     application: (made) => supervisorOf(made, application),
     node: (setup) =>
-      nodeWithProgram(setup, (node, local) => begin(setup.runtime.boot, node, local), isExpected),
+      nodeWithProgram(
+        hasThreads ? setup : { ...setup, thread: undefined },
+        (node, local) => begin(setup.runtime.boot, node, local),
+        isExpected,
+      ),
   });
   return world;
 }

@@ -7,6 +7,7 @@ import { convergenceUs, timingOf } from '../plan/timings.ts';
 import { gapsOf } from '../run/gaps.ts';
 import type { RunResult } from '../run/run-result.ts';
 import type { World } from '../world/world.ts';
+import { watchBlockLimits } from './block-limits.ts';
 import { JobChecks, UNEVEN_SHARES } from './checks.ts';
 import { Maintenance } from './maintenance.ts';
 import { Pollers, hasPoller, isOfPoller } from './poller.ts';
@@ -63,10 +64,12 @@ export async function runJobs(
     observer,
     start: (machine, node, local) => {
       maintenance.started(machine, node, local);
+      watchBlockLimits(world, machine.process!, local, checks.owners);
       new Program(world, workload, checks, machine, node).start();
       if (hasPoller(plan.seed)) pollers.start(machine, node);
     },
     isExpected: isPlanned,
+    hasThreads: true,
     application: {
       onChange: (_, __, change) => {
         if (change.type === 'voters') checks.noteVoters(change.configuration.voters.length);

@@ -57,6 +57,7 @@ export class Blocks implements ApplicationPort {
     world.tell('block', machine, text);
     this.#beat(process, loop);
     process.blockedSinceUs ??= world.nowUs;
+    process.node.setBlocked?.(true);
     loop.untilUs = Math.max(loop.untilUs, world.nowUs + forUs);
     world.after(forUs, () => {
       if (loop.untilUs <= world.nowUs) this.unblock(machine, process);
@@ -69,6 +70,7 @@ export class Blocks implements ApplicationPort {
       return void process.deferred.push(() => this.unblock(machine, process));
     const loop = this.#loops.get(process)!;
     process.blockedSinceUs = null;
+    process.node.setBlocked?.(false);
     loop.beatUs = process.clock.elapsedUs(this.#world.nowUs);
     this.#world.tell('unblock', machine, `the application on ${machine.name} runs again`);
     for (const act of [...loop.notices.splice(0), ...process.deferred.splice(0)])
@@ -85,7 +87,7 @@ export class Blocks implements ApplicationPort {
 
   onChange(machine: Machine, process: Process, change: MembershipChange | ElectionChange): void {
     const { marks, nowUs } = this.#world;
-    if (change.type === 'lost' && change.reason === 'blocked')
+    if (change.type === 'lost' && change.reason === 'blocked' && !process.node.setBlocked)
       this.checks.gaveUp(machine, process, nowUs);
     const tell = (): void => this.#application.onChange(machine, process, change);
     const isOfTenure =

@@ -38,6 +38,7 @@ function settingsFor(setup: NodeSetup): NodeSettings {
     replaceVoterAfterMs,
     votersWanted,
     replicas: setup.replicas?.settings,
+    ...setup.blockLimits,
     membership,
     election,
   };

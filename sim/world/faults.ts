@@ -103,7 +103,7 @@ export class Faults {
         return this.#world.after(step.downUs, () => this.#start(machine, false));
       case 'pause':
         if (step.why === 'blocked') marks.hit('blocked');
-        if (step.why === 'blocked' && machine.process?.node.readLease !== undefined)
+        if (step.why === 'blocked' && hasThread(machine))
           return this.#world.blocks?.block(machine, step.forUs);
         return this.#stop(machine, 'paused', step.forUs, step.wakeFirst);
       case 'slow':
@@ -399,3 +399,6 @@ export class Faults {
     );
   }
 }
+
+const hasThread = ({ process }: Machine): boolean =>
+  process?.node.readLease !== undefined || process?.node.setBlocked !== undefined;

@@ -17,6 +17,7 @@ import type { LocalNode } from '../../src/node/local-node.ts';
 import type { ReplicasWait } from '../../src/common/text/replica-text.ts';
 import type { LookUp } from '../../src/node/replicas/seed-list.ts';
 import type { ReplicaSettings } from '../../src/options/options.ts';
+import type { BlockLimits } from '../../src/options/block-limits.ts';
 import type { MessageTransport } from '../../src/transport/message-transport.ts';
 
 /** What a node with `maxBlockMs` knows of its application. */
@@ -43,6 +44,8 @@ export interface NodeSetup {
   readonly runtime: Runtime;
   readonly observer: ChangeObserver;
   readonly thread?: ThreadSetup | undefined;
+  /** Only for a node whose program runs behind a virtual thread. */
+  readonly blockLimits?: BlockLimits;
   readonly write: Write;
 }
 
@@ -65,6 +68,8 @@ export interface SimulatedNode {
   /** Reports that the application's job of that tenure has ended. */
   jobEnded(election: string, term: number): void;
   isHeld(election: string): boolean;
+  /** For a program behind a virtual thread, whose leases follow the default rules for blocks. */
+  setBlocked?(isBlocked: boolean): void;
   /** With `maxBlockMs`: the milliseconds that the application reads as left; null: not held. */
   readLease?(election: string, now: Now): number | null;
   /**

@@ -38,6 +38,10 @@ const BEAT_MIN_MS = 250;
 export const beatPeriodMs = (renewUs: number, maxBlockMs: number): number =>
   Math.min(Math.max(renewUs / 1_000, BEAT_MIN_MS), maxBlockMs / 4);
 
+/** An idle lease is free one lease after the last heartbeat, as it would be after the last renewal. */
+export const idleBlockMsOf = (leaseMs: number, periodMs: number): number =>
+  Math.max(leaseMs - periodMs, periodMs);
+
 export function blockLimitsOf(
   { maxBlockMs, onOverrun, role = 'candidate', voters, stateDir, minReplicas }: Given,
   { maxBlockMs: ofPreset }: Preset,
@@ -51,8 +55,6 @@ export function blockLimitsOf(
     return { whyNoThread: "onOverrun is 'exit' and maxBlockMs is not set" };
   if (onOverrun === 'exit' || !canLead) return { maxBlockMs: ofPreset };
   if (ofPreset !== undefined) return { maxBlockMs: ofPreset, idleBlockMs: ofPreset };
-  // An idle lease is free one lease after the last heartbeat, as it would be after the last renewal.
-  const periodMs = beatPeriodMs(renewMs * 1_000, MAX_BLOCK_MS);
-  const idleBlockMs = Math.max(leaseMs - periodMs, periodMs);
+  const idleBlockMs = idleBlockMsOf(leaseMs, beatPeriodMs(renewMs * 1_000, MAX_BLOCK_MS));
   return { maxBlockMs: Math.max(MAX_BLOCK_MS, idleBlockMs), idleBlockMs };
 }

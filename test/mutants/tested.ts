@@ -6,6 +6,7 @@ import { TESTED_REPLICA_BUGS } from './replicas.ts';
 import { TESTED_SCHEDULE_BUGS } from './schedules.ts';
 import { TESTED_SLOW_STOP_BUGS } from './slow-stops.ts';
 import { TESTED_STANDING_BUGS } from './standing.ts';
+import { TESTED_THREAD_BUGS } from './thread.ts';
 
 const GUARD = 'cli/exec/guard/guard.ts';
 const BROKER = 'src/admin/leases/lease-broker.ts';
@@ -128,4 +129,5 @@ export const TESTED_MUTANTS: readonly TestedMutant[] = [
   ...TESTED_SCHEDULE_BUGS,
   ...TESTED_SLOW_STOP_BUGS,
   ...TESTED_STANDING_BUGS,
+  ...TESTED_THREAD_BUGS,
 ];

@@ -1,10 +1,13 @@
-import type { Mutant } from '../../sim/harness/mutant.ts';
+import type { Mutant, TestedMutant } from '../../sim/harness/mutant.ts';
 
 const BIDS = 'src/node/elections/bids.ts';
 const WATCH = 'src/node/elections/block-watch.ts';
+const LOCKS = 'src/jobs/locks/locks.ts';
+const PORT = 'src/thread/remote-port.ts';
+const RULES = 'test/guest/block-rules.test.ts';
 const PUBLISHER = 'src/thread/lease-publisher.ts';
 
-/** Planted bugs in what `maxBlockMs` adds to a node. */
+/** Planted bugs in what its thread adds to a node. */
 export const THREAD_BUGS: readonly Mutant[] = [
   {
     id: 'hang-keeps-leases',
@@ -85,5 +88,94 @@ export const THREAD_BUGS: readonly Mutant[] = [
     file: 'src/thread/lease-reader.ts',
     find: 'const { leaderUs } = runtime.now();',
     replace: 'const leaderUs = runtime.now().elapsedUs;',
+  },
+  {
+    id: 'block-ends-lock',
+    bug: 'a lock bears no longer a block than a worker does (thread.T5)',
+    file: LOCKS,
+    find: "isChore || isLent ? 'idle' : 'unlimited'",
+    replace: "isChore || isLent ? 'idle' : 'limited'",
+    workload: 'jobs',
+  },
+  {
+    id: 'block-ends-run',
+    bug: 'a scheduled run bears no longer a block than a worker does (thread.T5)',
+    file: 'src/jobs/jobs.ts',
+    find: "isInRun ? 'unlimited' : 'idle'",
+    replace: "isInRun ? 'limited' : 'idle'",
+    workload: 'jobs',
+  },
+  {
+    id: 'item-counts-as-idle',
+    bug: 'a short block releases the lease of an item (thread.T5)',
+    file: 'src/leadership/campaigns.ts',
+    find: "blockRule ?? 'limited'",
+    replace: "blockRule ?? 'idle'",
+    workload: 'jobs',
+  },
+];
+
+export const TESTED_THREAD_BUGS: readonly TestedMutant[] = [
+  {
+    id: 'idle-lease-runs-out',
+    bug: 'a blocked node lets an idle lease run out, so the next run is late',
+    file: BIDS,
+    find: "this.#ruleOf(name) !== 'idle' || term === 0",
+    replace: 'true',
+    test: [RULES, 'a standby begins a run on time if the block began a lease and 0 ms earlier'],
+  },
+  {
+    id: 'run-never-ends',
+    bug: 'a schedule bears any block also between its runs',
+    file: 'src/jobs/schedule/schedule-runner.ts',
+    find: 'this.#host.setInRun?.(this.#lease, false);',
+    replace: '',
+    test: [RULES, 'a standby begins a run on time if the block began a lease and 0 ms earlier'],
+  },
+  {
+    id: 'idle-lease-promises-too-much',
+    bug: 'an idle lease shows more time than is left until its release',
+    file: PORT,
+    find: 'Math.min(leftMs, ms(releaseUs - this.runtime.elapsedUs()))',
+    replace: 'leftMs',
+    test: [
+      RULES,
+      'an idle schedule bears a block of a second, and promises no time beyond its release',
+    ],
+  },
+  {
+    id: 'block-ends-run-value',
+    bug: 'a run cannot save after a long block',
+    file: LOCKS,
+    find: "blockRule: isLent ? 'idle' : 'unlimited'",
+    replace: "blockRule: 'limited'",
+    test: [RULES, 'a run lasts until it ends, and can still save'],
+  },
+  {
+    id: 'lent-lock-bears-blocks',
+    bug: 'a blocked node keeps a lock that its client has long lost',
+    file: LOCKS,
+    find: 'isChore || isLent ?',
+    replace: 'isChore ?',
+    test: [RULES, 'a lock that is lent to another program is soon free'],
+  },
+  {
+    id: 'block-ends-unnoticed',
+    bug: 'the application goes on after a block without waiting for what its node has decided',
+    file: PORT,
+    find: "this.#channel.ask(['view', 'endBlock', []]);",
+    replace: ';',
+    test: [
+      RULES,
+      'a waiter does not keep a lock from others, and bids again as soon as its loop turns',
+    ],
+  },
+  {
+    id: 'long-block-unreported',
+    bug: 'a node that keeps its leases through a long block says nothing',
+    file: 'src/node/diagnostics/long-block.ts',
+    find: 'jobList.change([{ ...row, kept }]);',
+    replace: '',
+    test: [RULES, '`status` on another node names a long block for as long as it lasts'],
   },
 ];

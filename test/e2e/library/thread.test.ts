@@ -3,9 +3,12 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
 import * as esbuild from 'esbuild';
 import { afterAll, describe, expect, it } from 'vitest';
+import { createNode } from '../../../src/index.ts';
 import { READ_ONLY } from '../../support/permissions.ts';
+import { ROOMY } from '../../support/roomy.ts';
 
 const SERVICE = fileURLToPath(new URL('../fixtures/threaded.mjs', import.meta.url));
 /** A folder from which neither node_modules nor this package can be found. */
@@ -22,7 +25,7 @@ const run = (args, env = {}) =>
 const service = (what, options = {}, env = {}) =>
   run([SERVICE, what, JSON.stringify(options)], env);
 
-describe.concurrent('a service with maxBlockMs', () => {
+describe.concurrent('a service whose node has a thread', () => {
   it.each(['esm', 'cjs'])(
     'keeps its lease through a block, in one bundled file (%s)',
     { tags: 'slow' },
@@ -80,8 +83,47 @@ describe.concurrent('a service with maxBlockMs', () => {
     expect([end, stdout]).toEqual([0, expect.stringMatching(/^ERR_BIND: /)]);
   });
 
+  it('has its thread report a long block', { tags: 'slow' }, async () => {
+    const { end, stderr } = await service('blocks for long');
+    expect([end, stderr]).toEqual(['SIGKILL', expect.stringMatching(/long-block: .* take job;/)]);
+  });
+
+  it('runs without it where none can start, and says so at a loss', { tags: 'slow' }, async () => {
+    const { stdout, stderr } = await run([...READ_ONLY, SERVICE, 'loses its lease']);
+    expect(stdout).toMatch(/blocked for .* has no thread because none starts here \(\w/);
+    expect(stderr).not.toContain('no-thread');
+  });
+
+  it('starts although Node.js sends messages of its own, as under --watch', async () => {
+    const { stdout } = await service('has a key', {}, { WATCH_REPORT_DEPENDENCIES: '1' });
+    expect(stdout).toBe('false, undefined');
+  });
+
+  it.runIf(process.platform === 'linux')('leads under a limit of its address space', async () => {
+    const script = 'ulimit -c 0; ulimit -v 1400000; exec "$0" "$@"';
+    const args = ['-c', script, process.execPath, SERVICE, 'has a key'];
+    expect((await promisify(execFile)('sh', args)).stdout).toBe('false, undefined\n');
+  });
+
+  it('gives the thread options that are getters or proxies', async () => {
+    class Options {
+      get keys() {
+        return new Proxy([new Uint8Array(32).map((_, i) => i * 7)], {});
+      }
+    }
+    const plain = { name: 'a', bind: '127.0.0.1:0', voters: ['a'], ...ROOMY, maxBlockMs: 5_000 };
+    const node = await createNode(Object.assign(new Options(), plain));
+    try {
+      expect(node.self.tags).toHaveProperty('~keys');
+      const change = node.changeVoters({ add: new Proxy(['b'], {}) });
+      await expect(change).rejects.toMatchObject({ code: 'ERR_NO_STATE_DIR' });
+    } finally {
+      await node.close();
+    }
+  });
+
   it('is refused, with the cause, where no thread can start', async () => {
-    const { stdout } = await run([...READ_ONLY, SERVICE]);
+    const { stdout } = await run([...READ_ONLY, SERVICE, 'blocks', '{"maxBlockMs":60000}']);
     expect(stdout).toMatch(
       /^ERR_OPTIONS: Bad option: maxBlockMs cannot be used here, because .*start: \w/,
     );
