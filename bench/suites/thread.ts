@@ -19,7 +19,7 @@ import type { Row } from '../support/table.ts';
  */
 const SERVICE = fileURLToPath(new URL('thread/service.js', import.meta.url));
 const VOTERS = ['n1', 'n2', 'n3'];
-const MODES = { without: {}, with: { maxBlockMs: 60_000 } } as const;
+const MODES = { without: { maxBlockMs: false }, with: { maxBlockMs: 60_000 } } as const;
 const TURNS = 5;
 const KILLS = 10;
 

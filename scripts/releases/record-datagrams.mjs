@@ -49,6 +49,7 @@ const start = (i, options = {}) =>
     stateDir: join(stateDirs, `n${i}`),
     preset: 'loopback',
     tags: { zone: 'süd' },
+    maxBlockMs: false, // the recorder above does not reach another thread
     ...options,
   });
 

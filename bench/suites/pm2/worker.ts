@@ -13,7 +13,6 @@ const node = await createNode({
   keyFile: 'cluster.key',
   stateDir: 'state',
   multiProcess: true,
-  maxBlockMs: 60_000,
   logger: console,
 });
 const stop = (): void => void node.close().then(() => process.exit());
