@@ -1,7 +1,8 @@
 import { join } from 'node:path';
 import type { Plugin, RolldownOptions } from 'rolldown';
 import { NODE_COMMANDS } from '../../cli/needs-library.ts';
-import { COMMENTS, ascii, compact, embeddedFiles, plainExports } from './rolldown.plugins.ts';
+import { compact } from './rolldown.compact.ts';
+import { COMMENTS, ascii, embeddedFiles, plainExports } from './rolldown.plugins.ts';
 import { sbom } from './rolldown.sbom.ts';
 import { ROOT } from './root.ts';
 

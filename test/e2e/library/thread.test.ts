@@ -85,7 +85,10 @@ describe.concurrent('a service whose node has a thread', () => {
 
   it('has its thread report a long block', { tags: 'slow' }, async () => {
     const { end, stderr } = await service('blocks for long');
-    expect([end, stderr]).toEqual(['SIGKILL', expect.stringMatching(/long-block: .* take job;/)]);
+    expect([end, stderr]).toEqual([
+      'SIGKILL',
+      expect.stringMatching(/long-block: .* take job; if/),
+    ]);
   });
 
   it('runs without it where none can start, and says so at a loss', { tags: 'slow' }, async () => {

@@ -1,0 +1,45 @@
+import type { Plugin } from 'rolldown';
+import { minifySync } from 'rolldown/utils';
+
+/** A list or an object whose entries have one line each. Only the bundler indents with tabs. */
+const SPREAD_OUT = /([[{])\n((?:\t[^\n`]*,\n)*\t[^\n`]*[^\n;,`{[(])\n\t*([\]}])/g;
+const LINE_MAX = 120;
+
+/** The bundler gives each entry a line. Joining the short ones again saves a fiftieth of the code. */
+function withShortListsJoined(code: string): string {
+  const joined = code.replace(SPREAD_OUT, (all, open: string, body: string, close: string) => {
+    const entries = body.replace(/^\t+/, '').replace(/\n\t+/g, ' ');
+    if (entries.length > LINE_MAX || entries.includes('//')) return all;
+    return open === '{' ? `{ ${entries} ${close}` : `[${entries}${close}`;
+  });
+  return joined === code ? code : withShortListsJoined(joined);
+}
+
+/** A user's bundler has little use for this mark inside a function or a class. */
+const withoutInnerPureMarks = (code: string): string =>
+  code.replace(/^\t(?:\t|#|const |let |return ).*$/gm, (line) =>
+    line.replaceAll('/* @__PURE__ */ ', ''),
+  );
+
+/** Functions and classes keep their names for stack traces, and each statement keeps its line. */
+const SHORT_LOCAL_NAMES = {
+  compress: false,
+  mangle: { toplevel: false, keepNames: true },
+  codegen: { removeWhitespace: false },
+};
+
+/** Makes the bundles smaller, and leaves our own code as it reads in the source. */
+export const compact: Plugin = {
+  name: 'compact',
+  transform: {
+    filter: { id: /[\\/]node_modules[\\/].*\.[cm]?js$/ },
+    handler(code, id) {
+      const { code: shorter, errors } = minifySync(id, code, SHORT_LOCAL_NAMES);
+      return errors.length > 0 ? this.error(`${id}: ${errors[0]!.message}`) : shorter;
+    },
+  },
+  generateBundle(_, files) {
+    for (const file of Object.values(files))
+      if (file.type === 'chunk') file.code = withShortListsJoined(withoutInnerPureMarks(file.code));
+  },
+};
