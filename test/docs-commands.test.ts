@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { type Command, Help, type Option } from 'commander';
 import { expect, it } from 'vitest';
 import { COMMANDS, programFor } from '../cli/commands.ts';
-import { PAGES } from '../cli/help/pages.ts';
+import { FOR_CONTRIBUTORS, PAGES } from '../cli/help/pages.ts';
 import { read } from './support/manual.ts';
 import { withSection } from './support/protocol-page.ts';
 import { ROOT } from './support/source.ts';
@@ -58,7 +58,7 @@ function table(head: string[], rows: string[][]): string {
   return [line(head), `|${'---|'.repeat(head.length)}`, ...rows.map(line)].join('\n');
 }
 
-/** Only deprecated flags have a heading of their own. */
+/** Only the flags for contributors have a heading of their own. */
 const flagsOf = (command: Command): Option[] =>
   command.options.filter(
     ({ hidden, long, helpGroupHeading }) =>
@@ -130,7 +130,7 @@ function sectionOf(command: Command, base?: Command, common: string[][] = []): s
       command
         .createHelp()
         .visibleCommands(command)
-        .filter((sub) => command.commands.includes(sub))
+        .filter((sub) => command.commands.includes(sub) && sub.helpGroup() !== FOR_CONTRIBUTORS)
         .map((sub) => [code(sub.name()), [purposeOf(sub), ...notesOf(sub)].join(' ')]),
     ),
     ...notesOf(command),

@@ -1,6 +1,6 @@
 import type { EventEmitter } from 'node:events';
 import { type Command, Help, Option } from 'commander';
-import { type HelpPage, PAGES } from './pages.ts';
+import { FOR_CONTRIBUTORS, type HelpPage, PAGES } from './pages.ts';
 
 const pathOf = (command: Command): string =>
   command.parent === null ? command.name() : `${pathOf(command.parent)} ${command.name()}`;
@@ -45,7 +45,9 @@ function format(command: Command, help: Help, isFull: boolean): string {
     const options = commonOptions(help.visibleOptions(command), page);
     help.visibleOptions = () => options;
     // This leaves out `help`, which commander adds by itself.
-    const commands = help.visibleCommands(command).filter((sub) => command.commands.includes(sub));
+    const commands = help
+      .visibleCommands(command)
+      .filter((sub) => command.commands.includes(sub) && sub.helpGroup() !== FOR_CONTRIBUTORS);
     help.visibleCommands = () => commands;
   }
   const standard = Help.prototype.formatHelp.call(help, command, help);

@@ -32,8 +32,8 @@ export function exploreCommand(): Command {
     .option('--depth <N>', 'steps from each start, if the budget allows', '1000')
     .option('--budget <D>', 'time for each start, such as 30s or 5min', '30s')
     .option('--mishaps <N>', 'how many things may go wrong on each path', '1')
-    .addOption(ownOption('--start <NAME>').choices(NAMES))
-    .addOption(ownOption('--mutant <ID>'))
+    .addOption(ownOption('--start <NAME>', 'begin only here').choices(NAMES))
+    .addOption(ownOption('--mutant <ID>', 'plant this bug first'))
     .option('--jobs <N>', 'worker threads (default: all processors)')
     .option('--json', 'one JSON object per line')
     .action(run);

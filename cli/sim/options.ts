@@ -10,6 +10,7 @@ import type { SweepReport } from '../../sim/harness/summary.ts';
 import { NODES_DRAWN, type Wanted } from '../../sim/plan/generate.ts';
 import { Exit, rewriteLine, writeNow } from '../common/output.ts';
 import { SAME_REQUEST_MS } from '../common/stop-signals.ts';
+import { FOR_CONTRIBUTORS } from '../help/pages.ts';
 
 /** The simulator's own exit codes. */
 export const SimExit = {
@@ -57,8 +58,9 @@ export interface SeedFlags {
   readonly workload?: 'elections' | 'jobs' | 'replicas';
 }
 
-/** A flag for our own tests, which the help leaves out. docs/internals/simulator.md lists them. */
-export const ownOption = (flags: string): Option => new Option(flags).hideHelp();
+/** A flag for our own tests. */
+export const ownOption = (flags: string, text: string): Option =>
+  new Option(flags, text).helpGroup(FOR_CONTRIBUTORS);
 
 export const workloadOption = (): Option =>
   new Option(

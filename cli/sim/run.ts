@@ -80,11 +80,16 @@ export function replayCommand(): Command {
 function options(command: Command): Command {
   return command
     .addOption(workloadOption())
-    .addOption(ownOption('--codec'))
+    .addOption(ownOption('--codec', 'send messages through the real codec and envelope'))
     .option('--story', 'tell what happened, line by line')
     .option('--html <FILE>', 'write a report with a timeline: one page that needs no network')
-    .addOption(ownOption('--check-determinism'))
-    .addOption(ownOption('--mutant <ID>'))
+    .addOption(
+      ownOption(
+        '--check-determinism',
+        'run twice, by reference and through the codec, and compare',
+      ),
+    )
+    .addOption(ownOption('--mutant <ID>', 'plant this bug first'))
     .option('--json', 'one JSON object per line');
 }
 

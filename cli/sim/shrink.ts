@@ -43,7 +43,7 @@ export function shrinkCommand(): Command {
     .addOption(new Option('--preset <NAME>', 'its timings').choices(Object.keys(PRESETS)))
     .option('--time <D>', 'how long things went wrong in it')
     .addOption(workloadOption())
-    .addOption(ownOption('--mutant <ID>'))
+    .addOption(ownOption('--mutant <ID>', 'plant this bug first'))
     .option('--out <FILE>', 'where to write the scenario (default: a name that says what broke)')
     .option('--json', 'one JSON object per line')
     .action(async (what: string, flags: ShrinkFlags) => {

@@ -149,8 +149,12 @@ export function swarmCommand(): Command {
     )
     .option('--time <D>', 'how long things go wrong in each, such as 10min (default: 40 leases)')
     .addOption(workloadOption())
-    .addOption(ownOption('--focus <FEATURES>'))
-    .addOption(ownOption('--replays'))
+    .addOption(
+      ownOption('--focus <FEATURES>', 'only plans with all of these, such as saves,restart-chains'),
+    )
+    .addOption(
+      ownOption('--replays', 'seal all datagrams, while an attacker delivers recorded ones again'),
+    )
     .action(async (flags: SweepFlags & { readonly replays?: boolean; readonly focus?: string }) => {
       const [from, to] = range('--seeds', flags.seeds, 0, 0xffff_ffff);
       const wanted = wantedOf(flags);
@@ -258,7 +262,7 @@ function whereTheyPart(plan: Plan): ReturnType<typeof firstDifference> {
 function common(command: Command): Command {
   return command
     .option('--jobs <N>', 'worker threads (default: all processors)')
-    .addOption(ownOption('--mutant <ID>'))
+    .addOption(ownOption('--mutant <ID>', 'plant this bug first'))
     .option('--keep <DIR>', 'write the plans of failures there, as they were and shrunk')
     .option('--json', 'one JSON object per line');
 }

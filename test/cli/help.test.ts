@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { describe, expect, it } from 'vitest';
 import { COMMANDS, programFor } from '../../cli/commands.ts';
-import { PAGES } from '../../cli/help/pages.ts';
+import { FOR_CONTRIBUTORS, PAGES } from '../../cli/help/pages.ts';
 
 /** Parses a command line in a terminal of 80 columns, without running the command. */
 async function type(...args) {
@@ -109,8 +109,11 @@ it.each(['', 'run', 'sweep', 'swarm', 'explore', 'replay', 'shrink', 'list'])(
   async (command) => {
     for (const flag of ['--help', '--help-all']) {
       const { text } = await type(...`sim ${command} ${flag}`.split(/ +/));
+      const forUsers = text.split('\n\n').filter((part) => !part.startsWith(FOR_CONTRIBUTORS));
       expect(text).toContain('Usage: bellwether sim');
-      expect(text).not.toMatch(/mutant|planted|codec|determinism|--focus|--replays|in-office/);
+      expect(flag === '--help' ? text : forUsers.join()).not.toMatch(
+        /mutant|planted|codec|determinism|--focus|--replays|in-office/,
+      );
     }
   },
 );
