@@ -1,6 +1,5 @@
 import { messageOf } from '../common/call-safely.ts';
 import type { BellwetherError } from '../common/errors.ts';
-import type { LeaseEnd } from '../leadership/lease-end.ts';
 import { optionsError } from '../options/election-options.ts';
 import { onAbort } from '../waiting.ts';
 import { connectionOf } from './client-proxy.ts';
@@ -31,7 +30,10 @@ import {
 import { Turn } from './turn.ts';
 
 type Database = SqlClient | SqlPool;
-type Caller = Term & { readonly signal: () => unknown; readonly leaseEnd?: LeaseEnd | undefined };
+type Caller = Term & {
+  readonly signal: () => unknown;
+  readonly leaseEnd?: (() => AbortSignal) | undefined;
+};
 
 /** Tells transactions apart in a database that lacks some functions of PostgreSQL. */
 const TRANSACTION_START = 'SELECT extract(epoch FROM now())::text AS id';
