@@ -42,16 +42,22 @@ function styles(): string {
   );
 }
 
-/** The page checks scenarios, but only the JSON schema and the manual have descriptions and examples. */
+/**
+ * The page checks scenarios and encodes messages, but only the JSON schema and the manual have their
+ * descriptions and examples.
+ */
 const withoutDescriptions: Plugin = {
   name: 'without-descriptions',
   transform: {
-    filter: { id: /sim[\\/]scenario[\\/]/ },
+    filter: { code: /(schema-parts|message-table)\.ts/ },
     handler(code) {
       const texts: { start: number; end: number }[] = [];
       new Visitor({
         CallExpression({ callee, arguments: [, text, , ...examples] }) {
-          if (callee.type === 'Identifier' && ['described', 'stepOf'].includes(callee.name))
+          if (
+            callee.type === 'Identifier' &&
+            ['described', 'stepOf', 'field'].includes(callee.name)
+          )
             texts.push(text!, ...examples);
         },
       }).visit(this.parse(code, { lang: 'ts' }));

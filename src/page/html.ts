@@ -17,6 +17,8 @@ export function pageWith(data: PageData): string {
   const isSmall = Buffer.byteLength(page) + Buffer.byteLength(json) <= PLAIN_MAX_BYTES;
   const text = isSmall
     ? json
-    : JSON.stringify({ gzip: gzipSync(toDifferences(json)).toString('base64') } satisfies Packed);
+    : JSON.stringify({
+        gzip: gzipSync(toDifferences(json), { level: 9 }).toString('base64'),
+      } satisfies Packed);
   return page.replace(DATA, (_, start: string) => start + text);
 }

@@ -397,11 +397,11 @@ describe.skipIf(lacksBrowser)('in a browser', { timeout: 120_000 }, () => {
 
     it('loads nothing by an arrow key, and asks before it discards a run', async () => {
       const page = await paused();
-      await click(page, 'Kill');
       const list = page.getByLabel('Load a scenario');
       await list.press('ArrowDown');
       await page.keyboard.press('Escape');
-      expect(await page.getByRole('dialog').count()).toBe(0);
+      await click(page, 'Kill');
+      expect(await page.locator('.node').count()).toBe(5);
       await list.selectOption('two-racks');
       await page.getByRole('dialog').waitFor();
       expect(await accessibilityFaults(page)).toEqual([]);
