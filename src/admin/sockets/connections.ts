@@ -103,7 +103,13 @@ export function answerInBounds(server: Server, answer: RequestListener): void {
     count(socket, 0);
   };
   server.on('connection', (socket: Socket) => parseInSlices(socket, () => overrun.has(socket)));
-  server.on('dropRequest', refuse);
+  // Node.js itself answers the requests beyond `maxRequestsPerSocket`, with 503.
+  const dropped = new WeakMap<Socket, number>();
+  server.on('dropRequest', (request) => {
+    const before = dropped.get(request.socket) ?? 0;
+    dropped.set(request.socket, before + 1);
+    if (before === PIPELINED_MAX) refuse(request);
+  });
   server.on('request', (request, response) => {
     const { socket } = request;
     if (overrun.has(socket) || unanswered.get(socket) === PIPELINED_MAX) return refuse(request);

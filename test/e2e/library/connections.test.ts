@@ -41,7 +41,7 @@ it.for([
     for (const event of ['request', 'dropRequest']) server.on(event, () => (parsed += 1));
     const received = await text(await send(GET.repeat(2_000)));
     expect(received.match(/200 OK/g)).toHaveLength(answers);
-    expect(parsed).toBeLessThan(answers + 100);
+    expect(parsed).toBeLessThan(256);
   },
 );
 
