@@ -6,6 +6,8 @@ import type { JobList } from '../job-list.ts';
 
 /** A node that recovers this long after its successor was worse off than that one. */
 const RECENT_MS = 60_000;
+/** A check that fails for this long, with no pause as long, is more than a blip or a slow start. */
+const LASTING_MS = 10_000;
 /** How often a successor is asked. After an outage, it may be listed as failed for some seconds. */
 const ASKS = 5;
 
@@ -19,8 +21,8 @@ export class SharedFaults {
   readonly #port: NodePort;
   readonly #list: JobList;
   readonly #hasJobs: () => boolean;
-  /** When each listed trouble was last seen, on the monotonic clock. */
-  readonly #seenMs = new Map<string, number>();
+  /** When each listed trouble began and was last seen, on the monotonic clock. */
+  readonly #seen = new Map<string, { firstMs: number; lastMs: number; count: number }>();
   /** By member, the open question. All jobs that one event has moved there share it. */
   readonly #questions = new Map<string, Promise<ReadonlySet<string>>>();
 
@@ -42,11 +44,13 @@ export class SharedFaults {
 
   /** Call this whenever this node has the trouble. */
   note(subject: string): void {
-    const isListed = this.#seenMs.has(subject);
-    this.#seenMs.set(subject, this.#nowMs);
-    if (isListed) return;
-    this.#list.set(rowOf('shaken', subject));
-    this.#unlistLater(subject);
+    const [before, lastMs] = [this.#seen.get(subject), this.#nowMs];
+    const goesOn = subject !== '' && before !== undefined && lastMs - before.lastMs < LASTING_MS;
+    const firstMs = goesOn ? before.firstMs : lastMs;
+    const count = lastMs - firstMs < LASTING_MS ? 1 : 2;
+    this.#seen.set(subject, { firstMs, lastMs, count });
+    if (count !== before?.count) this.#list.set(rowOf('shaken', subject, { count }));
+    if (before === undefined) this.#unlistLater(subject);
   }
 
   /** Whether `member` has lately had this trouble too. False if it does not say. Never rejects. */
@@ -71,9 +75,9 @@ export class SharedFaults {
   }
 
   #unlistLater(subject: string): void {
-    const leftMs = this.#seenMs.get(subject)! + RECENT_MS - this.#nowMs;
+    const leftMs = this.#seen.get(subject)!.lastMs + RECENT_MS - this.#nowMs;
     if (leftMs >= 1) return void this.#port.setTimer(leftMs, () => this.#unlistLater(subject));
-    this.#seenMs.delete(subject);
+    this.#seen.delete(subject);
     this.#list.delete('shaken', subject);
   }
 
