@@ -69,7 +69,8 @@ export function registerMetrics(node: ClusterNode, registry: Registry | MetricsR
     name: 'bellwether_ready',
     aggregator: 'min',
     help: 'Whether this node takes part in the cluster (1) or not (0).',
-    read: (set) => set({}, node.health().ready ? 1 : 0),
+    // The alerts take 0 for a missing quorum, so the wait for a first share must not count.
+    read: (set) => set({}, port.health().ready ? 1 : 0),
   });
   gauge({
     name: 'bellwether_role_member',
