@@ -160,7 +160,7 @@ function howOften({ note, count, rowMs, hasRanges }: MergedNote): string {
   // Give no time span for skips, because they are noted all at once.
   return note.kind === 'run' && note.outcome === 'skipped'
     ? `${hasRanges ? 'more than ' : ''}${count - 1} more skipped before that`
-    : `${count} times in ${span(rowMs)}`;
+    : `${count} times ${rowMs === 0 ? 'at once' : `in ${span(rowMs)}`}`;
 }
 
 function sentenceOf(told: MergedNote): string | null {

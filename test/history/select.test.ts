@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { CollectedNotes } from '../../src/history/collected-notes.ts';
+import { shareLines } from '../../src/history/lines.ts';
 import { inOrder } from '../../src/history/merge.ts';
 import { Notebook } from '../../src/history/notebook.ts';
 import { select } from '../../src/history/select.ts';
@@ -76,4 +77,36 @@ it('keeps a failed job through a flood of items, and knows of the gap after a re
   const items = next.after(0).filter(({ item }) => item !== '');
   expect(next.after(0)[0]).toEqual(first);
   expect(next.gapsUntilMs).toBe(items[0].atMs - 1);
+});
+
+const ofItem = (i: number, facts: object) =>
+  note({ kind: 'warning', name: 'tenants', item: `tenant-${i}`, atMs: NIGHT + i, ...facts });
+const refused = (i: number) =>
+  ofItem(i, { reason: 'job-failed', outcome: 'failed', detail: 'refused' });
+
+it.each([
+  ['items', refused],
+  ['schedules', (i: number) => failed(`report-${i}`, i, 'refused')],
+])('folds %s with one error before the limit drops anything', (_, failure) => {
+  const later = [member('a', 1e6, 'crashed', 1), member('a', 2e6, 'frozen', 2)];
+  const notes = [...many(200, failure), ...later];
+  expect(answer(notes)).toMatchObject({
+    isCut: false,
+    entries: [
+      { text: expect.stringContaining('199 more had this error') },
+      { reason: 'crashed' },
+      { reason: 'frozen' },
+    ],
+  });
+  // By default, a program gets an entry for each job.
+  expect(answer(notes, { foldsOnlyToFit: true }).entries).toHaveLength(100);
+});
+
+it('gives one entry to a warning about many items, and one line to their error', () => {
+  const late = many(30, (i) => ofItem(i, { reason: 'job-outlives-lease', detail: `job ${i}` }));
+  expect(answer(late).entries).toMatchObject([
+    { count: 30, text: expect.stringContaining('this concerns 30 items') },
+  ]);
+  expect(shareLines(answer(many(30, refused)).entries)).toHaveLength(1);
+  expect(shareLines(answer(many(3, refused)).entries)).toHaveLength(3);
 });

@@ -2,6 +2,7 @@ import { throughOf } from '../facts.ts';
 import { groups } from '../lists.ts';
 import type { MergedNote } from '../merge.ts';
 import type { HistoryNote } from '../note.ts';
+import { few } from '../text.ts';
 import { isJobTrouble, isMove, isSuccess } from '../trouble.ts';
 import { distinct, episodes, joinEach, joined, withRemark } from './join.ts';
 
@@ -12,12 +13,15 @@ import { distinct, episodes, joinEach, joined, withRemark } from './join.ts';
 export const EPISODE_GAP_MS = 12 * 3_600_000;
 /** Maximum entries for the different errors of one job. */
 const ERRORS_MAX = 5;
+/** The warnings that say what is wrong with the item itself. */
+const OF_ONE_ITEM = ['job-failed', 'item-crashes'];
 
 const errorOf = ({ note }: MergedNote): string => (note.outcome === 'failed' ? note.detail : '');
 const withoutIds = (one: MergedNote): string => errorOf(one).replace(/\b[a-z]*\d[\w-]*/gi, '#');
 
+/** Each item has errors of its own. Any other warning about items comes from an event of their node. */
 const subjectOf = ({ note: { kind, name, item, outcome, reason } }: MergedNote): string =>
-  [kind, name, outcome, reason, item].join(' ');
+  [kind, name, outcome, reason, OF_ONE_ITEM.includes(reason) ? item : item !== ''].join(' ');
 
 function byError(episode: readonly MergedNote[]): MergedNote[][] {
   const exact = groups(episode, errorOf);
@@ -31,6 +35,8 @@ function joinRepeats(group: readonly MergedNote[]): MergedNote {
   const hasRanges = group.slice(0, -1).some(({ note }) => throughOf(note) !== null);
   const one = { ...joined(group), hasRanges };
   const { length } = distinct(group.map(errorOf));
+  const items = distinct(group.map(({ note }) => note.item));
+  if (items.length > 1) return withRemark(one, `this concerns ${few(items, 'items')}`);
   return length > 1 ? withRemark(one, `this is the last of ${length} different errors`) : one;
 }
 
