@@ -30,14 +30,17 @@ function toStderr(): Logger {
   };
 }
 
-/** False if the logger says that it drops such lines, as pino, winston and log4js can. */
-export function logsDebug(given: Logger & { isLevelEnabled?(level: string): unknown }): boolean {
+/** Whether the logger writes such lines. Pino, winston and log4js can say so. */
+export function logsDebug(
+  given: Logger & { isLevelEnabled?(level: string): unknown },
+  ifUnknown = true,
+): boolean {
   let answer: unknown;
   callSafely(
     () => (answer = given.isLevelEnabled?.('debug')),
-    () => {}, // the line is logged then, and a logger that fails there is counted
+    () => {}, // a logger that also fails to write the line is counted there
   );
-  return answer !== false;
+  return typeof answer === 'boolean' ? answer : ifUnknown;
 }
 
 /** The logger of a node, from the option `logger`. */
