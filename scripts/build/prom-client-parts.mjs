@@ -1,5 +1,3 @@
 // What the bundles use of prom-client. Its index would add 100 kB, half of it OpenTelemetry.
 export { default as AggregatorRegistry } from 'prom-client/lib/cluster.js';
-export { default as Counter } from 'prom-client/lib/counter.js';
-export { default as Gauge } from 'prom-client/lib/gauge.js';
 export { default as Registry } from 'prom-client/lib/registry.js';

@@ -1,60 +1,47 @@
-import { Counter, Gauge, type Registry } from 'prom-client';
 import type { ClusterNode } from '../cluster-node.ts';
 import { BellwetherError } from '../common/errors.ts';
 import { EventLoopLateness } from './process/event-loop-lateness.ts';
 import { internalsOf } from '../internals.ts';
 import { Mishaps } from './mishaps.ts';
 import { ReleasedLeases } from './released-leases.ts';
+import { type Metric, oncePerScrape, scrapedMetric } from './scraped-metric.ts';
 
 const DROPPED = 'wire.dropped.';
 const WARNINGS = 'warnings.';
 
-/**
- * A registry of either content type. `Registry` alone would exclude OpenMetrics, and has no type
- * parameter before prom-client 15.
- */
-type MetricsRegistry = Pick<Registry, 'registerMetric' | 'removeSingleMetric'>;
+/** A `Registry` of either content type, from either client. A service has the types of only one. */
+interface MetricsRegistry {
+  registerMetric(metric: object): void;
+  removeSingleMetric(name: string): void;
+}
 
 /**
- * Adds the metrics of `node` to a registry of prom-client. They are removed when the node closes.
- * docs/reference/metrics.md explains each metric.
+ * Adds the metrics of `node` to a registry of `@prometheus-io/client` or `prom-client`. They are
+ * removed when the node closes. docs/reference/metrics.md explains each metric.
  *
  * @throws Error if the registry already has the metrics of another node. Give each node a registry
  * of its own.
  */
-export function registerMetrics(node: ClusterNode, registry: Registry | MetricsRegistry): void {
+export function registerMetrics(node: ClusterNode, registry: MetricsRegistry): void {
   if (typeof node?.metrics !== 'function' || typeof registry?.registerMetric !== 'function') {
     const problem =
-      'registerMetrics takes a node from createNode, and then a registry of prom-client';
+      'registerMetrics takes a node from createNode, and then a registry of prom-client or @prometheus-io/client';
     throw new BellwetherError('ERR_OPTIONS', problem, { problems: [problem] });
   }
   const names: string[] = [];
-  const configOf = ({ read: _, ...config }: Metric) => {
-    names.push(config.name);
-    return { ...config, registers: [registry as Registry] };
-  };
-  const gauge = (metric: Metric): void =>
-    void new Gauge({
-      ...configOf(metric),
-      collect() {
-        this.reset();
-        metric.read((labels, value) => this.set(labels, value));
-      },
-    });
-  const counter = (metric: Metric): void =>
-    void new Counter({
-      ...configOf(metric),
-      collect() {
-        this.reset();
-        metric.read((labels, value) => this.inc(labels, value));
-      },
-    });
+  const define =
+    (type: 'gauge' | 'counter'): Define =>
+    (metric) => {
+      registry.registerMetric(scrapedMetric(type, metric));
+      names.push(metric.name);
+    };
+  const [gauge, counter] = [define('gauge'), define('counter')];
   // There may be thousands of items and lock names, and a lock's leader is meant to keep changing.
   const { jobs, port } = internalsOf(node);
   port.abandonedJobs(); // from now on, the node follows them
   const hasSeries = (name: string): boolean =>
     jobs.watch.has(name) || (!jobs.isItem(name) && !jobs.isLock(name));
-  const elections = (): ClusterNode['elections'] => {
+  const elections = oncePerScrape((): ClusterNode['elections'] => {
     const all = new Map(node.elections.map((election) => [election.name, election]));
     const own = [...all.values()].filter(({ name }) => hasSeries(name));
     const ownNames = new Set([...own, ...node.distributions].map(({ name }) => name));
@@ -63,7 +50,7 @@ export function registerMetrics(node: ClusterNode, registry: Registry | MetricsR
       .filter((name) => !ownNames.has(name) && !jobs.roster.isLedByLease(name))
       .map((name) => all.get(name) ?? { name, remainingMs: null });
     return [...own, ...ofClients];
-  };
+  });
 
   gauge({
     name: 'bellwether_ready',
@@ -207,21 +194,6 @@ export function registerMetrics(node: ClusterNode, registry: Registry | MetricsR
   });
 }
 
-/**
- * How prom-client's `AggregatorRegistry` merges the series of several workers. Its default, `sum`,
- * is right only for what each process has a share of, so every metric must choose.
- */
-type Aggregator = 'sum' | 'min' | 'max';
-
-interface Metric {
-  readonly name: string;
-  readonly aggregator: Aggregator;
-  readonly help: string;
-  readonly labelNames?: readonly string[];
-  /** Reports all series anew, at each scrape. */
-  readonly read: (set: (labels: Record<string, string>, value: number) => void) => void;
-}
-
 type Define = (metric: Metric) => void;
 
 /** Adds the metrics of a node's schedules and distributions. */
@@ -232,10 +204,14 @@ function registerJobMetrics(node: ClusterNode, gauge: Define, counter: Define): 
    * The schedules, including those of an agent's clients. If several share a name, the leader's
    * comes last, so that its values count.
    */
-  const schedules = () =>
+  const schedules = oncePerScrape(() =>
     [...watch.schedules]
       .sort(([a], [b]) => Number(a.isLeader) - Number(b.isLeader))
-      .map(([{ name, status }, findings]) => ({ ...status, ...findings, name }));
+      .map(([{ name, status }, { isOverdue, differs }]) => {
+        const { paused, next, lastSuccess, outcomes } = status;
+        return { name, isOverdue, differs, paused, next, lastSuccess, outcomes };
+      }),
+  );
   const flag = (
     name: string,
     help: string,
@@ -269,7 +245,7 @@ function registerJobMetrics(node: ClusterNode, gauge: Define, counter: Define): 
   );
   const timestamp = (
     name: string,
-    aggregator: Aggregator,
+    aggregator: Metric['aggregator'],
     help: string,
     field: 'next' | 'lastSuccess',
   ): void =>

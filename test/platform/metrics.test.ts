@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { AggregatorRegistry, type OpenMetricsContentType, Registry } from 'prom-client';
 import { describe, expect, it } from 'vitest';
@@ -223,4 +224,26 @@ describe('docs/reference/metrics.md, the dashboard and the alerts', () => {
       expect.arrayContaining(mentionedIn('deploy/prometheus/bellwether.rules.yml')),
     );
   });
+});
+
+it.each(['prom-client', '@prometheus-io/client'])('a registry of %s takes them', async (name) => {
+  // The successor is loaded without its types, which this test does not need.
+  const client = createRequire(import.meta.url)(name) as typeof import('prom-client');
+  const { world, nodes, read } = await cluster();
+  const registry = new client.Registry();
+  registerMetrics(nodes['a']!, registry);
+  registry.resetMetrics();
+  const leads = `bellwether_is_leader{election="job",node="a"}`;
+  const series = scraped(await registry.metrics());
+  expect(Object.keys(series)).toEqual(Object.keys(await read('a')));
+  expect(series[leads]).toBe(Number(world.leader('job') === 'a'));
+
+  const json = await registry.getMetricsAsJSON();
+  const merged = scraped(await client.AggregatorRegistry.aggregate([json, json]).metrics());
+  expect(merged['bellwether_voters']).toBe(3);
+
+  registry.setContentType(client.Registry.OPENMETRICS_CONTENT_TYPE as never);
+  expect(await registry.metrics()).toContain('\nbellwether_crashes_total 0\n');
+  await world.until(nodes['a']!.close(), 5_000);
+  expect(registry.getMetricsAsArray()).toEqual([]);
 });
