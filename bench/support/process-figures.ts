@@ -18,9 +18,12 @@ export function peakMemoryMb(pid: number): number {
   return Number(kb) / 1_024;
 }
 
-/** The processes that the main thread has started. */
+/** The processes that any of its threads has started. */
 export const childrenOf = (pid: number): readonly number[] =>
-  readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').split(' ').filter(Boolean).map(Number);
+  readdirSync(`/proc/${pid}/task`)
+    .flatMap((thread) => readFileSync(`/proc/${pid}/task/${thread}/children`, 'utf8').split(' '))
+    .filter(Boolean)
+    .map(Number);
 
 /** Of all threads. `process.cpuUsage` counts in ticks on some kernels, which is too coarse. */
 export function cpuMs(pid: number): number {

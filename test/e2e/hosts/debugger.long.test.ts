@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { readFileSync, readdirSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { Lan, needsHosts } from '../../support/hosts.ts';
@@ -21,7 +21,11 @@ afterEach(async () => {
 });
 
 const childrenOf = ({ child: { pid } }) =>
-  readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').match(/\d+/g).map(Number);
+  readdirSync(`/proc/${pid}/task`)
+    .flatMap(
+      (task) => readFileSync(`/proc/${pid}/task/${task}/children`, 'utf8').match(/\d+/g) ?? [],
+    )
+    .map(Number);
 
 it('SIGUSR1 opens no debugger in a process of ours, and the library leaves that signal alone', async () => {
   const host = lan.host('a', 1);

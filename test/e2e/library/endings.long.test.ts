@@ -219,7 +219,7 @@ describe('a leader', () => {
   });
 
   it('without `onOverrun` goes on after its event loop was blocked, and is told how late it is', async () => {
-    const leader = await led({});
+    const leader = await led({ maxBlockMs: false });
     tell(leader, 'block');
     const began = await doing();
     const lost = await until(
