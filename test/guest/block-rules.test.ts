@@ -156,7 +156,9 @@ describe('by default, while the event loop is blocked', () => {
     lent.catch(() => {});
     await cluster.leader('lock');
     cluster.block('a', '20s');
-    expect(await cluster.until(b.withLock('lock', () => 'got', { waitMs: 2_100 }))).toBe('got');
+    b.campaign('lock').catch(() => {});
+    await cluster.advance(2_100);
+    expect(b.isHeld('lock')).toBe(true);
   });
 
   it('`status` on another node names a long block for as long as it lasts', async () => {
