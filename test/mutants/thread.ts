@@ -90,22 +90,6 @@ export const THREAD_BUGS: readonly Mutant[] = [
     replace: 'const leaderUs = runtime.now().elapsedUs;',
   },
   {
-    id: 'block-ends-lock',
-    bug: 'a lock bears no longer a block than a worker does (thread.T5)',
-    file: LOCKS,
-    find: "isChore || isLent ? 'idle' : 'unlimited'",
-    replace: "isChore || isLent ? 'idle' : 'limited'",
-    workload: 'jobs',
-  },
-  {
-    id: 'block-ends-run',
-    bug: 'a scheduled run bears no longer a block than a worker does (thread.T5)',
-    file: 'src/jobs/jobs.ts',
-    find: "isInRun ? 'unlimited' : 'idle'",
-    replace: "isInRun ? 'limited' : 'idle'",
-    workload: 'jobs',
-  },
-  {
     id: 'item-counts-as-idle',
     bug: 'a short block releases the lease of an item (thread.T5)',
     file: 'src/leadership/campaigns.ts',
@@ -116,6 +100,22 @@ export const THREAD_BUGS: readonly Mutant[] = [
 ];
 
 export const TESTED_THREAD_BUGS: readonly TestedMutant[] = [
+  {
+    id: 'block-ends-lock',
+    bug: 'a lock bears no longer a block than a worker does (thread.T5)',
+    file: LOCKS,
+    find: "isChore || isLent ? 'idle' : 'unlimited'",
+    replace: "isChore || isLent ? 'idle' : 'limited'",
+    test: [RULES, 'a lock lasts until its function ends'],
+  },
+  {
+    id: 'block-ends-run',
+    bug: 'a scheduled run bears no longer a block than a worker does (thread.T5)',
+    file: 'src/jobs/jobs.ts',
+    find: "isInRun ? 'unlimited' : 'idle'",
+    replace: "isInRun ? 'limited' : 'idle'",
+    test: [RULES, 'a run lasts until it ends, and can still save'],
+  },
   {
     id: 'idle-lease-runs-out',
     bug: 'a blocked node lets an idle lease run out, so the next run is late',
