@@ -1,5 +1,7 @@
 /** @returns Null if the text is not JSON. */
 export function parseJson(text: string): unknown {
+  // An exception is slow, and a status report reads the empty controls of thousands of schedules.
+  if (text === '') return null;
   try {
     return JSON.parse(text);
   } catch {
