@@ -4,6 +4,7 @@ import type { Packed, PageData } from '../src/page/page-data.ts';
 import { LiveView } from './live/live-view.tsx';
 import { Playground } from './playground/playground.tsx';
 import { ReportView } from './report/report-view.tsx';
+import { unzip } from './shell/unzip.ts';
 
 function App({ data }: { readonly data: PageData }): JSX.Element {
   switch (data.view) {
@@ -17,9 +18,7 @@ function App({ data }: { readonly data: PageData }): JSX.Element {
 }
 
 async function unpacked({ gzip }: Packed): Promise<PageData> {
-  const bytes = Uint8Array.from(atob(gzip), (character) => character.charCodeAt(0));
-  const stream = new Blob([bytes]).stream().pipeThrough(new DecompressionStream('gzip'));
-  return JSON.parse(fromDifferences(await new Response(stream).text())) as PageData;
+  return JSON.parse(fromDifferences(await unzip(gzip))) as PageData;
 }
 
 const given = JSON.parse(document.getElementById('data')!.textContent) as PageData | Packed;

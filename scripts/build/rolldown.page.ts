@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { brotliCompressSync } from 'node:zlib';
+import { brotliCompressSync, gzipSync } from 'node:zlib';
 import { transformSync } from 'esbuild';
 import type { Plugin, RolldownOptions } from 'rolldown';
 import { Visitor } from 'rolldown/utils';
@@ -26,7 +26,7 @@ function scenarios(): string {
     ...JSON.parse(text),
     $schema: undefined,
   }));
-  return JSON.stringify(all).replaceAll('<', '\\u003c');
+  return JSON.stringify(gzipSync(JSON.stringify(all)).toString('base64'));
 }
 
 const FONT = fileURLToPath(
