@@ -4,7 +4,7 @@ import { namesText } from '../../sim/timeline/words.ts';
 import { type Line, monoMs } from '../common/output.ts';
 import { entryOf } from '../../src/admin/line.ts';
 import { History } from '../../src/admin/live/history.ts';
-import type { DemoProcess } from './demo-processes.ts';
+import { type DemoProcess, largerSide } from './demo-processes.ts';
 
 const ELECTION = 'leader';
 const NOTES_KEPT = 500;
@@ -54,9 +54,12 @@ export class DemoHistory {
     const notes = this.#notes
       .filter(({ atMs }) => atMs >= timeline.fromMs)
       .sort((a, b) => a.atMs - b.atMs);
+    const side = largerSide(this.#all);
+    const failed = this.#all.filter((node) => !side.includes(node)).map(({ name }) => name);
     return {
       version: '', // a paused leader's tenure ends without any event
       nowMs,
+      present: { votes: null, lacksQuorum: false, suspected: [], failed },
       timeline: { ...timeline, tenures, notes },
       processes: this.#all.map(({ name, child, state, isCut, leads, status }) => ({
         name,

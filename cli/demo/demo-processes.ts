@@ -29,6 +29,13 @@ export interface DemoProcess {
   leads: { readonly term: number; readonly sinceMono: number } | null;
 }
 
+/** The running processes on the side of the cut that has more of them. */
+export function largerSide(all: readonly DemoProcess[]): DemoProcess[] {
+  const running = all.filter(({ state }) => state === 'running');
+  const isCut = 2 * running.filter((node) => node.isCut).length > running.length;
+  return running.filter((node) => node.isCut === isCut);
+}
+
 /** Ports on loopback that were free a moment ago. */
 export async function freePorts(count: number): Promise<number[]> {
   const sockets = Array.from({ length: count }, () => createSocket('udp4').bind(0, '127.0.0.1'));
@@ -47,6 +54,7 @@ export class DemoProcesses {
   readonly #onExit: (node: DemoProcess, how: string) => void;
   readonly #onStderr: (node: DemoProcess, text: string) => void;
   readonly #frozen = new Set<DemoProcess>();
+  #asked: DemoProcess | undefined;
   #surveyed: ClusterStatus | null = null;
   readonly #key = randomBytes(SECRET_BYTES).toString('base64url');
 
@@ -82,16 +90,18 @@ export class DemoProcesses {
   }
 
   /**
-   * Asks a process on the larger side of the network for the cluster's status.
+   * Asks a process on the larger side of the network for the cluster's status. One that has just
+   * come back reaches nobody yet, so the demo stays with its choice while that one is ready.
    *
    * @returns The last answer that has come; null if no process runs.
    */
   survey(): ClusterStatus | null {
-    const { running } = this;
-    const isCut = 2 * running.filter((node) => node.isCut).length > running.length;
-    const asked = running.find((node) => node.isCut === isCut);
-    if (asked === undefined) this.#surveyed = null;
-    else this.order(asked, { do: 'survey' });
+    const side = largerSide(this.all);
+    const ready = side.filter(({ status }) => status?.isReady);
+    const fit = ready.length > 0 ? ready : side;
+    this.#asked = fit.find((node) => node === this.#asked) ?? fit[0];
+    if (this.#asked === undefined) this.#surveyed = null;
+    else this.order(this.#asked, { do: 'survey' });
     return this.#surveyed;
   }
 
@@ -135,8 +145,8 @@ export class DemoProcesses {
     });
     createInterface({ input: child.stderr! }).on('line', (text) => this.#onStderr(node, text));
     child.on('message', (message: Status | Surveyed) => {
-      if ('cluster' in message) this.#surveyed = message.cluster;
-      else node.status = message;
+      if (!('cluster' in message)) node.status = message;
+      else if (node === this.#asked) this.#surveyed = message.cluster;
     });
     child.on('exit', (code, signal) => {
       if (node.child !== child) return;

@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net';
 import type { DemoAction } from '../../src/page/live-data.ts';
 import { parseJson } from '../../src/common/parse.ts';
 import { type Reply, notAllowed, readBody, respond } from '../../src/admin/reply.ts';
-import { TO_PAGE, pageReply } from '../../src/admin/live/page.ts';
+import { FROM_ROOT, TO_PAGE, pageReply } from '../../src/admin/live/page.ts';
 import type { DemoHistory } from './demo-history.ts';
 import type { DemoActions } from './demo-actions.ts';
 import type { DemoProcesses } from './demo-processes.ts';
@@ -34,7 +34,8 @@ export async function servePage(demo: Demo): Promise<PageServer> {
     if (request.method !== 'GET')
       return notAllowed(['GET'], { message: 'views are read with GET' });
     if (pathname === '/ui') return page;
-    if (pathname === '/' || pathname === '/ui/') return TO_PAGE;
+    if (pathname === '/') return FROM_ROOT;
+    if (pathname === '/ui/') return TO_PAGE;
     if (pathname === '/ui/timeline') return [200, demo.history.data()];
     if (pathname === '/status') return [200, demo.processes.survey()];
     return [404, { message: 'the page is at /ui' }];

@@ -8,9 +8,30 @@ export interface LiveData {
   readonly nowMs: number;
   /** Null if only time has passed since the version that the page knows. */
   readonly timeline: Timeline | null;
+  readonly present: Present;
   /** Only in the demo. */
   readonly processes?: readonly DemoProcessView[];
 }
+
+/** What the server knows without asking anybody, and so before a status report has it. */
+export interface Present {
+  /** As in `health()`. */
+  readonly votes: {
+    readonly total: number;
+    readonly needed: number;
+    readonly reachable: number;
+  } | null;
+  /** As the event `quorum` has said. Unlike `votes`, that bears a change of the voters. */
+  readonly lacksQuorum: boolean;
+  readonly suspected: readonly string[];
+  readonly failed: readonly string[];
+}
+
+/**
+ * The answer to `GET /ui/items?election=…`: `tenants/Acme Corp` for `tenants#` and its hash. It
+ * lacks the items that the node does not have.
+ */
+export type ItemNames = Readonly<Record<string, string>>;
 
 export interface DemoProcessView {
   readonly name: string;

@@ -15,6 +15,7 @@ import { Badge, Banner, Button, Card, type Tone } from '../shell/widgets.tsx';
 import { act } from './use-live.ts';
 
 type Verb = DemoAction['action'];
+type Send = (click: MouseEvent, action: Verb, target: string | null) => void;
 
 const BUTTONS: Readonly<Record<Verb, readonly [string, LucideIcon]>> = {
   kill: ['Kill', Power],
@@ -33,8 +34,10 @@ interface ControlsProps {
 
 export function DemoControls({ processes, isDisabled }: ControlsProps): JSX.Element {
   const [failure, setFailure] = useState<string | null>(null);
-  const send = (action: Verb, target: string | null): void =>
-    void act({ action, target }).then(setFailure);
+  // The second half of a double click would hit the button's opposite, or the next leader.
+  const send: Send = ({ detail: clicks }, action, target) => {
+    if (clicks <= 1) void act({ action, target }).then(setFailure);
+  };
   const leader = processes.find(({ leads, state }) => leads && state === 'running');
   const forAll = (
     <>
@@ -42,21 +45,21 @@ export function DemoControls({ processes, isDisabled }: ControlsProps): JSX.Elem
         icon={Power}
         isPrimary
         isDisabled={isDisabled || !leader}
-        onClick={() => send('kill', leader!.name)}
+        onClick={(click) => send(click, 'kill', leader!.name)}
       >
         Kill the leader
       </Button>
       <Button
         icon={Crown}
         isDisabled={isDisabled || !leader}
-        onClick={() => send('resign', leader!.name)}
+        onClick={(click) => send(click, 'resign', leader!.name)}
       >
         Make it resign
       </Button>
       <Button
         icon={Cable}
         isDisabled={isDisabled || !processes.some(({ isCut }) => isCut)}
-        onClick={() => send('heal', null)}
+        onClick={(click) => send(click, 'heal', null)}
       >
         Heal all
       </Button>
@@ -81,7 +84,7 @@ export function DemoControls({ processes, isDisabled }: ControlsProps): JSX.Elem
 interface ProcessProps {
   readonly process: DemoProcessView;
   readonly isDisabled: boolean;
-  readonly send: (action: Verb, target: string) => void;
+  readonly send: Send;
 }
 
 function Process({ process, isDisabled, send }: ProcessProps): JSX.Element {
@@ -95,7 +98,7 @@ function Process({ process, isDisabled, send }: ProcessProps): JSX.Element {
         icon={icon}
         label={`${text} ${name}`}
         isDisabled={isDisabled || !isPossible}
-        onClick={() => send(verb, name)}
+        onClick={(click) => send(click, verb, name)}
       >
         {text}
       </Button>

@@ -4,17 +4,19 @@ import { shareLines } from '../../src/history/lines.ts';
 import type { ClusterStatus } from '../../src/status/cluster-status.ts';
 import { dateText } from '../shell/text.ts';
 import { Button, Card } from '../shell/widgets.tsx';
-import { msOf } from './past.ts';
+import { type Past, msOf } from './past.ts';
 import { useOverview } from './use-past.ts';
 
 const PERIODS = { '1h': 'Last hour', '24h': 'Last 24 hours', '7d': 'Last 7 days' };
 
 interface Props {
   readonly status: ClusterStatus;
+  /** The single entries, which show when there is news. */
+  readonly recent: Past | null;
 }
 
 /** The folded history, as `bellwether history` prints it. */
-export function HistoryCard({ status }: Props): JSX.Element {
+export function HistoryCard({ status, recent }: Props): JSX.Element {
   const [since, setSince] = useState('24h');
   const [node, setNode] = useState('');
   const [trouble, setTrouble] = useState(false);
@@ -48,13 +50,17 @@ export function HistoryCard({ status }: Props): JSX.Element {
   );
   return (
     <Card title="What happened" actions={filters}>
-      <Lines key={JSON.stringify(query)} status={status} query={query} />
+      <Lines key={JSON.stringify(query)} {...{ status, recent, query }} />
     </Card>
   );
 }
 
-function Lines({ status, query }: Props & { readonly query: Record<string, string> }): JSX.Element {
-  const { past, hasFailed } = useOverview(status, query);
+function Lines({
+  status,
+  recent,
+  query,
+}: Props & { readonly query: Record<string, string> }): JSX.Element {
+  const { past, hasFailed } = useOverview(status, recent, query);
   if (past === null)
     return <p class="muted">{hasFailed ? 'No answer yet.' : 'Asking the members…'}</p>;
   return (

@@ -9,17 +9,28 @@ import { zonedText } from '../timeline/format.ts';
 import { TimelineView } from '../timeline/timeline-view.tsx';
 import { DemoControls } from './demo-controls.tsx';
 import { HistoryCard } from './history-card.tsx';
+import { statusWithItems, timelineWithItems } from './item-names.ts';
 import { withPast } from './past.ts';
-import { StatusCards } from './status-cards.tsx';
+import { StatusCards, sentence } from './status-cards.tsx';
 import { type Live, useLive } from './use-live.ts';
-import { usePast } from './use-past.ts';
+import { useItemNames, usePast } from './use-past.ts';
+import { type Setback, type Verdict, setbackSince, verdictOf } from './verdict.ts';
 
 type Source = Extract<PageData, { view: 'live' }>;
+
+interface Shown extends Live {
+  readonly setback: Setback | null;
+  readonly isStale: boolean;
+}
 
 export function LiveView({ source }: { readonly source: Source }): JSX.Element {
   const isDemo = source.source === 'demo';
   const live = useLive(isDemo ? 200 : 1_000);
-  const { data, status, isLost, isOld } = live;
+  const { data, status, isLost, isOld, isBeforeLoss } = live;
+  const setback = status && data && setbackSince(status, data.present);
+  // Until the first timeline has come, nothing tells whether the report still holds.
+  const shown = { ...live, setback, isStale: isBeforeLoss || isOld || data === null };
+  const last = status && verdictOf(status, setback);
   const connection = (
     <span data-testid="connection">
       <Badge tone={isLost ? 'bad' : data === null ? 'plain' : 'good'}>
@@ -41,7 +52,7 @@ export function LiveView({ source }: { readonly source: Source }): JSX.Element {
           <h1>Break the cluster, and watch it fail over</h1>
         </div>
       )}
-      {isLost && (
+      {isLost ? (
         <div class="lost">
           <Banner tone="bad">
             <b>
@@ -50,43 +61,57 @@ export function LiveView({ source }: { readonly source: Source }): JSX.Element {
                 : `The node ${name} does not answer.`}
             </b>{' '}
             {data !== null && `This is the state at ${zonedText(data.nowMs, 'wall', 1_000)}. `}
-            {isDemo ? '' : 'The cluster may be fine. This page keeps trying to reconnect.'}
+            {!isDemo && `${oldText(last)}This page keeps trying to reconnect.`}
           </Banner>
         </div>
-      )}
-      {isOld && !isLost && (
+      ) : isBeforeLoss ? (
         <div class="lost">
-          <Banner tone="warn">
-            <b>The status is out of date.</b> The last report is from{' '}
-            {zonedText(status!.at, 'wall', 1_000)}, and no new one has arrived since. This page
-            keeps asking.
+          <Banner tone="plain">
+            <b>Waiting for a new report.</b> The connection is back, but the tables below are from{' '}
+            {zonedText(status!.at, 'wall', 1_000)}.
           </Banner>
         </div>
+      ) : (
+        isOld && (
+          <div class="lost">
+            <Banner tone={last!.tone === 'bad' ? 'bad' : 'warn'}>
+              <b>The status is out of date.</b> The last report is from{' '}
+              {zonedText(status!.at, 'wall', 1_000)}, and no new one has arrived since.{' '}
+              {oldText(last)}This page keeps asking.
+            </Banner>
+          </div>
+        )
       )}
       <div class={`live${isLost ? ' stale' : ''}`}>
-        {isDemo ? <Demo {...live} /> : <Agent {...live} name={name!} />}
+        {isDemo ? <Demo {...shown} /> : <Agent {...shown} name={name!} />}
       </div>
     </Shell>
   );
 }
 
-function Agent({
-  data,
-  status,
-  isLost,
-  isOld,
-  name,
-}: Live & { readonly name: string }): JSX.Element {
+/** A good verdict comes without its summary, which would say that a machine may fail. */
+function oldText(verdict: Verdict | null): string {
+  if (verdict === null) return '';
+  const { tone, states, text } = verdict;
+  const quoted = states.map((state) => `“${state}”`).join(' and ');
+  return `The last verdict, which is old, was ${sentence(tone === 'good' ? quoted : `${quoted} (${text})`)} `;
+}
+
+function Agent(props: Shown & { readonly name: string }): JSX.Element {
+  const { data, status, setback, isLost, isStale, name } = props;
   const { past, hasFailed } = usePast(status);
+  const items = useItemNames(status, data?.timeline);
   const isMembersOnly = status?.isMembersOnly === true;
   const timeline = useMemo(() => {
-    const whole = data && withPast(data.timeline, past?.entries ?? []);
+    const whole = data && withPast(timelineWithItems(data.timeline, items), past?.entries ?? []);
     // An agent lists its default election even where nobody can stand for it.
     return whole && isMembersOnly ? { ...whole, elections: [], isMembersOnly } : whole;
-  }, [data, past, isMembersOnly]);
+  }, [data, past, items, isMembersOnly]);
   return (
     <>
-      {status !== null && <StatusCards status={status} isStale={isLost || isOld} />}
+      {status !== null && (
+        <StatusCards status={statusWithItems(status, items)} {...{ setback, isStale }} />
+      )}
       {past === null && !hasFailed && !isLost && <p class="muted">Reading the history…</p>}
       {hasFailed && !isLost && (
         <Banner tone="warn">The history could not be read. This page keeps trying.</Banner>
@@ -97,12 +122,13 @@ function Agent({
           or slow does not answer, so its own runs and reasons may be missing.
         </Banner>
       )}
-      {status !== null && <HistoryCard status={status} />}
+      {status !== null && <HistoryCard status={status} recent={past} />}
       {data !== null && timeline !== null && (
         <TimelineView
           timeline={timeline}
           follow
           isSecondary
+          isLoading={past === null && !hasFailed}
           windowMs={120_000}
           note={noteOf(name, data.timeline, status)}
         />
@@ -125,7 +151,7 @@ function noteOf(name: string, { tenures }: Timeline, status: Live['status']): st
   return `${part}Times from the history are by each member’s own clock. For items and locks, they are those at which ${name} heard of a change, so a failover may have been longer than it looks.`;
 }
 
-function Demo({ data, status, isLost, isOld }: Live): JSX.Element | null {
+function Demo({ data, status, setback, isLost, isStale }: Shown): JSX.Element | null {
   if (data === null) return null;
   return (
     <>
@@ -140,7 +166,7 @@ function Demo({ data, status, isLost, isOld }: Live): JSX.Element | null {
               cluster.
             </p>
           </div>
-          <StatusCards status={status} isStale={isLost || isOld} />
+          <StatusCards {...{ status, setback, isStale }} />
         </>
       )}
     </>

@@ -1,12 +1,13 @@
+import { group } from 'd3-array';
 import type { ComponentChildren, JSX } from 'preact';
 import type { MemberState } from '../../src/common/member.ts';
 import type { ClusterStatus, MemberStatus } from '../../src/status/cluster-status.ts';
-import { foldedWarnings, hasFailingJobs } from '../../src/status/failure-text.ts';
+import { foldedWarnings } from '../../src/status/failure-text.ts';
 import { byName, dateText } from '../shell/text.ts';
 import { Badge, Banner, Card, type Tone, WithCode } from '../shell/widgets.tsx';
 import { RebootCard, WorkCard } from './answer-cards.tsx';
-import { concernsOf } from './answers.ts';
 import { Table, useFirst } from './table.tsx';
+import { type Setback, verdictOf } from './verdict.ts';
 import { PlacesCard } from './work-tables.tsx';
 
 /** The codes whose messages have a user's text, whose backticks mark nothing. */
@@ -24,20 +25,26 @@ interface Props {
   readonly status: ClusterStatus;
 }
 
-/** @param isStale Old answers are left out, so that "OK" or "yes" never stands under "lost" or "out of date". */
-export function StatusCards({
-  status,
-  isStale,
-}: Props & { readonly isStale: boolean }): JSX.Element {
+interface CardsProps extends Props {
+  readonly setback: Setback | null;
+  /** Old answers are left out, so that "OK" or "yes" never stands under "lost" or "out of date". */
+  readonly isStale: boolean;
+}
+
+export function StatusCards({ status, setback, isStale }: CardsProps): JSX.Element {
+  const { tone, states, text } = verdictOf(status, setback);
   return (
     <>
       {!isStale && (
         <>
-          <Verdict status={status} />
+          <Banner tone={tone}>
+            <b>{states.map(sentence).join(' ')}</b>{' '}
+            {sentence(text.charAt(0).toUpperCase() + text.slice(1))}
+          </Banner>
           {!status.isMembersOnly && (
             <div class="columns">
-              <WorkCard status={status} />
-              <RebootCard status={status} />
+              <WorkCard status={status} isInDoubt={setback !== null} />
+              <RebootCard status={status} isInDoubt={setback !== null} />
             </div>
           )}
         </>
@@ -49,42 +56,18 @@ export function StatusCards({
   );
 }
 
-const VERDICTS = {
-  ok: ['good', 'OK.'],
-  degraded: ['warn', 'Degraded.'],
-  down: ['bad', 'Down.'],
-} as const;
+export const sentence = (text: string): string => (/[.!?]$/.test(text) ? text : `${text}.`);
 
-function Verdict({ status }: Props): JSX.Element {
-  // The verdict is about the voters. A green "OK" above a failing job would mislead.
-  const isMixed = status.verdict === 'ok' && !status.isMembersOnly && concernsOf(status).length > 0;
-  const [tone, word] = isMixed
-    ? hasFailingJobs(status)
-      ? (['bad', 'Jobs are failing.'] as const)
-      : (['warn', 'The voters are fine, but some jobs need attention.'] as const)
-    : VERDICTS[status.verdict];
-  const { summary } = status;
-  return (
-    <Banner tone={tone}>
-      <b>{word}</b> {sentence(summary.charAt(0).toUpperCase() + summary.slice(1))}
-    </Banner>
-  );
-}
-
-const sentence = (text: string): string => (/[.!?]$/.test(text) ? text : `${text}.`);
-
-/** The codes whose facts the cards above have. These warnings add only advice. */
-const ANSWERED = /^(cordoned$|run-not-done$|more$|items?-|schedules?-)/;
+/** Of each code, so that one problem never hides the advice for another. */
 const WARNINGS_SHOWN = 4;
 
 function Warnings({ status }: Props): JSX.Element {
   const { node } = status;
   const warnings = foldedWarnings(status, '`bellwether status --all`');
-  const isRepeated = ({ code }: { readonly code: string }): boolean =>
-    !status.isMembersOnly && ANSWERED.test(code);
-  const fresh = warnings.filter((warning) => !isRepeated(warning));
-  const all = [...fresh, ...warnings.filter(isRepeated)];
-  const [shown, toggle] = useFirst(all, Math.min(WARNINGS_SHOWN, fresh.length || 1), 'warnings');
+  const byCode = [...group(warnings, ({ code }) => code).values()];
+  const first = byCode.flatMap((same) => same.slice(0, WARNINGS_SHOWN));
+  const rest = byCode.flatMap((same) => same.slice(WARNINGS_SHOWN));
+  const [shown, toggle] = useFirst([...first, ...rest], first.length, 'warnings');
   return (
     <Card title="Warnings">
       <ul class="warnings">

@@ -1,8 +1,11 @@
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { isSuccess } from '../../src/common/text/run-doubts.ts';
+import type { ItemNames } from '../../src/page/live-data.ts';
+import type { Timeline } from '../../src/page/timeline.ts';
 import type { ClusterSchedule, ClusterStatus } from '../../src/status/cluster-status.ts';
 import { get } from './get.ts';
-import { type Past, msOf } from './past.ts';
+import { hashedIn } from './item-names.ts';
+import { type Entry, type Past, msOf } from './past.ts';
 import { repeat } from './use-live.ts';
 
 /* Each question goes to all members, so the page asks only when the status shows news. */
@@ -19,16 +22,20 @@ const ENTRIES_MAX = 2_000;
 /** A run that fails may bring a change of leader and a warning with it. */
 const ENTRIES_PER_RUN = 3;
 
-export interface Asked {
+/** Their names must fit into a URL. */
+const ITEMS_AT_ONCE = 50;
+const NO_ITEMS: ItemNames = {};
+
+export interface Asked<Answer = Past> {
   /** The last answer. */
-  readonly past: Past | null;
+  readonly past: Answer | null;
   readonly hasFailed: boolean;
 }
 
 /** The history of the whole cluster. After the first answer, only its end is read again. */
 export function usePast(status: ClusterStatus | null): Asked {
   const readMs = useRef(0);
-  return useAnswer(status && newsOf(status), async (known) => {
+  return useAnswer<Past>(status && newsOf(status), async (known) => {
     const { at } = status!;
     const sinceMs = Math.max(0, Math.min(readMs.current, at) - OVERLAP_MS);
     let past = await ask({ limit: `${ENTRIES_MAX}`, since: new Date(sinceMs).toISOString() });
@@ -44,20 +51,53 @@ export function usePast(status: ClusterStatus | null): Asked {
   });
 }
 
-/** The folded history. It reads the whole period, so a mere change of leader is no news. */
+/** The folded history. It reads the whole period, so routine and repeats are no news. */
 export function useOverview(
   { at, members, warnings }: ClusterStatus,
+  recent: Past | null,
   query: Record<string, string>,
 ): Asked {
-  const news = [Math.floor(at / REFRESH_MS), members.map(({ state }) => state), warnings.length];
+  const events = useMemo(() => [...new Set(recent?.entries.flatMap(eventOf))].at(-1), [recent]);
+  const states = members.map(({ state }) => state);
+  const news = [Math.floor(at / REFRESH_MS), states, warnings.length, events];
   return useAnswer(news.join(), () => ask({ ...query, all: 'false', limit: `${ENTRIES_MAX}` }));
+}
+
+/** The same text for all repeats of a failure, and none for routine. */
+function eventOf(entry: Entry): string[] {
+  const { kind, name, node, at } = entry;
+  const reason = 'reason' in entry ? entry.reason : null;
+  if (reason === 'routine' || (entry.kind === 'run' && isSuccess(entry))) return [];
+  return [[kind, name, node, reason, kind === 'run' || kind === 'warning' ? '' : at].join()];
+}
+
+/** The items behind the hashed names in these. Only the serving node is asked. */
+export function useItemNames(status: ClusterStatus | null, timeline?: Timeline): ItemNames {
+  const hashed = useMemo(() => hashedIn(status, timeline), [status, timeline?.elections]);
+  // The node may get an item later than the others.
+  const round = Math.floor((status?.at ?? 0) / REFRESH_MS);
+  const news = hashed.length === 0 ? null : `${round} ${hashed.join()}`;
+  const { past } = useAnswer<ItemNames>(news, async (known) => {
+    const names = { ...known };
+    const unknown = hashed.filter((election) => !(election in names));
+    while (unknown.length > 0) {
+      const query = new URLSearchParams(
+        unknown.splice(0, ITEMS_AT_ONCE).map((one) => ['election', one]),
+      );
+      const answer = await get<ItemNames>(`ui/items?${query.toString()}`, TIMEOUT_MS);
+      if (answer === undefined) return undefined;
+      Object.assign(names, answer);
+    }
+    return names;
+  });
+  return past ?? NO_ITEMS;
 }
 
 const newsOf = ({ at, verdict, members, elections, schedules, warnings }: ClusterStatus): string =>
   JSON.stringify([
     Math.floor(at / REFRESH_MS),
     verdict,
-    members.map(({ name, state, cordon }) => [name, state, cordon]),
+    members.map(({ name, state, cordon, leads }) => [name, state, cordon, leads]),
     elections.map(({ term }) => term),
     schedules.map(({ last, paused }) => [!(last && isSuccess(last)) && runKey(last), paused]),
     warnings.map(({ code }) => code),
@@ -109,15 +149,15 @@ function ask(query: Record<string, string>): Promise<Past | undefined> {
 }
 
 /** Reads until it has an answer for these `news`. Null: there is nothing to ask yet. */
-function useAnswer(
+function useAnswer<Answer>(
   news: string | null,
-  read: (known: Past | null) => Promise<Past | undefined>,
-): Asked {
-  const [asked, setAsked] = useState<Asked>({ past: null, hasFailed: false });
+  read: (known: Answer | null) => Promise<Answer | undefined>,
+): Asked<Answer> {
+  const [asked, setAsked] = useState<Asked<Answer>>({ past: null, hasFailed: false });
   const latest = useRef({ news, read });
   latest.current = { news, read };
   useEffect(() => {
-    let past: Past | null = null;
+    let past: Answer | null = null;
     let answered: string | null = null;
     let nextMs = 0;
     return repeat(LOOK_MS, async () => {

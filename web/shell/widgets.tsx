@@ -19,7 +19,7 @@ interface ButtonProps {
   readonly isPrimary?: boolean;
   readonly isPressed?: boolean;
   readonly isDisabled?: boolean;
-  readonly onClick: () => void;
+  readonly onClick: (event: MouseEvent) => void;
   readonly children?: ComponentChildren;
 }
 

@@ -9,13 +9,13 @@ import {
   CHARACTER_PX,
   causesText,
   endingText,
-  fitted,
   gapText,
   isUnseen,
   kindOf,
   timeText,
 } from './format.ts';
 import type { Scale } from './scale.ts';
+import { shortNames } from './short-names.ts';
 import { blindSpans } from './moment.ts';
 import { Bar, type Placed, type Span, placed } from './spans.tsx';
 
@@ -44,6 +44,15 @@ export const laneHeightOf = ({ nodes }: Timeline): number => (nodes.length > FEW
 export const laneNameOf = ({ name, group: site }: TimelineNode): string =>
   site === undefined ? name : `${name} · ${site}`;
 
+/** How many characters fit before the lanes. */
+const roomOf = (x: Scale): number => Math.floor((x.range()[0] - 16) / CHARACTER_PX);
+
+const shortNamesOf = ({ nodes }: Timeline, x: Scale): Map<string, string> =>
+  shortNames(
+    nodes.map(({ name }) => name),
+    roomOf(x),
+  );
+
 /** The rows about the whole cluster: the leader, failovers and cuts. */
 export function HeadLanes({ timeline, history, x, ticks }: LaneProps): JSX.Element {
   const { toMs } = timeline;
@@ -52,6 +61,7 @@ export function HeadLanes({ timeline, history, x, ticks }: LaneProps): JSX.Eleme
   const topOf = (row: number): number => AXIS_PX + row * ROW_PX;
   const classOf = shadesOf(history);
   const tenures = history.tenures.map((tenure) => afterOverlap(tenure, history));
+  const short = shortNamesOf(timeline, x);
   const cuts = placed(cutSpans(timeline.faults), x, toMs);
   // In a real cluster, most changes of leader are routine. Only trouble gets a failover's mark.
   const isFailover = (change: Failover): boolean =>
@@ -87,7 +97,7 @@ export function HeadLanes({ timeline, history, x, ticks }: LaneProps): JSX.Eleme
           height={ROW_PX - 6}
           class={classOf(at.item.tenure)}
           title={titleOf(at.item.tenure, timeline)}
-          labels={[at.item.tenure.node]}
+          labels={[at.item.tenure.node, short.get(at.item.tenure.node)!]}
         />
       ))}
       {placed(history.overlaps, x, toMs, 4).map((at) => (
@@ -214,6 +224,7 @@ export function NodeLanes({ timeline, history, x, ticks }: LaneProps): JSX.Eleme
       ? timeline.nodes.toSorted((a, b) => rankOf(a.name) - rankOf(b.name))
       : timeline.nodes;
   const classOf = shadesOf(history);
+  const short = shortNamesOf(timeline, x);
   const inset = lanePx > 20 ? 5 : 2;
   return (
     <>
@@ -253,7 +264,7 @@ export function NodeLanes({ timeline, history, x, ticks }: LaneProps): JSX.Eleme
             <circle class={isVoter ? 'vote' : 'no-vote'} cx={4} cy={lanePx / 2} r={3} />
             <text class="lane-name" x={13} y={lanePx / 2}>
               <title>{`${laneNameOf(node)}${isVoter ? ', a voter' : ''}`}</title>
-              {fitted(left - 16, laneNameOf(node), name)}
+              {laneNameOf(node).length <= roomOf(x) ? laneNameOf(node) : short.get(name)}
             </text>
             {own.map(faultBar)}
             {led.map((at) => (

@@ -1,6 +1,7 @@
+import { greatest } from 'd3-array';
 import { ArrowRightToLine, Maximize2, ZoomIn, ZoomOut } from 'lucide-preact';
 import type { ComponentChildren, JSX } from 'preact';
-import { useMemo, useState } from 'preact/hooks';
+import { useEffect, useMemo, useState } from 'preact/hooks';
 import { type History, historiesOf } from '../../sim/timeline/failovers.ts';
 import { cutOffSpans } from '../../sim/timeline/network.ts';
 import type { Fault, Timeline } from '../../src/page/timeline.ts';
@@ -25,6 +26,8 @@ interface TimelineProps {
   readonly aside?: ComponentChildren;
   /** On a phone, all but the lanes and the leader is folded, because the view has more above. */
   readonly isSecondary?: boolean;
+  /** More of the past is on its way, so the election to open on is not certain yet. */
+  readonly isLoading?: boolean;
   /** Small print below the lanes. */
   readonly note?: string | undefined;
 }
@@ -40,6 +43,7 @@ export function TimelineView(props: TimelineProps): JSX.Element {
     title = 'Timeline',
     follow = false,
     windowMs = 60_000,
+    isLoading = false,
     aside,
     note,
   } = props;
@@ -47,6 +51,11 @@ export function TimelineView(props: TimelineProps): JSX.Element {
   const [chosen, choose] = useState<string | null>(null);
   const first = useMemo(() => mostTelling(histories, whole), [histories]);
   const history = histories.find(({ election }) => election === chosen) ?? first;
+  // A view that follows a cluster must not change its election with each failover.
+  const stays = whole.clock === 'wall' && !isLoading && history.tenures.length > 0;
+  useEffect(() => {
+    if (stays) choose((now) => (now === chosen ? history.election : now));
+  }, [stays, history.election]);
   const timeline = useMemo(() => partFor(history, whole), [whole, history]);
   const viewport = useViewport({
     lastMs: timeline.toMs,
@@ -123,7 +132,9 @@ export function TimelineView(props: TimelineProps): JSX.Element {
         </Button>
       ) : (
         <div class="columns">
-          {!timeline.isMembersOnly && <FailoverList {...{ timeline, history, viewport }} />}
+          {!timeline.isMembersOnly && (!isLoading || history.failovers.length > 0) && (
+            <FailoverList {...{ timeline, history, viewport }} />
+          )}
           <EventList timeline={timeline} viewport={viewport} />
         </div>
       )}
@@ -158,14 +169,20 @@ function mostTelling(histories: readonly History[], timeline: Timeline): History
     histories.find(
       ({ election }) => problem?.election === election || problem?.text.includes(`'${election}'`),
     ) ??
-    // A view that follows a cluster must not change its election with each failover.
     (timeline.clock === 'run'
       ? histories.find(({ failovers }) => failovers.length > 0)
-      : undefined) ??
+      : lastChanged(histories)) ??
     histories.find(({ tenures }) => tenures.length > 0) ??
     histories[0] ??
     NO_ELECTION
   );
+}
+
+/** Schedules move all the time, so their routine counts only if nothing else has changed. */
+function lastChanged(histories: readonly History[]): History | undefined {
+  const all = histories.flatMap((history) => history.failovers.map((one) => ({ history, ...one })));
+  const notable = all.filter(({ from }) => from.reason !== 'routine');
+  return greatest(notable.length > 0 ? notable : all, ({ to }) => to.fromMs)?.history;
 }
 
 interface Framing {

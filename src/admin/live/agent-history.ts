@@ -1,4 +1,4 @@
-import type { LiveData } from '../../page/live-data.ts';
+import type { LiveData, Present } from '../../page/live-data.ts';
 import { ms } from '../../common/clocks.ts';
 import type { Member } from '../../common/member.ts';
 import type { Events } from '../../node/events/events.ts';
@@ -24,6 +24,7 @@ export class AgentHistory {
   readonly #leaseMs: number;
   /** Since when each member has been suspected or failed. */
   readonly #silentSinceMs = new Map<string, number>();
+  #lacksQuorum = false;
   #written = { version: '', atMs: -Infinity, json: '' };
 
   constructor(on: Viewed) {
@@ -58,15 +59,28 @@ export class AgentHistory {
     void this.#followed.look();
     const nowMs = Date.now();
     const version = `${node.instance} ${this.#history.version}`;
+    const present = this.#present();
     if (known === version)
-      return JSON.stringify({ version, nowMs, timeline: null } satisfies LiveData);
+      return JSON.stringify({ version, nowMs, present, timeline: null } satisfies LiveData);
     if (performance.now() - this.#written.atMs > FRESH_MS) {
       const recorded = this.#history.timeline(nowMs, node.voters.voters, elections);
       const timeline = { ...recorded, seenBy: node.name };
-      const json = JSON.stringify({ version, nowMs, timeline } satisfies LiveData);
+      const json = JSON.stringify({ version, nowMs, present, timeline } satisfies LiveData);
       this.#written = { version, atMs: performance.now(), json };
     }
     return this.#written.json;
+  }
+
+  #present(): Present {
+    const { members } = this.#on.node;
+    const namesOf = (state: Member['state']): string[] =>
+      members.filter((member) => member.state === state).map(({ name }) => name);
+    return {
+      votes: this.#on.node.health().votes,
+      lacksQuorum: this.#lacksQuorum,
+      suspected: namesOf('suspect'),
+      failed: namesOf('failed'),
+    };
   }
 
   /** An observer has no elections of its own, and is there to be asked after an incident. */
@@ -138,6 +152,7 @@ export class AgentHistory {
 
   #onQuorum({ held }: QuorumEvent): void {
     const { name } = this.#on.node;
+    this.#lacksQuorum = !held;
     const fault = { kind: 'cut', nodes: [name], text: `${name} reaches no quorum` } as const;
     this.#history.setFault('quorum', Date.now(), held ? null : fault);
   }

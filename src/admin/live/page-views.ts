@@ -1,8 +1,12 @@
 import type { IncomingMessage } from 'node:http';
+import { itemText } from '../../job-list/rows.ts';
+import type { ItemNames } from '../../page/live-data.ts';
 import type { Viewed } from '../commands/control.ts';
 import { JSON_TEXT, PAGE, type Reply, VIEW_METHODS, notAllowed } from '../reply.ts';
 import { AgentHistory } from './agent-history.ts';
-import { TO_PAGE, pageReply } from './page.ts';
+import { FROM_ROOT, TO_PAGE, pageReply } from './page.ts';
+
+const PATHS = ['/', PAGE, `${PAGE}/`, `${PAGE}/timeline`, `${PAGE}/items`];
 
 /** The page and its timeline, which begins now. The function returns null for other paths. */
 export function pageViews(on: Viewed): (request: IncomingMessage, url: URL) => Reply | null {
@@ -10,10 +14,12 @@ export function pageViews(on: Viewed): (request: IncomingMessage, url: URL) => R
   const node = on.node.name;
   let page: Reply | undefined;
   return ({ method }, { pathname, searchParams }) => {
-    if (![PAGE, `${PAGE}/`, `${PAGE}/timeline`].includes(pathname)) return null;
+    if (!PATHS.includes(pathname)) return null;
     if (!VIEW_METHODS.includes(method!))
       return notAllowed(VIEW_METHODS, { message: 'views are read with GET' });
+    if (pathname === '/') return FROM_ROOT;
     if (pathname === `${PAGE}/`) return TO_PAGE;
+    if (pathname === `${PAGE}/items`) return [200, itemNames(on, searchParams.getAll('election'))];
     if (pathname !== PAGE) return [200, history.json(searchParams.get('known')), JSON_TEXT];
     return (page ??= pageReply({
       view: 'live',
@@ -22,4 +28,13 @@ export function pageViews(on: Viewed): (request: IncomingMessage, url: URL) => R
       cluster: on.port.settings.cluster,
     }));
   };
+}
+
+function itemNames({ jobs }: Viewed, elections: readonly string[]): ItemNames {
+  return Object.fromEntries(
+    elections.flatMap((election) => {
+      const of = jobs.itemOf(election);
+      return of === null ? [] : [[election, `${of.name}/${itemText(of.item)}`]];
+    }),
+  );
 }

@@ -15,3 +15,5 @@ export function pageReply(data: PageData): Reply {
 
 /** The page asks for its data by relative paths, so that it also works behind a proxy. */
 export const TO_PAGE: Reply = [308, '', 'text/plain', { location: '../ui' }];
+/** Not permanent, because a browser would remember it for whatever has this port next. */
+export const FROM_ROOT: Reply = [302, '', 'text/plain', { location: 'ui' }];
