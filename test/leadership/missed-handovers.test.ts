@@ -7,16 +7,19 @@ import { sickSite, untilAborted } from '../support/sick-site.ts';
 
 const TURN_MS = 5_000;
 
-/** `a` and `b` take turns with a worker. While `misses` says so, `b` is blocked at a handover. */
+/** `a` and `b` take turns with a worker. While `misses` says so, `b` stands still at a handover. */
 async function turns(misses: (handover: number) => boolean) {
   const seen = { handovers: 0, misses };
-  const site = sickSite((node, { cluster }) => {
-    const job = async (lease: { signal: AbortSignal }): Promise<void> => {
-      await untilAborted(lease);
-      if (node.name === 'a' && seen.misses((seen.handovers += 1))) cluster.block('b', 1_200);
-    };
-    if (node.name !== 'c') void node.lead('job', job, { maxTenureMs: TURN_MS });
-  });
+  const site = sickSite(
+    (node, { cluster }) => {
+      const job = async (lease: { signal: AbortSignal }): Promise<void> => {
+        await untilAborted(lease);
+        if (node.name === 'a' && seen.misses((seen.handovers += 1))) cluster.block('b', 1_200);
+      };
+      if (node.name !== 'c') void node.lead('job', job, { maxTenureMs: TURN_MS });
+    },
+    { maxBlockMs: false },
+  );
   await site.cluster.leader('job');
   const counts = (): number[] =>
     site.codes('handover-not-taken').map(({ details }) => details.count);
