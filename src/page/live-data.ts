@@ -24,6 +24,7 @@ export interface Present {
   /** As the event `quorum` has said. Unlike `votes`, that bears a change of the voters. */
   readonly lacksQuorum: boolean;
   readonly suspected: readonly string[];
+  /** With the voters that have left. Other members hand their work over first. */
   readonly failed: readonly string[];
 }
 

@@ -1,6 +1,9 @@
 import { expect, it } from 'vitest';
 import { createTestCluster } from '../../sim/testing/index.ts';
+import { agentNodeOf } from '../../src/admin/agent-node.ts';
+import { AgentHistory } from '../../src/admin/live/agent-history.ts';
 import type { Present } from '../../src/page/live-data.ts';
+import { concernsOf } from '../../web/live/answers.ts';
 import { setbackSince, verdictOf } from '../../web/live/verdict.ts';
 
 it('doubts a report only for bad news that it lacks', async () => {
@@ -29,4 +32,23 @@ it('doubts a report only for bad news that it lacks', async () => {
   cluster.kill('n2');
   await cluster.advance('10s');
   expect(says({ lacksQuorum: true })).toBe('bad: Down');
+});
+
+it('is not green while no node could take over a job', async () => {
+  await using cluster = createTestCluster({ voters: ['n1', 'n2', 'n3'], preset: 'loopback' });
+  for (const node of cluster.nodes)
+    void node.lead('mailer', () => {}, { isHealthy: () => node.name === 'n1' });
+  await cluster.advance('30s');
+  const status = await cluster.until(cluster.node('n1').status());
+  expect(verdictOf(status, null).tone).toBe('warn');
+  expect(concernsOf(status)).toMatchObject([{ name: 'mailer', label: 'no standby' }]);
+});
+
+it('has a voter that has left before any report does', async () => {
+  await using cluster = createTestCluster({ voters: ['n1', 'n2', 'n3'], preset: 'loopback' });
+  await cluster.advance('4s');
+  const n1 = cluster.node('n1');
+  const history = new AgentHistory({ ...agentNodeOf(n1), elections: [] });
+  await cluster.until(cluster.node('n3').close());
+  expect(JSON.parse(history.json(null)).present.failed).toEqual(['n3']);
 });

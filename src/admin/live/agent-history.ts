@@ -72,14 +72,17 @@ export class AgentHistory {
   }
 
   #present(): Present {
-    const { members } = this.#on.node;
+    const { members, voters } = this.#on.node;
     const namesOf = (state: Member['state']): string[] =>
       members.filter((member) => member.state === state).map(({ name }) => name);
     return {
       votes: this.#on.node.health().votes,
       lacksQuorum: this.#lacksQuorum,
       suspected: namesOf('suspect'),
-      failed: namesOf('failed'),
+      failed: [
+        ...namesOf('failed'),
+        ...namesOf('left').filter((name) => voters.voters.includes(name)),
+      ],
     };
   }
 
