@@ -99,7 +99,8 @@ describe('a job that is slow to stop keeps its lease', () => {
     void cluster.node('b').distribute('items', ['x', 'y'], hold);
     await cluster.run(60_000);
     expect(most).toBe(1);
-    expect(['x', 'y'].map((item) => cluster.leader(`items/${item}`)).sort()).toEqual(['a', 'b']);
+    const leaders = ['x', 'y'].map((item) => cluster.leader(`items/${item}`));
+    expect(new Set(leaders)).toEqual(new Set(['a', 'b']));
   });
 
   it('as a run, which is saved as done and not repeated', async () => {
