@@ -1,10 +1,13 @@
 import { constants } from 'node:fs';
-import { access, lstat, readdir, realpath, stat } from 'node:fs/promises';
+import { access, lstat, realpath, stat } from 'node:fs/promises';
 import { dirname, isAbsolute, join, relative } from 'node:path';
 
 /** How far above the working directory a link is looked for. */
 const LEVELS_MAX = 4;
-/** What deploy tools call the link to the present release. */
+/**
+ * What deploy tools call the link to the present release. Another link to the same directory, such
+ * as `canary`, may be meant for somebody else.
+ */
 const RELEASE_LINK = 'current';
 
 const resolved = (path: string): Promise<string | null> => realpath(path).catch(() => null);
@@ -22,12 +25,10 @@ export async function workingPath(
 ): Promise<string | undefined> {
   const directory = await resolved(here);
   if (directory === null || !(await mayEnter(directory))) return undefined;
-  const isTyped = isAbsolute(typed) && (await resolved(typed)) === directory;
-  if (isTyped && typed !== directory) return typed;
-  const links = await linksTo(directory);
-  // A shell or npm between systemd and this process has set `PWD` to the path without the link.
-  const link = links.find(({ name }) => name === RELEASE_LINK) ?? (isTyped ? undefined : links[0]);
-  return link?.path ?? directory;
+  if (isAbsolute(typed) && typed !== directory && (await resolved(typed)) === directory)
+    return typed;
+  // A shell or npm between systemd and this process may have set `PWD` to the path without the link.
+  return (await pathThroughLink(directory)) ?? directory;
 }
 
 const mayEnter = (path: string): Promise<boolean> =>
@@ -36,23 +37,18 @@ const mayEnter = (path: string): Promise<boolean> =>
     () => false,
   );
 
-/** The paths that lead to `directory` through a link in a folder above it. */
-async function linksTo(directory: string): Promise<{ name: string; path: string }[]> {
+/** The path that leads to `directory` through the release link in a folder above it, or null. */
+async function pathThroughLink(directory: string): Promise<string | null> {
   // Whoever owns the link chooses the program that runs.
   const trusted = [0, process.geteuid?.(), (await stat(directory)).uid];
-  const links = [];
   let folder = directory;
   for (let level = 0; level < LEVELS_MAX && folder !== dirname(folder); level += 1) {
     folder = dirname(folder);
-    const entries = await readdir(folder, { withFileTypes: true }).catch(() => []);
-    for (const { name } of entries.filter((entry) => entry.isSymbolicLink())) {
-      const link = join(folder, name);
-      const target = await resolved(link);
-      if (target === null || !`${directory}/`.startsWith(`${target}/`)) continue;
-      const { uid = -1 } = (await lstat(link).catch(() => null)) ?? {};
-      if (trusted.includes(uid))
-        links.push({ name, path: join(link, relative(target, directory)) });
-    }
+    const link = join(folder, RELEASE_LINK);
+    const target = await resolved(link);
+    if (target === null || !`${directory}/`.startsWith(`${target}/`)) continue;
+    const { uid = -1 } = (await lstat(link).catch(() => null)) ?? {};
+    if (trusted.includes(uid)) return join(link, relative(target, directory));
   }
-  return links;
+  return null;
 }

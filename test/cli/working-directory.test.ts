@@ -20,12 +20,13 @@ it('the path that was typed counts before any other link', async () => {
   expect(await workingPath(release, '')).toBe(join(root, 'current'));
 });
 
-it('a link with another name than `current` counts only if no path was typed', async () => {
+it('a link with another name than `current` counts only if it was typed', async () => {
   expect(await workingPath(release, release)).toBe(release);
-  expect(await workingPath(release, '/')).toBe(join(root, 'blue'));
+  expect(await workingPath(release, '')).toBe(release);
 });
 
 it.skipIf(process.geteuid?.() !== 0)('the link of a stranger is not followed', async () => {
-  lchownSync(join(root, 'blue'), 61_234, 61_234);
+  symlinkSync('releases/1', join(root, 'current'));
+  lchownSync(join(root, 'current'), 61_234, 61_234);
   expect(await workingPath(release, '')).toBe(release);
 });
