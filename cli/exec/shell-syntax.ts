@@ -79,9 +79,12 @@ export function unreadSyntaxProblem(command: readonly string[], line = ''): stri
   }
   // ssh gives its words to a shell on the other machine.
   if (command.some((word) => basename(word) === 'ssh')) return null;
+  const isScript = (i: number): boolean =>
+    TAKES_CODE.test(command[i - 1] ?? '') &&
+    command.slice(0, i).some((word) => word.endsWith('sh'));
   const syntax = command.find(
     (word, i) =>
-      /^[\d&]?(?:>&\d$|>>?\/)/.test(word) ||
+      (/^[\d&]?(?:>&\d$|>>?\/)/.test(word) && !isScript(i)) ||
       (/^(?:\|\|?|&&)$/.test(word) && findProgram(command[i + 1] ?? '') !== null),
   );
   if (syntax === undefined) return null;
@@ -95,7 +98,7 @@ export const hasUncheckedPipe = (line: string): boolean =>
 const BASH_EXPANSION =
   /\$\{(?:!\w|\w+(?:[/^,[]|:[\d $]))|\$\{?(?:RANDOM|SECONDS|E?UID|PIPESTATUS|EPOCH\w+|BASH\w*)\b|\$\(<|\(\([^)]*\bRANDOM\b/;
 const BASH_OPERATOR =
-  /&>|\|&|>& ?[^\d\s$-]|<<<|[<>]\(|\$'|(?<!\$)\{[^{}\s]*(?:,|\.\.)[^{}\s]*\}|\[ [^\]]* == |pipefail|\w\+=|\w=\(/;
+  /&>|\|&|>& ?[^\d\s$-]|<<<|[<>]\(|\$'|(?<!\$)\{[^{}\s\\"']*(?:,|\.\.)[^{}\s\\"']*\}|\[ [^\]]* == |pipefail|\w\+=|\w=\(/;
 const BASH_COMMAND =
   /(?<=(?:^|[\n;&|({!]|\b(?:if|elif|then|else|while|until|do|for)\s)\s*)(?<!\$)(?:\[\[|\(\(|(?:source|shopt|declare|pushd|disown|let|function|mapfile|echo -n?en?)(?=\s))/;
 

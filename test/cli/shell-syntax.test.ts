@@ -88,6 +88,7 @@ it.each([
   ['cut -d | file.txt', false],
   ['grep > genes.fa', false],
   ['ssh db dump | cat', false],
+  ['sh -c >/srv/app.log', false],
 ])('the words %s are refused: %s', (line, isRefused) => {
   expect(unreadSyntaxProblem(line.split(' ')) !== null).toBe(isRefused);
 });
@@ -121,4 +122,5 @@ it.each([
   'find . -exec rm {} +',
   'backup & > log',
   '{ a; b; } >log',
+  String.raw`curl -d {\"a\":1,\"b\":2} localhost`,
 ])('%s needs no bash', (line) => expect(bashSyntaxIn(line)).toBeNull());
