@@ -1,3 +1,4 @@
+import { stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { isLoopback } from '../common/address.ts';
 import { commandLine } from '../common/text/shell.ts';
@@ -50,7 +51,12 @@ async function exposedKey(options: NodeOptions): Promise<Risk> {
   const file = keyFileOf(options);
   if (file === undefined || !(await mayAllRead(file)) || (await isOnReadOnlyMount(file)))
     return null;
-  return `all users of this machine can read the key file ${file}; run \`${commandLine('chmod o-r', [file])}\``;
+  // A node that reads the file only as one of all users would be locked out by `chmod` alone.
+  const uid = process.geteuid?.() ?? 0;
+  const isOwner = uid === 0 || (await stat(file)).uid === uid;
+  const chown = isOwner ? '' : `\`${commandLine(`sudo chown ${uid}`, [file])}\` and then `;
+  const chmod = commandLine(isOwner ? 'chmod o-r' : 'sudo chmod o-r', [file]);
+  return `all users of this machine can read the key file ${file}; run ${chown}\`${chmod}\``;
 }
 
 async function lostValues(

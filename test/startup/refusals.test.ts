@@ -120,6 +120,14 @@ describe('a key file', () => {
     return keyFile;
   }
 
+  it("that another user owns gets advice that leaves it readable for the node's user", async () => {
+    const keyFile = keyIn(0o711, 0o644);
+    const geteuid = vi.spyOn(process, 'geteuid').mockReturnValue(61_234);
+    const found = await refusals({ keyFile });
+    geteuid.mockRestore();
+    expect(found).toEqual(saying(/sudo chown 61234 \S+cluster.key` and then `sudo chmod o-r/));
+  });
+
   it('that all users can reach and read is refused, also through a link or the variable', async () => {
     const keyFile = keyIn(0o711, 0o644);
     expect(await refusals({ keyFile })).toEqual(saying(/all users.*chmod o-r \S+cluster.key/));
