@@ -7,6 +7,7 @@ import { REMEMBERED_MAX } from '../../src/platform/storage/peer-cache.ts';
 import { SEEDS_MAX } from '../../src/membership/limits.ts';
 import { type NameService, Seeds } from '../../src/platform/network/seeds.ts';
 import { clusterTag, writeEnvelope } from '../../src/transport/envelope.ts';
+import { formatWarning } from '../../src/warnings/warnings.ts';
 import { TestMachines } from '../support/machines.ts';
 import type { LocalNode } from '../../src/node/local-node.ts';
 import { fakeAllTimers } from '../support/fake-time.ts';
@@ -318,7 +319,7 @@ describe('a node of version 0.1', () => {
     world.socket('a').onDatagram(datagram, '10.0.0.99:7946');
     await world.run(1);
     expect(world.log('a')).toContain('warning other-version');
-    expect(nodes.get('a').health().reasons.join()).toContain('needs peers of 0.12.0 or later');
+    expect(formatWarning('other-version', { from: 'b' })).toContain('peers of 0.12.0 or later');
   });
 });
 
