@@ -86,6 +86,11 @@ export class Machine implements Sleeper {
     this.local.begin(this.address, seeds);
   }
 
+  /** Asks the node's own side. After a call of `node.health()`, a thread publishes it at each step. */
+  get isReady(): boolean {
+    return this.local.health().ready;
+  }
+
   /** A closed node may still linger for a job. */
   get hasEnded(): boolean {
     return internalsOf(this.node).port.isClosed;

@@ -138,7 +138,7 @@ export class Machines {
    * waiting yet.
    */
   settle(extraUs = 0): void {
-    const isLate = ({ node }: Machine): boolean => !node.isClosed && !node.health().ready;
+    const isLate = (machine: Machine): boolean => !machine.node.isClosed && !machine.isReady;
     // One late machine is reason enough to go on, so the others are asked only when it is ready.
     for (let late = this.all.find(isLate); late !== undefined; late = this.all.find(isLate))
       while (isLate(late)) {
