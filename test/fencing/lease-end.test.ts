@@ -75,6 +75,24 @@ describe('a fenced transaction on a pool', () => {
     expect(await stateOf(call)).toBe('rejected ERR_LEASE_LOST');
   });
 
+  it('that is under way when its lease is released gets a drain, and no other begins', async () => {
+    const cluster = await startCluster();
+    const lease = await cluster.until(cluster.node('a').campaign('job'), 5_000);
+    const [quick, stuck] = [database(), database()];
+    const calls = [
+      fencedTransaction(quick.pool, lease, (_) => cluster.sleep(1_000)),
+      fencedTransaction(stuck.pool, lease, write('HANG')),
+    ];
+    for (const call of calls) call.catch(() => {});
+    await cluster.run(100);
+    await cluster.until(lease.release(), 1_000);
+    const late = fencedTransaction(database().pool, lease, write('late'));
+    await expect(late).rejects.toMatchObject({ code: 'ERR_LEASE_LOST' });
+    await cluster.run(11_000);
+    expect(quick.log).toEqual(['BEGIN', 'COMMIT']);
+    expect(await stateOf(calls[1])).toBe('rejected ERR_LEASE_LOST');
+  });
+
   it('commits during a graceful drain, however long that is', async () => {
     const { cluster, start } = await leading();
     const { pool, log } = database();
