@@ -1,14 +1,15 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { describe, expect, it } from 'vitest';
+import { ROOMY } from '../../support/roomy.ts';
 import { ROOT } from '../../support/source.ts';
 
-/** Runs a program whose only voter `node` has a drain of two seconds. @returns What it printed. */
+/** Runs a program whose only voter is `node`. @returns What it printed. */
 async function run(options, program) {
   const source = `
     import { setTimeout as sleep } from 'node:timers/promises';
     import { createNode } from 'bellwether';
-    const options = { name: 'a', voters: ['a'], bind: '127.0.0.1:0', leaseMs: 400, ...${JSON.stringify(options)} };
+    const options = { name: 'a', voters: ['a'], bind: '127.0.0.1:0', ...${JSON.stringify({ ...ROOMY, ...options })} };
     const node = await createNode(options);
     const begun = (job) => new Promise((done) => void node.lead('job', (lease) => (done(), job(lease))));
     ${program}`;

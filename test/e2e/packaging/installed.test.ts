@@ -28,7 +28,7 @@ const statusOf = async (http, path) => (await fetch(`http://${http}${path}`)).st
 it('processes need no file of the package once they run', { tags: 'slow' }, async () => {
   const installed = join(folder, 'package');
   const main = join(installed, 'dist/cli/main.js');
-  for (const part of ['package.json', 'dist/cli', 'dist/lib', 'dist/embedded'])
+  for (const part of ['package.json', 'dist/metrics.js', 'dist/cli', 'dist/lib', 'dist/embedded'])
     cpSync(join(ROOT, part), join(installed, part), { recursive: true });
   const bind = `127.0.0.1:${freePorts()}`;
   freePorts(); // for the sibling
