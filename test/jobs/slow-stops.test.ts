@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { createTestCluster } from '../../sim/testing/index.ts';
 import { runControl } from '../../src/admin/commands/control.ts';
 import { internalsOf } from '../../src/internals.ts';
 import { stateOf } from '../support/promises.ts';
@@ -135,6 +136,29 @@ describe('a job that is slow to stop keeps its lease', () => {
     await cluster.run(3_000);
     expect(await slow()).toEqual([]);
   });
+});
+
+it('a job that awaits the cordon of its own node is named as kept, and then moves', async () => {
+  const cluster = await startCluster();
+  const [a, b] = [cluster.node('a'), cluster.node('b')];
+  const answers = [];
+  void a.lead('job', async () => {
+    await cluster.sleep(5_000);
+    answers.push(await a.cordon());
+  });
+  await cluster.run(3_000);
+  void b.lead('job', ({ signal }) => aborted(signal));
+  await cluster.run(16_000);
+  expect([answers, cluster.leader('job')]).toEqual([[{ kept: ['job'] }], 'b']);
+});
+
+it('the test cluster says that such a job is why nobody leads', async () => {
+  const cluster = createTestCluster({ voters: ['a', 'b', 'c'] });
+  for (const node of cluster.nodes) void node.lead('job', never);
+  const first = await cluster.leader('job');
+  await cluster.until(cluster.node(first).close());
+  await expect(cluster.leader('job')).rejects.toThrow(`its job on ${first} is still stopping`);
+  await cluster.close();
 });
 
 describe('beside such a job, close', () => {
