@@ -44,7 +44,9 @@ it.each([
   ['all were paused', (machines) => machines.all.forEach((one) => one.block(2_500_000))],
   ['one was killed', (machines) => machines.kill('d')],
 ])('slow nodes take thousands of items again, and keep them, after %s', async (_, fault) => {
-  const machines = new VoterMachines({ voters: NODES, stateDir: 'state' }, () => {}, 1.8e12);
+  // Only without a thread does a block stop the protocols, as a pause or a slow CPU does.
+  const options = { voters: NODES, stateDir: 'state', maxBlockMs: false };
+  const machines = new VoterMachines(options, () => {}, 1.8e12);
   for (const name of NODES) machines.start(name);
   machines.settle();
   const items = Array.from({ length: ITEMS }, (_item, i) => `meter-${i}`);
