@@ -35,6 +35,16 @@ it('names each job whose standbys have all been unhealthy for a while', async ()
   expect(await reported(cluster)).toEqual([]);
 });
 
+it('is quiet while the only standby warms up, but not for good', async () => {
+  const cluster = await startCluster((node) => {
+    if (node.name !== 'c') void node.lead('relay', work, { isHealthy: () => node.name === 'a' });
+  });
+  await cluster.run(90_000);
+  expect(await reported(cluster)).toEqual([]);
+  await cluster.run(45_000);
+  expect(await reported(cluster)).toHaveLength(1);
+});
+
 /** Starts the worker on the members x and y, which do not vote. */
 async function onTwoMembers(): Promise<JobCluster> {
   const cluster = await startCluster(

@@ -6,8 +6,10 @@ import type { JobList } from '../job-list.ts';
 
 /** A node that recovers this long after its successor was worse off than that one. */
 const RECENT_MS = 60_000;
-/** A check that fails for this long, with no pause as long, is more than a blip or a slow start. */
+/** A check that fails for this long, with no pause as long, is more than a blip. */
 const LASTING_MS = 10_000;
+/** A check that has never passed gets this long, because a service may warm up after a deploy. */
+const WARM_UP_MS = 120_000;
 /** How often a successor is asked. After an outage, it may be listed as failed for some seconds. */
 const ASKS = 5;
 
@@ -43,11 +45,11 @@ export class SharedFaults {
   }
 
   /** Call this whenever this node has the trouble. */
-  note(subject: string): void {
+  note(subject: string, isStarting = false): void {
     const [before, lastMs] = [this.#seen.get(subject), this.#nowMs];
     const goesOn = subject !== '' && before !== undefined && lastMs - before.lastMs < LASTING_MS;
     const firstMs = goesOn ? before.firstMs : lastMs;
-    const count = lastMs - firstMs < LASTING_MS ? 1 : 2;
+    const count = lastMs - firstMs < (isStarting ? WARM_UP_MS : LASTING_MS) ? 1 : 2;
     this.#seen.set(subject, { firstMs, lastMs, count });
     if (count !== before?.count) this.#list.set(rowOf('shaken', subject, { count }));
     if (before === undefined) this.#unlistLater(subject);
