@@ -144,8 +144,14 @@ class Operator {
     );
     for (const { node, warnings } of reports) {
       const now = warnings.filter(({ at, code }) => at === null && code !== 'cordoned');
-      const text = now.map(({ message }) => message).join('\n');
-      const named = JOBS.filter((job) => text.includes(job));
+      const namedIn = (some) =>
+        JOBS.filter((job) => some.some(({ message }) => message.includes(job)));
+      const named = namedIn(now.filter(({ code }) => code !== 'no-standby'));
+      const alone = namedIn(now.filter(({ code }) => code === 'no-standby'));
+      this.#expectNone(
+        without(alone, site.withoutStandby),
+        `after ${after}, status on ${node} sees no standby of`,
+      );
       this.#expectNone(without(truth, named), `after ${after}, status on ${node} omits`);
       this.#expectNone(without(named, truth), `after ${after}, status on ${node} wrongly names`);
     }

@@ -28,6 +28,8 @@ export const ITEMS = numbered(
 export const FREQUENT = SCHEDULES.slice(0, 3);
 /** Only the last machine has these. */
 const LOCAL = [...WORKERS.slice(-scaled(6)), ...SCHEDULES.slice(-scaled(12))];
+const hasWorker = (index: number, i: number) =>
+  LOCAL.includes(WORKERS[i]!) ? index === 4 : (i + index) % 5 < 2 + (i % 2);
 export const NIGHTLY = SCHEDULES[3]!;
 /** The worker and the schedule that each release calls differently. */
 export const renamedIn = (release: number) => [`sync-v${release}`, `tidy-v${release}`];
@@ -114,6 +116,14 @@ export class Site {
     return values;
   }
 
+  /** The workers that several machines have, of which only one runs. */
+  get withoutStandby(): string[] {
+    return WORKERS.filter((_, i) => {
+      const machines = MACHINES.filter((_name, index) => hasWorker(index, i));
+      return machines.length > 1 && machines.filter((one) => this.up.includes(one)).length === 1;
+    });
+  }
+
   stopDatabase(): void {
     this.isDatabaseDown = true;
     for (const interrupt of this.#interrupts.values()) interrupt();
@@ -137,17 +147,16 @@ export class Site {
   #program(node): void {
     const { tagBytes, onError } = this.#options;
     const index = MACHINES.indexOf(node.name);
-    const has = (job: string, isShared: boolean) => (LOCAL.includes(job) ? index === 4 : isShared);
     registerMetrics(node, this.#registries.set(node.name, new Registry()).get(node.name)!);
     const [worker, schedule] = renamedIn(this.release);
     void node.lead(worker, () => {});
     void node.schedule(schedule, '0 4 * * *', () => {});
     node.setTags({ rack: 'r'.repeat(tagBytes / 2), owner: 'o'.repeat(tagBytes / 2) });
     for (const [i, job] of WORKERS.entries())
-      if (has(job, (i + index) % 5 < 2 + (i % 2)))
+      if (hasWorker(index, i))
         void node.lead(job, ({ signal }) => this.#work(job, node.name, node.name, signal));
     for (const [i, job] of SCHEDULES.entries())
-      if (has(job, true))
+      if (index === 4 || !LOCAL.includes(job))
         void node.schedule(
           job,
           FREQUENT.includes(job) ? '* * * * *' : `${i % 4} 3 * * *`,
