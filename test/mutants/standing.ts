@@ -38,7 +38,7 @@ export const TESTED_STANDING_BUGS: readonly TestedMutant[] = [
     id: 'shared-illness-is-a-drop',
     bug: 'the first node to notice that the database is gone is blamed (standing.B3)',
     file: 'src/leadership/health/health-watch.ts',
-    find: 'if (isGood === false) this.onBadAnswer();',
+    find: 'if (isGood === false) this.onBadAnswer(!this.#hasPassed);',
     replace: '',
     test: [TESTS, 'if the health checks of all fail, one after the other'],
   },

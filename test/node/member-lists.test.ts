@@ -7,7 +7,13 @@ import { Verdicts } from '../../src/node/verdicts.ts';
 
 it('a voter that was cut off from 100 members still knows their jobs', () => {
   const events = new EventEmitter();
-  const driver = { events, membership: { members: new Map() }, setTimer: () => () => {} };
+  const driver = {
+    events,
+    membership: { members: new Map() },
+    setTimer: () => () => {},
+    runtime: { elapsedUs: () => 0 },
+    settings: { membership: { probePeriodUs: 1 } },
+  };
   const verdicts = new Verdicts(driver as never);
   const lists = new MemberLists({ ...driver, verdicts } as never, { onEnded() {}, onChange() {} });
   const names = Array.from({ length: 100 }, (_, i) => `n${i}`);

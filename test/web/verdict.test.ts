@@ -38,7 +38,7 @@ it('is not green while no node could take over a job', async () => {
   await using cluster = createTestCluster({ voters: ['n1', 'n2', 'n3'], preset: 'loopback' });
   for (const node of cluster.nodes)
     void node.lead('mailer', () => {}, { isHealthy: () => node.name === 'n1' });
-  await cluster.advance('30s');
+  await cluster.advance('130s');
   const status = await cluster.until(cluster.node('n1').status());
   expect(verdictOf(status, null).tone).toBe('warn');
   expect(concernsOf(status)).toMatchObject([{ name: 'mailer', label: 'no standby' }]);
