@@ -193,6 +193,7 @@ export class Faults {
             machine,
             `${machine.name} resigns '${step.election}'${to === null ? '' : ` in favour of ${to}`}`,
           );
+          machine.dismissed.set(step.election, process.node.election.termOf(step.election));
           process.node.resign(step.election, step.reason, to);
         });
       }

@@ -62,6 +62,8 @@ export class Machine {
   hasPower = true;
   address: Address;
   boots = 0;
+  /** By election, the last term in which an operator has made this machine resign. */
+  readonly dismissed = new Map<string, number>();
   /** The state directory. */
   readonly disk: Disk;
   /** What the last instance left for the next one, which deletes it when it starts. */
