@@ -65,7 +65,8 @@ export class OwnerCheck {
    * @param isPlanned No stated limit applies, so the node must keep it until the job ends.
    */
   toldToStop(work: Work, nowUs: number, isPlanned: boolean): void {
-    work.stop = leaseOf(work, nowUs);
+    // After a block, the job learns late of an end that its node has fixed earlier.
+    work.stop ??= leaseOf(work, nowUs);
     if (!isPlanned) return;
     work.kept = work.stop;
     this.#kept.add(work);
