@@ -23,19 +23,19 @@ it('the oldest peer is the last release', () => {
 });
 
 describe('a node that starts', () => {
-  it.each([[['0.11.0']], [['0.11.0', '0.9.2']], [['0.11.0', '0.12.0']]])(
+  it.each([[['0.12.0']], [['0.12.0', '0.9.2']], [['0.12.0', '0.13.0']]])(
     'is refused beside %j, and names the release to go through',
     (versions) => {
       expect(() => checkReleases(membersOf(...versions), 'n0')).toThrow(
         expect.objectContaining({
           code: 'ERR_VERSION',
-          message: expect.stringMatching(/^n1 runs 0\.11\.0.*upgrade all nodes to 0\.12\.0 first/),
+          message: expect.stringMatching(/^n1 runs 0\.12\.0.*upgrade all nodes to 0\.13\.0 first/),
         }),
       );
     },
   );
 
-  it.each([[[]], [['0.12.0', '0.12.3']], [[null]], [['0.11.0', '0.12.0', VERSION]]])(
+  it.each([[[]], [['0.13.0', '0.13.3']], [[null]], [['0.12.0', '0.13.0', VERSION]]])(
     'is not refused beside %j',
     (versions) => {
       expect(() => checkReleases(membersOf(...versions), 'n0')).not.toThrow();
@@ -43,14 +43,14 @@ describe('a node that starts', () => {
   );
 
   it('does not count old members that have ended', () => {
-    const members = membersOf('0.11.0', '0.11.0');
+    const members = membersOf('0.12.0', '0.12.0');
     [members[1].state, members[2].state] = ['left', 'failed'];
     expect(() => checkReleases(members, 'n0')).not.toThrow();
   });
 });
 
 it('status calls a refused voter too old, and does not advise forcing a list', () => {
-  const known = membersOf('0.11.0', '0.11.0');
+  const known = membersOf('0.12.0', '0.12.0');
   const voters = known.map(({ name }, i) => ({
     name,
     state: i === 0 ? 'answers' : 'too-old',
@@ -66,7 +66,7 @@ it('status calls a refused voter too old, and does not advise forcing a list', (
     'voter-too-old',
     'mixed-versions',
   ]);
-  for (const { advice } of conditions.slice(0, 3)) expect(advice).toContain('0.12');
+  for (const { advice } of conditions.slice(0, 3)) expect(advice).toContain('0.13');
   expect(JSON.stringify(conditions)).not.toMatch(/force|missing/);
 });
 

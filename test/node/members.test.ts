@@ -319,7 +319,7 @@ describe('a node of version 0.1', () => {
     world.socket('a').onDatagram(datagram, '10.0.0.99:7946');
     await world.run(1);
     expect(world.log('a')).toContain('warning other-version');
-    expect(formatWarning('other-version', { from: 'b' })).toContain('peers of 0.12.0 or later');
+    expect(formatWarning('other-version', { from: 'b' })).toContain('peers of 0.13.0 or later');
   });
 });
 

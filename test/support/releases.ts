@@ -9,7 +9,7 @@ import { ROOT } from './source.ts';
 
 export { recordedSince } from '../../scripts/releases/list.mjs';
 
-/** The only release that works beside this one, such as `0.12`. */
+/** The only release that works beside this one, such as `0.13`. */
 export const PREVIOUS: string = LAST_RELEASE.version;
 
 /** A file that `npm run record-release` has written. */
