@@ -6,7 +6,6 @@ import { createRuntime } from '../../platform/runtime.ts';
 import { NodeEnd } from '../../platform/thread/channel.ts';
 import { nodeClocks } from '../../platform/thread/shared-clocks.ts';
 import type { StartReport, ThreadData } from '../../platform/thread/worker.ts';
-import { rehearseInThread, rehearseOnce } from '../private-node.ts';
 import { startNode } from '../start-node.ts';
 import { packError } from '../../node/thread/messages.ts';
 import { Outbox } from '../../node/thread/outbox.ts';
@@ -38,7 +37,6 @@ startNode(settings, options, {
   logger: GuardedLogger.of(forwardingLogger(outbox)),
   beforeOpen: (local) => {
     local.events.on('warning', printLongBlock);
-    rehearseOnce(local.events, rehearseInThread);
     channel.serve(new BackendServer(local, maxBlockMs, outbox, memory));
   },
   keepReleaseDatagrams: null,
