@@ -65,7 +65,8 @@ it('cordon moves a client, says whether the quorum needs the machine, and lasts'
   await expect.poll(() => has('runs-n2'), SOON).toBe(true);
   expect(has('clean-n1')).toBe(true);
   const last = await run('cordon', '--socket', socket('n2'));
-  expect(last.code).toBe(0);
+  expect(last.code).toBe(3);
+  expect(last.stdout).toMatch(/^cordoned; /);
   expect(last.stdout).toContain('off: no node that stays has taken db');
 
   await endAll();
