@@ -91,6 +91,14 @@ function watchNesting(leases: AgentLeases, election: string): () => void {
   return () => clearTimeout(timer);
 }
 
+/** A command under a lock is still a part of the scheduled run that has started it. */
+const variablesOfRun = (): Record<string, string> =>
+  Object.fromEntries(
+    ['BELLWETHER_DUE', 'BELLWETHER_ATTEMPT', 'BELLWETHER_MANUAL'].flatMap((name) =>
+      process.env[name] === undefined ? [] : [[name, process.env[name]]],
+    ),
+  );
+
 /** Waits for the lock, and runs the command under it. @returns The exit code. */
 async function runOnce(
   leases: AgentLeases,
@@ -108,7 +116,7 @@ async function runOnce(
     if (lease === null) return signal.aborted ? program.exitCode : NOT_ACQUIRED;
     job?.useLease({ lease, socket: leases.socket, guarded: program.guarded });
     const { outcome, isLost } = await leases.hold(lease, signal, async () => {
-      const ending = await program.run(lease);
+      const ending = await program.run(lease, variablesOfRun());
       return { outcome: ending, isLost: program.wasInterrupted(lease, ending) };
     });
     if (!isLost) {

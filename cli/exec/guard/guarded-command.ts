@@ -94,8 +94,8 @@ export class GuardedCommand {
   constructor(options: GuardOptions, job: MarkedJob | null = null) {
     refuseOnWindows();
     this.#job = job;
-    // The guard uses no TLS, so it need not read these certificates.
-    const { NODE_EXTRA_CA_CERTS, ...env } = withoutSettings(process.env);
+    // The guard uses no TLS, and a preload that opens a port would fail in a second process.
+    const { NODE_EXTRA_CA_CERTS, NODE_OPTIONS, ...env } = withoutSettings(process.env);
     // In its own session, the guard does not get Ctrl-C from the terminal. Only exec gets it, and
     // ends the command in good order.
     this.#guard = spawn(process.execPath, [programArgument('guard')], {
@@ -119,7 +119,7 @@ export class GuardedCommand {
         else void this.#onGuardLost();
       });
     });
-    this.#send({ type: 'prepare', ...options, withheld: { NODE_EXTRA_CA_CERTS } });
+    this.#send({ type: 'prepare', ...options, withheld: { NODE_EXTRA_CA_CERTS, NODE_OPTIONS } });
   }
 
   /**

@@ -1,23 +1,37 @@
 import { constants } from 'node:os';
-import { type Process, isShell, readProcesses, signal } from './process-table.ts';
+import { type Process, isShell, readProcessFile, readProcesses, signal } from './process-table.ts';
+
+/** The command line of npm, which sets its own title, or of Yarn or pnpm. */
+const PACKAGE_RUNNER =
+  /^npm[ \0]|^(?:[^\0]*\0)?(?:[^\0]*\/)?(?:yarn|pnpm)(?:-[\d.]+)?(?:\.[cm]?js)?\0/;
+
+const isPackageRunner = ({ pid }: Process): boolean =>
+  PACKAGE_RUNNER.test(readProcessFile(pid, 'cmdline'));
+
+const has = (signals: number, name: NodeJS.Signals): boolean =>
+  (signals & (1 << (constants.signals[name] - 1))) !== 0;
 
 /**
- * Sends a signal such as SIGUSR1 to the program. A shell without a trap for it would die and leave
- * its command without the signal, so its children get it instead. If some of those handle it, the
- * others are spared, such as the `tee` of a pipeline.
+ * Sends a signal such as SIGUSR1 to the first processes of the program that handle it. A wrapper
+ * that does not would die, and leave the server behind it without the signal. The others are spared
+ * too, such as the `tee` of a pipeline. If none handles it, the programs behind the shells get it.
  */
 export function passOn(firstPid: number, name: NodeJS.Signals): void {
-  const all = readProcesses();
-  if (all === null) return signal(firstPid, name);
-  const handles = ({ caughtSignals }: Process): boolean =>
-    (caughtSignals & (1 << (constants.signals[name] - 1))) !== 0;
-  const behindShells = (one: Process): Process[] =>
-    handles(one) || !isShell(one.pid)
-      ? [one]
-      : all.filter(({ parent }) => parent === one.pid).flatMap(behindShells);
-  const programs = all.filter(({ pid }) => pid === firstPid).flatMap(behindShells);
+  const all = readProcesses() ?? [];
+  const first = all.find(({ pid }) => pid === firstPid);
   // With `hidepid`, /proc does not show a program such as `sudo`.
-  if (!all.some(({ pid }) => pid === firstPid)) signal(firstPid, name);
-  for (const { pid } of programs.some(handles) ? programs.filter(handles) : programs)
-    signal(pid, name);
+  if (first === undefined) return signal(firstPid, name);
+  const childrenOf = (one: Process): Process[] => all.filter(({ parent }) => parent === one.pid);
+  // Any Node.js catches SIGUSR1, for its debugger.
+  const catches = (one: Process): boolean => has(one.caughtSignals, name) && !isPackageRunner(one);
+  // With a trap on EXIT, bash catches all fatal signals, even this rare one, but only to die of them.
+  const mayDie = (one: Process): boolean => has(one.caughtSignals, 'SIGVTALRM') && isShell(one.pid);
+  const handlers = (one: Process): Process[] =>
+    catches(one) && !mayDie(one) ? [one] : childrenOf(one).flatMap(handlers);
+  const programs = (one: Process): Process[] =>
+    catches(one) || !(isShell(one.pid) || isPackageRunner(one))
+      ? [one]
+      : childrenOf(one).flatMap(programs);
+  const receivers = [handlers(first), programs(first).filter(catches), programs(first)];
+  for (const { pid } of receivers.find((some) => some.length > 0) ?? []) signal(pid, name);
 }

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { readProcess, readProcesses } from '../../../cli/exec/guard/process-table.ts';
 import { needsHosts } from '../../support/hosts.ts';
-import { Started, endAll } from '../../support/processes.ts';
+import { MAIN, Started, endAll } from '../../support/processes.ts';
 import { ROOMY_FLAGS } from '../../support/roomy.ts';
 import { WAIT_MS } from '../../support/wait.ts';
 
@@ -23,6 +23,10 @@ beforeAll(async () => {
     process.on('SIGTERM', () => setTimeout(() => (say('saved'), process.exit()), 100));
     setInterval(() => {}, 1_000);
     say('up');`,
+  );
+  writeFileSync(
+    join(root, 'package.json'),
+    JSON.stringify({ scripts: { start: `${SERVE}; true` } }),
   );
   await new Started(['agent', '--json', ...NODE, ...SOCKET]).line('elected');
 });
@@ -50,6 +54,8 @@ describe.each(Object.keys(WORDS) as Kind[])('%s', (kind) => {
   it.each([
     ['the program', `exec ${SERVE}`],
     ['the one that handles them in a pipeline', `${SERVE} | (trap '' TERM; exec cat)`],
+    ['the one behind a trap on EXIT', `exec bash -c "trap 'true' EXIT; ${SERVE}; true"`],
+    ['the one behind npm', `cd ${root}; exec npm start --silent`],
   ])('passes SIGUSR1 and SIGUSR2 on to %s, and drains at SIGQUIT', async (_, line) => {
     const command = start(kind, line);
     await command.line('up');
@@ -133,4 +139,31 @@ it('the program gets the certificates of Node.js, which its guard is spared', as
   const line = `printf '{"event":"has","file":"%s"}\\n' "$NODE_EXTRA_CA_CERTS"`;
   const command = start('lock', line, 'env', 'NODE_EXTRA_CA_CERTS=/dev/null');
   expect(await command.line('has')).toMatchObject({ file: '/dev/null' });
+});
+
+it('a script with a trap on EXIT gets a signal that none of its children handles', async () => {
+  const say = (event: string): string => `echo '{"event":"${event}"}'`;
+  const line = `got() { ${say('trapped')}; }; trap got USR2; trap true EXIT; ${say('up')}; while sleep 0.1; do :; done`;
+  const command = new Started([...WORDS['exec --agent'](), '--', 'bash', '-c', line]);
+  await command.line('up');
+  command.kill('SIGUSR2');
+  expect(await command.line('trapped')).toBeDefined();
+});
+
+it('the program gets the preloads of NODE_OPTIONS, which its guard is spared', async () => {
+  const [preload, loaded] = [join(root, 'preload.cjs'), join(root, 'loaded')];
+  writeFileSync(preload, `require('fs').appendFileSync('${loaded}', process.argv[1] + '\\n');`);
+  await start('lock', `exec ${SERVE}`, 'env', `NODE_OPTIONS=--require=${preload}`).line('up');
+  expect(readFileSync(loaded, 'utf8').trim().split('\n')).toEqual([MAIN, SERVER]);
+});
+
+it('a command under lock keeps the variables of its scheduled run', async () => {
+  const line = `printf '{"event":"has","run":"%s"}\\n' "$BELLWETHER_DUE $BELLWETHER_ATTEMPT $BELLWETHER_MANUAL"`;
+  const run = [
+    'BELLWETHER_DUE=2027-01-01T03:00:00Z',
+    'BELLWETHER_ATTEMPT=2',
+    'BELLWETHER_MANUAL=1',
+  ];
+  const command = start('lock', line, 'env', ...run);
+  expect(await command.line('has')).toMatchObject({ run: '2027-01-01T03:00:00Z 2 1' });
 });
