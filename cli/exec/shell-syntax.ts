@@ -90,23 +90,3 @@ export function unreadSyntaxProblem(command: readonly string[], line = ''): stri
   if (syntax === undefined) return null;
   return `no shell reads the words after --, so "${/^[^/]+/.exec(syntax)![0]}" would be plain text; pass the line as --shell-command 'LINE'`;
 }
-
-export const hasUncheckedPipe = (line: string): boolean =>
-  !line.includes('pipefail') && /(?<!\|)\|(?!\|)/.test(line.replace(QUOTED, ''));
-
-/** Double quotes keep the meaning of `$`, so these count there too. */
-const BASH_EXPANSION =
-  /\$\{(?:!\w|\w+(?:[/^,[]|:[\d $]))|\$\{?(?:RANDOM|SECONDS|E?UID|PIPESTATUS|EPOCH\w+|BASH\w*)\b|\$\(<|\(\([^)]*\bRANDOM\b/;
-const BASH_OPERATOR =
-  /&>|\|&|>& ?[^\d\s$-]|<<<|[<>]\(|\$'|(?<!\$)\{[^{}\s\\"']*(?:,|\.\.)[^{}\s\\"']*\}|\[ [^\]]* == |pipefail|\w\+=|\w=\(/;
-const BASH_COMMAND =
-  /(?<=(?:^|[\n;&|({!]|\b(?:if|elif|then|else|while|until|do|for)\s)\s*)(?<!\$)(?:\[\[|\(\(|(?:source|shopt|declare|pushd|disown|let|function|mapfile|echo -n?en?)(?=\s))/;
-
-/** Finds syntax of bash that a POSIX shell lacks. @returns Null if there is none. */
-export function bashSyntaxIn(line: string): string | null {
-  const expanded = line.replace(QUOTED, (part) => (part.startsWith('"') ? part : '-'));
-  const unquoted = line.replace(QUOTED, (part) => `${part[0]!}-`);
-  const found =
-    BASH_EXPANSION.exec(expanded) ?? BASH_OPERATOR.exec(unquoted) ?? BASH_COMMAND.exec(unquoted);
-  return found?.[0] ?? null;
-}

@@ -1,11 +1,6 @@
 import { expect, it } from 'vitest';
 import { planExec } from '../../cli/exec/exec-flags.ts';
-import {
-  bashSyntaxIn,
-  hasUncheckedPipe,
-  shellSyntaxIn,
-  unreadSyntaxProblem,
-} from '../../cli/exec/shell-syntax.ts';
+import { shellSyntaxIn, unreadSyntaxProblem } from '../../cli/exec/shell-syntax.ts';
 import { CRONTAB_LINES } from '../support/crontab.ts';
 
 const wordsOf = (line: string) =>
@@ -43,11 +38,6 @@ it('refuses a program beside --shell-command', async () => {
   await expect(planExec({ shellCommand: 'dump' }, ['shop'])).rejects.toMatchObject({
     problems: [expect.stringContaining('the whole line in quotes')],
   });
-});
-
-it('tells a pipeline that hides failures', () => {
-  const lines = ['dump | gzip', 'a || b', "grep 'a|b'", 'set -o pipefail; a | b'];
-  expect(lines.filter(hasUncheckedPipe)).toEqual(['dump | gzip']);
 });
 
 it.each([
@@ -92,35 +82,3 @@ it.each([
 ])('the words %s are refused: %s', (line, isRefused) => {
   expect(unreadSyntaxProblem(line.split(' ')) !== null).toBe(isRefused);
 });
-
-it.each([
-  'backup &> log',
-  'backup &>>log',
-  'backup >& log',
-  'backup |& logger',
-  'source env.sh; backup',
-  'if [[ -e ready ]]; then backup; fi',
-  '[ "$(date +%d)" == 01 ] && backup',
-  'sleep $((RANDOM % 60)); backup',
-  'sleep $(( $RANDOM % 60 )); backup',
-  '(( $(date +%s) % 2 )) || backup',
-  'rm -f log.{1,2}',
-  'for i in {1..3}; do backup; done',
-  'echo "${HOSTNAME//-/_}"',
-  'diff <(a) <(b)',
-  'mail root <<< done',
-  "printf $'a\\n'",
-  'echo -e "a\\tb"',
-  'set -o pipefail; dump | gzip',
-])('%s needs bash', (line) => expect(bashSyntaxIn(line)).not.toBeNull());
-
-it.each([
-  ...CRONTAB_LINES,
-  "echo 'a &> b' >&2",
-  'echo "a\\nb" $((1 + 2)) ${HOME:-/root} ${file%.gz}',
-  "awk '{print $1,$2}' source file",
-  'find . -exec rm {} +',
-  'backup & > log',
-  '{ a; b; } >log',
-  String.raw`curl -d {\"a\":1,\"b\":2} localhost`,
-])('%s needs no bash', (line) => expect(bashSyntaxIn(line)).toBeNull());

@@ -1,17 +1,8 @@
 import { expect, it, vi } from 'vitest';
-import { shellFor } from '../../cli/exec/shell-line.ts';
+import { shellCommand } from '../../cli/exec/shell-line.ts';
 
-const sh = vi.hoisted(() => ({ status: 0 }));
 vi.mock('../../cli/exec/find-program.ts', () => ({ findProgram: () => null }));
-vi.mock('node:child_process', () => ({ spawnSync: () => sh }));
 
-it.each([
-  ['dash', 0, 'backup &> log', [expect.stringContaining('--check has "&>", which needs bash')]],
-  ['dash', 0, 'backup > log 2>&1', []],
-  ['BusyBox', 1, 'backup &> log', []],
-])('without bash, %s (exit code %i) is asked to run %s', (_, status, line, expected) => {
-  sh.status = status;
-  const problems: string[] = [];
-  expect(shellFor('--check', line, problems)).toEqual(['/bin/sh', '-c']);
-  expect(problems).toEqual(expected);
+it('without bash, a line runs with /bin/sh whatever SHELL says', () => {
+  expect(shellCommand('backup', '/bin/bash').slice(0, -1)).toEqual(['/bin/sh', '-c']);
 });
