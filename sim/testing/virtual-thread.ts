@@ -7,9 +7,6 @@ import { BackendServer } from '../../src/node/thread/backend-server.ts';
 import { type RemoteBackend, createRemoteBackend } from '../../src/node/thread/remote-backend.ts';
 import { SharedMemory } from '../../src/node/thread/shared-memory.ts';
 
-/** Each schedule polls these views. Their results are new objects, so a clone would only cost time. */
-const POLLED: readonly string[] = ['withSuccessor', 'voterClocks'];
-
 /**
  * What `maxBlockMs` builds, without a thread: the same two ends, with queues of cloned messages
  * between them. The messages move in microtasks, so a call that needs no other node still needs no
@@ -47,8 +44,7 @@ export class VirtualThread {
       },
       ask: (question) => {
         this.#obey();
-        const answer = this.#server.answer(question);
-        return POLLED.includes(question[1]) ? answer : structuredClone(answer);
+        return structuredClone(this.#server.answer(question));
       },
       take: () => this.#messages.splice(0),
       close: () => {},
@@ -83,7 +79,8 @@ export class VirtualThread {
     void Promise.resolve().then(() => {
       this.#isScheduled = false;
       if (!this.isStalled) this.#obey();
-      if (!this.isBlocked && this.#messages.length > 0) this.#backend.receive([]);
+      if (!this.isBlocked && this.#messages.length > 0)
+        this.#backend.receive(this.#messages.splice(0));
     });
   }
 

@@ -107,7 +107,7 @@ export function simulatedNode(
     watch: (name) => local.follow(name),
     campaignInPartition: (name, priority, stableAfterMs) => {
       parts.add(name);
-      local.campaignInPartition(name, priority, stableAfterMs);
+      void local.campaignInPartition(name, priority, stableAfterMs);
     },
     resign: (name, reason, to) => {
       const term = local.termOf(name);

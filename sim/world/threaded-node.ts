@@ -15,7 +15,7 @@ export function withThread(
   const memory = new SharedMemory(new ArrayBuffer(SharedMemory.BYTES));
   const leases = new LeasePublisher(driver, memory);
   const slots = new Map<string, Slot>();
-  driver.beforeLoss = ({ name, reason }) => leases.lose(name, reason);
+  driver.beforeLoss = (change) => leases.onLoss(change);
   local.attach((notification) => {
     if (notification.type === 'elected')
       slots.set(notification.name, leases.open(notification.name));

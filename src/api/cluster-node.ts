@@ -87,9 +87,7 @@ export class ClusterNode implements AsyncDisposable {
   readonly #semaphores: Semaphores;
   readonly #cordoning: Cordoning;
   readonly #status: StatusReporter;
-  readonly #readers = new LeaderReaders((name, isObserved) =>
-    this.#backend.setObserved(name, isObserved),
-  );
+  readonly #readers = new LeaderReaders((name, seen) => this.#backend.setObserved(name, seen));
   readonly #closing: Closing;
 
   /** @internal */
@@ -519,11 +517,8 @@ export class ClusterNode implements AsyncDisposable {
     checkElectionName(name);
     options = this.#backend.check.options('observe', options, SIGNAL_OPTION);
     this.#backend.catchUp(); // older changes must not follow the present state
-    if (!this.isClosed && options.signal?.aborted !== true) {
-      const reader = this.#readers.read(name, this.leader(name), options.signal);
-      if (!this.#backend.isFollowed(name)) reader.end();
-      return reader;
-    }
+    if (!this.isClosed && options.signal?.aborted !== true)
+      return this.#readers.read(name, this.leader(name), options.signal);
     const reader = new LatestValueIterator<LeaderInfo>(() => {});
     reader.end();
     return reader;
@@ -705,7 +700,7 @@ export class ClusterNode implements AsyncDisposable {
 
   /** Returns the state of this node for health checks. */
   health(): Health {
-    return this.#jobs.health();
+    return this.#jobs.health(this.#backend.health());
   }
 
   /**

@@ -39,7 +39,7 @@ export function routeNotifications(backend: NodeBackend, receivers: Receivers): 
       case 'leader':
         return readers.push(notification.name, notification.leader);
       case 'unfollowed':
-        return;
+        return readers.end(notification.name);
       case 'cordon':
         return cordoning.onChange(notification.isOn);
       case 'reclaim':

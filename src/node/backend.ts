@@ -7,6 +7,7 @@ import type { BatchOutcome } from '../exchange/notices.ts';
 import type { LostReason } from '../election/host.ts';
 import type { Claim, PartitionLostReason } from '../election/per-partition/partition-claim.ts';
 import type { VotersChange } from '../election/reconfiguration/configuration.ts';
+import type { ClockReadings } from '../election/session/voter-clock.ts';
 import type { SelfState } from '../membership/host.ts';
 import type { Arguments } from './options/arguments.ts';
 import type { BlockRule } from './options/block-limits.ts';
@@ -35,19 +36,21 @@ import type { Answer, Inquiry } from './history/inquiries.ts';
  *
  * To add a call: declare it in one of the three tables below, and write it in `LocalNode`. Arguments
  * and results must survive a structured clone. A request may also take an AbortSignal as one of its
- * arguments.
+ * arguments. State that is read often belongs in `NodeState` instead.
  */
 
 export type { LeaderInfo, Loss, LostEvent, NodeNotification, NotificationHandler, Owner };
 
-/** What the voters' wall clocks show now, by voter, in Unix milliseconds. */
-export interface VoterClocks {
+export interface VoterClocks extends ClockReadings {
   readonly voters: readonly string[];
-  /** Has each voter that has ever reported its clock. */
-  readonly readings: ReadonlyMap<string, number>;
-  /** Those of them that were taken since this host's wall clock was last set. */
-  readonly current: ReadonlyMap<string, number>;
   readonly hasQuorum: boolean;
+}
+
+/** What the blocking calls of the same names answer, for the library's own use. */
+export interface Inspection {
+  readonly voters: VotersView;
+  readonly health: Health;
+  readonly metrics: Readonly<Record<string, number>>;
 }
 
 /** An entry of a table. The compiler reads its type, and `thread/` only its name. */
@@ -84,8 +87,13 @@ export const COMMANDS = {
   follow: call<(name: string) => void>(),
   /** Does the same for as long as this node has the job `name`. */
   followForJob: call<(name: string, hasJob: boolean) => void>(),
-  /** A name that is followed keeps its place while it is observed. */
-  setObserved: call<(name: string, isObserved: boolean) => void>(),
+  /**
+   * Follows `name` while it has readers, or sends the notification `unfollowed`.
+   *
+   * @param seen What the first reader has got; null when the last one has gone.
+   */
+  setObserved: call<(name: string, seen: LeaderInfo | null) => void>(),
+  releaseInPartition: call<(name: string, reason: PartitionLostReason) => void>(),
   /** The event `jeopardy` costs work, so the node emits it only once somebody listens. */
   wantJeopardy: call<() => void>(),
   /** @param kept What a cordoned node could not hand over; null while its work moves. */
@@ -102,6 +110,8 @@ export const COMMANDS = {
   note: call<(facts: Facts) => void>(),
   /** The history has the leaders of a name until each `true` was followed by a `false`. */
   trackLeaders: call<(name: string, isTracked: boolean) => void>(),
+  /** Notices come as notifications from now on. */
+  wantNotices: call<() => void>(),
   /** The listeners have got this sender's batch. */
   confirmNotices: call<(from: string, outcome: BatchOutcome) => void>(),
   /** The application has had its chance to subscribe. See `NoticeReceiver.hold`. */
@@ -111,65 +121,32 @@ export const COMMANDS = {
 export type NodeCommands = typeof COMMANDS;
 
 /**
- * Calls that answer at once, and may throw. The application's thread waits for the node's, so keep
- * them off the path of each lock and each save.
+ * Calls that answer at once, and may throw. The application's event loop stands still until the
+ * node's thread has answered. So they serve only the user's synchronous calls and the two moments
+ * that cannot wait. test/node/thread/blocking.test.ts keeps the library from making others.
  */
-export const VIEWS = {
-  members: call<() => readonly Member[]>(),
-  self: call<() => Member>(),
-  state: call<() => SelfState>(),
+export const BLOCKING = {
   voters: call<() => VotersView>(),
+  /** Waits only if shared memory has no health that is as new as the caller's last change. */
   health: call<() => Health>(),
   metrics: call<() => Readonly<Record<string, number>>>(),
   /** @param distributions Their items are explained only if asked for by name. */
   explain:
     call<(about: string | undefined, distributions: readonly string[]) => readonly string[]>(),
-  knownLeader: call<(name: string) => LeaderInfo>(),
-  /** Null unless this node has current news of a leader that is a running member. */
-  knownOwner: call<(name: string) => Owner | null>(),
-  /** False if there were too many names to follow this one. */
-  isFollowed: call<(name: string) => boolean>(),
-  /** The node that would lead next, whether or not it is fit to. */
-  standby: call<(name: string) => Standby | null>(),
-  /** Those of `names` that have a standby which could keep a lease. */
-  withSuccessor: call<(names: readonly string[]) => readonly string[]>(),
-  /** Those of `names` whose bid waits for a decision of voters that can make one. */
-  undecided: call<(names: readonly string[]) => readonly string[]>(),
-  /** The term in which this node leads, until another node may; 0 if there is none. */
-  termOf: call<(name: string) => number>(),
-  /** Does the same as `remainingMs`, and waits for the node. */
-  leaseLeftMs: call<(name: string) => number>(),
-  /** As the membership has measured it; null if it has not. */
-  roundTripMs: call<(member: string) => number | null>(),
-  /** The voters that run, but do not answer this node. */
-  silentVoters: call<() => readonly string[]>(),
-  hasQuorum: call<() => boolean>(),
-  /** Null if the node is not cordoned. Its published tag may have had no room for the reason. */
-  cordonReason: call<() => string | null>(),
-  /** The longest lease that any node may have: the highest ceiling of this one and the voters. */
-  longestLeaseMs: call<() => number>(),
-  voterClocks: call<() => VoterClocks>(),
-  /** The jobs whose last candidate has crashed, as far as this node has heard. */
-  abandonedJobs: call<() => readonly string[]>(),
-  /** Declares that a failed member has left. */
-  dismiss: call<(member: string) => void>(),
-  setShare: call<(name: string, text: string | null) => void>(),
-  /** Notices come as notifications from the moment that this returns. */
-  wantNotices: call<() => void>(),
-  setTags: call<(tags: Tags) => void>(),
-  setPayload: call<(name: string, term: number, payload: string) => void>(),
+  /** @returns This node as a member, with the change. */
+  setTags: call<(tags: Tags) => Member>(),
+  /** @returns This node as a member, with the change. */
+  setPayload: call<(name: string, term: number, payload: string) => Member>(),
   forceVoters: call<(voters: readonly string[]) => VotersChanged>(),
-  campaignInPartition: call<(name: string, priority: number, stableAfterMs: number) => void>(),
-  releaseInPartition: call<(name: string, reason: PartitionLostReason) => void>(),
   leaderInPartition: call<(name: string) => Claim | null>(),
   /** The event loop turns again. What the block has cost shows in shared memory when this returns. */
   endBlock: call<() => void>(),
   /** The process exits: releases the leases under which no work runs. */
   releaseAtExit: call<() => void>(),
 };
-export type NodeViews = typeof VIEWS;
+export type BlockingCalls = typeof BLOCKING;
 
-/** Calls that take a round trip to other nodes. */
+/** Calls that answer later, most of them after a round trip to other nodes. */
 export const REQUESTS = {
   /** @param value Null deletes the record. */
   save: call<
@@ -188,6 +165,15 @@ export const REQUESTS = {
   confirm: call<(name: string, term: number) => Promise<void>>(),
   /** Tells the voters who leads next. @returns Whether a majority knows that node as a candidate. */
   prepareHandover: call<(name: string, term: number, to: string | null) => Promise<boolean>>(),
+  /** Those of `names` whose bid waits for a decision of voters that can make one. */
+  undecided: call<(names: readonly string[]) => Promise<readonly string[]>>(),
+  /** Who holds a name that this node bids for, after all earlier releases. See `SecondLooks`. */
+  confirmHolder: call<(name: string) => Promise<string | null>>(),
+  /** Rejects with `ERR_OPTIONS` if the tags are full. */
+  campaignInPartition:
+    call<(name: string, priority: number, stableAfterMs: number) => Promise<void>>(),
+  /** Rejects with `ERR_OPTIONS` if the tags are full. @param text Null removes the share. */
+  setShare: call<(name: string, text: string | null) => Promise<void>>(),
   /** Asks the voters, and waits for an owner with a higher term. Default wait: three leases. */
   untilOwner:
     call<
@@ -210,11 +196,20 @@ export const REQUESTS = {
   askTroubles: call<(members: readonly string[]) => Promise<JobsAnswer>>(),
   /** Asks all running members, or only one, whether they have or miss a job. */
   askForJob: call<(name: string, only?: string) => Promise<JobsAnswer>>(),
+  /** The jobs whose last candidate has crashed. From the first call on, the node follows them. */
+  abandonedJobs: call<() => Promise<readonly string[]>>(),
   /** Asks `holder` to hand jobs over. @returns False if it cannot, or does not answer. */
   reclaim: call<(holder: string, to: string, names: readonly string[]) => Promise<boolean>>(),
   broadcast: call<(call: BroadcastCall) => Promise<BroadcastResult>>(),
   /** Tests which of these voters, which must answer this node, each of the nodes reaches. */
   testReach: call<(nodes: readonly string[], voters: readonly string[]) => Promise<Reach>>(),
+  /** As the membership has measured them; null where it has not. */
+  roundTripsMs: call<(members: readonly string[]) => Promise<readonly (number | null)[]>>(),
+  /** The voters that run, but do not answer this node. */
+  silentVoters: call<() => Promise<readonly string[]>>(),
+  /** Declares that a failed member has left. */
+  dismiss: call<(member: string) => Promise<void>>(),
+  inspect: call<() => Promise<Inspection>>(),
   /** The present addresses of the seeds that the user gave. */
   lookUpSeeds: call<() => Promise<readonly Address[]>>(),
   /** Resolves after its notification, when the state is stored. @param reason Null keeps the last one. */
@@ -232,10 +227,35 @@ export const REQUESTS = {
 };
 export type NodeRequests = typeof REQUESTS;
 
-export interface NodeCalls extends NodeCommands, NodeViews, NodeRequests {}
+export interface NodeCalls extends NodeCommands, BlockingCalls, NodeRequests {}
+
+/** What the node knows. With a thread, it pushes each change, and reading costs no message. */
+export interface NodeState {
+  members(): readonly Member[];
+  self(): Member;
+  state(): SelfState;
+  /** Null if the node is not cordoned. Its published tag may have had no room for the reason. */
+  cordonReason(): string | null;
+  voterNames(): readonly string[];
+  hasQuorum(): boolean;
+  voterClocks(): VoterClocks;
+  /** The longest lease that any node may have: the highest ceiling of this one and the voters. */
+  longestLeaseMs(): number;
+  knownLeader(name: string): LeaderInfo;
+  /** Null unless this node has current news of a leader that is a running member. */
+  knownOwner(name: string): Owner | null;
+  /** The node that would lead after this one, whether or not it is fit to. */
+  standby(name: string): Standby | null;
+  /** The term in which this node leads, until another node may; 0 if there is none. */
+  termOf(name: string): number;
+  /** Reads the clock, and reports a loss before it returns. */
+  isHeld(name: string): boolean;
+  /** The milliseconds left of a lease, also in its drain; −Infinity if this node does not lead. */
+  remainingMs(name: string): number;
+}
 
 /** All that the application's side knows of its node. */
-export interface NodeBackend extends NodeCalls {
+export interface NodeBackend extends NodeCalls, NodeState {
   readonly settings: NodeSettings;
   readonly runtime: Pick<Runtime, 'elapsedUs' | 'now' | 'random' | 'boot'>;
   readonly logger: Logger;
@@ -250,10 +270,6 @@ export interface NodeBackend extends NodeCalls {
   attach(onNotification: NotificationHandler): void;
   /** Timers stop when the node does. @returns A function that cancels the timer. */
   setTimer(afterMs: number, callback: () => void): () => void;
-  /** Reads the clock, never waits for the node, and reports a loss before it returns. */
-  isHeld(name: string): boolean;
-  /** The milliseconds left of a lease, also in its drain; −Infinity if this node does not lead. */
-  remainingMs(name: string): number;
   /** Delivers now what the node has reported so far. */
   catchUp(): void;
   /** Shows the node that the application's event loop has turned. */

@@ -6,6 +6,7 @@ import { LeaseBroker } from '../../src/admin/leases/lease-broker.ts';
 import type { ClusterNode } from '../../src/api/cluster-node.ts';
 import { PRESETS } from '../../src/node/options/presets.ts';
 import { type TestMachines, threeVoters, voters } from '../support/machines.ts';
+import { localOf } from '../support/local-node.ts';
 import { DESCRIBED, allowsRequest, expectDescribed } from '../support/openapi.ts';
 import { internalsOf } from '../../src/api/internals.ts';
 
@@ -235,7 +236,7 @@ describe('leases over HTTP', () => {
     const lease = await a.grant('job');
     expect((await a.ask('GET', `/v1/leases/${lease.id}?waitMs=100`)).status).toBe(204);
     await a.revoke(lease);
-    expect([node.elections, internalsOf(node).backend.isFollowed('job')]).toEqual([[], false]);
+    expect([node.elections, localOf(node).isFollowed('job')]).toEqual([[], false]);
   });
 
   it.each([

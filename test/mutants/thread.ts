@@ -70,8 +70,8 @@ export const THREAD_BUGS: readonly Mutant[] = [
     bug: 'a lost lease keeps its end in shared memory',
     scenario: 'hung-with-thread',
     file: PUBLISHER,
-    find: 'this.#memory.lose(slot, reason);',
-    replace: '',
+    find: 'this.#memory.lose(slot, change.reason);',
+    replace: ';',
   },
   {
     id: 'end-not-renewed',

@@ -46,7 +46,7 @@ class Site extends JobCluster {
   }
 
   get crashes(): number {
-    return this.#mishaps!.crashes;
+    return this.#mishaps!.crashesIn(this.node('a').metrics());
   }
 }
 

@@ -12,8 +12,9 @@ const CACHE = 'a cache, which restore() resets';
 const LEFT_OUT = {
   [CONSTANT]: `
     #options #config #self #host Candidacies.#notify Candidacies.#atOnce Counter.#own
-    Digests.#configuration IdlePolling.#renewUs MessageSender.#state Records.#valuesMax
-    StepLimit.#step Voter.#namesMax Founding.#settings Founding.#isSolitary ListQuestion.#openUs`,
+    Candidacies.#onNameChange Digests.#configuration IdlePolling.#renewUs MessageSender.#state
+    Records.#valuesMax StepLimit.#step Voter.#namesMax Founding.#settings Founding.#isSolitary
+    ListQuestion.#openUs`,
   [CACHE]: `
     Candidacies.#idleByAge Candidacy.#seenEndings Digests.#known Election.#nextDeadlineUs
     Generations.#acceptedBy Generations.#listed Leases.#nextUs Link.#hasStates Link.#isIdle
@@ -34,8 +35,7 @@ const LEFT_OUT = {
   'it times an event; #graceUs, which decides, is taken from a value just set': 'Quorum.#sinceUs',
   'each step writes it before it reads it': 'Election.#now Quorum.#ends Founding.#obstacle',
   'the model stands in for it': 'Founding.#driver Founding.#ended Founding.#seeds',
-  'only schedules read the wall clocks of voters':
-    'Session.#ownAheadMs Session.#sleptUs Session.#steppedUs Session.#wallAheadMs',
+  'only schedules read the wall clocks of voters': 'Session.#clock',
   'it has an effect only with over a hundred names, and the model has two': `
     Candidacies.#review Link.#backlogWindow Link.#halvedAtSeq Voter.#sweeps`,
   'it only leaves out repeats, which the model can lose; each step begins without a lag':

@@ -18,7 +18,7 @@ export async function runForget(
   names: readonly string[],
 ): Promise<string> {
   const abandoned = async (): Promise<ReadonlySet<string>> => {
-    const { rows } = await backend.askFindings(backend.voters().voters);
+    const { rows } = await backend.askFindings(backend.voterNames());
     return new Set(rows.filter(({ kind }) => kind === 'abandoned').map(({ name }) => name));
   };
   const reported = await abandoned();
@@ -46,9 +46,9 @@ export async function runForget(
 }
 
 /** Turns a failed member into one that has left, with the other processes of its node. */
-export function runDismiss({ backend }: AgentNode, name: string): string {
+export async function runDismiss({ backend }: AgentNode, name: string): Promise<string> {
   const members = backend.members();
-  const { voters } = backend.voters();
+  const voters = backend.voterNames();
   const member = members.find((one) => one.name === name);
   if (isRunning(member))
     throw refusal(`${name} still counts as running; stop it, or wait until it is listed as failed`);
@@ -71,6 +71,6 @@ export function runDismiss({ backend }: AgentNode, name: string): string {
     );
   for (const one of members)
     if ((one === member || areSiblings(one.name, name)) && !voters.includes(one.name))
-      backend.dismiss(one.name);
+      await backend.dismiss(one.name);
   return `${name} counts as having left`;
 }

@@ -63,7 +63,7 @@ export class AgentHistory {
     if (known === version)
       return JSON.stringify({ version, nowMs, present, timeline: null } satisfies LiveData);
     if (performance.now() - this.#written.atMs > FRESH_MS) {
-      const recorded = this.#history.timeline(nowMs, node.voters.voters, elections);
+      const recorded = this.#history.timeline(nowMs, this.#on.backend.voterNames(), elections);
       const timeline = { ...recorded, seenBy: node.name };
       const json = JSON.stringify({ version, nowMs, present, timeline } satisfies LiveData);
       this.#written = { version, atMs: performance.now(), json };
@@ -72,17 +72,15 @@ export class AgentHistory {
   }
 
   #present(): Present {
-    const { members, voters } = this.#on.node;
+    const { members } = this.#on.node;
+    const voters = this.#on.backend.voterNames();
     const namesOf = (state: Member['state']): string[] =>
       members.filter((member) => member.state === state).map(({ name }) => name);
     return {
       votes: this.#on.node.health().votes,
       lacksQuorum: this.#lacksQuorum,
       suspected: namesOf('suspect'),
-      failed: [
-        ...namesOf('failed'),
-        ...namesOf('left').filter((name) => voters.voters.includes(name)),
-      ],
+      failed: [...namesOf('failed'), ...namesOf('left').filter((name) => voters.includes(name))],
     };
   }
 

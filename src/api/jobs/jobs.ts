@@ -156,8 +156,8 @@ export class Jobs {
   }
 
   /** The node's health. Only the application's side knows whether it has its shares. */
-  health(): Health {
-    return this.#firstShares.health(this.#distributions);
+  health(ofNode: Health): Health {
+    return this.#firstShares.health(ofNode, this.#distributions);
   }
 
   /** The time by which schedules run. */

@@ -7,7 +7,7 @@ import type { NodeBackend } from '../../node/backend.ts';
 
 /** Before their first cluster, replicas say themselves what they wait for. */
 export const awaitsFirstCluster = (backend: NodeBackend): boolean =>
-  backend.voters().total === 0 && replicasOf(backend.members()).length > 0;
+  backend.voterNames().length === 0 && replicasOf(backend.members()).length > 0;
 
 /** Warns a node that waits for a name without a quorum. It would wait in silence, maybe for ever. */
 export class QuorumWatch {

@@ -13,7 +13,7 @@ export async function brokenLinksOfHandover(
   const isAlive = (node: string): boolean =>
     backend.members().some(({ name, state }) => name === node && state === 'alive');
   if (to === self || !isAlive(to)) return [];
-  const voters = backend.voters().voters.filter(isAlive);
+  const voters = backend.voterNames().filter(isAlive);
   const [own, ofSuccessor] = await Promise.all([
     backend.testReach(voters, [self]),
     backend.testReach([to], voters),

@@ -5,10 +5,10 @@ import { LatestValueIterator } from './latest-value-iterator.ts';
 /** The readers of `observe()`, by election. */
 export class LeaderReaders {
   readonly #readers = new Map<string, Set<LatestValueIterator<LeaderInfo>>>();
-  readonly #setObserved: (name: string, isObserved: boolean) => void;
+  readonly #setObserved: (name: string, seen: LeaderInfo | null) => void;
 
   /** @param setObserved Called when a name gets its first reader, or loses its last. */
-  constructor(setObserved: (name: string, isObserved: boolean) => void) {
+  constructor(setObserved: (name: string, seen: LeaderInfo | null) => void) {
     this.#setObserved = setObserved;
   }
 
@@ -26,11 +26,11 @@ export class LeaderReaders {
       stopListening();
       if (!readers.delete(reader) || readers.size > 0) return;
       this.#readers.delete(name);
-      this.#setObserved(name, false);
+      this.#setObserved(name, null);
     });
-    if (readers.size === 0) this.#setObserved(name, true);
     this.#readers.set(name, readers.add(reader));
     reader.push(first);
+    if (readers.size === 1) this.#setObserved(name, first);
     return reader;
   }
 
@@ -38,7 +38,9 @@ export class LeaderReaders {
     for (const reader of this.#readers.get(name) ?? []) reader.push(leader);
   }
 
-  end(): void {
-    for (const readers of this.#readers.values()) for (const reader of readers) reader.end();
+  /** Ends the readers of `name`, or of all names. */
+  end(name?: string): void {
+    for (const one of name === undefined ? this.#readers.keys() : [name])
+      for (const reader of this.#readers.get(one) ?? []) reader.end();
   }
 }

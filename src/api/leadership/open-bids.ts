@@ -7,7 +7,7 @@ export class OpenBids {
   readonly #backend: NodeBackend;
   readonly #few: number;
   readonly #most: number;
-  #names = new Set<string>();
+  readonly #names = new Set<string>();
   #reviewUs = -Infinity;
 
   /**
@@ -37,7 +37,12 @@ export class OpenBids {
     if (this.size <= this.#few) return;
     const nowUs = this.#backend.runtime.elapsedUs();
     if (nowUs < this.#reviewUs) return;
-    this.#reviewUs = nowUs + REVIEW_US;
-    this.#names = new Set(this.#backend.undecided([...this.#names]));
+    this.#reviewUs = Infinity;
+    const decided = new Set(this.#names);
+    void this.#backend.undecided([...decided]).then((open) => {
+      this.#reviewUs = nowUs + REVIEW_US;
+      for (const name of open) decided.delete(name);
+      for (const name of decided) this.#names.delete(name);
+    });
   }
 }

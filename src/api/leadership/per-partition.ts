@@ -7,10 +7,7 @@ import type { NodeBackend } from '../../node/backend.ts';
 import { type Stoppable, JOB_OPTIONS, type JobOptions, runJob } from './job-runner.ts';
 import type { MembershipConfig } from '../../membership/config.ts';
 import { tokenOf } from '../../election/per-partition/partition-claim.ts';
-import type {
-  PartitionChange,
-  PartitionLostReason,
-} from '../../election/per-partition/partition-claim.ts';
+import type { PartitionChange } from '../../election/per-partition/partition-claim.ts';
 import {
   type Merge,
   type PartitionLease,
@@ -157,7 +154,7 @@ export class PerPartition {
         candidacy.tenure = createPartitionTenure(change.claim, candidacy.hasJob, (reason) => {
           if (this.#candidacies.get(name) !== candidacy) return;
           this.#candidacies.delete(name);
-          this.#release(name, reason);
+          this.#backend.releaseInPartition(name, reason);
         });
         const { tenure, hasJob } = candidacy;
         if (hasJob) {
@@ -200,17 +197,11 @@ export class PerPartition {
       if (candidacy.tenure === null) {
         this.#candidacies.delete(name);
         // Withdraw the candidacy, or this node could be elected while it waits for its jobs to end.
-        this.#release(name, 'shutdown');
+        this.#backend.releaseInPartition(name, 'shutdown');
         candidacy.failed(closed());
       } else candidacy.tenure.stop('shutdown', null);
     }
     await Promise.all(ended);
-  }
-
-  #release(name: string, reason: PartitionLostReason): void {
-    this.#backend.releaseInPartition(name, reason);
-    // Deliver the backend's pending events now, or the next candidacy would take them for its own.
-    this.#backend.catchUp();
   }
 
   async #campaign(
@@ -232,19 +223,19 @@ export class PerPartition {
       if (this.#candidacies.has(name) || (!hasJob && this.#reserved.has(name))) throw busy(name);
       // Register the candidacy first, because listeners that the backend calls may campaign for the
       // same name, or close the node.
-      this.#candidacies.set(name, { options, hasJob, tenure: null, won, failed });
-      try {
-        this.#backend.campaignInPartition(name, priority, stableAfterMs);
-      } catch (error) {
-        this.#candidacies.delete(name); // no room for the candidacy in this node's tags
-        throw error;
-      }
+      const candidacy = { options, hasJob, tenure: null, won, failed };
+      this.#candidacies.set(name, candidacy);
+      this.#backend.campaignInPartition(name, priority, stableAfterMs).catch((error: unknown) => {
+        // There is no room for the candidacy in this node's tags.
+        if (this.#candidacies.get(name) === candidacy) this.#candidacies.delete(name);
+        failed(error);
+      });
       // A listener may have aborted `signal` before the backend had a candidacy to withdraw.
-      if (!this.#candidacies.has(name)) this.#release(name, 'released');
+      if (!this.#candidacies.has(name)) this.#backend.releaseInPartition(name, 'released');
     };
     const giveUp = (): never => {
       this.#candidacies.delete(name);
-      this.#release(name, 'released');
+      this.#backend.releaseInPartition(name, 'released');
       throw signal!.reason;
     };
     return waitFor(this.#backend, { signal }, begin, giveUp);

@@ -38,7 +38,8 @@ export function registerMetrics(node: ClusterNode, registry: MetricsRegistry): v
   const [gauge, counter] = [define('gauge'), define('counter')];
   // There may be thousands of items and lock names, and a lock's leader is meant to keep changing.
   const { jobs, backend } = internalsOf(node);
-  backend.abandonedJobs(); // from now on, the node follows them
+  void backend.abandonedJobs(); // from now on, the node follows them
+  const inspection = oncePerScrape(() => backend.inspect());
   const hasSeries = (name: string): boolean =>
     jobs.watch.has(name) || (!jobs.isItem(name) && !jobs.isLock(name));
   const elections = oncePerScrape((): ClusterNode['elections'] => {
@@ -57,7 +58,7 @@ export function registerMetrics(node: ClusterNode, registry: MetricsRegistry): v
     aggregator: 'min',
     help: 'Whether this node takes part in the cluster (1) or not (0).',
     // The alerts take 0 for a missing quorum, so the wait for a first share must not count.
-    read: (set) => set({}, backend.health().ready ? 1 : 0),
+    read: async (set) => set({}, (await inspection()).health.ready ? 1 : 0),
   });
   gauge({
     name: 'bellwether_role_member',
@@ -79,13 +80,13 @@ export function registerMetrics(node: ClusterNode, registry: MetricsRegistry): v
     name: 'bellwether_voters',
     aggregator: 'max',
     help: 'Voters of the cluster.',
-    read: (set) => set({}, node.health().votes?.total ?? 0),
+    read: async (set) => set({}, (await inspection()).health.votes?.total ?? 0),
   });
   gauge({
     name: 'bellwether_voters_reachable',
     aggregator: 'min',
     help: 'Voters that this node reaches. Without a majority of them it cannot lead.',
-    read: (set) => set({}, node.health().votes?.reachable ?? 0),
+    read: async (set) => set({}, (await inspection()).health.votes?.reachable ?? 0),
   });
   gauge({
     name: 'bellwether_is_leader',
@@ -156,15 +157,15 @@ export function registerMetrics(node: ClusterNode, registry: MetricsRegistry): v
     name: 'bellwether_crashes_total',
     aggregator: 'max',
     help: 'Crashes of members and their jobs that this node has seen.',
-    read: (set) => set({}, mishaps.crashes),
+    read: async (set) => set({}, mishaps.crashesIn((await inspection()).metrics)),
   });
   counter({
     name: 'bellwether_datagrams_dropped_total',
     aggregator: 'sum',
     help: 'Datagrams that this node received and did not accept, by reason.',
     labelNames: ['reason'],
-    read: (set) => {
-      for (const [name, count] of Object.entries(node.metrics()))
+    read: async (set) => {
+      for (const [name, count] of Object.entries((await inspection()).metrics))
         if (name.startsWith(DROPPED))
           set({ reason: name.slice(DROPPED.length).split('.')[0]! }, count);
     },
@@ -174,8 +175,8 @@ export function registerMetrics(node: ClusterNode, registry: MetricsRegistry): v
     aggregator: 'sum',
     help: 'Warnings of this node, by code.',
     labelNames: ['code'],
-    read: (set) => {
-      for (const [name, count] of Object.entries(node.metrics()))
+    read: async (set) => {
+      for (const [name, count] of Object.entries((await inspection()).metrics))
         if (name.startsWith(WARNINGS)) set({ code: name.slice(WARNINGS.length) }, count);
     },
   });
@@ -312,10 +313,9 @@ function registerJobMetrics(node: ClusterNode, gauge: Define, counter: Define): 
     aggregator: 'max',
     help: 'Is 1 for each job whose last candidate has crashed, or keeps crashing.',
     labelNames: ['election'],
-    read: (set) =>
-      internalsOf(node)
-        .backend.abandonedJobs()
-        .forEach((election) => set({ election }, 1)),
+    read: async (set) => {
+      for (const election of await internalsOf(node).backend.abandonedJobs()) set({ election }, 1);
+    },
   });
   gauge({
     name: 'bellwether_distribution_items',

@@ -10,12 +10,10 @@ const ELECTIONS_MAX = 10_000;
 export class Mishaps {
   /** How often this node has had to give up each election. */
   readonly losses = new Map<string, number>();
-  readonly #node: ClusterNode;
   /** The members that had crashed before the metrics were registered. */
   readonly #earlierCrashes: number;
 
   constructor(node: ClusterNode, hasSeries: (election: string) => boolean) {
-    this.#node = node;
     const { losses } = this;
     const { backend, placement } = internalsOf(node);
     this.#earlierCrashes =
@@ -29,8 +27,7 @@ export class Mishaps {
   }
 
   /** The members that have gone without leaving, and the crashes that members have reported. */
-  get crashes(): number {
-    const counters = this.#node.metrics();
+  crashesIn(counters: Readonly<Record<string, number>>): number {
     return (
       (counters['members.crashes'] ?? 0) - this.#earlierCrashes + (counters['jobs.crashes'] ?? 0)
     );

@@ -12,7 +12,7 @@ export interface Metric {
   readonly help: string;
   readonly labelNames?: readonly string[];
   /** Reports all series anew, at each scrape. Repeats replace a gauge, and add to a counter. */
-  readonly read: (set: (labels: Labels, value: number) => void) => void;
+  readonly read: (set: (labels: Labels, value: number) => void) => void | Promise<void>;
 }
 
 /**
@@ -28,7 +28,7 @@ export function scrapedMetric(type: 'gauge' | 'counter', { read, ...config }: Me
     reset(): void {}, // it keeps no values
     async get() {
       const series = new Map<string, { readonly labels: Labels; readonly value: number }>();
-      read((labels, value) => {
+      await read((labels, value) => {
         const key = labelNames.map((label) => labels[label]).join('\n');
         const before = type === 'counter' ? (series.get(key)?.value ?? 0) : 0;
         series.set(key, { labels, value: before + value });

@@ -160,7 +160,8 @@ async function linksOfStandbys(
   if (standbys.length === 0 || backend.isClosed) return [];
   // A test crosses the link to its relay several times, so a slow one would look like a broken link.
   const slowMs = ms(backend.settings.election.renewUs) / 2;
-  const relays = voters.filter((voter) => (backend.roundTripMs(voter) ?? 0) <= slowMs);
+  const tripsMs = await backend.roundTripsMs(voters);
+  const relays = voters.filter((_, i) => (tripsMs[i] ?? 0) <= slowMs);
   if (relays.length === 0) return [];
   const links: Link[] = [];
   for (let at = 0; at < standbys.length && links.length === 0; at += NODES_AT_ONCE) {
@@ -180,11 +181,13 @@ async function brokenLinks(
   const tested = nodes.filter((node) => alive.has(node));
   if (tested.length === 0 || backend.isClosed) return [];
   const reach = new Map(await backend.testReach(tested, relays));
+  const tripsMs = await backend.roundTripsMs(tested);
   const stillAlive = aliveNames(backend);
   // A node whose round trip outlasts the test would fail a second one too.
   const waitMs = linkWaitMs(backend.settings.election.renewUs);
-  const isTooSlow = (node: string): boolean => (backend.roundTripMs(node) ?? 0) >= waitMs;
-  const unheard = tested.filter((node) => reach.get(node)!.length === 0 && !isTooSlow(node));
+  const unheard = tested.filter(
+    (node, i) => reach.get(node)!.length === 0 && (tripsMs[i] ?? 0) < waitMs,
+  );
   for (const node of unheard) reach.delete(node);
   // A probe also goes through other members. A node that answers it may just have resumed.
   const probed = unheard.filter((node) => stillAlive.has(node) && !backend.isClosed);

@@ -71,7 +71,7 @@ export class StatusReporter {
     const all = allElections(survey, known).filter(({ name }) => !isControls(name));
     const leads = leadsOf(all);
     const isVoter = (name: string): boolean => voters.some((voter) => voter.name === name);
-    const machines = machinesOf(known, backend.voters().voters);
+    const machines = machinesOf(known, backend.voterNames());
     const standingOf = standingIn(lists.rows);
     const members = known.map(({ name, address, state, version = null, tags }) => ({
       name,
@@ -113,6 +113,7 @@ export class StatusReporter {
       links.length + ofMtu.length === 0 &&
       voters.every(({ state, canWrite }) => state === 'answers' && canWrite);
     const isDown = quorum === null || quorum.reachable < quorum.needed || survey.isBlocked;
+    const own = await backend.inspect();
     const at = Math.floor(backend.runtime.now().wallMs);
     const clocks = new Map([...backend.voterClocks().readings, [backend.settings.name, at]]);
     const diskless = votersWithoutStateDir(
@@ -136,7 +137,7 @@ export class StatusReporter {
           ...ofServices.remarks,
           ...ofJobs.remarks,
         ].join('; '),
-      health: this.#jobs.health(),
+      health: this.#jobs.health(own.health),
       members,
       voters,
       quorum,
@@ -169,7 +170,7 @@ export class StatusReporter {
           diskless,
           clocks,
           unreached: unreachedBy(backend.settings.name, links),
-          replicasWait: backend.voters().replicasWait,
+          replicasWait: own.voters.replicasWait,
         }),
         ...ofMtu,
         ...(survey.isComplete && lists.silent.length > 0 ? [ofSilent(lists.silent)] : []),

@@ -28,6 +28,7 @@ export interface Cores {
 export interface CoreHandlers {
   onMembership(change: MembershipChange): void;
   onElection(change: ElectionChange): void;
+  onNameChange(name: string): void;
   onPartition(change: PartitionChange): void;
   /** Begins a write to the state directory. */
   persist(change: StateChange): void;
@@ -86,6 +87,7 @@ export function createCores(
         handlers.persist({ fields: hasLearned ? { ...fields, founding } : fields, records });
       },
       notify: (change) => handlers.onElection(change),
+      onNameChange: (name) => handlers.onNameChange(name),
       founding: (): string => membership.founding,
       windowTo: (peer, nowUs) => handlers.windowTo(peer, nowUs),
       hasBacklog: () => handlers.hasBacklog(),

@@ -11,7 +11,7 @@ import type { ElectionChange } from '../../election/host.ts';
 import { ELECTION_KIND, type ElectionMessage } from '../../election/messages.ts';
 import type { SeedOrigin } from '../../membership/context.ts';
 import type { Membership } from '../../membership/membership.ts';
-import type { MembershipMessage } from '../../membership/wire/messages.ts';
+import { Kind, type MembershipMessage } from '../../membership/wire/messages.ts';
 import { Arguments } from '../options/arguments.ts';
 import type { NodeSettings } from '../options/options.ts';
 import type { PartitionElection } from '../../election/per-partition/partition-election.ts';
@@ -37,6 +37,8 @@ import { isVisitor } from '../../common/names/visitors.ts';
 import { Exchange } from '../../exchange/exchange.ts';
 import { EXCHANGE_KIND } from '../../exchange/messages.ts';
 import { Verdicts } from './verdicts.ts';
+
+export type LeaseLoss = Extract<ElectionChange, { readonly type: 'lost' | 'ended' }>;
 
 /**
  * Runs the protocol cores of one node. Every datagram, every call of the application and the one
@@ -82,12 +84,19 @@ export class NodeDriver {
     },
   };
   /**
-   * Called inside the transition in which a lease is lost, before any message can free its name. It
-   * must not call the node.
+   * Called inside the transition in which a lease is lost or ends, before any message can free its
+   * name. It must not call the node.
    */
-  beforeLoss: ((change: ElectionChange & { readonly type: 'lost' }) => void) | null = null;
+  beforeLoss: ((change: LeaseLoss) => void) | null = null;
   /** Called inside the transition in which a member changes or is forgotten. */
   onMemberChange: ((name: string) => void) | null = null;
+  /** See `ElectionHost.onNameChange`. */
+  onNameChange: ((name: string) => void) | null = null;
+  /**
+   * Obeys the orders of an application in another thread. The node calls this before it answers a
+   * ping or a request, whose sender may know of them already.
+   */
+  takeOrders: (() => void) | null = null;
   readonly #write: Write;
   readonly #observer: ChangeObserver | null;
   readonly #timers = new Timers();
@@ -203,6 +212,7 @@ export class NodeDriver {
   }
 
   #receive(message: Message, from: Address): void {
+    if (message.kind === Kind.ping || message.kind === EXCHANGE_KIND) this.#catchUp();
     if (this.#isClosed || this.#cores === null) return;
     if (this.admits !== null && !this.admits(message, from)) return;
     const { membership, election } = this.#cores;
@@ -222,6 +232,15 @@ export class NodeDriver {
           : election.receive(from, message as ElectionMessage, runtime.now());
       membership.receiveOther(from, message, bytes, read, nowUs);
     });
+  }
+
+  /** Sends what the application has ordered so far. `SecondLooks` and `subscribe` rely on that. */
+  #catchUp(): void {
+    if (this.takeOrders === null || this.#cores === null) return;
+    this.takeOrders();
+    const { election } = this.#cores;
+    if (!this.#isClosed && election.nextDeadlineUs === -Infinity)
+      this.run((now) => election.advance(now));
   }
 
   #isOfOldPeer(message: ElectionMessage): boolean {
@@ -324,10 +343,11 @@ export class NodeDriver {
         this.#pending.push(() => this.dispatch.membership(change, cores));
       },
       onElection: (change) => {
-        if (change.type === 'lost') this.beforeLoss?.(change);
+        if (change.type === 'lost' || change.type === 'ended') this.beforeLoss?.(change);
         this.#observer?.election(change);
         this.#pending.push(() => this.dispatch.election(change, cores));
       },
+      onNameChange: (name) => this.onNameChange?.(name),
       onPartition: (change) => {
         this.#observer?.partition?.(change);
         this.#pending.push(() => this.dispatch.partition(change));

@@ -22,7 +22,7 @@ export type NodeNotification =
   | { readonly type: 'paused' }
   | { readonly type: 'partition'; readonly change: PartitionChange }
   | { readonly type: 'leader'; readonly name: string; readonly leader: LeaderInfo }
-  /** No more notifications of this name's leader follow, because its place was needed. */
+  /** The node has too many names to follow this one for its readers. */
   | { readonly type: 'unfollowed'; readonly name: string }
   | { readonly type: 'cordon'; readonly isOn: boolean }
   /** A node whose reboot was refused wants these jobs back. */

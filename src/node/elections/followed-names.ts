@@ -19,8 +19,6 @@ export class FollowedNames {
   readonly #lookups = new Set<string>();
   /** Called when a name has lost its place. */
   onDropped: (name: string) => void = () => {};
-  /** Called when such a name was one that the application had asked about. */
-  onUnfollowed: (name: string) => void = () => {};
 
   constructor(driver: NodeDriver) {
     this.#driver = driver;
@@ -112,7 +110,7 @@ export class FollowedNames {
   }
 
   #drop(name: string): void {
-    if (this.#askedUs.delete(name)) this.onUnfollowed(name);
+    this.#askedUs.delete(name);
     this.#lookups.delete(name);
     if (this.#ofJobs.has(name)) return;
     this.#driver.election.unwatch(name);

@@ -3,8 +3,7 @@ import { EVENT_NAMES, type NodeEvents } from '../events/types.ts';
 import type { LocalNode } from '../local-node.ts';
 import { LeasePublisher } from './lease-publisher.ts';
 import {
-  KEPT_VIEWS,
-  type KeptViews,
+  SETS_HEALTH,
   type Order,
   type CallResult,
   type Question,
@@ -44,12 +43,14 @@ export class BackendServer {
     const leases = new LeasePublisher(driver, memory);
     const views = (this.#views = new ViewPublisher(node, outbox, memory));
     const leaseEnds = new Map<string, number>();
-    driver.beforeLoss = ({ name, term, reason, leaseEndUs }) => {
-      leases.lose(name, reason);
-      if (driver.dispatch.announced.get(name) === term) leaseEnds.set(name, leaseEndUs);
+    driver.beforeLoss = (change) => {
+      leases.onLoss(change);
+      if (change.type === 'lost' && driver.dispatch.announced.get(change.name) === change.term)
+        leaseEnds.set(change.name, change.leaseEndUs);
     };
     node.attach((notification) => {
-      views.postMembers(notification.type === 'halted');
+      if ('term' in notification) views.touch(notification.name);
+      views.post(notification.type === 'halted');
       switch (notification.type) {
         case 'elected':
           return outbox.post([
@@ -69,7 +70,7 @@ export class BackendServer {
           return void leaseEnds.delete(notification.name);
         case 'halted':
           leases.loseAll();
-          return outbox.post(['halted', this.#lastViews()]);
+          return outbox.post(['halted', driver.isOpen ? node.inspection : undefined]);
         default:
           // Nobody acts on the leaders of partitions, and they would pile up during a block.
           if (notification.type !== 'partition' || notification.change.type !== 'leader')
@@ -86,7 +87,7 @@ export class BackendServer {
     }
     driver.afterRun(() => {
       const count = outbox.resume();
-      views.postMembers();
+      views.post();
       if (count > 0) events.warn('events-dropped', { count });
     });
     node.watchApplication(maxBlockMs, () => memory.beatUs);
@@ -96,6 +97,9 @@ export class BackendServer {
     switch (order[0]) {
       case 'command':
         call(this.#node, order[1], order[2]);
+        if (order[1] === 'releaseInPartition')
+          this.#outbox.post(['released', order[2][0] as string]);
+        if ((SETS_HEALTH as readonly string[]).includes(order[1])) this.#views.onHealthOrder();
         return this.#outbox.makeRoomFor(this.#node.namesInUse);
       case 'request':
         return void this.#serve(order);
@@ -126,11 +130,7 @@ export class BackendServer {
       result = ['error', packError(error, abort?.signal)];
     }
     this.#aborts.delete(id);
+    this.#views.post();
     this.#outbox.post(['settled', id, result]);
-  }
-
-  #lastViews(): KeptViews {
-    if (!this.#node.driver.isOpen) return {};
-    return Object.fromEntries(KEPT_VIEWS.map((view) => [view, call(this.#node, view, [])]));
   }
 }

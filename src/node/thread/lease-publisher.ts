@@ -1,7 +1,6 @@
 import { assert } from '../../common/assert.ts';
 import { ms } from '../../common/clocks.ts';
-import type { LostReason } from '../../election/host.ts';
-import type { NodeDriver } from '../driver/driver.ts';
+import type { LeaseLoss, NodeDriver } from '../driver/driver.ts';
 import { SharedMemory, type Slot } from './shared-memory.ts';
 
 /** Up to this many leases are written after every step of the node. */
@@ -11,7 +10,8 @@ const PAUSE_PER_LEASE_US = 50;
 
 /**
  * Keeps the end of each lease in shared memory. An end that is written late is too early, which is
- * safe. A loss is written inside the election's transition, before any message can free the name.
+ * safe. A loss, and the end of the drain after it, are written inside the election's transition,
+ * before any message can free the name.
  */
 export class LeasePublisher {
   readonly #driver: NodeDriver;
@@ -44,16 +44,24 @@ export class LeasePublisher {
     return slot;
   }
 
-  lose(name: string, reason: LostReason): void {
-    const slot = this.#slots.get(name);
+  onLoss(change: LeaseLoss): void {
+    const slot = this.#slots.get(change.name);
     if (slot === undefined) return;
-    this.#memory.lose(slot, reason);
-    this.#slots.delete(name);
-    this.#isUsed[slot[0]] = 0;
+    if (change.type === 'lost') this.#memory.lose(slot, change.reason);
+    else this.#end(change.name, slot);
   }
 
   loseAll(): void {
-    for (const name of this.#slots.keys()) this.lose(name, 'shutdown');
+    for (const [name, slot] of this.#slots) {
+      this.#memory.lose(slot, 'shutdown');
+      this.#end(name, slot);
+    }
+  }
+
+  #end(name: string, slot: Slot): void {
+    this.#memory.renew(slot, -Infinity);
+    this.#slots.delete(name);
+    this.#isUsed[slot[0]] = 0;
   }
 
   #afterStep(): void {

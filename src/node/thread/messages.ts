@@ -2,17 +2,47 @@ import { BellwetherError, type ErrorCode, type ErrorDetails } from '../../common
 import { messageOf } from '../../common/call-safely.ts';
 import type { Logger } from '../../common/logger.ts';
 import type { Member } from '../../common/member.ts';
+import type { Standby } from '../../common/handover.ts';
+import type { LeaderBelief } from '../../election/candidate/beliefs.ts';
 import type { LostReason } from '../../election/host.ts';
+import type { ClockReport } from '../../election/session/voter-clock.ts';
 import type { SelfState } from '../../membership/host.ts';
 import type { NodeEvents } from '../events/types.ts';
-import type { NodeNotification, NodeCommands, NodeRequests, NodeViews } from '../backend.ts';
+import type {
+  BlockingCalls,
+  Inspection,
+  NodeNotification,
+  NodeCommands,
+  NodeRequests,
+} from '../backend.ts';
 import type { Slot } from './shared-memory.ts';
 
-/** These views keep their last value when the node has stopped. A closed stand-in answers others. */
-export const KEPT_VIEWS = ['voters', 'health', 'metrics'] as const;
-export type KeptViews = Partial<Record<keyof NodeViews, unknown>>;
+/** After these commands, the health in shared memory may be outdated for their caller. */
+export const SETS_HEALTH = ['beginClosing', 'changeJobList'] as const;
 
-export type Question = readonly ['view', method: keyof NodeViews, args: unknown[]];
+/** What the node knows of all elections at once. */
+export interface ClusterView {
+  readonly voters: readonly string[];
+  readonly hasQuorum: boolean;
+  /** Why no election is possible. */
+  readonly obstacle: 'no-quorum' | 'recovering' | null;
+  /** The voters answer, but too few of them can record a term. */
+  readonly isUnelectable: boolean;
+  readonly longestLeaseMs: number;
+  readonly cordonReason: string | null;
+  readonly clocks: ReadonlyMap<string, ClockReport>;
+}
+
+/** What the node knows of one election. */
+export interface NameView extends LeaderBelief {
+  readonly since: number;
+  /** Whether the voters send this node news of the name. */
+  readonly isCurrent: boolean;
+  /** Null unless this node leads. */
+  readonly standby: Standby | null;
+}
+
+export type Question = readonly ['view', method: keyof BlockingCalls, args: unknown[]];
 
 export type Order =
   | readonly ['command', method: keyof NodeCommands, args: unknown[]]
@@ -40,9 +70,13 @@ export type ThreadMessage =
   /** These three take the place of the notification, because the application's thread needs more. */
   | readonly ['elected', name: string, term: number, slot: Slot]
   | readonly ['lost', name: string, term: number, reason: LostReason, leaseEndUs: number]
-  | readonly ['halted', views: KeptViews]
+  | readonly ['halted', last: Inspection | undefined]
+  /** The node has obeyed `releaseInPartition`, so later news of that name is of a later campaign. */
+  | readonly ['released', name: string]
   /** A name stands for a member that is forgotten. */
   | readonly ['members', changes: readonly (Member | string)[], state: SelfState]
+  | readonly ['cluster', view: ClusterView]
+  | readonly ['name', name: string, view: NameView | null]
   | readonly ['settled', id: number, result: CallResult]
   | readonly ['event', event: keyof NodeEvents, payload: unknown]
   | readonly [
@@ -59,9 +93,9 @@ export interface ApplicationChannel {
   readonly isParallel: boolean;
   /** @param mayWait It may wait for the next order, at most until the end of this turn's microtasks. */
   send(order: Order, mayWait?: boolean): void;
-  /** Waits for the node. @returns Null if it does not answer. */
-  ask(question: Question): CallResult | null;
-  /** Takes the messages that have arrived, without waiting. */
+  /** Waits for the node. @returns `gone` if its thread has ended, `silent` if that has stalled. */
+  ask(question: Question): CallResult | 'gone' | 'silent';
+  /** Takes the messages that have arrived, or a batch of them, without waiting. */
   take(): ThreadMessage[];
   close(): void;
 }
@@ -96,4 +130,4 @@ export function unpackError(packed: PackedError | 'signal', signal?: AbortSignal
 
 /** Calls a method of the node by its name. */
 export const call = <Calls>(node: Calls, method: keyof Calls, args: readonly unknown[]): unknown =>
-  (node[method] as (...all: readonly unknown[]) => unknown).apply(node, [...args]);
+  (node[method] as (...all: readonly unknown[]) => unknown).apply(node, args as unknown[]);

@@ -1,18 +1,15 @@
+import { ms } from '../../common/clocks.ts';
+import type { Standby } from '../../common/handover.ts';
 import type { Member } from '../../common/member.ts';
 import type { Runtime } from '../../common/runtime.ts';
+import type { NoLeaderReason } from '../../election/host.ts';
+import { readClocks } from '../../election/session/voter-clock.ts';
 import type { SelfState } from '../../membership/host.ts';
 import { ownerOf, saidBy } from '../driver/leader-info.ts';
 import type { LeaderEvent } from '../events/types.ts';
-import type { LeaderInfo, NodeCalls, Owner } from '../backend.ts';
-
-/** The node follows a name for a minute after it was asked about, so it is reminded this rarely. */
-const REMIND_US = 1_000_000;
-
-interface Followed {
-  /** Null after a change of this node's own tenure, which its caller must see at once. */
-  leader: LeaderInfo | null;
-  remindedUs: number;
-}
+import type { LeaderInfo, Owner, VoterClocks } from '../backend.ts';
+import type { NodeSettings } from '../options/options.ts';
+import type { ClusterView, NameView } from './messages.ts';
 
 /** Members are frozen, and a clone is not. */
 export const freezeMember = (member: Member): Member => (
@@ -21,128 +18,130 @@ export const freezeMember = (member: Member): Member => (
 );
 
 /**
- * The members and the leaders as of the last message that was delivered. So they agree with the event
- * that is being handled, stay the same within one function, and take no wait for the node's thread.
+ * What the node knows, as of the last message that was delivered. So it agrees with the event that
+ * is being handled, stays the same within one function, and takes no wait for the node's thread.
  */
 export class Mirror {
-  /** The event `leader` whose listeners run now. */
+  /** The event `leader` whose listeners run now. The node may have gone on within its step. */
   leaderEvent: LeaderEvent | null = null;
+  cluster: ClusterView;
+  state: SelfState = 'joining';
   readonly #name: string;
-  readonly #calls: NodeCalls;
-  readonly #runtime: Pick<Runtime, 'elapsedUs'>;
+  readonly #runtime: Pick<Runtime, 'now'>;
   readonly #members = new Map<string, Member>();
-  readonly #followed = new Map<string, Followed>();
+  readonly #names = new Map<string, NameView>();
+  /** The tenures that the application has ended, until the node shows that too: election → term. */
+  readonly #ended = new Map<string, number>();
   #list: readonly Member[] | null = null;
-  #state: SelfState = 'joining';
-  /** The application has changed this node's tags, and the message of that may be on its way. */
-  #isSelfOutdated = false;
 
-  constructor(name: string, calls: NodeCalls, runtime: Pick<Runtime, 'elapsedUs'>) {
+  constructor(settings: NodeSettings, runtime: Pick<Runtime, 'now' | 'boot'>) {
+    const { name, bind: address, tags, election } = settings;
     this.#name = name;
-    this.#calls = calls;
     this.#runtime = runtime;
+    this.setMember({ name, address, state: 'left', tags, boot: runtime.boot, incarnation: 0 });
+    this.cluster = {
+      voters: [],
+      hasQuorum: false,
+      obstacle: null,
+      isUnelectable: false,
+      longestLeaseMs: ms(election.leaseUs),
+      cordonReason: null,
+      clocks: new Map(),
+    };
   }
 
   // ── reading ──
 
-  get state(): SelfState {
-    return this.#state;
-  }
-
   self(): Member {
-    return this.#byName().get(this.#name)!;
+    return this.#members.get(this.#name)!;
   }
 
   members(): readonly Member[] {
-    const members = this.#byName();
     return (this.#list ??= Object.freeze(
-      [...members.values()].sort((a, b) => (a.name < b.name ? -1 : 1)),
+      [...this.#members.values()].sort((a, b) => (a.name < b.name ? -1 : 1)),
     ));
   }
 
-  follow(name: string): void {
-    const nowUs = this.#runtime.elapsedUs();
-    const followed = this.#followed.get(name);
-    if (followed !== undefined && nowUs < followed.remindedUs + REMIND_US) return;
-    this.#calls.follow(name);
-    if (followed !== undefined) followed.remindedUs = nowUs;
-    else if (this.#calls.isFollowed(name))
-      this.#followed.set(name, { leader: null, remindedUs: nowUs });
+  voterClocks(): VoterClocks {
+    const { voters, hasQuorum, clocks } = this.cluster;
+    return { voters, hasQuorum, ...readClocks(clocks, this.#runtime.now()) };
   }
 
-  /** Waits for the node only if `name` is not followed, or has no leader yet. */
   knownLeader(name: string): LeaderInfo {
-    const followed = this.#followed.get(name);
-    const info = followed?.leader ?? this.#askLeader(name);
-    if (followed !== undefined) followed.leader = info;
-    // No notification tells that an election cannot end, because the voters cannot record its term.
-    const isStuck =
-      info.reason === 'electing' && this.#calls.knownLeader(name).reason === 'no-quorum';
-    const said = saidBy(info.name, name, info.term, this.#byName());
-    return { ...info, ...said, reason: isStuck ? 'no-quorum' : info.reason };
+    let view = this.#names.get(name);
+    if (view !== undefined && this.leaderEvent?.election === name)
+      view = { ...view, ...this.leaderEvent };
+    const { term = 0, since = this.#runtime.now().wallMs } = view ?? {};
+    const leader = this.#ended.has(name) ? null : (view?.leader ?? null);
+    const reason = leader === null ? this.#whyNobody(view) : null;
+    const said = saidBy(leader, name, term, this.#members);
+    return { known: leader !== null, name: leader, term, since, ...said, reason };
   }
 
   /** @param ownTerm The term in which this node leads `name`, if it does. */
   knownOwner(name: string, ownTerm: number | undefined): Owner | null {
-    // Any name may be asked about, so only one that has an owner takes a place.
-    if (!this.#followed.has(name) && this.#calls.knownOwner(name) === null) return null;
-    this.follow(name);
-    const { name: leader, term } = this.#followed.get(name)?.leader ?? this.knownLeader(name);
-    const isSelf = leader === this.#name;
-    if (leader === null || (isSelf && term !== ownTerm)) return null;
-    return ownerOf(name, term, this.#byName().get(leader), isSelf);
+    const view = this.#names.get(name);
+    if (view?.isCurrent !== true || view.leader === null) return null;
+    const isSelf = view.leader === this.#name;
+    if (isSelf && view.term !== ownTerm) return null;
+    return ownerOf(name, view.term, this.#members.get(view.leader), isSelf);
   }
 
-  #byName(): ReadonlyMap<string, Member> {
-    if (this.#isSelfOutdated || this.#members.size === 0) {
-      this.#isSelfOutdated = false;
-      this.#set(this.#calls.self());
-    }
-    return this.#members;
+  standby(name: string): Standby | null {
+    return this.#names.get(name)?.standby ?? null;
   }
 
-  /** The node may be ahead of the event that is being handled. */
-  #askLeader(name: string): LeaderInfo {
-    const info = this.#calls.knownLeader(name);
-    if (this.leaderEvent?.election !== name) return info;
-    const { leader, term, reason } = this.leaderEvent;
-    return { ...info, known: leader !== null, name: leader, term, reason };
+  /** What stands in the way of all elections changes without news of each. */
+  #whyNobody(view: NameView | undefined): NoLeaderReason {
+    const { obstacle, isUnelectable } = this.cluster;
+    if (obstacle !== null) return obstacle;
+    const reason = view === undefined ? 'unknown' : (view.reason ?? 'electing');
+    if (reason === 'no-quorum' || reason === 'recovering') return 'unknown';
+    return reason === 'electing' && isUnelectable ? 'no-quorum' : reason;
   }
 
   // ── changes ──
 
   /** @param changes A name stands for a member that is forgotten. */
   onMembers(changes: readonly (Member | string)[], state: SelfState): void {
-    this.#state = state;
+    this.state = state;
     for (const change of changes)
-      if (typeof change !== 'string') this.#set(change);
+      if (typeof change !== 'string') this.setMember(change);
       else if (this.#members.delete(change)) this.#list = null;
   }
 
-  onLeader(name: string, leader: LeaderInfo | null): void {
-    const followed = this.#followed.get(name);
-    if (followed !== undefined) followed.leader = leader;
-  }
-
-  onUnfollowed(name: string): void {
-    this.#followed.delete(name);
-  }
-
-  onOwnTags(): void {
-    this.#isSelfOutdated = true;
-  }
-
-  /** Call this when the node has stopped. The members stay as they were last. */
-  end(): void {
-    this.#isSelfOutdated = false;
-    this.#followed.clear();
-  }
-
-  #set(member: Member): void {
-    // `self` may have been read since, and a caller's own change must not come undone.
+  setMember(member: Member): void {
+    // A caller's own change of the tags must not come undone by an older message.
     const known = this.#members.get(member.name);
     if (member.name === this.#name && member.incarnation < (known?.incarnation ?? 0)) return;
     this.#members.set(member.name, freezeMember(member));
     this.#list = null;
+  }
+
+  /** @param view Null if the node has forgotten the name. */
+  onName(name: string, view: NameView | null): void {
+    if (view === null) this.#names.delete(name);
+    else this.#names.set(name, view);
+    if (view?.leader !== this.#name || view.term !== this.#ended.get(name))
+      this.#ended.delete(name);
+  }
+
+  /** The application has released a lease, and must not find itself as the leader any more. */
+  onJobEnded(name: string, term: number): void {
+    const view = this.#names.get(name);
+    if (view?.leader === this.#name && view.term === term) this.#ended.set(name, term);
+  }
+
+  /** The node is about to ask the voters about `name`, and forgets what they said long ago. */
+  onAsked(name: string): void {
+    const view = this.#names.get(name);
+    if (view?.isCurrent === false && view.leader !== null)
+      this.#names.set(name, { ...view, leader: null, term: 0, reason: 'unknown' });
+  }
+
+  /** Call this when the node has stopped. The members stay as they were last. */
+  end(): void {
+    this.cluster = { ...this.cluster, hasQuorum: false, obstacle: null };
+    this.#names.clear();
   }
 }

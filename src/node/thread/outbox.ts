@@ -4,7 +4,7 @@ import type { SharedMemory } from './shared-memory.ts';
 
 /** This many messages may wait for a blocked application, and `PER_NAME` more for each election. */
 export const WAITING_MAX = 10_000;
-const PER_NAME = 8;
+const PER_NAME = 12;
 
 /**
  * The node's messages on their way to the application. While too many wait, events and log lines are

@@ -1,8 +1,11 @@
 import { ms, us } from '../../common/clocks.ts';
 import { GuardedLogger, type Logger } from '../../common/logger.ts';
-import type { Member } from '../../common/member.ts';
+import type { Standby } from '../../common/handover.ts';
+import type { Member, Tags } from '../../common/member.ts';
 import type { Runtime } from '../../common/runtime.ts';
 import type { LostReason } from '../../election/host.ts';
+import type { PartitionLostReason } from '../../election/per-partition/partition-claim.ts';
+import type { Row } from '../../exchange/job-list/rows.ts';
 import type { SelfState } from '../../membership/host.ts';
 import type { Health } from '../diagnostics/health.ts';
 import { LateLosses } from '../driver/late-losses.ts';
@@ -10,25 +13,23 @@ import { Events, lostEvent } from '../events/events.ts';
 import type { NodeEvents } from '../events/types.ts';
 import { PendingChanges } from '../driver/pending-changes.ts';
 import type {
+  Inspection,
   LeaderInfo,
   NodeNotification,
   NotificationHandler,
   NodeCalls,
   NodeBackend,
   Owner,
+  VoterClocks,
 } from '../backend.ts';
 import { Timers } from '../driver/timers.ts';
 import { Arguments } from '../options/arguments.ts';
 import { type BlockRule, beatPeriodMs } from '../options/block-limits.ts';
+import type { CandidateOptions } from '../options/election-options.ts';
 import type { NodeSettings } from '../options/options.ts';
 import { closedCalls } from './closed-calls.ts';
 import { readLease } from './lease-reader.ts';
-import {
-  type ApplicationChannel,
-  type KeptViews,
-  type ThreadMessage,
-  unpackError,
-} from './messages.ts';
+import { type ApplicationChannel, type ThreadMessage, unpackError } from './messages.ts';
 import { Mirror, freezeMember } from './mirror.ts';
 import { RemoteCalls } from './remote-calls.ts';
 import type { SharedMemory, Slot } from './shared-memory.ts';
@@ -43,29 +44,20 @@ interface Parts {
   readonly memory: SharedMemory;
 }
 
-/** These calls change this node's own tags. */
-const SETS_TAGS: ReadonlySet<keyof NodeCalls> = new Set([
-  'setTags',
-  'setShare',
-  'setPayload',
-  'setServicesTag',
-  'setSchedulesDigest',
-  'forceVoters',
-] as const);
+/** The node follows a name for a minute after it was asked about, so it is reminded this rarely. */
+const REMIND_US = 1_000_000;
 
-/** After these commands, the health in shared memory may be outdated for their caller. */
-const SETS_HEALTH: ReadonlySet<keyof NodeCalls> = new Set([
-  'beginClosing',
-  'changeJobList',
-] as const);
+interface Held {
+  readonly term: number;
+  readonly slot: Slot;
+}
 
 /** The backend for a node in another thread. Call `receive` when messages arrive. */
 export type RemoteBackend = NodeBackend & Pick<RemoteNode, 'receive' | 'fail'>;
 
 export function createRemoteBackend(parts: Parts): RemoteBackend {
-  const remote = new RemoteCalls(parts.channel);
-  const node = new RemoteNode(parts, remote);
-  const forwarded = Object.entries(remote.calls).filter(([method]) => !(method in node));
+  const node = new RemoteNode(parts);
+  const forwarded = Object.entries(node.calls).filter(([method]) => !(method in node));
   return Object.assign(node, Object.fromEntries(forwarded) as unknown as NodeCalls);
 }
 
@@ -78,13 +70,14 @@ class RemoteNode {
   readonly check: Arguments;
   readonly closing = new AbortController();
   readonly isParallel: boolean;
+  /** The calls as they cross the boundary. This class overrides those that it has a part in. */
+  readonly calls: NodeCalls;
   isClosed = false;
   /** Set by the owner of the thread. */
   keepProcessAlive = (_isOn: boolean): void => {};
   readonly #channel: ApplicationChannel;
   readonly #memory: SharedMemory;
   readonly #remote: RemoteCalls;
-  readonly #calls: NodeCalls;
   readonly #mirror: Mirror;
   readonly #timers = new Timers();
   readonly #periodUs: number;
@@ -92,7 +85,15 @@ class RemoteNode {
   readonly #idleUs: number;
   /** The leases whose rule is not `idle`, also while they drain: election → term. */
   readonly #atWork = new Map<string, number>();
-  readonly #leases = new Map<string, { readonly term: number; readonly slot: Slot }>();
+  /** The leases that are not lost. */
+  readonly #leases = new Map<string, Held>();
+  /** The same, and those that drain. */
+  readonly #tenures = new Map<string, Held>();
+  /** The names that the node was asked to follow since `#remindedUs`. */
+  readonly #reminded = new Set<string>();
+  #remindedUs = -Infinity;
+  /** How many calls of `releaseInPartition` the node has yet to obey, by name. */
+  readonly #releasing = new Map<string, number>();
   readonly #overruns = new LateLosses();
   /** Tenures whose loss this side has reported before the node's message came, by token. */
   readonly #reported = new Set<string>();
@@ -101,14 +102,12 @@ class RemoteNode {
   readonly #messages = new PendingChanges();
   #delivered = 0;
   #hasEnded = false;
-  #isHealthOutdated = false;
+  /** How many commands of `SETS_HEALTH` were sent. */
+  #healthOrders = 0;
   /** True while the application is told of a tenure, before the event `elected`. */
   #isElecting = false;
 
-  constructor(
-    { settings, maxBlockMs, runtime, logger, channel, memory }: Parts,
-    remote: RemoteCalls,
-  ) {
+  constructor({ settings, maxBlockMs, runtime, logger, channel, memory }: Parts) {
     this.settings = settings;
     this.runtime = runtime;
     this.logger = GuardedLogger.of(logger);
@@ -117,14 +116,12 @@ class RemoteNode {
     this.isParallel = channel.isParallel;
     this.#channel = channel;
     this.#memory = memory;
-    this.#remote = remote;
-    this.#calls = remote.calls;
-    this.#mirror = new Mirror(settings.name, remote.calls, runtime);
-    remote.onCall = (method, [name]) => {
-      if (SETS_TAGS.has(method)) this.#mirror.onOwnTags();
-      if (SETS_HEALTH.has(method)) this.#isHealthOutdated = true;
-      if (method === 'jobEnded') this.#mirror.onLeader(name as string, null);
-    };
+    this.#remote = new RemoteCalls(channel, () => {
+      this.catchUp();
+      this.#halt(); // the event `closed` follows with `fail`, which knows the cause
+    });
+    this.calls = this.#remote.calls;
+    this.#mirror = new Mirror(settings, runtime);
     this.#periodUs = us(beatPeriodMs(settings.election.renewUs, maxBlockMs));
     this.#idleUs = us(settings.idleBlockMs ?? Infinity);
     memory.beatUs = runtime.elapsedUs();
@@ -135,7 +132,7 @@ class RemoteNode {
     this.#onNotification = onNotification;
   }
 
-  // ── views that do not wait ──
+  // ── the node's state ──
 
   members(): readonly Member[] {
     return this.#mirror.members();
@@ -149,8 +146,24 @@ class RemoteNode {
     return this.#mirror.state;
   }
 
-  follow(name: string): void {
-    this.#mirror.follow(name);
+  cordonReason(): string | null {
+    return this.#mirror.cluster.cordonReason;
+  }
+
+  voterNames(): readonly string[] {
+    return this.#mirror.cluster.voters;
+  }
+
+  hasQuorum(): boolean {
+    return this.#mirror.cluster.hasQuorum;
+  }
+
+  voterClocks(): VoterClocks {
+    return this.#mirror.voterClocks();
+  }
+
+  longestLeaseMs(): number {
+    return this.#mirror.cluster.longestLeaseMs;
   }
 
   knownLeader(name: string): LeaderInfo {
@@ -158,19 +171,91 @@ class RemoteNode {
   }
 
   knownOwner(name: string): Owner | null {
-    return this.#mirror.knownOwner(name, this.#leases.get(name)?.term);
+    const owner = this.#mirror.knownOwner(name, this.#leases.get(name)?.term);
+    // Any name may be asked about, so only one that has an owner takes a place.
+    if (owner !== null) this.follow(name);
+    return owner;
+  }
+
+  standby(name: string): Standby | null {
+    return this.#mirror.standby(name);
   }
 
   health(): Health {
-    const text = this.isClosed || this.#isHealthOutdated ? null : this.#memory.readHealth();
-    this.#isHealthOutdated = false;
-    return text === null ? this.#calls.health() : (JSON.parse(text) as Health);
+    const text = this.isClosed ? null : this.#memory.readHealth();
+    const [orders, health] = JSON.parse(text ?? '[]') as [number?, Health?];
+    return orders === this.#healthOrders ? health! : this.calls.health();
   }
 
-  /** The caller must find the member changed. */
-  dismiss(member: string): void {
-    this.#calls.dismiss(member);
-    this.catchUp();
+  metrics(): Readonly<Record<string, number>> {
+    return this.#withOwnCounts(this.calls.metrics());
+  }
+
+  async inspect(): Promise<Inspection> {
+    const inspection = await this.calls.inspect();
+    return { ...inspection, metrics: this.#withOwnCounts(inspection.metrics) };
+  }
+
+  #withOwnCounts(ofNode: Readonly<Record<string, number>>): Record<string, number> {
+    const all = { ...ofNode };
+    const add = (key: string, count: number): void => void (all[key] = (all[key] ?? 0) + count);
+    add('node.listenerFailures', this.events.failures);
+    add('node.loggerFailures', this.logger.failures);
+    for (const [code, count] of Object.entries(this.events.warnings))
+      add(`warnings.${code}`, count);
+    for (const [key, count] of Object.entries(this.#overruns.counters))
+      all[`overruns.${key}`] = count;
+    return all;
+  }
+
+  // ── calls whose effect the caller must find at once ──
+
+  setTags(tags: Tags): Member {
+    this.#mirror.setMember(this.calls.setTags(tags));
+    return this.self();
+  }
+
+  setPayload(name: string, term: number, payload: string): Member {
+    this.#mirror.setMember(this.calls.setPayload(name, term, payload));
+    return this.self();
+  }
+
+  campaign(name: string, candidate: CandidateOptions): void {
+    this.#mirror.onAsked(name);
+    this.calls.campaign(name, candidate);
+  }
+
+  follow(name: string): void {
+    const nowUs = this.runtime.elapsedUs();
+    if (nowUs >= this.#remindedUs + REMIND_US) {
+      this.#remindedUs = nowUs;
+      this.#reminded.clear();
+    }
+    if (this.#reminded.has(name)) return;
+    this.#reminded.add(name);
+    this.#mirror.onAsked(name);
+    this.calls.follow(name);
+  }
+
+  followForJob(name: string, hasJob: boolean): void {
+    if (hasJob) this.#mirror.onAsked(name);
+    this.calls.followForJob(name, hasJob);
+  }
+
+  jobEnded(name: string, term: number): void {
+    this.#endTenure(name, term);
+    this.#mirror.onJobEnded(name, term);
+    this.calls.jobEnded(name, term);
+  }
+
+  releaseInPartition(name: string, reason: PartitionLostReason): void {
+    this.#releasing.set(name, (this.#releasing.get(name) ?? 0) + 1);
+    this.calls.releaseInPartition(name, reason);
+  }
+
+  changeJobList(rows: readonly Row[]): void {
+    this.#healthOrders += 1;
+    this.calls.changeJobList(rows);
   }
 
   // ── time ──
@@ -195,7 +280,7 @@ class RemoteNode {
 
   readonly #onTimer = (): void => {
     try {
-      this.receive([]); // as in one thread, a loss comes before any timer
+      this.receive(this.#channel.take()); // as in one thread, a loss comes before any timer
       if (!this.isClosed) this.#timers.advance(this.runtime.elapsedUs());
     } finally {
       this.#setWakeUp();
@@ -226,18 +311,31 @@ class RemoteNode {
   }
 
   remainingMs(name: string): number {
-    // Only the node knows the end of a lease that drains.
-    const leftMs = this.#leases.has(name) ? this.#heldMs(name) : this.#calls.leaseLeftMs(name);
+    const leftMs = this.#leases.has(name) ? this.#heldMs(name) : this.#drainLeftMs(name);
     if (this.#atWork.has(name) || this.#idleUs === Infinity) return leftMs;
     // If the loop does not turn again, the node releases an idle lease without waiting for its end.
     const releaseUs = this.#memory.beatUs + this.#periodUs + this.#idleUs;
     return Math.min(leftMs, ms(releaseUs - this.runtime.elapsedUs()));
   }
 
+  termOf(name: string): number {
+    return this.#drainLeftMs(name) > 0 ? this.#tenures.get(name)!.term : 0;
+  }
+
+  #drainLeftMs(name: string): number {
+    const slot = this.#tenures.get(name)?.slot;
+    if (slot === undefined) return -Infinity;
+    return ms(this.#memory.readDrain(slot) - this.runtime.now().leaderUs);
+  }
+
+  #endTenure(name: string, term: number): void {
+    if (this.#tenures.get(name)?.term === term) this.#tenures.delete(name);
+  }
+
   setBlockRule(name: string, term: number, rule: BlockRule): void {
     if (rule !== 'idle') this.#atWork.set(name, term);
     else if (this.#atWork.get(name) === term) this.#atWork.delete(name);
-    this.#calls.setBlockRule(name, term, rule);
+    this.calls.setBlockRule(name, term, rule);
     if (rule !== 'idle') this.beat();
   }
 
@@ -259,12 +357,12 @@ class RemoteNode {
     if (this.#isElecting) this.#leases.delete(name);
     else this.catchUp();
     if (this.#leases.get(name)?.term === term) this.#giveUp(name, term, reason, to, isKept);
-    else this.#calls.resign(name, term, reason, to, isKept);
+    else this.calls.resign(name, term, reason, to, isKept);
   }
 
   #giveUp(name: string, term: number, reason: LostReason, to: string | null, isKept = false): void {
     const endUs = this.#memory.read(this.#leases.get(name)!.slot);
-    this.#calls.resign(name, term, reason, to, isKept);
+    this.calls.resign(name, term, reason, to, isKept);
     this.#reported.add(`${name}@${term}`);
     this.#report(name, term, reason, typeof endUs === 'number' ? endUs : null);
   }
@@ -281,7 +379,6 @@ class RemoteNode {
     const leaseEndUs = endUs ?? leaderUs;
     const wasIdle = reason === 'blocked' && this.#idleUs < Infinity && !this.#atWork.has(name);
     const overrunMs = wasIdle ? 0 : this.#overruns.record(leaseEndUs, leaderUs);
-    this.#mirror.onLeader(name, null);
     this.#onNotification?.({ type: 'lost', name, term, loss: { reason, overrunMs } });
     const change = { type: 'lost', name, term, reason, leaseEndUs } as const;
     this.events.emit('lost', lostEvent(change, leaderUs, overrunMs));
@@ -292,11 +389,12 @@ class RemoteNode {
     const reading = readLease(this.#memory, slot, this.runtime, stopBeforeUs);
     if (typeof reading !== 'number') {
       // It ran out while the application was blocked. The campaign goes on when it has ended.
-      this.#calls.resign(name, term, reading.reason, null);
-      return this.#calls.jobEnded(name, term);
+      this.calls.resign(name, term, reading.reason, null);
+      return this.jobEnded(name, term);
     }
-    this.#leases.set(name, { term, slot });
-    this.#mirror.onLeader(name, null);
+    const held = { term, slot };
+    this.#leases.set(name, held);
+    this.#tenures.set(name, held);
     this.#isElecting = true;
     this.#onNotification?.({ type: 'elected', name, term });
     this.#isElecting = false;
@@ -306,39 +404,25 @@ class RemoteNode {
     if (!this.#reported.delete(`${name}@${term}`)) this.#report(name, term, reason, endUs);
   }
 
-  /** Adds what this side has counted to the node's counters. */
-  metrics(): Readonly<Record<string, number>> {
-    const all = { ...this.#calls.metrics() };
-    const add = (key: string, count: number): void => void (all[key] = (all[key] ?? 0) + count);
-    add('node.listenerFailures', this.events.failures);
-    add('node.loggerFailures', this.logger.failures);
-    for (const [code, count] of Object.entries(this.events.warnings))
-      add(`warnings.${code}`, count);
-    for (const [key, count] of Object.entries(this.#overruns.counters))
-      all[`overruns.${key}`] = count;
-    return all;
-  }
-
   // ── messages ──
 
   /** Call this from the event loop, with the messages that it has brought. */
   receive(messages: readonly ThreadMessage[]): void {
     this.beat();
-    this.#enqueue(messages);
-    this.catchUp();
+    this.#deliverAll(messages);
   }
 
   catchUp(): void {
-    this.#enqueue(this.#channel.take());
+    this.#deliverAll(this.#channel.take());
+  }
+
+  #deliverAll(messages: readonly ThreadMessage[]): void {
+    for (const message of messages) this.#messages.push(() => this.#deliver(message));
     try {
       this.#messages.dispatchAll();
     } finally {
       this.#memory.delivered = this.#delivered;
     }
-  }
-
-  #enqueue(messages: readonly ThreadMessage[]): void {
-    for (const message of messages) this.#messages.push(() => this.#deliver(message));
   }
 
   #deliver(message: ThreadMessage): void {
@@ -353,6 +437,12 @@ class RemoteNode {
         return this.#tell(message[1]);
       case 'members':
         return this.#mirror.onMembers(message[1], message[2]);
+      case 'cluster':
+        return void (this.#mirror.cluster = message[1]);
+      case 'name':
+        return this.#mirror.onName(message[1], message[2]);
+      case 'released':
+        return this.#onReleased(message[1]);
       case 'halted':
         return this.#halt(message[1]);
       case 'settled':
@@ -369,15 +459,21 @@ class RemoteNode {
     }
   }
 
+  #onReleased(name: string): void {
+    const left = this.#releasing.get(name)! - 1;
+    if (left === 0) this.#releasing.delete(name);
+    else this.#releasing.set(name, left);
+  }
+
   #tell(notification: NodeNotification): void {
-    if (notification.type === 'leader')
-      this.#mirror.onLeader(notification.name, notification.leader);
-    else if (notification.type === 'unfollowed') this.#mirror.onUnfollowed(notification.name);
-    else if (
-      notification.type === 'ended' &&
-      this.#atWork.get(notification.name) === notification.term
-    )
-      this.#atWork.delete(notification.name);
+    if (notification.type === 'ended') {
+      const { name, term } = notification;
+      this.#endTenure(name, term);
+      if (this.#atWork.get(name) === term) this.#atWork.delete(name);
+    }
+    // The next candidacy would take the news of a released one for its own.
+    if (notification.type === 'partition' && this.#releasing.has(notification.change.claim!.name))
+      return;
     this.#onNotification?.(notification);
   }
 
@@ -392,21 +488,24 @@ class RemoteNode {
   // ── the end ──
 
   beginClosing(): void {
-    this.#calls.beginClosing();
+    this.#healthOrders += 1;
+    this.calls.beginClosing();
     this.closing.abort();
   }
 
-  /** Call this if the node's thread has died. Aborts all signals, and closes with this reason. */
-  fail(reason: string): void {
+  /** Call this when the node's thread has ended. Unless the node had closed, it closes now. */
+  fail(reason: string, cause?: unknown): void {
     this.catchUp();
+    if (!this.#hasEnded && cause !== undefined) this.logger.error({ err: cause }, reason);
     this.#end({ reason });
   }
 
-  #halt(views: KeptViews): void {
+  #halt(last?: Inspection): void {
     if (this.isClosed) return;
     this.isClosed = true;
     this.#leases.clear();
-    this.#remote.stop(closedCalls(this.settings, this.runtime), views);
+    this.#tenures.clear();
+    this.#remote.stop(closedCalls(this.self(), last));
     this.#mirror.end();
     this.#setWakeUp();
     this.closing.abort();
@@ -416,7 +515,7 @@ class RemoteNode {
   #end(closed: NodeEvents['closed']): void {
     if (this.#hasEnded) return;
     this.#hasEnded = true;
-    this.#halt({});
+    this.#halt();
     this.#channel.close();
     this.#remote.end();
     this.events.emit('closed', closed);

@@ -17,15 +17,16 @@ const HEALTH_BYTES = 8_192;
 
 /** Stands for infinity, and is exact as a number. */
 const FAR = 2 ** 53;
-/** A slot whose lease is lost holds `−FAR` plus the position of the reason in this list. */
+/** A slot whose lease is lost has the position of the reason in this list, plus one. */
 const REASONS: readonly LostReason[] = ['no-quorum', 'suspended', 'blocked', 'shutdown'];
 
 /** What the node and the application read of each other without waiting. */
 export class SharedMemory {
-  static readonly BYTES = NUMBERS * 8 + NAMES_MAX * 4 + HEALTH_BYTES;
+  static readonly BYTES = NUMBERS * 8 + NAMES_MAX * 5 + HEALTH_BYTES;
   static readonly SLOTS = NAMES_MAX;
   readonly #numbers: BigInt64Array;
   readonly #serials: Int32Array;
+  readonly #losses: Uint8Array;
   readonly #health: Uint8Array;
   #healthRead: { readonly version: number; readonly text: string | null } = {
     version: 0,
@@ -36,6 +37,7 @@ export class SharedMemory {
   constructor(buffer: ArrayBufferLike) {
     this.#numbers = new BigInt64Array(buffer, 0, NUMBERS);
     this.#serials = new Int32Array(buffer, NUMBERS * 8, NAMES_MAX);
+    this.#losses = new Uint8Array(buffer, NUMBERS * 8 + NAMES_MAX * 4, NAMES_MAX);
     this.#health = new Uint8Array(buffer, SharedMemory.BYTES - HEALTH_BYTES);
   }
 
@@ -82,6 +84,7 @@ export class SharedMemory {
   /** Gives a free slot to a new tenure. The serial comes first; see `read`. */
   open([index, serial]: Slot, endUs: number): void {
     Atomics.store(this.#serials, index, serial);
+    Atomics.store(this.#losses, index, 0);
     this.#store(ENDS + index, endUs);
   }
 
@@ -89,16 +92,24 @@ export class SharedMemory {
     this.#store(ENDS + index, endUs);
   }
 
+  /** The lease may still be renewed, while its job ends. */
   lose([index]: Slot, reason: LostReason): void {
-    this.#store(ENDS + index, -FAR + Math.max(0, REASONS.indexOf(reason)));
+    Atomics.store(this.#losses, index, 1 + Math.max(0, REASONS.indexOf(reason)));
   }
 
   /** @returns The end of the lease on the leader's clock, or why the node has lost it. */
   read([index, serial]: Slot): number | LostReason {
     const endUs = this.#load(ENDS + index);
-    // The end of a later tenure is written after its serial, so it cannot pass this check.
+    const loss = Atomics.load(this.#losses, index);
+    // All of a later tenure is written after its serial, so it cannot pass this check.
     if (Atomics.load(this.#serials, index) !== serial) return 'no-quorum';
-    return REASONS[endUs + FAR] ?? endUs;
+    return loss === 0 ? endUs : REASONS[loss - 1]!;
+  }
+
+  /** The end of the lease, also after its loss; −Infinity if another node may lead. */
+  readDrain([index, serial]: Slot): number {
+    const endUs = this.#load(ENDS + index);
+    return endUs > -FAR && Atomics.load(this.#serials, index) === serial ? endUs : -Infinity;
   }
 
   /** The version is odd while the text changes, and stays odd if the text has no room. */

@@ -17,7 +17,7 @@ export async function checkPermissions(disk: Disk, files: StateFiles): Promise<v
   try {
     const file = await disk.open(path, 'w');
     try {
-      advice = `Node.js ${process.versions.node} has no flag that allows fsync, so run this voter without --permission or without a state directory`;
+      advice = `Node.js ${process.versions.node} has no flag that allows fsync, except in the node's thread, so add --allow-worker and do not set maxBlockMs to false, or run this voter without --permission`;
       await file.datasync();
       await file.sync();
     } finally {

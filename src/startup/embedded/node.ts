@@ -37,7 +37,7 @@ startNode(settings, options, {
   logger: GuardedLogger.of(forwardingLogger(outbox)),
   beforeOpen: (local) => {
     local.events.on('warning', printLongBlock);
-    channel.serve(new BackendServer(local, maxBlockMs, outbox, memory));
+    local.driver.takeOrders = channel.serve(new BackendServer(local, maxBlockMs, outbox, memory));
   },
   keepReleaseDatagrams: null,
 }).then(

@@ -29,6 +29,8 @@ export async function startWatchdogThread(): Promise<WatchdogThread> {
       eval: true,
       execArgv: [],
       env: {},
+      stdout: true, // see `startWorker`
+      stderr: true,
       workerData: { buffer: endUs.buffer, originUs } satisfies WatchdogData,
     });
     await new Promise((resolve, reject) => worker.once('online', resolve).once('error', reject));

@@ -72,7 +72,7 @@ it('holds bulk back while the voters are behind, and lets a call pass', async ()
   for (const voter of ['b', 'c']) world.pause(voter);
   for (const name of names) void a.lead(name, () => {});
   await world.run(40);
-  expect(internalsOf(a).backend.undecided(names)).toHaveLength(BULK_WINDOW);
+  expect(await internalsOf(a).backend.undecided(names)).toHaveLength(BULK_WINDOW);
   expect(pacer.turn('call')).toBeNull();
 });
 
@@ -83,7 +83,7 @@ it('goes on bidding when another node leads the names', async () => {
     for (const name of names) void node.lead(name, () => {});
     await world.run(400);
   }
-  expect(internalsOf(a).backend.withSuccessor(names)).toHaveLength(500);
+  expect(names.filter((name) => internalsOf(a).backend.standby(name))).toHaveLength(500);
 });
 
 it('ends a call that is given up before its turn, and never bids for it', async () => {

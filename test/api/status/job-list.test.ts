@@ -45,10 +45,10 @@ it(
     await cluster.run(30_000);
     expect(count).toBe(0);
     const { backend } = internalsOf(cluster.node('reader'));
-    expect(backend.abandonedJobs()).toEqual([]);
+    expect(await backend.abandonedJobs()).toEqual([]);
     cluster.kill('w');
     await cluster.run(15_000);
-    expect(backend.abandonedJobs()).toHaveLength(10_000);
+    expect(await backend.abandonedJobs()).toHaveLength(10_000);
     const status = await statusOn(cluster, 'reader');
     expect(status.brokenJobs).toHaveLength(10_000);
     expect(status.warnings).toContainEqual(expect.objectContaining({ code: 'more' }));

@@ -1,5 +1,6 @@
-import { execFile } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -130,5 +131,61 @@ describe.concurrent('a service whose node has a thread', () => {
     expect(stdout).toMatch(
       /^ERR_OPTIONS: Bad option: maxBlockMs cannot be used here, because .*start: \w/,
     );
+  });
+});
+
+describe.concurrent("the node's thread is a guest", () => {
+  it('closes the node if a call finds it dead, and throws nothing', async () => {
+    const { end, stdout } = await service('finds its thread dead');
+    expect([end, stdout]).toEqual([0, "aborted true\nthe node's thread has died: planted"]);
+  });
+
+  it('lets the console ignore a broken pipe', async () => {
+    const child = spawn(process.execPath, [SERVICE, 'logs to a broken pipe']);
+    const stderr = child.stderr.toArray();
+    await once(child.stdout, 'data');
+    await once(child.stdout.destroy(), 'close');
+    child.stdin.end('go');
+    const [code] = await once(child, 'exit');
+    expect([code, (await stderr).join('')]).toEqual([0, 'cleans up\n']);
+  });
+
+  it('looks up no names for a diagnostic report', async () => {
+    expect(await service('writes a report')).toMatchObject({ end: 0, stdout: '127.0.0.1' });
+  });
+
+  it('does what the permission model allows, and names the flag for the rest', async () => {
+    const stateDir = join(mkdtempSync(join(dir, 'limits-')), 'state');
+    const under = async (...flags) => {
+      const limits = ['--permission', '--allow-fs-read=*', '--allow-worker', ...flags];
+      const options = JSON.stringify({ stateDir });
+      return (await run([...limits, SERVICE, 'counts its threads', options])).stdout;
+    };
+    expect(await under('--allow-net')).toMatch(/^ERR_STATE: .*--allow-fs-write/);
+    expect(existsSync(stateDir)).toBe(false);
+    const write = `--allow-fs-write=${join(stateDir, '..')}`;
+    expect(await under(write)).toMatch(/^ERR_BIND: .*--allow-net/);
+    expect(await under(write, '--allow-net')).toBe('1');
+  });
+
+  it('needs no working directory', async () => {
+    const GONE = mkdtempSync(join(dir, 'gone-'));
+    const ended = await service('counts its threads', { stateDir: `${GONE}-state` }, { GONE });
+    expect(ended).toEqual({ end: 0, stdout: '1', stderr: '' });
+  });
+
+  it('is never refused a lock that another node has just released', async () => {
+    const options = { bind: '127.0.0.1:0', voters: ['a'], ...ROOMY };
+    await using a = await createNode({ ...options, name: 'a' });
+    await using b = await createNode({ ...options, name: 'b', seeds: [a.self.address] });
+    await using c = await createNode({ ...options, name: 'c', seeds: [a.self.address] });
+    for (const node of [b, c]) await node.withLock('warm', () => {});
+    for (let turn = 0; turn < 100; turn += 1) {
+      const node = turn % 2 === 0 ? b : c;
+      const lease = await node.tryAcquire('turns', { waitMs: 0 });
+      // These keep its thread busy, so that the release waits.
+      for (let i = 0; i < 100; i += 1) node.leader(`other-${turn}-${i}`);
+      await lease!.release();
+    }
   });
 });

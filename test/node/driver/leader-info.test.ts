@@ -3,7 +3,6 @@ import type { ClusterNode } from '../../../src/api/cluster-node.ts';
 import { BRIEFLY_FOLLOWED_KEPT } from '../../../src/node/elections/followed-names.ts';
 import { TestMachines, threeVoters } from '../../support/machines.ts';
 import { settleMicrotasks, stateOf } from '../../support/promises.ts';
-import { internalsOf } from '../../../src/api/internals.ts';
 import { localOf } from '../../support/local-node.ts';
 
 let world: TestMachines;
@@ -79,10 +78,8 @@ describe('observe and leader', () => {
       expect(localOf(a).driver.dispatch.leaders.names.size).toBeLessThanOrEqual(
         2 * BRIEFLY_FOLLOWED_KEPT,
       );
-      expect(internalsOf(a).backend.isFollowed(`order-${2 * BRIEFLY_FOLLOWED_KEPT}`)).toBe(false);
-      expect(internalsOf(a).backend.isFollowed(`order-${2 * BRIEFLY_FOLLOWED_KEPT + 1}`)).toBe(
-        true,
-      );
+      expect(localOf(a).isFollowed(`order-${2 * BRIEFLY_FOLLOWED_KEPT}`)).toBe(false);
+      expect(localOf(a).isFollowed(`order-${2 * BRIEFLY_FOLLOWED_KEPT + 1}`)).toBe(true);
     },
   );
 

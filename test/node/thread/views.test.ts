@@ -100,3 +100,62 @@ it('a closed node answers alike with and without a thread', async () => {
   };
   expect(await outcomes({})).toEqual(await outcomes({ maxBlockMs: false }));
 });
+
+it('the mirror has what the node knows, through joins, cordons, a cut and a clock that is set', async () => {
+  const { world, a, b } = await threeVoters();
+  const read = (side) => ({
+    voters: side.voterNames(),
+    hasQuorum: side.hasQuorum(),
+    cordon: side.cordonReason(),
+    leaseMs: side.longestLeaseMs(),
+    clocks: [...side.voterClocks().current.keys()],
+    names: ['mine', 'theirs'].map((name) => {
+      const { name: leader, reason } = side.knownLeader(name);
+      return [leader, reason, side.termOf(name), leader === 'a' && side.standby(name)];
+    }),
+  });
+  const seen = new Set<string>();
+  const compare = async (ms: number) => {
+    await world.run(ms);
+    const mirrored = read(internalsOf(a).backend);
+    expect(mirrored).toEqual(read(world.machine('a').local));
+    for (const [voter, wallMs] of world.machine('a').local.voterClocks().readings) {
+      const lagMs = wallMs - internalsOf(a).backend.voterClocks().readings.get(voter)!;
+      expect(lagMs >= 0 && lagMs <= 5).toBe(true);
+    }
+    seen.add(JSON.stringify(mirrored.names));
+  };
+  await world.until(b.campaign('theirs'), 2_000);
+  const lease = await world.until(a.campaign('mine'), 2_000);
+  a.leader('theirs');
+  a.leader('mine');
+  await compare(100);
+  void b.campaign('mine', { priority: -5 });
+  await compare(300);
+  lease.resign();
+  await compare(100);
+  await lease.release();
+  await world.until(a.cordon({ reason: 'disk' }), 1_000);
+  await compare(300);
+  world.machine('b').moveWallClock(-3_600_000);
+  await compare(1_000);
+  world.link = () => false;
+  await compare(3_000);
+  expect(seen.size).toBeGreaterThanOrEqual(4);
+});
+
+it('a reader gets a change that was on its way when it began', async () => {
+  const { world, a, b } = await threeVoters();
+  const { thread } = world.machine('a');
+  const first = await world.until(b.campaign('other'), 2_000);
+  a.campaign('other').catch(() => {});
+  await world.run(100);
+  thread.isStalled = true;
+  const reader = a.observe('other');
+  expect((await reader.next()).value.name).toBe('b');
+  await first.release();
+  await world.run(100);
+  thread.isStalled = false;
+  thread.schedule();
+  expect((await world.until(reader.next(), 100)).value.name).toBe('a');
+});

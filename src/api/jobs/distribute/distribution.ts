@@ -189,7 +189,7 @@ export class Distribution {
     const backend = this.#backend;
     const { signal } = this.#options;
     if (signal?.aborted === true || backend.closing.signal.aborted) return;
-    this.#publish();
+    await this.#setShare();
     const over = abortsWith(signal, backend.closing.signal, this.#thrown.signal);
     const stops = [
       backend.events.on('member', ({ member, mayBeCutOff }) => {
@@ -222,7 +222,7 @@ export class Distribution {
     for (const stop of stops) stop();
     this.#balancer.end();
     this.#failures.end();
-    if (!backend.isClosed) backend.setShare(this.#name, null);
+    if (!backend.isClosed) void backend.setShare(this.#name, null);
     this.#share.end();
     this.#bids.end();
     await bidding;
@@ -348,7 +348,7 @@ export class Distribution {
    * The number of items held, and not a count by this node's list: where lists differ, such counts
    * would move items back and forth. A node that should get no items publishes no number.
    */
-  #publish(): void {
+  async #setShare(): Promise<void> {
     const count = this.#share.count - this.#failing.passing;
     const { isCordoned, standBack } = this.#campaigns.placement;
     const back = standBack.of(this.#name);
@@ -361,8 +361,13 @@ export class Distribution {
     if (this.#backend.isClosed) return;
     const text = shareText(takes ? count : null, this.#options.priority ?? 0, back !== null);
     // Each call is gossiped, and a node that still bids would repeat itself five times a second.
-    if (text !== this.#published) this.#backend.setShare(this.#name, text);
+    if (text === this.#published) return;
     this.#published = text;
+    await this.#backend.setShare(this.#name, text);
+  }
+
+  #publish(): void {
+    this.#setShare().catch((error: unknown) => this.#thrown.abort([error]));
   }
 
   /**

@@ -24,9 +24,8 @@ export class FirstShares {
   }
 
   /** The node's health, with the shares that it still waits for. */
-  health(distributions: ReadonlyMap<string, Distribution>): Health {
+  health(health: Health, distributions: ReadonlyMap<string, Distribution>): Health {
     const backend = this.#backend;
-    const health = backend.health();
     const mayWait =
       backend.settings.role !== 'member' && ms(backend.runtime.elapsedUs()) < this.#endMs;
     if (!health.ready || !mayWait) return health;

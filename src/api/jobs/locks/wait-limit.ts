@@ -37,7 +37,10 @@ export function limitWait(
   if (waitMs === Infinity) return () => {};
   const renewMs = ms(backend.settings.election.renewUs);
   let stopListening = (): void => {};
+  let isOver = false;
+  let isConfirming = false;
   const end = (): void => {
+    isOver = true;
     cancelFirst();
     cancelLast();
     stopListening();
@@ -45,12 +48,24 @@ export function limitWait(
   /** If this node holds the name for this caller, the caller is about to hear that it has won. */
   const hasWon = ({ holder }: Unavailable): boolean =>
     holder === backend.settings.name && isBidding();
-  const decide = (isLast: boolean): void => {
-    const why = whyUnavailable(backend, quorum, name);
-    if (!isLast && (hasWon(why) || !isDecided(quorum, why))) return;
+  const refuse = (why: Unavailable): void => {
     end();
     if (why.reason === 'no-quorum' && quorum.state !== 'held') quorum.warn(name);
     giveUp(why);
+  };
+  const decide = (isLast: boolean): void => {
+    const why = whyUnavailable(backend, quorum, name);
+    if (isLast) return refuse(why);
+    if (isConfirming || hasWon(why) || !isDecided(quorum, why)) return;
+    // A release just before this call may not have left the holder's thread yet.
+    if (why.reason !== 'held' || waitMs >= renewMs || !isBidding()) return refuse(why);
+    isConfirming = true;
+    void backend.confirmHolder(name).then((holder) => {
+      isConfirming = false;
+      if (isOver) return;
+      if (holder !== null && !hasWon({ ...why, holder })) refuse({ ...why, holder });
+      else if (whyUnavailable(backend, quorum, name).reason !== 'held') decide(false);
+    });
   };
   const cancelFirst = backend.setTimer(waitMs, () => {
     stopListening = backend.events.on(

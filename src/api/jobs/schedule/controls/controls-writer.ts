@@ -1,3 +1,4 @@
+import { decideHandover } from '../../../../common/handover.ts';
 import type { Lease } from '../../../leadership/lease.ts';
 import type { NodeBackend } from '../../../../node/backend.ts';
 import { type StopSignal, onAbort, waitFor } from '../../../../node/waiting.ts';
@@ -75,7 +76,11 @@ export class ControlsWriter {
 
   /** Whether a caller on this node or another one waits for a lock that this node holds. */
   isWanted(name: string): boolean {
-    return this.#locks.isAwaited(name) || this.#backend.withSuccessor([name]).length > 0;
+    return this.#locks.isAwaited(name) || this.#hasSuccessor(name);
+  }
+
+  #hasSuccessor(name: string): boolean {
+    return decideHandover({ why: 'request' }, this.#backend.standby(name)).to !== null;
   }
 
   #beginBatch(name: string): Batch {
@@ -138,8 +143,7 @@ export class ControlsWriter {
     this.#isLooking = true;
     this.#backend.setTimer(WANTED_MS, () => {
       this.#isLooking = false;
-      for (const name of this.#backend.withSuccessor([...this.#kept.keys()]))
-        this.#kept.get(name)?.();
+      for (const [name, wanted] of this.#kept) if (this.#hasSuccessor(name)) wanted();
       this.#lookSoon();
     });
   }
