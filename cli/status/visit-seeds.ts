@@ -12,6 +12,8 @@ const QUICK_MS = 500;
 export interface VisitSeeds {
   /** The seeds for the visitor's node. Empty if no name has an address. */
   readonly seeds: readonly string[];
+  /** The addresses that are known by now. */
+  readonly addresses: readonly Address[];
   /** Returns a sentence for each name that has had no address in time. */
   problems(): readonly string[];
   /** Ends the look-ups that still wait. */
@@ -33,11 +35,13 @@ export async function lookUpSeeds(
   const failures = new Map(given.map((seed) => [seed, 'the name service is too slow']));
   let timer: NodeJS.Timeout | undefined;
   let isWaiting = true;
+  const addresses: Address[] = [];
   const seeds = await new Promise<readonly string[]>((resolve) => {
     timer = setTimeout(resolve, LOOK_UP_WITHIN_MS, []);
     const lookUps = given.map(async (seed) => {
       const { listed, reason } = await new Seeds([seed], null, silentLogger, names).list();
       if (listed.length === 0) return void failures.set(seed, reason ?? 'it has no address');
+      addresses.push(...listed);
       const isQuick = performance.now() - startMs < QUICK_MS;
       if (isQuick || isWaiting) failures.delete(seed);
       resolve(
@@ -50,6 +54,7 @@ export async function lookUpSeeds(
   clearTimeout(timer);
   return {
     seeds,
+    addresses,
     problems: () =>
       [...failures].map(
         ([seed, why]) => `the name ${seed} cannot be looked up (${why}); ${adviceOn(seed)}`,

@@ -25,6 +25,7 @@ const node = await createNode({
   tags: { port: String(port) },
   keyFile: process.env.KEY_FILE,
   stateDir: process.env.STATE_DIRECTORY,
+  volatile: process.env.BOXES === undefined, // a trial on one machine may forget its settings
   logger: console,
 });
 

@@ -19,7 +19,7 @@ export type ErrorCode =
   | 'ERR_HANDOVER' // the successor has no bid at a majority of the voters
   | 'ERR_NOT_CANDIDATE' // this node may not lead, because of its role or configuration
   | 'ERR_STATE' // the state directory cannot be used, or belongs to a cluster already
-  | 'ERR_NO_STATE_DIR' // changing the voters needs a state directory that can be written
+  | 'ERR_NO_STATE_DIR' // saving, or changing the voters, needs a state directory
   | 'ERR_VOTERS' // impossible or unfinished change: see `details.problems`, `details.waitsFor`
   | 'ERR_STALE_TERM' // a resource has seen a higher term; `details.seen` is it
   | 'ERR_VOTERS_DIFFER'; // the cluster has other first voters: `details.ours`, `details.theirs`

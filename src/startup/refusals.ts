@@ -6,12 +6,7 @@ import { type NodeOptions, type NodeSettings, isNonVoting } from '../node/option
 import { refuseOptions } from '../node/options/validate.ts';
 import { CONSENTS, type Consent, hasConsent } from '../platform/input/consent.ts';
 import { fileSystemOf } from '../platform/storage/file-system.ts';
-import {
-  hasKey,
-  isOnReadOnlyMount,
-  keyFileOf,
-  mayAllRead,
-} from '../platform/storage/key-source.ts';
+import { hasKey, isMountedSecret, keyFileOf, mayAllRead } from '../platform/storage/key-source.ts';
 
 type Label = (option: string) => string;
 
@@ -49,14 +44,17 @@ function missingKey(options: NodeOptions, { bind }: NodeSettings, label: Label):
 
 async function exposedKey(options: NodeOptions): Promise<Risk> {
   const file = keyFileOf(options);
-  if (file === undefined || !(await mayAllRead(file)) || (await isOnReadOnlyMount(file)))
-    return null;
+  if (file === undefined || !(await mayAllRead(file)) || (await isMountedSecret(file))) return null;
   // A node that reads the file only as one of all users would be locked out by `chmod` alone.
   const uid = process.geteuid?.() ?? 0;
+  const problem = `all users of this machine can read the key file ${file}`;
+  // Each new container gets this file anew, and has no sudo.
+  if (/^(\/var)?\/run\/secrets\//.test(file))
+    return `${problem}; give the secret the mode 0400 and the uid ${uid} in the service's secrets of Compose, or with Podman's \`--secret NAME,uid=${uid},mode=0400\``;
   const isOwner = uid === 0 || (await stat(file)).uid === uid;
   const chown = isOwner ? '' : `\`${commandLine(`sudo chown ${uid}`, [file])}\` and then `;
   const chmod = commandLine(isOwner ? 'chmod o-r' : 'sudo chmod o-r', [file]);
-  return `all users of this machine can read the key file ${file}; run ${chown}\`${chmod}\``;
+  return `${problem}; run ${chown}\`${chmod}\``;
 }
 
 async function lostValues(
@@ -67,10 +65,10 @@ async function lostValues(
   if (isNonVoting(role) || isLoopback(bind)) return null;
   if (stateDir === undefined)
     return voters.includes(name)
-      ? `this voter has no state directory, so a restart of the voters would lose saved values, last runs and pauses; set ${label('stateDir')} to a directory on a disk or a volume`
+      ? `this voter has no state directory, so a restart of the voters would lose saved values, last runs and pauses; set ${label('stateDir')} to a directory on a disk or a persistent volume`
       : null;
   if ((await fileSystemOf(resolve(stateDir))) !== 'volatile') return null;
-  return `the state directory ${stateDir} lies in memory or on an overlay, such as a container's own layer, so a reboot or a deploy would lose saved values, last runs and pauses; move it to a disk or a volume`;
+  return `the state directory ${stateDir} lies in memory or on an overlay, such as a container's own layer, or in an emptyDir, so a reboot or a deploy would lose saved values, last runs and pauses; move it to a disk or a persistent volume`;
 }
 
 function secondCluster(

@@ -5,9 +5,17 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { planAgent } from '../../cli/agent/agent-options.ts';
 import type { BellwetherError } from '../../src/common/errors.ts';
 import type { NodeOptions } from '../../src/node/options/options.ts';
-import { mountOptionsOf } from '../../src/platform/storage/key-source.ts';
+import { mountIn } from '../../src/platform/storage/mounts.ts';
 import { checkedSettings } from '../../src/startup/create-node.ts';
 import { refuseUnsafe } from '../../src/startup/refusals.ts';
+
+const system = vi.hoisted(() => ({ mounts: null as string | null }));
+vi.mock('../../src/platform/storage/mounts.ts', async (original) => {
+  const real = await original<typeof import('../../src/platform/storage/mounts.ts')>();
+  const mountOf = async (file: string) =>
+    system.mounts === null ? real.mountOf(file) : real.mountIn(system.mounts, file);
+  return { ...real, mountOf };
+});
 
 const keys = [new Uint8Array(32)];
 const voter = { name: 'a', voters: ['a'] };
@@ -21,6 +29,8 @@ beforeEach(() => {
   vi.stubEnv('BELLWETHER_VOLATILE', undefined);
   folder = mkdtempSync('/tmp/bw-scratch-'); // a user's own temporary folder may be closed to others
   type = EXT4;
+  system.mounts = null;
+  vi.stubEnv('INVOCATION_ID', undefined);
   const { statfs } = fs;
   const ofType = async (path: string) => ({ ...(await statfs(path, { bigint: true })), type });
   vi.spyOn(fs, 'statfs').mockImplementation(ofType as typeof statfs);
@@ -107,6 +117,17 @@ describe.runIf(process.platform === 'linux')('a state directory', () => {
     for (const more of [{ volatile: true }, { bind: '127.0.0.1:0' }, { role: 'observer' } as const])
       expect(await refusals({ ...options, ...more })).toEqual([]);
   });
+
+  it.each([
+    ['kubernetes.io~empty-dir/data', saying(/emptyDir.*persistent volume/)],
+    ['kubernetes.io~empty-dir/data/sub', saying(/emptyDir/)],
+    ['kubernetes.io~csi/pvc-1/mount', []],
+  ])('in the volume %s', async (volume, problems) => {
+    system.mounts = `9 1 8:1 /var/lib/kubelet/pods/1/volumes/${volume} ${folder} rw - ext4 /dev/sda1 rw`;
+    const options = { keys, stateDir: join(folder, 'state') };
+    expect(await refusals(options)).toEqual(problems);
+    expect(await refusals({ ...options, bind: '127.0.0.1:0' })).toEqual([]);
+  });
 });
 
 describe('a key file', () => {
@@ -145,6 +166,17 @@ describe('a key file', () => {
     expect(await refusals({ keyFile: keyIn(directoryMode, mode) })).toEqual([]);
   });
 
+  it.each([
+    ['a secret of Kubernetes', '/ FOLDER ro - tmpfs', undefined, 0],
+    ['a read-only image', '/ / ro - overlay', undefined, 0],
+    ["a machine's read-only root", '/ / ro shared:1 - ext4', undefined, 1],
+    ['a directory that a unit protects', 'FOLDER FOLDER ro - ext4', 'a1', 1],
+  ])('that all users read, in %s', async (_, mount, invocation, count) => {
+    system.mounts = `9 1 8:1 ${mount.replaceAll('FOLDER', folder)} none rw`;
+    vi.stubEnv('INVOCATION_ID', invocation);
+    expect(await refusals({ keyFile: keyIn(0o711, 0o644) })).toHaveLength(count);
+  });
+
   it('lies on the innermost and latest mount that contains it', () => {
     const table = [
       '1 0 8:1 / / rw,relatime - ext4 /dev/sda1 rw',
@@ -153,6 +185,6 @@ describe('a key file', () => {
       '4 1 8:1 /key /etc/key ro - ext4 /dev/sda1 rw',
     ].join('\n');
     const paths = ['/run/my secrets/key', '/etc/key', '/etc/key2'];
-    expect(paths.map((path) => mountOptionsOf(path, table)[0])).toEqual(['ro', 'ro', 'rw']);
+    expect(paths.map((path) => mountIn(table, path)!.options[0])).toEqual(['ro', 'ro', 'rw']);
   });
 });

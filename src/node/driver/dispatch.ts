@@ -2,7 +2,7 @@ import type { BellwetherError } from '../../common/errors.ts';
 import type { Logger } from '../../common/logger.ts';
 import { ms, us } from '../../common/clocks.ts';
 import { type Member, isRunning } from '../../common/member.ts';
-import { FLEET_TAG, SPARE_TAG } from '../../common/tags/reserved-tags.ts';
+import { FLEET_TAG, LOSSY_TAG, SPARE_TAG } from '../../common/tags/reserved-tags.ts';
 import type { Runtime } from '../../common/runtime.ts';
 import { isVisitor } from '../../common/names/visitors.ts';
 import type { ElectionChange } from '../../election/host.ts';
@@ -312,7 +312,7 @@ export class Dispatch {
    * ready if it was replaced while it was down or cut off.
    */
   announceVoters({ election, membership }: Cores): void {
-    const { role, name, replicas, election: config } = this.#settings;
+    const { role, name, replicas, isLossy, election: config } = this.#settings;
     if (replicas !== undefined) return; // a replica writes this tag itself
     membership.setPresentVoters(describeVoters(election.configuration.voters));
     const isVoter = election.configuration.voters.includes(name);
@@ -324,7 +324,9 @@ export class Dispatch {
     const tags =
       role === 'member'
         ? { [FLEET_TAG]: '1' }
-        : votersTags(config.isDurable && (isVoter || role !== 'observer'), canBecomeVoter);
+        : isVoter && isLossy === true
+          ? { [LOSSY_TAG]: '1' }
+          : votersTags(config.isDurable && (isVoter || role !== 'observer'), canBecomeVoter);
     if (JSON.stringify(tags) === JSON.stringify(this.#tags.voters)) return;
     this.#tags.voters = tags;
     membership.setTags(this.#tags.all, this.#runtime.elapsedUs());

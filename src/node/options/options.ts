@@ -80,13 +80,15 @@ export interface NodeOptions {
    * The directory in which the node keeps what a voter must remember, and the addresses of members,
    * so that it finds them again without its seeds. It is created if necessary. Nodes with different
    * names may share it, but never copy or restore a node's files.
-   * A voter that listens beyond loopback needs one, on a disk or a volume. Default: none.
+   * A voter needs one, on a disk or a persistent volume. On loopback, only `save` needs it.
+   * Default: none.
    */
   readonly stateDir?: string | undefined;
   /**
-   * Lets a voter listen beyond loopback without a `stateDir`, or with one on an overlay, tmpfs or
-   * ramfs. A restart of most voters then loses saved values, last runs and pauses. Default: the
-   * environment variable `BELLWETHER_VOLATILE`, or false.
+   * Lets a voter listen beyond loopback without a `stateDir`, or with one on an overlay, tmpfs,
+   * ramfs or `emptyDir`. On loopback, it allows `save` without a `stateDir`. A restart of most
+   * voters then loses saved values, last runs and pauses. Default: the environment variable
+   * `BELLWETHER_VOLATILE`, or false.
    */
   readonly volatile?: boolean | undefined;
   /**
@@ -233,15 +235,16 @@ export interface NodeOptions {
    * A file with the keys that all nodes share, one on each line, as `bellwether keygen` prints
    * them. Only nodes with such a key can read or send datagrams of this cluster. The first key
    * encrypts, and all of them can decrypt. The file is read again every 5 s. Default: the file in
-   * the environment variable `BELLWETHER_KEY_FILE`, or the keys in `BELLWETHER_KEY`, or no key.
+   * the environment variable `BELLWETHER_KEY_FILE`, or the keys in `BELLWETHER_KEY`, or on loopback
+   * a private key of the user's, which is made at its first use.
    */
   readonly keyFile?: string | undefined;
   /** The keys themselves, instead of a file: 1 to 4 keys of 32 bytes each. */
   readonly keys?: readonly Uint8Array[] | undefined;
   /**
-   * Lets a node listen beyond loopback without a key, or use a key file that all users can read.
-   * Whoever reaches the port, or reads that file, then controls the cluster. Default: the
-   * environment variable `BELLWETHER_INSECURE`, or false.
+   * Lets a node run without any key, even the private one of loopback, or use a key file that all
+   * users can read. Whoever reaches the port, or reads that file, then controls the cluster.
+   * Default: the environment variable `BELLWETHER_INSECURE`, or false.
    */
   readonly insecure?: boolean | undefined;
   /**
@@ -300,6 +303,8 @@ export interface NodeSettings extends BlockLimits {
   readonly votersWanted: number | null;
   readonly replicas?: ReplicaSettings | undefined;
   readonly releaseOnExit?: boolean | undefined;
+  /** As a voter, it would forget saved values at a restart, and its user has not accepted that. */
+  readonly isLossy?: boolean;
   /** Only for a sibling: the settings of the node that has the machine's port. */
   readonly machineNode?: NodeSettings;
   readonly membership: MembershipConfig;

@@ -1,8 +1,9 @@
 // Where a node's keys come from, and who else can read them. The application's thread asks that
 // before the node starts, so this file loads none of the encryption.
-import { access, constants, readFile, realpath, stat } from 'node:fs/promises';
+import { access, constants, realpath, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { readPath } from '../input/typed-text.ts';
+import { mountOf } from './mounts.ts';
 
 export interface KeyOptions {
   readonly keys?: readonly Uint8Array[] | undefined;
@@ -45,33 +46,19 @@ export async function mayAllRead(file: string): Promise<boolean> {
   }
 }
 
-/** Whether a file lies on a read-only mount, as the secrets of Docker and Kubernetes do. */
-export async function isOnReadOnlyMount(file: string): Promise<boolean> {
-  try {
-    // Linux answers EACCES in place of EROFS to a user who could not write the file anyway.
-    const [path, table] = await Promise.all([
-      realpath(file),
-      readFile('/proc/self/mountinfo', 'utf8'),
-    ]);
-    return mountOptionsOf(path, table).includes('ro');
-  } catch {
-    return access(file, constants.W_OK).then(
-      () => false,
-      ({ code }: NodeJS.ErrnoException) => code === 'EROFS',
-    );
-  }
-}
-
-/** The options of the innermost and latest mount that contains a path; see proc_pid_mountinfo(5). */
-export function mountOptionsOf(path: string, table: string): readonly string[] {
-  let found = { point: '', options: '' };
-  for (const line of table.trim().split('\n')) {
-    const [escaped = '', options = ''] = line.split(' ').slice(4);
-    const point = escaped.replace(/\\([0-7]{3})/g, (_, octal: string) =>
-      String.fromCharCode(parseInt(octal, 8)),
-    );
-    const isInside = point === '/' || `${path}/`.startsWith(`${point}/`);
-    if (isInside && point.length >= found.point.length) found = { point, options };
-  }
-  return found.options.split(',');
+/**
+ * Whether a file was mounted read-only for this process, as the secrets of Docker and Kubernetes
+ * are. A machine's own files look like that too if its root is read-only, or under a unit with
+ * `ProtectSystem`, but its other users read them there.
+ */
+export async function isMountedSecret(file: string): Promise<boolean> {
+  if (process.env['INVOCATION_ID'] !== undefined) return false; // systemd sets it for a unit
+  // Linux answers EACCES in place of EROFS to a user who could not write the file anyway.
+  const mount = await mountOf(file);
+  if (mount !== null)
+    return mount.options.includes('ro') && (mount.point !== '/' || mount.type.includes('overlay'));
+  return access(file, constants.W_OK).then(
+    () => false,
+    ({ code }: NodeJS.ErrnoException) => code === 'EROFS',
+  );
 }

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { chmodSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, it, onTestFinished, vi } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { createNode } from '../../../src/startup/create-node.ts';
 import { withoutConsents } from '../../support/consents.ts';
 import { MAIN } from '../../support/processes.ts';
@@ -36,6 +36,39 @@ it.runIf(process.platform === 'linux').for([
   const found = await node.withLock('job', (lease) => lease.inspectSaved());
   await node.close();
   expect(found).toMatchObject({ mayBeLost: !isTemporary });
+});
+
+describe('voters on loopback without a state directory', () => {
+  async function start(name: string, more = {}) {
+    const node = await createNode({ name, voters: ['a'], bind: '127.0.0.1:0', ...ROOMY, ...more });
+    onTestFinished(() => node.close());
+    return node;
+  }
+  const save = (node) => node.withLock('job', (lease) => lease.save('1'));
+  const refusal = {
+    code: 'ERR_NO_STATE_DIR',
+    message: expect.stringMatching(/stateDir.*volatile/),
+  };
+
+  it('refuse a save from any node, but let a schedule run', async () => {
+    const a = await start('a', { volatile: false });
+    await expect(save(a)).rejects.toMatchObject(refusal);
+    const b = await start('b', { seeds: [a.self.address], volatile: true });
+    await expect(save(b)).rejects.toMatchObject(refusal);
+    const errors: unknown[] = [];
+    void a.schedule('tick', '* * * * * *', (run) =>
+      run.save('1').catch((error) => errors.push(error)),
+    );
+    await expect.poll(() => errors.length).toBeGreaterThan(1);
+    expect(errors[1]).toMatchObject(refusal);
+  });
+
+  it('take a save from any node if they are volatile', async () => {
+    const a = await start('a', { volatile: true });
+    await save(a);
+    await save(await start('b', { seeds: [a.self.address], volatile: false }));
+    expect(await a.saved('job')).toBe('1');
+  });
 });
 
 it.for([
