@@ -21,6 +21,17 @@ const withoutInnerPureMarks = (code: string): string =>
     line.replaceAll('/* @__PURE__ */ ', ''),
   );
 
+/** A dependency's code, up to the comment that names the next file. */
+const DEPENDENCY = /^\/\/(?:#region)? \S*node_modules\/.*\n(?:(?!\/\/).*\n)*/gm;
+/** A line with an odd number of backquotes may open a text in which tabs count. */
+const OPEN_TEMPLATE = /^[^`\n]*`(?:[^`\n]*`[^`\n]*`)*[^`\n]*$/m;
+
+/** Nobody reads dependencies here, and their code is deeply nested. */
+const withFlatDependencies = (code: string): string =>
+  code.replace(DEPENDENCY, (part) =>
+    OPEN_TEMPLATE.test(part) ? part : part.replace(/^\t+/gm, ''),
+  );
+
 /** Functions and classes keep their names for stack traces, and each statement keeps its line. */
 const SHORT_LOCAL_NAMES = {
   compress: false,
@@ -40,6 +51,7 @@ export const compact: Plugin = {
   },
   generateBundle(_, files) {
     for (const file of Object.values(files))
-      if (file.type === 'chunk') file.code = withShortListsJoined(withoutInnerPureMarks(file.code));
+      if (file.type === 'chunk')
+        file.code = withFlatDependencies(withShortListsJoined(withoutInnerPureMarks(file.code)));
   },
 };
