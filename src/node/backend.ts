@@ -205,8 +205,6 @@ export const REQUESTS = {
   testReach: call<(nodes: readonly string[], voters: readonly string[]) => Promise<Reach>>(),
   /** As the membership has measured them; null where it has not. */
   roundTripsMs: call<(members: readonly string[]) => Promise<readonly (number | null)[]>>(),
-  /** The voters that run, but do not answer this node. */
-  silentVoters: call<() => Promise<readonly string[]>>(),
   /** Declares that a failed member has left. */
   dismiss: call<(member: string) => Promise<void>>(),
   inspect: call<() => Promise<Inspection>>(),
@@ -238,6 +236,8 @@ export interface NodeState {
   cordonReason(): string | null;
   voterNames(): readonly string[];
   hasQuorum(): boolean;
+  /** The voters that run, but do not answer this node. */
+  silentVoters(): readonly string[];
   voterClocks(): VoterClocks;
   /** The longest lease that any node may have: the highest ceiling of this one and the voters. */
   longestLeaseMs(): number;

@@ -54,7 +54,7 @@ export const TESTED_STANDING_BUGS: readonly TestedMutant[] = [
     id: 'deaf-node-gets-offers',
     bug: 'items are released again and again for a node that never takes them (standing.B5)',
     file: MISSED,
-    find: 'if (silent.every((voter) => voter === offer.to)) this.#count(job, offer);',
+    find: 'if (leader !== offer.to && !isOwnFault()) this.#count(job, offer);',
     replace: '',
     test: [TESTS, 'offers no items to a node that hears too little to take them'],
   },

@@ -50,7 +50,6 @@ export function closedCalls(self: Member, last = UNKNOWN): BlockingCalls & NodeR
     abandonedJobs: async () => [],
     askIncarnation: async () => null,
     roundTripsMs: async (members) => members.map(() => null),
-    silentVoters: async () => [],
     inspect: async () => last,
     prepareToLinger: async () => {},
     untilSent: async () => {},

@@ -24,6 +24,7 @@ export const SETS_HEALTH = ['beginClosing', 'changeJobList'] as const;
 export interface ClusterView {
   readonly voters: readonly string[];
   readonly hasQuorum: boolean;
+  readonly silentVoters: readonly string[];
   /** Why no election is possible. */
   readonly obstacle: 'no-quorum' | 'recovering' | null;
   /** The voters answer, but too few of them can record a term. */

@@ -42,6 +42,7 @@ export class Mirror {
     this.cluster = {
       voters: [],
       hasQuorum: false,
+      silentVoters: [],
       obstacle: null,
       isUnelectable: false,
       longestLeaseMs: ms(election.leaseUs),

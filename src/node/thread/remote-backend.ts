@@ -158,6 +158,10 @@ class RemoteNode {
     return this.#mirror.cluster.hasQuorum;
   }
 
+  silentVoters(): readonly string[] {
+    return this.#mirror.cluster.silentVoters;
+  }
+
   voterClocks(): VoterClocks {
     return this.#mirror.voterClocks();
   }

@@ -79,10 +79,11 @@ export class ViewPublisher {
     const node = this.#node;
     const { election } = node.driver;
     const { quorum, clockReports: clocks } = election;
-    const now = quorum.isHeld && !quorum.hasFaults ? null : node.runtime.now();
+    const now = quorum.isSound(node.runtime.elapsedUs()) ? null : node.runtime.now();
     const view: ClusterView = {
       voters: node.voterNames(),
       hasQuorum: quorum.isHeld,
+      silentVoters: now === null ? [] : node.silentVoters(),
       obstacle: now && quorum.obstacle(now),
       isUnelectable: now !== null && whyNobodyIsElected(election, now) !== null,
       longestLeaseMs: node.longestLeaseMs(),
@@ -161,6 +162,7 @@ function isSameCluster(known: ClusterView, view: ClusterView): boolean {
   if (
     known.voters !== view.voters ||
     known.hasQuorum !== view.hasQuorum ||
+    known.silentVoters.join() !== view.silentVoters.join() ||
     known.obstacle !== view.obstacle ||
     known.isUnelectable !== view.isUnelectable ||
     known.longestLeaseMs !== view.longestLeaseMs ||

@@ -106,6 +106,7 @@ it('the mirror has what the node knows, through joins, cordons, a cut and a cloc
   const read = (side) => ({
     voters: side.voterNames(),
     hasQuorum: side.hasQuorum(),
+    silent: side.silentVoters(),
     cordon: side.cordonReason(),
     leaseMs: side.longestLeaseMs(),
     clocks: [...side.voterClocks().current.keys()],

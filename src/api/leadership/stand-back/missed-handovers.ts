@@ -79,12 +79,10 @@ export class MissedHandovers {
     // passed it on, unseen by this node.
     const idleMs = this.#nowMs - (offer.freedMs ?? Infinity);
     if (idleMs < ms(this.#backend.settings.election.renewUs)) return;
-    if (leader === offer.to) return;
     // If a voter is out of this node's reach, it may elect another node than the chosen member, and
     // that is not the member's fault.
-    void this.#backend.silentVoters().then((silent) => {
-      if (silent.every((voter) => voter === offer.to)) this.#count(job, offer);
-    });
+    const isOwnFault = (): boolean => this.#backend.silentVoters().some((one) => one !== offer.to);
+    if (leader !== offer.to && !isOwnFault()) this.#count(job, offer);
   }
 
   /**
