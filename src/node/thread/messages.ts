@@ -88,6 +88,26 @@ export type ThreadMessage =
       err?: PackedError | 'signal',
     ];
 
+/**
+ * Whether a message may wait a moment for the next, because no work begins or ends with it. Each
+ * lock has several such, and waking the application for them would cost more than the lock.
+ */
+export function mayWait(message: ThreadMessage): boolean {
+  switch (message[0]) {
+    case 'name':
+    case 'cluster':
+      return true;
+    case 'lost':
+      return message[3] === 'released';
+    case 'notification':
+      return message[1].type === 'ended';
+    case 'event':
+      return message[1] === 'leader' && (message[2] as NodeEvents['leader']).leader === null;
+    default:
+      return false;
+  }
+}
+
 /** The application's end. Orders and questions reach the node in the order of their calls. */
 export interface ApplicationChannel {
   /** False for a simulated thread, which runs in the order of the calls. */
