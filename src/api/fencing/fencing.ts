@@ -52,14 +52,16 @@ export class FencingGate {
   readonly #seen = new Map<string, number>();
 
   /**
-   * @throws BellwetherError `ERR_STALE_TERM` if the gate has seen a higher term. Pass
-   * `details.seen` to the lease's `reportStale`.
+   * @throws BellwetherError `ERR_STALE_TERM` if the gate has seen a higher term. A lease is then
+   * given up for a higher term, as it is if its job lets this error escape.
    */
   admit(given: Fence): void {
     const fence = checkedFence('admit', given, anyTerm);
     const seen = this.#seen.get(fence.name) ?? 0;
-    if (!(fence.term >= seen)) throw stale(fence, seen); // also refuses NaN
-    this.#seen.set(fence.name, fence.term);
+    // This also refuses NaN.
+    if (fence.term >= seen) return void this.#seen.set(fence.name, fence.term);
+    reportStale(given, seen);
+    throw stale(fence, seen);
   }
 
   /** The highest term seen; 0 if there is none. */
@@ -169,6 +171,10 @@ export async function fencedTransaction<T>(
   );
 }
 
+/** Does nothing unless the fence is a lease. */
+const reportStale = (fence: Fence, seen: unknown): void =>
+  void (fence as { readonly reportStale?: (seenTerm: unknown) => boolean }).reportStale?.(seen);
+
 /**
  * Tells a lease that the database has a higher term, as after a restore. Its node would otherwise
  * go on leading in a term that can never write.
@@ -177,10 +183,10 @@ async function reportingStale<T>(fence: Fence, outcome: Promise<T>): Promise<T> 
   try {
     return await outcome;
   } catch (error) {
-    const { reportStale } = fence as { readonly reportStale?: (seenTerm: unknown) => boolean };
     const isStale = error instanceof BellwetherError && error.code === 'ERR_STALE_TERM';
     // The callback may have passed on the error of another fence.
-    if (isStale && error.details['election'] === fence.name) reportStale?.(error.details['seen']);
+    if (isStale && error.details['election'] === fence.name)
+      reportStale(fence, error.details['seen']);
     throw error;
   }
 }

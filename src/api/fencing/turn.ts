@@ -13,9 +13,16 @@ import { type SqlClient, sharedByCopies } from './sql-client.ts';
 interface Connection {
   /** In the order of the calls. The first has the connection. */
   readonly turns: Set<Turn>;
-  /** Holds the turn in whose callback the present code runs. */
-  readonly context: AsyncLocalStorage<Turn>;
+  readonly context: Context;
 }
+
+/** Holds the turns in whose callbacks the present code runs. */
+type Context = AsyncLocalStorage<readonly Turn[]>;
+
+/** One for all connections, because each storage that has a value slows down all that follows. */
+const sharedContext = (): Context => sharedByCopies('turn-context', () => new AsyncLocalStorage());
+
+const turnsIn = (context: Context): readonly Turn[] => [context.getStore() ?? []].flat();
 
 /** One call's place at a connection. Other copies of the library use its public members, too. */
 export class Turn {
@@ -32,7 +39,7 @@ export class Turn {
     this.term = term;
     this.#readSignal = readSignal;
     const all = sharedByCopies('turns', () => new WeakMap<SqlClient, Connection>());
-    this.#connection = all.get(client) ?? { turns: new Set(), context: new AsyncLocalStorage() };
+    this.#connection = all.get(client) ?? { turns: new Set(), context: sharedContext() };
     all.set(client, this.#connection);
   }
 
@@ -84,9 +91,11 @@ export class Turn {
    */
   async run<T>(work: () => Promise<T>, isPrivate: boolean): Promise<T> {
     const { context } = this.#connection;
-    this.isCaller = () => isPrivate || context.getStore() === this;
+    this.isCaller = () => isPrivate || turnsIn(context).includes(this);
+    // Without the turns that have ended, rounds that start each other would form an endless chain.
+    const outer = turnsIn(context).filter((turn) => turn.isCaller());
     try {
-      return await (isPrivate ? work() : context.run(this, work));
+      return await (isPrivate ? work() : context.run([...outer, this], work));
     } finally {
       this.isCaller = () => false;
     }

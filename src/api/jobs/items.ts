@@ -30,7 +30,7 @@ export function readItems(items: unknown, mostItems: number): Set<string> {
   for (const item of items as Iterable<unknown>) {
     if (typeof item !== 'string')
       throw optionsError(`each item must be a string; number ${read + 1} is ${kindOf(item)}`);
-    list.add(item);
+    list.add(checkLength(item));
     read += 1;
     if (list.size > mostItems)
       throw optionsError(
@@ -43,6 +43,16 @@ export function readItems(items: unknown, mostItems: number): Set<string> {
 }
 
 const REPEATS = 10_000_000;
+/** The hash of an item blocks the event loop for a time that grows with its length. */
+const ITEM_CHARS_MAX = 65_536;
+
+/** @throws BellwetherError `ERR_OPTIONS` */
+function checkLength(item: string): string {
+  if (item.length <= ITEM_CHARS_MAX) return item;
+  throw optionsError(
+    `an item must have at most ${ITEM_CHARS_MAX} characters, but one has ${item.length}; list ids, and not the data`,
+  );
+}
 
 function kindOf(value: unknown): string {
   if (value === null || value === undefined) return String(value);
@@ -55,7 +65,7 @@ function kindOf(value: unknown): string {
  * owners.
  */
 export function electionOf(distribution: string, item: string): string {
-  const readable = `${distribution}/${item}`;
+  const readable = `${distribution}/${checkLength(item)}`;
   return isName(readable) ? readable : `${distribution}#${hash128(item)}`;
 }
 

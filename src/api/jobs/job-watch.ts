@@ -2,7 +2,7 @@ import { ms } from '../../common/clocks.ts';
 import { hash32 } from '../../common/hash.ts';
 import { isRunning } from '../../common/member.ts';
 import { FIRST_VOTERS_MS } from '../../common/replicas.ts';
-import { JOBS_TAG } from '../../common/tags/reserved-tags.ts';
+import { BLOCKED_TAG, JOBS_TAG } from '../../common/tags/reserved-tags.ts';
 import type { Warn } from '../../common/warnings/warnings.ts';
 import type { NodeBackend } from '../../node/backend.ts';
 import { itemText, rowOf } from '../../exchange/job-list/rows.ts';
@@ -52,6 +52,8 @@ export interface ScheduleHealth {
   leader: string | null;
   isOverdue: boolean;
   differs: boolean;
+  /** The first due time since the event loop of its leader, another node, has been blocked. */
+  blockedDueMs?: number | undefined;
 }
 
 interface Delay {
@@ -76,6 +78,14 @@ function track(delay: Delay, isLate: boolean, nowMs: number): void {
   if (!isLate) delay.longestMs = Math.max(delay.longestMs, nowMs - delay.sinceMs);
   delay.sinceMs = isLate ? Math.min(delay.sinceMs, nowMs) : Infinity;
 }
+
+/** The other members whose event loop is blocked in a scheduled run. */
+export const blockedMembers = (backend: NodeBackend): string[] =>
+  backend
+    .members()
+    .filter((one) => isRunning(one) && one.tags[BLOCKED_TAG] !== undefined)
+    .map(({ name }) => name)
+    .filter((name) => name !== backend.settings.name);
 
 /** Notices when work does not get done, warns, and puts it into the node's list. */
 export class JobWatch {
@@ -195,8 +205,15 @@ export class JobWatch {
     let missedMs: number | undefined;
     let nowMs: number | undefined;
     const news: [WatchedSchedule, Pending][] = [];
+    const blocked = blockedMembers(backend);
     for (const [schedule, notes] of this.#schedules) {
-      const { pending } = schedule;
+      // A blocked leader cannot warn, so its standbys do.
+      notes.blockedDueMs = blocked.includes(notes.leader ?? '')
+        ? (notes.blockedDueMs ?? schedule.status.next?.getTime())
+        : undefined;
+      const { blockedDueMs } = notes;
+      const pending =
+        blockedDueMs === undefined ? schedule.pending : { dueMs: blockedDueMs, isRunning: true };
       const lateMs = pending === null ? -1 : (nowMs ??= roughNowMs(backend)) - pending.dueMs;
       const { delay, ofDue } = notes;
       if (pending?.dueMs !== notes.dueMs) track(ofDue, false, monotonicMs);

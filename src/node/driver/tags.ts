@@ -1,6 +1,7 @@
 import { optionsError } from '../options/election-options.ts';
 import type { Member, Tags } from '../../common/member.ts';
 import {
+  BLOCKED_TAG,
   JOBS_TAG,
   MTU_TAG,
   PAYLOAD_TAG,
@@ -66,6 +67,8 @@ export class NodeTags {
   services: string | null = null;
   /** The same for `MTU_TAG`. */
   mtu: string | null = null;
+  /** Whether it has `BLOCKED_TAG`, which is a hint too. */
+  isBlocked = false;
   /** The forms of a cordon, the longest first. It may use the room of keys that the node lacks. */
   cordon: readonly Tags[] = [];
   /** Has `SIBLING_TAG`, which may use what a cordon leaves of that room. */
@@ -93,7 +96,8 @@ export class NodeTags {
     const jobs = this.jobs === null ? {} : { [JOBS_TAG]: this.jobs };
     const services = this.services === null ? {} : { [SERVICES_TAG]: this.services };
     const mtu = this.mtu === null ? {} : { [MTU_TAG]: this.mtu };
-    return [mtu, jobs, services, this.hints].reduce(withHint, needed);
+    const blocked = this.isBlocked ? { [BLOCKED_TAG]: '1' } : {};
+    return [blocked, mtu, jobs, services, this.hints].reduce(withHint, needed);
   }
 
   /**

@@ -102,5 +102,18 @@ export class BlockWatch {
         ...(this.#idleUs < Infinity && { keepsWork: true }),
       });
     this.#bids.setState(state);
+    this.#tellOfBlockedRun(state === 'stalled' || state === 'hung');
+  }
+
+  /** This thread goes on renewing the lease of a run, so the others would see nothing amiss. */
+  #tellOfBlockedRun(isAway: boolean): void {
+    const driver = this.#driver;
+    const isRun = (name: string): boolean => {
+      const candidacy = driver.election.candidacyOf(name);
+      return candidacy?.leads === true && candidacy.intent.kind === 'schedule';
+    };
+    const isBlocked = isAway && driver.dispatch.announced.keys().some(isRun);
+    if (isBlocked !== driver.tags.isBlocked)
+      driver.changeTags((tags) => (tags.isBlocked = isBlocked));
   }
 }

@@ -48,12 +48,20 @@ export const tags: Rule = (value) => {
   return null;
 };
 
+/** Far more than a cluster has members, and than a name has characters. */
+const NAMES_MOST = 65_536;
+const NAME_CHARS_MOST = 256;
+
 /** A string is iterable, too, and would be taken for a list of one-letter names. */
 export const names: Rule = (value) => {
   const wrong = 'must be a list of names';
   const isIterable = typeof value === 'object' && value !== null && Symbol.iterator in value;
-  const list = isIterable ? [...(value as Iterable<unknown>)] : null;
-  if (list === null || list.some((item) => typeof item !== 'string')) return { wrong };
+  if (!isIterable) return { wrong };
+  const list: string[] = [];
+  for (const item of value as Iterable<unknown>) {
+    if (typeof item !== 'string' || item.length > NAME_CHARS_MOST) return { wrong };
+    if (list.push(item) > NAMES_MOST) return { wrong: `must have at most ${NAMES_MOST} names` };
+  }
   return Array.isArray(value) ? null : { doubtful: wrong, use: list };
 };
 

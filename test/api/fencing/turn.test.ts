@@ -1,3 +1,4 @@
+import { AsyncLocalStorage } from 'node:async_hooks';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { FORMER_LEADER_WAIT_MS as WAIT_MS } from '../../../src/api/fencing/fence-row.ts';
 import { fencedTransaction } from '../../../src/api/fencing/fencing.ts';
@@ -171,4 +172,23 @@ it('a nested call gives up on a pool that has no connection left, and returns on
   expect(outer()).toBe('ERR_BUSY');
   await vi.advanceTimersByTimeAsync(NESTED_CONNECT_MS);
   expect(late.release).toHaveBeenCalledOnce();
+});
+
+it('calls on many connections share one AsyncLocalStorage', async () => {
+  const run = vi.spyOn(AsyncLocalStorage.prototype, 'run');
+  const storages = async () => {
+    const client = { query: async () => ({ rowCount: 1, rows: [] }) };
+    await fencedTransaction(client, JOB, async () => {});
+    return new Set(run.mock.contexts).size;
+  };
+  const first = await storages();
+  expect([await storages(), await storages()]).toEqual([first, first]);
+});
+
+it('a call is refused inside one on its connection, also through one on another', async () => {
+  const [a, b] = [0, 1].map(() => ({ query: async () => ({ rowCount: 1, rows: [] }) }));
+  const inner = () => fencedTransaction(a, { name: 'third', term: 1 }, async () => {});
+  await expect(
+    fencedTransaction(a, JOB, () => fencedTransaction(b, MAIL, inner)),
+  ).rejects.toMatchObject({ code: 'ERR_BUSY' });
 });

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { createTestCluster } from '../../../sim/testing/index.ts';
 import { GuardedLogger, silentLogger } from '../../../src/common/logger.ts';
 import { readTimes } from '../../../src/api/jobs/schedule/cron/due-times.ts';
 import { withoutWarnings } from '../../../src/node/options/arguments.ts';
@@ -47,4 +48,17 @@ it('the logger gets a short copy of a huge error, and any other error as it is',
   expect(stack!.length).toBeLessThan(17_000);
   expect((huge.cause as Error).message).toBe(HUGE);
   expect(logged[1]).toBe(small);
+});
+
+it('a huge list of receivers and a huge item are refused unread', async () => {
+  await using cluster = createTestCluster({ voters: ['a'] });
+  const node = cluster.node('a');
+  function* endless() {
+    for (;;) yield 'a';
+  }
+  for (const to of [endless(), Array(1_000_000).fill('a'), [HUGE]])
+    await expect(node.broadcast('topic', '', { to })).rejects.toThrow(/^.{0,200}names/);
+  const tooLong = 'at most 65536 characters';
+  await expect(async () => node.distribute('work', [HUGE], () => {})).rejects.toThrow(tooLong);
+  await expect(async () => node.locate('work', { item: HUGE })).rejects.toThrow(tooLong);
 });

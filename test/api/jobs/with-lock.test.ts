@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { ClusterNode } from '../../../src/api/cluster-node.ts';
 import type { Unavailable } from '../../../src/api/jobs/locks/wait-limit.ts';
+import { createTestCluster } from '../../../sim/testing/index.ts';
 import { stateOf, tolerate } from '../../support/promises.ts';
 import { JobCluster, aborted, startCluster } from './cluster.ts';
 
@@ -277,3 +278,19 @@ describe('a node without a quorum', () => {
     expect(cluster.warned('no-quorum')).toHaveLength(2);
   });
 });
+
+it.each([700, 1_000, 1_003])(
+  'in a burst, all who give up after %i ms hear that the lock is held',
+  async (waitMs) => {
+    await using cluster = createTestCluster({ voters: ['a', 'b', 'c'] });
+    const outcomes = [];
+    for (let i = 0; i < 600; i += 1) {
+      const call = cluster.nodes[i % 3].withLock('busy', () => 'got', { waitMs });
+      outcomes.push(
+        call.catch(({ details }) => (details.holder === null ? 'nobody' : details.reason)),
+      );
+      if (i % 20 === 0) await cluster.advance(1);
+    }
+    expect(new Set(await cluster.until(Promise.all(outcomes)))).toEqual(new Set(['got', 'held']));
+  },
+);

@@ -5,7 +5,7 @@ import type { QuorumWatch } from '../quorum-watch.ts';
 /** Why a caller did not get a name in time. */
 export interface Unavailable {
   /**
-   * - `held`: a node holds the name.
+   * - `held`: a node holds the name, or has just held it.
    * - `no-quorum`: too few voters answer, so this node cannot know who holds the name. Or too few
    *   voters can write a new term to their disks.
    * - `recovering`: voters have just started, and wait until earlier leases have ended.
@@ -53,8 +53,11 @@ export function limitWait(
     if (why.reason === 'no-quorum' && quorum.state !== 'held') quorum.warn(name);
     giveUp(why);
   };
-  const decide = (isLast: boolean): void => {
-    const why = whyUnavailable(backend, quorum, name);
+  /** @param heard A holder that was just reported. On a busy lock, it may have released already. */
+  const decide = (isLast: boolean, heard: string | null = null): void => {
+    const now = whyUnavailable(backend, quorum, name);
+    const why: Unavailable =
+      now.reason === 'electing' && heard !== null ? { reason: 'held', holder: heard } : now;
     if (isLast) return refuse(why);
     if (isConfirming || hasWon(why) || !isDecided(quorum, why)) return;
     // A release just before this call may not have left the holder's thread yet.
@@ -70,7 +73,7 @@ export function limitWait(
   const cancelFirst = backend.setTimer(waitMs, () => {
     stopListening = backend.events.on(
       'leader',
-      ({ election }) => election === name && decide(false),
+      ({ election, leader }) => election === name && decide(false, leader),
     );
     decide(false);
   });
@@ -80,7 +83,9 @@ export function limitWait(
     if (mayBeFree && waitedMs < 2 * ms(backend.settings.election.leaseUs))
       cancelLast = backend.setTimer(renewMs, () => onOverdue(waitedMs + renewMs));
     // The node's thread may have won while the event loop was blocked.
-    else if (hasWon(why)) cancelLast = backend.setTimer(renewMs, () => decide(true));
+    // And a busy lock is often between two holders, of whom the next will end this wait.
+    else if (hasWon(why) || (why.reason === 'electing' && waitedMs < waitMs + renewMs))
+      cancelLast = backend.setTimer(renewMs, () => decide(true));
     else decide(true);
   };
   const dueMs = Math.max(waitMs, 2 * renewMs);

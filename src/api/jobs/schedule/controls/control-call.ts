@@ -5,7 +5,7 @@ import { NAMES_MAX } from '../../../../election/settings.ts';
 import type { Survey, Surveyed } from '../../../../node/elections/survey.ts';
 import type { NodeBackend } from '../../../../node/backend.ts';
 import { type WaitLimits, abortsWith, pause, waitFor } from '../../../../node/waiting.ts';
-import type { JobWatch } from '../../job-watch.ts';
+import { type JobWatch, blockedMembers } from '../../job-watch.ts';
 import { formatUnavailable } from '../../locks/wait-limit.ts';
 import type { Change, ControlsWriter } from './controls-writer.ts';
 import { type Controls, controlsOf, decodeControls } from './schedule-controls.ts';
@@ -138,6 +138,10 @@ export class ControlCall {
     throw await this.timeout(null);
   }
 
+  isBlocked(member: string | null): boolean {
+    return member !== null && blockedMembers(this.#backend).includes(member);
+  }
+
   /** Pauses before the next look. @returns False if the time is up. */
   async rest(): Promise<boolean> {
     await pause(this.#backend, LOOK_MS, this.#over.signal);
@@ -188,6 +192,12 @@ export class ControlCall {
     const { leader: holder = null, term } = elections.get(controlsOf(this.#name)) ?? {};
     const isKept = term === this.#lockTerm && holder !== this.#backend.settings.name;
     const silent = awaited ?? (isKept ? holder : null);
+    if (silent !== null && this.isBlocked(silent))
+      return [
+        `${silent} does not answer, because its event loop is blocked during a run; kill that process to end the run`,
+        'held',
+        silent,
+      ];
     if (silent !== null)
       return [`${silent} does not answer; its event loop may be blocked`, 'held', silent];
     if (holder !== null && term !== this.#lockTerm && !this.mayHaveActed)

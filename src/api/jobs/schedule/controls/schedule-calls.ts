@@ -199,7 +199,7 @@ export class ScheduleCalls {
       if (open?.dueMs !== dueMs || isAnother) return wasCancelled(first, found);
       if (open.isCancelled === true) return true;
       // A leader that hands over has told its job to stop, and the next one reads the controls.
-      if (isPending && isUnread) return true;
+      if (isPending && isUnread && !call.isBlocked(leader)) return true;
       if (!isPending) {
         // A cancellation that was stored since the look may be that of a later run.
         const isStale = (ms: number | null): boolean =>
