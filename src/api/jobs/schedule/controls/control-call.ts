@@ -185,6 +185,13 @@ export class ControlCall {
         `no quorum can store it, because these voters cannot write to their state directories: ${full.join(', ')}`,
         'no-quorum',
       ];
+    const leader = elections.get(this.#name)?.leader ?? awaited;
+    if (leader !== null && this.isBlocked(leader))
+      return [
+        `${leader} does not answer, because its event loop is blocked during a run; kill that process to end the run`,
+        'held',
+        leader,
+      ];
     if (!survey.isComplete)
       return ['the voters have not listed all elections in time; the network is slow', 'no-quorum'];
     if (awaited !== null && elections.size >= NAMES_MAX)
@@ -192,12 +199,6 @@ export class ControlCall {
     const { leader: holder = null, term } = elections.get(controlsOf(this.#name)) ?? {};
     const isKept = term === this.#lockTerm && holder !== this.#backend.settings.name;
     const silent = awaited ?? (isKept ? holder : null);
-    if (silent !== null && this.isBlocked(silent))
-      return [
-        `${silent} does not answer, because its event loop is blocked during a run; kill that process to end the run`,
-        'held',
-        silent,
-      ];
     if (silent !== null)
       return [`${silent} does not answer; its event loop may be blocked`, 'held', silent];
     if (holder !== null && term !== this.#lockTerm && !this.mayHaveActed)
