@@ -1,7 +1,8 @@
-import type { ClusterNode } from '../../api/cluster-node.ts';
+import { historyOf } from '../../api/status/history.ts';
 import type { History } from '../../exchange/history/entries.ts';
 import { show } from '../../node/options/describe.ts';
 import { optionsError } from '../../node/options/election-options.ts';
+import type { AgentNode } from '../agent-node.ts';
 import { sharedAnswers } from './shared-answers.ts';
 import { limitOf } from './status-view.ts';
 import { realTime } from '../../platform/real-time.ts';
@@ -11,8 +12,12 @@ const share = sharedAnswers<string>('other questions');
 /** Entries serialised per turn of the event loop. Formatting their dates is slow. */
 const SLICE = 200;
 
-/** The answer to `GET /history`, as JSON. */
-export function historyView(node: ClusterNode, query: URLSearchParams): Promise<string> {
+/** The answer to `GET /history`, as JSON. @param opensLines See `Question`. */
+export function historyView(
+  { node, backend }: AgentNode,
+  query: URLSearchParams,
+  opensLines = false,
+): Promise<string> {
   // Reject unknown parameters. Other views say `election` for `name`, and an unfiltered answer
   // would be mistaken for a filtered one.
   const unknown = [...query.keys()].find((key) => !PARAMETERS.includes(key));
@@ -36,7 +41,9 @@ export function historyView(node: ClusterNode, query: URLSearchParams): Promise<
     ...(all !== undefined && { all: flagOf('all', all) }),
     ...(limit !== undefined && { limit }),
   };
-  return share(node, String(query), () => node.history(options).then(jsonOf));
+  return share(node, `${opensLines} ${String(query)}`, () =>
+    historyOf(backend, options, opensLines).then(jsonOf),
+  );
 }
 
 /** Restores the `+` of a time's UTC offset, which a query string decodes as a space. */

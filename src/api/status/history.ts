@@ -25,8 +25,12 @@ function timeMsOf(time: unknown, nowMs: number): number | null {
   return isTime && !Number.isNaN(new Date(Number(time)).getTime()) ? Number(time) : null;
 }
 
-/** Implements `ClusterNode.history`. */
-export async function historyOf(backend: NodeBackend, given?: HistoryOptions): Promise<History> {
+/** Implements `ClusterNode.history`. @param opensLines See `Question`. */
+export async function historyOf(
+  backend: NodeBackend,
+  given?: HistoryOptions,
+  opensLines = false,
+): Promise<History> {
   const nowMs = backend.runtime.now().wallMs;
   const options = strictly.options<HistoryOptions>('history', given, {
     name: is.name,
@@ -61,6 +65,7 @@ export async function historyOf(backend: NodeBackend, given?: HistoryOptions): P
     isTroubleOnly: options.trouble === true,
     isFolded: !all,
     foldsOnlyToFit: options.all === undefined,
+    opensLines,
     limit: Math.min(limit ?? HISTORY_LIMIT, HISTORY_LIMIT_MAX),
     // `{ name, limit: 1 }` asks what a job did last, and an old failure would be a wrong answer.
     prefersTrouble: (!all || isReport) && (name === '' || limit === undefined),

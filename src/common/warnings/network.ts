@@ -122,5 +122,6 @@ export const NETWORK = {
     message: ({ rttMs, allowedMs, ...fitting }) =>
       `a majority of the voters takes ${duration(rttMs)} to answer; above ${duration(allowedMs)} one lost packet can cost a leader its lease; ${adviceOnPreset(fitting)}`,
     repeat: EACH_MINUTE,
+    figure: 'rttMs',
   }),
 };

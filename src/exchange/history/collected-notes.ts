@@ -12,6 +12,8 @@ export interface Question {
   readonly isFolded?: boolean;
   /** Folds only an answer that the limit would cut. */
   readonly foldsOnlyToFit?: boolean;
+  /** Each folded entry gets the field `parts`, for the page. */
+  readonly opensLines?: boolean;
   readonly limit: number;
   /** The limit drops routine before trouble. Otherwise it drops the oldest entries. */
   readonly prefersTrouble?: boolean;

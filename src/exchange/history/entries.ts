@@ -87,6 +87,7 @@ export interface LeaderEntry extends Entry<'leader'> {
   readonly previous: string | null;
   /** Why `previous` stopped. */
   readonly reason: ChangeReason | null;
+  /** Of a folded entry, the longest of its moves. */
   readonly leaderlessMs: number | null;
 }
 

@@ -2,7 +2,7 @@ import { shortText } from '../../common/text/short-text.ts';
 import { formatWarning, warningKind } from '../../common/warnings/warnings.ts';
 import { isName } from '../../common/wire/read-fields.ts';
 import type { RunEvent } from '../../common/run-event.ts';
-import type { Facts, HistoryNote } from './note.ts';
+import { END_OF_TIME, type Facts, type HistoryNote } from './note.ts';
 
 /** The prefix in `detail` before the end of a range of skips. Notes store that end nowhere else. */
 const THROUGH = 'so was each through ';
@@ -44,7 +44,14 @@ export function factsOfWarning({ code: reason, details }: Warning): Facts | null
   if ('from' in details) return null;
   const { election, distribution = election, peer, member = peer } = details;
   const facts = { kind: 'warning', name: nameOf(distribution), reason } as const;
-  return reason === 'job-failed'
-    ? { ...facts, outcome: 'failed', detail: shortText(String(details['message'])) }
-    : { ...facts, outcome: nameOf(member), detail: shortText(formatWarning(reason, details)) };
+  if (reason === 'job-failed')
+    return { ...facts, outcome: 'failed', detail: shortText(String(details['message'])) };
+  const figureMs = Math.round(Math.abs(Number(details[warningKind(reason)?.figure ?? ''])));
+  const detail = shortText(formatWarning(reason, details));
+  return {
+    ...facts,
+    outcome: nameOf(member),
+    detail,
+    spanMs: figureMs <= END_OF_TIME ? figureMs : null,
+  };
 }

@@ -21,12 +21,20 @@ export interface MergedNote {
   readonly count: number;
   readonly rowMs: number;
   /** From folding: a text in place of the note's own, and what the folded entries add to it. */
-  readonly text?: string;
+  readonly text?: (length: string) => string;
   readonly remarks?: readonly string[];
+  /** From folding: the single entries that it stands for, in no order. */
+  readonly parts?: readonly MergedNote[];
+  /** From folding: the `spanMs` of each event like its own. */
+  readonly spansMs?: readonly number[];
+  /** From folding: the moves that this event of a node has caused. */
+  readonly moves?: readonly MergedNote[];
   /** From folding: all the members that it stands for. */
   readonly members?: readonly string[];
   /** It is the end of a process, and also stands for the start of the next. */
   readonly isRestart?: boolean;
+  /** It is the latest move of its job, which keeps a line of its own. */
+  readonly isLatestMove?: boolean;
   /** Some of the earlier skips that it counts are ranges. */
   readonly hasRanges?: boolean;
 }

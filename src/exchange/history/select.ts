@@ -1,6 +1,7 @@
 import type { Question } from './collected-notes.ts';
 import { foldMoves, foldRestarts } from './fold/causes.ts';
-import { type Changes, changed, withRemark } from './fold/join.ts';
+import { type Changes, changed, partsOf, withRemark } from './fold/join.ts';
+import { keepLatestMoves } from './fold/latest-moves.ts';
 import { foldOutages } from './fold/outages.ts';
 import { foldFailures, foldRepeats } from './fold/repeats.ts';
 import { sumUpDeploys, sumUpJobs, sumUpNodes } from './fold/summaries.ts';
@@ -56,6 +57,7 @@ export function* select(
 type Step = (all: readonly MergedNote[]) => MergedNote[];
 
 const FOLDS: readonly Step[] = [
+  keepLatestMoves,
   foldMoves,
   foldRestarts,
   foldFailures,
@@ -75,13 +77,20 @@ function foldSharedLines(all: readonly MergedNote[]): MergedNote[] {
   for (const { group, remark } of sharedLinesOf(entries)) {
     const last = group.at(-1)!.told;
     for (const { told } of group) changes.set(told, null);
-    changes.set(last, withRemark(last, remark));
+    const parts = group.flatMap(({ told }) => partsOf(told));
+    changes.set(last, withRemark({ ...last, parts }, remark));
   }
   return changed(all, changes);
 }
 
-const rankOf = ({ note }: MergedNote): number =>
-  isBulk(note) ? 3 : !isTrouble(note) ? 2 : isJobTrouble(note) && note.outcome !== 'failed' ? 1 : 0;
+const rankOf = ({ note, isLatestMove }: MergedNote): number =>
+  isBulk(note) && isLatestMove !== true
+    ? 3
+    : !isTrouble(note)
+      ? 2
+      : isJobTrouble(note) && note.outcome !== 'failed'
+        ? 1
+        : 0;
 
 /** Drops routine before trouble, and a job's older trouble before the last of another job. */
 function mostTelling(all: readonly MergedNote[], limit: number): readonly MergedNote[] {

@@ -2,10 +2,10 @@ import { describeDoubt } from '../../common/text/run-doubts.ts';
 import { age, duration, listed } from '../../common/text/words.ts';
 import type { ChangeReason, HistoryEntry } from './entries.ts';
 import { throughOf } from './facts.ts';
-import { firstMsOf } from './fold/join.ts';
+import { distinct, firstMsOf, movesOf, spansMsOf } from './fold/join.ts';
 import type { MergedNote } from './merge.ts';
 import type { HistoryNote } from './note.ts';
-import { isTrouble } from './trouble.ts';
+import { ARRIVALS, isTrouble } from './trouble.ts';
 
 /** Each fits after "which" and after "it". */
 const STOPPED: Readonly<Record<ChangeReason, string>> = {
@@ -61,14 +61,29 @@ export function span(ms: number): string {
   return min < 2_880 ? `${Math.floor(min / 60)} h ${min % 60} min` : age(ms);
 }
 
-const after = ({ spanMs }: HistoryNote): string =>
-  spanMs === null ? '' : ` after ${span(spanMs)}`;
+export const jobsOf = (group: readonly MergedNote[]): string =>
+  few(distinct(group.map(({ note }) => note.name)), 'jobs');
+
+export function longestGapOf(group: readonly MergedNote[]): string {
+  const gapsMs = group.filter(({ note }) => note.kind === 'leader').flatMap(spansMsOf);
+  return gapsMs.length === 0 ? '' : `; no leader for up to ${span(Math.max(...gapsMs))}`;
+}
+
+/** How long the event of an entry lasted, or the longest of its events. Empty if that is unknown. */
+function lengthOf(told: MergedNote): string {
+  const spansMs = spansMsOf(told);
+  if (spansMs.length === 0) return '';
+  const longest = span(Math.max(...spansMs));
+  return span(Math.min(...spansMs)) === longest ? longest : `up to ${longest}`;
+}
+
+const after = (length: string): string => length && ` after ${length}`;
 const aside = (text: string): string => (text === '' ? '' : ` (${text})`);
 const because = (text: string): string => (text === '' ? '' : `: ${text}`);
 const stopped = ({ reason, detail }: HistoryNote): string =>
   (lookUp(STOPPED, reason || 'unknown') ?? `stopped as ${reason}`) + aside(detail);
 
-function ofRun(note: HistoryNote): string {
+function ofRun(note: HistoryNote, length: string): string {
   const { outcome, reason, attempt, dueMs, spanMs } = note;
   const isOnTime = spanMs !== null && Math.abs(note.atMs - spanMs - dueMs) < ON_TIME_MS;
   const which = [
@@ -82,35 +97,35 @@ function ofRun(note: HistoryNote): string {
   if (outcome === 'skipped')
     return `run skipped${aside(which)}: ${lookUp(SKIPPED, reason) ?? reason}${aside(note.detail)}`;
   if (outcome === 'done' && reason !== '')
-    return `run ended${after(note)}${aside(which)}, but ${describeDoubt(reason)}`;
+    return `run ended${after(length)}${aside(which)}, but ${describeDoubt(reason)}`;
   const what = reason === 'cancelled' ? reason : outcome;
   const ofLoss = spanMs === null ? 'its leader was lost before it ended' : 'the lease was ending';
   const why = note.detail || (what === 'interrupted' ? ofLoss : '');
-  return `run ${what}${after(note)}${aside(which)}${because(why)}`;
+  return `run ${what}${after(length)}${aside(which)}${because(why)}`;
 }
 
-function ofLeader(note: HistoryNote): string {
-  const { node, previous, spanMs } = note;
+function ofLeader(note: HistoryNote, length: string): string {
+  const { node, previous } = note;
   if (previous === '') return 'leads';
   const who = previous === node ? 'again after it' : `after ${previous}, which`;
-  const gap = spanMs === null ? '' : `; no leader for ${span(spanMs)}`;
+  const gap = length && `; no leader for ${length}`;
   return `leads ${who} ${stopped(note)}${gap}`;
 }
 
-function ofMember(note: HistoryNote): string {
+function ofMember(note: HistoryNote, length: string): string {
   switch (note.reason) {
     case 'started':
       return `started${aside(note.detail)}`;
     case 'stopped':
       return 'was shut down';
     case 'failed':
-      return `failed: no answer${note.spanMs === null ? '' : ` for ${span(note.spanMs)}`}`;
+      return `failed: no answer${length && ` for ${length}`}`;
     case 'returned':
-      return `answers again${after(note)}, without a restart`;
+      return `answers again${after(length)}, without a restart`;
     case 'crashed':
       return 'had ended earlier, with no shutdown on record: probably a crash, a kill or a power cut';
     case 'frozen':
-      return `did not run for ${span(note.spanMs ?? 0)}: the process was frozen, or its event loop blocked`;
+      return `did not run for ${length || span(0)}: the process was frozen, or its event loop blocked`;
     default:
       return note.reason;
   }
@@ -119,40 +134,43 @@ function ofMember(note: HistoryNote): string {
 const exitCodeOf = ({ outcome }: HistoryNote): number | null =>
   /^\d+$/.test(outcome) ? Number(outcome) : null;
 
-function ofExit(note: HistoryNote): string {
+function ofExit(note: HistoryNote, length: string): string {
   if (note.outcome === '') return `program could not be started${because(note.detail)}`;
   const how = exitCodeOf(note) === null ? note.outcome : `exit code ${note.outcome}`;
-  return `program ended with ${how}${after(note)}${aside(note.detail)}`;
+  return `program ended with ${how}${after(length)}${aside(note.detail)}`;
 }
 
-const TEXTS: Readonly<Record<HistoryEntry['kind'], (note: HistoryNote) => string>> = {
-  run: ofRun,
-  leader: ofLeader,
-  lost: (note) => `stopped leading: it ${stopped(note)}`,
-  exit: ofExit,
-  member: ofMember,
-  quorum: (note) =>
-    note.reason === 'lost'
-      ? `has no quorum${because(note.detail && `no answer from ${note.detail}`)}`
-      : `reaches a quorum${after(note)}`,
-  contact: (note) =>
-    note.reason === 'lost'
-      ? `lost contact with ${note.detail}: it is cut off, or they are down`
-      : `is in contact with the cluster again${after(note)}`,
-  voters: ({ detail }) => `saw the voters change to ${detail}`,
-  cordon: ({ reason, detail }) => `was ${reason}${aside(detail)}`,
-  pause: ({ reason, spanMs, detail }) =>
-    `${reason} the schedule${spanMs === null ? '' : ` for ${span(spanMs)}`}${aside(detail)}`,
-  saved: ({ reason }) => `${reason} the saved value for an operator`,
-  share: ({ detail }) => detail,
-  summary: ({ detail }) => detail,
-  warning: ({ reason, detail, item }) => {
-    const who = item && `item ${JSON.stringify(item)}`;
-    return reason === 'job-failed'
-      ? `${who || 'job'} failed: ${detail}`
-      : `warned of ${reason}${aside(who)}: ${detail}`;
-  },
-};
+const TEXTS: Readonly<Record<HistoryEntry['kind'], (note: HistoryNote, length: string) => string>> =
+  {
+    run: ofRun,
+    leader: ofLeader,
+    lost: (note) => `stopped leading: it ${stopped(note)}`,
+    exit: ofExit,
+    member: ofMember,
+    quorum: (note, length) =>
+      note.reason === 'lost'
+        ? `has no quorum${because(note.detail && `no answer from ${note.detail}`)}`
+        : `reaches a quorum${after(length)}`,
+    contact: (note, length) =>
+      note.reason === 'lost'
+        ? `lost contact with ${note.detail}: it is cut off, or they are down`
+        : `is in contact with the cluster again${after(length)}`,
+    voters: ({ detail }) => `saw the voters change to ${detail}`,
+    cordon: ({ reason, detail }) => `was ${reason}${aside(detail)}`,
+    pause: ({ reason, spanMs, detail }) =>
+      `${reason} the schedule${spanMs === null ? '' : ` for ${span(spanMs)}`}${aside(detail)}`,
+    saved: ({ reason }) => `${reason} the saved value for an operator`,
+    share: ({ detail }) => detail,
+    summary: ({ detail }) => detail,
+    warning: ({ reason, detail, item }, length) => {
+      const who = item && `item ${JSON.stringify(item)}`;
+      // The text is that of the last warning, with its own figure.
+      const worst = length.startsWith('up to') ? `; the figure was ${length}` : '';
+      return reason === 'job-failed'
+        ? `${who || 'job'} failed: ${detail}`
+        : `warned of ${reason}${aside(who)}: ${detail}${worst}`;
+    },
+  };
 
 function howOften({ note, count, rowMs, hasRanges }: MergedNote): string {
   if (count <= 1 || note.kind === 'summary') return '';
@@ -163,8 +181,20 @@ function howOften({ note, count, rowMs, hasRanges }: MergedNote): string {
     : `${count} times ${rowMs === 0 ? 'at once' : `in ${span(rowMs)}`}`;
 }
 
+/** What the event of a node has meant for the jobs. */
+function effectOf(told: MergedNote): string {
+  const moves = movesOf(told);
+  if (moves.length === 0) return '';
+  const who = told.members === undefined ? 'it' : 'they';
+  return ARRIVALS.includes(told.note.reason)
+    ? `${who} took ${jobsOf(moves)}`
+    : `${who} had led ${jobsOf(moves)}${longestGapOf(moves)}`;
+}
+
 function sentenceOf(told: MergedNote): string | null {
-  const { note, others, remarks = [], text = lookUp(TEXTS, note.kind)?.(note) } = told;
+  const { note, others, remarks = [] } = told;
+  const length = lengthOf(told);
+  const text = told.text?.(length) ?? lookUp(TEXTS, note.kind)?.(note, length);
   if (text === undefined) return null;
   const who = others.length > OTHERS_NAMED ? `${others.length} more nodes` : listed(others);
   const where =
@@ -172,7 +202,7 @@ function sentenceOf(told: MergedNote): string | null {
     !told.members &&
     note.kind !== 'share' &&
     `${told.count > 1 ? 'also' : 'the same'} on ${who}`;
-  return [text, howOften(told), where, ...remarks].filter(Boolean).join('; ');
+  return [text, howOften(told), where, effectOf(told), ...remarks].filter(Boolean).join('; ');
 }
 
 /** @returns Null for a kind of a later release. */
@@ -185,7 +215,8 @@ export function entryOf(told: MergedNote): HistoryEntry | null {
   return Object.assign(entry, fieldsOf(told), common) as HistoryEntry;
 }
 
-function fieldsOf({ note, count, members }: MergedNote): object {
+function fieldsOf(told: MergedNote): object {
+  const { note, count, members } = told;
   const { term, outcome, attempt, spanMs, previous } = note;
   const reason = note.reason || null;
   switch (note.kind) {
@@ -205,9 +236,12 @@ function fieldsOf({ note, count, members }: MergedNote): object {
       };
     case 'summary':
       return { reason, count };
-    case 'leader':
+    case 'leader': {
       if (previous === '') return { term, previous: null, reason: null, leaderlessMs: null };
-      return { term, previous, reason: reason ?? 'unknown', leaderlessMs: spanMs };
+      const gapsMs = spansMsOf(told);
+      const leaderlessMs = gapsMs.length === 0 ? null : Math.max(...gapsMs);
+      return { term, previous, reason: reason ?? 'unknown', leaderlessMs };
+    }
     case 'lost':
       return { term, reason };
     case 'exit': {

@@ -11,6 +11,9 @@ const UNPLANNED = new Set([
   'client-failed',
 ]);
 
+/** The events with which a node begins to take jobs. */
+export const ARRIVALS: readonly string[] = ['started', 'returned', 'uncordoned'];
+
 export const isMove = ({ kind }: HistoryNote): boolean => kind === 'leader' || kind === 'lost';
 
 /**

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { CollectedNotes } from '../../../src/exchange/history/collected-notes.ts';
+import { factsOfWarning } from '../../../src/exchange/history/facts.ts';
 import { shareLines } from '../../../src/exchange/history/lines.ts';
 import { inOrder } from '../../../src/exchange/history/merge.ts';
 import { HistoryBuffer } from '../../../src/exchange/history/history-buffer.ts';
@@ -109,4 +110,77 @@ it('gives one entry to a warning about many items, and one line to their error',
   ]);
   expect(shareLines(answer(many(30, refused)).entries)).toHaveLength(1);
   expect(shareLines(answer(many(3, refused)).entries)).toHaveLength(3);
+});
+
+const HOUR = 3_600_000;
+/** Forty events, of which the fifth is by far the longest. */
+const lengthOf = (i) => (i === 5 ? 52_200 : 2_000 + i);
+const at = (i, afterMs = 0) => NIGHT + i * HOUR + afterMs;
+const move = (name, i, facts = {}) =>
+  note({
+    kind: 'leader',
+    name,
+    atMs: at(i),
+    term: i,
+    previous: 'b',
+    previousTerm: i - 1,
+    reason: 'handover',
+    spanMs: lengthOf(i),
+    ...facts,
+  });
+
+it.each([
+  [
+    'failed runs',
+    (i) => run('sync', i * HOUR, { outcome: 'failed', detail: 'no', spanMs: lengthOf(i) }),
+  ],
+  ['freezes', (i) => ({ ...member('a', i * HOUR, 'frozen', i), spanMs: lengthOf(i) })],
+  [
+    'returns of a quorum',
+    (i) => note({ kind: 'quorum', reason: 'reached', atMs: at(i), spanMs: lengthOf(i) }),
+  ],
+  [
+    'crashes',
+    (i) => [
+      member('a', i * HOUR, 'failed', i),
+      member('a', i * HOUR + lengthOf(i), 'started', i + 1),
+    ],
+  ],
+  ['moves of one job', (i) => move('sync', i)],
+  ['moves of many jobs', (i) => move(`job-${i}`, i, { reason: 'preempted' })],
+  ['failovers of many jobs', (i) => move(`job-${i}`, i, { reason: 'blocked' })],
+  [
+    'shutdowns',
+    (i) => [
+      member(`n${i}`, i * 60_000, 'stopped', i),
+      move(`job-${i}`, i, {
+        atMs: NIGHT + i * 60_000 + lengthOf(i),
+        previous: `n${i}`,
+        reason: 'shutdown',
+      }),
+    ],
+  ],
+  [
+    'warnings',
+    (i) =>
+      note({
+        ...factsOfWarning({
+          code: 'slow-host',
+          details: { times: 3, lateMs: lengthOf(i), allowedMs: 50 },
+        }),
+        atMs: at(i),
+      }),
+  ],
+])('gives folded %s their worst figure', (_, make) => {
+  const { entries } = answer(many(40, make));
+  expect(entries.length).toBeLessThan(4);
+  expect(entries.map(({ text }) => text).join()).toContain('up to 52.2 s');
+});
+
+it('keeps a handover out of the moves of many jobs', () => {
+  const routine = many(60, (i) => move(`job-${i}`, i, { reason: 'routine' }));
+  expect(answer([move('report', 1), ...routine]).entries).toMatchObject([
+    { name: 'report', reason: 'handover' },
+    { kind: 'summary', count: 60 },
+  ]);
 });

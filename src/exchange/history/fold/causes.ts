@@ -1,9 +1,8 @@
 import { groups } from '../lists.ts';
 import type { MergedNote } from '../merge.ts';
 import type { HistoryNote } from '../note.ts';
-import { few, span } from '../text.ts';
-import { isMove } from '../trouble.ts';
-import { type Changes, changed, distinct, withRemark } from './join.ts';
+import { ARRIVALS, isMove } from '../trouble.ts';
+import { type Changes, changed, movesOf, partsOf } from './join.ts';
 
 /** Maximum time between a move and the event of its node that is taken as its cause. */
 const NEAR_MS = 300_000;
@@ -18,21 +17,12 @@ const DEPARTURES = new Map([
   ['suspended', ['frozen']],
   ['blocked', ['frozen']],
 ]);
-const ARRIVALS = ['started', 'returned', 'uncordoned'];
 
 export const isOfNode = ({ note: { kind } }: MergedNote): boolean =>
   kind === 'member' || kind === 'cordon' || kind === 'quorum' || kind === 'contact';
 
 export const formerOf = ({ kind, previous, node }: HistoryNote): string =>
   kind === 'leader' ? previous : node;
-
-export const jobsOf = (group: readonly MergedNote[]): string =>
-  few(distinct(group.map(({ note }) => note.name)), 'jobs');
-
-export function longestGapOf(moves: readonly MergedNote[]): string {
-  const gaps = moves.flatMap(({ note }) => (note.kind === 'leader' ? (note.spanMs ?? []) : []));
-  return gaps.length === 0 ? '' : `; no leader for up to ${span(Math.max(...gaps))}`;
-}
 
 /** Folds moves into the shutdown, crash, cordon or start that has caused them. */
 export function foldMoves(all: readonly MergedNote[]): MergedNote[] {
@@ -65,16 +55,11 @@ export function foldMoves(all: readonly MergedNote[]): MergedNote[] {
       : (nearest(leftMs, formerOf(note), DEPARTURES.get(note.reason)) ??
         (isGuess ? nearest(leftMs, formerOf(note), ['stopped']) : undefined));
     if (cause === undefined) continue;
-    changes.set(one, null);
+    if (one.isLatestMove !== true) changes.set(one, null);
     append(effects, cause, one);
   }
-  for (const [cause, moves] of effects) {
-    const who = cause.members === undefined ? 'it' : 'they';
-    const remark = ARRIVALS.includes(cause.note.reason)
-      ? `${who} took ${jobsOf(moves)}`
-      : `${who} had led ${jobsOf(moves)}${longestGapOf(moves)}`;
-    changes.set(cause, withRemark(cause, remark));
-  }
+  for (const [cause, moves] of effects)
+    changes.set(cause, { ...cause, moves, parts: [...partsOf(cause), ...moves] });
   return changed(all, changes);
 }
 
@@ -93,25 +78,33 @@ export function foldRestarts(all: readonly MergedNote[]): MergedNote[] {
       const ends = near.filter((one) => isEnd(one) && !changes.has(one));
       if (ends.length === 0 || last?.reason === 'returned') continue;
       for (const one of [...ends, start]) changes.set(one, null);
-      changes.set(ends[0]!, restartOf(ends, start.note));
+      changes.set(ends[0]!, restartOf(ends, start));
     }
   }
   return changed(all, changes);
 }
 
-function restartOf(ends: readonly MergedNote[], start: HistoryNote): MergedNote {
+function restartOf(ends: readonly MergedNote[], start: MergedNote): MergedNote {
   const { reason, atMs } = ends[0]!.note;
-  const later = `${span(start.atMs - atMs)} later`;
-  const what =
+  const hasCrashed = ends.some(({ note }) => note.reason === 'crashed');
+  const how =
     reason === 'stopped'
-      ? `was shut down, and restarted ${later}`
-      : reason === 'crashed'
-        ? 'restarted with no shutdown on record: probably a crash, a kill or a power cut'
-        : ends.some(({ note }) => note.reason === 'crashed')
-          ? `crashed or lost power, and restarted ${later}`
-          : `stopped answering, and restarted ${later}`;
-  const remarks = ends.flatMap((one) => one.remarks ?? []);
-  return { ...ends[0]!, text: `${what} (${start.detail})`, remarks, isRestart: true };
+      ? 'was shut down'
+      : hasCrashed
+        ? 'crashed or lost power'
+        : 'stopped answering';
+  const what = (length: string): string =>
+    reason === 'crashed'
+      ? 'restarted with no shutdown on record: probably a crash, a kill or a power cut'
+      : `${how}, and restarted ${length} later`;
+  return {
+    ...ends[0]!,
+    text: (length) => `${what(length)} (${start.note.detail})`,
+    parts: [...ends, start].flatMap(partsOf),
+    spansMs: [start.note.atMs - atMs],
+    moves: ends.flatMap(movesOf),
+    isRestart: true,
+  };
 }
 
 function append<K>(lists: Map<K, MergedNote[]>, key: K, one: MergedNote): void {

@@ -12,7 +12,14 @@ export const distinct = <T>(items: readonly T[]): T[] => [...new Set(items)];
 export const firstMsOf = ({ note, count, rowMs }: MergedNote): number =>
   note.atMs - (count > 1 ? rowMs : 0);
 
-/** The last entry of the group, with the count, the time span and the nodes of all. */
+export const partsOf = (one: MergedNote): readonly MergedNote[] => one.parts ?? [one];
+
+export const spansMsOf = ({ spansMs, note: { spanMs } }: MergedNote): readonly number[] =>
+  spansMs ?? (spanMs === null ? [] : [spanMs]);
+
+export const movesOf = ({ moves = [] }: MergedNote): readonly MergedNote[] => moves;
+
+/** The last entry of the group, with the count, the times, the nodes and the moves of all. */
 export function joined(group: readonly MergedNote[]): MergedNote {
   const { note } = group.at(-1)!;
   const nodes = distinct(group.flatMap((one) => [one.note.node, ...one.others]));
@@ -21,6 +28,9 @@ export function joined(group: readonly MergedNote[]): MergedNote {
     others: nodes.filter((node) => node !== note.node),
     count: group.reduce((sum, { count }) => sum + count, 0),
     rowMs: note.atMs - Math.min(...group.map(firstMsOf)),
+    parts: group.flatMap(partsOf),
+    spansMs: group.flatMap(spansMsOf),
+    moves: group.flatMap(movesOf),
   };
 }
 

@@ -37,7 +37,12 @@ export function foldOutages(all: readonly MergedNote[]): MergedNote[] {
     const text = `and ${crowd.length - 1} more members ${PREDICATES[first.note.reason]}`;
     const others = members.filter((name) => name !== first.note.node);
     for (const one of crowd) changes.set(one, null);
-    changes.set(first, { ...first, members, text: `${text}: ${listed(others)}` });
+    changes.set(first, {
+      ...first,
+      members,
+      parts: crowd,
+      text: () => `${text}: ${listed(others)}`,
+    });
   }
   return changed(all, changes);
 }

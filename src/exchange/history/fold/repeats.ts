@@ -45,7 +45,7 @@ export function foldRepeats(
   all: readonly MergedNote[],
   may: (note: HistoryNote) => boolean,
 ): MergedNote[] {
-  const repeating = all.filter(({ note }) => may(note));
+  const repeating = all.filter(({ note, isLatestMove }) => may(note) && isLatestMove !== true);
   return joinEach(
     all,
     episodes(repeating, subjectOf, EPISODE_GAP_MS).flatMap(byError),

@@ -1,9 +1,9 @@
 import { groups } from '../lists.ts';
 import type { MergedNote } from '../merge.ts';
-import { few, span } from '../text.ts';
+import { few, jobsOf, longestGapOf, span } from '../text.ts';
 import { isBulk, isMove, isSuccess, isTrouble } from '../trouble.ts';
-import { formerOf, isOfNode, jobsOf } from './causes.ts';
-import { distinct, episodes, joinEach, joined, withRemark } from './join.ts';
+import { formerOf, isOfNode } from './causes.ts';
+import { distinct, episodes, joinEach, joined, movesOf, partsOf, withRemark } from './join.ts';
 import { EPISODE_GAP_MS } from './repeats.ts';
 
 /** Planned changes to nodes that follow each other this closely are one deploy. */
@@ -14,14 +14,17 @@ function summaryOf(
   reason: string,
   what: (count: number) => string,
 ): MergedNote {
-  const { note, count, rowMs } = joined(group);
-  const detail = rowMs < 1_000 ? what(count) : `${what(count)} within ${span(rowMs)}`;
-  return { note: { ...note, kind: 'summary', name: '', reason, detail }, others: [], count, rowMs };
+  const all = joined(group);
+  const { note, count, rowMs } = all;
+  const within = rowMs < 1_000 ? '' : ` within ${span(rowMs)}`;
+  const detail = what(count) + within + longestGapOf([...group, ...movesOf(all)]);
+  const summary = { ...note, kind: 'summary', name: '', reason, detail };
+  return { note: summary, others: [], count, rowMs, parts: partsOf(all) };
 }
 
 /** One entry for the successes of all jobs, and one for their planned moves. */
 export function sumUpJobs(all: readonly MergedNote[]): MergedNote[] {
-  const bulk = all.filter(({ note }) => isBulk(note));
+  const bulk = all.filter(({ note, isLatestMove }) => isBulk(note) && isLatestMove !== true);
   return joinEach(
     all,
     groups(bulk, ({ note }) => String(isSuccess(note))),
@@ -39,7 +42,9 @@ export function sumUpJobs(all: readonly MergedNote[]): MergedNote[] {
 /** One entry for each kind of trouble that a node has again and again, or with many jobs. */
 export function sumUpNodes(all: readonly MergedNote[]): MergedNote[] {
   const unplanned = all.filter((one) =>
-    isOfNode(one) ? !isPlanned(one) : isMove(one.note) && isTrouble(one.note),
+    isOfNode(one)
+      ? !isPlanned(one)
+      : isMove(one.note) && isTrouble(one.note) && one.isLatestMove !== true,
   );
   const keyOf = ({ note, isRestart, members }: MergedNote): string =>
     [isMove(note) || note.kind, members?.join() ?? formerOf(note), note.reason, isRestart].join(
