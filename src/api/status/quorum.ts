@@ -43,13 +43,14 @@ export function formatQuorum(
 ): string {
   if (quorum === null) return 'no voters are known, so nobody can lead';
   const { total, needed, reachable, mayFail } = quorum;
-  const answering = (count: number): string =>
-    `${count} of ${total} ${total === 1 ? 'voter answers' : 'voters answer'}`;
-  if (reachable < needed) {
-    const rest = starting.length === 0 ? '' : `; still starting: ${starting.join(', ')}`;
-    return `no quorum: ${answering(reachable + starting.length)}, ${needed} needed${rest}`;
-  }
-  const answer = answering(reachable);
+  const [voters, verb] = total === 1 ? ['voter', 'answers'] : ['voters', 'answer'];
+  const able = `${reachable} of ${total} ${voters} ${starting.length > 0 ? 'can vote' : verb}`;
+  const rest =
+    starting.length === 0
+      ? ''
+      : `; ${starting.length} ${starting.length === 1 ? 'is' : 'are'} starting: ${starting.join(', ')}`;
+  if (reachable < needed) return `no quorum: ${able}, ${needed} needed${rest}`;
+  const answer = able + rest;
   if (mayFail > 0) return `${answer}; ${mayFail} more machine${mayFail > 1 ? 's' : ''} may fail`;
   return `${answer}; 0 more machines may fail: the quorum needs ${quorum.critical.join(', ')}`;
 }

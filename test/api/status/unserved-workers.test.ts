@@ -49,10 +49,10 @@ it('an agent that leads without a program is reported only while a real job wait
   expect(await reported(cluster, 'idle-leader')).toEqual([]);
 });
 
-it('the first voter of a cluster counts itself among those that answer', async () => {
+it('the first voter of a cluster counts itself among those that are starting', async () => {
   const cluster = new JobCluster();
   const node = cluster.boot('a', { stateDir: 'state' });
   await cluster.run(10_000);
   const { summary } = await cluster.until(node.status(), 5_000);
-  expect(summary).toBe('no quorum: 1 of 3 voters answer, 2 needed; still starting: a');
+  expect(summary).toBe('no quorum: 0 of 3 voters can vote, 2 needed; 1 is starting: a');
 });
