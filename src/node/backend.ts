@@ -198,6 +198,8 @@ export const REQUESTS = {
   askForJob: call<(name: string, only?: string) => Promise<JobsAnswer>>(),
   /** The jobs whose last candidate has crashed. From the first call on, the node follows them. */
   abandonedJobs: call<() => Promise<readonly string[]>>(),
+  /** Asks another member for the items behind its hashed elections. */
+  askItems: call<(member: string) => Promise<readonly Row[]>>(),
   /** Asks `holder` to hand jobs over. @returns False if it cannot, or does not answer. */
   reclaim: call<(holder: string, to: string, names: readonly string[]) => Promise<boolean>>(),
   broadcast: call<(call: BroadcastCall) => Promise<BroadcastResult>>(),

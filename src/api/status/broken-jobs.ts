@@ -104,7 +104,7 @@ export const failingJobsOf = (
 ];
 
 /**
- * How many of the broken items keep failing on each node, with the error of the first.
+ * How many of the broken items keep failing on each node.
  *
  * @param unknownOn The members that may have told only a number.
  */
@@ -112,7 +112,7 @@ export function failingItemsOf(
   { items }: Broken,
   rows: readonly Row[],
   unknownOn: readonly string[],
-): (FailingItems & { readonly error?: string })[] {
+): FailingItems[] {
   const broken = new Set(items.map(({ name }) => name));
   const lasting = throwingIn(rows).filter(
     ({ name, node, count }) => broken.has(name) && count >= CRASH_LOOP && !unknownOn.includes(node),
@@ -120,8 +120,8 @@ export function failingItemsOf(
   const counted = [
     ...groupBy(lasting, ({ distribution, node }) => `${distribution} ${node}`).values(),
   ].map((all) => {
-    const [{ distribution, node, error }] = all;
-    return { distribution, node, count: all.length, error };
+    const [{ distribution, node }] = all;
+    return { distribution, node, count: all.length };
   });
   const told = rows
     .filter(({ kind, node }) => kind === 'failing' && unknownOn.includes(node))

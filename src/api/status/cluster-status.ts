@@ -115,6 +115,8 @@ export interface QuorumStatus {
 
 export interface ElectionStatus {
   readonly name: string;
+  /** The item of a distribution, if `name` has only its hash and a member has told it in time. */
+  readonly item?: string;
   readonly leader: string | null;
   /** The leader's term; 0 without a leader. */
   readonly term: number;

@@ -24,6 +24,7 @@ import {
   ofFailingItem,
   ofFailingWorker,
 } from './broken-jobs.ts';
+import { type FailureJudge, failureJudge } from './recent-failures.ts';
 import type { RunErrors } from './run-errors.ts';
 import { groupByError, sharedFailureOf } from './shared-failures.ts';
 
@@ -40,16 +41,15 @@ export interface JobsReport extends Pick<
    * The elections of the failing jobs that all nodes have given up for now, which no voter lists.
    */
   readonly resting: readonly string[];
-  /** The elections of the workers that keep failing. */
-  readonly failingWorkers: ReadonlySet<string>;
-  /** Whether `sharedFailures` covers an election. */
-  readonly isShared: (election: string) => boolean;
+  readonly judgeFailure: FailureJudge;
   readonly conditions: readonly CurrentWarning[];
   /** What the first line says about them; empty if nothing needs attention. */
   readonly remarks: readonly string[];
 }
 
+/** @param self The node that reports. */
 export async function jobsReport(
+  self: string,
   survey: Survey,
   context: ScheduleContext,
   runErrors: RunErrors,
@@ -114,10 +114,16 @@ export async function jobsReport(
   };
   return {
     schedules: listedOf(all, context.limit),
-    failingItems: failingItems.map(({ error: _, ...counted }) => counted),
+    failingItems,
     sharedFailures,
-    failingWorkers: new Set(workers.map(({ name }) => name)),
-    isShared: (election) => shared.has(election),
+    judgeFailure: failureJudge({
+      broken,
+      schedules: all,
+      shared,
+      survey,
+      rows: context.problems,
+      self,
+    }),
     resting: [...workers, ...items]
       .map(({ name }) => name)
       .filter((name) => survey.isComplete && !survey.elections.has(name)),
@@ -150,8 +156,9 @@ export async function jobsReport(
         fromTable('item-crashes', { distribution: name, item, crashes: count }),
       ),
       ...first(items, ofFailingItem, isShared),
+      // The items of all other nodes are named above, each with its own error.
       ...first(
-        failingItems,
+        failingItems.filter((one) => context.unknownOn?.includes(one.node)),
         (details) => fromTable('items-failing', { ...details }),
         hasSharedItems,
       ),

@@ -2,6 +2,7 @@ import type { NodeEvents } from '../../node/events/types.ts';
 import { isSerious, warningKind } from '../../common/warnings/warnings.ts';
 import type { CurrentWarning } from './cluster-status.ts';
 import { fromTable } from './conditions.ts';
+import type { FailureJudge } from './recent-failures.ts';
 
 /** A warning counts as current for this long after the node last gave it. */
 const CURRENT_MS = 300_000;
@@ -32,14 +33,11 @@ export class RecentWarnings {
    * The warnings that still count, the latest first.
    *
    * @param hasCompany Another member runs, so the seeds have answered.
-   * @param isShared Whether a shared failure covers an election.
-   * @param failing The elections whose condition gives the advice on their errors.
    */
   current(
     monotonicMs: number,
     hasCompany: boolean,
-    isShared: (election: string) => boolean = () => false,
-    failing: ReadonlySet<unknown> = new Set(),
+    judgeFailure: FailureJudge = () => ({}),
   ): CurrentWarning[] {
     return [...this.#latest.values()]
       .filter(({ code, sinceMs }) => {
@@ -48,12 +46,12 @@ export class RecentWarnings {
         return lasts === 'until-restart' || monotonicMs - sinceMs < CURRENT_MS;
       })
       .reverse()
-      .map(({ code, details, at }) => ({
-        ...fromTable(code, details),
-        at,
-        ...(code === 'job-failed' && failing.has(details['election']) && { advice: null }),
-        ...(code === 'job-failed' &&
-          isShared(String(details['election'])) && { isShared: true as const }),
-      }));
+      .flatMap(({ code, details, at }) => {
+        const changes =
+          code === 'job-failed'
+            ? judgeFailure(String(details['election']), 'retryMs' in details)
+            : {};
+        return changes === null ? [] : { ...fromTable(code, details), at, ...changes };
+      });
   }
 }

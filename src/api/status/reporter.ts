@@ -4,6 +4,7 @@ import { isControls } from '../../common/names/controls-name.ts';
 import { machinesOf } from '../../common/machines.ts';
 import type { Tags } from '../../common/member.ts';
 import { isReservedTag } from '../../common/tags/reserved-tags.ts';
+import { withItems } from '../../common/names/hashed-items.ts';
 import { isVisitor } from '../../common/names/visitors.ts';
 import type { Jobs } from '../jobs/jobs.ts';
 import type { NodeBackend } from '../../node/backend.ts';
@@ -16,6 +17,7 @@ import type {
   StatusOptions,
 } from './cluster-status.ts';
 import { RunErrors } from './run-errors.ts';
+import { ItemNames } from './item-names.ts';
 import { fleetReport } from './fleet.ts';
 import { jobsReport } from './jobs.ts';
 import { allElections, leadsOf, summarise } from './elections.ts';
@@ -44,6 +46,7 @@ export class StatusReporter {
   readonly #jobs: Jobs;
   readonly #gatherer: Gatherer;
   readonly #runErrors: RunErrors;
+  readonly #items: ItemNames;
   readonly #warnings = new RecentWarnings();
 
   constructor(backend: NodeBackend, jobs: Jobs) {
@@ -51,6 +54,7 @@ export class StatusReporter {
     this.#backend = backend;
     this.#gatherer = new Gatherer(backend);
     this.#runErrors = new RunErrors(backend);
+    this.#items = new ItemNames(backend, (election) => jobs.itemOf(election)?.item);
     const { events, runtime } = backend;
     events.on('warning', (warning) =>
       this.#warnings.record(warning, Math.floor(runtime.now().wallMs), ms(runtime.elapsedUs())),
@@ -93,7 +97,7 @@ export class StatusReporter {
       unknownOn: fleet === null ? [...lists.silent].sort() : [],
       limit,
     };
-    const report = await jobsReport(survey, context, this.#runErrors);
+    const report = await jobsReport(backend.settings.name, survey, context, this.#runErrors);
     for (const name of report.resting)
       all.push({
         name,
@@ -105,6 +109,10 @@ export class StatusReporter {
       });
     const { schedules, failingItems, jobs, total, brokenJobs, leftoverSchedules, ...ofJobs } =
       report;
+    const { elections: listed, groups } = summarise(all, limit);
+    const elections = await this.#items.addTo(listed, all);
+    // No list tells whether such a job works again, so its warning stays for its time.
+    const perPartition = new Set(all.filter(({ exclusive }) => !exclusive).map(({ name }) => name));
     const ofServices = servicesReport(survey, known, lists.rows, limit);
     const hasCompany = known.some(
       ({ name, state }) => state === 'alive' && name !== backend.settings.name,
@@ -141,7 +149,8 @@ export class StatusReporter {
       members,
       voters,
       quorum,
-      ...summarise(all, limit),
+      elections,
+      groups,
       schedules,
       failingItems,
       brokenJobs,
@@ -180,11 +189,16 @@ export class StatusReporter {
         ...this.#warnings.current(
           ms(backend.runtime.elapsedUs()),
           hasCompany,
-          report.isShared,
-          report.failingWorkers,
+          (election, isRetried) =>
+            report.judgeFailure(election, isRetried && !perPartition.has(election)),
         ),
-      ],
+      ].map((warning) => this.#withItems(warning)),
     };
+  }
+
+  /** Advice keeps the hashes, because its commands take the names of elections. */
+  #withItems(warning: CurrentWarning): CurrentWarning {
+    return { ...warning, message: withItems(warning.message, (name) => this.#items.of(name)) };
   }
 }
 

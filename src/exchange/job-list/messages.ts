@@ -31,7 +31,7 @@ export const jobListTables = {
     at: field(POSITION, 'what the sender has already'),
     isFirst: field(wire.flag, 'bring the rows up to date first'),
     missesJobs: field(wire.flag, 'a young voter should read the sender’s findings in turn'),
-    name: field(wire.optionalName, 'the job, for `name`'),
+    name: field(wire.optionalName, 'the job, for `name`; none asks for the `item` rows'),
   }),
   rows: new MessageTable('Answers `read`.', page),
   reclaim: new MessageTable('Asks to hand over jobs that a cordon has moved.', {

@@ -7,6 +7,7 @@ import type { WireRow } from './wire-row.ts';
 export const ROW_KINDS = {
   job: 'the node has this worker, schedule or distribution',
   schedule: 'that job is a schedule',
+  item: 'this election, whose name has a hash, is that of `item`; the node tells only those who ask',
   crashed: 'the job has just crashed on the node',
   forgotten: 'the job is no longer wanted',
   dying: 'the node closes after an uncaught exception',
@@ -62,6 +63,7 @@ const FIELDS = {
   untaken: { detail: 'until', item: 'member' },
   idle: { item: 'agent' },
   crashing: { item: 'item' },
+  item: { item: 'item' },
   abandoned: { detail: 'lineage' },
   missed: { detail: 'lineage' },
   awaited: { detail: 'lineage' },

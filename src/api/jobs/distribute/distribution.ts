@@ -1,6 +1,7 @@
 import { shortError } from '../../../common/text/short-text.ts';
 import { ms } from '../../../common/clocks.ts';
-import type { Row } from '../../../exchange/job-list/rows.ts';
+import { isHashedItem } from '../../../common/names/hashed-items.ts';
+import { type Row, itemText, rowOf } from '../../../exchange/job-list/rows.ts';
 import type { Campaigns } from '../../leadership/campaigns.ts';
 import { type LeadOptions, lead } from '../../leadership/lead.ts';
 import type { Lease } from '../../leadership/lease.ts';
@@ -244,6 +245,7 @@ export class Distribution {
       failing: reported.length,
       unserved: nowMs - this.#servedMs < UNSERVED_MS ? 0 : this.#bids.listed,
     };
+    const errors = new Set(reported.map(({ error }) => error));
     const problems = (['failing', 'unserved'] as const).flatMap((kind) => {
       const count = counts[kind];
       if (count === 0) events.clearWarning(`items-${kind}`, { distribution: name });
@@ -252,7 +254,7 @@ export class Distribution {
           distribution: name,
           count,
           node: settings.name,
-          ...(kind === 'failing' && { error: reported[0]!.error }),
+          ...(kind === 'failing' && errors.size === 1 && { error: reported[0]!.error }),
         });
       return count === 0 ? [] : [{ kind, name, count }];
     });
@@ -310,6 +312,9 @@ export class Distribution {
     };
     const options = { signal, ...(priority !== undefined && { priority }) };
     const resignAfter = onError === undefined ? FAILURES_MAX : onError === 'resign' ? 1 : Infinity;
+    const { list } = this.#campaigns.placement;
+    const isHashed = isHashedItem(election);
+    if (isHashed) list.set(rowOf('item', election, { item: itemText(item) }));
     try {
       // Bids rank by a hash, so the items of a dead node spread over all others.
       const candidate = {
@@ -340,6 +345,7 @@ export class Distribution {
         },
       });
     } finally {
+      if (isHashed) list.delete('item', election);
       this.#failures.forget(election);
     }
   }
