@@ -45,7 +45,10 @@ export function runCommand(): Command {
       .description('answer the question of a scenario, or run random faults from a seed')
       .argument('[NAME|FILE]', 'a scenario; without it the seed decides'),
   )
-    .option('--seed <S>', "which run: 0 to 4294967295 (default: the scenario's, or 1)")
+    .option(
+      '--seed <S>',
+      'which run: 0 to 4294967295; it varies a scenario as `sim sweep` does (default: the scenario as written, or 1)',
+    )
     .option(
       '--nodes <N>',
       'how many nodes: 1 to 9, or the A..B that was given to `sim swarm` (default: 3 to 7, seldom 17 to 24)',

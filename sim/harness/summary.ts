@@ -4,6 +4,7 @@ import { combine32, hash32 } from '../../src/common/hash.ts';
 import { isScenario } from '../plan/plan.ts';
 import { extentOf, isBrokenLate } from '../run/closing.ts';
 import { outsideText } from '../run/guarantees.ts';
+import { measure } from '../run/measures.ts';
 import type { RunResult } from '../run/run-result.ts';
 
 /** A short summary of one run, as plain data that workers can send. */
@@ -36,11 +37,15 @@ export interface RunFigures {
   readonly failoverUs: number;
   readonly leaderlessUs: number;
   readonly ledBy: readonly string[];
+  readonly twoLeadersUs?: number;
+  /** By what factor it has missed its worst expectation; 1 if it has met all. */
+  readonly missedBy?: number;
 }
 
 export function summaryOf(result: RunResult): RunSummary {
   const [first] = result.violations;
   const { failoverUs, gaps, ledBy = [] } = result;
+  const twoLeadersUs = result.twoLeadersUs ?? 0;
   const isOwn = isScenario(result.plan) && isBrokenLate(result);
   return {
     seed: result.plan.seed,
@@ -65,8 +70,27 @@ export function summaryOf(result: RunResult): RunSummary {
     traceHash: result.traceHash,
     outsideGuarantees: outsideText(result),
     ...(isScenario(result.plan) &&
-      failoverUs !== null && { figures: { failoverUs, leaderlessUs: gaps.leaderlessUs, ledBy } }),
+      failoverUs !== null && {
+        figures: {
+          failoverUs,
+          leaderlessUs: gaps.leaderlessUs,
+          ledBy,
+          twoLeadersUs,
+          missedBy: missedBy(result),
+        },
+      }),
   };
+}
+
+function missedBy(result: RunResult): number {
+  const own = { ...result, ...extentOf(result) };
+  // One is added, so that bounds of 0 also have factors.
+  const factors = (result.plan.expect ?? []).flatMap(({ measure: name, atLeast = 0, atMost }) => {
+    const value = measure(name, own) + 1;
+    return [(atLeast + 1) / value, atMost === undefined ? 0 : value / (atMost + 1)];
+  });
+  const hasRecovered = result.views.missing.length + result.leaders.missing.length === 0;
+  return Math.min(Number.MAX_VALUE, Math.max(hasRecovered ? 1 : Infinity, ...factors));
 }
 
 export function internalError(seed: number, error: unknown): RunSummary {
@@ -127,6 +151,15 @@ const WORST_FIRST: readonly RunSummary['verdict'][] = [
   'vacuous',
   'pass',
 ];
+/** What makes one failure of a scenario worse than another with the same verdict, in this order. */
+const SEVERITIES = ['twoLeadersUs', 'missedBy', 'failoverUs', 'leaderlessUs'] as const;
+
+const worstFirst = (a: RunSummary, b: RunSummary): number =>
+  SEVERITIES.reduce(
+    (order, key) => order || (b.figures?.[key] ?? 0) - (a.figures?.[key] ?? 0),
+    WORST_FIRST.indexOf(a.verdict) - WORST_FIRST.indexOf(b.verdict),
+  );
+
 /** If more percent of the runs are excused, the sweep fails, because excuses may hide a bug. */
 const EXCUSED_MAX = 2;
 
@@ -169,9 +202,7 @@ export function sweepReport(rows: readonly RunSummary[]): SweepReport {
     if (row.closest !== null && (closest === null || row.closest.slackUs < closest.slackUs))
       closest = { ...row.closest, seed: row.seed };
   }
-  const failures = ordered
-    .filter(({ verdict }) => verdict !== 'pass')
-    .sort((a, b) => WORST_FIRST.indexOf(a.verdict) - WORST_FIRST.indexOf(b.verdict));
+  const failures = ordered.filter(({ verdict }) => verdict !== 'pass').sort(worstFirst);
   const sorted = (counts: Map<string, number>): Record<string, number> =>
     Object.fromEntries([...counts].sort(([a], [b]) => (a < b ? -1 : 1)));
   return {

@@ -2,12 +2,12 @@ import { measure } from './measures.ts';
 import { counted, inWords } from './numbers.ts';
 import type { RunResult } from './run-result.ts';
 
-/** `{failoverMs}`, or `{tenures leader}`. */
+/** `{failoverMs}`, or `{leaders leader}`. */
 export const MEASURE_IN_ANSWER = /\{([\w-]+)(?: (\w+))?\}/g;
 
 /**
  * Fills a run's figures into a scenario's answer. `{failoverMs}` stands for a measure as a
- * duration, and `{tenures leader}` for a number of things, such as "one leader" or "3 leaders".
+ * duration, and `{leaders leader}` for a number of things, such as "one leader" or "3 leaders".
  *
  * @returns Null for a failed run, because the answer holds only if all expectations are met.
  */
@@ -30,9 +30,10 @@ export function answerOf(template: string, result: RunResult): string | null {
 export function reportedAnswerOf(template: string, result: RunResult): string | null {
   const answer = answerOf(template, result);
   const isCounted = [...template.matchAll(MEASURE_IN_ANSWER)].some(
-    ([, name]) => name === 'tenures',
+    ([, name]) => name === 'tenures' || name === 'leaders',
   );
   if (answer === null || !isCounted || measure('tenures', result) < 2) return answer;
+  if (result.ledBy?.length === 1) return `${answer} Only ${result.ledBy[0]} led.`;
   const whose = result.plan.elections.length > 1 ? 'The leaders of each election' : 'The leaders';
   return `${answer} ${whose} led in turn, never at once.`;
 }

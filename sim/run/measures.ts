@@ -9,6 +9,7 @@ const MEASURES = [
   'takeoverMs',
   'leaderlessMs',
   'tenures',
+  'leaders',
   'slackMs',
   'detectionMs',
   'recoveryMs',
@@ -37,6 +38,7 @@ export function measure(
     gaps,
     outages,
     acquisitions,
+    ledBy,
     closest,
     marks,
   }: Pick<
@@ -49,6 +51,7 @@ export function measure(
     | 'gaps'
     | 'outages'
     | 'acquisitions'
+    | 'ledBy'
     | 'closest'
     | 'marks'
   >,
@@ -65,6 +68,9 @@ export function measure(
       return gaps.leaderlessUs / 1_000;
     case 'tenures':
       return acquisitions;
+    case 'leaders':
+      // Only a run with a timeline knows who has led.
+      return ledBy?.length ?? acquisitions;
     case 'slackMs':
       return (closest?.slackUs ?? Infinity) / 1_000;
     case 'detectionMs':

@@ -6,6 +6,7 @@ import { detectionWarnings, longestDetectionUs, unknownDetectionText } from './d
 import { lateStartWarnings } from './gaps.ts';
 import { outsideText, qualified } from './guarantees.ts';
 import { handoverWarnings, hitText, omissionsOf } from './hits.ts';
+import { measure } from './measures.ts';
 import { counted, inWords } from './numbers.ts';
 import type { RunResult } from './run-result.ts';
 
@@ -37,7 +38,7 @@ export function tellAnswer(
 export function tellRun(result: RunResult, replay: string): string[] {
   const { plan, network, closest, twoLeadersUs } = result;
   const lines = [
-    `  cluster     ${counted(plan.nodes.length, 'node')}, ${plan.voters} with a vote; ${timingText(plan)}, seed ${plan.seed}`,
+    `  cluster     ${counted(plan.nodes.length, 'node')}, ${plan.voters} with a vote; ${timingText(plan)}, ${seedText(plan)}`,
     ...[...groupsOf(plan.nodes)].map(
       ([group, names]) => `              ${group}: ${namesText(names, 8)}`,
     ),
@@ -109,6 +110,10 @@ export function timingText({ timing, tuning = {} }: Plan): string {
   return `preset ${timing}${options.length === 0 ? '' : ` with ${options.join(', ')}`}`;
 }
 
+/** A seed that varies a scenario gives another run than the same seed in its file. */
+export const seedText = ({ seed, tieSeed }: Plan): string =>
+  `${tieSeed === undefined ? '' : 'varied by '}seed ${seed}`;
+
 function hitLines({ hits, plan }: RunResult): string[] {
   if (!isScenario(plan)) return [];
   const shown = hits.length > HITS_SHOWN ? hits.slice(0, HITS_SHOWN - 1) : hits;
@@ -119,17 +124,28 @@ function hitLines({ hits, plan }: RunResult): string[] {
   ].map((text) => `              ${text}`);
 }
 
-function leadersOf({ acquisitions, failoverUs, gaps: { firstUs }, plan }: RunResult): string {
+function leadersOf(result: RunResult): string {
+  const {
+    acquisitions,
+    failoverUs,
+    gaps: { firstUs },
+    plan,
+  } = result;
   if (acquisitions === 0) return 'none';
   const after = `after ${inWords(firstUs ?? 0)}`;
-  if (plan.elections.length === 1)
-    return acquisitions === 1
-      ? `one, elected ${after}`
-      : `${acquisitions} in turn, the first ${after}`;
+  const leaders = measure('leaders', result);
+  if (plan.elections.length === 1) {
+    if (acquisitions === 1) return `one, elected ${after}`;
+    if (leaders === 1) return `one, elected ${acquisitions} times, first ${after}`;
+    const tenures = leaders === acquisitions ? '' : ` with ${acquisitions} tenures`;
+    return `${leaders} in turn${tenures}, the first ${after}`;
+  }
   // A run without a timeline knows only when its first election began.
   const which = failoverUs === null ? `'${plan.elections[0]}'` : 'each';
   const start = firstUs === null ? 'not all of them had one' : `${which} had one ${after}`;
-  return `${acquisitions} in ${plan.elections.length} elections; ${start}`;
+  // Beyond one for each election, a node may have been elected again.
+  const count = acquisitions > plan.elections.length ? `${acquisitions} tenures` : acquisitions;
+  return `${count} in ${plan.elections.length} elections; ${start}`;
 }
 
 function failoverLines({ failoverUs, gaps: { longestUs, leaderlessUs } }: RunResult): string[] {

@@ -142,10 +142,15 @@ export function timelineUntil(timeline: Timeline, toMs: number): Timeline {
     list
       .filter(({ fromMs }) => fromMs < toMs)
       .map((span) => (endOf(span) < toMs ? span : { ...span, toMs: null }));
+  const withoutLaterEnd = (tenure: Tenure): Tenure => {
+    if (tenure.toMs !== null || (tenure.toldMs ?? Infinity) < toMs) return tenure;
+    const { reason: _reason, toldMs: _toldMs, ...open } = tenure;
+    return open;
+  };
   return {
     ...timeline,
     toMs,
-    tenures: spans(timeline.tenures),
+    tenures: spans(timeline.tenures).map(withoutLaterEnd),
     faults: spans(timeline.faults),
     sightings: timeline.sightings.filter(([atMs]) => atMs < toMs),
     beliefs: timeline.beliefs.filter(([atMs]) => atMs < toMs),
