@@ -4,6 +4,7 @@ import type { Packed, PageData } from '../src/admin/page/page-data.ts';
 import { LiveView } from './live/live-view.tsx';
 import { Playground } from './playground/playground.tsx';
 import { ReportView } from './report/report-view.tsx';
+import { restoreTheme } from './shell/theme.ts';
 import { unzip } from './shell/unzip.ts';
 
 function App({ data }: { readonly data: PageData }): JSX.Element {
@@ -21,6 +22,7 @@ async function unpacked({ gzip }: Packed): Promise<PageData> {
   return JSON.parse(fromDifferences(await unzip(gzip))) as PageData;
 }
 
+restoreTheme();
 const given = JSON.parse(document.getElementById('data')!.textContent) as PageData | Packed;
 const data = 'gzip' in given ? await unpacked(given) : given;
 render(<App data={data} />, document.getElementById('app')!);

@@ -29,6 +29,8 @@ export const lacksBrowser = executablePath === undefined;
 interface OpenOptions extends BrowserContextOptions {
   /** Console errors that the test causes on purpose, such as a lost connection. */
   readonly expectedErrors?: RegExp;
+  /** The type of a dialog that the test causes on purpose. It is dismissed. */
+  readonly expectedDialog?: string;
 }
 
 export interface TestBrowser {
@@ -56,7 +58,7 @@ export function useBrowser(): TestBrowser {
   });
   return {
     dir: () => dir,
-    open: async (fileOrUrl, { expectedErrors, ...options } = {}) => {
+    open: async (fileOrUrl, { expectedErrors, expectedDialog, ...options } = {}) => {
       const url = /^(https?|file):/.test(fileOrUrl) ? new URL(fileOrUrl) : pathToFileURL(fileOrUrl);
       const viewport = { width: 1280, height: 900 };
       const context = await browser!.newContext({ viewport, ...options });
@@ -69,7 +71,7 @@ export function useBrowser(): TestBrowser {
       });
       page.on('pageerror', (error) => problems.push(error.stack ?? error.message));
       page.on('dialog', (dialog) => {
-        problems.push(`a dialog: ${dialog.message()}`);
+        if (dialog.type() !== expectedDialog) problems.push(`a dialog: ${dialog.message()}`);
         void dialog.dismiss();
       });
       page.on('request', (request) => {

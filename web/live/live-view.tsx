@@ -1,15 +1,16 @@
 import type { JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
 import { namesText } from '../../sim/timeline/words.ts';
+import type { Present } from '../../src/admin/page/live-data.ts';
 import type { PageData } from '../../src/admin/page/page-data.ts';
 import type { Timeline } from '../../src/admin/page/timeline.ts';
 import { Shell } from '../shell/shell.tsx';
-import { Badge, Banner } from '../shell/widgets.tsx';
+import { Badge, Banner, type Tone } from '../shell/widgets.tsx';
 import { zonedText } from '../timeline/format.ts';
 import { TimelineView } from '../timeline/timeline-view.tsx';
 import { DemoControls } from './demo-controls.tsx';
 import { HistoryCard } from './history-card.tsx';
-import { statusWithItems, timelineWithItems } from './item-names.ts';
+import { timelineWithItems } from './item-names.ts';
 import { withPast } from './past.ts';
 import { StatusCards, sentence } from './status-cards.tsx';
 import { type Live, useLive } from './use-live.ts';
@@ -31,11 +32,17 @@ export function LiveView({ source }: { readonly source: Source }): JSX.Element {
   // Until the first timeline has come, nothing tells whether the report still holds.
   const shown = { ...live, setback, isStale: isBeforeLoss || isOld || data === null };
   const last = status && verdictOf(status, setback);
+  const isAsking = !isDemo && status === null;
+  const [tone, word]: [Tone, string] = isLost
+    ? ['bad', 'Disconnected']
+    : data === null
+      ? ['plain', 'Connecting']
+      : isAsking
+        ? ['plain', 'Asking']
+        : ['good', 'Live'];
   const connection = (
     <span data-testid="connection">
-      <Badge tone={isLost ? 'bad' : data === null ? 'plain' : 'good'}>
-        {isLost ? 'Disconnected' : data === null ? 'Connecting' : 'Live'}
-      </Badge>
+      <Badge tone={tone}>{word}</Badge>
     </span>
   );
   const name = source.source === 'agent' ? source.node : undefined;
@@ -98,7 +105,7 @@ function oldText(verdict: Verdict | null): string {
 }
 
 function Agent(props: Shown & { readonly name: string }): JSX.Element {
-  const { data, status, setback, isLost, isStale, name } = props;
+  const { data, status, firstReport, setback, isLost, isStale, name } = props;
   const { past, hasFailed } = usePast(status);
   const items = useItemNames(status, data?.timeline);
   const isMembersOnly = status?.isMembersOnly === true;
@@ -109,10 +116,13 @@ function Agent(props: Shown & { readonly name: string }): JSX.Element {
   }, [data, past, items, isMembersOnly]);
   return (
     <>
-      {status !== null && (
-        <StatusCards status={statusWithItems(status, items)} {...{ setback, isStale }} />
+      {status !== null && <StatusCards {...{ status, setback, isStale }} />}
+      {status === null && !isLost && (
+        <Asking isLate={firstReport === 'late'} present={data?.present} />
       )}
-      {past === null && !hasFailed && !isLost && <p class="muted">Reading the history…</p>}
+      {status !== null && past === null && !hasFailed && !isLost && (
+        <p class="muted">Reading the history…</p>
+      )}
       {hasFailed && !isLost && (
         <Banner tone="warn">The history could not be read. This page keeps trying.</Banner>
       )}
@@ -123,7 +133,8 @@ function Agent(props: Shown & { readonly name: string }): JSX.Element {
         </Banner>
       )}
       {status !== null && <HistoryCard status={status} recent={past} />}
-      {data !== null && timeline !== null && (
+      {/* The node may still believe in a leader that has died, until the voters have answered. */}
+      {data !== null && timeline !== null && (firstReport !== 'awaited' || isLost) && (
         <TimelineView
           timeline={timeline}
           follow
@@ -134,6 +145,24 @@ function Agent(props: Shown & { readonly name: string }): JSX.Element {
         />
       )}
     </>
+  );
+}
+
+interface AskingProps {
+  readonly isLate: boolean;
+  readonly present: Present | undefined;
+}
+
+/** Stands in place of the first verdict. */
+function Asking({ isLate, present }: AskingProps): JSX.Element {
+  const lacksQuorum = present?.lacksQuorum === true;
+  return (
+    <Banner tone={lacksQuorum ? 'bad' : isLate ? 'warn' : 'plain'}>
+      <b>Asking the voters…</b> {lacksQuorum && 'This node reaches no quorum. '}
+      {isLate
+        ? 'No report has arrived yet, so the timeline is only what this node believes.'
+        : 'That takes a few seconds if some do not answer.'}
+    </Banner>
   );
 }
 
@@ -153,11 +182,19 @@ function noteOf(name: string, { tenures }: Timeline, status: Live['status']): st
 
 function Demo({ data, status, setback, isLost, isStale }: Shown): JSX.Element | null {
   if (data === null) return null;
+  const { processes = [] } = data;
+  const isAnyUp = processes.some(({ state }) => state === 'running' || state === 'starting');
   return (
     <>
-      <DemoControls processes={data.processes ?? []} isDisabled={isLost} />
+      <DemoControls processes={processes} isDisabled={isLost} />
+      {!isAnyUp && !isLost && (
+        <Banner tone="bad">
+          <b>Down.</b> No process is running, so nobody leads. Restart or resume most of them.
+        </Banner>
+      )}
       <TimelineView timeline={data.timeline} follow windowMs={30_000} />
-      {status !== null && (
+      {isAnyUp && status === null && !isLost && <Asking isLate={false} present={data.present} />}
+      {isAnyUp && status !== null && (
         <>
           <div>
             <h2>Status, as {status.node} sees it</h2>

@@ -1,10 +1,12 @@
 import { group } from 'd3-array';
 import { isSuccess } from '../../src/common/text/run-doubts.ts';
 import type { HistoryEntry } from '../../src/exchange/history/entries.ts';
+import type { Parts } from '../../src/exchange/history/parts.ts';
 import type { Fault, TimelineEvent, Tenure, Timeline } from '../../src/admin/page/timeline.ts';
 
 type AsJson<T> = { readonly [K in keyof T]: T[K] extends Date ? string : T[K] };
-export type Entry = AsJson<HistoryEntry>;
+/** Only a folded entry of `GET /ui/history` has `parts`. */
+export type Entry = AsJson<HistoryEntry> & { readonly parts?: Parts<Entry> };
 export type EntryOf<Kind> = Extract<Entry, { kind: Kind }>;
 
 /** The answer to `GET /history`. */

@@ -1,10 +1,10 @@
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { isSuccess } from '../../src/common/text/run-doubts.ts';
+import { isHashedItem } from '../../src/common/names/hashed-items.ts';
 import type { ItemNames } from '../../src/admin/page/live-data.ts';
 import type { Timeline } from '../../src/admin/page/timeline.ts';
 import type { ClusterSchedule, ClusterStatus } from '../../src/api/status/cluster-status.ts';
 import { get } from './get.ts';
-import { hashedIn } from './item-names.ts';
 import { type Entry, type Past, msOf } from './past.ts';
 import { repeat } from './use-live.ts';
 
@@ -16,6 +16,7 @@ const REST_MS = 5_000;
 const TIMEOUT_MS = 30_000;
 /** Another node's warning leaves no trace in the status. */
 const REFRESH_MS = 60_000;
+const WHOLE_STATUS_MS = 10_000;
 /** Recent entries are read again, because their reasons get better and clocks differ. */
 const OVERLAP_MS = 300_000;
 const ENTRIES_MAX = 2_000;
@@ -60,7 +61,9 @@ export function useOverview(
   const events = useMemo(() => [...new Set(recent?.entries.flatMap(eventOf))].at(-1), [recent]);
   const states = members.map(({ state }) => state);
   const news = [Math.floor(at / REFRESH_MS), states, warnings.length, events];
-  return useAnswer(news.join(), () => ask({ ...query, all: 'false', limit: `${ENTRIES_MAX}` }));
+  return useAnswer(news.join(), () =>
+    ask({ ...query, all: 'false', limit: `${ENTRIES_MAX}` }, 'ui/history'),
+  );
 }
 
 /** The same text for all repeats of a failure, and none for routine. */
@@ -71,9 +74,12 @@ function eventOf(entry: Entry): string[] {
   return [[kind, name, node, reason, kind === 'run' || kind === 'warning' ? '' : at].join()];
 }
 
-/** The items behind the hashed names in these. Only the serving node is asked. */
+/** The items behind the hashed names in a timeline. Only the serving node is asked. */
 export function useItemNames(status: ClusterStatus | null, timeline?: Timeline): ItemNames {
-  const hashed = useMemo(() => hashedIn(status, timeline), [status, timeline?.elections]);
+  const hashed = useMemo(
+    () => timeline?.elections.filter(isHashedItem).sort() ?? [],
+    [timeline?.elections],
+  );
   // The node may get an item later than the others.
   const round = Math.floor((status?.at ?? 0) / REFRESH_MS);
   const news = hashed.length === 0 ? null : `${round} ${hashed.join()}`;
@@ -91,6 +97,12 @@ export function useItemNames(status: ClusterStatus | null, timeline?: Timeline):
     return names;
   });
   return past ?? NO_ITEMS;
+}
+
+/** A report that lists every election. It can be large, so it is read only while `isWanted`, and seldom. */
+export function useWholeStatus({ at }: ClusterStatus, isWanted: boolean): Asked<ClusterStatus> {
+  const news = isWanted ? String(Math.floor(at / WHOLE_STATUS_MS)) : null;
+  return useAnswer(news, () => get<ClusterStatus>('status?limit=all', TIMEOUT_MS));
 }
 
 const newsOf = ({ at, verdict, members, elections, schedules, warnings }: ClusterStatus): string =>
@@ -140,9 +152,9 @@ async function askRuns(name: string, runs: number): Promise<Past | undefined> {
 /** One question at a time. More could take all of the browser's connections to the node. */
 let turn: Promise<unknown> = Promise.resolve();
 
-function ask(query: Record<string, string>): Promise<Past | undefined> {
+function ask(query: Record<string, string>, view = 'history'): Promise<Past | undefined> {
   // The timeline and the marks need each single entry.
-  const path = `history?${new URLSearchParams({ ...query, all: query['all'] ?? 'true' }).toString()}`;
+  const path = `${view}?${new URLSearchParams({ ...query, all: query['all'] ?? 'true' }).toString()}`;
   const answer = turn.then(() => get<Past>(path, TIMEOUT_MS));
   turn = answer;
   return answer;

@@ -1,4 +1,5 @@
 import type { ComponentChildren, JSX } from 'preact';
+import { withItem } from '../../src/common/names/hashed-items.ts';
 import { outcomeWord } from '../../src/common/text/run-doubts.ts';
 import type {
   ClusterSchedule,
@@ -9,6 +10,7 @@ import { firstOf } from '../../src/common/text/words.ts';
 import { byName, dateText } from '../shell/text.ts';
 import { Badge, Card } from '../shell/widgets.tsx';
 import { type Family, concernsOfSchedule, foldElections } from './answers.ts';
+import { ItemList } from './item-list.tsx';
 import { OUTCOME_TONES, RunMarks } from './run-marks.tsx';
 import { Table } from './table.tsx';
 
@@ -31,7 +33,8 @@ export function PlacesCard({ status }: Props): JSX.Element | null {
         <Table
           name="Distributions"
           head={['Distribution or group', 'Jobs', 'Shares']}
-          rows={families.map(familyRow)}
+          keys={families.map(({ name }) => name)}
+          rows={families.map((family) => familyRow(family, status))}
         />
       )}
       {single.length > 0 && (
@@ -66,18 +69,20 @@ const NONE = <span class="toned tone-warn">none</span>;
 
 const electionRow = ({
   name,
+  item,
   leader,
   term,
   candidates,
   exclusive,
 }: ElectionStatus): ComponentChildren[] => [
-  <b>{exclusive ? name : `${name} (per partition)`}</b>,
+  <b>{exclusive ? withItem({ name, item }) : `${name} (per partition)`}</b>,
   leader ?? NONE,
   leader === null ? '–' : <code>{term}</code>,
   candidates,
 ];
 
-function familyRow({ name, count, leaderless, shares, listed }: Family): ComponentChildren[] {
+function familyRow(family: Family, status: ClusterStatus): ComponentChildren[] {
+  const { name, count, leaderless, shares } = family;
   const more = shares.length - SHARES_SHOWN;
   return [
     <b>{name}</b>,
@@ -92,19 +97,7 @@ function familyRow({ name, count, leaderless, shares, listed }: Family): Compone
         {more > 0 && <span class="muted">and {more} more nodes</span>}
         {leaderless > 0 && <span class="toned tone-warn">{leaderless} without a leader</span>}
       </span>
-      {listed.length === count && (
-        <details>
-          <summary>Each item</summary>
-          <ul class="items">
-            {listed.map((item) => (
-              <li>
-                {item.name.slice(name.length + 1)} <span class="muted">on</span>{' '}
-                {item.leader ?? NONE}
-              </li>
-            ))}
-          </ul>
-        </details>
-      )}
+      <ItemList family={family} status={status} />
     </>,
   ];
 }

@@ -49,7 +49,7 @@ export class NaiveRun {
     while (this.#nowMs < lastMs) {
       const nowMs = this.#nowMs;
       const lasts = (span: Fault | Tenure): boolean => span.fromMs <= nowMs && nowMs < endOf(span);
-      const conditions = this.#conditionsUnder(timeline.faults.filter(lasts));
+      const conditions = this.#conditionsUnder(timeline.faults.filter(lasts), timeline.nodes);
       const favourites = [...tenures.filter(lasts).map(({ node }) => node), ...this.#names];
       let changeMs = lastMs;
       for (const span of [...timeline.faults, ...tenures])
@@ -81,16 +81,16 @@ export class NaiveRun {
     };
   }
 
-  /** The store is on the largest side of a partition, beside the best connected node. */
-  #conditionsUnder(faults: readonly Fault[]): Condition[] {
-    const names = this.#names;
+  /** The store is on the largest side of a partition, beside the best connected node. Witnesses count. */
+  #conditionsUnder(faults: readonly Fault[], nodes: Timeline['nodes']): Condition[] {
+    const names = [...new Set([...this.#names, ...nodes.map(({ name }) => name)])];
     const network = new NetworkState([], faults);
     const areJoined = (a: string, b: string): boolean =>
       !network.harmOf(a, b).isDown && !network.harmOf(b, a).isDown;
     const reach = names.map((a) => names.filter((b) => areJoined(a, b)).length);
     const host = names[reach.lastIndexOf(Math.max(...reach))]!;
-    return names.map((name) => {
-      const own = faults.filter(({ nodes }) => nodes.includes(name));
+    return this.#names.map((name) => {
+      const own = faults.filter((fault) => fault.nodes.includes(name));
       const stop = own.find(({ kind }) => kind === 'down' || kind === 'paused')?.kind;
       return {
         state: stop === 'down' || stop === 'paused' ? stop : 'running',

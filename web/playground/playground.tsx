@@ -19,6 +19,7 @@ import { Player } from './player.ts';
 import { type Scenario, Script, blankScenario } from './script.ts';
 import { SeedForm } from './seed-form.tsx';
 import { Transport } from './transport.tsx';
+import { useLeaveQuestion, useReport } from './use-navigation.ts';
 import { usePlayer } from './use-player.ts';
 
 /** How many leases the timeline shows while it follows the run. */
@@ -32,10 +33,11 @@ export function Playground({ scenario }: { readonly scenario: unknown }): JSX.El
   const [isNaive, setNaive] = useState(false);
   const [error, setError] = useState<string | null>(null);
   const [exported, setExported] = useState<Scenario | null>(null);
-  const [report, setReport] = useState<Report | null>(null);
+  const [report, openReport] = useReport();
   /** The script that waits for the user's consent to lose the present run. */
   const [offered, setOffered] = useState<Script | null>(null);
   const act = usePlayer(player, exported === null && report === null && offered === null);
+  useLeaveQuestion(player);
   const load = (script: Script): void => {
     setLoaded((before) => start(script, before.count + 1));
     setError(null);
@@ -50,14 +52,13 @@ export function Playground({ scenario }: { readonly scenario: unknown }): JSX.El
     ),
     [player],
   );
-  const showReport = (shown: Report | null): void => {
+  const showReport = (shown: Report): void => {
     setExported(null);
-    setReport(shown);
-    scrollTo(0, 0);
+    openReport(shown);
   };
   if (report !== null) {
     const back = (
-      <Button icon={ArrowLeft} onClick={() => showReport(null)}>
+      <Button icon={ArrowLeft} onClick={() => history.back()}>
         Playground
       </Button>
     );

@@ -1,3 +1,4 @@
+import { isFleet } from '../../sim/plan/plan.ts';
 import type { Scenario as AnyScenario } from '../../sim/scenario/scenario-schema.ts';
 import { type Named, planOfScenario } from '../../sim/scenario/scenario.ts';
 import type { Fault } from '../../src/admin/page/timeline.ts';
@@ -139,7 +140,7 @@ export class Script {
       steps,
       duration: durationOf(endMs),
       // Without any expectation, the simulator would add faults of its own at the end.
-      expect: [{ measure: 'tenures', atLeast: 1 }],
+      expect: [{ measure: 'tenures', atLeast: isFleet(this.toNamed().plan) ? 0 : 1 }],
     };
   }
 }

@@ -1,6 +1,7 @@
 import { Bell, Moon, Sun } from 'lucide-preact';
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
+import { chooseTheme } from './theme.ts';
 import { Button } from './widgets.tsx';
 
 interface ShellProps {
@@ -46,7 +47,7 @@ function ThemeButton(): JSX.Element {
     chosen === undefined ? matchMedia('(prefers-color-scheme: dark)').matches : chosen === 'dark';
   const other = isDark ? 'light' : 'dark';
   const change = (): void => {
-    document.documentElement.dataset['theme'] = other;
+    chooseTheme(other);
     choose(other);
   };
   return <Button icon={isDark ? Sun : Moon} label={`Use the ${other} theme`} onClick={change} />;

@@ -9,7 +9,8 @@ import { useWidth } from '../shell/use-width.ts';
 import { CHARACTER_PX, timeText } from './format.ts';
 import { handleKey, useGestures, xOf } from './gestures.ts';
 import { type Scale, linearScale } from './scale.ts';
-import { HeadLanes, NodeLanes, headHeightOf, laneHeightOf, laneNameOf } from './lanes.tsx';
+import { HeadLanes, NodeLanes, headHeightOf, laneHeightOf } from './lanes.tsx';
+import { labelOf } from './node-labels.ts';
 import { placed } from './spans.tsx';
 import type { Viewport } from './viewport.ts';
 
@@ -32,8 +33,8 @@ export function Chart({ timeline, history, viewport, summary }: ChartProps): JSX
   useEffect(() => {
     if (viewport.focusCount > 0) scroller.current!.scrollIntoView({ block: 'center' });
   }, [viewport.focusCount]);
-  const longest = max(timeline.nodes, (node) => laneNameOf(node).length) ?? 0;
-  const left = Math.max(60, Math.min(longest * CHARACTER_PX + 24, width / 4, 220));
+  const longest = max(timeline.nodes, (node) => labelOf(node).length) ?? 0;
+  const left = Math.max(60, Math.min(longest * CHARACTER_PX + 24, width / 3, 220));
   const right = Math.max(left + 1, width - 2);
   const x = linearScale(range, [left, right]);
   const heightPx = laneHeightOf(timeline) * timeline.nodes.length;

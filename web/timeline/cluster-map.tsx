@@ -3,6 +3,7 @@ import type { JSX } from 'preact';
 import { NetworkState } from '../../sim/timeline/network.ts';
 import type { Fault, Timeline } from '../../src/admin/page/timeline.ts';
 import { LOOK_NAMES, lookOf } from './link-looks.ts';
+import { tellingParts } from './node-labels.ts';
 
 /** What a click on a link does. */
 export interface LinkClick {
@@ -28,10 +29,6 @@ export const LINKED_NODES = 9;
 
 /** A longer name does not fit the circle of its node, and stands below it. */
 const NAME_IN_CIRCLE = 5;
-
-/** Names of machines often differ only in their last characters, so these stay. */
-const shortened = (text: string, most: number): string =>
-  text.length <= most ? text : `${text.slice(0, most - 5)}…${text.slice(-4)}`;
 
 type Point = readonly [x: number, y: number];
 
@@ -156,14 +153,24 @@ export function ClusterMap(props: MapProps): JSX.Element {
     );
   };
 
+  const room = nodes.length > LINKED_NODES ? 10 : 16;
+  const names = tellingParts(
+    nodes.map(({ name }) => name),
+    room,
+  );
+  const groups = tellingParts(
+    nodes.flatMap(({ group }) => group ?? []),
+    room,
+  );
   const captions = ({ name, group }: Timeline['nodes'][number], i: number): JSX.Element[] =>
-    [...(areNamesShort ? [] : [name]), ...(group === undefined ? [] : [group])].map(
-      (text, line) => (
-        <text class="caption" transform={placeOf(i)} y={42 + 13 * line}>
-          {shortened(text, nodes.length > LINKED_NODES ? 10 : 16)}
-        </text>
-      ),
-    );
+    [
+      ...(areNamesShort ? [] : [names.get(name)]),
+      ...(group === undefined ? [] : [groups.get(group)]),
+    ].map((text, line) => (
+      <text class="caption" transform={placeOf(i)} y={42 + 13 * line}>
+        {text}
+      </text>
+    ));
 
   return (
     <svg

@@ -8,6 +8,8 @@ interface PickerProps {
   readonly histories: readonly History[];
   /** What to call a change of leader. */
   readonly noun: string;
+  /** Tells it from another picker on the page. */
+  readonly label?: string;
   readonly chosen: string;
   readonly onChoose: (election: string) => void;
 }
@@ -15,7 +17,8 @@ interface PickerProps {
 /** A longer list gets a search field. */
 const FEW = 15;
 
-export function ElectionPicker({ histories, noun, chosen, onChoose }: PickerProps): JSX.Element {
+export function ElectionPicker(props: PickerProps): JSX.Element {
+  const { histories, noun, label, chosen, onChoose } = props;
   const [search, setSearch] = useState('');
   const matching = (text: string): History[] =>
     histories
@@ -41,14 +44,14 @@ export function ElectionPicker({ histories, noun, chosen, onChoose }: PickerProp
       {histories.length > FEW && (
         <input
           type="search"
-          aria-label="Find an election"
+          aria-label={label === undefined ? 'Find an election' : `Find: ${label}`}
           placeholder={`Find among ${histories.length.toLocaleString('en')} elections`}
           onInput={({ currentTarget }) => find(currentTarget.value)}
         />
       )}
       <select
         class="election"
-        aria-label="Election"
+        aria-label={label ?? 'Election'}
         value={chosen}
         onChange={({ currentTarget }) => onChoose(currentTarget.value)}
       >

@@ -1,7 +1,7 @@
 import { group } from 'd3-array';
 import type { JSX } from 'preact';
 import type { Failover, History } from '../../sim/timeline/failovers.ts';
-import type { Fault, Tenure, Timeline, TimelineNode } from '../../src/admin/page/timeline.ts';
+import type { Fault, Tenure, Timeline } from '../../src/admin/page/timeline.ts';
 import { cutOffSpans } from '../../sim/timeline/network.ts';
 import { duration } from '../../src/common/text/words.ts';
 import { type CutSpan, cutSpans } from './cut-spans.ts';
@@ -15,7 +15,7 @@ import {
   timeText,
 } from './format.ts';
 import type { Scale } from './scale.ts';
-import { shortNames } from './short-names.ts';
+import { labelOf, shortLabels, tellingParts } from './node-labels.ts';
 import { blindSpans } from './moment.ts';
 import { Bar, type Placed, type Span, placed } from './spans.tsx';
 
@@ -30,6 +30,8 @@ const AXIS_PX = 24;
 const ROW_PX = 28;
 /** The most that the label of a failover takes. */
 const LABEL_PX = 180;
+/** The characters of a leader's name in a bar that is too short for all of it. */
+const BAR_ROOM = 10;
 /** With more nodes, lanes are thin, and those in which something happens come first. */
 const FEW_NODES = 12;
 
@@ -41,17 +43,8 @@ export const headHeightOf = (timeline: Timeline): number =>
 
 export const laneHeightOf = ({ nodes }: Timeline): number => (nodes.length > FEW_NODES ? 18 : 28);
 
-export const laneNameOf = ({ name, group: site }: TimelineNode): string =>
-  site === undefined ? name : `${name} · ${site}`;
-
 /** How many characters fit before the lanes. */
 const roomOf = (x: Scale): number => Math.floor((x.range()[0] - 16) / CHARACTER_PX);
-
-const shortNamesOf = ({ nodes }: Timeline, x: Scale): Map<string, string> =>
-  shortNames(
-    nodes.map(({ name }) => name),
-    roomOf(x),
-  );
 
 /** The rows about the whole cluster: the leader, failovers and cuts. */
 export function HeadLanes({ timeline, history, x, ticks }: LaneProps): JSX.Element {
@@ -61,7 +54,10 @@ export function HeadLanes({ timeline, history, x, ticks }: LaneProps): JSX.Eleme
   const topOf = (row: number): number => AXIS_PX + row * ROW_PX;
   const classOf = shadesOf(history);
   const tenures = history.tenures.map((tenure) => afterOverlap(tenure, history));
-  const short = shortNamesOf(timeline, x);
+  const short = tellingParts(
+    timeline.nodes.map(({ name }) => name),
+    BAR_ROOM,
+  );
   const cuts = placed(cutSpans(timeline.faults), x, toMs);
   // In a real cluster, most changes of leader are routine. Only trouble gets a failover's mark.
   const isFailover = (change: Failover): boolean =>
@@ -224,7 +220,7 @@ export function NodeLanes({ timeline, history, x, ticks }: LaneProps): JSX.Eleme
       ? timeline.nodes.toSorted((a, b) => rankOf(a.name) - rankOf(b.name))
       : timeline.nodes;
   const classOf = shadesOf(history);
-  const short = shortNamesOf(timeline, x);
+  const labels = shortLabels(timeline.nodes, roomOf(x));
   const inset = lanePx > 20 ? 5 : 2;
   return (
     <>
@@ -263,8 +259,8 @@ export function NodeLanes({ timeline, history, x, ticks }: LaneProps): JSX.Eleme
             <line class="grid" x1={left} x2={right} y1={lanePx - 0.5} y2={lanePx - 0.5} />
             <circle class={isVoter ? 'vote' : 'no-vote'} cx={4} cy={lanePx / 2} r={3} />
             <text class="lane-name" x={13} y={lanePx / 2}>
-              <title>{`${laneNameOf(node)}${isVoter ? ', a voter' : ''}`}</title>
-              {laneNameOf(node).length <= roomOf(x) ? laneNameOf(node) : short.get(name)}
+              <title>{`${labelOf(node)}${isVoter ? ', a voter' : ''}`}</title>
+              {labels.get(name)}
             </text>
             {own.map(faultBar)}
             {led.map((at) => (

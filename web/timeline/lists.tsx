@@ -42,8 +42,13 @@ interface ListProps {
   readonly viewport: Viewport;
 }
 
-export function FailoverList(props: ListProps & { readonly history: History }): JSX.Element {
-  const { timeline, history, viewport } = props;
+interface FailoverProps extends ListProps {
+  readonly history: History;
+  /** Chooses the election, if there are several. */
+  readonly picker: JSX.Element | false;
+}
+
+export function FailoverList({ timeline, history, viewport, picker }: FailoverProps): JSX.Element {
   const { length } = history.failovers;
   // An agent knows the reasons, and no margins.
   const isLive = timeline.seenBy !== undefined;
@@ -89,15 +94,21 @@ export function FailoverList(props: ListProps & { readonly history: History }): 
       />
     </>
   );
+  const actions = (picker || pager) && (
+    <>
+      {picker}
+      {pager}
+    </>
+  );
   if (length === 0)
     return (
-      <Card title={title}>
+      <Card title={title} actions={actions}>
         <p class="muted">{isLive ? 'None is known.' : 'No leader has followed another.'}</p>
       </Card>
     );
   if (isLive)
     return (
-      <Card title={`${title}${zoneOf(timeline)}`} actions={pager}>
+      <Card title={`${title}${zoneOf(timeline)}`} actions={actions}>
         <ol class="events">
           {rows.map((change) => (
             <Change {...{ change, timeline, viewport }} />
@@ -106,7 +117,7 @@ export function FailoverList(props: ListProps & { readonly history: History }): 
       </Card>
     );
   return (
-    <Card title={title} actions={pager}>
+    <Card title={title} actions={actions}>
       <Scrolls name="List of failovers">
         <table class="table failovers">
           <thead>

@@ -8,6 +8,7 @@ import type { MemberState } from '../../src/common/member.ts';
 import { Card, Scrolls, type Tone } from '../shell/widgets.tsx';
 import { dayBefore, zonedText } from './format.ts';
 import { type Moment, type View, whyNobodyLed, whyUnknown } from './moment.ts';
+import { tellingParts } from './node-labels.ts';
 
 interface MomentProps {
   readonly timeline: Timeline;
@@ -89,6 +90,8 @@ const STATES = Object.keys(SIGNS) as readonly Seen[];
 /** More nodes do not fit a table. */
 const TABLE_NODES = 12;
 const GROUPS_SHOWN = 6;
+/** The characters of a name in the table. */
+const NAME_ROOM = 10;
 
 /** Who sees whom alive at the cursor. */
 export function SightingsCard({ timeline, moment }: Omit<MomentProps, 'history'>): JSX.Element {
@@ -130,6 +133,7 @@ interface SightingsProps {
 const seenBy = (view: View, member: string): Seen => view.members.get(member) ?? 'unknown';
 
 function SightingsTable({ names, rows, views, absent, showsLeader }: SightingsProps): JSX.Element {
+  const short = tellingParts(names, NAME_ROOM);
   const cells = (observer: string, view: View): JSX.Element => (
     <>
       {names.map((member) => {
@@ -144,8 +148,8 @@ function SightingsTable({ names, rows, views, absent, showsLeader }: SightingsPr
         );
       })}
       {showsLeader && (
-        <td class="belief">
-          {view.leader ?? (
+        <td class="belief" title={view.leader ?? undefined}>
+          {short.get(view.leader ?? '') ?? view.leader ?? (
             <span class="muted" title={view.reason ?? undefined}>
               {view.reason === null || view.reason === 'unknown' ? 'not known' : 'none'}
             </span>
@@ -162,7 +166,7 @@ function SightingsTable({ names, rows, views, absent, showsLeader }: SightingsPr
             <td />
             {names.map((name) => (
               <th scope="col" title={name}>
-                {name}
+                {short.get(name)}
               </th>
             ))}
             {showsLeader && (
@@ -175,8 +179,8 @@ function SightingsTable({ names, rows, views, absent, showsLeader }: SightingsPr
         <tbody>
           {rows.map((observer) => (
             <tr key={observer}>
-              <th scope="row">
-                {observer} <span class="muted">sees</span>
+              <th scope="row" title={observer}>
+                {short.get(observer)} <span class="muted">sees</span>
               </th>
               {views.has(observer) ? (
                 cells(observer, views.get(observer)!)

@@ -3,7 +3,7 @@
  * share their start, their end, or both.
  */
 export function shortNames(names: readonly string[], room: number): Map<string, string> {
-  const long = names.filter(({ length }) => length > room);
+  const long = [...new Set(names)].filter(({ length }) => length > room);
   const cuts = [
     (name: string) => `${name.slice(0, room - 1)}…`,
     (name: string) => `…${name.slice(1 - room)}`,

@@ -70,19 +70,22 @@ export function TimelineView(props: TimelineProps): JSX.Element {
     () => props.isSecondary === true && matchMedia('(max-width: 600px)').matches,
   );
   const at = { timeline, history, moment };
+  const picker = (label?: string): JSX.Element | false =>
+    histories.length > 1 && (
+      <ElectionPicker
+        histories={histories}
+        noun={whole.seenBy === undefined ? 'failover' : 'change'}
+        {...(label !== undefined && { label })}
+        chosen={history.election}
+        onChoose={choose}
+      />
+    );
   const controls = (
     <>
       {histories.length === 1 && timeline.seenBy !== undefined && (
         <span class="muted">{history.election}</span>
       )}
-      {histories.length > 1 && (
-        <ElectionPicker
-          histories={histories}
-          noun={whole.seenBy === undefined ? 'failover' : 'change'}
-          chosen={history.election}
-          onChoose={choose}
-        />
-      )}
+      {picker()}
       {follow && !viewport.isUntouched && (
         <Button icon={ArrowRightToLine} onClick={viewport.reset}>
           Back to now
@@ -133,7 +136,7 @@ export function TimelineView(props: TimelineProps): JSX.Element {
       ) : (
         <div class="columns">
           {!timeline.isMembersOnly && (!isLoading || history.failovers.length > 0) && (
-            <FailoverList {...{ timeline, history, viewport }} />
+            <FailoverList {...{ timeline, history, viewport }} picker={picker('Whose changes')} />
           )}
           <EventList timeline={timeline} viewport={viewport} />
         </div>

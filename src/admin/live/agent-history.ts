@@ -71,6 +71,11 @@ export class AgentHistory {
     return this.#written.json;
   }
 
+  /** The item behind a hashed election that the node follows only for the page. */
+  followedItemOf(election: string): string | undefined {
+    return this.#followed.items.get(election);
+  }
+
   #present(): Present {
     const { members } = this.#on.node;
     const voters = this.#on.backend.voterNames();

@@ -15,6 +15,8 @@ const isItem = (name: string): boolean => /[/#]/.test(name);
 
 /** Makes a node follow the cluster's elections, so that it hears of their leaders. */
 export class FollowedElections {
+  /** The items behind the hashed names among them. */
+  readonly items = new Map<string, string>();
   readonly #node: ClusterNode;
   readonly #followed = new Set<string>();
   /** The names in the last complete list; null before there was one. */
@@ -35,6 +37,8 @@ export class FollowedElections {
       const names = elections.filter(({ exclusive }) => exclusive).map(({ name }) => name);
       // Most locks are gone by the next look, and would only use up the room.
       this.#follow(names.filter((name) => this.#listed?.has(name) ?? true));
+      for (const { name, item } of elections)
+        if (item !== undefined && this.#followed.has(name)) this.items.set(name, item);
       if (isComplete && names.length > 0) this.#listed = new Set(names);
     } catch {
       // The node is closing, or too many reports are waiting. The next look makes up for it.

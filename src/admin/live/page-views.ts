@@ -22,7 +22,8 @@ export function pageViews(
       return notAllowed(VIEW_METHODS, { message: 'views are read with GET' });
     if (pathname === '/') return FROM_ROOT;
     if (pathname === `${PAGE}/`) return TO_PAGE;
-    if (pathname === `${PAGE}/items`) return [200, itemNames(on, searchParams.getAll('election'))];
+    if (pathname === `${PAGE}/items`)
+      return [200, itemNames(on, history, searchParams.getAll('election'))];
     if (pathname === `${PAGE}/history`)
       return historyView(on, searchParams, true).then((json) => [200, json, JSON_TEXT]);
     if (pathname !== PAGE) return [200, history.json(searchParams.get('known')), JSON_TEXT];
@@ -35,11 +36,16 @@ export function pageViews(
   };
 }
 
-function itemNames({ jobs }: Viewed, elections: readonly string[]): ItemNames {
+function itemNames(
+  { jobs }: Viewed,
+  history: AgentHistory,
+  elections: readonly string[],
+): ItemNames {
   return Object.fromEntries(
     elections.flatMap((election) => {
-      const of = jobs.itemOf(election);
-      return of === null ? [] : [[election, `${of.name}/${itemText(of.item)}`]];
+      const own = jobs.itemOf(election);
+      const item = own === null ? history.followedItemOf(election) : itemText(own.item);
+      return item === undefined ? [] : [[election, item]];
     }),
   );
 }

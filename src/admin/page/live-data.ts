@@ -29,8 +29,8 @@ export interface Present {
 }
 
 /**
- * The answer to `GET /ui/items?election=…`: `tenants/Acme Corp` for `tenants#` and its hash. It
- * lacks the items that the node does not have.
+ * The answer to `GET /ui/items?election=…`: `Acme Corp` for `tenants#` and its hash. It lacks
+ * the items that the node does not know.
  */
 export type ItemNames = Readonly<Record<string, string>>;
 

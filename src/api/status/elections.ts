@@ -1,4 +1,5 @@
 import { type Member, isRunning } from '../../common/member.ts';
+import { patternOf } from '../../common/names/election-patterns.ts';
 import {
   compareClaims,
   partTag,
@@ -68,9 +69,6 @@ export function summarise(
   if (rest.length > limit) groups.push(groupOf(REST, rest.slice(limit)));
   return { elections: rest.slice(0, limit).sort(byName), groups };
 }
-
-/** `devices/a7` → `devices/*`, `shard-12` → `shard-*`. */
-const patternOf = (name: string): string => `${/^[^/:#\d]*[/:#]?/.exec(name)![0]}*`;
 
 function groupOf(pattern: string, family: readonly ElectionStatus[]): ElectionGroup {
   const leaders = [...leadsOf(family)].map(([name, count]) => ({ name, count })).sort(byName);

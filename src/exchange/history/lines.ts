@@ -49,13 +49,18 @@ export function sharedLinesOf<T extends Line>(entries: readonly T[]): SharedLine
 /**
  * If the entries do not fit on a screen, jobs with the same trouble share the line of the last one.
  * This is for people only: a program needs an entry for each job.
+ *
+ * @param amend Can add to a shared line what it needs of the entries that it stands for.
  */
-export function shareLines<T extends Line>(entries: readonly T[]): readonly T[] {
+export function shareLines<T extends Line>(
+  entries: readonly T[],
+  amend: (line: T, group: readonly T[]) => T = (line) => line,
+): readonly T[] {
   const shared = new Map<T, T[]>();
   for (const { group, remark } of sharedLinesOf(entries)) {
     const last = group.at(-1)!;
     for (const one of group) shared.set(one, []);
-    shared.set(last, [{ ...last, text: `${last.text}; ${remark}` }]);
+    shared.set(last, [amend({ ...last, text: `${last.text}; ${remark}` }, group)]);
   }
   return entries.flatMap((one) => shared.get(one) ?? [one]);
 }
