@@ -167,7 +167,9 @@ describe.skipIf(lacksBrowser)('the answers of the live page', { timeout: 90_000 
     await changes.getByText('handed over').waitFor();
     await handOver('alpha');
     await handovers.filter({ hasText: 'alpha' }).first().waitFor();
-    await page.locator('option', { hasText: 'alpha (one change)' }).waitFor({ state: 'attached' });
+    await changes
+      .locator('option', { hasText: 'alpha (one change)' })
+      .waitFor({ state: 'attached' });
     expect(await changes.count()).toBe(1);
     await page.unrouteAll({ behavior: 'ignoreErrors' });
   });
