@@ -15,6 +15,18 @@ function withShortListsJoined(code: string): string {
   return joined === code ? code : withShortListsJoined(joined);
 }
 
+/** A block with one statement, such as the body of a getter. */
+const ONE_STATEMENT = /\{\n\t+([^\n`]*;)\n\t*\}/g;
+
+const withShortBlocksJoined = (code: string): string =>
+  code.replace(ONE_STATEMENT, (all, statement: string) =>
+    statement.length > LINE_MAX || statement.includes('//') ? all : `{ ${statement} }`,
+  );
+
+/** The comment above each of our files needs no `src/` and `.ts` to name it. */
+const withShortFileNames = (code: string): string =>
+  code.replace(/^\/\/ src\/(\S+)\.ts$/gm, '// $1');
+
 /** A user's bundler has little use for this mark inside a function or a class. */
 const withoutInnerPureMarks = (code: string): string =>
   code.replace(/^\t(?:\t|#|const |let |return ).*$/gm, (line) =>
@@ -39,6 +51,14 @@ const SHORT_LOCAL_NAMES = {
   codegen: { removeWhitespace: false },
 };
 
+const STEPS = [
+  withoutInnerPureMarks,
+  withShortListsJoined,
+  withShortBlocksJoined,
+  withFlatDependencies,
+  withShortFileNames,
+];
+
 /** Makes the bundles smaller, and leaves our own code as it reads in the source. */
 export const compact: Plugin = {
   name: 'compact',
@@ -51,7 +71,6 @@ export const compact: Plugin = {
   },
   generateBundle(_, files) {
     for (const file of Object.values(files))
-      if (file.type === 'chunk')
-        file.code = withFlatDependencies(withShortListsJoined(withoutInnerPureMarks(file.code)));
+      if (file.type === 'chunk') file.code = STEPS.reduce((code, step) => step(code), file.code);
   },
 };
