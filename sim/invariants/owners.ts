@@ -72,6 +72,20 @@ export class OwnerCheck {
     this.#kept.add(work);
   }
 
+  /**
+   * A node reports the loss of a lease. The datagram that it was reading may renew that lease before
+   * the job's signal aborts, but the job is only told this end.
+   *
+   * @param endUs On the leader's clock.
+   */
+  lost(process: Process, election: string, endUs: number, nowUs: number): void {
+    const work = this.#workUnder(process, election);
+    if (work === undefined) return;
+    const leaseEndUs = process.clock.when(endUs, nowUs);
+    if (leaseEndUs < (work.stop?.leaseEndUs ?? Infinity))
+      work.stop = { leaseEndUs, course: work.machine.clock.course };
+  }
+
   /** Call this after each event. A lease that is gone before its end was given away. */
   observe(nowUs: number): void {
     for (const work of this.#kept) {
@@ -93,8 +107,7 @@ export class OwnerCheck {
    * @param mayEnd Whether the block has outlasted the limit that is stated for this kind of lease.
    */
   endedByBlock(process: Process, election: string, mayEnd: boolean, nowUs: number): void {
-    const all = [...this.#jobRunning.values()].flatMap((works) => [...works]);
-    const work = all.find((one) => one.process === process && one.election === election);
+    const work = this.#workUnder(process, election);
     this.#violations.check(
       'thread.T5',
       work === undefined || mayEnd,
@@ -110,6 +123,11 @@ export class OwnerCheck {
   ended(thing: string, work: Work): void {
     this.#kept.delete(work);
     this.#jobRunning.get(thing)?.delete(work);
+  }
+
+  #workUnder(process: Process, election: string): Work | undefined {
+    const all = this.#jobRunning.values().flatMap((works) => works);
+    return all.find((one) => one.process === process && one.election === election);
   }
 }
 

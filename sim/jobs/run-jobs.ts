@@ -71,7 +71,9 @@ export async function runJobs(
     isExpected: isPlanned,
     hasThreads: true,
     application: {
-      onChange: (_, __, change) => {
+      onChange: (_, process, change) => {
+        if (change.type === 'lost')
+          checks.owners.lost(process, change.name, change.leaseEndUs, world.nowUs);
         if (change.type === 'voters') checks.noteVoters(change.configuration.voters.length);
       },
     },
