@@ -224,6 +224,11 @@ export class Observer {
       );
   }
 
+  /** Whether this process may no longer be elected for the name (safety.S10). */
+  protected hasLeft(process: Process, _name: string): boolean {
+    return process.isLeaving;
+  }
+
   onChange(
     machine: Machine,
     process: Process,
@@ -245,7 +250,7 @@ export class Observer {
     if (change.type === 'elected' || change.type === 'lost') {
       const notified = {
         node: name,
-        isLeaving: process.isLeaving,
+        isLeaving: this.hasLeft(process, change.name),
         ranFreely: machine.eachUs === 0 && nowUs > machine.overloadedUntilUs,
         leaderUs: process.clock.peek(nowUs).leaderUs,
         latenessUs: this.#plan.noise.latenessUs,

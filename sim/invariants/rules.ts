@@ -20,7 +20,7 @@ export const RULES: Readonly<Record<InvariantId | keyof typeof JUDGED_AFTER, str
   'safety.S9':
     'The tokens that applications get rise in true time, on whichever node they run. The ' +
     'exception of `safety.S3` holds here, too.',
-  'safety.S10': 'A node that has left is not elected.',
+  'safety.S10': 'A node that has left is not elected. One that closes is elected only for locks.',
   'safety.S11':
     'The application gets the events `elected` and `lost` alternately. Each `lost` has the term ' +
     'of the `elected` before it.',
@@ -109,7 +109,7 @@ export const RULES: Readonly<Record<InvariantId | keyof typeof JUDGED_AFTER, str
   'jobs.J3': 'While most clocks are right, no run begins before its due time.',
   'jobs.J4':
     'Under `at-least-once`, an unfinished run is repeated before a later one begins. A time ' +
-    'that does not run is reported, and then a later one has come, three attempts were made, it ' +
+    'that does not run is reported, and then a later one has come, six attempts were made, it ' +
     'was cancelled, or a pause has found it waiting. Exceptions: the expression has changed, a ' +
     'leader was told that the record may be lost, most clocks were wrong, or no leader has ' +
     'stored a record yet and a node that was cut off takes that for a removal.',
@@ -136,9 +136,11 @@ export const RULES: Readonly<Record<InvariantId | keyof typeof JUDGED_AFTER, str
   'jobs.C4': 'A job goes on when every machine that `cordon --strict` has let go loses its power.',
   'jobs.G1': 'A job keeps its lease while it drains, whichever voters are stopped with its node.',
   'jobs.G2': 'A closing voter that the quorum does not need waits for no drain.',
-  'jobs.G3':
-    'A node stays a member after `close` while it keeps the lease of a job that is slow to ' +
-    'stop.',
+  'jobs.G3': 'A closing node stays a member, and keeps the lease of a job until that has ended.',
+  'jobs.G4':
+    'A graceful stop alone never loses a run, and repeats one only if its job could have noticed ' +
+    'the stop. `close` resolves only after the run. The runs take no signal, pass it on, poll it ' +
+    'or take locks, and many outlast the grace and the drain.',
   'resource.R1': 'A process that has ended sends nothing.',
   'resource.R3': 'No message makes the node that receives it throw an error.',
   'resource.R4':

@@ -1,5 +1,6 @@
 import { ClusterNode } from '../../src/api/cluster-node.ts';
 import type { LocalNode } from '../../src/node/local-node.ts';
+import { introspection } from '../../src/platform/process/introspection.ts';
 import { simulatedNode } from '../world/cluster-node.ts';
 import type { NodeSetup, SimulatedNode } from '../world/node-interface.ts';
 import { behindThread, blockLimitsOf } from './threaded-program.ts';
@@ -19,7 +20,7 @@ export function nodeWithProgram(
   const blockLimits = maxBlockMs === undefined ? {} : blockLimitsOf(setup, maxBlockMs);
   const { local, node: plain } = simulatedNode({ ...setup, blockLimits }, onError);
   const thread = maxBlockMs === undefined ? null : behindThread(local, maxBlockMs);
-  const node = thread?.node ?? new ClusterNode(local);
+  const node = thread?.node ?? new ClusterNode(local, introspection);
   const own: Partial<SimulatedNode> = {
     ...(thread !== null && { setBlocked: thread.setBlocked }),
     begin: () => {

@@ -1,4 +1,4 @@
-import { isNote } from '../../src/common/names/controls-name.ts';
+import { isControls, isNote } from '../../src/common/names/controls-name.ts';
 import { excuseFor } from '../invariants/excuses.ts';
 import { Observer } from '../invariants/observer.ts';
 import { Trace, type TraceLevel } from '../kernel/trace.ts';
@@ -6,14 +6,16 @@ import type { Plan } from '../plan/plan.ts';
 import { convergenceUs, timingOf } from '../plan/timings.ts';
 import { gapsOf } from '../run/gaps.ts';
 import type { RunResult } from '../run/run-result.ts';
+import type { Process } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import { watchBlockLimits } from './block-limits.ts';
 import { JobChecks, UNEVEN_SHARES } from './checks.ts';
+import { LOCK_OF_RUN } from './deployed-run.ts';
 import { Maintenance } from './maintenance.ts';
 import { Pollers, hasPoller, isOfPoller } from './poller.ts';
 import { observePrograms, worldWithPrograms } from './program-world.ts';
 import { Program, isPlanned } from './program.ts';
-import { workloadOf } from './workload.ts';
+import { LOCK, workloadOf } from './workload.ts';
 
 /** Saved before a test replaces it with a fake. */
 const { setImmediate } = globalThis;
@@ -32,6 +34,12 @@ class JobsObserver extends Observer {
     const [, , change] = args;
     const isApart = 'name' in change && (isNote(change.name) || isOfPoller(change.name));
     if (!isApart) super.onChange(...args);
+  }
+
+  /** A closing node grants locks while a run is in progress, and leaves the cluster after that. */
+  protected override hasLeft(process: Process, name: string): boolean {
+    const mayServeRun = name === LOCK || name === LOCK_OF_RUN || isControls(name);
+    return mayServeRun ? process.node.membership.self.state === 'left' : process.isLeaving;
   }
 
   override crashed(...args: Parameters<Observer['crashed']>): void {

@@ -48,7 +48,10 @@ export function electionConfigOf(plan: Plan, life: number): ElectionConfig {
     ...(plan.replicas !== undefined && { founded: null, isDurable: true, isReplica: true }),
     ...(plan.records?.limit !== undefined && { namesMax: plan.records.limit }),
     ...(plan.namesAtOnce !== undefined && { namesAtOnce: plan.namesAtOnce }),
-    ...(plan.tuning?.drainTimeoutMs === undefined && { drainTimeoutUs: 2 * election.leaseUs }),
+    ...(plan.tuning?.drainTimeoutMs === undefined && {
+      drainTimeoutUs: 2 * election.leaseUs,
+      graceUs: election.leaseUs,
+    }),
   };
 }
 

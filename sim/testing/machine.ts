@@ -10,6 +10,7 @@ import type { Store } from '../../src/node/store.ts';
 import { LocalReplica } from '../../src/node/replicas/replica.ts';
 import type { NodeSettings } from '../../src/node/options/options.ts';
 import type { MessageTransport } from '../../src/transport/message-transport.ts';
+import { introspection } from '../../src/platform/process/introspection.ts';
 import { Inbox } from '../kernel/network.ts';
 import type { Sleeper } from '../kernel/scheduler.ts';
 import type { Payload, Port } from '../run/transports.ts';
@@ -79,7 +80,7 @@ export class Machine implements Sleeper {
     const onTimerSet = (): void => surroundings.rescheduled(this);
     this.thread =
       maxBlockMs === undefined ? null : new VirtualThread(this.local, maxBlockMs, onTimerSet);
-    this.node = this.thread?.node ?? new ClusterNode(this.local);
+    this.node = this.thread?.node ?? new ClusterNode(this.local, introspection);
     this.#backend = internalsOf(this.node).backend;
   }
 
@@ -95,7 +96,10 @@ export class Machine implements Sleeper {
     return this.local.health().ready;
   }
 
-  /** A closed node may still linger for a job. */
+  get isClosing(): boolean {
+    return this.#backend.closing.signal.aborted;
+  }
+
   get hasEnded(): boolean {
     return this.#backend.isClosed;
   }

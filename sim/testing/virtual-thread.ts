@@ -6,6 +6,7 @@ import { Outbox } from '../../src/node/thread/outbox.ts';
 import { BackendServer } from '../../src/node/thread/backend-server.ts';
 import { type RemoteBackend, createRemoteBackend } from '../../src/node/thread/remote-backend.ts';
 import { SharedMemory } from '../../src/node/thread/shared-memory.ts';
+import { introspection } from '../../src/platform/process/introspection.ts';
 
 /**
  * What `maxBlockMs` builds, without a thread: the same two ends, with queues of cloned messages
@@ -58,7 +59,7 @@ export class VirtualThread {
     };
     const { settings, logger } = local;
     this.#backend = createRemoteBackend({ settings, maxBlockMs, runtime, logger, channel, memory });
-    this.node = new ClusterNode(this.#backend);
+    this.node = new ClusterNode(this.#backend, introspection);
   }
 
   /** When the application's timer is due, on the clock of its process. */

@@ -1,10 +1,12 @@
 import * as is from '../node/options/arguments.ts';
 import {
+  type CandidateOptions,
   checkCandidacy,
   checkElectionName,
   checkPriority,
   strictly,
 } from '../node/options/election-options.ts';
+import type { Work } from '../node/options/work.ts';
 import * as rules from '../node/options/method-rules.ts';
 import { CAMPAIGN_OPTIONS, type CampaignOptions, Campaigns, busy } from './leadership/campaigns.ts';
 import { isControls } from '../common/names/controls-name.ts';
@@ -13,6 +15,7 @@ import { EVENT_NAMES, type NodeEvents } from '../node/events/types.ts';
 import type { Health } from '../node/diagnostics/health.ts';
 import { type CordonOptions, type Cordoned, Cordoning } from './leadership/cordoning.ts';
 import { type Job, LEAD_OPTIONS, type LeadOptions, lead } from './leadership/lead.ts';
+import type { Introspection } from '../node/introspection.ts';
 import type { Lease } from './leadership/lease.ts';
 import type {
   DistributeOptions,
@@ -91,11 +94,11 @@ export class ClusterNode implements AsyncDisposable {
   readonly #closing: Closing;
 
   /** @internal */
-  constructor(backend: NodeBackend) {
+  constructor(backend: NodeBackend, introspection: Introspection) {
     this.#backend = backend;
     this.name = backend.settings.name;
     this.instance = instanceOf({ name: this.name, boot: backend.runtime.boot });
-    const campaigns = new Campaigns(backend);
+    const campaigns = new Campaigns(backend, introspection);
     this.#campaigns = campaigns;
     this.#jobs = new Jobs(backend, campaigns);
     this.#locator = new Locator(backend);
@@ -122,26 +125,33 @@ export class ClusterNode implements AsyncDisposable {
       readers: this.#readers,
       cordoning: this.#cordoning,
       subscriptions: this.#subscriptions,
-      close: () => this.close(),
+      close: () => this.#closing.closeNow(),
     });
   }
 
   // ── opening and closing ──
 
   /**
-   * Ends all jobs, releases the leases, leaves the cluster and closes the socket. If you call it
-   * again, it returns the same promise.
+   * Takes no new work, lets the present work finish, and then leaves the cluster.
    *
-   * It aborts the `signal` of every lease. For jobs and locks, it waits up to `drainTimeoutMs`.
-   * Unless you have set that or `timeoutMs`, a job that still runs then keeps its lease until it
-   * ends. The node keeps its port for that, but does not keep the process alive.
+   * It hands over the idle jobs, and aborts the signals of workers, items and the leases that you
+   * have taken. Scheduled runs and `withLock` get a grace of five seconds before their signals
+   * abort. Each lease lasts until its work has ended, and locks are granted for as long as a run is
+   * in progress.
    *
-   * For your `release()` of a lease from `campaign`, `tryAcquire` or `acquireSlot`, it waits only
-   * for `stopBeforeMs`. Then it lets the lease run out: your work must have stopped by then, and
-   * the next leader begins up to `leaseMs` later.
+   * It stops waiting in these cases:
    *
-   * @param options `timeoutMs`: how long all of this may take at most. Default: `drainTimeoutMs`
-   * and one second, or five leases for a replica if that is longer.
+   * - A lease from `campaign`, `tryAcquire` or `acquireSlot` is not released within the drain. That
+   *   lease then runs out.
+   * - A job has lost its lease, and the drain has passed.
+   * - The grace and the drain have passed, and the process has nothing else left to run.
+   *
+   * A job could await this call for ever. So a call from code that a job has started resolves after
+   * the grace and the drain at the latest, and the node goes on closing.
+   *
+   * @param options `timeoutMs`: how long all of this may take. Work that still runs then loses its
+   * lease. The grace is half of that time, but always leaves a whole drain for the cleanup. A later
+   * call can shorten the limit. Default: `drainTimeoutMs` if you have set it, and otherwise none.
    * @throws BellwetherError `ERR_OPTIONS`
    */
   close(options: { readonly timeoutMs?: number | undefined } = {}): Promise<void> {
@@ -207,7 +217,7 @@ export class ClusterNode implements AsyncDisposable {
   }
 
   get isClosed(): boolean {
-    return this.#backend.isClosed || this.#closing.isLingering;
+    return this.#backend.isClosed;
   }
 
   /**
@@ -235,8 +245,6 @@ export class ClusterNode implements AsyncDisposable {
     this.#backend.check.one('on', 'event', event, eventName);
     this.#backend.check.one('on', 'listener', listener, is.callable);
     if (event === 'jeopardy') this.#backend.wantJeopardy();
-    if (event === 'closed')
-      return this.#backend.events.onClosed(listener as (event: NodeEvents['closed']) => unknown);
     return this.#backend.events.on(event, listener);
   }
 
@@ -251,7 +259,7 @@ export class ClusterNode implements AsyncDisposable {
    * @throws BellwetherError `ERR_BUSY` if 1,000 notices are under way; `ERR_OPTIONS`, `ERR_CLOSED`
    */
   broadcast(topic: string, text = '', options?: BroadcastOptions): Promise<BroadcastResult> {
-    return this.#broadcaster.broadcast(topic, text, options);
+    return this.#campaigns.calls.track(this.#broadcaster.broadcast(topic, text, options));
   }
 
   /**
@@ -272,8 +280,8 @@ export class ClusterNode implements AsyncDisposable {
    * If due times pass while no node can run them, the latest one runs as soon as one can.
    *
    * @param cron Five fields as in a crontab, six with seconds first, or a nickname such as `@daily`.
-   * @param job If it has taken `run.signal`, and a deploy or a lost lease aborts that, the run counts
-   * as interrupted even if the job returns. By default, the next leader then repeats it.
+   * @param job If it could have noticed that `run.signal` has aborted, the run counts as interrupted
+   * even if the job returns. By default, the next leader then repeats it.
    * @returns Resolves when `options.signal` aborts or the node closes, and the job has ended.
    * @throws BellwetherError `ERR_OPTIONS`, `ERR_BUSY`, `ERR_NOT_CANDIDATE`; with
    * `onError: 'throw'`, the job's error.
@@ -449,7 +457,7 @@ export class ClusterNode implements AsyncDisposable {
    */
   async campaign(name: string, options: CampaignOptions = {}): Promise<Lease> {
     options = this.#backend.check.options('campaign', options, CAMPAIGN_OPTIONS);
-    const candidate = checkCandidacy(this.#backend.settings, name, options);
+    const candidate = this.#candidateFor('campaign', name, options);
     const stopTracking = (): void => this.#backend.trackLeaders(name, false);
     this.#backend.trackLeaders(name, true);
     const lane = this.#campaigns.pacer.laneOfCampaign();
@@ -469,8 +477,7 @@ export class ClusterNode implements AsyncDisposable {
    */
   async tryAcquire(name: string, options: TryAcquireOptions = {}): Promise<Lease | null> {
     options = this.#backend.check.options('tryAcquire', options, TRY_OPTIONS);
-    const candidate = checkCandidacy(this.#backend.settings, name, options);
-    return this.#jobs.tryAcquire(name, candidate, options);
+    return this.#jobs.tryAcquire(name, this.#candidateFor('acquired', name, options), options);
   }
 
   /**
@@ -485,8 +492,12 @@ export class ClusterNode implements AsyncDisposable {
   async acquireSlot(name: string, holders: number, options: CampaignOptions = {}): Promise<Lease> {
     name = this.#backend.check.one('acquireSlot', 'name', name, is.storedText);
     options = this.#backend.check.options('acquireSlot', options, CAMPAIGN_OPTIONS);
-    const candidate = checkCandidacy(this.#backend.settings, `${name}#${holders}`, options);
+    const candidate = this.#candidateFor('acquired', `${name}#${holders}`, options);
     return this.#semaphores.acquire(name, holders, candidate, options.signal);
+  }
+
+  #candidateFor(work: Work, name: string, options: CampaignOptions): CandidateOptions {
+    return { work, ...checkCandidacy(this.#backend.settings, name, options) };
   }
 
   /**
@@ -540,7 +551,7 @@ export class ClusterNode implements AsyncDisposable {
    * ```
    */
   locate(name: string, options?: LocateOptions): Promise<Owner> {
-    return this.#locator.locate(name, options);
+    return this.#campaigns.calls.track(this.#locator.locate(name, options));
   }
 
   /**
@@ -559,7 +570,9 @@ export class ClusterNode implements AsyncDisposable {
   ): Promise<string | null> {
     const { item, signal } = this.#backend.check.options('saved', options, SAVED_OPTIONS);
     const election = this.#locator.electionOf(name, { item }, 'saved');
-    const { value, mayBeLost } = await this.#jobs.values.read(election, signal);
+    const { value, mayBeLost } = await this.#campaigns.calls.track(
+      this.#jobs.values.read(election, signal),
+    );
     if (mayBeLost)
       this.#backend.events.warn('record-doubtful', { election, hasValue: value !== null });
     return value;

@@ -3,16 +3,18 @@ import type { DoneReason } from './text/run-doubts.ts';
 /**
  * - `done`: the job returned. With a `reason`, it may not have finished its work.
  * - `failed`: the job threw or timed out. That time runs again only with `retries`.
- * - `interrupted`: the job threw after its signal had aborted, or its node was lost during the run.
+ * - `interrupted`: the job could have noticed that it was told to stop, threw while its node closed,
+ *   or lost its node.
  * - `skipped`: the job does not run for that time, or not again.
  */
 export type RunOutcome = 'done' | 'failed' | 'interrupted' | 'skipped';
 
 /**
- * - `superseded`: a later due time had come before the run could begin, or the expression changed.
+ * - `superseded`: a later due time had come before the run could begin or be repeated, or the
+ *   expression changed.
  * - `too-late`: `maxLateMs` had passed.
  * - `at-most-once`: the run was interrupted or may have begun, and may not be repeated.
- * - `given-up`: three attempts ended with the loss of their node.
+ * - `given-up`: six attempts without progress ended with the loss of their node.
  * - `paused`: it was due during a pause, or it or its retry was waiting when the pause began.
  * - `cancelled`: `cancelRun` has dropped it.
  * - `removed`: the voters have forgotten the schedule, as after `removeSchedule`, so it may have run.

@@ -218,11 +218,9 @@ export const REQUESTS = {
   askIncarnation: call<(name: string) => Promise<Pick<Member, 'boot' | 'incarnation'> | null>>(),
   /** @param now Drops removed keys at once. @returns False if the node has no key file. */
   reloadKeys: call<(now: boolean) => Promise<boolean>>(),
-  /** Hands on what the exit of the process would lose, and stays a member. See `Closing`. */
-  prepareToLinger: call<(timeoutMs: number) => Promise<void>>(),
   /** Resolves when the node has sent what earlier calls have caused, or when it closes. */
   untilSent: call<() => Promise<void>>(),
-  /** Leaves the cluster and closes the node. Waits for other nodes for at most `timeoutMs`. */
+  /** Leaves the cluster and closes the node. A later call can shorten the wait for other nodes. */
   leave: call<(timeoutMs: number) => Promise<void>>(),
 };
 export type NodeRequests = typeof REQUESTS;

@@ -125,7 +125,15 @@ export function waitFor<T>(
   });
 }
 
-const NOTHING = (): void => {};
+/** Stops a listener or a timer. With `using`, that happens at the end of the block. */
+export type Cancel = (() => void) & Disposable;
+
+export function disposable(cancel: () => void): Cancel {
+  (cancel as Cancel)[Symbol.dispose] = cancel;
+  return cancel as Cancel;
+}
+
+const NOTHING = disposable(() => {});
 
 /** The callbacks of `onAbort`, and the one listener that calls them. */
 const watched = new WeakMap<
@@ -139,9 +147,9 @@ const watched = new WeakMap<
  *
  * @returns A function that removes the callback.
  */
-export function onAbort(signal: StopSignal | undefined, callback: () => void): () => void {
+export function onAbort(signal: StopSignal | undefined, callback: () => void): Cancel {
   if (signal === undefined || signal.aborted) return NOTHING;
-  if (signal instanceof Stop) return signal.listen(callback);
+  if (signal instanceof Stop) return disposable(signal.listen(callback));
   let watch = watched.get(signal);
   if (watch === undefined) {
     const callbacks = new Set<() => void>();
@@ -151,11 +159,11 @@ export function onAbort(signal: StopSignal | undefined, callback: () => void): (
   }
   const { callbacks, listener } = watch;
   callbacks.add(callback);
-  return () => {
+  return disposable(() => {
     if (!callbacks.delete(callback) || callbacks.size > 0) return;
     watched.delete(signal);
     signal.removeEventListener('abort', listener);
-  };
+  });
 }
 
 /** Settles when `signal` aborts, or at once if it has aborted already. */

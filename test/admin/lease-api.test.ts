@@ -332,7 +332,7 @@ describe('a client that is asked to stop', () => {
     let isDone = false;
     void ask(held).then(() => (isDone = true));
     expect(await work(2 * leaseMs)).toMatchObject({ status: 200, stop });
-    expect(told).toEqual({ status: 200, stop });
+    expect(told).toEqual({ status: 200, stop, drainMs: expect.closeTo(DRAIN_MS, -1) });
     expect([isDone, next.status]).toEqual([false, 0]);
     await a.revoke(lease);
     await world.run(2 * renewMs + 100);

@@ -17,7 +17,7 @@ export const LEAVE_BUGS: readonly Mutant[] = [
     bug: 'a node closes without telling the members (member.L1)',
     scenario: 'graceful-leave',
     file: LEAVE,
-    find: 'yield* leaveAfterOthersDrain(driver, () => this.leftMs);',
-    replace: '',
+    find: 'yield* leaveAfterOthersDrain(',
+    replace: 'void leaveAfterOthersDrain(',
   },
 ];

@@ -46,7 +46,7 @@ export const TESTED_STANDING_BUGS: readonly TestedMutant[] = [
     id: 'checkpoint-clears-death',
     bug: 'a run that has saved a checkpoint dies uncounted (standing.B4)',
     file: 'src/api/jobs/schedule/schedule-runner.ts',
-    find: '|| (this.#running !== null && record.open?.isSilent)',
+    find: '|| this.#isAtRisk',
     replace: '',
     test: [TESTS, 'is counted also if the run has saved a checkpoint'],
   },

@@ -2,7 +2,7 @@ import type { Mutant, TestedMutant } from '../../sim/harness/mutant.ts';
 
 const BIDS = 'src/node/elections/bids.ts';
 const WATCH = 'src/node/elections/block-watch.ts';
-const LOCKS = 'src/api/jobs/locks/locks.ts';
+const WORK = 'src/node/options/work.ts';
 const BACKEND = 'src/node/thread/remote-backend.ts';
 const RULES = 'test/api/guest/block-rules.test.ts';
 const PUBLISHER = 'src/node/thread/lease-publisher.ts';
@@ -92,9 +92,9 @@ export const THREAD_BUGS: readonly Mutant[] = [
   {
     id: 'item-counts-as-idle',
     bug: 'a short block releases the lease of an item (thread.T5)',
-    file: 'src/api/leadership/campaigns.ts',
-    find: "blockRule ?? 'limited'",
-    replace: "blockRule ?? 'idle'",
+    file: WORK,
+    find: "item: { stop: 'at-once', isSeen: true, block: 'limited'",
+    replace: "item: { stop: 'at-once', isSeen: true, block: 'idle'",
     workload: 'jobs',
   },
 ];
@@ -103,17 +103,25 @@ export const TESTED_THREAD_BUGS: readonly TestedMutant[] = [
   {
     id: 'block-ends-lock',
     bug: 'a lock bears no longer a block than a worker does (thread.T5)',
-    file: LOCKS,
-    find: "isInternalLock || isLent ? 'idle' : 'unlimited'",
-    replace: "isInternalLock || isLent ? 'idle' : 'limited'",
+    file: WORK,
+    find: "lock: { stop: 'after-grace', isSeen: true, block: 'unlimited'",
+    replace: "lock: { stop: 'after-grace', isSeen: true, block: 'limited'",
     test: [RULES, 'a lock lasts until its function ends'],
+  },
+  {
+    id: 'block-ends-acquired',
+    bug: 'a lease from tryAcquire bears no longer a block than a worker does',
+    file: WORK,
+    find: "acquired: { stop: 'at-once', isSeen: false, block: 'unlimited'",
+    replace: "acquired: { stop: 'at-once', isSeen: false, block: 'limited'",
+    test: ['test/api/jobs/stopping.test.ts', 'survives a blocked event loop'],
   },
   {
     id: 'block-ends-run',
     bug: 'a scheduled run bears no longer a block than a worker does (thread.T5)',
-    file: 'src/api/jobs/jobs.ts',
-    find: "isInRun ? 'unlimited' : 'idle'",
-    replace: "isInRun ? 'limited' : 'idle'",
+    file: WORK,
+    find: "run: { stop: 'after-grace', isSeen: true, block: 'unlimited'",
+    replace: "run: { stop: 'after-grace', isSeen: true, block: 'limited'",
     test: [RULES, 'a run lasts until it ends, and can still save'],
   },
   {
@@ -128,7 +136,7 @@ export const TESTED_THREAD_BUGS: readonly TestedMutant[] = [
     id: 'run-never-ends',
     bug: 'a schedule bears any block also between its runs',
     file: 'src/api/jobs/schedule/schedule-runner.ts',
-    find: 'this.#host.setInRun?.(this.#lease, false);',
+    find: 'stopping.setInRun(this.#lease, false);',
     replace: '',
     test: [RULES, 'a standby begins a run on time if the block began a lease and 0 ms earlier'],
   },
@@ -146,17 +154,17 @@ export const TESTED_THREAD_BUGS: readonly TestedMutant[] = [
   {
     id: 'block-ends-run-value',
     bug: 'a run cannot save after a long block',
-    file: LOCKS,
-    find: "blockRule: isLent ? 'idle' : 'unlimited'",
-    replace: "blockRule: 'limited'",
+    file: WORK,
+    find: "value: { stop: 'never', isSeen: false, block: 'unlimited'",
+    replace: "value: { stop: 'never', isSeen: false, block: 'limited'",
     test: [RULES, 'a run lasts until it ends, and can still save'],
   },
   {
     id: 'lent-lock-bears-blocks',
     bug: 'a blocked node keeps a lock that its client has long lost',
-    file: LOCKS,
-    find: 'isInternalLock || isLent ?',
-    replace: 'isInternalLock ?',
+    file: WORK,
+    find: "lent: { stop: 'at-once', isSeen: true, block: 'idle'",
+    replace: "lent: { stop: 'at-once', isSeen: true, block: 'unlimited'",
     test: [RULES, 'a lock that is lent to another program is soon free'],
   },
   {

@@ -125,21 +125,21 @@ describe('close', () => {
     }
   });
 
-  it('does not wait for a lease that the application does not release, which runs out as after a crash', async () => {
-    const campaign = a.campaign('job');
-    await world.run(2_000);
-    const lease = await campaign;
+  it('waits a drain for a lease that is not released, and then lets it run out', async () => {
+    const lease = await world.until(a.campaign('job'), 2_000);
     const next = b.campaign('job');
     await world.run(500);
-    const leftMs = lease.remainingMs();
     const closed = a.close();
     expect(lease.signal.aborted).toBe(true);
+    await world.run(900);
+    expect(world.log('a')).not.toContain('warning lease-not-released');
+    await world.run(2_000);
+    expect(world.log('a')).toContain('warning lease-not-released');
+    expect([await stateOf(closed), await stateOf(next)]).toEqual(['pending', 'pending']);
     await world.run(200);
     expect([await stateOf(closed), await stateOf(next)]).toEqual(['resolved', 'pending']);
-    expect(world.log('a')).toContain('warning lease-not-released');
-    await world.run(leftMs - 200);
-    expect(await stateOf(next)).toBe('pending');
-    await world.run(500);
+    expect(world.log('a')).not.toContain('warning slow-to-stop');
+    await world.run(700);
     expect(await stateOf(next)).toBe('resolved');
   });
 

@@ -33,3 +33,24 @@ it('a lease that could not be renewed, or that a stated limit ends, does not', (
   expect(violationsOf({ isPlanned: true, endsAtUs: 2 * LEASE_US })).toEqual([]);
   expect(violationsOf({ isPlanned: false, endsAtUs: LEASE_US })).toEqual([]);
 });
+
+/** A node finds its lease too short, and the datagram that it reads renews it in the same step. */
+function afterLateRenewal(successorAtUs) {
+  const violations = new Violations();
+  const owners = new OwnerCheck(violations);
+  const lease = { endUs: LEASE_US };
+  const a = machineOf('a', lease);
+  const work = owners.began('report', a, 'report', 0);
+  const nowUs = 0.9 * LEASE_US;
+  lease.endUs = 2 * LEASE_US;
+  owners.toldToStop(work, nowUs, false);
+  owners.lost(a.process, 'report', LEASE_US, nowUs);
+  lease.endUs = -Infinity;
+  owners.began('report', machineOf('b', { endUs: Infinity }), 'report', successorAtUs);
+  return violations.list.map(({ id }) => id);
+}
+
+it('a job is protected until the end that it was told, and not by a renewal after that', () => {
+  expect(afterLateRenewal(0.95 * LEASE_US)).toEqual(['jobs.J1']);
+  expect(afterLateRenewal(1.5 * LEASE_US)).toEqual([]);
+});

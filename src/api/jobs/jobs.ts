@@ -5,7 +5,7 @@ import { type Campaigns, busy as busyElection } from '../leadership/campaigns.ts
 import { NameTurns } from '../leadership/name-turns.ts';
 import { PlacedJob, type PlacedKind } from '../leadership/placed-job.ts';
 import { COMMON_JOB_OPTIONS, type LeadOptions, lead } from '../leadership/lead.ts';
-import type { Lease } from '../leadership/lease.ts';
+import type { Lease, Tenure } from '../leadership/lease.ts';
 import type { NodeBackend } from '../../node/backend.ts';
 import { LinkedStop } from '../../node/waiting.ts';
 import {
@@ -35,7 +35,7 @@ import {
 } from './distribute/distribution.ts';
 import { FirstShares } from './distribute/first-shares.ts';
 import type { Health } from '../../node/diagnostics/health.ts';
-import type { ClusterTime, ScheduleHost } from './schedule/schedule-host.ts';
+import type { ClusterTime, ScheduleHost, Stopping } from './schedule/schedule-host.ts';
 import { QuorumWatch } from './quorum-watch.ts';
 import { TimeWatch } from './schedule/time-watch.ts';
 import { checkedTime } from './schedule/voters-time.ts';
@@ -56,6 +56,7 @@ import {
 import { type LockOptions, type LockPacing, Locks } from './locks/locks.ts';
 import { type TryAcquireOptions, tryAcquire } from './locks/try-acquire.ts';
 import { SavedValues } from './saved-values.ts';
+import { stopRequests, untilExpectedClose } from './stop-requests.ts';
 import { JobRegistry } from './job-registry.ts';
 import { factsOfRun, factsOfWarning } from '../../exchange/history/facts.ts';
 import type { NodeEvents } from '../../node/events/types.ts';
@@ -67,6 +68,8 @@ const RETRIES_MAX = 1_000_000;
 export interface ScheduleExtras {
   readonly lead?: LeadOptions;
   readonly drainMs?: number;
+  /** Its program stops by the signals of the process, and not when the node closes. */
+  readonly stopping?: Pick<Stopping<Lease>, 'closingOf' | 'setInRun'>;
 }
 
 export const SCHEDULE_OPTIONS: Schema<ScheduleOptions> = {
@@ -110,6 +113,7 @@ export class Jobs {
   readonly #distributionTurns: NameTurns;
   readonly #firstShares: FirstShares;
   readonly #timeWatch: TimeWatch;
+  readonly #suspects = new Set<string>();
 
   constructor(backend: NodeBackend, campaigns: Campaigns) {
     this.#backend = backend;
@@ -266,7 +270,7 @@ export class Jobs {
 
   #scheduleHost(
     { isHealthy, priority }: ScheduleOptions,
-    { lead: extra, drainMs }: ScheduleExtras = {},
+    { lead: extra, drainMs, stopping }: ScheduleExtras = {},
   ): ScheduleHost<Lease> {
     const backend = this.#backend;
     const { events, settings } = backend;
@@ -295,7 +299,7 @@ export class Jobs {
       elapsedMs: () => ms(backend.runtime.elapsedUs()),
       lead: (name, runTenure, signal) => {
         const checked = checkCandidacy(settings, name, options);
-        const candidate = { ...checked, ranking: 'hash', blockRule: 'idle' } as const;
+        const candidate = { ...checked, ranking: 'hash' } as const;
         const over = extra?.signal === undefined ? signal : new LinkedStop(signal, extra.signal);
         const job = (lease: Lease): unknown => runTenure(lease, placed);
         const untilOver = { ...options, signal: over };
@@ -318,8 +322,8 @@ export class Jobs {
         backend.note(factsOfRun(event));
         events.emit('run', event);
       },
-      setInRun: ({ name, term }, isInRun) =>
-        backend.setBlockRule(name, term, isInRun ? 'unlimited' : 'idle'),
+      stopping: this.#stopping(stopping),
+      suspects: this.#suspects,
       onWorkEnded: ({ name, term }) => {
         backend.setJobRunning(name, term, false);
         // Only the last save is left, which must not keep the lease for as long as disks stall.
@@ -330,6 +334,24 @@ export class Jobs {
         events.warn('run-stuck', details);
         backend.reportStuck(details.election, details.term);
       },
+    };
+  }
+
+  #stopping(ofProgram: ScheduleExtras['stopping']): Stopping<Lease> {
+    const [backend, campaigns] = [this.#backend, this.#campaigns];
+    // The node forgets a tenure with its lease, which a run can outlast.
+    let tenure: Tenure | null = null;
+    return {
+      closingOf: ofProgram?.closingOf ?? (() => campaigns.closingFor('run')),
+      abort: campaigns.introspection.abort,
+      call: (job, notice) => campaigns.inJob(job, notice),
+      setInRun: (lease, isInRun) => {
+        if (isInRun) tenure = campaigns.tenureOf(lease.name);
+        if (isInRun && ofProgram === undefined) stopRequests.get(backend)?.watch();
+        if (tenure !== null) campaigns.work.setInRun(tenure, isInRun);
+        ofProgram?.setInRun(lease, isInRun);
+      },
+      untilExpectedClose: (lost) => (ofProgram ? undefined : untilExpectedClose(backend, lost)),
     };
   }
 

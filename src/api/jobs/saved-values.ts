@@ -55,7 +55,9 @@ export class SavedValues {
     signal.throwIfAborted();
     const wait = new Stop();
     const stopListening = onAbort(signal, () => wait.abort(signal.reason));
-    const lock = await this.#locks.lockValue(lockName, waitMs, wait, true).finally(stopListening);
+    const lock = await this.#locks
+      .lockValue(lockName, waitMs, wait, 'lent-value')
+      .finally(stopListening);
     await use(lock).finally(lock.release);
   }
 
@@ -125,7 +127,7 @@ export class SavedValues {
   /** Takes a free name, or asks a worker to hand it over. A node with that job cannot bid twice. */
   async #borrow<T>(name: string, use: (lock: Lease) => Promise<T>): Promise<T> {
     const take = (waitMs: number): Promise<T> =>
-      this.#locks.withLock(name, use, { waitMs, isInternalLock: true });
+      this.#locks.withLock(name, use, { waitMs, work: 'borrowed' });
     try {
       return await take(0);
     } catch (error) {

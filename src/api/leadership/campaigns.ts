@@ -1,10 +1,10 @@
 import * as is from '../../node/options/arguments.ts';
 import { priority } from '../../node/options/method-rules.ts';
 import { type CandidateOptions, optionsError } from '../../node/options/election-options.ts';
-import { ms } from '../../common/clocks.ts';
-import { isControls, isRunValue } from '../../common/names/controls-name.ts';
 import { BellwetherError } from '../../common/errors.ts';
 import type { Loss, NodeBackend } from '../../node/backend.ts';
+import { WORK, type Work } from '../../node/options/work.ts';
+import type { Introspection, JobContext, Notice } from '../../node/introspection.ts';
 import { Placement } from './placement.ts';
 import { type Lease, type Tenure, createTenure } from './lease.ts';
 import { NameTurns } from './name-turns.ts';
@@ -12,7 +12,8 @@ import { OpenCalls } from './open-calls.ts';
 import { OverdueWatch } from './overdue-watch.ts';
 import { type Lane, Pacer } from './pacer.ts';
 import { rankOf } from './rank.ts';
-import { type StopSignal, waitFor } from '../../node/waiting.ts';
+import { Stop, type StopSignal, onAbort, waitFor } from '../../node/waiting.ts';
+import { WorkInProgress } from './work-in-progress.ts';
 
 export interface CampaignOptions {
   /** Ends the candidacy. If this node was elected at that very moment, it keeps the lease. */
@@ -39,6 +40,8 @@ interface Campaign {
   /** The period of leadership that this campaign has won; null until this node is elected. */
   tenure: Tenure | null;
   givenUp: boolean;
+  /** Set if a scheduled run has asked for the lease. */
+  readonly notice: Notice | undefined;
   readonly won: (tenure: Tenure) => void;
   readonly failed: (reason: unknown) => void;
 }
@@ -54,18 +57,20 @@ export class Campaigns {
   /** Makes the calls of `lead` and `schedule` for one name run one after another. */
   readonly turns: NameTurns;
   readonly calls: OpenCalls;
+  readonly work: WorkInProgress;
+  readonly introspection: Introspection;
   readonly #backend: NodeBackend;
   readonly #campaigns = new Map<string, Campaign>();
-  /** Set when the node closes. Later campaigns are rejected with this error. */
-  #closed: BellwetherError | null = null;
+  /** The context of the jobs that are no scheduled runs. */
+  readonly #context: JobContext = { owner: this };
+  /** Aborts when the node begins to close. */
+  readonly #closing = new Stop();
   /** The elections that a running call of `lead` has reserved, also between its tenures. */
   readonly #reserved = new Map<string, CandidateOptions>();
   /** The elections that the library itself uses as locks, each with a promise of its release. */
   readonly #borrowed = new Map<string, Promise<void>>();
   /** The calls of `lead` that have led at least once, identified by their options. */
   readonly #haveLed = new WeakSet<CandidateOptions>();
-  /** Tenures whose lease has ended while the application still works under them. */
-  readonly #overdue = new Map<string, Tenure>();
   readonly #overdueWatch: OverdueWatch;
   /** The tokens of released leases whose end the backend has yet to report. */
   readonly #released = new Set<string>();
@@ -75,9 +80,11 @@ export class Campaigns {
    */
   readonly #withoutRecord = new WeakMap<Lease, Lease>();
 
-  constructor(backend: NodeBackend) {
+  constructor(backend: NodeBackend, introspection: Introspection) {
     this.#backend = backend;
+    this.introspection = introspection;
     this.pacer = new Pacer(backend);
+    this.work = new WorkInProgress(backend, this.pacer);
     this.calls = new OpenCalls(backend.closing.signal);
     this.#overdueWatch = new OverdueWatch(backend);
     this.turns = new NameTurns(backend);
@@ -101,9 +108,21 @@ export class Campaigns {
     return [...this.#campaigns.values()].flatMap(({ name, tenure }) => (tenure ? [] : name));
   }
 
-  /** The tenures whose leases are still renewed while their jobs, told to stop, finish. */
-  get keptForJobs(): readonly Tenure[] {
-    return [...this.#campaigns.values()].flatMap(({ tenure }) => (tenure?.isKept ? tenure : []));
+  /** Whether a job of this node has started the present code. */
+  get isInJob(): boolean {
+    return this.introspection.context.getStore()?.owner === this;
+  }
+
+  /** Calls a job. A lock's function stays in the context of the run that has called it. */
+  inJob<T>(job: () => T, notice?: Notice): T {
+    const { context } = this.introspection;
+    if (notice !== undefined) return context.run({ owner: this, notice }, job);
+    return this.isInJob ? job() : context.run(this.#context, job);
+  }
+
+  /** Aborts when a closing node begins no more work of this kind. */
+  closingFor(work: Work = 'worker'): StopSignal {
+    return WORK[work].servesRuns ? this.work.runsEnded : this.#closing;
   }
 
   /**
@@ -118,16 +137,26 @@ export class Campaigns {
     signal: StopSignal | undefined,
     lane?: Lane,
   ): Promise<Tenure> {
-    if (this.#isClosedTo(name)) return Promise.reject(this.#closed);
+    const { work = 'worker' } = candidate;
+    const isOfCaller = work === 'lock' || work === 'acquired' || work === 'campaign';
+    const notice = isOfCaller ? this.introspection.context.getStore()?.notice : undefined;
+    if (this.#isClosedTo(candidate)) return Promise.reject(this.#refusal(notice));
     if (signal?.aborted === true) return Promise.reject(signal.reason);
-    const internalLock =
-      candidate.isInternalLock === true ? null : this.endOfInternalLock(name, signal);
+    const internalLock = work === 'borrowed' ? null : this.endOfInternalLock(name, signal);
     if (internalLock !== null)
       return internalLock.then(() => this.campaign(name, candidate, signal, lane));
     const begin = (won: Campaign['won'], failed: Campaign['failed']): void => {
       if (this.#campaigns.has(name) || (this.#reserved.get(name) ?? candidate) !== candidate)
         throw busy(name);
-      const campaign: Campaign = { name, candidate, tenure: null, givenUp: false, won, failed };
+      const campaign: Campaign = {
+        name,
+        candidate,
+        tenure: null,
+        givenUp: false,
+        notice,
+        won,
+        failed,
+      };
       this.#campaigns.set(name, campaign);
       if (lane === undefined) this.#bidFirst(campaign);
       else this.pacer.run(lane, () => this.#bidFirst(campaign));
@@ -138,7 +167,7 @@ export class Campaigns {
       if (tenure === null) throw signal!.reason;
       return tenure;
     };
-    return this.calls.track(waitFor(this.#backend, { signal }, begin, giveUp));
+    return this.calls.track(waitFor(this.#backend, { signal }, begin, giveUp), isOfCaller);
   }
 
   /**
@@ -152,7 +181,7 @@ export class Campaigns {
     if (this.#campaigns.has(name) || this.#reserved.has(name)) throw busy(name);
     this.#reserved.set(name, candidate);
     let giveBack = (): void => {};
-    if (candidate.isInternalLock === true)
+    if (candidate.work === 'borrowed')
       this.#borrowed.set(name, new Promise((resolve) => (giveBack = resolve)));
     return () => {
       this.#reserved.delete(name);
@@ -220,27 +249,34 @@ export class Campaigns {
     const campaign = this.#campaigns.get(name);
     if (campaign === undefined) {
       // A node in another thread was elected before it learned that the campaign was given up.
-      this.#backend.resign(name, term, this.#closed === null ? 'released' : 'shutdown', null);
+      this.#backend.resign(name, term, this.#closing.aborted ? 'shutdown' : 'released', null);
       return this.#backend.jobEnded(name, term);
     }
     if (campaign.tenure !== null) return;
     // Free the name for the next campaign at once, without waiting for the backend to confirm.
     const onFinished = (): void => {
-      if (this.#overdue.get(name) === campaign.tenure) this.#overdue.delete(name);
       if (this.#campaigns.get(name) !== campaign) return;
       this.#campaigns.delete(name);
       this.#released.add(`${name}@${term}`);
     };
-    const hasJob = this.#reserved.has(name);
-    const isOurs = isControls(name) || campaign.candidate.isInternalLock === true;
-    const waitsForJob = hasJob && !isOurs && this.#backend.settings.election.waitsForJobs === true;
-    const options = { hasJob, waitsForJob, calls: this.calls, onFinished };
-    const tenure = createTenure(this.#backend, name, term, options);
+    const { candidate, notice } = campaign;
+    const { work = 'worker' } = candidate;
+    const tenure = createTenure(this.#backend, name, term, {
+      work,
+      notice,
+      abortWatched: this.introspection.abort,
+      calls: this.calls,
+      onFinished,
+      onChange: this.#review,
+    });
     campaign.tenure = tenure;
-    this.#backend.setBlockRule(name, term, campaign.candidate.blockRule ?? 'limited');
-    if (hasJob) this.#haveLed.add(campaign.candidate);
+    tenure.setWork(work);
+    this.work.add(tenure);
+    if (this.#reserved.has(name)) this.#haveLed.add(candidate);
     campaign.won(tenure);
   }
+
+  readonly #review = (tenure: Tenure): void => this.work.review(tenure);
 
   onLost(name: string, term: number, loss: Loss): void {
     const tenure = this.#campaigns.get(name)?.tenure;
@@ -265,74 +301,19 @@ export class Campaigns {
     }
     this.#campaigns.delete(name);
     const { tenure } = campaign;
-    if (tenure.isJobRunning) {
-      this.#overdue.set(name, tenure);
-      this.#overdueWatch.add(tenure);
-    } else this.#overdue.delete(name);
+    if (tenure.isJobRunning) this.#overdueWatch.add(tenure);
     tenure.end();
   }
 
-  /**
-   * Rejects all campaigns that have not been won, and tells all leaders on this node to stop.
-   *
-   * `close` waits for the jobs of `lead`, because the library knows when they end, and renews their
-   * leases until then. It cannot know whether the application still works under a lease from
-   * `campaign`, and many of those are never released. It waits for those for `stopBeforeMs`, the
-   * time that every leader gets to stop after its `signal` has aborted. Then it lets the lease run
-   * out, so that no other node leads before this one must have stopped.
-   *
-   * A job can outlive its lease, for example if this node was cut off before it closes. It gets
-   * `drainTimeoutMs` all the same, because the process usually exits after `close`.
-   *
-   * @param isLimited The caller has set a time limit, so no lease waits for its job beyond the
-   *   drain.
-   * @returns Settles when the node may leave the cluster, unless `keptForJobs` has tenures left.
-   */
-  close(isLimited: boolean): Promise<void> {
-    const closed = this.#markClosed();
-    const tenures: Tenure[] = [];
-    const stop = (campaign: Campaign): void => {
-      // Leave alone the lock that guards a schedule run's saved value. The run may still save while
-      // it stops, and the lock ends with the run.
-      if (isRunValue(campaign.name)) return;
-      const tenure = this.#closeOne(campaign, closed);
-      if (tenure === null) return;
-      tenures.push(tenure);
-      tenure.resign('shutdown', null);
-      if (isLimited) tenure.limitDrain();
+  /** Rejects the campaigns that have not been won, and tells the work without a grace to stop. */
+  close(): void {
+    const withdraw = (campaign: Campaign): void => {
+      if (this.#isClosedTo(campaign.candidate)) this.#closeOne(campaign);
     };
-    return new Promise((resolve) =>
-      this.pacer.sweep(this.#campaigns, stop, () => resolve(this.#drain(tenures))),
-    );
-  }
-
-  async #drain(tenures: readonly Tenure[]): Promise<void> {
-    const inHand = tenures.filter(({ hasJob }) => !hasJob);
-    const withJobs = tenures.filter(({ hasJob }) => hasJob);
-    const overdue = [...this.#overdue.values()].filter(({ hasJob }) => hasJob);
-    const { stopBeforeUs, drainTimeoutUs } = this.#backend.settings.election;
-    await Promise.all([
-      this.#allOf(
-        inHand.map(({ ended }) => ended),
-        stopBeforeUs,
-      ),
-      this.#allOf(
-        [...withJobs, ...overdue].map(({ workEnded }) => workEnded),
-        drainTimeoutUs,
-      ),
-    ]);
-    await Promise.all(withJobs.filter(({ isKept }) => !isKept).map(({ ended }) => ended));
-    const [first, ...others] = [...withJobs, ...overdue].filter(
-      ({ isJobRunning, isKept }) => isJobRunning && !isKept,
-    );
-    if (first !== undefined && !this.#backend.isClosed)
-      this.#backend.events.warn('job-not-drained', {
-        election: first.lease.name,
-        others: others.length,
-      });
-    for (const { lease, term, isJobRunning } of inHand)
-      if (isJobRunning)
-        this.#backend.events.warn('lease-not-released', { election: lease.name, term });
+    this.#closing.abort(closed());
+    this.pacer.sweep(this.#campaigns, withdraw);
+    onAbort(this.work.runsEnded, () => this.pacer.sweep(this.#campaigns, withdraw));
+    this.work.close();
   }
 
   /**
@@ -340,27 +321,23 @@ export class Campaigns {
    * would otherwise never settle.
    */
   end(): void {
-    const closed = this.#markClosed();
+    this.#closing.abort(closed());
+    this.work.runsEnded.abort();
     for (const campaign of this.#campaigns.values()) {
-      const tenure = this.#closeOne(campaign, closed);
+      const tenure = this.#closeOne(campaign);
       tenure?.lose({ reason: 'shutdown', overrunMs: 0 });
       tenure?.end();
     }
   }
 
-  /** Waits for these promises, but no longer than `mostUs`. */
-  #allOf(promises: readonly Promise<void>[], mostUs: number): Promise<void> {
-    return waitFor(this.#backend, { timeoutMs: ms(mostUs) }, (done) => {
-      void Promise.all(promises).then(() => done());
-    });
+  #isClosedTo({ work = 'worker' }: CandidateOptions): boolean {
+    return WORK[work].stop === 'never' ? this.#backend.isClosed : this.closingFor(work).aborted;
   }
 
-  /**
-   * Whether a closing node refuses to campaign for this name. It still allows the lock of a
-   * schedule run's saved value, because a run that is stopping may save for the first time.
-   */
-  #isClosedTo(name: string): boolean {
-    return this.#closed !== null && (this.#backend.isClosed || !isRunValue(name));
+  /** A run whose call is refused has learned that its node closes. */
+  #refusal(notice: Notice | undefined): unknown {
+    if (notice !== undefined) notice.isTaken = true;
+    return this.#closing.reason;
   }
 
   #bidFirst(campaign: Campaign): void {
@@ -370,7 +347,7 @@ export class Campaigns {
   }
 
   #becomeCandidate(name: string, candidate: CandidateOptions): void {
-    if (this.#isClosedTo(name)) return;
+    if (this.#isClosedTo(candidate)) return;
     // For a job that this node has never led, ask the voters to order candidates by hash, so that
     // the standbys share a failed leader's jobs. By waiting time, the oldest would get them all.
     const isStandby = this.#reserved.has(name) && !this.#haveLed.has(candidate);
@@ -389,17 +366,13 @@ export class Campaigns {
     void this.#withdraw(campaign)?.finish();
   }
 
-  #markClosed(): BellwetherError {
-    return (this.#closed ??= new BellwetherError('ERR_CLOSED', 'the node is closing'));
-  }
-
   /**
    * Withdraws and rejects a campaign of a closing node, unless it has won its election.
    * @returns The tenure that it has won, under which work may still run; otherwise null.
    */
-  #closeOne(campaign: Campaign, closed: BellwetherError): Tenure | null {
+  #closeOne(campaign: Campaign): Tenure | null {
     const tenure = campaign.tenure ?? this.#withdraw(campaign);
-    if (tenure === null) campaign.failed(closed);
+    if (tenure === null) campaign.failed(this.#refusal(campaign.notice));
     return tenure;
   }
 
@@ -433,6 +406,8 @@ function withoutRecord(lease: Lease): Lease {
     deleteSaved: refuse,
   });
 }
+
+const closed = (): BellwetherError => new BellwetherError('ERR_CLOSED', 'the node is closing');
 
 export function busy(name: string): BellwetherError {
   return new BellwetherError(

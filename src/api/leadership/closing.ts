@@ -1,87 +1,183 @@
 import { ms } from '../../common/clocks.ts';
-import { handoverMsOf } from '../../common/replicas.ts';
+import { LEAVE_MS, usualCloseMs } from '../../common/closing-times.ts';
 import type { NodeBackend } from '../../node/backend.ts';
-import { waitFor } from '../../node/waiting.ts';
+import { WORK } from '../../node/options/work.ts';
+import { LinkedStop, Stop, onAbort, pause, waitFor } from '../../node/waiting.ts';
 import type { Campaigns } from './campaigns.ts';
-import type { Tenure } from './lease.ts';
 import type { PerPartition } from './per-partition.ts';
 
-/** How long a node may take to leave the cluster, after its jobs have had their time. */
-const LEAVE_MS = 1_000;
-
-/**
- * Closes a node. If a job is slow to stop, `close` resolves all the same, so that the job may await
- * it. The node then lingers: it is closed to the application, but renews the job's lease until the
- * job has ended, and does not keep the process alive for that (jobs.G3).
- */
+/** Closes a node: it takes no new work, lets the present work finish, and then leaves (jobs.G3). */
 export class Closing {
-  /** Called when `close` is about to resolve although the node still renews a job's lease. */
-  onLinger = (): void => {};
-  isLingering = false;
   readonly #backend: NodeBackend;
   readonly #campaigns: Campaigns;
   readonly #perPartition: PerPartition;
+  readonly #drainMs: number;
+  /** Ends the wait for the work. */
+  readonly #givenUp = new Stop();
   #closed: Promise<void> | null = null;
-  #left: Promise<void> | null = null;
+  /** When the grace and the drain are over, on the monotonic clock. */
+  #drainedMs = Infinity;
+  /** When the node must be closed, on the same clock. */
+  #endMs = Infinity;
+  /** The calls that leave the cluster. The first one is made when the work has ended. */
+  readonly #leaves: Promise<void>[] = [];
 
   constructor(backend: NodeBackend, campaigns: Campaigns, perPartition: PerPartition) {
     this.#backend = backend;
     this.#campaigns = campaigns;
     this.#perPartition = perPartition;
+    this.#drainMs = ms(backend.settings.election.drainTimeoutUs);
+  }
+
+  /** The name of a job whose end the node waits for; null if there is none. */
+  get awaitedJob(): string | null {
+    return this.#unfinishedJobs[0] ?? null;
   }
 
   /** See `ClusterNode.close`. */
   close(timeoutMs?: number): Promise<void> {
-    if (this.#closed !== null) return this.#closed;
-    let begun = (_: Promise<void>): void => {};
-    // Set this first, because a listener may call `close` again.
-    this.#closed = new Promise((resolve) => (begun = resolve));
-    begun(this.#close(timeoutMs));
-    return this.#closed;
+    if (this.#closed === null) {
+      const { promise, resolve } = Promise.withResolvers<void>();
+      this.#closed = promise; // first, because a listener may call `close` again
+      resolve(this.#backend.isClosed ? this.#backend.leave(0) : this.#close(timeoutMs));
+    } else if (timeoutMs !== undefined) this.#limit(timeoutMs);
+    return this.#campaigns.isInJob ? this.#closeForJob(this.#closed) : this.#closed;
   }
 
-  /** Shuts down a closed node that still renews leases for slow jobs, and lets those run out. */
-  endNow(): Promise<void> {
-    for (const { lease } of this.#campaigns.keptForJobs)
-      this.#backend.events.warn('job-outlives-lease', { election: lease.name, term: lease.term });
-    return this.#leave(LEAVE_MS);
+  /** Closes without a grace, and waits for no job beyond the drain. */
+  closeNow(): Promise<void> {
+    const closed = this.close(this.#drainMs + LEAVE_MS);
+    if (!this.#backend.isClosed) this.#limitGrace(0);
+    return closed;
   }
 
-  get #usualMs(): number {
-    return ms(this.#backend.settings.election.drainTimeoutUs) + LEAVE_MS;
+  /** Ends the present wait, because nothing is left to run that could end it. */
+  giveUp(): void {
+    if (this.#leaves.length === 0) this.#givenUp.abort();
+    else this.#leave(0);
   }
 
-  async #close(givenMs: number | undefined): Promise<void> {
+  /** The process exits. A child process that was given a job's signal then ends with it. */
+  abortSignals(): void {
+    for (const tenure of this.#campaigns.work.unfinished)
+      tenure.lose({ reason: 'shutdown', overrunMs: 0 });
+    this.#perPartition.abortSignals();
+  }
+
+  /** What is left of the grace and the drain. */
+  get patienceMs(): number {
+    return Math.max(0, this.#drainedMs - this.#nowMs);
+  }
+
+  async #close(timeoutMs: number | undefined): Promise<void> {
     const backend = this.#backend;
-    if (backend.isClosed) return backend.leave(0);
-    const timeoutMs = givenMs ?? this.#usualMs;
-    const wholeMs = givenMs ?? Math.max(timeoutMs, handoverMsOf(backend.members()));
-    const endMs = ms(backend.runtime.elapsedUs()) + wholeMs;
-    await waitFor(backend, { timeoutMs }, (done, fail) => {
-      const stopListening = backend.events.on('closed', () => done()); // a closed node runs no timers
-      const drained = [this.#campaigns.close(givenMs !== undefined), this.#perPartition.close()];
-      Promise.all(drained).then(() => done(), fail);
-      backend.beginClosing();
-      return stopListening;
+    const { graceUs } = backend.settings.election;
+    this.#campaigns.close();
+    const ofPartitions = this.#perPartition.close();
+    if (timeoutMs !== undefined) this.#limit(timeoutMs);
+    else if (graceUs !== undefined) this.#limitGrace(ms(graceUs));
+    else {
+      this.#limitGrace(0);
+      this.#endMs = Math.min(
+        this.#endMs,
+        this.#nowMs + usualCloseMs(this.#drainMs, backend.members()),
+      );
+      backend.setTimer(this.#drainMs + LEAVE_MS, () => this.#givenUp.abort());
+    }
+    backend.beginClosing();
+    await this.#untilWorkEnded(ofPartitions);
+    this.#warnOfRest();
+    this.#leave(Math.max(0, this.#endMs - this.#nowMs));
+    for (const leave of this.#leaves) await leave;
+  }
+
+  /** Half of the time is the grace, as long as the cleanup keeps a whole drain. */
+  #limit(timeoutMs: number): void {
+    if (this.#backend.isClosed || this.#nowMs + timeoutMs >= this.#endMs) return;
+    this.#endMs = this.#nowMs + timeoutMs;
+    const isLeaving = this.#leaves.length > 0;
+    this.#backend.setTimer(timeoutMs, () => {
+      this.#givenUp.abort();
+      // A leave that has begun since then keeps the limit by itself.
+      if (isLeaving) this.#leave(0);
     });
-    const leftMs = (): number => Math.max(0, endMs - ms(backend.runtime.elapsedUs()));
-    if (this.#campaigns.keptForJobs.length > 0) await backend.prepareToLinger(leftMs());
-    const kept = this.#campaigns.keptForJobs;
-    if (kept.length === 0) await backend.leave(leftMs());
-    else this.#linger(kept);
+    this.#limitGrace(Math.max(0, Math.min(timeoutMs / 2, timeoutMs - this.#drainMs)));
   }
 
-  #linger(kept: readonly Tenure[]): void {
+  #limitGrace(graceMs: number): void {
+    const { work } = this.#campaigns;
+    const drainedMs = this.#nowMs + (work.isInGrace ? graceMs : 0) + this.#drainMs;
+    this.#drainedMs = Math.min(this.#drainedMs, drainedMs);
+    work.limitGrace(graceMs);
+  }
+
+  async #untilWorkEnded(ofPartitions: Promise<void>): Promise<void> {
     const backend = this.#backend;
-    this.isLingering = true;
-    // Keep the process alive while a job waits for the voters, because nothing else would.
-    this.#campaigns.calls.watch((areAny) => backend.keepProcessAlive(areAny));
-    void Promise.all(kept.map(({ ended }) => ended)).then(() => this.#leave(this.#usualMs));
-    this.onLinger();
-    backend.events.announceClosed();
+    const { work, calls } = this.#campaigns;
+    const over = new LinkedStop(this.#givenUp);
+    onAbort(
+      over,
+      backend.events.on('closed', () => over.abort()),
+    ); // it then runs no timers
+    const until = (stop: Stop, timeoutMs?: number): Promise<void> =>
+      waitFor(backend, { signal: over, timeoutMs }, (done) =>
+        stop.aborted ? done() : onAbort(stop, done),
+      );
+    // The lease of a partition excludes nobody, so it is no reason to wait beyond the drain.
+    const others = waitFor(backend, { signal: over, timeoutMs: this.#drainMs }, (done) => {
+      void ofPartitions.then(done);
+    });
+    // Work that can never end must not hold the process. What waits for the voters can end.
+    void Promise.all([
+      pause(backend, ms(backend.settings.election.stopBeforeUs), over),
+      until(work.jobsEnded, this.patienceMs),
+      others,
+    ]).then(() => over.aborted || calls.watch((areAny) => backend.keepProcessAlive(areAny)));
+    await Promise.all([until(work.ended), others]);
+    over.abort();
+    calls.watch(() => {});
   }
 
-  #leave(timeoutMs: number): Promise<void> {
-    return (this.#left ??= this.#campaigns.calls.track(this.#backend.leave(timeoutMs)));
+  /** A job may await this call, and would then wait for itself. */
+  async #closeForJob(closed: Promise<void>): Promise<void> {
+    const backend = this.#backend;
+    await Promise.resolve(); // the first call may have called a listener before it has set its limits
+    return waitFor<void>(backend, {}, (done, fail) => {
+      closed.then(done, fail);
+      return backend.setTimer(this.patienceMs, () => {
+        if (this.#warnOfJobs()) done();
+      });
+    });
+  }
+
+  #leave(timeoutMs: number): void {
+    if (!this.#backend.isClosed) this.#backend.keepProcessAlive(true);
+    this.#leaves.push(this.#backend.leave(timeoutMs));
+  }
+
+  #warnOfRest(): void {
+    if (this.#backend.isClosed) return;
+    this.#warnOfJobs();
+    for (const { work, lease, term } of this.#campaigns.work.unfinished)
+      if (!WORK[work].isSeen)
+        this.#backend.events.warn('lease-not-released', { election: lease.name, term, waitMs: 0 });
+  }
+
+  /** @returns Whether any job still runs. */
+  #warnOfJobs(): boolean {
+    const [election, ...others] = this.#unfinishedJobs;
+    if (election === undefined) return false;
+    this.#backend.events.warn('job-not-drained', { election, others: others.length });
+    return true;
+  }
+
+  get #unfinishedJobs(): readonly string[] {
+    return this.#campaigns.work.unfinished
+      .filter(({ work }) => WORK[work].isSeen && WORK[work].isOurs !== true)
+      .map(({ lease }) => lease.name);
+  }
+
+  get #nowMs(): number {
+    return ms(this.#backend.runtime.elapsedUs());
   }
 }

@@ -2,6 +2,7 @@ import * as is from '../../node/options/arguments.ts';
 import { ms } from '../../common/clocks.ts';
 import type { BellwetherError } from '../../common/errors.ts';
 import type { NodeBackend } from '../../node/backend.ts';
+import { WORK, type Work } from '../../node/options/work.ts';
 import { Stop, type StopSignal, onAbort, pause, waitFor } from '../../node/waiting.ts';
 import { shortError } from '../../common/text/short-text.ts';
 import type { FailingJobs, ItemName } from './failing-jobs.ts';
@@ -49,6 +50,9 @@ export interface Retries {
 }
 
 interface RunOverrides {
+  readonly work?: Work | undefined;
+  /** Aborts when a closing node begins no more work of this kind. It stops no job by itself. */
+  readonly closing?: StopSignal;
   readonly pacer?: Pacer;
   /** Whether a stop by `signal` goes through the pacer, as thousands of jobs may share a signal. */
   readonly isStopPaced?: boolean;
@@ -122,6 +126,8 @@ export function runJob<L extends JobLease>(
   { signal, onError = 'retry' }: Stoppable<JobOptions>,
   campaign: (over: StopSignal) => Promise<JobTenure<L> | null>,
   {
+    work = 'worker',
+    closing = backend.closing.signal,
     pacer,
     isStopPaced = false,
     lane = 'bulk',
@@ -131,10 +137,18 @@ export function runJob<L extends JobLease>(
     rest = (forMs, over) => pause(backend, forMs, over),
   }: RunOverrides = {},
 ): Promise<void> {
+  const { failsByResigning = false } = WORK[work];
+  /** Ends the waits between two tenures. */
   const over = new Stop();
-  const stop = (): void => over.abort();
+  let present: JobTenure<L> | null = null;
+  let isStopped = false;
+  const stop = (): void => {
+    isStopped = true;
+    over.abort();
+    (present?.stopJob ?? present?.lease.resign)?.();
+  };
   /** Whether a stop was asked for, even if the pacer still delays it. No job or bid may begin. */
-  const isEnding = (): boolean => signal?.aborted === true || backend.closing.signal.aborted;
+  const isEnding = (): boolean => signal?.aborted === true || closing.aborted;
   let failures = 0;
   let retriesMs: readonly number[] = [];
 
@@ -166,7 +180,7 @@ export function runJob<L extends JobLease>(
 
   /** Whether the job runs a distributed item, and has itself called `resign` or `release`. */
   const hasResigned = ({ signal: lost }: L): boolean =>
-    retries !== undefined &&
+    failsByResigning &&
     !isEnding() &&
     (lost.reason as BellwetherError | undefined)?.details['reason'] === 'released';
 
@@ -187,7 +201,7 @@ export function runJob<L extends JobLease>(
         await job(lease);
         // A distributed item that returns may have resigned, which is a failure. If the node runs
         // in its own thread, that shows only a moment later, so do not count a success yet.
-        if (retries === undefined) worked();
+        if (!failsByResigning) worked();
         await jobReturned();
       } catch (error) {
         if (lease.signal.aborted) {
@@ -226,14 +240,13 @@ export function runJob<L extends JobLease>(
     while (!isEnding()) {
       const tenure = await campaign(over);
       if (tenure === null) continue;
-      const resign = tenure.stopJob ?? tenure.lease.resign;
-      const resignNoMore = onAbort(over, resign);
-      if (over.aborted) resign();
+      present = tenure;
+      if (isStopped) stop();
       let restMs = 0;
       try {
         restMs = await lead(tenure);
       } finally {
-        resignNoMore();
+        present = null;
         failing?.endTrial(tenure.lease.name);
         // Pace the releases, so that renewals get through when thousands of leases end together.
         const turn = pacer?.turn('release') ?? null;
@@ -249,15 +262,15 @@ export function runJob<L extends JobLease>(
     }
   };
 
-  const stopIn = (its: Lane): void => (pacer === undefined ? stop() : pacer.run(its, stop));
-  const stopListening = [
-    onAbort(signal, isStopPaced ? () => stopIn('stop') : stop),
-    onAbort(backend.closing.signal, () => stopIn('close')),
+  const inLane = (its: Lane, end: () => void): void => (pacer ? pacer.run(its, end) : end());
+  const stopListening: (() => void)[] = [
+    onAbort(signal, isStopPaced ? () => inLane('stop', stop) : stop),
+    onAbort(closing, () => inLane('close', () => over.abort())),
   ];
   return waitFor(backend, {}, (done, fail) => {
     loop().then(done, fail);
-    // If a job ignores its signal, `lead` must still end when the node has closed.
-    stopListening.push(backend.events.onClosed(() => done()));
+    // If a job outlasts the limit of `close`, `lead` must still end when the node has closed.
+    stopListening.push(backend.events.on('closed', () => done()));
     return () => stopListening.forEach((each) => each());
   });
 }

@@ -80,6 +80,7 @@ export async function lead(
 ): Promise<void> {
   const { name, candidate, options } = request;
   candidate.kind = request.kind;
+  candidate.work ??= request.kind;
   const internalLock = campaigns.endOfInternalLock(name, options.signal);
   if (internalLock !== null) {
     await internalLock;
@@ -93,7 +94,7 @@ export async function lead(
     const turn = lane && campaigns.pacer.turn(lane, options.signal);
     if (turn !== null) {
       await turn;
-      if (backend.closing.signal.aborted) return;
+      if (campaigns.closingFor(candidate.work).aborted) return;
     }
     await leadReserved(backend, campaigns, { ...request, placed });
   } finally {
@@ -113,6 +114,7 @@ function leadReserved(
   const { kind, name, job, candidate, options, placed, retries } = request;
   const { onUnhealthyLeader = () => backend.events.warn('unhealthy-leader', { election: name }) } =
     request;
+  const closing = campaigns.closingFor(candidate.work);
   const stepsDown = options.preemptAfterMs !== undefined || options.maxTenureMs !== undefined;
   const policy = stepsDown ? new StepDownPolicy(candidate, options, renewMs) : null;
   const health: Health | null =
@@ -150,7 +152,7 @@ function leadReserved(
       if (placed?.isLastResort === true) await placed.giveWay(tenure, signal);
       return tenure;
     } catch (error) {
-      if (signal.aborted || backend.closing.signal.aborted) return null;
+      if (signal.aborted || closing.aborted) return null;
       throw error;
     }
   };
@@ -168,7 +170,10 @@ function leadReserved(
   };
 
   const campaign = watch === null ? bid : bidWhenHealthy;
-  return runJob(backend, job, options, campaign, {
+  const inContext: Job = (lease) => campaigns.inJob(() => job(lease));
+  return runJob(backend, inContext, options, campaign, {
+    work: candidate.work,
+    closing,
     pacer: campaigns.pacer,
     // Schedules and locks are told to stop at once, without queueing in the pacer. A schedule could
     // begin a run while its stop is queued, and locks never share a signal, so they cause no burst.

@@ -8,7 +8,9 @@ import * as is from '../../node/options/arguments.ts';
 import { optionsError } from '../../node/options/election-options.ts';
 import * as rules from '../../node/options/method-rules.ts';
 import { isInJeopardy } from '../../node/options/jeopardy.ts';
+import { WORK, type Work } from '../../node/options/work.ts';
 import { brokenLinksOfHandover } from './handover-links.ts';
+import type { Introspection, Notice } from '../../node/introspection.ts';
 import type { JobTenure } from './job-runner.ts';
 import { LEASE_END } from '../../common/lease-end.ts';
 import type { OpenCalls } from './open-calls.ts';
@@ -121,12 +123,12 @@ export interface Lease extends LeaseRecord, AsyncDisposable {
  */
 export interface Tenure extends JobTenure<Lease> {
   readonly term: number;
-  /** Whether a job of `lead` has the lease. Otherwise the application must call `release`. */
-  readonly hasJob: boolean;
-  /** Settles when all work under the lease has ended, which can be after the end of the lease. */
-  readonly workEnded: Promise<void>;
+  /** What the lease carries now. */
+  readonly work: Work;
+  setWork(work: Work): void;
   /** Settles when another node may lead, because the lease was released or has run out. */
   readonly ended: Promise<void>;
+  readonly hasEnded: boolean;
   /** Whether the application may still work under this tenure. */
   readonly isJobRunning: boolean;
   /**
@@ -135,10 +137,14 @@ export interface Tenure extends JobTenure<Lease> {
    */
   readonly isKept: boolean;
   /**
-   * Steps down. Call `finish` when the work has ended. With `waitsForJob`, the node goes on
-   * renewing the lease while the job stops, unless the reason is `unhealthy`.
+   * Steps down. Call `finish` when the work has ended. The node goes on renewing the lease while
+   * the job stops, unless the reason is `unhealthy` or the user has limited the drain.
    */
   readonly resign: (reason: LostReason, to: string | null) => void;
+  /** Steps down because the node closes. */
+  readonly stopToClose: () => void;
+  /** Call this when the user's code has ended. What reads the lease after that is the library. */
+  readonly endWatch: () => void;
   /** Like the lease's `handover`, but keeps the lease until the job has stopped. */
   readonly move: (to: string) => Promise<void>;
   /** Ends the lease after `drainTimeoutMs`, even if its job still runs. */
@@ -201,20 +207,30 @@ export const mayLagBehind = (backend: NodeBackend): boolean =>
   backend.isParallel && !backend.closing.signal.aborted;
 
 interface TenureOptions {
-  readonly hasJob: boolean;
-  /** Whether a planned stop keeps the lease until the job has ended. */
-  readonly waitsForJob: boolean;
+  readonly work: Work;
+  /** Set if a scheduled run has taken this lease. */
+  readonly notice: Notice | undefined;
+  readonly abortWatched: Introspection['abort'];
   readonly calls: OpenCalls;
   /** Called when the application has released the lease. */
   readonly onFinished: () => void;
+  /** Called when the work has ended, and when the lease has. */
+  readonly onChange: (tenure: Tenure) => void;
 }
 
 export function createTenure(
   backend: NodeBackend,
   name: string,
   term: number,
-  { hasJob, waitsForJob, calls, onFinished }: TenureOptions,
+  { work, notice, abortWatched, calls, onFinished, onChange }: TenureOptions,
 ): Tenure {
+  const hasJob = WORK[work].isSeen;
+  const mayBeKept = WORK[work].isOurs !== true && backend.settings.election.waitsForJobs === true;
+  /** Whether a closing node has cut into the run that took this lease. */
+  let isWatched = false;
+  const onNoticed = (): void => {
+    if (isWatched && notice !== undefined) notice.isTaken = true;
+  };
   const abort = new AbortController();
   let lostReason: LostReason | null = null;
   let isFinished = false;
@@ -239,18 +255,24 @@ export function createTenure(
   };
   const end = (): void => {
     tenure.isKept = false;
+    tenure.hasEnded = true;
     markOver();
     settleEnded();
+    onChange(tenure);
     (tenure as Tenure).onEnded?.();
   };
   /** The save that `stopAndSave` has queued to run between the job's end and the release. */
   let lastSave: (() => Promise<void>) | null = null;
-  const { promise: workEnded, resolve: endWork } = Promise.withResolvers<void>();
   backend.setJobRunning(name, term, true);
 
   // `lostReason` is read twice, because `backend.isHeld` may itself report the loss.
   const isHeld = (): boolean => lostReason === null && backend.isHeld(name) && lostReason === null;
-  const remainingMs = (): number => (isHeld() ? Math.max(0, backend.remainingMs(name)) : 0);
+  const tellIfHeld = (): boolean => {
+    if (isHeld()) return true;
+    onNoticed();
+    return false;
+  };
+  const remainingMs = (): number => (tellIfHeld() ? Math.max(0, backend.remainingMs(name)) : 0);
   const assertHeld = (least?: number): void => {
     const minMs = backend.check.one('assertHeld', 'minMs', least ?? 0, anyTime);
     const leftMs = remainingMs();
@@ -279,17 +301,24 @@ export function createTenure(
     const what = `the lease of '${name}' in term ${term} was lost: ${reason}${late}${blockedAdvice(blockedMs, whyNoThread)}`;
     const blocked = blockedMs === undefined ? {} : { blockedMs };
     const details = { election: name, term, reason, overrunMs, ...blocked };
-    abort.abort(withoutStack(() => new BellwetherError('ERR_LEASE_LOST', what, details)));
+    const error = withoutStack(() => new BellwetherError('ERR_LEASE_LOST', what, details));
+    if (isWatched) abortWatched(abort, error, onNoticed);
+    else abort.abort(error);
     if (ENDS_AT_ONCE.includes(reason)) markOver();
     onLost?.();
   };
   const resign = (reason: LostReason, to: string | null, waits = reason !== 'unhealthy'): void => {
     if (lostReason !== null) return;
-    const isKept = (tenure.isKept = waits && waitsForJob && tenure.isJobRunning);
+    const isKept = (tenure.isKept = waits && mayBeKept && tenure.isJobRunning);
     // A closing node resigns in batches, and may not have reached this lease: report `shutdown`.
     if (backend.closing.signal.aborted) backend.resign(name, term, 'shutdown', null, isKept);
     else backend.resign(name, term, reason, to, isKept);
   };
+  const stopToClose = (): void => {
+    isWatched ||= notice !== undefined && lostReason === null;
+    resign('shutdown', null);
+  };
+  const endWatch = (): void => void (notice = undefined);
   const limitDrain = (): void => {
     if (tenure.isKept) backend.limitDrain(name, term);
     tenure.isKept = false;
@@ -300,11 +329,11 @@ export function createTenure(
     limitDrain();
   };
   const finish = (): Promise<void> => {
+    endWatch();
     resign('released', null, false);
     if (isFinished) return ended;
     isFinished = true;
     tenure.isJobRunning = false;
-    endWork();
     if (lastSave === null) free();
     else void lastSave().then(free);
     return ended;
@@ -353,7 +382,7 @@ export function createTenure(
   };
   const verify = async (): Promise<void> => {
     assertHeld();
-    await backend.confirm(name, term);
+    await calls.track(backend.confirm(name, term));
     assertHeld();
   };
   const reportStale = (seen: unknown): boolean => {
@@ -400,12 +429,18 @@ export function createTenure(
   } as const;
   const inJeopardy = (): boolean => isInJeopardy(backend.settings.election, remainingMs());
   const tenure = {
-    lease: withGetters(fields, { held: isHeld, inJeopardy }),
+    lease: withGetters(fields, { held: tellIfHeld, inJeopardy }),
     term,
-    hasJob,
-    workEnded,
+    work,
+    setWork: (next: Work): void => {
+      tenure.work = next;
+      backend.setBlockRule(name, term, WORK[next].block);
+    },
     ended,
+    hasEnded: false,
     resign,
+    stopToClose,
+    endWatch,
     stopJob: () => resign('released', null),
     move: (to: string) => handover(to, true),
     limitDrain,

@@ -16,10 +16,11 @@ export class OpenCalls {
 
   /**
    * Counts `call` until it settles, if the node is closing.
+   * @param isLong It may outlast the grace and the drain, and so counts also if it began earlier.
    * @returns `call` itself.
    */
-  track<T>(call: Promise<T>): Promise<T> {
-    if (!this.#closing.aborted) return call;
+  track<T>(call: Promise<T>, isLong = false): Promise<T> {
+    if (!isLong && !this.#closing.aborted) return call;
     if ((this.#count += 1) === 1) this.#onChange(true);
     const end = (): void => {
       if ((this.#count -= 1) === 0) this.#onChange(false);

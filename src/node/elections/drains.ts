@@ -47,8 +47,7 @@ export class Drains {
     this.#untold = new Batch(driver, (terms) => this.#announce(terms));
     const drainMs = ms(driver.settings.election.drainTimeoutUs);
     this.#kept = new Batch(driver, (terms) => {
-      // Early enough for a process that exits as soon as `close` has resolved.
-      driver.setTimer(drainMs - 2 * ANNOUNCE_AFTER_MS, () => this.#reportSlow(terms));
+      driver.setTimer(drainMs, () => this.#reportSlow(terms));
     });
   }
 

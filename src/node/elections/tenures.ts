@@ -50,7 +50,9 @@ export class Tenures {
     const { election } = this.#driver;
     this.#driver.run((now) => {
       if (election.termOf(name) !== term) return;
-      election.setSuccessor(name, to ?? '');
+      // A drain that was announced for the grace must stay so, or a closing voter would leave.
+      if (to !== null || !this.#driver.closing.signal.aborted)
+        election.setSuccessor(name, to ?? '');
       election.resign(name, reason, now, isKept);
       if (to === null) this.#drains.begin(name, term);
       if (isKept) this.#drains.keep(name, term);

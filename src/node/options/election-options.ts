@@ -4,10 +4,10 @@ import { BellwetherError } from '../../common/errors.ts';
 import { NAME_RULE, isName } from '../../common/wire/read-fields.ts';
 import { VOTERS } from '../../election/reconfiguration/configuration.ts';
 import { Arguments, problemsOf } from './arguments.ts';
-import type { BlockRule } from './block-limits.ts';
 import { show } from './describe.ts';
 import * as rules from './method-rules.ts';
 import type { NodeSettings } from './options.ts';
+import type { Work } from './work.ts';
 
 /** How a candidate ranks among the others. */
 export interface CandidateOptions {
@@ -21,10 +21,8 @@ export interface CandidateOptions {
   readonly ranking?: Ranking;
   /** Default: `lock`. */
   kind?: JobKind;
-  /** What holds from the election on. Default: `limited`. */
-  readonly blockRule?: BlockRule;
-  /** Only the library works under the lease, so a node that may not lead can take it too. */
-  readonly isInternalLock?: boolean;
+  /** What the lease carries from the election on. Default: the work of its `kind`. */
+  work?: Work;
 }
 
 /** @throws BellwetherError `ERR_OPTIONS` */

@@ -8,6 +8,7 @@ import type { Tags } from '../../common/member.ts';
 import type { ElectionConfig } from '../../election/settings.ts';
 import { namedVoters } from '../../election/reconfiguration/configuration.ts';
 import type { MembershipConfig } from '../../membership/config.ts';
+import { DRAIN_MS, GRACE_MS } from '../../common/closing-times.ts';
 import { PACKET_BUDGET_BYTES } from '../../common/limits.ts';
 import { LEADER_CLOCK_LAG_US } from '../../common/leader-clock.ts';
 import { type BlockLimits, blockLimitsOf } from './block-limits.ts';
@@ -174,7 +175,7 @@ export interface NodeOptions {
    * How long a leader that steps down may take to end its job. Its lease is renewed meanwhile, and
    * then ends even if the job still runs. By default, the lease lasts until the job ends. Only after
    * ill health, `resign` or `handover` it ends after five times `leaseMs`, but at most 10,000.
-   * `close` waits for the same time.
+   * If you set it, `close` tells all work to stop at once, and waits only for this time.
    */
   readonly drainTimeoutMs?: number | undefined;
   /**
@@ -329,7 +330,7 @@ export function electionTimes(options: NodeOptions): Pick<
     renewMs: options.renewMs ?? scaled(preset.renewMs),
     stopBeforeMs: options.stopBeforeMs ?? scaled(preset.stopBeforeMs),
     driftPpm: options.driftPpm ?? preset.driftPpm,
-    drainTimeoutMs: options.drainTimeoutMs ?? Math.min(10_000, 5 * leaseMs),
+    drainTimeoutMs: options.drainTimeoutMs ?? Math.min(DRAIN_MS, 5 * leaseMs),
   };
 }
 
@@ -425,6 +426,7 @@ export function settingsOf(
       maxLeaseUs: us(options.maxLeaseMs ?? 0),
       drainTimeoutUs: us(times.drainTimeoutMs),
       waitsForJobs: options.drainTimeoutMs === undefined && options.onOverrun !== 'exit',
+      ...(options.drainTimeoutMs === undefined && { graceUs: us(GRACE_MS) }),
       packetBudget,
     },
   };

@@ -51,7 +51,6 @@ export function closedCalls(self: Member, last = UNKNOWN): BlockingCalls & NodeR
     askIncarnation: async () => null,
     roundTripsMs: async (members) => members.map(() => null),
     inspect: async () => last,
-    prepareToLinger: async () => {},
     untilSent: async () => {},
     leave: async () => {},
   };

@@ -1,4 +1,5 @@
 import { ms } from '../../common/clocks.ts';
+import { DRAIN_MS } from '../../common/closing-times.ts';
 import { isRunning } from '../../common/member.ts';
 import { VOTERS } from '../../election/reconfiguration/configuration.ts';
 import type { NodeDriver } from '../driver/driver.ts';
@@ -13,23 +14,28 @@ const CHECK_MS = 20;
  * Leaves the membership. A closing voter stays at work while the quorum needs it and another node's job drains (jobs.G1).
  * Without its vote, that lease would run out, and a successor could begin beside the job.
  */
-export function* leaveAfterOthersDrain(driver: NodeDriver, leftMs: () => number): Waits {
+export function* leaveAfterOthersDrain(
+  driver: NodeDriver,
+  leftMs: () => number,
+  vote: (graceMs: number) => Waits,
+): Waits {
   // A voter that knows that it is needed stays a member, so that new siblings can still join it.
   const wasNeeded = !driver.isClosed && isNeeded(driver);
-  if (wasNeeded) yield* voteWhileOthersDrain(driver, SAME_STOP_MS, leftMs());
+  if (wasNeeded) yield* vote(SAME_STOP_MS);
   if (driver.isClosed) return;
   const hasTime = leftMs() > 0;
   driver.run((now) => driver.membership.leave(now.elapsedUs));
   yield { until: () => driver.membership.selfState === 'left', mostMs: leftMs() };
   // Of voters that stop together, the last one knows of all others by now. So they cannot each
   // count on the rest.
-  if (hasTime) yield* voteWhileOthersDrain(driver, wasNeeded ? 0 : SAME_STOP_MS, leftMs());
+  if (hasTime) yield* vote(wasNeeded ? 0 : SAME_STOP_MS);
 }
 
 /** @param graceMs How long to wait for a drain to begin. */
-function* voteWhileOthersDrain(driver: NodeDriver, graceMs: number, mostMs: number): Waits {
+export function* voteWhileOthersDrain(driver: NodeDriver, graceMs: number, mostMs: number): Waits {
   const beganUs = driver.runtime.elapsedUs();
   let hasSaid = false;
+  let hasWarned = false;
   while (!driver.isClosed && isNeeded(driver)) {
     const waitedMs = ms(driver.runtime.elapsedUs() - beganUs);
     const { isAnyHeld, draining } = othersLeases(driver);
@@ -44,6 +50,10 @@ function* voteWhileOthersDrain(driver: NodeDriver, graceMs: number, mostMs: numb
         draining,
         `${driver.settings.name} votes until the job of '${draining.election}' on ${draining.member} has ended, because the quorum needs it`,
       );
+    }
+    if (draining !== null && waitedMs >= DRAIN_MS && mostMs === Infinity && !hasWarned) {
+      hasWarned = true;
+      driver.events.warn('votes-for-drain', draining);
     }
     yield { mostMs: Math.min(CHECK_MS, Math.ceil(mostMs - waitedMs)) };
   }

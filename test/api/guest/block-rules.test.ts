@@ -152,7 +152,7 @@ describe('by default, while the event loop is blocked', () => {
   it('a lock that is lent to another program is soon free', async () => {
     const { cluster, a, b } = three();
     const lend = ({ signal }) => untilAborted(signal);
-    const lent = internalsOf(a).jobs.withLock('lock', lend, {}, null, { isLent: true });
+    const lent = internalsOf(a).jobs.withLock('lock', lend, {}, null, { work: 'lent' });
     lent.catch(() => {});
     await cluster.leader('lock');
     cluster.block('a', '20s');

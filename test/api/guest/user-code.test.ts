@@ -55,7 +55,7 @@ test.prop([fc.array(fc.constantFrom(...Object.keys(FAULTS)), { minLength: 7, max
     world.link = () => true;
     await world.run(4_000);
     expect(a.health().ready).toBe(true);
-    await world.until(a.close(), 10_000);
+    await world.until(a.close({ timeoutMs: 9_000 }), 10_000);
   },
 );
 

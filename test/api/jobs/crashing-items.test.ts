@@ -4,7 +4,7 @@ import type { ClusterNode } from '../../../src/api/cluster-node.ts';
 import { NOTES } from '../../../src/common/names/controls-name.ts';
 import { internalsOf } from '../../../src/api/internals.ts';
 import { noteException } from '../../../src/api/jobs/exceptions.ts';
-import { stopRequests } from '../../../src/api/jobs/distribute/crashes/stop-requests.ts';
+import { stopRequests } from '../../../src/api/jobs/stop-requests.ts';
 import { electionOf } from '../../../src/api/jobs/items.ts';
 import { aborted, startCluster } from './cluster.ts';
 

@@ -147,7 +147,7 @@ it.each([
   ['never looks', () => {}, undefined],
   ['reads its due time', ({ due, term }) => [due, term], undefined],
   ['reads its signal late', (run) => run.signal.aborted, 'stopped'],
-  ['copies its argument', (run) => ({ ...run }), 'stopped'],
+  ['copies its argument', (run) => ({ ...run }), undefined],
   ['wraps its signal', (run) => (run.signal = AbortSignal.any([run.signal])), 'stopped'],
   ['catches assertHeld', (run) => expect(run.assertHeld).toThrow('not held'), 'stopped'],
   ['catches verify', (run) => expect(run.verify()).rejects.toThrow('not held'), 'stopped'],
@@ -159,7 +159,7 @@ it.each([
       nightly((run) => new Promise((done) => (finish = done)).then(() => last(run)), AT_MOST_ONCE),
     );
     const closed = cluster.node(await cluster.leader('bills')).close();
-    await cluster.advance('1s');
+    await cluster.advance('6s');
     finish();
     await cluster.until(closed);
     await cluster.advance('5s');

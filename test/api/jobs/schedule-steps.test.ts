@@ -56,7 +56,7 @@ class Model {
 
   constructor(settings: Partial<StepSettings>) {
     const defaults = { guarantee: 'at-least-once', maxLateMs: Infinity, retries: 0 } as const;
-    this.#settings = { times, ...defaults, ...settings };
+    this.#settings = { name: 'job', times, ...defaults, ...settings };
   }
 
   get record() {

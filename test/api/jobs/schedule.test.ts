@@ -282,18 +282,20 @@ describe('a run that is interrupted', () => {
     expect(cluster.warned('job-failed')).toEqual([]);
   });
 
-  it('is given up after it has crashed three nodes', async () => {
+  const SIX_ATTEMPTS = [20, '20#2', '20#3', '20#4', '20#5', '20#6', 80];
+
+  it('is given up after it has crashed its node six times', async () => {
     const { cluster, runs, outcomes } = await scheduled(
       ({ due }, _, node) => (secondsOf(due) === 20 ? cluster.restart(node).then(never) : null),
       {},
-      '*/20 * * * * *',
+      '20 * * * * *',
     );
-    await cluster.runUntil(45);
-    expect(runs()).toEqual([20, '20#2', '20#3', 40]);
-    expect(outcomes().slice(-2)).toEqual(['20 skipped given-up', '40 done']);
+    await cluster.runUntil(85);
+    expect(runs()).toEqual(SIX_ATTEMPTS);
+    expect(outcomes().slice(-2)).toEqual(['20 skipped given-up', '80 done']);
   });
 
-  it('is given up after three blocks past the lease, and the warning names maxBlockMs', async () => {
+  it('is given up after six blocks past the lease, and the warning names maxBlockMs', async () => {
     const { cluster, runs } = await scheduled(
       async ({ due }, _, node) => {
         if (secondsOf(due) !== 20) return;
@@ -302,10 +304,10 @@ describe('a run that is interrupted', () => {
         cluster.resume(node);
       },
       {},
-      '*/20 * * * * *',
+      '20 * * * * *',
     );
-    await cluster.runUntil(45);
-    expect(runs()).toEqual([20, '20#2', '20#3', 40]);
+    await cluster.runUntil(85);
+    expect(runs()).toEqual(SIX_ATTEMPTS);
     expect(cluster.lines.filter((line) => line.startsWith('run-skipped'))).toEqual([
       expect.stringContaining('maxBlockMs'),
     ]);
@@ -320,9 +322,9 @@ describe('a run that is interrupted', () => {
     await cluster.runUntil(11);
     for (let i = 0; i < 5; i += 1) {
       const name = leader();
-      await cluster.until(cluster.node(name).close(), 10_000);
+      await cluster.until(cluster.node(name).close({ timeoutMs: 1_000 }), 10_000);
       await cluster.restart(name);
-      await cluster.run(3_000);
+      await cluster.run(7_000);
     }
     expect(runs().at(-1)).toBe('10#6');
     expect(cluster.warned('run-skipped')).toEqual([]);

@@ -80,7 +80,7 @@ describe('a call of withLock inside the same lock', () => {
 });
 
 it.each([
-  ['awaits close', (node) => node.close(), [{ election: 'job', member: 'a', others: 0 }]],
+  ['awaits close', (node) => node.close(), [{ election: 'job', others: 0 }]],
   ['only calls it', (node) => void node.close(), []],
 ])('a node closes, and says why it took long, if its job %s', async (_, job, warnings) => {
   const cluster = await startCluster();
@@ -88,5 +88,5 @@ it.each([
   void a.lead('job', () => job(a));
   await cluster.run(13_000);
   expect(a.isClosed).toBe(true);
-  expect(cluster.warned('slow-to-stop')).toEqual(warnings);
+  expect(cluster.warned('job-not-drained')).toEqual(warnings);
 });

@@ -115,7 +115,7 @@ describe('a job that is slow to stop keeps its lease', () => {
     );
     await cluster.runUntil(12);
     const leader = cluster.node(cluster.leader('report'));
-    await cluster.until(leader.close(), 11_000);
+    await cluster.until(leader.close(), 24_000);
     await cluster.run(40_000);
     expect(runs).toEqual([1]);
     expect(await cluster.until(cluster.running[0].node.saved('report'), 5_000)).toBe('the end');
@@ -156,23 +156,24 @@ it('the test cluster says that such a job is why nobody leads', async () => {
   const cluster = createTestCluster({ voters: ['a', 'b', 'c'] });
   for (const node of cluster.nodes) void node.lead('job', never);
   const first = await cluster.leader('job');
-  await cluster.until(cluster.node(first).close());
+  void cluster.node(first).close();
   await expect(cluster.leader('job')).rejects.toThrow(`its job on ${first} is still stopping`);
   await cluster.close();
 });
 
 describe('beside such a job, close', () => {
-  it('ends in its usual time, and the node is closed to its program', async () => {
+  it('waits, as do the event `closed` and the promise of the job', async () => {
     const { cluster, a, b, job, leading } = await slowJob();
     let events = 0;
     a.on('closed', () => (events += 1));
-    await cluster.until(a.close(), 10_500);
-    expect([a.isClosed, events, await stateOf(leading)]).toEqual([true, 1, 'resolved']);
+    const closed = a.close();
+    const seen = async () => [a.isClosed, events, await stateOf(leading), await stateOf(closed)];
+    await cluster.run(60_000);
+    expect(await seen()).toEqual([false, 0, 'pending', 'pending']);
     job.end();
-    await cluster.run(3_000);
-    expect(events).toBe(1);
+    await cluster.run(500);
+    expect(await seen()).toEqual([true, 1, 'resolved', 'resolved']);
     expect(b.members.find(({ name }) => name === 'a').state).toBe('left');
-    expect(internalsOf(a).backend.isClosed).toBe(true);
   });
 
   it('may be awaited by the job itself', async () => {
@@ -185,7 +186,8 @@ describe('beside such a job, close', () => {
 
   it('leaves the cluster at the exit of the process', async () => {
     const { cluster, a, b } = await slowJob();
-    await cluster.until(a.close(), 10_500);
+    void a.close();
+    await cluster.run(10_500);
     internalsOf(a).backend.releaseAtExit();
     cluster.kill('a');
     await cluster.run(15_000);
@@ -232,27 +234,33 @@ describe('such a job loses its lease after the drain', () => {
     expect(it.cluster.warned('job-not-drained')).toHaveLength(1);
   });
 
-  it('if close has a timeout, also if it was told to stop before', async () => {
+  it('or at the timeout of close, also if it was told to stop before', async () => {
     const it = await slowJob({ maxTenureMs: 8_000 });
     await it.cluster.run(30_000);
-    void it.a.close({ timeoutMs: 60_000 });
-    await expectReplaced(it, 3_000);
+    const closed = it.a.close({ timeoutMs: 60_000 });
+    await it.cluster.run(59_000);
+    expect([it.job.hasMoved, await stateOf(closed)]).toEqual([false, 'pending']);
+    await expectReplaced(it, 4_000);
+    expect(await stateOf(closed)).toBe('resolved');
   });
 
   it('if its node loses the quorum, and then closes', async () => {
     const it = await slowJob();
-    await it.cluster.until(it.a.close(), 10_500);
+    void it.a.close();
+    await it.cluster.run(10_500);
     it.cluster.isolate('a');
     await expectReplaced(it, 3_000);
     await it.cluster.run(12_000);
     expect(internalsOf(it.a).backend.isClosed).toBe(true);
   });
 
-  it('unless it is a lease from campaign, which has no job', async () => {
+  it('if it is a lease from campaign, whose work the node cannot see', async () => {
     const cluster = await startCluster();
     await cluster.until(cluster.node('a').campaign('job'), 5_000);
     void cluster.node('b').lead('job', never);
     void cluster.node('a').close();
+    await cluster.run(9_000);
+    expect(cluster.leader('job')).toBe(null);
     await cluster.run(4_000);
     expect(cluster.leader('job')).toBe('b');
   });

@@ -9,6 +9,7 @@ import { type Lease, type Tenure, mayLagBehind } from '../../leadership/lease.ts
 import { LinkedStop, Stop, type StopSignal, onAbort, waitFor } from '../../../node/waiting.ts';
 import type { NodeBackend } from '../../../node/backend.ts';
 import { type CandidateOptions, checkCandidacy } from '../../../node/options/election-options.ts';
+import { WORK, type Work } from '../../../node/options/work.ts';
 import type { QuorumWatch } from '../quorum-watch.ts';
 import { awaitAs, isAwaitedAs } from './awaiters.ts';
 import { type Unavailable, limitWait, formatUnavailable } from './wait-limit.ts';
@@ -27,11 +28,11 @@ export interface LockOptions {
 export interface LockPacing extends Pick<LeadOverrides, 'lane'> {
   /** The part of `waitMs` that the caller has spent waiting for its turn. */
   readonly waitedMs?: number;
-  /** Another program works under the lock, and loses it anyway if this event loop blocks. */
-  readonly isLent?: boolean;
+  /** Default: `lock`, or `controls` for the name of a schedule's controls. */
+  readonly work?: Extract<Work, 'lock' | 'controls' | 'lent' | 'borrowed'>;
 }
 
-type OwnOptions = Stoppable<LockOptions> & Pick<CandidateOptions, 'isInternalLock'> & LockPacing;
+type OwnOptions = Stoppable<LockOptions> & LockPacing;
 
 /** The reasons for a stop after which the lease goes on while the function ends. */
 export const VOLUNTARY: readonly unknown[] = ['shutdown', 'released', 'handover'];
@@ -84,8 +85,7 @@ export class Locks {
     {
       waitMs = Infinity,
       signal,
-      isInternalLock = false,
-      isLent = false,
+      work = isControls(name) ? 'controls' : 'lock',
       lane,
       waitedMs = 0,
     }: OwnOptions,
@@ -93,13 +93,14 @@ export class Locks {
   ): Promise<Awaited<T>> {
     const backend = this.#backend;
     if (signal?.aborted === true) throw signal.reason;
-    if (backend.closing.signal.aborted) throw closed(name);
+    const closing = this.#campaigns.closingFor(work);
+    if (closing.aborted) throw closed(name);
     // Its reason is the caller's error, unless `fn` has run.
     const stop = new Stop();
     const place = this.#enqueue(name, stop);
     const stopsOfWait = [
       onAbort(signal, () => stop.abort(signal!.reason)),
-      onAbort(backend.closing.signal, () => stop.abort(closed(name))),
+      onAbort(closing, () => stop.abort(closed(name))),
       limitWait(
         backend,
         this.#quorum,
@@ -116,7 +117,7 @@ export class Locks {
       if (!lease.held) return; // `lead` bids again
       endWait();
       this.#held.set(name, lease);
-      result = this.#hold(lease, fn);
+      result = this.#hold(this.#campaigns.tenureOf(name)!, fn);
       await Promise.allSettled([result]);
       this.#held.delete(name);
       stop.abort();
@@ -126,12 +127,11 @@ export class Locks {
       const isEndless = waitMs === Infinity && (signal === undefined || signal === holder?.signal);
       if (holder !== undefined) await this.#waitBehind(holder, place.turn, isEndless);
       await place.turn;
-      if (placed === null && !isInternalLock && !isControls(name) && waitMs > LONG_WAIT_MS)
+      if (placed === null && work !== 'borrowed' && !isControls(name) && waitMs > LONG_WAIT_MS)
         stopsOfWait.push(this.#watchHolder(name));
       if (lane === undefined)
-        lane = isInternalLock ? 'call' : this.#campaigns.pacer.laneOfLock(waitMs);
-      if (!stop.aborted)
-        await this.#lead(name, job, stop, { placed, lane }, isInternalLock, isLent);
+        lane = work === 'borrowed' ? 'call' : this.#campaigns.pacer.laneOfLock(waitMs);
+      if (!stop.aborted) await this.#lead(name, job, stop, { placed, lane }, work);
       // This wait is part of the turn, or a later caller could begin before this one goes on. If
       // one is waiting already, the name does not become free, and the wait would only delay it.
       if (result !== null && mayLagBehind(backend) && !this.isAwaited(name))
@@ -182,7 +182,7 @@ export class Locks {
     candidate: CandidateOptions,
     signal: StopSignal,
   ): { readonly lease: Promise<Lease>; readonly isFirst: () => boolean } {
-    const closing = this.#backend.closing.signal;
+    const closing = this.#campaigns.closingFor(candidate.work);
     const wait = new LinkedStop(signal, closing);
     const place = this.#enqueue(name, wait);
     this.#countTries(name, 1);
@@ -217,7 +217,12 @@ export class Locks {
    *
    * @param over Ends the wait, or releases the lock.
    */
-  async lockValue(name: string, waitMs: number, over: StopSignal, isLent = false): Promise<Lease> {
+  async lockValue(
+    name: string,
+    waitMs: number,
+    over: StopSignal,
+    work: 'value' | 'lent-value' = 'value',
+  ): Promise<Lease> {
     const wait = new LinkedStop(over);
     const place = this.#enqueue(name, wait);
     const giveUp = (why: Unavailable): void =>
@@ -225,11 +230,7 @@ export class Locks {
     const endWait = limitWait(this.#backend, this.#quorum, name, waitMs, giveUp, place.isFirst);
     try {
       await place.turn;
-      const candidate = {
-        priority: 0,
-        group: '',
-        blockRule: isLent ? 'idle' : 'unlimited',
-      } as const;
+      const candidate = { priority: 0, group: '', work };
       const tenure = await this.#campaigns.campaign(name, candidate, wait, 'call');
       void tenure.jobReturned(); // no code of the application relies on this lease
       const stopListening = onAbort(over, () => void tenure.finish());
@@ -252,14 +253,7 @@ export class Locks {
   }
 
   /** Bids for the lock. The oldest bid goes first, except for a schedule, which is to spread. */
-  #lead(
-    name: string,
-    job: Job,
-    signal: Stop,
-    overrides: LeadOverrides,
-    isInternalLock: boolean,
-    isLent: boolean,
-  ): Promise<void> {
+  #lead(name: string, job: Job, signal: Stop, overrides: LeadOverrides, work: Work): Promise<void> {
     const backend = this.#backend;
     // An agent's clients run their workers and schedules through locks.
     const { placed } = overrides;
@@ -267,16 +261,15 @@ export class Locks {
     const ranking = kind === 'schedule' ? 'hash' : 'age';
     // Any node may control a schedule, also one that may not lead. An internal lock gives way to jobs.
     const candidate =
-      isControls(name) || isInternalLock
-        ? { priority: 0, group: '', ...(isInternalLock && { isInternalLock, ceiling: Rank.last }) }
+      isControls(name) || WORK[work].isOurs
+        ? { priority: 0, group: '', ...(work === 'borrowed' && { ceiling: Rank.last }) }
         : checkCandidacy(backend.settings, name, {});
-    const blockRule = isControls(name) || isInternalLock || isLent ? 'idle' : 'unlimited';
     return lead(backend, this.#campaigns, {
       ...overrides,
       kind,
       name,
       job,
-      candidate: { ...candidate, ranking, blockRule },
+      candidate: { ...candidate, ranking, work },
       options: { signal },
     });
   }
@@ -306,8 +299,13 @@ export class Locks {
   }
 
   /** @throws What `fn` throws; `ERR_LEASE_LOST` if another node may have had the lock meanwhile. */
-  async #hold<T>(lease: Lease, fn: (lease: Lease) => T): Promise<Awaited<T>> {
-    const value = await awaitAs(lease.token, () => fn(lease));
+  async #hold<T>({ lease, endWatch }: Tenure, fn: (lease: Lease) => T): Promise<Awaited<T>> {
+    let value: Awaited<T>;
+    try {
+      value = await awaitAs(lease.token, () => fn(lease));
+    } finally {
+      endWatch();
+    }
     if (lease.held) return value;
     const lost: unknown = lease.signal.reason;
     const reason = lost instanceof BellwetherError ? (lost.details['reason'] ?? null) : null;

@@ -24,6 +24,8 @@ export interface IdleSpan {
 export function idleSpanOf(state: ScheduleState, settings: StepSettings): IdleSpan | null {
   const { record, controls, time } = state;
   if (record === null || controls === null || time.nowMs === null) return null;
+  // An open run may wait for another schedule, whose end would wake nobody.
+  if (record.open !== null) return null;
   const workMs = Math.min(settings.times.next(record.upToMs), controls.pause?.untilMs ?? Infinity);
   const untilMs = workMs - MARGIN_MS;
   if (untilMs <= time.nowMs + SHORTEST_MS || untilMs === Infinity) return null;

@@ -1,7 +1,7 @@
 import { hash32 } from '../../../common/hash.ts';
 import { STAND_BACK_MS } from '../../../common/restarts.ts';
 
-/** An interrupted run has three attempts, and a standby should get the last one. */
+/** A standby gets the run's third attempt, long before the run is given up. */
 const CRASHES_MAX = 2;
 /** How many nodes a record has room for. */
 const NODES_MAX = 3;

@@ -13,6 +13,10 @@ export class RunValue<L extends ScheduleLease> implements LeaseRecord {
   readonly #host: ScheduleHost<L>;
   readonly #lease: L;
   readonly #confirm: () => Promise<void>;
+  /** Set until the run has saved a new value. */
+  #onProgress: (() => void) | undefined;
+  /** The value that the run has found. It is read only if `#onProgress` is set. */
+  #found: string | null | undefined;
   readonly #calls = new Set<Promise<unknown>>();
   #lock: Promise<ValueLock> | null = null;
   #isOver = false;
@@ -20,15 +24,22 @@ export class RunValue<L extends ScheduleLease> implements LeaseRecord {
   /**
    * @param confirm Resolves if the voters say that no later leader exists. Unlike `verify`, it must
    * work during a drain.
+   * @param onProgress Called when the run has first saved another value than it has found.
    */
-  constructor(host: ScheduleHost<L>, lease: L, confirm: () => Promise<void>) {
+  constructor(
+    host: ScheduleHost<L>,
+    lease: L,
+    confirm: () => Promise<void>,
+    onProgress?: () => void,
+  ) {
+    this.#onProgress = onProgress;
     this.#host = host;
     this.#lease = lease;
     this.#confirm = confirm;
   }
 
   readonly save: LeaseRecord['save'] = (value, options) =>
-    this.#use(options, (lock) => lock.save(value, options));
+    this.#use(options, (lock) => lock.save(value, options).then(() => this.#saved(value)));
   readonly inspectSaved: LeaseRecord['inspectSaved'] = (options) =>
     this.#use(options, (lock) => lock.inspectSaved(options));
   readonly deleteSaved: LeaseRecord['deleteSaved'] = (options) =>
@@ -72,11 +83,21 @@ export class RunValue<L extends ScheduleLease> implements LeaseRecord {
   /** In this order, every later leader takes the lock later, and so with a higher term. */
   async #take(): Promise<ValueLock> {
     const lock = await this.#host.lockValue(this.#lease);
-    await this.#confirm().catch((error: unknown) => {
+    try {
+      await this.#confirm();
+      if (this.#onProgress !== undefined && this.#found === undefined)
+        this.#found = (await lock.inspectSaved()).value;
+      return lock;
+    } catch (error) {
       void lock.release();
       throw error;
-    });
-    return lock;
+    }
+  }
+
+  #saved(value: string): void {
+    if (value === this.#found) return;
+    this.#onProgress?.();
+    this.#onProgress = undefined;
   }
 
   #free(): void {

@@ -1,4 +1,5 @@
 import { LEASE_END } from '../../../common/lease-end.ts';
+import type { Notice } from '../../../node/introspection.ts';
 import type { LeaseRecord } from '../../leadership/lease-record.ts';
 import type { Lease } from '../../leadership/lease.ts';
 import { isManualRun } from './controls/schedule-controls.ts';
@@ -7,10 +8,8 @@ import type { ScheduleLease } from './schedule-host.ts';
 import type { OpenRun } from './schedule-record.ts';
 
 /** How a job learns that it must stop. */
-export interface StopNotice {
+export interface StopNotice extends Notice {
   readonly signal: AbortSignal;
-  /** Whether the job can know of a stop. If not, no stop has cut its work short. */
-  isTaken: boolean;
 }
 
 export type Guarantee = 'at-least-once' | 'at-most-once';
@@ -49,10 +48,9 @@ export function runOf(
   value: LeaseRecord,
 ): RunWithCheckpoint {
   const { name, term, token, exclusive } = lease;
-  let { signal } = notice;
   // A check that fails tells the job to stop, as the signal does.
   const tell = (error: unknown): never => {
-    notice.isTaken = true;
+    if (!lease.held) notice.isTaken = true;
     throw error;
   };
   const tellIfLost = (error: unknown): Promise<never> =>
@@ -74,21 +72,20 @@ export function runOf(
       }
     },
     verify: () => lease.verify().catch(tell),
-    get signal(): AbortSignal {
-      notice.isTaken = true;
-      return signal;
-    },
-    // A wrapper in JavaScript may assign a signal of its own.
-    set signal(own: AbortSignal) {
-      signal = own;
-    },
+    signal: notice.signal,
     due: new Date(open.dueMs),
     attempt: open.attempts,
     manual: isManualRun(open),
   };
-  // `fencedTransaction` takes a run in place of a lease.
+  // `fencedTransaction` takes a run in place of a lease, and throws if this signal has aborted.
+  const leaseEnd = Reflect.get(lease, LEASE_END) as (() => AbortSignal) | undefined;
+  const checkedEnd = (): AbortSignal => {
+    const signal = leaseEnd!();
+    if (signal.aborted) notice.isTaken = true;
+    return signal;
+  };
   return Object.defineProperties(run, {
-    [LEASE_END]: { value: Reflect.get(lease, LEASE_END) as unknown, configurable: true },
+    [LEASE_END]: { value: leaseEnd && checkedEnd, configurable: true },
     reportStale: { value: Reflect.get(lease, 'reportStale'), configurable: true },
   });
 }

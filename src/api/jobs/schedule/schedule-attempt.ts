@@ -27,21 +27,29 @@ export interface Attempt {
   readonly job: (notice: StopNotice) => unknown;
   /** Aborts when the run is cancelled. */
   readonly cancelled: AbortSignal;
-  /** Called when the lease's signal aborts while the job is at work. */
+  /** Called once if the node begins to close, or the lease's signal aborts, while the job works. */
   readonly onStop: () => void;
   /** Called at the timeout. The outcome is certain then, but the job may go on for any time. */
   readonly onTimeout: (error: BellwetherError) => void;
 }
 
 /** Calls the job once, before this function returns. @returns Resolves when the job has ended. */
-export async function runAttempt(
-  host: Pick<ScheduleHost, 'setTimer' | 'drainMs' | 'onStuck' | 'elapsedMs' | 'warn'>,
-  lease: ScheduleLease,
+export async function runAttempt<L extends ScheduleLease>(
+  host: Pick<
+    ScheduleHost<L>,
+    'setTimer' | 'drainMs' | 'onStuck' | 'elapsedMs' | 'warn' | 'stopping'
+  >,
+  lease: L,
   { dueMs, timeoutMs, guarantee, job, cancelled, onStop, onTimeout }: Attempt,
 ): Promise<AttemptResult> {
   const { name: election, term } = lease;
   const due = new Date(dueMs).toISOString();
+  const { stopping } = host;
+  const closing = stopping.closingOf(lease);
   const stop = new AbortController();
+  const notice: StopNotice = { signal: stop.signal, isTaken: false };
+  const abort = (reason: unknown): void =>
+    stopping.abort(stop, reason, () => (notice.isTaken = true));
   let verdict = null as BellwetherError | null;
   let clearTimer = (): void => {};
   const endEarly = (error: BellwetherError): void => {
@@ -49,19 +57,19 @@ export async function runAttempt(
     clearTimer();
     clearTimer = host.setTimer(host.drainMs, () => host.onStuck({ election, term, due }));
     if (error.code === 'ERR_TIMEOUT') onTimeout(error);
-    stop.abort(error);
+    abort(error);
   };
-  const listeners = [
-    onAbort(lease.signal, () => {
-      onStop();
-      stop.abort(lease.signal.reason);
-    }),
-    onAbort(cancelled, () => {
-      const details = { election, due, reason: 'cancelled' };
-      if (verdict === null)
-        endEarly(new BellwetherError('ERR_CANCELLED', 'the run was cancelled', details));
-    }),
-  ];
+  // The grace is part of the stop: a process that is killed during it has not crashed.
+  using _closing = onAbort(closing, () => lease.signal.aborted || onStop());
+  using _lost = onAbort(lease.signal, () => {
+    if (!closing.aborted) onStop();
+    abort(lease.signal.reason);
+  });
+  using _cancelled = onAbort(cancelled, () => {
+    const details = { election, due, reason: 'cancelled' };
+    if (verdict === null)
+      endEarly(new BellwetherError('ERR_CANCELLED', 'the run was cancelled', details));
+  });
   const beganMs = host.elapsedMs();
   let hasTimerFired = false;
   if (timeoutMs < Infinity)
@@ -72,24 +80,26 @@ export async function runAttempt(
       endEarly(new BellwetherError('ERR_TIMEOUT', message, { election, due, reason: 'timeout' }));
     });
   try {
-    const notice: StopNotice = { signal: stop.signal, isTaken: false };
-    const result = await job(notice);
+    const result = await stopping.call(() => job(notice), notice);
     if (verdict !== null) return { outcome: 'stopped', error: verdict };
     if (result === COMPLETE) return { outcome: 'done', reason: null };
     // Only warn of a missed timeout. The work is complete, and a retry would do it twice.
     const tookMs = Math.round(host.elapsedMs() - beganMs);
     if (!hasTimerFired && tookMs > timeoutMs + TIMER_LATE_MS)
       host.warn('timeout-missed', { election, due, tookMs });
-    if (!stop.signal.aborted || !notice.isTaken) return { outcome: 'done', reason: null };
+    if (!notice.isTaken) return { outcome: 'done', reason: null };
     // A job that returns after it was told to stop may have left work, which `at-least-once` owes.
     if (guarantee === 'at-least-once') return { outcome: 'interrupted' };
     return { outcome: 'done', reason: 'stopped' };
   } catch (error) {
     if (verdict !== null) return { outcome: 'stopped', error: verdict };
+    clearTimer();
     // `held` reads the clock. After a blocked event loop, the signal has not aborted yet.
-    return lease.held ? { outcome: 'failed', error } : { outcome: 'interrupted' };
+    const isStopped = (): boolean => !lease.held || closing.aborted;
+    if (!isStopped()) await stopping.untilExpectedClose(lease.signal);
+    if (verdict !== null) return { outcome: 'stopped', error: verdict };
+    return isStopped() ? { outcome: 'interrupted' } : { outcome: 'failed', error };
   } finally {
     clearTimer();
-    for (const stopListening of listeners) stopListening();
   }
 }

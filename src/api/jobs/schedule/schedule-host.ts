@@ -1,4 +1,5 @@
 import type { DetailsOf, JobFacts, Warn } from '../../../common/warnings/warnings.ts';
+import type { Introspection, Notice } from '../../../node/introspection.ts';
 import type { PlacedJob } from '../../leadership/placed-job.ts';
 import type { Lease } from '../../leadership/lease.ts';
 import type { RunEvent } from '../../../common/run-event.ts';
@@ -50,6 +51,21 @@ export type UseControls = (
   untilWanted: (over: StopSignal) => Promise<void>,
 ) => Promise<void>;
 
+/** How the runs of a schedule learn of a stop, and how their host learns of the runs. */
+export interface Stopping<L extends ScheduleLease = ScheduleLease> extends Pick<
+  Introspection,
+  'abort'
+> {
+  /** Aborts when the host begins to close. The run in progress goes on, and no other one begins. */
+  readonly closingOf: (lease: L) => StopSignal;
+  /** Calls the job, so that the locks which it takes belong to its run. */
+  call(job: () => unknown, notice: Notice): unknown;
+  /** A run lasts from just before its job until its end is saved. */
+  setInRun(lease: L, isInRun: boolean): void;
+  /** Waits while the host may be about to close, or until `lost` aborts. */
+  untilExpectedClose(lost: AbortSignal): Promise<void> | void;
+}
+
 /** What a schedule needs. A node provides it, and so does a program with leases from an agent. */
 export interface ScheduleHost<L extends ScheduleLease = ScheduleLease> extends TimerSource {
   /** How long a job may take to end after its signal has aborted. */
@@ -72,8 +88,9 @@ export interface ScheduleHost<L extends ScheduleLease = ScheduleLease> extends T
   withControls(name: string, use: UseControls, signal: StopSignal): Promise<void>;
   /** Takes the lock of the runs' value, also during a drain. It must not outlast `lease`. */
   lockValue(lease: L): Promise<ValueLock>;
-  /** A run lasts from just before its job until its end is saved. Its lease bears any block. */
-  setInRun?(lease: L, isInRun: boolean): void;
+  readonly stopping: Stopping<L>;
+  /** The schedules of this process whose attempt in progress is a suspect. See `isSuspect`. */
+  readonly suspects: Set<string>;
   /** The lease is lost and no job works under it, although a save may still wait for the voters. */
   onWorkEnded?(lease: L): void;
   /** A job has ignored its timeout or its cancellation for `drainMs`. */

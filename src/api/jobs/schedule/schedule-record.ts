@@ -15,10 +15,15 @@ export interface RunId {
 export interface OpenRun extends RunId {
   /** How many times the job was begun for this due time. */
   readonly attempts: number;
-  /** Attempts of which nothing more was heard: the node crashed, was blocked or was cut off. */
+  /**
+   * The attempts since the last progress of which nothing more was heard: the node crashed, was
+   * blocked or was cut off.
+   */
   readonly crashes: number;
-  /** Whether the last attempt is among `crashes`, so that nobody has reported its outcome. */
+  /** Whether nobody has reported the outcome of the last attempt. */
   readonly isSilent: boolean;
+  /** The interrupted attempts before the last progress. Missing if there are none. */
+  readonly forgiven?: number;
   /** Attempts that threw or timed out. Missing if there are none. */
   readonly failures?: number;
   /** When the next attempt begins, if the last one has failed and ended. */
@@ -61,6 +66,10 @@ export interface ScheduleRecord {
 }
 
 export const REVISION = 2;
+/** A run is given up after this many attempts of which nothing more was heard. */
+export const CRASHES_MAX = 6;
+/** The field of the crashes ends at this count, which means "give up". An appended one has the rest. */
+const GIVE_UP = 3;
 /** Saved as the failures of a cancelled run. No `retries` is as high. */
 const CANCELLED = 9_999_999;
 
@@ -116,7 +125,18 @@ export function encodeRecord(record: ScheduleRecord): string {
 function encodeOpen(open: OpenRun): unknown[] {
   const { dueMs, attempts, crashes, isSilent, retryMs, isRerun } = open;
   const failures = open.isCancelled === true ? CANCELLED : open.failures;
-  return trimmed([dueMs, attempts, crashes, isSilent ? 1 : 0, failures, retryMs, isRerun && 1]);
+  const counted = crashes >= CRASHES_MAX ? GIVE_UP : Math.min(crashes, GIVE_UP - 1);
+  return trimmed([
+    dueMs,
+    attempts,
+    counted,
+    isSilent ? 1 : 0,
+    failures,
+    retryMs,
+    isRerun && 1,
+    crashes - counted || undefined,
+    open.forgiven || undefined,
+  ]);
 }
 
 function encodeLast(last: LastRun): unknown[] {
@@ -165,13 +185,14 @@ export function decodeRecord(text: string): ScheduleRecord | null {
 }
 
 function openOf(fields: readonly unknown[]): OpenRun | null {
-  const [dueMs, attempts, crashes, isSilent, failures, retryMs, isRerun] = fields;
+  const [dueMs, attempts, crashes, isSilent, failures, retryMs, isRerun, more, forgiven] = fields;
   if (!isNumber(dueMs) || !isNumber(attempts) || !isNumber(crashes)) return null;
   return {
     dueMs,
     attempts,
-    crashes,
+    crashes: crashes + (isNumber(more) ? more : 0),
     isSilent: isSilent === 1,
+    ...(isNumber(forgiven) && { forgiven }),
     ...(failures === CANCELLED ? { isCancelled: true } : isNumber(failures) && { failures }),
     ...(isNumber(retryMs) && { retryMs }),
     ...(isRerun === 1 && { isRerun: true }),

@@ -6,6 +6,7 @@ import { ControlsKeeper } from './controls/controls-keeper.ts';
 import { type IdleSpan, idleSpanOf, isWithin } from './idle-span.ts';
 import { manualMsAfter } from './late-turns.ts';
 import { type Fate, askFate } from './missing-record.ts';
+import { afterProgress, hasSetbacks, isSuspect } from './repetitions.ts';
 import type { RunCrashes } from './run-crashes.ts';
 import { RunValue, isLoss } from './run-value.ts';
 import type { StopNotice } from './run.ts';
@@ -68,6 +69,8 @@ export class ScheduleRunner<L extends ScheduleLease> {
   /** The name held the text of another job. */
   #wasForeign = false;
   #running: OpenRun | null = null;
+  /** Whether the running job's attempt counts as a crash, if nothing more is heard of it. */
+  #isAtRisk = false;
   /** The running job's start and error, kept for its reports until its end is saved. */
   #job: { readonly sinceMs: number; error: string | null } | null = null;
   /** See `manualMsAfter`. */
@@ -124,17 +127,18 @@ export class ScheduleRunner<L extends ScheduleLease> {
   }
 
   /**
-   * @returns Resolves when the lease's signal has aborted, and the job has ended.
+   * @returns Resolves when the lease's signal has aborted or the host closes, and the job has ended.
    * @throws BellwetherError `ERR_NOT_LEADER` if the lease ends before the voters have answered.
    */
   async run(): Promise<void> {
     const { signal } = this.#lease;
-    onAbort(signal, () => this.#reportIfIdle());
+    const closing = this.#host.stopping.closingOf(this.#lease);
+    using _lost = onAbort(signal, () => this.#reportIfIdle());
     await this.#load();
     const over = new LinkedStop(signal);
     void this.#controls.keep(over);
     try {
-      while (!signal.aborted)
+      while (!signal.aborted && !closing.aborted)
         await (this.#placed.moveIfDue() ? this.#wait(CHECK_MS) : this.#step());
     } finally {
       over.abort();
@@ -204,7 +208,8 @@ export class ScheduleRunner<L extends ScheduleLease> {
     const isNew = record === null && !mayBeLost;
     const waitedMs = this.#wasForeign ? 0 : this.#settings.waitedMs(time.nowMs ?? 0, isNew);
     const [controls, manualMs] = [this.#controls.held, this.#manualMs];
-    const state = { record, mayBeLost, controls, time, waitedMs, manualMs, fate: this.#fate };
+    const [fate, hasSuspect] = [this.#fate, this.#host.suspects.size > 0];
+    const state = { record, mayBeLost, controls, time, waitedMs, manualMs, fate, hasSuspect };
     const step = nextStep(state, this.#settings);
     if (step.type === 'wait') {
       this.#warnOfClockWait(state);
@@ -212,7 +217,10 @@ export class ScheduleRunner<L extends ScheduleLease> {
     }
     this.#controls.pin();
     if (step.type === 'change-controls') return this.#controls.change(step.change);
-    return step.type === 'save' ? this.#save(step) : this.#attempt(step, time.nowMs!);
+    if (step.type === 'save') return this.#save(step);
+    const [{ suspects }, { name }] = [this.#host, this.#lease];
+    if (isSuspect(step.before)) suspects.add(name);
+    return this.#attempt(step, time.nowMs!).finally(() => suspects.delete(name));
   }
 
   #warnOfClockWait({ record, controls, time: { nowMs } }: ScheduleState): void {
@@ -231,15 +239,19 @@ export class ScheduleRunner<L extends ScheduleLease> {
   async #attempt(step: RunStep, decidedMs: number): Promise<void> {
     const controls = this.#controls.held;
     await this.#save(step);
+    const { stopping } = this.#host;
     // This comes first, so that the lease is either kept for the run, or shows as lost.
-    this.#host.setInRun?.(this.#lease, true);
+    stopping.setInRun(this.#lease, true);
     try {
-      const isStillHeld = this.#lease.held && this.#controls.held === controls;
+      const isStillHeld =
+        this.#lease.held &&
+        !stopping.closingOf(this.#lease).aborted &&
+        this.#controls.held === controls;
       const nowMs = this.#host.time().nowMs ?? decidedMs;
       const instead = stepInsteadOfRun(step, isStillHeld, nowMs, this.#settings);
       await (instead === null ? this.#runJob(step.run, nowMs) : this.#save(instead));
     } finally {
-      this.#host.setInRun?.(this.#lease, false);
+      stopping.setInRun(this.#lease, false);
     }
   }
 
@@ -257,11 +269,13 @@ export class ScheduleRunner<L extends ScheduleLease> {
     // If the lease has ended, the save fails, and the attempt counts as a crash.
     const stop = (why: Parameters<typeof stepAtStop>[2]): void => {
       const step = stepAtStop(this.#record!, this.#running!, why, hasTimedOut);
-      this.#running = step.record.open;
+      this.#running = { ...step.record.open!, isSilent: false };
+      this.#isAtRisk = false;
       this.#save(step).catch(() => {});
     };
     const cancel = new AbortController();
     this.#running = run;
+    this.#isAtRisk = true;
     this.#onControls = () => {
       if (!isToCancel(this.#running, this.#controls.latest)) return;
       stop('cancelled');
@@ -271,7 +285,8 @@ export class ScheduleRunner<L extends ScheduleLease> {
     this.#job = { sinceMs, error: null };
     const saveAgain = (): Promise<void> =>
       this.#save({ type: 'save', record: this.#record!, reports: [] });
-    const value = new RunValue(this.#host, this.#lease, saveAgain);
+    const onProgress = hasSetbacks(run) ? () => this.#noteProgress() : undefined;
+    const value = new RunValue(this.#host, this.#lease, saveAgain, onProgress);
     const attempt = runAttempt(this.#host, this.#lease, {
       dueMs,
       timeoutMs: settings.timeoutMs,
@@ -290,6 +305,7 @@ export class ScheduleRunner<L extends ScheduleLease> {
     settings.crashes?.counter.onAttemptEnded();
     const ended = this.#running;
     this.#running = null;
+    this.#isAtRisk = false;
     this.#reportIfIdle();
     this.#onControls = () => this.#controls.pin();
     if (ending.outcome === 'done') this.#placed.succeeded();
@@ -311,6 +327,15 @@ export class ScheduleRunner<L extends ScheduleLease> {
     }
   }
 
+  /** The next leader must know of it, also if this node is lost. */
+  #noteProgress(): void {
+    if (this.#running === null) return;
+    this.#running = afterProgress(this.#running);
+    const { isSilent } = this.#record!.open!;
+    const open = { ...this.#running, crashes: Number(this.#isAtRisk), isSilent };
+    this.#save({ type: 'save', record: { ...this.#record!, open }, reports: [] }).catch(() => {});
+  }
+
   async #save(step: SaveStep | RunStep): Promise<void> {
     const { type, record: changed, reports, wentBackMs, restMs } = step;
     const { times } = this.#settings;
@@ -327,7 +352,7 @@ export class ScheduleRunner<L extends ScheduleLease> {
     const { nextMs: _, ...record } = changed;
     const nextMs = times.next(record.upToMs);
     const derived = { source: times.source, ...(nextMs < Infinity && { nextMs }) };
-    const isAttempting = type === 'run' || (this.#running !== null && record.open?.isSilent);
+    const isAttempting = type === 'run' || this.#isAtRisk;
     const counting = this.#settings.crashes;
     const crashes = counting?.counter.entriesToSave(
       record.crashes,

@@ -4,6 +4,7 @@ import type { RunEvent, SkipReason } from '../../../common/run-event.ts';
 import { type DueSpan, spansBetween } from './due-spans.ts';
 import type { Times } from './cron/times.ts';
 import { waitsForRegular } from './late-turns.ts';
+import { isSuspect, restMsOf } from './repetitions.ts';
 import type { Guarantee } from './run.ts';
 import type { Fate } from './missing-record.ts';
 import {
@@ -17,6 +18,7 @@ import {
 import { droppedByEdit, editedUpToMs, timesOf } from './schedule-edit.ts';
 import type { ClusterTime } from './schedule-host.ts';
 import {
+  CRASHES_MAX,
   type LastRun,
   type OpenRun,
   type RunId,
@@ -31,12 +33,6 @@ import { AGREEMENT_MS } from './voters-time.ts';
  * and a request is deleted only when the record has its run.
  */
 
-/** A run is given up after this many attempts of which nothing more was heard. */
-const CRASHES_MAX = 3;
-/** A run is repeated at once after this many interruptions, as one rolling deploy may cause. */
-const PROMPT_REPEATS = 3;
-/** The wait before each further attempt doubles from a second up to this. */
-const LONGEST_REPEAT_MS = 3_600_000;
 /** If the record is further ahead of the voters' time, most clocks are wrong, or were. */
 export const AHEAD_MS = 3_600_000;
 /** The voters' time can jump, so a leader reads it at least this often. */
@@ -46,6 +42,7 @@ const LONG_PAUSE_MS = 600_000;
 const GATHER_MS = 60_000;
 
 export interface StepSettings {
+  readonly name: string;
   readonly times: Times;
   readonly guarantee: Guarantee;
   readonly maxLateMs: number;
@@ -69,6 +66,8 @@ export interface ScheduleState {
   readonly fate?: Fate | undefined;
   /** See `manualMsAfter`. It is 0 when a tenure begins. */
   readonly manualMs: number;
+  /** Whether an attempt of another schedule runs in this process, for which `isSuspect` holds. */
+  readonly hasSuspect?: boolean;
 }
 
 /** What became of a run. It is emitted as the event `run`. */
@@ -110,6 +109,7 @@ interface Situation extends StepSettings {
   readonly controls: HeldControls;
   readonly nowMs: number;
   readonly manualMs: number;
+  readonly hasSuspect?: boolean;
 }
 
 /** The kinds of run, in the order in which they take turns. */
@@ -118,7 +118,7 @@ type Kind = (typeof KINDS)[number];
 
 /** What to do next, while no job is at work. */
 export function nextStep(state: ScheduleState, settings: StepSettings): Step {
-  const { record, controls, time, manualMs } = state;
+  const { record, controls, time, manualMs, hasSuspect = false } = state;
   const { nowMs, isAgreed } = time;
   if (nowMs === null) return wait(CHECK_MS / 10);
   const mayHaveRun = state.mayBeLost && settings.guarantee === 'at-most-once';
@@ -139,7 +139,7 @@ export function nextStep(state: ScheduleState, settings: StepSettings): Step {
       : begin(record, settings.times, nowMs - state.waitedMs);
   }
   if (controls === null) return wait(CHECK_MS);
-  const situation = { ...settings, record, controls, nowMs, manualMs };
+  const situation = { ...settings, record, controls, nowMs, manualMs, hasSuspect };
   const step = settleControls(situation);
   if (step !== null) return step;
   if (record.open !== null) return resume(situation, record.open);
@@ -316,20 +316,20 @@ function resume(situation: Situation, open: OpenRun): Step {
 
 /** Begins an open run. One that keeps being interrupted may be what stops its nodes, so it waits. */
 function repeat(situation: Situation, open: OpenRun, reports: readonly Report[]): Step {
-  const { record, nowMs } = situation;
-  const excess = open.attempts - (open.failures ?? 0) - PROMPT_REPEATS;
-  if (excess <= 0) return attempt(situation, open, reports);
-  // With a failure in the record, the wait is that of a retry, and has its limit.
-  const longestMs = open.failures === undefined ? LONGEST_REPEAT_MS : LONGEST_DELAY_MS;
-  const restMs = Math.min(1_000 * 2 ** (excess - 1), longestMs);
+  const { record, controls, nowMs, times, name, hasSuspect } = situation;
+  const restMs = restMsOf(open, name);
+  if (restMs === 0) return attempt(situation, open, reports);
   if (open.retryMs === undefined) {
     const resting = { ...open, isSilent: false, retryMs: nowMs + restMs };
     return { ...save(record, { open: resting }, reports), restMs };
   }
+  const nextMs = isActive(controls.pause, nowMs) ? Infinity : times.next(record.upToMs);
+  if (nextMs <= nowMs) return skip(record, open, 'superseded', reports);
   // If more than the whole wait is left, the clocks were set back.
   const leftMs = open.retryMs - nowMs;
-  return leftMs > 0 && leftMs <= restMs + AGREEMENT_MS
-    ? wait(leftMs)
+  if (leftMs > 0 && leftMs <= restMs + AGREEMENT_MS) return wait(Math.min(leftMs, nextMs - nowMs));
+  return hasSuspect === true && isSuspect(open)
+    ? wait(CHECK_MS)
     : attempt(situation, open, reports);
 }
 
@@ -384,7 +384,9 @@ export function stepAtStop(
   why: 'lease-lost' | 'timeout' | 'cancelled',
   hasOutcome: boolean,
 ): SaveStep {
-  if (why === 'lease-lost') return save(record, { open: run });
+  // If the process is killed now, the next leader has to report this attempt.
+  const isSilent = !hasOutcome && run.isCancelled !== true;
+  if (why === 'lease-lost') return save(record, { open: { ...run, isSilent } });
   if (why === 'timeout')
     return save(record, { open: failed(run) }, [reportOf(run, 'timeout', 'failed')]);
   const report = reportOf(run, 'cancelled', hasOutcome ? 'skipped' : 'interrupted');

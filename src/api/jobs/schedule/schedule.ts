@@ -171,6 +171,7 @@ export class Schedule<L extends ScheduleLease = ScheduleLease> {
     const over = new LinkedStop(signal);
     const errors: unknown[] = [];
     const settings = {
+      name: this.name,
       times: this.#times,
       guarantee,
       maxLateMs,

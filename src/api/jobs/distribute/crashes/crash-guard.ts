@@ -26,7 +26,7 @@ import { Deaths, LATELY_MS } from './deaths.ts';
 import { hasJustThrown } from '../../exceptions.ts';
 import { type CrashNote, withNote } from './note.ts';
 import { type EarlierStarts, noteStart } from './restarts.ts';
-import { stopRequests } from './stop-requests.ts';
+import { stopRequests } from '../../stop-requests.ts';
 import { Suspects } from './suspects.ts';
 
 /** A job begins without its note after this many lease times, as when the voters' disks are full. */

@@ -41,7 +41,7 @@ export async function withNote(
     await use({ text, write });
     stop.abort();
   };
-  const candidate = { priority: 0, group: '' };
+  const candidate = { priority: 0, group: '', work: 'note' } as const;
   const options = { signal: stop.signal, onError: 'throw' } as const;
   try {
     await lead(backend, campaigns, {

@@ -105,7 +105,7 @@ export class ScheduleRemoval {
     try {
       await locks.withLock(this.#name, (lease) => this.#delete(lease), {
         signal,
-        isInternalLock: true,
+        work: 'borrowed',
       });
     } finally {
       if (!this.#isDone) this.#holder ??= await this.#listedBy();
