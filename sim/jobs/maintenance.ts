@@ -9,6 +9,7 @@ import { HALF, MS, Part } from '../plan/features.ts';
 import { timingOf } from '../plan/timings.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
+import { Deploy } from './deploys.ts';
 import { sleepIn } from './program-world.ts';
 import { rehearseReboots } from './reboots.ts';
 
@@ -43,6 +44,7 @@ export class Maintenance {
   readonly #nodes = new Map<Machine, { readonly node: ClusterNode; readonly local: LocalNode }>();
   /** What each machine has in its state directory. */
   readonly #stored = new Map<Machine, CordonState>();
+  #deploy: Deploy | null = null;
 
   constructor(world: World, hasCordons: boolean) {
     const { plan } = world;
@@ -57,6 +59,7 @@ export class Maintenance {
   /** Call this before the program of a new process starts. */
   started(machine: Machine, node: ClusterNode, local: LocalNode): void {
     this.#nodes.set(machine, { node, local });
+    this.#deploy?.started(machine, node);
     if (!local.settings.election.isDurable) return;
     local.cordon.keepIn({
       stored: this.#world.isCalm ? null : (this.#stored.get(machine) ?? null),
@@ -74,10 +77,23 @@ export class Maintenance {
     const machines = [...this.#nodes.keys()].filter(({ process }) => process !== null);
     const pass = (leases: number): Promise<void> => runUntil(world.nowUs + leases * this.#leaseUs);
     const isWhole = (): boolean => machines.every((machine) => this.#reachesAll(machine));
-    const which = this.#dice.pick(['reboot', 'cordon', 'stop', 'stop'] as const);
+    const which = this.#dice.pick([
+      'reboot',
+      'cordon',
+      'stop',
+      'stop',
+      'deploy',
+      'deploy',
+      'deploy',
+    ] as const);
     if (machines.length < 2 || !isWhole()) return;
     if (which === 'stop') return this.#stop(machines, pass);
     const nodes = new Map(machines.map((machine) => [machine, this.#nodes.get(machine)!.node]));
+    if (which === 'deploy') {
+      this.#deploy = new Deploy(world, pass);
+      for (const [machine, node] of nodes) this.#deploy.started(machine, node);
+      return this.#deploy.rehearse();
+    }
     if (which === 'cordon') await this.#cordon(machines, pass);
     for (const node of nodes.values()) void node.uncordon();
     await rehearseReboots(world, nodes, pass);
@@ -222,8 +238,8 @@ export class Maintenance {
     const stoppingVoters = stopping.filter(({ member }) => voters.includes(member));
     const keepsQuorum = hasQuorumWithout(stopping, voters);
     const { node, local } = this.#nodes.get(holder)!;
-    // A voter that the quorum needs waits only for its own drain, of two leases.
-    const leases = keepsQuorum && this.#dice.chance(HALF) ? 3.5 : 1.6;
+    // The drain lasts for two leases.
+    const leases = this.#dice.chance(HALF) ? 3.5 : 1.6;
     let isWorking = false;
     void node.lead(DRAINER, async ({ signal, term }) => {
       isWorking = true;
@@ -231,7 +247,7 @@ export class Maintenance {
       await this.#sleep(holder, leases * this.#leaseUs);
       isWorking = false;
       violations.check(
-        leases > 2 ? 'jobs.G3' : 'jobs.G1',
+        leases > 2 && keepsQuorum ? 'jobs.G3' : 'jobs.G1',
         !local.isClosed && local.termOf(DRAINER) === term,
         world.nowUs,
         () => `${holder.name} lost its lease while its job drained`,

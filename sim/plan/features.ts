@@ -39,6 +39,7 @@ export const Part = {
   jobs: 100,
   jobPressures: 101,
   maintenance: 150,
+  deploys: 158,
   reboots: 151,
   editedLists: 152,
   massLoss: 153,

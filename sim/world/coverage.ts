@@ -119,6 +119,8 @@ const NAMES = [
   'reboot-allowed',
   'reboot-refused',
   'stop-together',
+  'deploy-kept-run',
+  'deploy-repeated-run',
   'stop-with-quorum',
 ] as const;
 /** Marks whose names end in the code of a warning, the outcome of a run, or that of a lock. */
