@@ -149,8 +149,6 @@ export interface Tenure extends JobTenure<Lease> {
   readonly move: (to: string) => Promise<void>;
   /** Ends the lease after `drainTimeoutMs`, even if its job still runs. */
   readonly limitDrain: () => void;
-  /** Waits until the node has sent the release. All who call it go on in the same turn. */
-  readonly untilSent: () => Promise<void>;
   /** Whether the application has been told to stop. */
   readonly isLost: boolean;
   /** Tells the application to stop. */
@@ -196,15 +194,6 @@ const ENDS_AT_ONCE: readonly LostReason[] = ['unhealthy', 'suspended'];
  * a request handler's, gets `drainTimeoutMs` to finish.
  */
 const GRACEFUL: readonly (LostReason | null)[] = ['released', 'handover', 'preempted', 'shutdown'];
-
-/**
- * Whether a release must wait for the node's thread to send it. Otherwise the caller could ask
- * another node to take the name, and that node would find it still held.
- *
- * @internal
- */
-export const mayLagBehind = (backend: NodeBackend): boolean =>
-  backend.isParallel && !backend.closing.signal.aborted;
 
 interface TenureOptions {
   readonly work: Work;
@@ -363,12 +352,9 @@ export function createTenure(
       void ended.then(() => fail(new BellwetherError('ERR_NOT_LEADER', late, { election: name })));
       resign('handover', null);
     });
-  let sent: Promise<void> | undefined;
-  const untilSent = (): Promise<void> => (sent ??= backend.untilSent());
   const release = async (): Promise<void> => {
     if (hasJob) return resign('released', null, false);
     await finish();
-    if (mayLagBehind(backend)) await untilSent();
   };
   const handover = async (to: string | null, waits: boolean): Promise<void> => {
     if (to !== null) backend.check.one('handover', 'to', to, is.name);
@@ -444,7 +430,6 @@ export function createTenure(
     stopJob: () => resign('released', null),
     move: (to: string) => handover(to, true),
     limitDrain,
-    untilSent,
     finish,
     jobReturned: (): Promise<void> => {
       if (tenure.isJobRunning) backend.setJobRunning(name, term, false);

@@ -5,7 +5,7 @@ import type { Campaigns } from '../../leadership/campaigns.ts';
 import type { Stoppable } from '../../leadership/job-runner.ts';
 import type { PlacedJob } from '../../leadership/placed-job.ts';
 import { type Job, type LeadOverrides, lead } from '../../leadership/lead.ts';
-import { type Lease, type Tenure, mayLagBehind } from '../../leadership/lease.ts';
+import { type Lease, type Tenure } from '../../leadership/lease.ts';
 import { LinkedStop, Stop, type StopSignal, onAbort, waitFor } from '../../../node/waiting.ts';
 import type { NodeBackend } from '../../../node/backend.ts';
 import { type CandidateOptions, checkCandidacy } from '../../../node/options/election-options.ts';
@@ -132,10 +132,6 @@ export class Locks {
       if (lane === undefined)
         lane = work === 'borrowed' ? 'call' : this.#campaigns.pacer.laneOfLock(waitMs);
       if (!stop.aborted) await this.#lead(name, job, stop, { placed, lane }, work);
-      // This wait is part of the turn, or a later caller could begin before this one goes on. If
-      // one is waiting already, the name does not become free, and the wait would only delay it.
-      if (result !== null && mayLagBehind(backend) && !this.isAwaited(name))
-        await backend.untilSent();
     } finally {
       endWait();
       place.leave();
@@ -147,10 +143,11 @@ export class Locks {
 
   /**
    * Whether a caller that has left the queue without the name must wait until the node has sent
-   * that. Its bid may have won meanwhile, and the holder before it has skipped this wait.
+   * that. Its bid may have won meanwhile, and only this thread can release that lease.
    */
   #isLastToGiveUp(name: string): boolean {
-    return mayLagBehind(this.#backend) && !this.#queues.has(name);
+    const { isParallel, closing } = this.#backend;
+    return isParallel && !closing.signal.aborted && !this.#queues.has(name);
   }
 
   /**
@@ -197,13 +194,11 @@ export class Locks {
       return this.#campaigns.campaign(name, candidate, signal);
     };
     const tenure = campaign();
-    void tenure.then(async ({ lease, ended, untilSent }) => {
+    void tenure.then(async ({ lease, ended }) => {
       this.#held.set(name, lease);
       await ended;
       this.#held.delete(name);
-      // `release` waits for the same, and must resolve before the next caller gets its lease.
-      if (mayLagBehind(this.#backend)) void untilSent().then(leave, leave);
-      else leave();
+      leave();
     }, leave);
     const fail = async (error: unknown): Promise<never> => {
       if (this.#isLastToGiveUp(name)) await this.#backend.untilSent();
