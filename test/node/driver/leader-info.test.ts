@@ -75,6 +75,7 @@ describe('observe and leader', () => {
       for (let i = 0; i < 3 * BRIEFLY_FOLLOWED_KEPT; i += 1) a.leader(`order-${i}`);
       await world.run(61_000);
       a.leader('job');
+      await world.run(0);
       expect(localOf(a).driver.dispatch.leaders.names.size).toBeLessThanOrEqual(
         2 * BRIEFLY_FOLLOWED_KEPT,
       );
