@@ -88,26 +88,6 @@ export type ThreadMessage =
       err?: PackedError | 'signal',
     ];
 
-/**
- * Whether a message may wait a moment for the next, because no work begins or ends with it. Each
- * lock has several such, and waking the application for them would cost more than the lock.
- */
-export function mayWait(message: ThreadMessage): boolean {
-  switch (message[0]) {
-    case 'name':
-    case 'cluster':
-      return true;
-    case 'lost':
-      return message[3] === 'released';
-    case 'notification':
-      return message[1].type === 'ended';
-    case 'event':
-      return message[1] === 'leader' && (message[2] as NodeEvents['leader']).leader === null;
-    default:
-      return false;
-  }
-}
-
 /** The application's end. Orders and questions reach the node in the order of their calls. */
 export interface ApplicationChannel {
   /** False for a simulated thread, which runs in the order of the calls. */
@@ -123,8 +103,12 @@ export interface ApplicationChannel {
 
 /** The node's end. */
 export interface NodeChannel {
-  /** May collect the messages of one step. They arrive before the answer to a later question. */
-  post(message: ThreadMessage): void;
+  /**
+   * May collect the messages of one step. They arrive before the answer to a later question.
+   *
+   * @param mayWait It may also wait a few milliseconds for the next message.
+   */
+  post(message: ThreadMessage, mayWait: boolean): void;
 }
 
 export function packError(error: unknown, signal?: AbortSignal): PackedError | 'signal' {

@@ -136,7 +136,7 @@ export class Mirror {
   /** The node is about to ask the voters about `name`, and forgets what they said long ago. */
   onAsked(name: string): void {
     const view = this.#names.get(name);
-    if (view?.isCurrent === false && view.leader !== null)
+    if (view?.isCurrent === false)
       this.#names.set(name, { ...view, leader: null, term: 0, reason: 'unknown' });
   }
 

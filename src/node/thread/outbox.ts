@@ -1,10 +1,31 @@
 import type { NodeNotification } from '../backend.ts';
+import type { NodeEvents } from '../events/types.ts';
 import type { NodeChannel, ThreadMessage } from './messages.ts';
 import type { SharedMemory } from './shared-memory.ts';
 
 /** This many messages may wait for a blocked application, and `PER_NAME` more for each election. */
 export const WAITING_MAX = 10_000;
 const PER_NAME = 12;
+
+/**
+ * Whether a message may wait a moment for the next, because no work begins or ends with it. Each
+ * lock has several such, and waking the application for them would cost more than the lock.
+ */
+function mayWait(message: ThreadMessage): boolean {
+  switch (message[0]) {
+    case 'name':
+    case 'cluster':
+      return true;
+    case 'lost':
+      return message[3] === 'released';
+    case 'notification':
+      return message[1].type === 'ended';
+    case 'event':
+      return message[1] === 'leader' && (message[2] as NodeEvents['leader']).leader === null;
+    default:
+      return false;
+  }
+}
 
 /**
  * The node's messages on their way to the application. While too many wait, events and log lines are
@@ -31,7 +52,7 @@ export class Outbox {
 
   post(message: ThreadMessage): void {
     this.#posted += 1;
-    this.#channel.post(message);
+    this.#channel.post(message, mayWait(message));
   }
 
   postOrDrop(message: ThreadMessage): void {

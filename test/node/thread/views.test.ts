@@ -160,3 +160,13 @@ it('a reader gets a change that was on its way when it began', async () => {
   thread.schedule();
   expect((await world.until(reader.next(), 100)).value.name).toBe('a');
 });
+
+it('does not call a name free because it was when this node last used it', async () => {
+  const { world, a, b } = await threeVoters();
+  await world.until(a.withLock('job', Boolean), 2_000);
+  await world.run(500);
+  await world.until(b.campaign('job'), 2_000);
+  expect(a.leader('job').reason).toBe('unknown');
+  await world.run(100);
+  expect(a.leader('job').name).toBe('b');
+});
