@@ -1,6 +1,5 @@
 import { MessageChannel } from 'node:worker_threads';
 import { expect, it, vi } from 'vitest';
-import { LocalNode } from '../../../src/node/local-node.ts';
 import { OPEN_MAX } from '../../../src/node/thread/request-window.ts';
 import { receiveInBatches } from '../../../src/platform/thread/channel.ts';
 import { threeVoters } from '../../support/machines.ts';
@@ -14,7 +13,7 @@ async function leading() {
 
 it('of the saves that wait behind a flood, only the last travels, and all resolve', async () => {
   const { world, lease, fill } = await leading();
-  const save = vi.spyOn(LocalNode.prototype, 'save');
+  const save = vi.spyOn(world.machine('a').local, 'save');
   await world.until(Promise.all(fill()), 1_000);
   expect(save).toHaveBeenCalledTimes(OPEN_MAX + 1);
   expect(await world.until(lease.saved(), 1_000)).toBe(`${OPEN_MAX + 499}`);
@@ -33,7 +32,7 @@ it('a read does not overtake a save that waits, and a signal ends only its own w
 
 it('other requests wait for their turn, and all end if the thread dies', async () => {
   const { world, a } = await leading();
-  const untilOwner = vi.spyOn(LocalNode.prototype, 'untilOwner');
+  const untilOwner = vi.spyOn(world.machine('a').local, 'untilOwner');
   const codes = Array.from({ length: OPEN_MAX + 10 }, () => a.locate('none').catch((e) => e.code));
   await world.run(10);
   expect(untilOwner).toHaveBeenCalledTimes(OPEN_MAX);
