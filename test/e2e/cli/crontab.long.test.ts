@@ -162,6 +162,8 @@ describe.each([
       new Started([
         'exec',
         '--json',
+        '--drain-timeout-ms',
+        '10000',
         ...name,
         ...flags,
         ...state,

@@ -56,7 +56,7 @@ describe('exec --schedule', { timeout: 60_000 }, () => {
 
   it.each([
     ['SIGKILL', [], 'repeats'],
-    ['SIGTERM', [], 'repeats'],
+    ['SIGTERM', ['--drain-timeout-ms', '10000'], 'repeats'],
     ['SIGKILL', ['--at-most-once'], 'drops'],
   ] as const)('after %s with %j, another machine %s the run', async (signal, flags, what) => {
     const hangsOnce = `[ -e ${dir}/hung ] || { touch ${dir}/hung; sleep 60; }`;

@@ -17,8 +17,8 @@ async function run(options, program) {
   return promisify(execFile)(process.execPath, args, { cwd: ROOT });
 }
 
-describe.concurrent.each([{}, { maxBlockMs: false }])('after close, with %j', (options) => {
-  it('a job that hangs keeps no process alive', { tags: 'slow' }, async () => {
+describe.concurrent.each([{}, { maxBlockMs: false }])('close, with %j,', (options) => {
+  it('ends beside a job that can never end', { tags: 'slow' }, async () => {
     const { stdout } = await run(
       options,
       `await begun(() => new Promise(() => {}));
@@ -28,31 +28,93 @@ describe.concurrent.each([{}, { maxBlockMs: false }])('after close, with %j', (o
     expect(stdout).toBe('closed true\n');
   });
 
-  it('a slow job can still save, and its process then ends', { tags: 'slow' }, async () => {
+  it('also ends on the voters of that process which stay for it', { tags: 'slow' }, async () => {
+    const { stdout } = await run(
+      { ...options, voters: ['a', 'b'] },
+      `const other = await createNode({ ...options, name: 'b', seeds: [node.self.address] });
+      await begun(() => new Promise(() => {}));
+      await Promise.all([node.close(), other.close()]);
+      console.log('closed');`,
+    );
+    expect(stdout).toBe('closed\n');
+  });
+
+  it('waits for a slow job, which can still save', { tags: 'slow' }, async () => {
     const { stdout, stderr } = await run(
       options,
-      `await begun(async (lease) => {
-        await new Promise((done) => node.on('closed', done));
-        await sleep(500);
+      `const alive = setInterval(() => {}, 1_000);
+      await begun(async (lease) => {
+        await new Promise((done) => node.on('warning', ({ code }) => code === 'slow-to-stop' && done()));
+        clearInterval(alive);
         await lease.save('late');
         console.log(await lease.saved());
       });
-      await node.close();`,
+      await node.close();
+      console.log('closed');`,
     );
-    expect(stdout).toBe('late\n');
+    expect(stdout).toBe('late\nclosed\n');
     expect(stderr.match(/slow-to-stop/g)).toHaveLength(1);
   });
 
-  it('a new node gets the name and the port of one that lingers', { tags: 'slow' }, async () => {
+  it('keeps its name from a new node until it has ended', { tags: 'slow' }, async () => {
     const { stdout } = await run(
       options,
-      `await begun(() => new Promise(() => {}));
-      const bind = node.self.address;
-      await node.close();
-      const next = await createNode({ ...options, bind });
-      console.log(await next.withLock('job', () => 'led'));
-      await next.close();`,
+      `const alive = setInterval(() => {}, 1_000);
+      const end = Promise.withResolvers();
+      await begun(() => end.promise);
+      void node.close();
+      console.log(await createNode(options).catch(({ code, details }) => code + ' ' + details.election));
+      const opening = createNode(options);
+      end.resolve();
+      const next = await opening;
+      console.log(node.isClosed, await next.withLock('job', () => 'led'));
+      await next.close();
+      clearInterval(alive);`,
     );
-    expect(stdout).toBe('led\n');
+    expect(stdout).toBe('ERR_BUSY job\ntrue led\n');
   });
+
+  it('does not wait for a release if nothing is left to run', async () => {
+    const { stdout } = await run(
+      options,
+      `await node.campaign('job');
+      node.on('warning', ({ code, details }) => details.waitMs === 0 && console.log(code));
+      await node.close();`,
+    );
+    expect(stdout).toBe('lease-not-released\n');
+  });
+
+  it('is not needed for the exit to abort the signals', async () => {
+    const { stdout } = await run(
+      options,
+      `const { writeSync } = await import('node:fs');
+      const job = ({ signal }) => {
+        signal.onabort = () => writeSync(1, 'aborted');
+        process.exit();
+      };
+      await node.schedule('job', '* * * * * *', job);`,
+    );
+    expect(stdout).toBe('aborted');
+  });
+
+  it('makes a run interrupted that has thrown after the stop signal', async () => {
+    const { stdout } = await run(
+      options,
+      `const { execSync } = await import('node:child_process');
+      process.once('SIGTERM', () => setTimeout(() => node.close(), 200));
+      node.on('run', ({ outcome }) => outcome !== 'skipped' && console.log(outcome));
+      await node.schedule('job', '* * * * * *', () => execSync('kill $PPID; kill $$'));`,
+    );
+    expect(stdout).toBe('interrupted\n');
+  });
+});
+
+it('a run could have noticed its abort if the runtime hides how signals are used', async () => {
+  const { stdout } = await run(
+    { drainTimeoutMs: 5_000 },
+    `AbortSignal.any = () => new AbortController().signal;
+    node.on('run', ({ outcome }) => outcome !== 'skipped' && console.log(outcome));
+    await node.schedule('job', '* * * * * *', () => (void node.close(), sleep(100)));`,
+  );
+  expect(stdout).toBe('interrupted\n');
 });
