@@ -44,7 +44,7 @@ export class VirtualThread {
         this.schedule();
       },
       ask: (question) => {
-        this.#obey();
+        this.obey();
         return structuredClone(this.#server.answer(question));
       },
       take: () => this.#messages.splice(0),
@@ -79,7 +79,7 @@ export class VirtualThread {
     this.#isScheduled = true;
     void Promise.resolve().then(() => {
       this.#isScheduled = false;
-      if (!this.isStalled) this.#obey();
+      if (!this.isStalled) this.obey();
       if (!this.isBlocked && this.#messages.length > 0)
         this.#backend.receive(this.#messages.splice(0));
     });
@@ -91,7 +91,8 @@ export class VirtualThread {
     this.#local.halt();
   }
 
-  #obey(): void {
+  /** Lets the node take the orders that wait, also while it is stalled. */
+  obey(): void {
     const orders = this.#orders;
     this.#orders = [];
     for (const order of orders) this.#server.obey(order);
