@@ -58,12 +58,16 @@ const call = <Signature>(): Signature => undefined as Signature;
 
 /** Calls that nobody waits for. They take effect in their order, and must not throw. */
 export const COMMANDS = {
+  // ── bids ──
   /** Bids until `withdraw`, or until a tenure has ended. Does nothing while this node leads. */
   campaign: call<(name: string, candidate: CandidateOptions) => void>(),
   withdraw: call<(name: string) => void>(),
   setPriority: call<(name: string, priority: number) => void>(),
   /** The wait after the notification `crashes` of a worker is over. */
   endCrashLoop: call<(name: string) => void>(),
+  releaseInPartition: call<(name: string, reason: PartitionLostReason) => void>(),
+
+  // ── tenures ──
   /** Says whether the application works under this tenure, also after the end of its lease. */
   setJobRunning: call<(name: string, term: number, isJobRunning: boolean) => void>(),
   /** Says which blocks of the event loop this tenure bears. Until then, its rule is `idle`. */
@@ -83,6 +87,12 @@ export const COMMANDS = {
   setDraining: call<(name: string, term: number) => void>(),
   jobEnded: call<(name: string, term: number) => void>(),
   requireHigherTerm: call<(name: string, seenTerm: number) => void>(),
+  /** A job of this tenure has ignored its timeout. With `onOverrun: 'exit'`, the process ends. */
+  reportStuck: call<(name: string, term: number) => void>(),
+  /** The event `jeopardy` costs work, so the node emits it only once somebody listens. */
+  wantJeopardy: call<() => void>(),
+
+  // ── leaders ──
   /** Asks the voters who leads `name`, until its place is needed. Each change comes as a notification. */
   follow: call<(name: string) => void>(),
   /** Does the same for as long as this node has the job `name`. */
@@ -93,9 +103,16 @@ export const COMMANDS = {
    * @param seen What the first reader has got; null when the last one has gone.
    */
   setObserved: call<(name: string, seen: LeaderInfo | null) => void>(),
-  releaseInPartition: call<(name: string, reason: PartitionLostReason) => void>(),
-  /** The event `jeopardy` costs work, so the node emits it only once somebody listens. */
-  wantJeopardy: call<() => void>(),
+
+  // ── notices ──
+  /** Notices come as notifications from now on. */
+  wantNotices: call<() => void>(),
+  /** The listeners have got this sender's batch. */
+  confirmNotices: call<(from: string, outcome: BatchOutcome) => void>(),
+  /** The application has had its chance to subscribe. See `NoticeReceiver.hold`. */
+  endNoticeHold: call<() => void>(),
+
+  // ── what other nodes learn of this one ──
   /** @param kept What a cordoned node could not hand over; null while its work moves. */
   reportCordon: call<(kept: readonly string[] | null) => void>(),
   /** Changes this node's list of jobs. */
@@ -104,18 +121,10 @@ export const COMMANDS = {
   setSchedulesDigest: call<(digest: string | null) => void>(),
   /** Sets the tag of `exec`, which yields its room to all others. @param text Null removes it. */
   setServicesTag: call<(text: string | null) => void>(),
-  /** A job of this tenure has ignored its timeout. With `onOverrun: 'exit'`, the process ends. */
-  reportStuck: call<(name: string, term: number) => void>(),
   /** Adds to the history. */
   note: call<(facts: Facts) => void>(),
   /** The history has the leaders of a name until each `true` was followed by a `false`. */
   trackLeaders: call<(name: string, isTracked: boolean) => void>(),
-  /** Notices come as notifications from now on. */
-  wantNotices: call<() => void>(),
-  /** The listeners have got this sender's batch. */
-  confirmNotices: call<(from: string, outcome: BatchOutcome) => void>(),
-  /** The application has had its chance to subscribe. See `NoticeReceiver.hold`. */
-  endNoticeHold: call<() => void>(),
   beginClosing: call<() => void>(),
 };
 export type NodeCommands = typeof COMMANDS;
@@ -148,6 +157,7 @@ export type BlockingCalls = typeof BLOCKING;
 
 /** Calls that answer later, most of them after a round trip to other nodes. */
 export const REQUESTS = {
+  // ── tenures and saved values ──
   /** @param value Null deletes the record. */
   save: call<
     (
@@ -165,15 +175,12 @@ export const REQUESTS = {
   confirm: call<(name: string, term: number) => Promise<void>>(),
   /** Tells the voters who leads next. @returns Whether a majority knows that node as a candidate. */
   prepareHandover: call<(name: string, term: number, to: string | null) => Promise<boolean>>(),
+
+  // ── elections ──
   /** Those of `names` whose bid waits for a decision of voters that can make one. */
   undecided: call<(names: readonly string[]) => Promise<readonly string[]>>(),
   /** Who holds a name that this node bids for, after all earlier releases. See `SecondLooks`. */
   confirmHolder: call<(name: string) => Promise<string | null>>(),
-  /** Rejects with `ERR_OPTIONS` if the tags are full. */
-  campaignInPartition:
-    call<(name: string, priority: number, stableAfterMs: number) => Promise<void>>(),
-  /** Rejects with `ERR_OPTIONS` if the tags are full. @param text Null removes the share. */
-  setShare: call<(name: string, text: string | null) => Promise<void>>(),
   /** Asks the voters, and waits for an owner with a higher term. Default wait: three leases. */
   untilOwner:
     call<
@@ -184,8 +191,16 @@ export const REQUESTS = {
         signal: AbortSignal | undefined,
       ) => Promise<Owner>
     >(),
-  changeVoters:
-    call<(change: VotersChange, signal: AbortSignal | undefined) => Promise<VotersChanged>>(),
+  /** Rejects with `ERR_OPTIONS` if the tags are full. */
+  campaignInPartition:
+    call<(name: string, priority: number, stableAfterMs: number) => Promise<void>>(),
+  /** Rejects with `ERR_OPTIONS` if the tags are full. @param text Null removes the share. */
+  setShare: call<(name: string, text: string | null) => Promise<void>>(),
+  /** Asks `holder` to hand jobs over. @returns False if it cannot, or does not answer. */
+  reclaim: call<(holder: string, to: string, names: readonly string[]) => Promise<boolean>>(),
+
+  // ── reports ──
+  inspect: call<() => Promise<Inspection>>(),
   /** Asks the voters for all elections. See `Surveyor.survey`. */
   survey: call<(prefix: Uint8Array, isThorough?: boolean) => Promise<Survey>>(),
   /** Asks the members for their history. */
@@ -196,26 +211,29 @@ export const REQUESTS = {
   askTroubles: call<(members: readonly string[]) => Promise<JobsAnswer>>(),
   /** Asks all running members, or only one, whether they have or miss a job. */
   askForJob: call<(name: string, only?: string) => Promise<JobsAnswer>>(),
-  /** The jobs whose last candidate has crashed. From the first call on, the node follows them. */
-  abandonedJobs: call<() => Promise<readonly string[]>>(),
   /** Asks another member for the items behind its hashed elections. */
   askItems: call<(member: string) => Promise<readonly Row[]>>(),
-  /** Asks `holder` to hand jobs over. @returns False if it cannot, or does not answer. */
-  reclaim: call<(holder: string, to: string, names: readonly string[]) => Promise<boolean>>(),
+  /** The jobs whose last candidate has crashed. From the first call on, the node follows them. */
+  abandonedJobs: call<() => Promise<readonly string[]>>(),
+
+  // ── members and voters ──
   broadcast: call<(call: BroadcastCall) => Promise<BroadcastResult>>(),
+  changeVoters:
+    call<(change: VotersChange, signal: AbortSignal | undefined) => Promise<VotersChanged>>(),
   /** Tests which of these voters, which must answer this node, each of the nodes reaches. */
   testReach: call<(nodes: readonly string[], voters: readonly string[]) => Promise<Reach>>(),
   /** As the membership has measured them; null where it has not. */
   roundTripsMs: call<(members: readonly string[]) => Promise<readonly (number | null)[]>>(),
-  /** Declares that a failed member has left. */
-  dismiss: call<(member: string) => Promise<void>>(),
-  inspect: call<() => Promise<Inspection>>(),
-  /** The present addresses of the seeds that the user gave. */
-  lookUpSeeds: call<() => Promise<readonly Address[]>>(),
-  /** Resolves after its notification, when the state is stored. @param reason Null keeps the last one. */
-  setCordon: call<(isOn: boolean, reason: string | null) => Promise<void>>(),
   /** Probes a member. Null without its ack. It may never settle if the node closes meanwhile. */
   askIncarnation: call<(name: string) => Promise<Pick<Member, 'boot' | 'incarnation'> | null>>(),
+  /** Declares that a failed member has left. */
+  dismiss: call<(member: string) => Promise<void>>(),
+  /** The present addresses of the seeds that the user gave. */
+  lookUpSeeds: call<() => Promise<readonly Address[]>>(),
+
+  // ── this node ──
+  /** Resolves after its notification, when the state is stored. @param reason Null keeps the last one. */
+  setCordon: call<(isOn: boolean, reason: string | null) => Promise<void>>(),
   /** @param now Drops removed keys at once. @returns False if the node has no key file. */
   reloadKeys: call<(now: boolean) => Promise<boolean>>(),
   /** Resolves when the node has sent what earlier calls have caused, or when it closes. */
