@@ -17,6 +17,10 @@ const READY_MAX_US = 60_000_000;
 /** Saved before a test replaces it with a fake. */
 const { setImmediate } = globalThis;
 
+/** Short enough for the 200 characters in which an error is logged. */
+export const OUTRUNS =
+  '; a test cluster outruns real I/O, so fake that, or let real time pass with advanceTimers: (ms) => new Promise((go) => setTimeout(go, ms))';
+
 interface Datagram {
   readonly from: Address;
   readonly to: Address;
@@ -179,7 +183,7 @@ export class Machines {
     promise.then(settled, settled);
     if ((await this.find(() => isSettled || null, withinMs)) !== null) return promise;
     throw new Error(
-      `the promise is still pending after ${withinMs / 1_000} s of the cluster's time`,
+      `the promise is still pending after ${withinMs / 1_000} s of the cluster's time${OUTRUNS}`,
     );
   }
 

@@ -23,6 +23,7 @@ import type {
   Items,
 } from './jobs/distribute/distribution.ts';
 import { Jobs } from './jobs/jobs.ts';
+import { usersValueAt } from './jobs/saved-values.ts';
 import { type ItemOption, type LocateOptions, Locator } from './jobs/locator.ts';
 import { type BroadcastOptions, Broadcaster } from './notices/broadcaster.ts';
 import { type Broadcast, Subscriptions } from './notices/subscriptions.ts';
@@ -98,7 +99,7 @@ export class ClusterNode implements AsyncDisposable {
     this.#backend = backend;
     this.name = backend.settings.name;
     this.instance = instanceOf({ name: this.name, boot: backend.runtime.boot });
-    const campaigns = new Campaigns(backend, introspection);
+    const campaigns = new Campaigns(backend, introspection, usersValueAt(backend));
     this.#campaigns = campaigns;
     this.#jobs = new Jobs(backend, campaigns);
     this.#locator = new Locator(backend);

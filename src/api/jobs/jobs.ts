@@ -284,6 +284,7 @@ export class Jobs {
     const placed = new PlacedJob(this.#campaigns.placement, 'schedule', { spreads });
     return {
       drainMs: drainMs ?? ms(settings.election.drainTimeoutUs),
+      timeoutAdvice: settings.timeoutAdvice,
       leaseMs: ms(settings.election.leaseUs),
       setTimer: (afterMs, callback) => backend.setTimer(afterMs, callback),
       pastOf: (name, signal) =>

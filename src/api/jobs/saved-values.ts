@@ -1,7 +1,12 @@
 import { ms } from '../../common/clocks.ts';
 import { BellwetherError } from '../../common/errors.ts';
 import type { Campaigns } from '../leadership/campaigns.ts';
-import { type SavedText, bytesToSave, savedText } from '../leadership/lease-record.ts';
+import {
+  type SavedText,
+  type UsersValue,
+  bytesToSave,
+  savedText,
+} from '../leadership/lease-record.ts';
 import type { Lease } from '../leadership/lease.ts';
 import type { NodeBackend } from '../../node/backend.ts';
 import { checkElectionName } from '../../node/options/election-options.ts';
@@ -12,6 +17,12 @@ import { isScheduleRecord } from './schedule/schedule-record.ts';
 
 /** How long a worker gets to hand its name over. Its drain timeout is not known here. */
 const BORROW_MS = 60_000;
+
+/** @internal For a name that is a schedule's, or was one, that is the value of its runs. */
+export const usersValueAt =
+  (backend: NodeBackend): UsersValue =>
+  async (name, found, signal) =>
+    isScheduleRecord(found.value) ? savedText(await backend.peek(runValueOf(name), signal)) : found;
 
 /**
  * Saved values, for those who do not hold their leases.
@@ -63,8 +74,7 @@ export class SavedValues {
 
   /** For a schedule, this is the value of its runs. */
   async read(name: string, signal?: AbortSignal): Promise<SavedText> {
-    const own = await this.#peek(name, signal);
-    return isScheduleRecord(own.value) ? this.#peek(runValueOf(name), signal) : own;
+    return usersValueAt(this.#backend)(name, await this.#peek(name, signal), signal);
   }
 
   /**

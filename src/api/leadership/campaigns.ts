@@ -13,6 +13,7 @@ import { OverdueWatch } from './overdue-watch.ts';
 import { type Lane, Pacer } from './pacer.ts';
 import { rankOf } from './rank.ts';
 import { Stop, type StopSignal, onAbort, waitFor } from '../../node/waiting.ts';
+import type { UsersValue } from './lease-record.ts';
 import { WorkInProgress } from './work-in-progress.ts';
 
 export interface CampaignOptions {
@@ -60,6 +61,7 @@ export class Campaigns {
   readonly work: WorkInProgress;
   readonly introspection: Introspection;
   readonly #backend: NodeBackend;
+  readonly #usersValue: UsersValue;
   readonly #campaigns = new Map<string, Campaign>();
   /** The context of the jobs that are no scheduled runs. */
   readonly #context: JobContext = { owner: this };
@@ -80,8 +82,9 @@ export class Campaigns {
    */
   readonly #withoutRecord = new WeakMap<Lease, Lease>();
 
-  constructor(backend: NodeBackend, introspection: Introspection) {
+  constructor(backend: NodeBackend, introspection: Introspection, usersValue: UsersValue) {
     this.#backend = backend;
+    this.#usersValue = usersValue;
     this.introspection = introspection;
     this.pacer = new Pacer(backend);
     this.work = new WorkInProgress(backend, this.pacer);
@@ -266,6 +269,7 @@ export class Campaigns {
       notice,
       abortWatched: this.introspection.abort,
       calls: this.calls,
+      usersValue: WORK[work].isOurs || this.kindOf(name) === 'schedule' ? null : this.#usersValue,
       onFinished,
       onChange: this.#review,
     });

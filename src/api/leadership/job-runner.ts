@@ -1,6 +1,6 @@
 import * as is from '../../node/options/arguments.ts';
 import { ms } from '../../common/clocks.ts';
-import type { BellwetherError } from '../../common/errors.ts';
+import { BellwetherError } from '../../common/errors.ts';
 import type { NodeBackend } from '../../node/backend.ts';
 import { WORK, type Work } from '../../node/options/work.ts';
 import { Stop, type StopSignal, onAbort, pause, waitFor } from '../../node/waiting.ts';
@@ -73,6 +73,7 @@ interface JobLease {
   readonly signal: AbortSignal;
   readonly held: boolean;
   readonly resign: () => void;
+  readonly reportStale?: (seenTerm: number) => boolean;
 }
 
 /** A tenure whose lease `runJob` passes to a job. */
@@ -213,6 +214,8 @@ export function runJob<L extends JobLease>(
             );
           break;
         }
+        const isStale = reportIfStale(lease, error);
+        if (isStale && onError !== 'throw') break;
         if (onError !== 'retry') onGiveUp?.(error);
         if (onError === 'throw') {
           backend.events.emitJobError({ election }, error);
@@ -273,4 +276,18 @@ export function runJob<L extends JobLease>(
     stopListening.push(backend.events.on('closed', () => done()));
     return () => stopListening.forEach((each) => each());
   });
+}
+
+/**
+ * A gate that got only the name and the term cannot tell the lease. The next term would be too low
+ * again. @returns Whether the lease was given up for a higher term.
+ */
+function reportIfStale({ name, reportStale }: JobLease, error: unknown): boolean {
+  if (!(error instanceof BellwetherError) || error.code !== 'ERR_STALE_TERM') return false;
+  const { election, seen } = error.details;
+  try {
+    return election === name && reportStale?.(seen as number) === true;
+  } catch {
+    return false; // no leader can have that term, so the job's own error is reported
+  }
 }

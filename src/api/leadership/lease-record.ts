@@ -55,6 +55,13 @@ export interface LeaseRecord {
   readonly deleteSaved: (options?: SaveOptions) => Promise<void>;
 }
 
+/** @internal Gives a job the user's value in place of a record that the library has saved. */
+export type UsersValue = (
+  name: string,
+  found: SavedText,
+  signal?: AbortSignal,
+) => Promise<SavedText>;
+
 const SAVE_OPTIONS: Schema<SaveOptions> = { signal };
 const encoder = new TextEncoder();
 /** Keeps a leading byte order mark, which a decoder would otherwise strip from a saved value. */
@@ -81,6 +88,7 @@ export function bytesToSave(text: string): Uint8Array {
  * backend.
  *
  * @param checkWrite Throws if the holder may no longer write.
+ * @param usersValue Null for a lease of the library's own.
  */
 export function createLeaseRecord(
   backend: NodeBackend,
@@ -88,6 +96,7 @@ export function createLeaseRecord(
   term: number,
   checkWrite: () => void,
   calls: OpenCalls,
+  usersValue: UsersValue | null,
 ): LeaseRecord {
   const write = (bytes: Uint8Array | null, signal: AbortSignal | undefined): Promise<void> => {
     checkWrite();
@@ -95,8 +104,11 @@ export function createLeaseRecord(
   };
   const signalOf = (method: string, options: SaveOptions | undefined): AbortSignal | undefined =>
     backend.check.options(method, options, SAVE_OPTIONS).signal;
-  const read = async (method: string, options: SaveOptions | undefined): Promise<SavedText> =>
-    savedText(await calls.track(backend.saved(name, term, signalOf(method, options))));
+  const read = async (method: string, options: SaveOptions | undefined): Promise<SavedText> => {
+    const signal = signalOf(method, options);
+    const found = savedText(await calls.track(backend.saved(name, term, signal)));
+    return usersValue?.(name, found, signal) ?? found;
+  };
   return {
     async save(value, options) {
       const bytes = bytesToSave(backend.check.one('save', 'value', value, storedText));

@@ -14,7 +14,7 @@ import type { Introspection, Notice } from '../../node/introspection.ts';
 import type { JobTenure } from './job-runner.ts';
 import { LEASE_END } from '../../common/lease-end.ts';
 import type { OpenCalls } from './open-calls.ts';
-import { createLeaseRecord, type LeaseRecord } from './lease-record.ts';
+import { createLeaseRecord, type LeaseRecord, type UsersValue } from './lease-record.ts';
 
 /**
  * Leadership of one election, for as long as it lasts. You may take its functions off the object:
@@ -201,6 +201,7 @@ interface TenureOptions {
   readonly notice: Notice | undefined;
   readonly abortWatched: Introspection['abort'];
   readonly calls: OpenCalls;
+  readonly usersValue: UsersValue | null;
   /** Called when the application has released the lease. */
   readonly onFinished: () => void;
   /** Called when the work has ended, and when the lease has. */
@@ -211,7 +212,7 @@ export function createTenure(
   backend: NodeBackend,
   name: string,
   term: number,
-  { work, notice, abortWatched, calls, onFinished, onChange }: TenureOptions,
+  { work, notice, abortWatched, calls, usersValue, onFinished, onChange }: TenureOptions,
 ): Tenure {
   const hasJob = WORK[work].isSeen;
   const mayBeKept = WORK[work].isOurs !== true && backend.settings.election.waitsForJobs === true;
@@ -390,7 +391,7 @@ export function createTenure(
   const checkWrite = (): void => {
     if (isFinished && lastSave !== null) assertHeld();
   };
-  const record = createLeaseRecord(backend, name, term, checkWrite, calls);
+  const record = createLeaseRecord(backend, name, term, checkWrite, calls, usersValue);
   const { save, saved, inspectSaved, deleteSaved } = record;
   const fields = {
     exclusive: true,

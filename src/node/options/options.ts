@@ -306,6 +306,8 @@ export interface NodeSettings extends BlockLimits {
   readonly releaseOnExit?: boolean | undefined;
   /** As a voter, it would forget saved values at a restart, and its user has not accepted that. */
   readonly isLossy?: boolean;
+  /** The end of the message of a run's timeout, where the time is not real. */
+  readonly timeoutAdvice?: string;
   /** Only for a sibling: the settings of the node that has the machine's port. */
   readonly machineNode?: NodeSettings;
   readonly membership: MembershipConfig;

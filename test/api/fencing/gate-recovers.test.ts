@@ -7,6 +7,10 @@ const JOBS = {
   item: (node, job) => node.distribute('relay', ['one'], (_item, lease) => job(lease)),
 };
 const WRITES = {
+  'the name and the term, and the error escapes': (gate, { name, term }) => {
+    gate.admit({ name, term });
+    return true;
+  },
   'the lease, and the job catches the error': (gate, lease) => {
     try {
       gate.admit(lease);

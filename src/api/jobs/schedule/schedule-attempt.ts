@@ -37,7 +37,7 @@ export interface Attempt {
 export async function runAttempt<L extends ScheduleLease>(
   host: Pick<
     ScheduleHost<L>,
-    'setTimer' | 'drainMs' | 'onStuck' | 'elapsedMs' | 'warn' | 'stopping'
+    'setTimer' | 'drainMs' | 'onStuck' | 'timeoutAdvice' | 'elapsedMs' | 'warn' | 'stopping'
   >,
   lease: L,
   { dueMs, timeoutMs, guarantee, job, cancelled, onStop, onTimeout }: Attempt,
@@ -76,7 +76,7 @@ export async function runAttempt<L extends ScheduleLease>(
     clearTimer = host.setTimer(timeoutMs, () => {
       hasTimerFired = true;
       if (!lease.held) return; // it was told to stop, and is repeated
-      const message = `the run did not end within ${duration(timeoutMs)}`;
+      const message = `the run did not end within ${duration(timeoutMs)}${host.timeoutAdvice ?? ''}`;
       endEarly(new BellwetherError('ERR_TIMEOUT', message, { election, due, reason: 'timeout' }));
     });
   try {

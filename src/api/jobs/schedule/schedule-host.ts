@@ -71,6 +71,8 @@ export interface ScheduleHost<L extends ScheduleLease = ScheduleLease> extends T
   /** How long a job may take to end after its signal has aborted. */
   readonly drainMs: number;
   readonly leaseMs: number;
+  /** See `NodeSettings`. */
+  readonly timeoutAdvice?: string | undefined;
   /**
    * Runs `job` in each tenure, as `ClusterNode.lead` does. The caller aborts `signal` at the latest
    * when this has settled.
