@@ -1,4 +1,5 @@
 import { ClusterNode } from '../../src/api/cluster-node.ts';
+import { internalsOf } from '../../src/api/internals.ts';
 import type { LocalNode } from '../../src/node/local-node.ts';
 import { introspection } from '../../src/platform/process/introspection.ts';
 import { simulatedNode } from '../world/cluster-node.ts';
@@ -10,11 +11,13 @@ import { behindThread, blockLimitsOf } from './threaded-program.ts';
  *
  * @param start Starts the program.
  * @param onError Gets each error that the node logs.
+ * @param hasGrace Without it, a leave stops all work at once, because the process ends a second later.
  */
 export function nodeWithProgram(
   setup: NodeSetup,
   start: (node: ClusterNode, local: LocalNode) => void,
   onError: (error: unknown) => void,
+  hasGrace: boolean,
 ): SimulatedNode {
   const maxBlockMs = setup.thread?.maxBlockMs;
   const blockLimits = maxBlockMs === undefined ? {} : blockLimitsOf(setup, maxBlockMs);
@@ -28,7 +31,7 @@ export function nodeWithProgram(
       start(node, local);
     },
     campaign: () => true,
-    leave: () => void node.close(),
+    leave: () => void (hasGrace ? node.close() : internalsOf(node).closing.closeNow()),
   };
   // Not a copy: the getters of `plain` throw until the node has begun.
   return Object.assign(Object.create(plain) as SimulatedNode, own);

@@ -15,6 +15,8 @@ interface ProgramOptions extends Pick<WorldOptions, 'plan' | 'trace' | 'observer
   readonly application: Partial<SimulatedApplication>;
   /** In a plan with `maxBlockUs`, a block stops only the program. Default: the whole process. */
   readonly hasThreads?: boolean;
+  /** Whether runs and locks get the grace when their node leaves. Default: false. */
+  readonly hasGrace?: boolean;
 }
 
 /** A world whose processes run asynchronous programs against the library's public methods. */
@@ -47,6 +49,7 @@ export function worldWithPrograms(options: ProgramOptions): World {
         (error) => {
           if (!isExpected(error)) observer.stepped(setup.name, false, error, world.nowUs);
         },
+        options.hasGrace === true,
       ),
   });
   return world;

@@ -78,6 +78,7 @@ export async function runJobs(
     },
     isExpected: isPlanned,
     hasThreads: true,
+    hasGrace: true,
     application: {
       onChange: (_, process, change) => {
         if (change.type === 'lost')
