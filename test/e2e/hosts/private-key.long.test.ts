@@ -132,3 +132,26 @@ it('a cluster of the previous release gets the key in rolling restarts', async (
     [last, name] = [next, `n${i}`];
   }
 }, 120_000);
+
+it("the advice for a container's open secret works without sudo", async () => {
+  const file = '/run/secrets/key';
+  const container = (definition: string) => {
+    const provide = `mount -t tmpfs none /run; mkdir -m 755 /run/secrets; echo ${'A'.repeat(43)} | install ${definition} /dev/stdin ${file}`;
+    const through = ['unshare', '--mount', 'sh', '-ec', `${provide}; exec "$@"`, 'sh'];
+    return agent([...through, ...as(ALICE, '/')], 'a', ['--key-file', file]);
+  };
+  const refused = container('-m 444');
+  expect((await refused.ended()).code).toBe(2);
+  expect(refused.stderr).toContain(`uid=${ALICE},mode=0400`);
+  expect(refused.stderr).not.toContain('sudo');
+  await container(`-m 400 -o ${ALICE}`).line('elected');
+});
+
+it('the previous release joins with the private key as its key file', async () => {
+  const user = ['env', `HOME=${homeOf(0)}`];
+  const seed = await addressOf(agent(user, 'a'));
+  await meets(
+    agent(user, 'b', ['--key-file', sharedKey(0), '--join', seed], previousCommands()),
+    'a',
+  );
+});
