@@ -61,7 +61,7 @@ export class Closing {
   abortSignals(): void {
     for (const tenure of this.#campaigns.work.unfinished)
       tenure.lose({ reason: 'shutdown', overrunMs: 0 });
-    this.#perPartition.abortSignals();
+    void this.#perPartition.close();
   }
 
   /** What is left of the grace and the drain. */

@@ -204,11 +204,6 @@ export class PerPartition {
     await Promise.all(ended);
   }
 
-  /** @internal The process exits. */
-  abortSignals(): void {
-    for (const { tenure } of this.#candidacies.values()) tenure?.stop('shutdown', null);
-  }
-
   async #campaign(
     name: string,
     options: Stoppable<PartitionOptions>,
