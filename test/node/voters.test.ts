@@ -298,8 +298,8 @@ describe('a voter that has failed', () => {
 });
 
 describe('a voter with a state directory', () => {
-  const restart = async (world: TestMachines, name: string, isOrderly: boolean): Promise<void> => {
-    const closed = isOrderly ? world.node(name).close() : null;
+  const restart = async (world: TestMachines, name: string, isOrderly: boolean, options = {}) => {
+    const closed = isOrderly ? world.node(name).close(options) : null;
     await world.run(100);
     await closed;
     world.kill(name);
@@ -320,7 +320,7 @@ describe('a voter with a state directory', () => {
     await world.run(3_000);
     expect(lease.held).toBe(true);
     const next = nodeOf('b').campaign('job');
-    await restart(world, 'a', true);
+    await restart(world, 'a', true, { timeoutMs: 50 });
     expect(await stateOf(next)).toBe('pending'); // nobody has released the lease
     await world.run(1_000);
     expect((await next).term).toBeGreaterThan(lease.term);

@@ -40,14 +40,15 @@ const SERVICE = `
   await node.close();
   console.log(JSON.stringify({ imported, started }));`;
 
-/** The source files and packages in these bundles, from the comment that precedes each. */
+/**
+ * The source files and packages in these bundles, from the comment that precedes each. For a file
+ * in `src/`, the build leaves out that folder and the extension.
+ */
 const modulesIn = (scripts: string[]): string[] =>
   scripts
     .filter((url) => url.includes('/dist/'))
-    .flatMap((url) => [
-      ...readFileSync(new URL(url), 'utf8').matchAll(/^\/\/ (\w\S+\.[cm]?[jt]s)$/gm),
-    ])
-    .map(([, path]) => path!);
+    .flatMap((url) => [...readFileSync(new URL(url), 'utf8').matchAll(/^\/\/ (\w\S+)$/gm)])
+    .map(([, path]) => (/\.[cm]?[jt]s$/.test(path!) ? path! : `src/${path}.ts`));
 
 describe('a service', () => {
   const serve = async (options: object) => {

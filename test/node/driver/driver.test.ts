@@ -224,7 +224,7 @@ describe('a node that closes', () => {
       ClusterNode,
     ];
     await world.run(4_000);
-    // Because of this job, the close takes as long as the drain timeout.
+    // Because of this job, the close takes as long as it may.
     void a.lead('slow', () => new Promise<void>(() => {}));
     const before = b.perPartition.campaign('cache', { priority: 1 });
     await world.run(4_000);
@@ -238,7 +238,7 @@ describe('a node that closes', () => {
     await world.run(1_000);
     runs = 0;
     const led: string[] = [];
-    const closing = a.close();
+    const closing = a.close({ timeoutMs: 5_000 });
     a.on('partition', ({ change, election }) => void (change === 'elected' && led.push(election)));
     expect(await stateOf(a.perPartition.campaign('late'))).toBe('rejected ERR_CLOSED');
     await world.run(100);
