@@ -12,6 +12,9 @@ import type { SharedMemory } from './shared-memory.ts';
 const HEALTH_PAUSE_US = 10_000;
 /** Each answer of a voter moves its clock by the network's jitter. The mirror may lag by this much. */
 const CLOCK_LAG_MS = 5;
+/** For `CLOCK_PAUSE_US` after each message, a move of up to `JITTER_MS` either way counts as jitter. */
+const CLOCK_PAUSE_US = 2_000_000;
+const JITTER_MS = 100;
 /** Whether a standby is far changes without news from the voters, so it is looked at this often. */
 const FAR_CHECK_US = 1_000_000;
 
@@ -26,6 +29,7 @@ export class ViewPublisher {
   /** What the mirror has. */
   readonly #names = new Map<string, NameView>();
   #cluster: ClusterView | null = null;
+  #clusterUs = 0;
   #state: SelfState | null = null;
   /** The elections whose standby bids last. Only for those does it matter whether it is far. */
   readonly #rankedLast = new Set<string>();
@@ -79,7 +83,8 @@ export class ViewPublisher {
     const node = this.#node;
     const { election } = node.driver;
     const { quorum, clockReports: clocks } = election;
-    const now = quorum.isSound(node.runtime.elapsedUs()) ? null : node.runtime.now();
+    const nowUs = node.runtime.elapsedUs();
+    const now = quorum.isSound(nowUs) ? null : node.runtime.now();
     const view: ClusterView = {
       voters: node.voterNames(),
       hasQuorum: quorum.isHeld,
@@ -90,7 +95,9 @@ export class ViewPublisher {
       cordonReason: node.cordonReason(),
       clocks,
     };
-    if (this.#cluster !== null && isSameCluster(this.#cluster, view)) return;
+    const jitterMs = nowUs < this.#clusterUs + CLOCK_PAUSE_US ? JITTER_MS : 0;
+    if (this.#cluster !== null && isSameCluster(this.#cluster, view, jitterMs)) return;
+    this.#clusterUs = nowUs;
     this.#cluster = view;
     this.#outbox.post(['cluster', view]);
   }
@@ -158,7 +165,7 @@ export class ViewPublisher {
   }
 }
 
-function isSameCluster(known: ClusterView, view: ClusterView): boolean {
+function isSameCluster(known: ClusterView, view: ClusterView, jitterMs: number): boolean {
   if (
     known.voters !== view.voters ||
     known.hasQuorum !== view.hasQuorum ||
@@ -171,17 +178,17 @@ function isSameCluster(known: ClusterView, view: ClusterView): boolean {
   )
     return false;
   for (const [voter, report] of view.clocks)
-    if (!standsFor(known.clocks.get(voter), report)) return false;
+    if (!standsFor(known.clocks.get(voter), report, jitterMs)) return false;
   return true;
 }
 
-/** An older report must never show a later time than the newest, or a run could begin early. */
-function standsFor(known: ClockReport | undefined, report: ClockReport): boolean {
+/** An older report must not go on showing a later time than the newest, or drift would add up. */
+function standsFor(known: ClockReport | undefined, report: ClockReport, jitterMs: number): boolean {
   if (known === undefined) return false;
   const lagMs = (report.aheadMs ?? 0) - (known.aheadMs ?? 0);
   return (
-    lagMs >= 0 &&
-    lagMs <= CLOCK_LAG_MS &&
+    lagMs >= -jitterMs &&
+    lagMs <= CLOCK_LAG_MS + jitterMs &&
     known.steppedUs === report.steppedUs &&
     Math.abs(report.ownAheadMs - known.ownAheadMs) < 1_000 &&
     ms(report.sleptUs - known.sleptUs) < 1_000

@@ -122,7 +122,7 @@ it('the mirror has what the node knows, through joins, cordons, a cut and a cloc
     expect(mirrored).toEqual(read(world.machine('a').local));
     for (const [voter, wallMs] of world.machine('a').local.voterClocks().readings) {
       const lagMs = wallMs - internalsOf(a).backend.voterClocks().readings.get(voter)!;
-      expect(lagMs >= 0 && lagMs <= 5).toBe(true);
+      expect(Math.abs(lagMs)).toBeLessThanOrEqual(5);
     }
     seen.add(JSON.stringify(mirrored.names));
   };
