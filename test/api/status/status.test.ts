@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { createRandom } from '../../../src/common/random.ts';
 import type { ClusterNode } from '../../../src/api/cluster-node.ts';
 import type { StatusOptions } from '../../../src/api/status/cluster-status.ts';
 import { TestMachines, threeVoters, voters } from '../../support/machines.ts';
@@ -126,8 +127,9 @@ describe('node.status()', () => {
       const node = await newcomer(world);
       const socket = world.socket('new');
       const onDatagram = socket.onDatagram.bind(socket);
-      let count = 0;
-      socket.onDatagram = (...args) => void ((count += 1) % 9 === 0 || onDatagram(...args));
+      // A fixed period can fall in step with the retries, and hit the same part of each.
+      const random = createRandom(1);
+      socket.onDatagram = (...args) => void (random.below(9) === 0 || onDatagram(...args));
       const status = await statusOf(world, node);
       expect(status.elections).toMatchObject([{ name: 'worker', leader: 'c' }]);
       const leaders = [a, b].map(({ name, distributions }) => ({
