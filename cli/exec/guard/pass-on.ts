@@ -28,10 +28,12 @@ export function passOn(firstPid: number, name: NodeJS.Signals): void {
   const mayDie = (one: Process): boolean => has(one.caughtSignals, 'SIGVTALRM') && isShell(one.pid);
   const handlers = (one: Process): Process[] =>
     catches(one) && !mayDie(one) ? [one] : childrenOf(one).flatMap(handlers);
+  const innermost = (one: Process): Process[] => {
+    const inner = childrenOf(one).flatMap(innermost);
+    return inner.length === 0 && catches(one) ? [one] : inner;
+  };
   const programs = (one: Process): Process[] =>
-    catches(one) || !(isShell(one.pid) || isPackageRunner(one))
-      ? [one]
-      : childrenOf(one).flatMap(programs);
-  const receivers = [handlers(first), programs(first).filter(catches), programs(first)];
+    isShell(one.pid) || isPackageRunner(one) ? childrenOf(one).flatMap(programs) : [one];
+  const receivers = [handlers(first), innermost(first), programs(first)];
   for (const { pid } of receivers.find((some) => some.length > 0) ?? []) signal(pid, name);
 }

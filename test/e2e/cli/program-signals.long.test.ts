@@ -167,3 +167,27 @@ it('a command under lock keeps the variables of its scheduled run', async () => 
   const command = start('lock', line, 'env', ...run);
   expect(await command.line('has')).toMatchObject({ run: '2027-01-01T03:00:00Z 2 1' });
 });
+
+describe('a stage of a shell line that writes to a pipe', () => {
+  const say = (event: string): string => `echo '{"event":"${event}"}'`;
+  const exec = (line: string) => new Started([...WORDS['exec --agent'](), '--shell-command', line]);
+
+  it('gets a signal that it traps beside EXIT', async () => {
+    const script = join(root, 'reloads.sh');
+    const traps = `got() { ${say('trapped')}; }; trap got USR2; trap true EXIT`;
+    writeFileSync(script, `${traps}; ${say('up')}; while sleep 0.1; do :; done`);
+    const command = exec(`bash ${script} | cat`);
+    await command.line('up');
+    command.kill('SIGUSR2');
+    expect(await command.line('trapped')).toBeDefined();
+  });
+
+  it('has drained before the line cleans up', async () => {
+    const cleanUp = `clean() { ${say('cleaned')}; }; trap clean EXIT`;
+    const command = exec(`exec 3>&1; ${cleanUp}; ${SERVE} >&3 | cat`);
+    await command.line('up');
+    command.kill('SIGTERM');
+    await command.ended();
+    expect(command.lines.map(({ event }) => event)).toEqual(['up', 'saved', 'cleaned']);
+  });
+});

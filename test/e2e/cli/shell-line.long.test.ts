@@ -52,6 +52,9 @@ describe('a pipeline', () => {
     'list=(a "b|c"); ((1 | 2)) && echo "${list[1]}" >| /dev/null | cat',
     'echo a | read x; echo "[$x]"',
     'echo "a | cat',
+    '(exit 7); echo "ended with $?" | cat',
+    'set -e; false || echo "failed with $?" | cat',
+    'x=$(echo a | while read l; do case $l in a) echo yes;; esac; done); echo $x',
   ])('otherwise means what it does in bash: %s', (line) => {
     const { status, stdout } = outcome(['bash', '-c', line]);
     expect(ours(line, '/bin/bash')).toMatchObject({ status, stdout });
@@ -66,4 +69,19 @@ it.each([
   ['echo "a\\tb"', '/bin/bash', 'a\\tb\n'],
 ])('%s with SHELL=%s', (line, named, stdout) => {
   expect(ours(line, named)).toEqual({ status: 0, stdout, stderr: '' });
+});
+
+it.each([
+  'UID=1234 printenv UID',
+  'printenv UID',
+  'set -e; x=$(false; echo on); echo $x',
+  'n=$(echo a | wc -l); echo $n',
+])('a line keeps the meaning that it has in dash: %s', (line) => {
+  const inDash = outcome(['dash', '-c', line]);
+  expect(ours(line)).toEqual(inDash);
+});
+
+it('a pipeline in a substitution also works without bash', () => {
+  const script = shellCommand('n=$(echo a | wc -l); echo $n', '/bin/bash').at(-1);
+  expect(outcome(['dash', '-c', script])).toEqual({ status: 0, stdout: '1\n', stderr: '' });
 });

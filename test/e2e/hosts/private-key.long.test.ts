@@ -77,6 +77,15 @@ it('a node on loopback answers its user and root, and no other user', async () =
   });
 }, 60_000);
 
+it('a command finds the key although the first node of its list is down', async () => {
+  const alice = as(ALICE, homeOf(ALICE));
+  const [gone, a] = [agent(alice, 'b'), agent(alice, 'a')];
+  const join = [await addressOf(gone), await addressOf(a)].join();
+  gone.kill('SIGKILL');
+  await gone.ended();
+  expect(run(['env'], 'status', '--join', join).stdout).toContain('voter');
+}, 60_000);
+
 it('a command also joins an insecure node of a user who has a key', async () => {
   const alice = as(ALICE, homeOf(ALICE));
   await addressOf(agent(alice, 'a'));
