@@ -606,7 +606,9 @@ export class ClusterNode implements AsyncDisposable {
    */
   isHeld(name: string): boolean {
     this.#backend.check.one('isHeld', 'name', name, rules.askedName);
-    return this.#backend.isHeld(name) && this.#campaigns.isLeading(name);
+    const isHeld = this.#backend.isHeld(name) && this.#campaigns.isLeading(name);
+    if (!isHeld) this.#campaigns.denyLease(name);
+    return isHeld;
   }
 
   /**

@@ -54,7 +54,7 @@ describe('a member without elections (session.S9, S10)', () => {
     await world.run(6_200);
     expect(leader()).toBe('m0');
     world.link = (...ends) => !ends.includes('x') || !ends.some((end) => voters.includes(end));
-    void world.node('m0').close();
+    void world.node('m0').close({ timeoutMs: 100 });
     expect(await msUntil(world, () => leader() === null)).toBeLessThan(5 * RENEW_MS);
   });
 

@@ -43,6 +43,8 @@ interface Campaign {
   givenUp: boolean;
   /** Set if a scheduled run has asked for the lease. */
   readonly notice: Notice | undefined;
+  /** Aborts when a closing node no longer grants this lease. Null: it does until it has closed. */
+  readonly closing: StopSignal | null;
   readonly won: (tenure: Tenure) => void;
   readonly failed: (reason: unknown) => void;
 }
@@ -123,9 +125,15 @@ export class Campaigns {
     return this.isInJob ? job() : context.run(this.#context, job);
   }
 
-  /** Aborts when a closing node begins no more work of this kind. */
+  /** Aborts when a closing node begins no more work of this kind for the present code. */
   closingFor(work: Work = 'worker'): StopSignal {
-    return WORK[work].servesRuns ? this.work.runsEnded : this.#closing;
+    const { servesRuns } = WORK[work];
+    if (servesRuns === undefined) return this.#closing;
+    const job = this.introspection.context.getStore();
+    const isServed =
+      servesRuns === 'all' ||
+      (job === undefined ? servesRuns === 'no-other-job' : job.notice !== undefined);
+    return isServed ? this.work.runsEnded : this.#closing;
   }
 
   /**
@@ -143,7 +151,8 @@ export class Campaigns {
     const { work = 'worker' } = candidate;
     const isOfCaller = work === 'lock' || work === 'acquired' || work === 'campaign';
     const notice = isOfCaller ? this.introspection.context.getStore()?.notice : undefined;
-    if (this.#isClosedTo(candidate)) return Promise.reject(this.#refusal(notice));
+    const closing = WORK[work].stop === 'never' ? null : this.closingFor(work);
+    if (this.#isClosedTo({ closing })) return Promise.reject(this.#refusal(notice));
     if (signal?.aborted === true) return Promise.reject(signal.reason);
     const internalLock = work === 'borrowed' ? null : this.endOfInternalLock(name, signal);
     if (internalLock !== null)
@@ -157,6 +166,7 @@ export class Campaigns {
         tenure: null,
         givenUp: false,
         notice,
+        closing,
         won,
         failed,
       };
@@ -232,10 +242,19 @@ export class Campaigns {
     // The node's thread may have won, and told other nodes, before this thread has heard of it.
     if (!this.isLeading(name)) this.#backend.catchUp();
     const lease = this.#campaigns.get(name)?.tenure?.lease;
-    if (lease?.held !== true) return null;
+    if (lease?.held !== true) return this.denyLease(name);
     if (this.kindOf(name) !== 'schedule') return lease;
     if (!this.#withoutRecord.has(lease)) this.#withoutRecord.set(lease, withoutRecord(lease));
     return this.#withoutRecord.get(lease)!;
+  }
+
+  /** Call this when the program asks for a lease that it does not hold. A run may then stop early. */
+  denyLease(name: string): null {
+    const notice = this.introspection.context.getStore()?.notice;
+    const tenure = this.tenureOf(name);
+    const isStop = tenure?.isLost === true && (tenure.work === 'run' || this.#closing.aborted);
+    if (notice !== undefined && isStop) notice.isTaken = true;
+    return null;
   }
 
   /** This node's tenure in the election. It outlasts a stop signal until another node may lead. */
@@ -300,7 +319,7 @@ export class Campaigns {
     if (campaign === undefined) return;
     // The lease ended before the application was told that it had one, so the campaign goes on.
     if (campaign.tenure === null) {
-      if (!campaign.givenUp) this.#becomeCandidate(name, campaign.candidate);
+      if (!campaign.givenUp) this.#becomeCandidate(campaign);
       return;
     }
     this.#campaigns.delete(name);
@@ -312,7 +331,7 @@ export class Campaigns {
   /** Rejects the campaigns that have not been won, and tells the work without a grace to stop. */
   close(): void {
     const withdraw = (campaign: Campaign): void => {
-      if (this.#isClosedTo(campaign.candidate)) this.#closeOne(campaign);
+      if (this.#isClosedTo(campaign)) this.#closeOne(campaign);
     };
     this.#closing.abort(closed());
     this.pacer.sweep(this.#campaigns, withdraw);
@@ -334,8 +353,8 @@ export class Campaigns {
     }
   }
 
-  #isClosedTo({ work = 'worker' }: CandidateOptions): boolean {
-    return WORK[work].stop === 'never' ? this.#backend.isClosed : this.closingFor(work).aborted;
+  #isClosedTo({ closing }: Pick<Campaign, 'closing'>): boolean {
+    return closing?.aborted ?? this.#backend.isClosed;
   }
 
   /** A run whose call is refused has learned that its node closes. */
@@ -346,12 +365,13 @@ export class Campaigns {
 
   #bidFirst(campaign: Campaign): void {
     if (this.#campaigns.get(campaign.name) !== campaign || campaign.tenure !== null) return;
-    this.#becomeCandidate(campaign.name, campaign.candidate);
+    this.#becomeCandidate(campaign);
     if (campaign.givenUp) this.#endGivenUp(campaign);
   }
 
-  #becomeCandidate(name: string, candidate: CandidateOptions): void {
-    if (this.#isClosedTo(candidate)) return;
+  #becomeCandidate(campaign: Campaign): void {
+    if (this.#isClosedTo(campaign)) return;
+    const { name, candidate } = campaign;
     // For a job that this node has never led, ask the voters to order candidates by hash, so that
     // the standbys share a failed leader's jobs. By waiting time, the oldest would get them all.
     const isStandby = this.#reserved.has(name) && !this.#haveLed.has(candidate);

@@ -74,7 +74,8 @@ export class Closing {
     const { graceUs } = backend.settings.election;
     this.#campaigns.close();
     const ofPartitions = this.#perPartition.close();
-    if (timeoutMs !== undefined) this.#limit(timeoutMs);
+    if (timeoutMs === Infinity) this.#limitGrace(ms(graceUs ?? 0));
+    else if (timeoutMs !== undefined) this.#limit(timeoutMs);
     else if (graceUs !== undefined) this.#limitGrace(ms(graceUs));
     else {
       this.#limitGrace(0);

@@ -1,7 +1,7 @@
 import { ms } from '../../common/clocks.ts';
 import type { NodeBackend } from '../../node/backend.ts';
 import { WORK } from '../../node/options/work.ts';
-import { Stop } from '../../node/waiting.ts';
+import { Stop, onAbort } from '../../node/waiting.ts';
 import type { Tenure } from './lease.ts';
 import type { Pacer } from './pacer.ts';
 
@@ -49,8 +49,15 @@ export class WorkInProgress {
     // A run has asked for this lease, which would be of no use without a grace of its own.
     this.#await(tenure);
     this.#announce(tenure);
+    this.#stopLater(tenure);
+  }
+
+  #stopLater(tenure: Tenure): void {
     const stop = (): void => this.#stop(new Set([tenure]));
-    void tenure.ended.then(this.#backend.setTimer(this.#graceMs, stop));
+    if (WORK[tenure.work].stop !== 'after-runs')
+      void tenure.ended.then(this.#backend.setTimer(this.#graceMs, stop));
+    else if (this.runsEnded.aborted) stop();
+    else void tenure.ended.then(onAbort(this.runsEnded, stop));
   }
 
   /** Call this when a tenure's work or its lease has ended. */
@@ -74,10 +81,12 @@ export class WorkInProgress {
   close(): void {
     this.#awaited = new Set();
     const atOnce = new Set<Tenure>();
+    for (const tenure of this.#all) if (tenure.work === 'lent-run') this.#runs.add(tenure);
     for (const tenure of this.#all) {
       this.#await(tenure);
       const isSpared = WORK[tenure.work].stop === 'after-grace' && !tenure.isLost;
-      (isSpared ? this.#spared : atOnce).add(tenure);
+      if (WORK[tenure.work].stop === 'after-runs' && this.#runs.size > 0) this.#stopLater(tenure);
+      else (isSpared ? this.#spared : atOnce).add(tenure);
     }
     this.#check();
     this.#stop(atOnce);

@@ -2,7 +2,22 @@ import type { Internals } from '../../api/internals.ts';
 
 /** One listener serves all nodes of this process: with more than ten, Node.js warns of a leak. */
 const nodes = new Set<Internals['closing']>();
-const abortAll = (): void => nodes.forEach((closing) => closing.abortSignals());
+
+/**
+ * Many a listener answers the loss of a lease with `process.exit(1)`. Here that would replace the
+ * program's exit code, and skip the other signals and exit hooks. So it only ends that listener.
+ */
+function abortAll(): void {
+  const { exit, exitCode } = process;
+  process.exit = (): never => {
+    throw new Error('the process is already exiting');
+  };
+  try {
+    nodes.forEach((closing) => closing.abortSignals());
+  } finally {
+    Object.assign(process, { exit, exitCode });
+  }
+}
 
 /**
  * Aborts the signals of a node's jobs when the process exits, so that a child process which was

@@ -90,6 +90,23 @@ describe('a closing node', () => {
     expect(held).toEqual(Array(6).fill(true));
   });
 
+  it('serves no lock to a worker and no slot outside a run, although one is in progress', async () => {
+    const { cluster, leader } = await inRun(({ node }) => node.withLock('db', never));
+    const worker = leader.lead('worker', () => leader.withLock('db', () => {}));
+    await cluster.run(1_000);
+    void leader.close();
+    const slot = leader.acquireSlot('slots', 2);
+    expect(await stateOf(slot)).toBe('rejected ERR_CLOSED');
+    await cluster.run(200);
+    expect(await stateOf(worker)).toBe('resolved');
+  });
+
+  it('gives the usual grace with a limit of Infinity', async () => {
+    const { cluster, leader } = await inRun(({ run }) => aborted(run.signal));
+    await cluster.until(leader.close({ timeoutMs: Infinity }), 5_500);
+    expect(leader.isClosed).toBe(true);
+  });
+
   it('tells a lock that a run takes late to stop after a grace of its own', async () => {
     const work = async ({ node, sleep }) => {
       await sleep(9_000);
@@ -221,6 +238,13 @@ describe('a run that outlasts the grace', () => {
     const work = ({ node, sleep }) =>
       node.withLock('lock', (lease) => sleep(9_000).then(() => look(lease)));
     expect(await outcomesOfDeploy(work)).toEqual(expected);
+  });
+
+  it.each(['isHeld', 'leaseOf'])('is repeated if %s has told it to stop', async (method) => {
+    const work = async ({ node, sleep }) => {
+      while (node[method]('job')) await sleep(1_000);
+    };
+    expect(await outcomesOfDeploy(work)).toEqual(['interrupted', 'done']);
   });
 
   it('is repeated if a lease that it has acquired has told it to stop', async () => {

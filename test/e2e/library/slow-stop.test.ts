@@ -97,6 +97,18 @@ describe.concurrent.each([{}, { maxBlockMs: false }])('close, with %j,', (option
     expect(stdout).toBe('aborted');
   });
 
+  it('and a listener of such a signal does not change the exit code', async () => {
+    const { stdout } = await run(
+      options,
+      `const { writeSync } = await import('node:fs');
+      const { signal } = await node.campaign('job');
+      signal.addEventListener('abort', () => process.exit(1));
+      process.on('exit', (code) => writeSync(1, 'ended with ' + code));
+      process.exit(0);`,
+    );
+    expect(stdout).toBe('ended with 0');
+  });
+
   it('makes a run interrupted that has thrown after the stop signal', async () => {
     const { stdout } = await run(
       options,
