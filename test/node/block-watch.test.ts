@@ -10,6 +10,8 @@ it.each([1_000, 1_010, 1_300])(
       settings: { election: { renewUs: 150_000 } },
       runtime: { elapsedUs: () => nowUs },
       events: { warn: () => {} },
+      dispatch: { announced: new Map() },
+      tags: { isBlocked: false },
       setTimer: (afterMs, callback) => (timer = { atUs: nowUs + afterMs * 1_000, callback }),
     };
     const watch = new BlockWatch(driver, { setState: () => {} }, limit, () => 0);

@@ -4,7 +4,7 @@ import { createTestCluster } from '../../sim/testing/index.ts';
 it.each([
   [{ maxBlockMs: 60_000 }, [1]],
   [{}, [1]],
-  [{ maxBlockMs: false }, [1, 2, 3]],
+  [{ maxBlockMs: false }, [1, 2, 3, 4, 5, 6]],
 ])(
   'with %j, a scheduled job that blocks for 10 s has the attempts %j',
   async (options, expected) => {

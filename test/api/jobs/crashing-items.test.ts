@@ -246,7 +246,14 @@ describe('no item is blamed', () => {
       const { cluster, seen, run, close } = service({ poisons: [], good: 12 });
       for (let i = 0; i < 45; i += 1) {
         await run(everyMs);
-        close('abc'[i % 3]!);
+        const name = 'abc'[i % 3]!;
+        // Without a stop signal, an item that always moves to the next of them looks like the cause.
+        if (everyMs > 2_000)
+          stopRequests.set(internalsOf(cluster.node(name)).backend, {
+            watch() {},
+            hasJustCome: true,
+          });
+        close(name);
       }
       expect([...seen.blamed, ...seen.hinted]).toEqual([]);
       expect(seen.restarting).toEqual(new Set('abc'));
