@@ -342,20 +342,23 @@ describe('a client that is asked to stop', () => {
   it.each([
     ['agent', (it) => it.a.leases.close()],
     ['node', (it) => it.node.close()],
-  ])('keeps and gets locks while a schedule finishes its run, if the %s closes', async (_, close) => {
-    const held = await holding({ schedule: true, drainMs: 86_400_000 });
-    const { world, a, lease, work } = held;
-    const lock = (name: string) => a.ask('POST', '/v1/leases', { name, lock: true, waitMs: 500 });
-    const early = await lock('early');
-    const closed = close(held);
-    expect(await work(renewMs)).toMatchObject({ status: 200, stop: 'shutdown' });
-    const late = await lock('late');
-    for (const one of [early, late]) expect(await a.refresh(one)).toMatchObject({ status: 200 });
-    await a.revoke(lease);
-    for (const one of [early, late]) expect(await a.refresh(one)).toMatchObject({ status: 410 });
-    for (const one of [early, late]) await a.revoke(one);
-    await world.until(closed, 2_000);
-  });
+  ])(
+    'keeps and gets locks while a schedule finishes its run, if the %s closes',
+    async (_, close) => {
+      const held = await holding({ schedule: true, drainMs: 86_400_000 });
+      const { world, a, lease, work } = held;
+      const lock = (name: string) => a.ask('POST', '/v1/leases', { name, lock: true, waitMs: 500 });
+      const early = await lock('early');
+      const closed = close(held);
+      expect(await work(renewMs)).toMatchObject({ status: 200, stop: 'shutdown' });
+      const late = await lock('late');
+      for (const one of [early, late]) expect(await a.refresh(one)).toMatchObject({ status: 200 });
+      await a.revoke(lease);
+      for (const one of [early, late]) expect(await a.refresh(one)).toMatchObject({ status: 410 });
+      for (const one of [early, late]) await a.revoke(one);
+      await world.until(closed, 2_000);
+    },
+  );
 
   it.each([DRAIN_MS, 86_400_000])(
     'is never promised time past its drain of %i',

@@ -29,7 +29,10 @@ export interface LockPacing extends Pick<LeadOverrides, 'lane'> {
   /** The part of `waitMs` that the caller has spent waiting for its turn. */
   readonly waitedMs?: number;
   /** Default: `lock`, or `controls` for the name of a schedule's controls. */
-  readonly work?: Extract<Work, 'lock' | 'controls' | 'lent' | 'lent-run' | 'lent-lock' | 'borrowed'>;
+  readonly work?: Extract<
+    Work,
+    'lock' | 'controls' | 'lent' | 'lent-run' | 'lent-lock' | 'borrowed'
+  >;
 }
 
 type OwnOptions = Stoppable<LockOptions> & LockPacing;
