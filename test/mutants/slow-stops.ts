@@ -2,6 +2,7 @@ import type { Mutant, TestedMutant } from '../../sim/harness/mutant.ts';
 
 const SLOW_STOPS = 'test/api/jobs/slow-stops.test.ts';
 const STOPPING = 'test/api/jobs/stopping.test.ts';
+const LEASE_API = 'test/admin/lease-api.test.ts';
 const REPETITIONS = 'test/api/jobs/repetitions.test.ts';
 
 /** Bugs in the rule that a lease lasts while its job runs. */
@@ -28,7 +29,7 @@ export const SLOW_STOP_BUGS: readonly Mutant[] = [
     id: 'deploy-repeats-every-run',
     bug: 'a run that outlasts the grace is repeated although it has noticed nothing (jobs.G4)',
     workload: 'jobs',
-    seed: 5,
+    seed: 1,
     file: 'src/api/jobs/schedule/schedule-attempt.ts',
     find: 'if (!notice.isTaken)',
     replace: 'if (!stop.signal.aborted)',
@@ -37,7 +38,7 @@ export const SLOW_STOP_BUGS: readonly Mutant[] = [
     id: 'deploy-loses-run',
     bug: 'a run that has returned early at its signal counts as done (jobs.G4)',
     workload: 'jobs',
-    seed: 5,
+    seed: 12,
     file: 'src/api/jobs/schedule/schedule-attempt.ts',
     find: 'if (!notice.isTaken)',
     replace: 'if (true)',
@@ -51,7 +52,7 @@ export const TESTED_SLOW_STOP_BUGS: readonly TestedMutant[] = [
     file: 'src/api/leadership/work-in-progress.ts',
     find: "WORK[tenure.work].stop === 'after-grace' && !tenure.isLost",
     replace: 'false',
-    test: [STOPPING, 'leaves a run and a lock alone for the grace'],
+    test: [STOPPING, 'leaves a run and a lock alone for the grace, and stops other work at once'],
   },
   {
     id: 'grace-not-announced',
@@ -59,7 +60,10 @@ export const TESTED_SLOW_STOP_BUGS: readonly TestedMutant[] = [
     file: 'src/api/leadership/work-in-progress.ts',
     find: 'WORK[work].isOurs !== true',
     replace: 'false',
-    test: [STOPPING, 'its voters stay for it'],
+    test: [
+      STOPPING,
+      'keeps the lease of a long run, and its voters stay for it, if all nodes stop',
+    ],
   },
   {
     id: 'abort-clears-drain',
@@ -67,7 +71,7 @@ export const TESTED_SLOW_STOP_BUGS: readonly TestedMutant[] = [
     file: 'src/node/elections/tenures.ts',
     find: 'to !== null || !this.#driver.closing.signal.aborted',
     replace: 'true',
-    test: [STOPPING, 'keeps its drain announced'],
+    test: [STOPPING, 'keeps its drain announced when the grace ends'],
   },
   {
     id: 'voter-leaves-long-run',
@@ -75,7 +79,10 @@ export const TESTED_SLOW_STOP_BUGS: readonly TestedMutant[] = [
     file: 'src/node/graceful-leave.ts',
     find: 'voteWhileOthersDrain(driver, graceMs, this.leftMs)',
     replace: 'voteWhileOthersDrain(driver, graceMs, leftMs)',
-    test: [STOPPING, 'its voters stay for it'],
+    test: [
+      STOPPING,
+      'keeps the lease of a long run, and its voters stay for it, if all nodes stop',
+    ],
   },
   {
     id: 'closing-refuses-locks',
@@ -83,7 +90,48 @@ export const TESTED_SLOW_STOP_BUGS: readonly TestedMutant[] = [
     file: 'src/api/leadership/work-in-progress.ts',
     find: 'if (this.#runs.size === 0) this.runsEnded',
     replace: 'this.runsEnded',
-    test: [STOPPING, 'serves locks while a run'],
+    test: [
+      STOPPING,
+      'serves locks while a run is in progress, also after the grace, and then no longer',
+    ],
+  },
+  {
+    id: 'closing-serves-workers',
+    bug: 'a worker that waits for a lock stays until an unrelated run has ended',
+    file: 'src/api/leadership/campaigns.ts',
+    find: ': job.notice !== undefined);',
+    replace: ': true);',
+    test: [
+      STOPPING,
+      'serves no lock to a worker and no slot outside a run, although one is in progress',
+    ],
+  },
+  {
+    id: 'node-stops-lent-lock',
+    bug: "a closing node stops the lock of a client's scheduled run",
+    file: 'src/api/leadership/work-in-progress.ts',
+    find: "if (tenure.work === 'lent-run')",
+    replace: 'if (false)',
+    test: [LEASE_API, 'keeps and gets locks while a schedule finishes its run, if the node closes'],
+  },
+  {
+    id: 'agent-stops-lent-lock',
+    bug: "an agent that ends stops the lock of a client's scheduled run",
+    file: 'src/admin/leases/lease-broker.ts',
+    find: 'if (runs.length > 0) await Promise.all(runs);',
+    replace: '',
+    test: [
+      LEASE_API,
+      'keeps and gets locks while a schedule finishes its run, if the agent closes',
+    ],
+  },
+  {
+    id: 'asked-lease-unnoticed',
+    bug: 'a run that has stopped because of isHeld counts as done',
+    file: 'src/api/leadership/campaigns.ts',
+    find: 'notice !== undefined && isStop',
+    replace: 'false',
+    test: [STOPPING, 'is repeated if isHeld has told it to stop'],
   },
   {
     id: 'late-lock-never-stops',
@@ -91,7 +139,7 @@ export const TESTED_SLOW_STOP_BUGS: readonly TestedMutant[] = [
     file: 'src/api/leadership/work-in-progress.ts',
     find: 'this.#backend.setTimer(this.#graceMs, stop)',
     replace: '() => stop',
-    test: [STOPPING, 'a grace of its own'],
+    test: [STOPPING, 'tells a lock that a run takes late to stop after a grace of its own'],
   },
   {
     id: 'release-not-awaited',
@@ -99,15 +147,15 @@ export const TESTED_SLOW_STOP_BUGS: readonly TestedMutant[] = [
     file: 'src/api/leadership/work-in-progress.ts',
     find: 'this.#awaited.size === 0',
     replace: 'this.#awaitedJobs === 0',
-    test: [STOPPING, 'waits for the release'],
+    test: [STOPPING, 'waits for the release of a lease that the application has taken'],
   },
   {
     id: 'limit-loosened',
     bug: 'a later call of close cannot shorten its limit',
     file: 'src/api/leadership/closing.ts',
-    find: 'else if (timeoutMs !== undefined) this.#limit(timeoutMs);',
-    replace: '',
-    test: [STOPPING, 'is tightened by a later call'],
+    find: '} else if (timeoutMs !== undefined) this.#limit(timeoutMs);',
+    replace: '}',
+    test: [STOPPING, 'is tightened by a later call, and never loosened'],
   },
   {
     id: 'job-awaits-itself',
@@ -115,7 +163,7 @@ export const TESTED_SLOW_STOP_BUGS: readonly TestedMutant[] = [
     file: 'src/api/leadership/closing.ts',
     find: 'this.#campaigns.isInJob ?',
     replace: 'false ?',
-    test: [STOPPING, 'for a call from a job'],
+    test: [STOPPING, 'is the grace and the drain for a call from a job, which is then done'],
   },
   {
     id: 'combined-signal-unseen',
@@ -123,7 +171,7 @@ export const TESTED_SLOW_STOP_BUGS: readonly TestedMutant[] = [
     file: 'src/platform/process/introspection.ts',
     find: 'if (isHeard) onNoticed();',
     replace: 'if (isHeard && (!hasDependants || reason === null)) onNoticed();',
-    test: [STOPPING, 'has combined its signal'],
+    test: [STOPPING, 'and has combined its signal'],
   },
   {
     id: 'lock-of-run-unwatched',
@@ -131,7 +179,7 @@ export const TESTED_SLOW_STOP_BUGS: readonly TestedMutant[] = [
     file: 'src/api/leadership/lease.ts',
     find: 'isWatched ||= notice !== undefined && lostReason === null;',
     replace: '',
-    test: [STOPPING, "reads its lock's signal"],
+    test: [STOPPING, "and reads its lock's signal"],
   },
   {
     id: 'throw-in-grace-fails',
@@ -147,7 +195,7 @@ export const TESTED_SLOW_STOP_BUGS: readonly TestedMutant[] = [
     file: 'src/api/jobs/stop-requests.ts',
     find: 'if (requests.hasJustCome)',
     replace: 'if (false)',
-    test: [STOPPING, 'is interrupted if its node then closes'],
+    test: [STOPPING, 'after a stop signal is interrupted if its node then closes'],
   },
   {
     id: 'kill-in-grace-is-crash',
@@ -155,7 +203,7 @@ export const TESTED_SLOW_STOP_BUGS: readonly TestedMutant[] = [
     file: 'src/api/jobs/schedule/schedule-attempt.ts',
     find: 'lease.signal.aborted || onStop()',
     replace: '{}',
-    test: [STOPPING, 'is killed during the grace'],
+    test: [STOPPING, 'a run that is killed during the grace is reported, and is no crash'],
   },
   {
     id: 'killed-attempt-unreported',
@@ -163,7 +211,7 @@ export const TESTED_SLOW_STOP_BUGS: readonly TestedMutant[] = [
     file: 'src/api/jobs/schedule/schedule-steps.ts',
     find: '!hasOutcome && run.isCancelled !== true',
     replace: 'false',
-    test: [STOPPING, 'is killed during the grace'],
+    test: [STOPPING, 'a run that is killed during the grace is reported, and is no crash'],
   },
   {
     id: 'progress-not-counted',
@@ -171,7 +219,7 @@ export const TESTED_SLOW_STOP_BUGS: readonly TestedMutant[] = [
     file: 'src/api/jobs/schedule/schedule-runner.ts',
     find: 'hasSetbacks(run) ?',
     replace: 'false ?',
-    test: [REPETITIONS, 'while it saves new values'],
+    test: [REPETITIONS, 'never waits, and is never given up, while it saves new values'],
   },
   {
     id: 'same-value-is-progress',
@@ -179,7 +227,7 @@ export const TESTED_SLOW_STOP_BUGS: readonly TestedMutant[] = [
     file: 'src/api/jobs/schedule/run-value.ts',
     find: 'if (value === this.#found) return;',
     replace: '',
-    test: [REPETITIONS, 'only saves the same value'],
+    test: [REPETITIONS, 'is given up after six attempts if it only saves the same value again'],
   },
   {
     id: 'rest-holds-up-next-run',
@@ -187,7 +235,7 @@ export const TESTED_SLOW_STOP_BUGS: readonly TestedMutant[] = [
     file: 'src/api/jobs/schedule/schedule-steps.ts',
     find: "if (nextMs <= nowMs) return skip(record, open, 'superseded', reports);",
     replace: '',
-    test: [REPETITIONS, 'is replaced by the next due time'],
+    test: [REPETITIONS, 'is replaced by the next due time while it waits'],
   },
   {
     id: 'suspects-run-together',
@@ -195,7 +243,7 @@ export const TESTED_SLOW_STOP_BUGS: readonly TestedMutant[] = [
     file: 'src/api/jobs/schedule/schedule-steps.ts',
     find: 'hasSuspect === true',
     replace: 'false',
-    test: [REPETITIONS, 'takes no long neighbour'],
+    test: [REPETITIONS, 'a run that crashes its process takes no long neighbour with it'],
   },
   {
     id: 'signal-drops-job',

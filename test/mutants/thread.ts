@@ -114,7 +114,10 @@ export const TESTED_THREAD_BUGS: readonly TestedMutant[] = [
     file: WORK,
     find: "acquired: { stop: 'at-once', isSeen: false, block: 'unlimited'",
     replace: "acquired: { stop: 'at-once', isSeen: false, block: 'limited'",
-    test: ['test/api/jobs/stopping.test.ts', 'survives a blocked event loop'],
+    test: [
+      'test/api/jobs/stopping.test.ts',
+      'a lease from tryAcquire survives a blocked event loop',
+    ],
   },
   {
     id: 'block-ends-run',
