@@ -355,7 +355,10 @@ export function createTenure(
     });
   const release = async (): Promise<void> => {
     if (hasJob) return resign('released', null, false);
+    // The program may end its process next, and a node that waits would then wait for a whole lease.
+    const mustBeSent = backend.isParallel && !backend.isClosed && backend.standby(name) !== null;
     await finish();
+    if (mustBeSent) await calls.track(backend.untilSent());
   };
   const handover = async (to: string | null, waits: boolean): Promise<void> => {
     if (to !== null) backend.check.one('handover', 'to', to, is.name);

@@ -212,7 +212,7 @@ export class NodeDriver {
   }
 
   #receive(message: Message, from: Address): void {
-    if (message.kind === Kind.ping || message.kind === EXCHANGE_KIND) this.#catchUp();
+    if (message.kind === Kind.ping || message.kind === EXCHANGE_KIND) this.sendOrdered();
     if (this.#isClosed || this.#cores === null) return;
     if (this.admits !== null && !this.admits(message, from)) return;
     const { membership, election } = this.#cores;
@@ -235,7 +235,7 @@ export class NodeDriver {
   }
 
   /** Sends what the application has ordered so far. `SecondLooks` and `subscribe` rely on that. */
-  #catchUp(): void {
+  sendOrdered(): void {
     if (this.takeOrders === null || this.#cores === null) return;
     this.takeOrders();
     const { election } = this.#cores;

@@ -25,7 +25,7 @@ type StandIn = BlockingCalls & NodeRequests;
  * The event loop may block right after these commands, which decide what that block costs. Others
  * share a message with whatever follows them.
  */
-const URGENT: readonly (keyof NodeCommands)[] = ['setBlockRule', 'jobEnded'];
+const URGENT: readonly (keyof NodeCommands)[] = ['setBlockRule', 'jobEnded', 'wantNotices'];
 
 const namesOf = <M extends string>(table: Record<M, unknown>): M[] => Object.keys(table) as M[];
 

@@ -1,7 +1,8 @@
 import { inspect } from 'node:util';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { stopRequests } from '../../../src/api/jobs/stop-requests.ts';
 import { internalsOf } from '../../../src/api/internals.ts';
+import { localOf } from '../../support/local-node.ts';
 import { stateOf } from '../../support/promises.ts';
 import { aborted, startCluster } from './cluster.ts';
 
@@ -110,7 +111,7 @@ describe('a closing node', () => {
   it('tells a lock that a run takes late to stop after a grace of its own', async () => {
     const work = async ({ node, sleep }) => {
       await sleep(9_000);
-      await node.withLock('late', ({ signal }) => aborted(signal));
+      await node.withLock('late', ({ signal }) => Promise.race([aborted(signal), sleep(6_000)]));
     };
     expect(await outcomesOfDeploy(work)).toEqual(['interrupted', 'done']);
   });
@@ -137,7 +138,12 @@ describe('a closing node', () => {
     const closed = [leader.close()];
     await cluster.run(1_000);
     closed.push(...cluster.running.map(({ node }) => node.close()));
-    await cluster.until(Promise.all(closed), 11_000);
+    const { intent } = localOf(leader).driver.election.candidacyOf('job');
+    expect(intent.successor).toBe(leader.name);
+    const setSuccessor = vi.spyOn(localOf(leader).driver.election, 'setSuccessor');
+    await cluster.run(5_000);
+    expect(setSuccessor).not.toHaveBeenCalledWith('job', '');
+    await cluster.until(Promise.all(closed), 6_000);
     expect(outcomes()).toEqual(['done']);
   });
 

@@ -6,7 +6,8 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import * as esbuild from 'esbuild';
-import { afterAll, describe, expect, it } from 'vitest';
+import { afterAll, describe, expect, it, vi } from 'vitest';
+import { internalsOf } from '../../../src/api/internals.ts';
 import { createNode } from '../../../src/index.ts';
 import { READ_ONLY } from '../../support/permissions.ts';
 import { ROOMY } from '../../support/roomy.ts';
@@ -187,5 +188,46 @@ describe.concurrent("the node's thread is a guest", () => {
       for (let i = 0; i < 100; i += 1) node.leader(`other-${turn}-${i}`);
       await lease!.release();
     }
+  });
+});
+
+describe.concurrent('what a call has ordered is not overtaken', () => {
+  async function pair() {
+    const options = { bind: '127.0.0.1:0', voters: ['a'], ...ROOMY };
+    const a = await createNode({ ...options, name: 'a' });
+    const b = await createNode({ ...options, name: 'b', seeds: [a.self.address] });
+    await b.withLock('warm', () => {});
+    return { a, b, [Symbol.asyncDispose]: () => b.close().then(() => a.close()) };
+  }
+
+  it('by a notice, if the event loop blocks after subscribe', async () => {
+    await using nodes = await pair();
+    const heard = [];
+    nodes.b.subscribe('cache', (message) => void heard.push(message));
+    const sent = nodes.a.broadcast('cache', 'drop');
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 200);
+    expect((await sent).heard).toContain('b');
+    expect(heard).toHaveLength(1);
+  });
+
+  it('by the questions of status', async () => {
+    await using nodes = await pair();
+    for (let turn = 0; turn < 20; turn += 1) {
+      await nodes.b.withLock('lock', () => {});
+      const { elections } = await nodes.b.status();
+      expect(elections.filter(({ leader }) => leader !== null)).toEqual([]);
+    }
+  });
+
+  it('by the end of the process, if another node waits for the name', async () => {
+    await using nodes = await pair();
+    const { backend } = internalsOf(nodes.b);
+    const lease = await nodes.b.campaign('job');
+    const next = nodes.a.campaign('job');
+    await expect.poll(() => backend.standby('job')?.name).toBe('a');
+    const untilSent = vi.spyOn(backend, 'untilSent');
+    await lease.release();
+    expect(untilSent).toHaveResolved();
+    await (await next).release();
   });
 });
