@@ -33,17 +33,23 @@ const withoutInnerPureMarks = (code: string): string =>
     line.replaceAll('/* @__PURE__ */ ', ''),
   );
 
-/** The largest dependencies of a service, each up to the comment that names the next file. */
-const DEPENDENCY = /^(\/\/ node_modules\/(?:croner|msgpackr)\/\S+\n)((?:(?!\/\/).*\n)*)(?=\/\/)/gm;
-const NO_WHITESPACE = { compress: false, mangle: false, codegen: { removeWhitespace: true } };
+/** A dependency's code, up to the comment that names the next file. */
+const DEPENDENCY = /^\/\/(?:#region)? \S*node_modules\/.*\n(?:(?!\/\/).*\n)*/gm;
+/** A line with an odd number of backquotes may open a text in which tabs count. */
+const OPEN_TEMPLATE = /^[^`\n]*`(?:[^`\n]*`[^`\n]*`)*[^`\n]*$/m;
 
-/** Nobody reads dependencies here, and the bundler spaces them out. */
+/** Nobody reads dependencies here, and their code is deeply nested. */
 const withFlatDependencies = (code: string): string =>
-  code.replace(DEPENDENCY, (_, name: string, body: string) => {
-    const { code: shorter, errors } = minifySync('part.js', body, NO_WHITESPACE);
-    if (errors.length > 0) throw new Error(`${name}: ${errors[0]!.message}`);
-    return `${name}${shorter}\n`;
-  });
+  code.replace(DEPENDENCY, (part) =>
+    OPEN_TEMPLATE.test(part) ? part : part.replace(/^\t+/gm, ''),
+  );
+
+/** The body of a class at the top of a file. One with a text of several lines does not match. */
+const CLASS_BODY = /(?<=^var [\w$]+ = class\b.*\{\n)(?:\t.*\n)+(?=\};$)/gm;
+
+/** Most of our lines are in classes, whose methods read as well at the margin. */
+const withMethodsAtMargin = (code: string): string =>
+  code.replace(CLASS_BODY, (body) => body.replace(/^\t/gm, ''));
 
 /** Functions and classes keep their names for stack traces, and each statement keeps its line. */
 const SHORT_LOCAL_NAMES = {
@@ -56,6 +62,7 @@ const STEPS = [
   withoutInnerPureMarks,
   withShortListsJoined,
   withShortBlocksJoined,
+  withMethodsAtMargin,
   withFlatDependencies,
   withShortFileNames,
 ];

@@ -233,8 +233,8 @@ export const TESTED_SLOW_STOP_BUGS: readonly TestedMutant[] = [
     id: 'rest-holds-up-next-run',
     bug: 'a repetition that waits holds up the next due time',
     file: 'src/api/jobs/schedule/schedule-steps.ts',
-    find: "if (nextMs <= nowMs) return skip(record, open, 'superseded', reports);",
-    replace: '',
+    find: 'const nextMs = isActive(controls.pause, nowMs) ? Infinity : times.next(record.upToMs); if (nextMs <= nowMs) return skip(',
+    replace: 'const nextMs = Infinity; if (nextMs <= nowMs) return skip(',
     test: [REPETITIONS, 'is replaced by the next due time while it waits'],
   },
   {

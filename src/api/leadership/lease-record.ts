@@ -55,7 +55,7 @@ export interface LeaseRecord {
   readonly deleteSaved: (options?: SaveOptions) => Promise<void>;
 }
 
-/** @internal Gives a job the user's value in place of a record that the library has saved. */
+/** Gives a job the user's value in place of a record that the library has saved. */
 export type UsersValue = (
   name: string,
   found: SavedText,

@@ -73,7 +73,7 @@ describe('a run that keeps being interrupted', () => {
 
   it('is repeated at once in one rolling deploy, and then waits longer each time', async () => {
     const { cluster, waitsS } = await interrupted(9);
-    const { attempts, restMs } = cluster.warned('run-interrupted').at(-1);
+    const { attempts, restMs } = cluster.warned('run-interrupted').at(-1) ?? {};
     expect([attempts, Math.floor(restMs / 32_000)]).toEqual([9, 1]);
     const doubled = [32, 16, 8, 4, 2, 1].map((part) => Math.floor(restMs / part / 1_000 + 0.3));
     expect(waitsS).toEqual([0, 0, 0, ...doubled]);
