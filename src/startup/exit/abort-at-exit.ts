@@ -8,14 +8,14 @@ const nodes = new Set<Internals['closing']>();
  * program's exit code, and skip the other signals and exit hooks. So it only ends that listener.
  */
 function abortAll(): void {
-  const { exit, exitCode } = process;
+  const before = { exit: Reflect.get(process, 'exit'), exitCode: process.exitCode };
   process.exit = (): never => {
     throw new Error('the process is already exiting');
   };
   try {
     nodes.forEach((closing) => closing.abortSignals());
   } finally {
-    Object.assign(process, { exit, exitCode });
+    Object.assign(process, before);
   }
 }
 
