@@ -10,6 +10,7 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 import { withoutConsents } from '../../support/consents.ts';
 import { type Host, Lan, needsHosts } from '../../support/hosts.ts';
 import { ROOT } from '../../support/source.ts';
+import { WAIT_MS } from '../../support/wait.ts';
 
 withoutConsents();
 
@@ -204,5 +205,7 @@ it("the README's command shows the status on each machine, even if its own name 
   for (const machine of machines) machine.start();
   await until('one works', () => machines.some(({ workedMs }) => workedMs.length > 0));
   for (const machine of machines)
-    await expect.poll(() => statusOn(machine)).toMatch(/^ok: 3 of 3 voters[^]*^report /m);
+    await expect
+      .poll(() => statusOn(machine), { timeout: WAIT_MS })
+      .toMatch(/^ok: 3 of 3 voters[^]*^report /m);
 });

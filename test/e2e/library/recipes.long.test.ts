@@ -105,7 +105,7 @@ it.each([true, false])(
     const worker = placed(recipe('guides/production.md', ''), freePorts())
       .replace('seeds: machines,', '')
       .replace("'working'", '$&, process.env.RELEASE')
-      .replace(", 'disconnect'", listens ? '$&' : '');
+      .replace(/^process\.once\('disconnect'.*/m, listens ? '$&' : '');
     const { child, says, output } = await start({
       'worker.mjs': `${worker}\nprocess.send('started');`,
       'main.mjs': `
