@@ -1,3 +1,4 @@
+import './polyfills.ts';
 import { type JSX, render } from 'preact';
 import { fromDifferences } from '../src/admin/page/differences.ts';
 import type { Packed, PageData } from '../src/admin/page/page-data.ts';

@@ -131,6 +131,8 @@ export const page: RolldownOptions = {
   input: 'web/main.tsx',
   platform: 'browser',
   tsconfig: 'web/tsconfig.json',
+  transform: { target: 'es2025' }, // not every browser can parse `using`
+  treeshake: { moduleSideEffects: [{ test: /polyfills\.ts$/, sideEffects: true }] },
   plugins: [sbom('page', async () => [FONT]), withoutDescriptions, withoutSnapshots, oneFile],
   output: { dir: 'dist/web', cleanDir: true, minify: true, comments: false, codeSplitting: false },
 };

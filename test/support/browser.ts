@@ -31,6 +31,8 @@ interface OpenOptions extends BrowserContextOptions {
   readonly expectedErrors?: RegExp;
   /** The type of a dialog that the test causes on purpose. It is dismissed. */
   readonly expectedDialog?: string;
+  /** A script that runs before those of the page. */
+  readonly before?: string;
 }
 
 export interface TestBrowser {
@@ -58,12 +60,13 @@ export function useBrowser(): TestBrowser {
   });
   return {
     dir: () => dir,
-    open: async (fileOrUrl, { expectedErrors, expectedDialog, ...options } = {}) => {
+    open: async (fileOrUrl, { expectedErrors, expectedDialog, before, ...options } = {}) => {
       const url = /^(https?|file):/.test(fileOrUrl) ? new URL(fileOrUrl) : pathToFileURL(fileOrUrl);
       const viewport = { width: 1280, height: 900 };
       const context = await browser!.newContext({ viewport, ...options });
       const page = await context.newPage();
       page.setDefaultTimeout(15_000);
+      if (before !== undefined) await page.addInitScript(before);
       const problems: string[] = [];
       page.on('console', (message) => {
         const isBad = message.type() === 'error' || message.type() === 'warning';

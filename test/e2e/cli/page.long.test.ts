@@ -277,6 +277,23 @@ describe.skipIf(lacksBrowser)('in a browser', { timeout: 120_000 }, () => {
     }
     const undoable = (page: Page) => page.getByLabel('Faults to undo').getByRole('listitem');
 
+    it('runs in a browser that lacks the methods of ES2026', async () => {
+      const before = `delete Error.isError;
+        for (const { prototype } of [Map, WeakMap]) {
+          delete prototype.getOrInsert;
+          delete prototype.getOrInsertComputed;
+        }`;
+      const page = await browser.open(PAGE, { before });
+      await shows(page.getByRole('timer')).toMatch(/^3\.[1-9]|^[4-9]/);
+      await click(page, 'Pause time');
+      await click(page, 'Kill');
+      await click(page, 'Fast-forward 10 seconds');
+      await shows(card(page, 'Failovers')).toContain('→');
+      const uses = `[new Map([[1, 2]]).getOrInsert(1, 3), new Map().getOrInsertComputed(4, (key) => key + 1),
+        new WeakMap().getOrInsert({}, 6), Error.isError(new RangeError()), Error.isError({})]`;
+      expect(await page.evaluate(uses)).toEqual([2, 5, 6, true, false]);
+    });
+
     it('exports what was clicked, and the command line gets the same trace', async () => {
       const page = await browser.open(PAGE);
       await shows(page.getByRole('timer')).toMatch(/^3\.[1-9]|^[4-9]/);
