@@ -54,6 +54,13 @@ describe("a schedule's record", () => {
     expect(decodeRecord(text.replace(/]$/, ',"more"]'))).toEqual(record);
   });
 
+  it('keeps the place of the field that release 0.13 saves before the count of cancellations', () => {
+    const start = '["schedule","abc",2000,9000,[2000,3,1,1],[1000,1,"done"],1500,null,null,3000';
+    const whole = { ...record, nextMs: 3_000, cancels: 5 };
+    expect(decodeRecord(`${start},2,5]`)).toEqual(whole);
+    expect(encodeRecord(whole)).toBe(`${start},null,5]`);
+  });
+
   it.each(['', 'offset 12', '42', 'null', '{}', '["schedule","abc",1e99]'])('is not %j', (text) =>
     expect(decodeRecord(text)).toBeNull(),
   );

@@ -347,7 +347,6 @@ it('the fullest record fits into a saved value, without its expression', () => {
     last: { ...run, attempt: many, outcome: 'interrupted' },
     successMs: ms,
     nextMs: ms,
-    revision: 99,
     cancels: 2 ** 32,
   } as const;
   const text = encodeRecord({ ...record, source: { cron: '1,'.repeat(60), timeZone: 'UTC' } });

@@ -57,15 +57,12 @@ export interface ScheduleRecord {
   readonly source?: { readonly cron: string; readonly timeZone: string };
   /** The first due time after `upToMs`. Missing if there is none, or release 0.3 has saved this. */
   readonly nextMs?: number;
-  /** Missing if a release has saved this that knows neither reruns nor cancellations. */
-  readonly revision?: number;
   /** How many runs were cancelled, by which `cancelRun` sees its effect. Missing if none was. */
   readonly cancels?: number;
   /** The nodes that have died during their last attempts; see `RunCrashes`. */
   readonly crashes?: readonly number[];
 }
 
-export const REVISION = 2;
 /** A run is given up after this many attempts of which nothing more was heard. */
 export const CRASHES_MAX = 6;
 /** The field of the crashes ends at this count, which means "give up". An appended one has the rest. */
@@ -99,7 +96,7 @@ export function isFailing(record: ScheduleRecord | null | undefined): boolean {
 
 /** Leaves out `source` if a saved value has no room for it. */
 export function encodeRecord(record: ScheduleRecord): string {
-  const { hash, upToMs, formerMs, open, last, successMs, source, nextMs, revision } = record;
+  const { hash, upToMs, formerMs, open, last, successMs, source, nextMs } = record;
   const encode = (cron?: string, timeZone?: string): string =>
     JSON.stringify(
       trimmed([
@@ -113,7 +110,7 @@ export function encodeRecord(record: ScheduleRecord): string {
         cron,
         timeZone,
         nextMs,
-        revision,
+        undefined, // stored records have a number here that means nothing
         record.cancels,
         record.crashes?.length === 0 ? undefined : record.crashes,
       ]),
@@ -167,7 +164,7 @@ export function decodeRecord(text: string): ScheduleRecord | null {
   const [format, hash, upToMs, formerMs, open, last, successMs, ...appended] = listOf(
     parseJson(text),
   );
-  const [cron, timeZone, nextMs, revision, cancels, crashes] = appended;
+  const [cron, timeZone, nextMs, , cancels, crashes] = appended;
   if (format !== FORMAT || typeof hash !== 'string' || !isNumber(upToMs)) return null;
   return {
     hash,
@@ -178,7 +175,6 @@ export function decodeRecord(text: string): ScheduleRecord | null {
     successMs: isNumber(successMs) ? successMs : null,
     ...(typeof cron === 'string' && typeof timeZone === 'string' && { source: { cron, timeZone } }),
     ...(isNumber(nextMs) && { nextMs }),
-    ...(isNumber(revision) && { revision }),
     ...(isNumber(cancels) && { cancels }),
     ...(Array.isArray(crashes) && { crashes: crashes.filter(isNumber) }),
   };

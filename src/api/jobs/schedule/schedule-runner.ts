@@ -15,7 +15,6 @@ import { type Pause, isManualRun } from './controls/schedule-controls.ts';
 import type { PlacedSchedule, ScheduleHost, ScheduleLease } from './schedule-host.ts';
 import {
   type OpenRun,
-  REVISION,
   type ScheduleRecord,
   decodeRecord,
   encodeRecord,
@@ -359,8 +358,7 @@ export class ScheduleRunner<L extends ScheduleLease> {
       isAttempting,
       () => this.#host.elapsedMs() - this.#sinceMs >= counting.standBackMs(),
     );
-    const known = { ...record, ...(crashes && { crashes }) };
-    await this.#lease.save(encodeRecord({ ...known, ...derived, revision: REVISION }));
+    await this.#lease.save(encodeRecord({ ...record, ...(crashes && { crashes }), ...derived }));
     this.#isStored = true;
   }
 
