@@ -19,10 +19,7 @@ export const NETWORK = {
     message: ({ hint }) => hint,
     lasts: 'while-alone',
   }),
-  /**
-   * Multicast discovery failed at the `step` `list`, `open`, `join` or `send`. For `join`, check
-   * `net.ipv4.igmp_max_memberships`.
-   */
+  /** Multicast discovery has failed. If `step` is `join`, check `net.ipv4.igmp_max_memberships`. */
   'discovery-unavailable': warning<{ step: string; error: string }>({
     message: ({ step, error }) => {
       if (step === 'join')
@@ -36,7 +33,7 @@ export const NETWORK = {
     repeat: 'until-cleared',
     per: ['step'],
   }),
-  /** The name in `advertise` has no usable address yet, as an interface or as a host. */
+  /** The interface or host name in `advertise` has no usable address yet. */
   'interface-not-ready': warning<{ interface: string; advertised: string; interfaces: string }>({
     message: ({ interface: name, advertised, interfaces }) =>
       `the interface ${name} has no address, and no host of that name has a usable one, so others are told ${advertised}; interfaces with an address: ${interfaces === '' ? `none. ${NETLINK}` : interfaces}`,
@@ -92,8 +89,8 @@ export const NETWORK = {
     stderr: 'each-minute',
   }),
   /**
-   * Another process uses this node's name. The library emits an [event](library.md#events) of this name
-   * instead.
+   * Another process uses this node's name. In the library, this is an [event](library.md#events) of
+   * its own.
    */
   'name-conflict': warning<{ rival: string; gaveUp: boolean }>({
     message: ({ rival, gaveUp }) =>

@@ -15,8 +15,8 @@ export const ADVICE_ON_CRASHES = `find out why its process dies, and if a deploy
 /** Sick nodes */
 export const STANDING = {
   /**
-   * `member` keeps dropping a job, and [stands back](../guides/workers.md#a-sick-node-stands-back)
-   * from it `until` then.
+   * `member` keeps crashing or losing a job's lease, so it [stands
+   * back](../guides/workers.md#a-sick-node-stands-back) from that job.
    */
   'standing-back': warning<{
     election: string;
@@ -32,7 +32,10 @@ export const STANDING = {
     lasts: 'while-true',
     stderr: 'each-minute',
   }),
-  /** The voters answer `member` so slowly that it cannot keep a lease, so it bids last for all. */
+  /**
+   * The voters answer `member` too slowly for it to keep a lease, so it is the last choice for all
+   * jobs.
+   */
   'too-slow-to-lead': warning<{ member: string }>({
     message: ({ member }) =>
       `${member} stands back from all jobs, because ${whyStandsBack('slow', 0)}`,
@@ -41,10 +44,7 @@ export const STANDING = {
     lasts: 'while-true',
     repeat: EACH_MINUTE,
   }),
-  /**
-   * `member` bids for a job, but has not taken it when `node` released it, as when most datagrams
-   * to `member` are lost.
-   */
+  /** `member` keeps failing to take a job that is handed to it, usually because of packet loss. */
   'handover-not-taken': warning<{
     election: string;
     member: string;
