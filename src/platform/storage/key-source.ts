@@ -2,6 +2,8 @@
 // before the node starts, so this file loads none of the encryption.
 import { access, constants, realpath, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { type Address, isLoopback } from '../../common/address.ts';
+import { hasConsent } from '../input/consent.ts';
 import { readPath } from '../input/typed-text.ts';
 import { mountOf } from './mounts.ts';
 
@@ -31,6 +33,12 @@ export function keyFileOf({ keys, keyFile }: KeyOptions): string | undefined {
 export const hasKey = (options: KeyOptions): boolean =>
   (options.keys ?? keyFileOf(options) ?? process.env['BELLWETHER_KEY'] ?? fromEnvironment) !==
   undefined;
+
+/** Whether the node takes its user's private key. */
+export const needsPrivateKey = (
+  options: KeyOptions & { readonly insecure?: boolean | undefined },
+  bind: Address,
+): boolean => !hasKey(options) && isLoopback(bind) && !hasConsent(options, 'insecure');
 
 /** Whether every user can reach this file and read it. False if that cannot be told. */
 export async function mayAllRead(file: string): Promise<boolean> {

@@ -69,7 +69,8 @@ async function keep(file: string, key: string): Promise<string> {
   if (!file.startsWith('/dev/')) await mkdir(dirname(file), { recursive: true, mode: 0o700 });
   const draft = `${file}.${randomBytes(8).toString('hex')}`;
   try {
-    await writeFile(draft, `${key}\n`, { flag: 'wx', mode: 0o600, flush: true });
+    const flush = process.permission === undefined; // the permission model forbids fsync
+    await writeFile(draft, `${key}\n`, { flag: 'wx', mode: 0o600, flush });
     // Unlike a rename, this replaces nothing.
     await link(draft, file).catch((error: NodeJS.ErrnoException) => {
       if (error.code !== 'EEXIST') throw error;

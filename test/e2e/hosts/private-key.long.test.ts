@@ -3,6 +3,7 @@ import {
   chmodSync,
   chownSync,
   cpSync,
+  existsSync,
   mkdtempSync,
   readFileSync,
   rmSync,
@@ -163,4 +164,25 @@ it('the previous release joins with the private key as its key file', async () =
     agent(user, 'b', ['--key-file', sharedKey(0), '--join', seed], previousCommands()),
     'a',
   );
+});
+
+it.each([
+  ['with its thread', ['--allow-worker']],
+  ['without one', []],
+])('under --permission, a node %s keeps the key only where it may', (_, flags) => {
+  const home = homeOf(ALICE);
+  const [file, ...through] = as(ALICE, home);
+  const program = `
+    const { createNode } = await import('${root}/dist/index.js');
+    const options = { name: 'a', voters: ['a'], bind: '127.0.0.1:0' };
+    console.log(await createNode(options).then((node) => node.close(), String) ?? 'started');`;
+  const under = (...more: string[]) => {
+    const limits = ['--permission', '--allow-net', '--allow-fs-read=*', ...flags, ...more];
+    const words = [...through, process.execPath, ...limits, '--input-type=module', '-e', program];
+    return spawnSync(file, words, { encoding: 'utf8' }).stdout;
+  };
+  expect(under()).toContain('into BELLWETHER_KEY');
+  expect(existsSync(sharedKey(ALICE))).toBe(false);
+  expect(under('--allow-fs-write=/dev/shm')).toBe('started\n');
+  expect([existsSync(sharedKey(ALICE)), existsSync(join(home, '.local'))]).toEqual([true, false]);
 });
