@@ -82,8 +82,8 @@ export const APPLICATIONS = {
     build: 'nitro build --preset node-server',
     files: {
       ...recipe('src/cluster.ts', './reports', 'src/plugins/cluster.ts'),
-      'src/routes/run/index.ts': `${ROUTE}\nexport default defineEventHandler(GET);`,
-      'nitro.config.ts': `export default { srcDir: 'src', compatibilityDate: '2026-01-01' };`,
+      'src/routes/run/index.ts': `${ROUTE}\nexport default GET;`,
+      'nitro.config.ts': `export default { serverDir: 'src', compatibilityDate: '2026-01-01' };`,
     },
   },
   sveltekit: {

@@ -16,7 +16,7 @@ declare const createTestCluster: typeof import('bellwether/testing').createTestC
 declare const voters: string[], seeds: string[], meters: string[], sheets: string[];
 declare module '@nestjs/common';
 declare module '$app/env';
-declare module 'nitropack/runtime';
+declare module 'nitro';
 interface ImportMeta { prerender?: boolean }
 declare module 'node:sqlite';
 declare module 'drizzle-orm';

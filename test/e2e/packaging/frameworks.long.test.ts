@@ -98,7 +98,9 @@ for (const [name, { build, files }] of Object.entries(APPLICATIONS))
 
       const command = `MACHINES=app-1 ${printed(name)}`;
       const first = start(`HOLD=1 ${command}`);
-      await first.says("app-1 leads 'reports'");
+      await first.says(
+        name === 'nest' ? /LOG \[Bellwether\] app-1 leads/ : "app-1 leads 'reports'",
+      );
       await askForRun();
       const run = await first.says(/version 1 reports for \S+Z/);
       first.child.kill('SIGTERM');
