@@ -28,8 +28,9 @@ describe('the documents', () => {
         !existsSync(join(ROOT, path)) || (anchor !== undefined && !anchorsOf(path).includes(anchor))
       );
     };
+    const proseOf = (page: string): string => read(page).replace(/^```[^]*?^```$/gm, '');
     const broken = PAGES.flatMap((page) =>
-      [...read(page).matchAll(/\]\((?!https?:)([^)#]*)(?:#([^)]+))?\)/g)]
+      [...proseOf(page).matchAll(/\]\((?!https?:)([^)#]*)(?:#([^)]+))?\)/g)]
         .filter(([, target, anchor]) => isBroken(page, target!, anchor))
         .map(([link]) => `${page}: ${link}`),
     );
