@@ -36,3 +36,18 @@ it.each([
   expect(quorum).toMatchObject({ mayFail, critical });
   expect(formatQuorum(quorum)).toMatch(words);
 });
+
+it('does not name this node as the holder of a lock whose release is still on its way', async () => {
+  const { world, b } = await threeVoters();
+  const { wire } = world.machine('b').local.driver;
+  const send = wire.send.bind(wire);
+  wire.send = (message, to) => {
+    if (!message.states?.some(({ role }) => role === 'none')) send(message, to);
+  };
+  await world.until(
+    b.withLock('lock', () => world.run(20)),
+    1_000,
+  );
+  const { elections } = await world.until(b.status(), 1_000);
+  expect(elections).toEqual([]);
+});
