@@ -1,3 +1,4 @@
+import crypto from 'node:crypto';
 import type { EventEmitter } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
@@ -13,6 +14,15 @@ interface Discover extends EventEmitter {
   stop(): void;
 }
 const discover = createRequire(import.meta.url)('node-discover') as (options: object) => Discover;
+
+// With a key, it calls two functions that Node.js has removed, and silently hears nobody. They too
+// derived the key for each message, and had a fixed IV.
+const keyAndIv = (password: string) =>
+  [crypto.hash('sha256', password, 'buffer'), Buffer.alloc(16)] as const;
+Object.assign(crypto, {
+  createCipher: (name: string, key: string) => crypto.createCipheriv(name, ...keyAndIv(key)),
+  createDecipher: (name: string, key: string) => crypto.createDecipheriv(name, ...keyAndIv(key)),
+});
 
 const { options, keyFile } = JSON.parse(process.argv[2]!) as Settings;
 const node = discover({ ...options, key: readFileSync(keyFile, 'utf8') });
