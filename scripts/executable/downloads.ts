@@ -22,10 +22,6 @@ const PACKAGES = {
     NODE_VERSION,
     'sha512-NK7EaNKQmgpHGI3bk48eZsXdgLUlg5Bj3kFw0xZqdDcNnZqlIZzcmUeR9NmMTIanFSIpVzrcTi9zOzfdFoyxFQ==',
   ],
-  postject: [
-    '1.0.0-alpha.6',
-    'sha512-b9Eb8h2eVqNE8edvKdwqkrY6O7kAwmI8kcnBv1NScolYJbo59XUF0noFq+lxbC1yN20bmC0WBEbDC5H/7ASb0A==',
-  ],
 } as const;
 
 /** Unpacks a package below `work`, once. None of its scripts runs. @returns Its folder. */

@@ -11,11 +11,6 @@ export const LICENCES = 'build/LICENSES.txt';
 /** The GNU names of the architectures. */
 const MACHINES = { x64: 'x86_64', arm64: 'aarch64' } as const;
 
-const INJECT = `
-  const [postject, node, blob] = process.argv.slice(1);
-  const sentinelFuse = 'NODE_SEA_FUSE_fce680ab2cc467b6e072b8b5df1996b2';
-  require(postject).inject(node, 'NODE_SEA_BLOB', fs.readFileSync(blob), { sentinelFuse });`;
-
 const WRITE_CACHES = `
   for (const file of process.argv.slice(1)) {
     const script = new vm.Script(fs.readFileSync(file, 'utf8'));
@@ -61,10 +56,14 @@ export function buildExecutable(arch: Architecture, work: string): void {
       `no code cache, so it starts slower: that needs qemu-user and the libstdc++ of ${arch}`,
     );
 
-  const blob = join(work, 'sea.blob');
+  if (!strip(node, arch))
+    console.warn(`not stripped, so it is larger: that needs the binutils of ${arch}`);
+
+  const output = join(work, 'bellwether');
   const config = {
     main: 'boot.cjs',
-    output: blob,
+    executable: node,
+    output,
     assets: Object.fromEntries(assets.map((asset) => [asset, asset])),
     disableExperimentalSEAWarning: true,
     // The signal would open the debugger. NODE_OPTIONS is for the user's program under `exec`.
@@ -72,21 +71,11 @@ export function buildExecutable(arch: Architecture, work: string): void {
     execArgvExtension: 'none',
   };
   writeFileSync(pathOf('sea.json'), JSON.stringify(config));
-  // The blob belongs to one version of Node.js, but to no architecture.
+  // What is injected belongs to one version of Node.js, but to no architecture.
   const host = join(download(`node-linux-${process.arch as Architecture}`, work), 'bin/node');
-  execFileSync(host, ['--experimental-sea-config', 'sea.json'], {
-    cwd: pathOf(''),
-    env,
-    stdio: 'pipe',
-  });
-
-  if (!strip(node, arch))
-    console.warn(`not stripped, so it is larger: that needs the binutils of ${arch}`);
-  const postject = join(download('postject', work), 'dist/api.js');
-  // In a process of its own, because it prints harmless warnings about the binary's notes.
-  execFileSync(process.execPath, ['-e', INJECT, postject, node, blob], { stdio: 'pipe' });
-  chmodSync(node, 0o755);
+  execFileSync(host, ['--build-sea', 'sea.json'], { cwd: pathOf(''), env, stdio: 'pipe' });
+  chmodSync(output, 0o755);
   writeFileSync(LICENCES, `${readFileSync('LICENSE', 'utf8')}\n${licences}`);
   // A rename also replaces a file that is running.
-  renameSync(node, EXECUTABLE);
+  renameSync(output, EXECUTABLE);
 }
