@@ -1,7 +1,6 @@
 import { spawn, spawnSync } from 'node:child_process';
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { ROOT, RUN_VARIABLE, type Run } from './support/results.ts';
 import { publishedSuites, writePage } from './page/write.ts';
 
@@ -53,7 +52,7 @@ function run(suite: string, args: readonly string[]): void {
   }
   const suiteArgs = args.filter((argument) => !OWN_FLAGS.includes(argument));
   const description: Run = { suite, args: suiteArgs, isSaved: args.includes('--save') };
-  const program = fileURLToPath(new URL(`suites/${suite}.js`, import.meta.url));
+  const program = join(SUITES, `${suite}.ts`);
   const child = spawn(process.execPath, ['--expose-gc', program, ...suiteArgs], {
     stdio: 'inherit',
     env: { ...process.env, ...waiversFor(suite), [RUN_VARIABLE]: JSON.stringify(description) },

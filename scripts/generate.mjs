@@ -3,10 +3,10 @@
 import { spawnSync } from 'node:child_process';
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { writeBenchmarks } from './write-benchmarks.mjs';
+import { writePage } from '../bench/page/write.ts';
 
 // The pages of benchmarks come first, because the README takes its figures from them.
-await writeBenchmarks();
+writePage();
 
 // Each other file is the snapshot of a test. They run one at a time, since some share a page.
 const tests = readdirSync('test', { recursive: true, encoding: 'utf8' })

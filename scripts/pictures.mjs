@@ -3,7 +3,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
 import { chromium } from 'playwright-core';
-import { writeBenchmarks } from './write-benchmarks.mjs';
+import { writePage } from '../bench/page/write.ts';
 
 const FIND = 'command -v chromium || command -v chromium-browser || command -v google-chrome';
 const executablePath =
@@ -15,7 +15,7 @@ const FORWARD = 'Fast-forward 10 seconds';
 // The replay takes back the time that has passed before the pause, so each run gives one picture.
 const CLICKS = ['Pause time', 'Replay the faults', FORWARD, 'Split off', FORWARD];
 
-await writeBenchmarks();
+writePage();
 const browser = await chromium.launch({
   executablePath,
   args: ['--disable-gpu', '--disable-quic'],

@@ -1,9 +1,9 @@
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { refuse } from '../support/arguments.ts';
 import type { Host } from '../support/network.ts';
 import type { Command } from '../support/processes.ts';
+import { program } from '../support/program.ts';
 import { ROOT } from '../support/results.ts';
 
 /** The lease of every system: our default, and the least that etcd grants by default. */
@@ -74,7 +74,7 @@ export function debianVersion(name: string): string {
 
 /** Runs a file of adapters/programs, which reads `settings` from its first argument. */
 export function nodeProgram(name: string, settings: object): Command {
-  const path = fileURLToPath(new URL(`programs/${name}.js`, import.meta.url));
+  const path = program(import.meta.resolve(`./programs/${name}.ts`));
   return [process.execPath, path, JSON.stringify(settings)];
 }
 

@@ -3,10 +3,10 @@ import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { monoMs } from '../../cli/common/output.ts';
 import { freePorts } from '../../cli/demo/demo-processes.ts';
+import { program } from '../support/program.ts';
 import type { Figures, Question, Span, Start } from './distribute/sharing-node.ts';
 import { sleep } from '../support/agents.ts';
 import { unpackRelease } from '../support/release.ts';
@@ -21,7 +21,7 @@ import { type Cell, type Figure, type Table, formatNumber } from '../support/tab
  * Shares items among five processes, kills one that votes, and adds another.
  * `npm run bench -- distribute [ITEMS...] [--profile DIR]`.
  */
-const PROGRAM = fileURLToPath(new URL('distribute/sharing-node.js', import.meta.url));
+const PROGRAM = program(import.meta.resolve('./distribute/sharing-node.ts'));
 const LIBRARY = join(ROOT, 'dist/index.js');
 const VOTERS = ['n1', 'n2', 'n3'];
 const IDLE_MS = 10_000;

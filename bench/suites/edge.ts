@@ -7,7 +7,6 @@
  */
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { monoMs } from '../../cli/common/output.ts';
 import { PRESETS } from '../../src/node/options/presets.ts';
@@ -15,6 +14,7 @@ import { onSwitch, partition } from '../../test/support/address-lan.ts';
 import { countOf } from '../support/arguments.ts';
 import { type Host, Network } from '../support/network.ts';
 import { Program, waitFor } from '../support/processes.ts';
+import { program } from '../support/program.ts';
 import { ROOT, report, versionOf } from '../support/results.ts';
 import { temporaryFolder, writeKeyFile } from '../support/scratch.ts';
 import { sum, summary } from '../support/statistics.ts';
@@ -62,7 +62,7 @@ class Boxes {
     const { lan, hosts } = this.#network;
     onSwitch(lan, 'ip address add 10.77.0.254/24 dev lan');
     for (const host of hosts) this.#boot(host);
-    const client = fileURLToPath(new URL('edge/client.js', import.meta.url));
+    const client = program(import.meta.resolve('./edge/client.ts'));
     const words = [client, '5001', SENSORS.join(), ...hosts.map(({ address }) => address)];
     const command = ['ip', 'netns', 'exec', lan.switchNamespace, process.execPath, ...words];
     new Program(command, null, (line) => this.#take(JSON.parse(line) as Answer));

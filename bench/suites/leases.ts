@@ -1,14 +1,14 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { monoMs } from '../../cli/common/output.ts';
 import { askAgentAt } from '../../src/admin/ask-agent.ts';
 import { PRESETS, type PresetName } from '../../src/node/options/presets.ts';
 import { type Host, Lan } from '../../test/support/hosts.ts';
-import { type Started, endAll } from '../../test/support/processes.ts';
+import { MAIN, type Started, endAll } from '../../test/support/processes.ts';
 import { sleep } from '../support/agents.ts';
+import { program } from '../support/program.ts';
 import { report } from '../support/results.ts';
 import { writeKeyFile } from '../support/scratch.ts';
 import { summary } from '../support/statistics.ts';
@@ -31,8 +31,7 @@ const { values } = parseArgs({
     'overstay-ms': { type: 'string', default: '0' },
   },
 });
-const MAIN = fileURLToPath(new URL('../../../dist/cli/main.js', import.meta.url));
-const CLIENT = fileURLToPath(new URL('leases/client.js', import.meta.url));
+const CLIENT = program(import.meta.resolve('./leases/client.ts'));
 const NAMES = ['n1', 'n2', 'n3'];
 const { leaseMs } = PRESETS[values.preset as PresetName];
 

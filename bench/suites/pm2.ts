@@ -13,6 +13,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { PRESETS } from '../../src/index.ts';
 import { Lan } from '../../test/support/hosts.ts';
+import { program } from '../support/program.ts';
 import { Pm2Host } from './pm2/pm2-host.ts';
 import { report } from '../support/results.ts';
 import { summary } from '../support/statistics.ts';
@@ -40,7 +41,7 @@ const folder = mkdtempSync(join(tmpdir(), 'pm2-'));
 const record = join(folder, 'work.log');
 writeFileSync(record, '');
 
-const worker = readFileSync(new URL('pm2/worker.js', import.meta.url), 'utf8');
+const worker = readFileSync(program(import.meta.resolve('./pm2/worker.ts')), 'utf8');
 
 interface Work {
   readonly atMs: number;

@@ -1,12 +1,12 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { ReplicaHosts } from '../../test/support/replica-hosts.ts';
 import type { Started } from '../../test/support/processes.ts';
 import { sleep } from '../support/agents.ts';
 import { refuse } from '../support/arguments.ts';
 import { type Host, Network } from '../support/network.ts';
+import { program } from '../support/program.ts';
 import { ROOT, report } from '../support/results.ts';
 import { atExit, writeKeyFile } from '../support/scratch.ts';
 
@@ -16,7 +16,7 @@ import { atExit, writeKeyFile } from '../support/scratch.ts';
  * Replaces one replica after another, and counts the runs that are missed and how long each stop
  * takes. It needs root. `npm run bench -- replicas [REPLACEMENTS]`.
  */
-const REPLICA = fileURLToPath(new URL('replicas/replica.js', import.meta.url));
+const REPLICA = program(import.meta.resolve('./replicas/replica.ts'));
 const GRACE_MS = 10_000;
 
 const count = Number(process.argv[2] ?? 30);

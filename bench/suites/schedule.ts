@@ -2,8 +2,8 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { fileURLToPath } from 'node:url';
 import { freePorts } from '../../cli/demo/demo-processes.ts';
+import { program } from '../support/program.ts';
 import type { InstanceLine, InstanceOptions } from './schedule/cron-instance.ts';
 import { sleep } from '../support/agents.ts';
 import { debianVersion } from '../adapters/system.ts';
@@ -19,7 +19,7 @@ import type { Row } from '../support/table.ts';
  * `releaseOnExit`. All systems run at the same time, with three instances each.
  * `npm run bench -- schedule [KILLS]`.
  */
-const INSTANCE = fileURLToPath(new URL('schedule/cron-instance.js', import.meta.url));
+const INSTANCE = program(import.meta.resolve('./schedule/cron-instance.ts'));
 const NAMES = ['n1', 'n2', 'n3'];
 /** Longer than a failover, the repeated run, and the wait of a restarted voter. */
 const PERIOD_MS = 6_000;

@@ -1,13 +1,13 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import type { NodeOptions } from '../../src/index.ts';
 import type { Answer, AnyOrders, Order } from './obey.ts';
 import type { Orders as NodeOrders } from './ordered-node.ts';
+import { program } from './program.ts';
 import { writeKeyFile } from './scratch.ts';
 
-const PROGRAM = fileURLToPath(new URL('ordered-node.js', import.meta.url));
+const PROGRAM = program(import.meta.resolve('./ordered-node.ts'));
 const TIMEOUT_MS = 90_000;
 const VOTERS = ['n1', 'n2', 'n3'];
 
@@ -22,10 +22,10 @@ export class NodeProcess<Orders extends AnyOrders = NodeOrders> {
     name: string,
     options: NodeOptions,
     execArgv: string[],
-    [program, ...args]: string[] = [PROGRAM],
+    [path, ...args]: string[] = [PROGRAM],
   ) {
     this.name = name;
-    this.child = fork(program!, [JSON.stringify(options), ...args], { execArgv });
+    this.child = fork(path!, [JSON.stringify(options), ...args], { execArgv });
     this.child.on('message', (answer: Answer) => this.#waiting.get(answer.id)?.(answer));
     this.child.on('exit', () => {
       for (const [id, settle] of this.#waiting) settle({ id, error: 'its process has ended' });

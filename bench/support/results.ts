@@ -1,16 +1,11 @@
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { availableParallelism, cpus, totalmem, type } from 'node:os';
-import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import { type Table, markdownOf } from './table.ts';
 
-/** The repository's root. This file runs from build/ in a suite, and from its source in a test. */
-export const ROOT = ((): string => {
-  let folder = dirname(fileURLToPath(import.meta.url));
-  while (!existsSync(join(folder, 'bench/package.json'))) folder = dirname(folder);
-  return folder;
-})();
+/** The repository's root, also for the programs in bench/build. */
+export const ROOT = join(import.meta.dirname, '../..');
 
 export const RESULTS = join(ROOT, 'bench', 'results');
 

@@ -1,7 +1,7 @@
 import type * as Library from '../../src/index.ts';
 
-// A literal would make the type check depend on a build.
-const PACKAGE = 'bellwether';
+// The path also holds for the programs in bench/build.
+const LIBRARY = import.meta.resolve('../../dist/index.js');
 
-/** From the package as it is shipped, which is bundled, and not from its compiled source. */
-export const { createNode } = (await import(PACKAGE)) as typeof Library;
+/** From the package as it is shipped, which is bundled, and not from its source. */
+export const { createNode } = (await import(LIBRARY)) as typeof Library;

@@ -41,6 +41,8 @@ export function otherLicences(nodeLicence: string): string {
   return [read('dist/THIRD-PARTY-LICENSES.txt'), ofPage, ofNode].join(`\n${'-'.repeat(80)}\n\n`);
 }
 
+const BOOT = { loader: 'ts', banner: `'use strict';` } as const;
+
 /** The files that the code reads, by path. */
 export function dataAssets(licences: string): Map<string, string> {
   const scenarios = ['sim/scenarios', 'sim/bugs']
@@ -51,6 +53,6 @@ export function dataAssets(licences: string): Map<string, string> {
       (file) => [file, read(file)] as const,
     ),
     ['dist/THIRD-PARTY-LICENSES.txt', licences],
-    ['boot.cjs', readFileSync(new URL('./boot.cjs', import.meta.url), 'utf8')],
+    ['boot.cjs', transformSync(read('scripts/executable/boot.cts'), BOOT).code],
   ]);
 }

@@ -1,5 +1,5 @@
 // `npm run executable` and `npm run deb`. Both run in the root of a clone that is built.
-import { existsSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { buildDeb } from './deb.ts';
@@ -39,6 +39,7 @@ function main(): void {
   const isFresh = arch === last && statSync(EXECUTABLE).mtimeMs > statSync(BUILT).mtimeMs;
 
   process.umask(0o022); // for the folders in the package
+  mkdirSync('build', { recursive: true });
   const work = resolve(mkdtempSync('build/work-'));
   try {
     if (!isFresh) buildExecutable(arch, work);

@@ -8,10 +8,11 @@ export interface Settings {
   readonly library?: string | undefined;
 }
 
-// The package as it is shipped. A literal would make the type check depend on a build.
-const PACKAGE = 'bellwether';
-const { options, isCandidate, library = PACKAGE } = JSON.parse(process.argv[2]!) as Settings;
-const { createNode } = (await import(library)) as typeof Library;
+const { options, isCandidate, library } = JSON.parse(process.argv[2]!) as Settings;
+const { createNode } =
+  library === undefined
+    ? await import('../../support/shipped.ts')
+    : ((await import(library)) as typeof Library);
 const node = await createNode(options);
 process.on('SIGTERM', () => void node.close());
 

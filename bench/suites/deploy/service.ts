@@ -1,16 +1,16 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { placesOn } from '../../adapters/places.ts';
 import type { Place } from '../../adapters/system.ts';
 import { Network } from '../../support/network.ts';
 import { Program, inTurn, waitFor } from '../../support/processes.ts';
+import { program } from '../../support/program.ts';
 import { temporaryFolder } from '../../support/scratch.ts';
 import type { Settings } from './instance.ts';
 import { type Tally, append, entriesOf, tallyOf } from './job-log.ts';
 import type { Scheduler } from './systems.ts';
 
-const INSTANCE = fileURLToPath(new URL('instance.js', import.meta.url));
+const INSTANCE = program(import.meta.resolve('./instance.ts'));
 const INSTANCES = 3;
 const START_MS = 180_000;
 

@@ -3,7 +3,7 @@ import { json } from 'node:stream/consumers';
 import { monoMs } from '../../../cli/common/output.ts';
 
 /*
- * client.js PORT SENSORS HOST...: asks for each sensor again and again, at the boxes in turn, and
+ * client.ts PORT SENSORS HOST...: asks for each sensor again and again, at the boxes in turn, and
  * prints each answer. It does not wait for one answer before the next request.
  */
 

@@ -2,16 +2,15 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
 import { monoMs } from '../../../cli/common/output.ts';
 import type { NodeOptions } from '../../../src/index.ts';
 import type { Host } from '../../../test/support/hosts.ts';
+import { MAIN } from '../../../test/support/processes.ts';
+import { program } from '../../support/program.ts';
 import type { Tenures } from './tenures.ts';
 
-const scriptOf = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
-export const MAIN = scriptOf('../../../../dist/cli/main.js');
-const PROGRAM = scriptOf('leading-program.js');
-const COMMAND = scriptOf('leading-command.js');
+const PROGRAM = program(import.meta.resolve('./leading-program.ts'));
+const COMMAND = program(import.meta.resolve('./leading-command.ts'));
 
 /** The names of the elections. `exec` takes part only in the first one. */
 export const ELECTIONS = ['leader', 'reports', 'cleanup'];

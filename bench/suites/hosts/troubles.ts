@@ -4,7 +4,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import type { Random } from '../../../src/common/random.ts';
 import type { Host } from '../../../test/support/hosts.ts';
-import { type HostNode, MAIN } from './host-node.ts';
+import { MAIN } from '../../../test/support/processes.ts';
+import type { HostNode } from './host-node.ts';
 
 /** How long a process that goes on after a stop may take to report what it has lost. */
 const AWAKE_MS = 1_000;

@@ -1,14 +1,12 @@
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import type * as Library from '../../../src/index.ts';
+import { createNode } from '../../support/shipped.ts';
 
 // A member that obeys the lines `send TEXT`, `flood MS BYTES LISTENER_MS`, `count` and `lead`.
 
-// The package as it is shipped. A literal would make the type check depend on a build.
-const PACKAGE = 'bellwether';
 /** More than may be under way, so some are always refused and try again. */
 const FLOOD_LOOPS = 1_010;
-const { createNode } = (await import(PACKAGE)) as typeof Library;
 const node = await createNode(JSON.parse(process.argv[2]!) as Library.NodeOptions);
 
 function tell({ name, state }: Library.Member): void {

@@ -1,8 +1,8 @@
-import { fileURLToPath } from 'node:url';
 import type { NodeOptions } from '../../../src/index.ts';
 import type { MembershipSystem } from '../../adapters/system.ts';
+import { program } from '../../support/program.ts';
 
-const MEMBER = fileURLToPath(new URL('member.js', import.meta.url));
+const MEMBER = program(import.meta.resolve('./member.ts'));
 
 export const bellwetherNotices: MembershipSystem = {
   title: 'Bellwether',

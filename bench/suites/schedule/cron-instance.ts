@@ -23,8 +23,6 @@ export interface InstanceLine {
   readonly atMs: number;
 }
 
-// The package as it is shipped. A literal would make the type check depend on a build.
-const PACKAGE = 'bellwether';
 const { system, releaseOnExit, name, cron, jobMs, ports, stateDir, keyFile } = JSON.parse(
   process.argv[2]!,
 ) as InstanceOptions;
@@ -53,7 +51,7 @@ if (system === 'redis') {
   });
   await redis.ping();
 } else {
-  const { createNode } = (await import(PACKAGE)) as typeof Library;
+  const { createNode } = await import('../../support/shipped.ts');
   const node = await createNode({
     name,
     cluster: `${system}-${releaseOnExit}`,

@@ -1,17 +1,17 @@
-import { fileURLToPath } from 'node:url';
 import type { NodeOptions } from '../../../src/index.ts';
 import { placesOn } from '../../adapters/places.ts';
 import type { Place } from '../../adapters/system.ts';
 import { Network } from '../../support/network.ts';
 import { cpuMs, hostTraffic, memoryMb, peakMemoryMb } from '../../support/process-figures.ts';
 import { Program, waitFor } from '../../support/processes.ts';
+import { program } from '../../support/program.ts';
 import { mean, sum } from '../../support/statistics.ts';
 import type { Load } from './load.ts';
 import { type Crowd, VOTERS, leasesOf } from './workload.ts';
 
 /** A process for each of 300 nodes would take 15 GB. */
 export const NODES_PER_PROCESS = 50;
-const PROGRAM = fileURLToPath(new URL('crowd.js', import.meta.url));
+const PROGRAM = program(import.meta.resolve('./crowd.ts'));
 const TIMEOUT_MS = 180_000;
 
 /** What only real processes show. Memory is in megabytes, and CPU in percent of one core. */
