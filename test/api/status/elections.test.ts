@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { summarise } from '../../../src/api/status/elections.ts';
 import { formatQuorum, quorumStatus } from '../../../src/api/status/quorum.ts';
+import { threeVoters } from '../../support/machines.ts';
 
 const election = (name: string, leader: string | null = 'a') =>
   ({ name, leader, term: 1, candidates: 1, reason: null, exclusive: true }) as const;
