@@ -5,9 +5,9 @@ import { fileURLToPath } from 'node:url';
 import { brotliCompressSync, gzipSync } from 'node:zlib';
 import { transformSync } from 'esbuild';
 import type { Plugin, RolldownOptions } from 'rolldown';
-import { Visitor } from 'rolldown/utils';
 import { PAGE_MODULE, licenceTexts, withSharedTerms } from './rolldown.plugins.ts';
 import { sbom } from './rolldown.sbom.ts';
+import { withoutMessageTexts, withoutSchemaTexts, withoutSnapshots } from './rolldown.unread.ts';
 import { ROOT } from './root.ts';
 
 const WEB = join(ROOT, 'web');
@@ -41,59 +41,6 @@ function styles(): string {
     transformSync(filesIn(WEB, '.css').join(''), { loader: 'css', minifyWhitespace: true }).code
   );
 }
-
-interface Span {
-  readonly start: number;
-  readonly end: number;
-}
-
-const replaceSpans = (code: string, spans: Span[], text: string): string =>
-  spans
-    .sort((a, b) => b.start - a.start)
-    .reduce((rest, { start, end }) => rest.slice(0, start) + text + rest.slice(end), code);
-
-/**
- * The page checks scenarios and encodes messages, but only the JSON schema and the manual have their
- * descriptions and examples.
- */
-const withoutDescriptions: Plugin = {
-  name: 'without-descriptions',
-  transform: {
-    filter: { code: /(schema-parts|message-table)\.ts/ },
-    handler(code) {
-      const texts: Span[] = [];
-      new Visitor({
-        CallExpression({ callee, arguments: [, text, , ...examples] }) {
-          if (
-            callee.type === 'Identifier' &&
-            ['described', 'stepOf', 'field'].includes(callee.name)
-          )
-            texts.push(text!, ...examples);
-        },
-      }).visit(this.parse(code, { lang: 'ts' }));
-      return replaceSpans(code, texts, "''");
-    },
-  },
-};
-
-/** Only the model checker saves and restores the parts of an election, and the page has none. */
-const withoutSnapshots: Plugin = {
-  name: 'without-snapshots',
-  transform: {
-    filter: { code: /\bSnapshot</ },
-    handler(code) {
-      const methods: Span[] = [];
-      new Visitor({
-        MethodDefinition(method) {
-          const { key } = method;
-          if (key.type === 'Identifier' && ['snapshot', 'restore'].includes(key.name))
-            methods.push(method);
-        },
-      }).visit(this.parse(code, { lang: 'ts' }));
-      return replaceSpans(code, methods, '');
-    },
-  },
-};
 
 /** Replaces the bundle by one HTML file with the script, all styles and the licences in it. */
 const oneFile: Plugin = {
@@ -133,6 +80,12 @@ export const page: RolldownOptions = {
   tsconfig: 'web/tsconfig.json',
   transform: { target: 'es2025' }, // not every browser can parse `using`
   treeshake: { moduleSideEffects: [{ test: /polyfills\.ts$/, sideEffects: true }] },
-  plugins: [sbom('page', async () => [FONT]), withoutDescriptions, withoutSnapshots, oneFile],
+  plugins: [
+    sbom('page', async () => [FONT]),
+    withoutMessageTexts,
+    withoutSchemaTexts,
+    withoutSnapshots,
+    oneFile,
+  ],
   output: { dir: 'dist/web', cleanDir: true, minify: true, comments: false, codeSplitting: false },
 };
