@@ -1,4 +1,5 @@
 import { type Command, CommanderError } from 'commander';
+import { isError } from '../src/common/call-safely.ts';
 import { BellwetherError } from '../src/common/errors.ts';
 import { readOwnFile } from '../src/platform/installation.ts';
 import { NoAgentError, adviceFor } from './client/no-agent.ts';
@@ -67,7 +68,7 @@ function explainFailure(error: unknown): number {
   if (error instanceof CommanderError)
     // Commander has printed the message.
     return error.exitCode === 0 ? Exit.ok : isSim ? SIM_USAGE : Exit.usage;
-  if (error instanceof Error && ['SimUsage', 'ScenarioError'].includes(error.constructor.name)) {
+  if (isError(error) && ['SimUsage', 'ScenarioError'].includes(error.constructor.name)) {
     writeNow(`bellwether: ${error.message}\n`, 2);
     return SIM_USAGE;
   }
@@ -87,7 +88,7 @@ function explainFailure(error: unknown): number {
 function formatError(error: unknown): string {
   if (error instanceof BellwetherError) return `${error.message} (${error.code})`;
   if (error instanceof OutputError) return error.message;
-  return error instanceof Error ? (error.stack ?? error.message) : String(error);
+  return isError(error) ? (error.stack ?? error.message) : String(error);
 }
 
 // This file also runs as CommonJS, which has no `await` at its top level. A command that

@@ -1,3 +1,4 @@
+import { isError } from '../../src/common/call-safely.ts';
 import { ms } from '../../src/common/clocks.ts';
 import { counted } from '../run/numbers.ts';
 import { endOf } from '../timeline/failovers.ts';
@@ -80,7 +81,7 @@ function notesOf({ node, election, fromUs, toUs, end, error }: JobRun): Timeline
   const job = `the job of '${election}' on ${node}`;
   const started = { atMs: ms(fromUs), election, text: `${job} starts` };
   if (end === 'running' || end === 'crashed') return [started];
-  const how = end === 'settled' ? 'ends' : `throws${error instanceof Error ? ` ${error}` : ''}`;
+  const how = end === 'settled' ? 'ends' : `throws${isError(error) ? ` ${error}` : ''}`;
   return [started, { atMs: ms(toUs), election, text: `${job} ${how}` }];
 }
 

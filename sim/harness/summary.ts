@@ -1,3 +1,4 @@
+import { isError } from '../../src/common/call-safely.ts';
 import type { CloseCall } from '../invariants/leases.ts';
 import type { InvariantId } from '../invariants/invariants.ts';
 import { combine32, hash32 } from '../../src/common/hash.ts';
@@ -94,7 +95,7 @@ function missedBy(result: RunResult): number {
 }
 
 export function internalError(seed: number, error: unknown): RunSummary {
-  const words = error instanceof Error ? (error.stack ?? error.message) : String(error);
+  const words = isError(error) ? (error.stack ?? error.message) : String(error);
   return {
     seed,
     verdict: 'internal',

@@ -1,4 +1,5 @@
 import type { Address } from '../../src/common/address.ts';
+import { isError } from '../../src/common/call-safely.ts';
 import type { ElectionChange } from '../../src/election/host.ts';
 import type { MembershipChange } from '../../src/membership/host.ts';
 import type { PartitionChange } from '../../src/election/per-partition/partition-claim.ts';
@@ -220,7 +221,7 @@ export class Observer {
       this.violations.broken(
         receiving ? 'resource.R3' : 'resource.R5',
         nowUs,
-        `${node}: ${error instanceof Error ? (error.stack?.split('\n').slice(0, 3).join(' ') ?? error.message) : String(error)}`,
+        `${node}: ${isError(error) ? (error.stack?.split('\n').slice(0, 3).join(' ') ?? error.message) : String(error)}`,
       );
   }
 
@@ -334,7 +335,7 @@ export class Observer {
     const watched = this.#names.get(name);
     watched?.record.elected(term);
     if (watched === undefined || this.#elections.has(name)) return;
-    this.#locks.set(process, (this.#locks.get(process) ?? new Map()).set(name, watched));
+    this.#locks.getOrInsert(process, new Map()).set(name, watched);
   }
 
   /**

@@ -2,6 +2,13 @@
 export const isThenable = (value: unknown): value is PromiseLike<unknown> =>
   typeof (value as { readonly then?: unknown } | null | undefined)?.then === 'function';
 
+/**
+ * Node's own errors are no instances of `Error` inside Jest. Those from a worker thread, and from
+ * libraries that inherit without `class`, are only that.
+ */
+export const isError = (value: unknown): value is Error =>
+  Error.isError(value) || value instanceof Error;
+
 const nothing = (): void => {};
 
 /**
@@ -31,7 +38,7 @@ export function callSafely(
  */
 export function messageOf(error: unknown): string {
   try {
-    return String(error instanceof Error ? error.message : error);
+    return String(isError(error) ? error.message : error);
   } catch {
     return 'a value that cannot be shown as text';
   }

@@ -1,4 +1,4 @@
-import { callSafely } from './call-safely.ts';
+import { callSafely, isError } from './call-safely.ts';
 import { cutError, cutText } from './text/huge.ts';
 
 /** A logger like pino: the object comes first, then the text. */
@@ -108,7 +108,7 @@ const readAs = (facts: object, text: string): object =>
 function winstonFields(facts: object): object {
   const { message: _, err, ...fields } = facts as Readonly<Record<string, unknown>>;
   if (err === undefined) return fields;
-  return err instanceof Error ? { ...fields, stack: err.stack } : { ...fields, err };
+  return isError(err) ? { ...fields, stack: err.stack } : { ...fields, err };
 }
 
 /** Winston drops the fields of a text that looks like a format string, unless it is a field too. */

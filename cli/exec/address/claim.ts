@@ -65,15 +65,15 @@ export async function claimAddress(claim: Claim): Promise<boolean> {
   const isFreed = former !== undefined && hasRemovedAddress(former, claim.term);
   if (!isFreed || former?.isSeen === false) {
     const early = await probe(restOfWaitMs());
-    if (early instanceof Error) await pause(hostTimers, restOfWaitMs(), signal);
+    if (Error.isError(early)) await pause(hostTimers, restOfWaitMs(), signal);
     const isSlow = typeof early === 'string' && !(await claim.isFormerHolder(early));
     answer = await probe(isSlow ? SLOW_MS : QUICK_MS);
     if (monoMs() < expiredMs) await pause(hostTimers, expiredMs - monoMs(), signal);
   }
   const patientUntilMs = isFreed ? -Infinity : expiredMs + PATIENCE_MS;
   for (let errors = 0; answer !== null && !signal.aborted; answer = await probe(SLOW_MS)) {
-    errors = answer instanceof Error ? errors + 1 : 0;
-    if (answer instanceof Error) {
+    errors = Error.isError(answer) ? errors + 1 : 0;
+    if (Error.isError(answer)) {
       if (errors >= ERRORS_MAX) claim.giveUp(answer.message);
       await pause(hostTimers, AFTER_ERROR_MS, signal);
     } else if (!(await claim.isFormerHolder(answer)) || (await claim.isAnswered(CONNECT_MS)))

@@ -1,5 +1,6 @@
 import { Worker } from 'node:worker_threads';
 import { source } from '#embedded/watchdog';
+import { messageOf } from '../../common/call-safely.ts';
 import { BellwetherError } from '../../common/errors.ts';
 import { jsRuntime } from '../../platform/process/js-runtime.ts';
 import { type WatchdogData, clockOriginUs } from './watchdog-data.ts';
@@ -37,7 +38,7 @@ export async function startWatchdogThread(): Promise<WatchdogThread> {
     worker.unref();
     return { endUs, stop: () => void worker.terminate() };
   } catch (error) {
-    const problem = `onOverrun cannot be "exit" here, because its thread does not start: ${error instanceof Error ? error.message : String(error)}`;
+    const problem = `onOverrun cannot be "exit" here, because its thread does not start: ${messageOf(error)}`;
     throw new BellwetherError(
       'ERR_OPTIONS',
       `Bad option: ${problem}`,

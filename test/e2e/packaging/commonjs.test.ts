@@ -105,3 +105,27 @@ it('each file of the CommonJS build reads the busiest globals once, because Jest
     ).toEqual([]);
   }
 });
+
+it("in a context of its own, as under Jest, the library knows Node's errors for errors", async () => {
+  const [inside, outside] = await run(`
+    const context = vm.createContext();
+    const own = vm.runInContext('Object.getOwnPropertyNames(globalThis)', context);
+    for (const name of Object.getOwnPropertyNames(globalThis))
+      if (!own.includes(name)) context[name] = globalThis[name];
+    const loaded = new Map();
+    function load(file) {
+      if (loaded.has(file)) return loaded.get(file).exports;
+      const [module, folder] = [{ exports: {} }, path.dirname(file)];
+      loaded.set(file, module);
+      const names = ['module', 'exports', 'require', '__filename', '__dirname'];
+      const requireHere = (id) => (id.startsWith('.') ? load(path.join(folder, id)) : require(id));
+      const code = vm.compileFunction(fs.readFileSync(file, 'utf8'), names, { parsingContext: context });
+      code(module, module.exports, requireHere, file, folder);
+      return module.exports;
+    }
+    const options = { ...only, keyFile: 'package.json/key', maxBlockMs: false };
+    const messageOf = (build) => build.createNode(options).catch(({ message }) => message);
+    return [await messageOf(load(require.resolve('bellwether'))), await messageOf(require('bellwether'))];`);
+  expect(outside).toContain('ENOTDIR');
+  expect(inside).toBe(outside);
+});

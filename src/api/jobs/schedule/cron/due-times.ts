@@ -48,7 +48,7 @@ export class DueTimes implements Times {
     try {
       this.#cronIn(timeZone);
     } catch (error) {
-      if (!(error instanceof Error) || !error.message.startsWith('CronPattern: ')) throw error;
+      if (!Error.isError(error) || !error.message.startsWith('CronPattern: ')) throw error;
       throw wrong(expression, problemOf(error, fields), adviceFor(fields));
     }
     this.#otherMeaning = otherMeaningOf(fields);
@@ -158,9 +158,10 @@ function sharedCron(pattern: string, timezone: string, domAndDow: boolean): Cron
   const key = `${pattern} ${timezone} ${domAndDow}`;
   // Give UTC as an offset, which needs no time zone data. Their first use blocks the event loop.
   const zone = timezone === 'UTC' ? { utcOffset: 0 } : { timezone };
-  const cron =
-    shared.get(key) ?? new Cron(pattern, { ...zone, domAndDow, fixedTimeRule: 'no-wildcard' });
-  shared.set(key, cron);
+  const cron = shared.getOrInsertComputed(
+    key,
+    () => new Cron(pattern, { ...zone, domAndDow, fixedTimeRule: 'no-wildcard' }),
+  );
   if (shared.size > SHARED_MAX) shared.delete(shared.keys().next().value!);
   return cron;
 }
