@@ -133,10 +133,7 @@ function writeOf(writer: Writer, value: unknown, accepted: boolean): Write {
 
 function byElection(writes: readonly Write[]): Write[][] {
   const groups = new Map<string | undefined, Write[]>();
-  for (const write of writes) {
-    if (!groups.has(write.election)) groups.set(write.election, []);
-    groups.get(write.election)!.push(write);
-  }
+  for (const write of writes) groups.getOrInsert(write.election, []).push(write);
   return [...groups.values()];
 }
 

@@ -58,8 +58,7 @@ export class ServiceTargets implements Targets {
   /** A service may make up a lock's name for each request, so locks share one target. */
   add(name: string, method: JobTarget['method']): JobTarget {
     const key = method === 'withLock' && this.#wanted?.includes(name) !== true ? '' : name;
-    if (!this.#byName.has(key)) this.#byName.set(key, targetOf(name, method));
-    return this.#byName.get(key)!;
+    return this.#byName.getOrInsertComputed(key, () => targetOf(name, method));
   }
 
   ran(target: JobTarget, election: string): void {

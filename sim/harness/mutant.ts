@@ -54,7 +54,7 @@ export function applyMutant(text: string, { id, find, replace }: Mutant): string
   const tokens = find.match(/[\w$#]+|\S/g) ?? [];
   const pattern = new RegExp(
     tokens
-      .map((token) => token.replace(/[.*+?^${}()|[\]\\]/g, '\\$&'))
+      .map((token) => RegExp.escape(token))
       // When Prettier breaks a list into lines, it adds a comma at the end.
       .map((token) => (/^\\?[)\]}]$/.test(token) ? `,?\\s*${token}` : token))
       .join('\\s*'),

@@ -103,11 +103,11 @@ export class AbsenceCheck {
   }
 
   #silenceOf(member: string): Silence {
-    let silence = this.#silences.get(member);
-    if (silence === undefined) {
-      silence = { pings: 0, firstPingUs: 0, lastSeq: -1, ackBoot: null };
-      this.#silences.set(member, silence);
-    }
-    return silence;
+    return this.#silences.getOrInsert(member, {
+      pings: 0,
+      firstPingUs: 0,
+      lastSeq: -1,
+      ackBoot: null,
+    });
   }
 }

@@ -23,8 +23,7 @@ export class ConfigurationCheck {
     >();
     for (const [name, { cluster, epoch, term, version, voters }] of byNode) {
       const id = `${cluster}/${epoch}/${term}/${version}`;
-      const named = this.#named.get(id) ?? voters.join();
-      this.#named.set(id, named);
+      const named = this.#named.getOrInsertComputed(id, () => voters.join());
       this.#violations.check(
         'election.I16',
         named === voters.join(),

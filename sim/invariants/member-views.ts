@@ -73,7 +73,7 @@ export class ViewCheck {
       hasEnded: false,
       suspectedUs: new Map(),
     };
-    this.#instances.set(name, (this.#instances.get(name) ?? new Map()).set(boot, instance));
+    this.#instances.getOrInsert(name, new Map()).set(boot, instance);
     return instance;
   }
 
@@ -112,7 +112,7 @@ export class ViewCheck {
   #timeout(observer: string, reason: string, after: Member, localUs: number, nowUs: number): void {
     const { suspectedUs } = this.#instanceOf(after.name, after.boot);
     if (after.state === 'suspect') {
-      if (!suspectedUs.has(observer)) suspectedUs.set(observer, localUs);
+      suspectedUs.getOrInsert(observer, localUs);
       return;
     }
     const sinceUs = suspectedUs.get(observer);

@@ -92,12 +92,7 @@ const DATAGRAM = hash32('datagram');
 const TIMER = hash32('timer');
 const kindHashes = new Map<string, number>();
 function kindHash(kind: string): number {
-  let hash = kindHashes.get(kind);
-  if (hash === undefined) {
-    hash = hash32(kind);
-    kindHashes.set(kind, hash);
-  }
-  return hash;
+  return kindHashes.getOrInsertComputed(kind, hash32);
 }
 
 const hex = (lane: number): string => lane.toString(16).padStart(8, '0');

@@ -56,12 +56,9 @@ function stateOf(object: object): Record<string, unknown> {
 function fieldsOf(state: Record<string, unknown>): readonly string[] {
   const names = Object.keys(state);
   const kind = names.join();
-  let fields = known.get(kind);
-  if (fields === undefined) {
-    fields = names.filter((name) => name !== 'wallMs' && typeof state[name] !== 'function');
-    known.set(kind, fields);
-  }
-  return fields;
+  return known.getOrInsertComputed(kind, () =>
+    names.filter((name) => name !== 'wallMs' && typeof state[name] !== 'function'),
+  );
 }
 
 const isMoment = (value: unknown): value is number =>
@@ -78,11 +75,7 @@ export function capture(root: object): StateSnapshot {
   const note = (value: unknown): void => {
     contents.push(value);
     if (typeof value === 'object' && value !== null) {
-      let place = places.get(value);
-      if (place === undefined) {
-        place = objects.push(value) - 1;
-        places.set(value, place);
-      }
+      const place = places.getOrInsertComputed(value, () => objects.push(value) - 1);
       key += `#${place},`;
     } else key += isMoment(value) ? `@${value - NOW_US},` : `${String(value)},`;
   };

@@ -13,7 +13,7 @@ export class NodeNames {
   constructor(nodes: readonly NodePlan[]) {
     this.#nodes = nodes;
     for (const [i, { name, group }] of nodes.entries()) {
-      if (!this.#indexes.has(name)) this.#indexes.set(name, i);
+      this.#indexes.getOrInsert(name, i);
       if (group !== undefined) this.#groups.set(group, [...(this.#groups.get(group) ?? []), i]);
     }
   }

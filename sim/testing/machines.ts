@@ -236,7 +236,6 @@ export class Machines {
 
   #linkOf(from: string, to: string): number {
     const key = JSON.stringify([from, to]);
-    if (!this.#numbers.has(key)) this.#numbers.set(key, this.#numbers.size);
-    return this.#numbers.get(key)!;
+    return this.#numbers.getOrInsert(key, this.#numbers.size);
   }
 }

@@ -20,8 +20,7 @@ export class FalseFailures {
   onFailed(observer: Machine, member: Member): void {
     const isRight = !this.#isReachable(observer, member);
     const verdict = `${member.name} ${member.boot} ${member.incarnation}`;
-    if (!this.#wasRight.has(verdict)) this.#wasRight.set(verdict, isRight);
-    if (!isRight && !this.#wasRight.get(verdict)) this.count += 1;
+    if (!this.#wasRight.getOrInsert(verdict, isRight) && !isRight) this.count += 1;
   }
 
   /** A probe goes directly or through one other member. */

@@ -59,8 +59,7 @@ export class NetworkState {
   /** Faults of one link act one after the other, as two bad hops do. */
   #add(from: string, to: string, { kind, delayMs = 0, loss = 0 }: Fault): void {
     const before = this.harmOf(from, to);
-    const harms = this.#harms.get(from) ?? new Map<string, Harm>();
-    this.#harms.set(from, harms);
+    const harms = this.#harms.getOrInsert(from, new Map<string, Harm>());
     harms.set(to, {
       isDown: before.isDown || kind === 'cut' || loss >= 1,
       delayMs: before.delayMs + delayMs,

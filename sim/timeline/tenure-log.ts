@@ -23,8 +23,7 @@ export class TenureLog {
     this.end(machine, election, nowUs);
     const tenure = { election, node: machine.name, term, fromMs: ms(nowUs), toMs: null };
     this.#tenures.push(tenure);
-    if (!this.#open.has(machine)) this.#open.set(machine, new Map());
-    this.#open.get(machine)!.set(election, { tenure, endUs: Infinity, hasLease });
+    this.#open.getOrInsert(machine, new Map()).set(election, { tenure, endUs: Infinity, hasLease });
     this.refresh(machine, nowUs);
   }
 

@@ -22,7 +22,7 @@ export interface Grouped {
 export function groupsOf(nodes: readonly Grouped[]): Map<string, string[]> {
   const groups = new Map<string, string[]>();
   for (const { name, group } of nodes)
-    if (group !== undefined) groups.set(group, [...(groups.get(group) ?? []), name]);
+    if (group !== undefined) groups.getOrInsert(group, []).push(name);
   return groups;
 }
 

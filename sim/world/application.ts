@@ -149,16 +149,13 @@ export class Application implements SimulatedApplication {
    * must end with a leader that stays.
    */
   #watchStepDown(machine: Machine, process: Process, election: string): void {
-    const { plan } = this.#world;
-    if (plan.turns === undefined || process.isLeaving) return;
-    let ofProcess = this.#stepDowns.get(process);
-    if (ofProcess === undefined) this.#stepDowns.set(process, (ofProcess = new Map()));
-    let stepDown = ofProcess.get(election);
-    if (stepDown === undefined)
-      ofProcess.set(
-        election,
-        (stepDown = { policy: this.#policyOf(machine, plan.turns), end: () => {} }),
-      );
+    const { turns } = this.#world.plan;
+    if (turns === undefined || process.isLeaving) return;
+    const ofProcess = this.#stepDowns.getOrInsert(process, new Map());
+    const stepDown = ofProcess.getOrInsertComputed(election, () => ({
+      policy: this.#policyOf(machine, turns),
+      end: () => {},
+    }));
     stepDown.end();
     stepDown.end = this.#stepDown(machine, process, election, stepDown.policy);
   }

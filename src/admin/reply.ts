@@ -43,8 +43,7 @@ export async function respond(
   response: ServerResponse,
   answer: Answerer,
 ): Promise<void> {
-  const hangUp = hangUps.get(request.socket) ?? new AbortController();
-  hangUps.set(request.socket, hangUp);
+  const hangUp = hangUps.getOrInsertComputed(request.socket, () => new AbortController());
   response.once('close', () => response.writableEnded || hangUp.abort());
   let reply: Reply;
   try {

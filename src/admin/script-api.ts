@@ -21,8 +21,7 @@ export interface NoticeLine {
 const openStreams = new WeakMap<ClusterNode, Set<LineSource>>();
 
 function stream(node: ClusterNode, source: LineSource): Reply {
-  const open = openStreams.get(node) ?? new Set();
-  openStreams.set(node, open);
+  const open = openStreams.getOrInsert(node, new Set());
   if (open.size >= STREAMS_MAX)
     throw new BellwetherError('ERR_BUSY', `${STREAMS_MAX} streams are open; close some first`);
   const follow: LineSource['follow'] = (write) => {

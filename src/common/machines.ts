@@ -49,8 +49,8 @@ export function machinesOf(
     if (machine === undefined || (machine % 2 === 0 && !hasEnded(state)))
       marks.push(hostOf(address));
     for (const mark of marks) {
-      if (!firstWith.has(mark)) firstWith.set(mark, name);
-      const [first, second] = [rootOf(firstWith.get(mark)!), rootOf(name)].sort(byPlace);
+      const earlier = firstWith.getOrInsert(mark, name);
+      const [first, second] = [rootOf(earlier), rootOf(name)].sort(byPlace);
       if (first !== second) parents.set(second!, first!);
     }
   }
@@ -68,7 +68,7 @@ export function votersByMachine(
   const groups = new Map<string, string[]>();
   for (const voter of voters) {
     const machine = machines.get(voter) ?? voter;
-    groups.set(machine, [...(groups.get(machine) ?? []), voter]);
+    groups.getOrInsert(machine, []).push(voter);
   }
   return [...groups.values()].sort((a, b) => b.length - a.length);
 }

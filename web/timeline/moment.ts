@@ -34,9 +34,11 @@ export function momentAt(timeline: Timeline, history: History, atMs: number): Mo
       endedMs.set(observer, seenMs);
       continue;
     }
-    if (!views.has(observer))
-      views.set(observer, { members: new Map(), leader: null, reason: null });
-    const { members } = views.get(observer)!;
+    const { members } = views.getOrInsert(observer, {
+      members: new Map(),
+      leader: null,
+      reason: null,
+    });
     if (state === null) members.delete(member);
     else members.set(member, state);
   }

@@ -19,7 +19,7 @@ function aroundForks(names: readonly string[], room: number): (name: string) => 
   for (const name of names)
     for (let i = 0; i <= name.length; i += 1) {
       const start = name.slice(0, i);
-      nextAfter.set(start, (nextAfter.get(start) ?? new Set<string | undefined>()).add(name[i]));
+      nextAfter.getOrInsert(start, new Set()).add(name[i]);
     }
   return (name) => {
     const places = Array.from({ length: name.length + 1 }, (_, i) => i);

@@ -87,9 +87,7 @@ export class ServiceBoard {
   }
 
   isCheckFailing(name: string): boolean {
-    return [...this.#services.values()].some(
-      ({ state }) => state.name === name && state.isCheckFailing,
-    );
+    return this.#services.values().some(({ state }) => state.name === name && state.isCheckFailing);
   }
 
   /** The MACs with which machines have held this address, as far as this node has heard. */

@@ -147,7 +147,7 @@ export class AgentHistory {
   #onMember({ name, state }: Member): void {
     const atMs = Date.now();
     if (state === 'alive' || state === 'left') this.#silentSinceMs.delete(name);
-    else if (!this.#silentSinceMs.has(name)) this.#silentSinceMs.set(name, atMs);
+    else this.#silentSinceMs.getOrInsert(name, atMs);
     const text = { alive: null, suspect: null, failed: 'does not answer', left: 'has left' }[state];
     this.#history.setFault(
       `member ${name}`,

@@ -20,7 +20,7 @@ export function historyView(
 ): Promise<string> {
   // Reject unknown parameters. Other views say `election` for `name`, and an unfiltered answer
   // would be mistaken for a filtered one.
-  const unknown = [...query.keys()].find((key) => !PARAMETERS.includes(key));
+  const unknown = query.keys().find((key) => !PARAMETERS.includes(key));
   if (unknown !== undefined)
     throw optionsError(`there is no parameter ${show(unknown)}; use ${PARAMETERS.join(', ')}`);
   const {

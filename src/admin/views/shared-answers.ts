@@ -32,12 +32,11 @@ export function sharedAnswers<T>(
 ): (node: object, question: string, answer: () => Promise<T>) => Promise<T> {
   const queues = new WeakMap<object, Queue<T>>();
   return (node, question, answer) => {
-    const queue: Queue<T> = queues.get(node) ?? {
+    const queue: Queue<T> = queues.getOrInsertComputed(node, () => ({
       free: Promise.resolve(),
       waiting: new Map(),
       underWay: new Set(),
-    };
-    queues.set(node, queue);
+    }));
     const shared = queue.waiting.get(question);
     if (shared !== undefined) return shared;
     if (queue.waiting.size >= QUESTIONS_MAX)

@@ -51,8 +51,7 @@ export function sqliteClient(database: SqliteDatabase): SqlClient {
     },
   };
   const clients = sharedByCopies('sqlite', () => new WeakMap<SqliteDatabase, SqlClient>());
-  if (!clients.has(database)) clients.set(database, client);
-  return clients.get(database)!;
+  return clients.getOrInsert(database, client);
 }
 
 /** Pauses between tries for the lock begin at 1 ms, and double up to this. */

@@ -39,8 +39,10 @@ export class Turn {
     this.term = term;
     this.#readSignal = readSignal;
     const all = sharedByCopies('turns', () => new WeakMap<SqlClient, Connection>());
-    this.#connection = all.get(client) ?? { turns: new Set(), context: sharedContext() };
-    all.set(client, this.#connection);
+    this.#connection = all.getOrInsertComputed(client, () => ({
+      turns: new Set(),
+      context: sharedContext(),
+    }));
   }
 
   /** That of the lease, if the fence is one. */

@@ -137,9 +137,8 @@ export class JobWatch {
       ofDue: noDelay(),
       warnedMs: -Infinity,
     };
-    const namesakes = this.#byName.get(name) ?? new Set();
+    const namesakes = this.#byName.getOrInsert(name, new Set()).add(notes);
     this.#schedules.set(schedule, notes);
-    this.#byName.set(name, namesakes.add(notes));
     this.#list.set(rowOf('schedule', name));
     this.#digest += hash32(`${name} ${hash}`);
     this.#tickSoon();

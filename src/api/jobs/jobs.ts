@@ -446,7 +446,7 @@ export class Jobs {
 
   /** How many more items this node can have. */
   #room(): number {
-    const queued = [...this.#distributions.values()].reduce((sum, one) => sum + one.queued, 0);
+    const queued = this.#distributions.values().reduce((sum, one) => sum + one.queued, 0);
     return Math.max(0, NAMES_MAX - this.#campaigns.size - queued);
   }
 }

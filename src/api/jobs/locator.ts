@@ -79,7 +79,7 @@ export class Locator {
       this.#cached = 0;
     }
     this.#cached += 1;
-    this.#elections.set(name, (this.#elections.get(name) ?? new Map()).set(item, election));
+    this.#elections.getOrInsert(name, new Map()).set(item, election);
     return election;
   }
 }

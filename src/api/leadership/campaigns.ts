@@ -244,8 +244,7 @@ export class Campaigns {
     const lease = this.#campaigns.get(name)?.tenure?.lease;
     if (lease?.held !== true) return this.denyLease(name);
     if (this.kindOf(name) !== 'schedule') return lease;
-    if (!this.#withoutRecord.has(lease)) this.#withoutRecord.set(lease, withoutRecord(lease));
-    return this.#withoutRecord.get(lease)!;
+    return this.#withoutRecord.getOrInsertComputed(lease, () => withoutRecord(lease));
   }
 
   /** Call this when the program asks for a lease that it does not hold. A run may then stop early. */

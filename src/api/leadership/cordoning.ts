@@ -187,8 +187,7 @@ export class Cordoning {
       const nowMs = this.#nowMs;
       const slow = held.filter(({ tenure }) => {
         if (tenure?.isKept !== true) return false;
-        if (!sinceMs.has(tenure)) sinceMs.set(tenure, nowMs);
-        return nowMs - sinceMs.get(tenure)! >= drainMs;
+        return nowMs - sinceMs.getOrInsert(tenure, nowMs) >= drainMs;
       });
       return slow.length === 0 ? [] : held.map(({ name }) => name);
     };

@@ -33,7 +33,7 @@ export class LongTrials {
   }
 
   grant(jobs: Iterable<string>): void {
-    for (const job of jobs) if (!this.#endsMs.has(job)) this.#endsMs.set(job, null);
+    for (const job of jobs) this.#endsMs.getOrInsert(job, null);
   }
 
   /**

@@ -65,8 +65,7 @@ export async function runCordon(
   // A plain cordon takes effect at once, however slow the voters are.
   const begun = guard.begin();
   const certain = isStrict ? await begun : null;
-  const calls = callsByBackend.get(backend) ?? { count: 0, isOnTrial: false };
-  callsByBackend.set(backend, calls);
+  const calls = callsByBackend.getOrInsert(backend, { count: 0, isOnTrial: false });
   const wasCordoned = backend.cordonReason() !== null;
   if (before === null) calls.isOnTrial = false;
   else if (!wasCordoned && countsForOthers(before)) {

@@ -314,7 +314,7 @@ export class RebootGuard {
         voters,
       )) {
         // A voter that a leader reaches may still refuse it, as for a lease above its ceiling.
-        const leads = [...backed.values()].some((leaders) => leaders.has(node));
+        const leads = backed.values().some((leaders) => leaders.has(node));
         const granting = reached.filter(
           (voter) => !leads || backed.get(voter)?.has(node) !== false,
         );

@@ -52,9 +52,9 @@ export class Subscriptions {
     this.#backend.check.one('subscribe', 'topic', topic, is.name);
     this.#backend.check.one('subscribe', 'listener', listener, is.callable);
     if (this.#byTopic.size === 0) this.#backend.wantNotices();
-    const all = this.#byTopic.get(topic) ?? new Set();
+    const all = this.#byTopic.getOrInsert(topic, new Set());
     const own = { listener, errorRate: new RateLimit(LOGGED_ERRORS_PER_SECOND), pendingCalls: 0 };
-    this.#byTopic.set(topic, all.add(own));
+    all.add(own);
     return () => {
       if (all.delete(own) && all.size === 0) this.#byTopic.delete(topic);
     };

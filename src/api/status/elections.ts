@@ -47,12 +47,7 @@ export function summarise(
 ): { elections: ElectionStatus[]; groups: ElectionGroup[] } {
   if (all.length <= limit) return { elections: [...all].sort(byName), groups: [] };
   const families = new Map<string, ElectionStatus[]>();
-  for (const election of all) {
-    const pattern = patternOf(election.name);
-    const family = families.get(pattern);
-    if (family === undefined) families.set(pattern, [election]);
-    else family.push(election);
-  }
+  for (const election of all) families.getOrInsert(patternOf(election.name), []).push(election);
   const groups: ElectionGroup[] = [];
   let left = all.length;
   const large = [...families].filter(([pattern, { length }]) => pattern !== REST && length > 1);

@@ -93,7 +93,7 @@ export async function jobsReport(
     failed: failed.length,
     paused: all.filter(({ paused }) => paused !== null).length,
     differing: differing.length,
-    failingItems: [...most.values()].reduce((sum, count) => sum + count, crashing.length),
+    failingItems: most.values().reduce((sum, count) => sum + count, crashing.length),
   };
   const first = <T>(
     list: readonly T[],

@@ -80,7 +80,7 @@ export async function testLinks(
 }
 
 const isWhole = (reach: Reach, relays: readonly string[]): boolean =>
-  [...reach.values()].every((reached) => reached.length === relays.length);
+  reach.values().every((reached) => reached.length === relays.length);
 
 export const hasFailures = ({ relays, reach, ofSilent, ofStandbys }: Tested): boolean =>
   !isWhole(reach, relays) || ofSilent.length + ofStandbys.length > 0;

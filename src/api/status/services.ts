@@ -29,10 +29,8 @@ export function servicesReport(
 ): ServicesReport {
   const byName = new Map<string, MemberService[]>();
   for (const { name: node, tags } of members.filter(isRunning))
-    for (const state of servicesIn(tags[SERVICES_TAG])) {
-      if (!byName.has(state.name)) byName.set(state.name, []);
-      byName.get(state.name)!.push({ ...state, node });
-    }
+    for (const state of servicesIn(tags[SERVICES_TAG]))
+      byName.getOrInsert(state.name, []).push({ ...state, node });
   const addresses: CurrentWarning[] = [];
   const checks: CurrentWarning[] = [];
   for (const [name, all] of byName) {
@@ -71,7 +69,7 @@ function ofUnhealthyWorkers({ elections }: Survey, rows: readonly Row[]): Curren
   const nodes = new Map<string, string[]>();
   for (const { kind, name, node } of rows)
     if (kind === 'unhealthy' && !elections.get(name)?.leader)
-      nodes.set(name, [...(nodes.get(name) ?? []), node]);
+      nodes.getOrInsert(name, []).push(node);
   return [...nodes].map(([election, all]) =>
     fromTable('no-healthy-leader', { election, members: listed(all.sort().slice(0, NAMED_MAX)) }),
   );

@@ -41,8 +41,7 @@ export class WarningLimiter {
     const fields = typeof per === 'function' ? per(all) : per;
     const subject = JSON.stringify(fields.map((field) => all[field]));
     const group = groupOf(code, isSerious(code, all));
-    const given = this.#given.get(group) ?? new Map<string, Given>();
-    this.#given.set(group, given);
+    const given = this.#given.getOrInsert(group, new Map<string, Given>());
     if (nowMs < (given.get(subject)?.againMs ?? -Infinity)) return false;
     given.delete(subject);
     if (given.size >= SUBJECTS_MAX && !this.#forgetOldest(group, given, nowMs)) return false;

@@ -176,9 +176,7 @@ export class PreferredLeaders {
 
   #leaderCalled(name: string): Leader {
     if (this.#members.get(name)?.state === 'left') return RELEASED;
-    const leader = this.#leaders.get(name) ?? { hasLeft: false };
-    this.#leaders.set(name, leader);
-    return leader;
+    return this.#leaders.getOrInsert(name, { hasLeft: false });
   }
 }
 

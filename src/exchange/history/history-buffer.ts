@@ -223,9 +223,7 @@ export class HistoryBuffer {
   }
 
   #rowFor(key: string): Row {
-    const row = this.#rows.get(key) ?? { key, kept: [] };
-    this.#rows.set(key, row);
-    return row;
+    return this.#rows.getOrInsert(key, { key, kept: [] });
   }
 
   /** How many notes come before this time and serial. */

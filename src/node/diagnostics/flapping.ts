@@ -38,14 +38,13 @@ export function warnOfFlapping(driver: NodeDriver): void {
     if (name === settings.name || isVisitor(name)) return;
     const atMs = ms(runtime.elapsedUs());
     const lineage = lineageOf(member);
-    const history = histories.get(lineage) ?? {
+    const history = histories.getOrInsert(lineage, {
       firstName: name,
       last: member,
       seenMs: atMs,
       isRestart: false,
       ends: [],
-    };
-    histories.set(lineage, history);
+    });
     const { last, seenMs } = history;
     // This is late news of a replica that has been replaced.
     if (name !== last.name && state !== 'alive') return;

@@ -37,8 +37,7 @@ export function warnOfMissingVoters(driver: NodeDriver): void {
     const { quorum, configuration } = driver.election;
     const diskless = votersWithoutStateDir(configuration.voters, driver.membership.members);
     for (const { name, state, cause } of missing) {
-      if (!absences.has(name)) absences.set(name, nowMs);
-      const absentMs = nowMs - absences.get(name)!;
+      const absentMs = nowMs - absences.getOrInsert(name, nowMs);
       const mayBeOutage = cause === null && verdicts.doubts >= MANY_MEMBERS && absentMs < OUTAGE_MS;
       const mayReturn = verdicts.isInDoubt(name) && (quorum.isHeld || mayBeOutage);
       if (absentMs < afterMs || mayReturn) continue;

@@ -67,8 +67,10 @@ export class LeaderObservers {
       const payload = payloadOf(tags, election, term);
       if (payload === payloadOf(before.tags, election, term) && address === before.address)
         continue;
-      const backoff = this.#backoffs.get(election) ?? new EchoBackoff(this.#clock);
-      this.#backoffs.set(election, backoff);
+      const backoff = this.#backoffs.getOrInsertComputed(
+        election,
+        () => new EchoBackoff(this.#clock),
+      );
       backoff.onChange(() => {
         const belief = this.#beliefs.get(election);
         if (belief?.name === name) this.#notify(election, { ...belief, address, payload });

@@ -112,10 +112,10 @@ export class RemoteCalls {
   }
 
   #windowOf(method: keyof NodeRequests): RequestWindow {
-    let window = this.#windows.get(method);
-    if (window === undefined)
-      this.#windows.set(method, (window = new RequestWindow((args) => this.#send(method, args))));
-    return window;
+    return this.#windows.getOrInsertComputed(
+      method,
+      () => new RequestWindow((args) => this.#send(method, args)),
+    );
   }
 
   #send(method: keyof NodeRequests, args: unknown[]): Promise<unknown> {

@@ -50,8 +50,9 @@ export async function testReach(
       reach.get(voter)?.add(node);
     };
     const key = JSON.stringify([node, voter]);
-    if (!tests.has(key)) tests.set(key, beginLinkTest(driver, node, voter, onReached));
-    tests.get(key)!.tryOnce(waitMs, waitMs / TRIES);
+    tests
+      .getOrInsertComputed(key, () => beginLinkTest(driver, node, voter, onReached))
+      .tryOnce(waitMs, waitMs / TRIES);
   };
   const isDone = (): boolean => untested().length === 0;
   const isOnlySilentLeft = (): boolean => {

@@ -29,11 +29,9 @@ export function beginLinkTest(
   relay: string,
   onReached: () => void,
 ): LinkTest {
-  const links = linksByDriver.get(driver) ?? new Map<string, Link>();
-  linksByDriver.set(driver, links);
+  const links = linksByDriver.getOrInsert(driver, new Map<string, Link>());
   const key = JSON.stringify([node, relay]);
-  const link: Link = links.get(key) ?? { waiting: new Set(), endsOfTries: [], last: null };
-  links.set(key, link);
+  const link: Link = links.getOrInsert(key, { waiting: new Set(), endsOfTries: [], last: null });
   link.waiting.add(onReached);
   const tellAll = (): void => {
     link.last = null;

@@ -58,7 +58,7 @@ export class FloatingAddresses {
     if (family === 'IPv6')
       return bitsOf(info) === 128 && deprecatedIn(this.#readIPv6()).includes(address);
     if (bitsOf(info) <= 30 || this.#networks.has(address)) return false;
-    return [...this.#networks.values()].some((network) => network.check(address));
+    return this.#networks.values().some((network) => network.check(address));
   }
 }
 

@@ -106,13 +106,11 @@ export class SystemNames implements NameService {
   }
 
   #read(file: string): Promise<string> {
-    const text =
-      this.#reads.get(file) ??
+    return this.#reads.getOrInsertComputed(file, () =>
       readFile(join(this.#system.etc, file), 'latin1')
         .catch(() => '')
-        .finally(() => this.#reads.delete(file));
-    this.#reads.set(file, text);
-    return text;
+        .finally(() => this.#reads.delete(file)),
+    );
   }
 
   #askSystem(host: string): Promise<readonly string[]> {

@@ -97,7 +97,7 @@ export class Balancer {
       const standby = { name, priority: 0, passedOverUntil: this.#owner.passedOverUntil(name) };
       return decideHandover({ why: 'balance' }, standby).to !== null;
     };
-    if ([...shares.keys()].every(isTaker)) return shares;
+    if (shares.keys().every(isTaker)) return shares;
     return new Map([...shares].filter(([member]) => isTaker(member)));
   }
 

@@ -18,7 +18,7 @@ export function planMoves(shares: Shares): readonly Move[] {
   const ranked = [...preferred].sort(
     ([a, aCount], [b, bCount]) => bCount - aCount || (a < b ? -1 : 1),
   );
-  const total = [...shares.values()].reduce((sum, { count }) => sum + count, 0);
+  const total = shares.values().reduce((sum, { count }) => sum + count, 0);
   // If the items do not divide evenly, the largest shares keep one more.
   const surpluses = ranked.map(([member, count], rank): Amount => {
     const fair = Math.floor(total / ranked.length) + (rank < total % ranked.length ? 1 : 0);

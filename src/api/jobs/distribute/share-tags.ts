@@ -50,7 +50,7 @@ export function sharesIn(members: readonly Member[]): ReadonlyMap<string, Shares
       if (match === null) continue;
       const name = key.slice(SHARE_TAG.length);
       const share = { count: Number(match[1]), priority: Number(match[2] ?? 0) };
-      all.set(name, (all.get(name) ?? new Map()).set(member, share));
+      all.getOrInsert(name, new Map()).set(member, share);
     }
   }
   for (const shares of all.values()) shareIfMostStandBack(shares);

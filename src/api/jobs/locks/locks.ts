@@ -322,8 +322,7 @@ export class Locks {
     name: string,
     stop: Stop,
   ): { readonly turn: Promise<void>; readonly isFirst: () => boolean; leave(): void } {
-    const queue = this.#queues.get(name) ?? new Set();
-    this.#queues.set(name, queue);
+    const queue = this.#queues.getOrInsert(name, new Set());
     const { promise: turn, resolve } = Promise.withResolvers<void>();
     const start = (): void => resolve();
     const first = (): (() => void) | undefined => queue.values().next().value;

@@ -60,10 +60,9 @@ export class SharedFaults {
 
   /** Whether `member` has lately had the same fault. False if it does not answer. Never rejects. */
   async hasHit(member: string, subject: string): Promise<boolean> {
-    const question =
-      this.#questions.get(member) ??
-      this.#ask(member).finally(() => this.#questions.delete(member));
-    this.#questions.set(member, question);
+    const question = this.#questions.getOrInsertComputed(member, () =>
+      this.#ask(member).finally(() => this.#questions.delete(member)),
+    );
     return (await question).has(subject);
   }
 

@@ -108,6 +108,5 @@ function restartOf(ends: readonly MergedNote[], start: MergedNote): MergedNote {
 }
 
 function append<K>(lists: Map<K, MergedNote[]>, key: K, one: MergedNote): void {
-  if (!lists.has(key)) lists.set(key, []);
-  lists.get(key)!.push(one);
+  lists.getOrInsert(key, []).push(one);
 }

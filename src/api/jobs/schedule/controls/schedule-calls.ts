@@ -164,9 +164,9 @@ export class ScheduleCalls {
 
   #whyNotDue({ record }: ScheduleLookup, name: string, dueMs: number): string | null {
     // The leader's expression is in force. The record lacks it if it is very long.
-    const own = [...this.#watch.schedules.keys()].find(
-      (one) => one.name === name && one.hash === (record ?? one).hash,
-    );
+    const own = this.#watch.schedules
+      .keys()
+      .find((one) => one.name === name && one.hash === (record ?? one).hash);
     const times = timesOf({ source: record?.source ?? own?.status });
     if (times === null) return 'its expression is not known here; ask a node that has the schedule';
     const [due, { cron, timeZone }] = [new Date(dueMs).toISOString(), times.source];
