@@ -4,6 +4,15 @@
 --   CREATE TRIGGER fenced BEFORE INSERT OR UPDATE OR DELETE OR TRUNCATE ON invoices
 --     EXECUTE FUNCTION bellwether_require_fence('billing');
 --
+-- The arguments name the jobs that may write. The name of a distribution admits all its items, to
+-- any row. A refused write fails with the code 42501. That includes the cascade of a foreign key,
+-- but not DDL such as DROP TABLE.
+--
+-- For a partitioned table, run this instead. Repeat it when you add a partition, or a TRUNCATE of
+-- the new one passes:
+--
+--   CALL bellwether_fence_partitions('invoices', 'billing');
+--
 -- See docs/guides/fencing.md#the-trigger
 
 -- IF NOT EXISTS looks only in the first schema of the search path.

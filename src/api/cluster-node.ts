@@ -278,11 +278,17 @@ export class ClusterNode implements AsyncDisposable {
 
   /**
    * Runs `job` on one node of the cluster at the times of a cron expression. Call it on every node.
-   * If due times pass while no node can run them, the latest one runs as soon as one can.
+   * If due times pass while no node can run them, the latest one runs as soon as one can. Schedules
+   * spread over the nodes by a hash of their names.
+   *
+   * A run that is interrupted more than three times waits before each further attempt: for a second
+   * or two, and then twice as long each time, up to an hour. The next due time replaces a run that
+   * waits. If the run saves a new value, its count begins anew.
    *
    * @param cron Five fields as in a crontab, six with seconds first, or a nickname such as `@daily`.
    * @param job If it could have noticed that `run.signal` has aborted, the run counts as interrupted
-   * even if the job returns. By default, the next leader then repeats it.
+   * even if the job returns. By default, the next leader then repeats it. The same holds for the
+   * signal of a lock that the run has taken.
    * @returns Resolves when `options.signal` aborts or the node closes, and the job has ended.
    * @throws BellwetherError `ERR_OPTIONS`, `ERR_BUSY`, `ERR_NOT_CANDIDATE`; with
    * `onError: 'throw'`, the job's error.
@@ -350,7 +356,8 @@ export class ClusterNode implements AsyncDisposable {
   /**
    * Deletes what the voters keep of a schedule that has ended on every node: its last run, its saved
    * value, its pause and its requests. If the name is scheduled again, it begins as a new schedule.
-   * Any node may call this, and several may at once.
+   * Any node may call this, and several may at once. Without this call, a worker that takes over the
+   * name finds the runs' saved value.
    *
    * @returns Whether the voters kept anything of the schedule.
    * @throws BellwetherError `ERR_BUSY` if this node has the schedule, or another one still has it
@@ -364,6 +371,10 @@ export class ClusterNode implements AsyncDisposable {
   /**
    * Shares `items` evenly among the nodes that call this. Each item is an election, for which `job`
    * runs as under `lead`.
+   *
+   * An item that crashes its process is held back for a minute, and twice as long after each further
+   * crash, up to ten minutes. Its owner warns `item-crashes` until the job survives for longer than
+   * before, or you take the item off the list.
    *
    * @param name At most 40 characters.
    * @param items A list of strings, or a function that returns one and is called each second.
@@ -701,6 +712,16 @@ export class ClusterNode implements AsyncDisposable {
   /**
    * Lists past runs, changes of leaders with their reasons, and members that came and went.
    * It asks all members, and needs no quorum. A long answer is folded, unless `all` is set.
+   *
+   * A folded entry gives its longest time, as in "no leader for up to 52.2 s". A job's latest move
+   * keeps its own entry, unless it only followed the job's failure. If more than ten jobs have
+   * moved, only the ten latest handovers and resignations do.
+   *
+   * A missing entry does not prove that nothing ran. A node keeps about 1,000 events, in up to
+   * 1.4 MB of heap and 1 MB of its state directory. Replicas pass theirs on, and lose them when all
+   * stop together. Locks, slots and the moves of single items have no entries. Times are by the
+   * clock of the node that noted them. The reasons are more precise than those of the event `lost`,
+   * such as `cordon`, or `failed` for a leader that stopped answering.
    *
    * @throws BellwetherError `ERR_OPTIONS`, also for a name that no member knows; `ERR_CLOSED`; the
    * reason of `options.signal`.

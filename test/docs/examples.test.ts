@@ -1,38 +1,16 @@
+import { EventEmitter } from 'node:events';
 import { setImmediate as turn } from 'node:timers/promises';
 import { describe, expect, it, vi } from 'vitest';
 import { COMMANDS } from '../../cli/commands.ts';
-import * as simulator from '../../sim/index.ts';
 import * as testing from '../../sim/testing/index.ts';
 import * as library from '../../src/index.ts';
 import * as admin from '../../src/admin/index.ts';
 import * as metrics from '../../src/api/metrics/metrics.ts';
+import { checkOptions } from '../../src/node/options/validate.ts';
 import { APPLICATION, BLOCKS, SCRIPTS, read } from '../support/manual.ts';
+import { compile } from '../support/snippets.ts';
 
-const MODULES = {
-  bellwether: library,
-  'bellwether/admin': admin,
-  'bellwether/metrics': metrics,
-  'bellwether/sim': simulator,
-  'bellwether/testing': testing,
-};
-const loaded = { ...MODULES };
-const AsyncFunction = (async () => {}).constructor;
-const IMPORT = /^import \{([^}]+)\} from '([^']+)';$/gm;
 const titled = (blocks) => blocks.map((block) => [`${block.page}:${block.line}`, block]);
-
-/** Runs a block with its imports. It may shadow the names in `scope`. */
-async function run(text, scope) {
-  const names = { ...scope };
-  for (const [, list, from] of text.matchAll(IMPORT)) {
-    const module = loaded[from] ?? (await import(from));
-    for (const name of list.match(/\w+/g)) {
-      expect(module[name], `${from} exports ${name}`).toBeDefined();
-      names[name] = module[name];
-    }
-  }
-  const body = `{\n${text.replace(IMPORT, '')}\n}`;
-  await new AsyncFunction(...Object.keys(names), body)(...Object.values(names));
-}
 
 describe('programs in the manual', () => {
   const programs = SCRIPTS.filter(({ label }) => label === 'run');
@@ -42,21 +20,31 @@ describe('programs in the manual', () => {
     { tags: 'slow' },
     async (_, { text, output }) => {
       const lines = [];
-      await run(text, { console: { log: (...words) => lines.push(`${words.join(' ')}\n`) } });
+      const run = await compile(text);
+      await run({ console: { log: (...words) => lines.push(`${words.join(' ')}\n`) } });
       if (output !== undefined) expect(lines.join('')).toBe(output);
     },
   );
 });
 
 describe('snippets in the manual', () => {
-  // The others open a port, write files or need a test runner. They are type-checked.
+  // Whole files, and what needs a test runner, run in `test/e2e`. `tasks.test.ts` checks that the
+  // snippets do what their guides say.
   const snippets = SCRIPTS.filter(
-    ({ label, text }) => label === '' && !/createNode\(|initCluster\(|simulate\(|\bvi\./.test(text),
+    ({ label, text }) => label !== 'run' && !label.includes('.') && !/simulate\(|\bvi\./.test(text),
   );
-  it('exist', () => expect(snippets.length).toBeGreaterThan(25));
+  it('exist', () => expect(snippets.length).toBeGreaterThan(75));
 
   /** Longer than a change of the voters, which is the slowest call. */
   const SECONDS = 12;
+  /** What would open a port, write a file or wait in real time. */
+  const STAND_INS = {
+    bellwether: { createNode: (options) => createNode(options) },
+    'bellwether/admin': { serveAdmin: async () => {} },
+    'node:net': { connect: () => Object.assign(new EventEmitter(), { resetAndDestroy() {} }) },
+    'node:timers/promises': { setTimeout: () => turn() },
+  };
+  let createNode;
   /** These calls last until the node closes. */
   const JOB = /node\.(perPartition\.lead|lead|schedule|distribute)\(/;
   const ENDLESS = /of node\.observe\(/;
@@ -67,7 +55,10 @@ describe('snippets in the manual', () => {
   });
 
   it.each(titled(snippets))('%s runs on a test cluster', async (_, { text }) => {
-    const cluster = testing.createTestCluster({ voters: ['n1', 'n2', 'n3', 'n4'], stateDir: 's' });
+    // An import takes real time, in which the virtual seconds below could run out.
+    const run = await compile(text, STAND_INS);
+    const voters = ['n1', 'n2', 'n3', 'n4'];
+    const cluster = testing.createTestCluster({ voters, stateDir: 's', now: '2026-03-02T12:00Z' });
     const node = cluster.node('n1');
     const warnings = [];
     node.on('warning', ({ code }) => warnings.push(code));
@@ -89,18 +80,27 @@ describe('snippets in the manual', () => {
     const values = { cluster, node, lease, pool, meters: ['hall'], sheets: ['totals'] };
     const createBot = () => ({ start: turn, stop: turn });
     const importOrders = async () => null;
+    createNode = async (options) => {
+      checkOptions(options);
+      return node;
+    };
     const scope = {
       ...library,
       ...application,
       ...values,
       createBot,
       importOrders,
-      console: { log() {} },
+      createNode,
+      initCluster: async (options) => void checkOptions(options),
+      clusterOptions: () => ({ voters, seeds: voters }),
+      tenants: [{ id: 'acme', cron: '@daily' }],
+      redlock: { using: (_keys, _ms, work) => work(new AbortController().signal) },
+      fetch: async () => new Response(),
+      process: { argv: ['node', 'main.mjs', ...voters], once() {} },
+      console: { debug() {}, info() {}, log() {}, warn() {}, error() {} },
     };
-    // An import takes real time, in which the virtual seconds below could run out.
-    for (const [, , from] of text.matchAll(IMPORT)) loaded[from] ??= await import(from);
     let isDone = false;
-    const running = run(text, scope).finally(() => (isDone = true));
+    const running = run(scope).finally(() => (isDone = true));
     const watched = Promise.allSettled([running]);
     if (text.includes('cluster.')) await watched;
     for (let step = 0; step < SECONDS * 4 && (!isDone || JOB.test(text)); step += 1) {

@@ -68,10 +68,20 @@ export const PASTED = BLOCKS.filter(
 
 export const SCRIPTS = BLOCKS.filter(({ language }) => ['js', 'ts'].includes(language));
 
+/** The one script of a guide that has `mark` in its text. */
+export function scriptOf(guide: string, mark: string): string {
+  const found = SCRIPTS.filter(
+    ({ page, text }) => page === `docs/guides/${guide}.md` && text.includes(mark),
+  );
+  if (found.length !== 1) throw new Error(`${guide} has ${found.length} scripts with "${mark}"`);
+  return found[0]!.text;
+}
+
 /** The application's own asynchronous functions, which examples may call without defining them. */
 export const APPLICATION = [
   'captureException',
   'consume',
+  'control',
   'flush',
   'importAll',
   'migrate',
@@ -83,3 +93,13 @@ export const APPLICATION = [
   'warmCache',
   'writeSheetSync',
 ];
+
+/** The lines of the output that each section of a guide shows, by the section's heading. */
+export const outputsOf = (guide: string): Record<string, string[]> =>
+  Object.fromEntries(
+    read(`docs/guides/${guide}.md`)
+      .split(/^#+ /m)
+      .map((section) => /^(.+)[^]*?```(?:text|console)\n([^]*?)\n```/.exec(section))
+      .filter((match) => match !== null)
+      .map(([, heading, text]) => [heading, text!.split('\n')]),
+  );

@@ -107,7 +107,9 @@ export interface FencedTransactionOptions {
  *
  * The SQL is PostgreSQL's (9.5 and later). For SQLite, see `sqliteClient`. In PostgreSQL, a former
  * leader's transaction that keeps this one waiting for 3 s or your `lock_timeout` is ended, which
- * needs version 9.6.
+ * needs version 9.6, and the same role or `pg_signal_backend`. Without that right, this one waits
+ * until a frozen leader resumes. If its machine has died, the wait is about 20 s, or longer if a
+ * proxy holds the session.
  *
  * Given a lease or a run, it begins no work after the end of the lease. A job that drains may still
  * commit. On a pool, the call also rejects when the lease ends, or at once if the leader steps down
@@ -115,8 +117,17 @@ export interface FencedTransactionOptions {
  * After a graceful release, a call under way has `drainTimeoutMs` more. On a single connection, the
  * call lasts until `work` has ended.
  *
+ * A write through the client that comes late is fenced too, or is refused:
+ *
+ * - After `work` has thrown, as in another branch of `Promise.all`, it is refused.
+ * - After `work` has returned, it gets a fenced transaction of its own. It is refused if you have
+ *   also sent a `BEGIN` since the return.
+ * - After a `COMMIT` or `ROLLBACK` of your own or of an ORM, it is refused, and the call rejects.
+ *   What you have committed stays.
+ * - After a new `BEGIN` in `work`, or `COMMIT AND CHAIN`, the fence is checked again first.
+ *
  * @param database One connection, or a Pool of `pg`, from which one is taken. Calls on one
- * connection take turns.
+ * connection take turns, and any other statement on it becomes part of the open transaction.
  * @param work Gets a client for its statements. A write through it is fenced, or is refused.
  * @returns What `work` returns.
  * @throws BellwetherError `ERR_STALE_TERM` if a later leader has written; nothing is written then,

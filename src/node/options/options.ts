@@ -50,6 +50,18 @@ export interface NodeOptions {
    * has the name, the vote and the state directory. The others can lead under names such as
    * `app-1~7956`, on the ports from 10 to 73 above it, and take over when the port becomes free.
    *
+   * - If the process with the port hangs, the machine does not vote.
+   * - A sibling that has taken over the port has two names. Pass both to one call of `broadcast`, or
+   *   it hears the notice twice.
+   * - `distribute` counts processes, so a machine with more of them gets more items.
+   * - Commands treat the processes as one node. `resign` and `handover` go to the process that leads,
+   *   and a cordon also covers processes that start later. `changeVoters` and `forceVoters` work only
+   *   in the process with the port, which `bellwether voters` finds by itself.
+   * - Under `node:cluster`, `worker.disconnect()` sends no signal. A process that listens for the
+   *   event `disconnect` must close its node. Otherwise the node closes by itself after 5 s, with a
+   *   limit of ten minutes. Node.js emits that event only once all connections have ended, so let
+   *   the primary call `worker.process.kill()` a few seconds later.
+   *
    * Default: true in a worker of `node:cluster`, and so in the cluster mode of pm2.
    */
   readonly multiProcess?: boolean | undefined;
@@ -68,6 +80,15 @@ export interface NodeOptions {
    * `host:port`; the default port is 7946. Host names are looked up. A name such as
    * `_bellwether._udp.example.org` is a DNS service, and means all of its hosts and ports. The node
    * ignores its own address, so all nodes can have the same list.
+   *
+   * A node finds what `getent ahosts` finds, but ignores `rotate`, `sortlist` and the order in
+   * `nsswitch.conf`. List recursive name servers first, because it takes a referral for a name
+   * without addresses. It resolves its seeds every 5 s while it is alone, and then every minute. If
+   * your name server drops AAAA queries, set `RES_OPTIONS=no-aaaa`, or each look-up waits for their
+   * timeout. Search domains do not apply to a DNS service, and its priorities and weights are ignored.
+   *
+   * After a change of the seeds, a node uses the addresses in its state directory only if a seed is
+   * among them, so that a clone in staging does not look for production.
    */
   readonly seeds?: readonly string[] | undefined;
   /**
@@ -83,6 +104,11 @@ export interface NodeOptions {
    * names may share it, but never copy or restore a node's files.
    * A voter needs one, on a disk or a persistent volume. On loopback, only `save` needs it.
    * Default: none.
+   *
+   * A node's files have one owner, for which a second process waits. So give a one-off container
+   * beside a running service another `name`, no `stateDir`, the list of `voters`, and the service as
+   * its seed, at an address that the container reaches. While the service is stopped, that container
+   * needs the service's own options, or it finds no quorum.
    */
   readonly stateDir?: string | undefined;
   /**
@@ -90,6 +116,9 @@ export interface NodeOptions {
    * ramfs or `emptyDir`. On loopback, it allows `save` without a `stateDir`. A restart of most
    * voters then loses saved values, last runs and pauses. Default: the environment variable
    * `BELLWETHER_VOLATILE`, or false.
+   *
+   * Also set it for an overlay that is persistent, as on OpenWrt. The check does not recognise
+   * fuse-overlayfs.
    */
   readonly volatile?: boolean | undefined;
   /**
@@ -107,7 +136,8 @@ export interface NodeOptions {
    * How many voters the cluster should have, 1 to 31. If there are fewer, members with a state
    * directory become voters. Default: as many as the cluster was created with, or 3 if
    * `bellwether init` has created it. Without this option, named voters that an operator has
-   * reduced to an odd number stay that few.
+   * reduced to an odd number stay that few, unless they come from `init` or `voters force`. A
+   * removed voter gets no vote again until you add it or empty its state directory.
    */
   readonly votersWanted?: number | undefined;
   /**
@@ -182,8 +212,12 @@ export interface NodeOptions {
    * Releases the leases however the process ends, even by `kill -9` and while jobs run. A small
    * companion process does this. Use it only if nothing that a job starts outlives the process.
    *
-   * If the companion dies too, the node's next process on that machine releases them, given Linux
-   * and a `stateDir`. Both assume that no clone of the running machine uses its address.
+   * SIGKILL may hit the companion too, as under systemd with `KillMode=mixed`. The restarted process
+   * then releases the leases, so a short `RestartSec` shortens the failover. That works only on
+   * Linux, and only if the other voters are a quorum. Both processes need this option and the same
+   * `stateDir`, PID namespace, address and port, with no reboot between them.
+   *
+   * Never give the clone of a running virtual machine the address of the original.
    *
    * Default: false. Leases are then released only if the process ends by an exception or
    * `process.exit`, and no job runs under them. Otherwise they run out.
@@ -213,6 +247,9 @@ export interface NodeOptions {
    *
    * Events reach you after a block, in order, and `members`, `state` and `leader()` change only with
    * them. Beyond about 10,000, they are dropped, except for `lost`, `voters` and `closed`.
+   *
+   * If the thread dies, all signals abort and the node closes. The thread gets neither the flags of
+   * the process nor `NODE_OPTIONS`, and sees no mock of `node:dgram`, `node:dns` or `node:fs`.
    */
   readonly maxBlockMs?: number | false | undefined;
   /**
