@@ -118,7 +118,6 @@ describe('the source code', () => {
     expect([...new Set(packages)].sort((a, b) => (a! < b! ? -1 : 1))).toEqual([
       'croner',
       'fastest-levenshtein',
-      'hyperid',
       'pure-rand',
     ]);
   });

@@ -1,4 +1,4 @@
-import hyperid from 'hyperid';
+import { randomBytes } from 'node:crypto';
 
-/** Returns 32 random bits that identify one start of a node: the first ones of a new UUID. */
-export const drawBoot = (): number => Number.parseInt(hyperid().uuid.slice(0, 8), 16);
+/** Returns 32 random bits that identify one start of a node. */
+export const drawBoot = (): number => randomBytes(4).readUInt32BE();

@@ -67,6 +67,19 @@ describe('a service', () => {
     expect([...icu, ...scripts.filter((url) => /node:zlib$|lexer/.test(url))]).toEqual([]);
   });
 
+  it('with a logger loads one more file, and still not the protocols', async () => {
+    const program = SERVICE.replace(
+      'keys, ...',
+      'keys, logger: { debug() {}, info() {}, warn() {}, error() {} }, ...',
+    );
+    const args = ['--input-type=module', '--eval', program, '{}'];
+    const { stdout } = await promisify(execFile)(process.execPath, args, { cwd: ROOT });
+    const files = JSON.parse(stdout).started.scripts.flatMap((url) =>
+      url.split('/dist/lib/').slice(1),
+    );
+    expect(files.sort()).toEqual(['api.js', 'log.js', 'thread.js']);
+  });
+
   it('does not load ICU', () => {
     expect(started.icu).toEqual([]);
   });
