@@ -319,8 +319,8 @@ export class ClusterNode implements AsyncDisposable {
    * past due times; `ERR_BUSY` if another `due` still waits; `ERR_TIMEOUT` if no quorum has stored
    * it within ten seconds and two leases; `ERR_CLOSED`
    */
-  runSchedule(name: string, options?: RunScheduleOptions): Promise<void> {
-    return this.#jobs.calls.run(name, options);
+  async runSchedule(name: string, options?: RunScheduleOptions): Promise<void> {
+    await this.#jobs.calls.run(name, options);
   }
 
   /**

@@ -61,19 +61,21 @@ export class ScheduleCalls {
     this.#writer = writer;
   }
 
-  /** A request that already waits stands for this one too, unless it may have run. */
-  async run(name: string, given: RunScheduleOptions | undefined): Promise<void> {
+  /** A request that already waits stands for this one too, unless it may have run. @returns Its due time. */
+  async run(name: string, given: RunScheduleOptions | undefined): Promise<number> {
     checkElectionName(name);
     if (isDate(given)) throw optionsError('runSchedule: give the date as the option due');
-    const dueMs = strictly.options('runSchedule', given, RUN).due?.getTime();
+    let dueMs = strictly.options('runSchedule', given, RUN).due?.getTime();
     if (dueMs !== undefined)
-      return this.#call(name, (call, found) => this.#rerun(call, found, name, dueMs));
-    await this.#change(name, ({ requestMs, doubted, takenMs }, nowMs) => ({
-      requestMs:
-        requestMs === null || doubted.includes(requestMs)
-          ? manualDue(nowMs, requestMs ?? takenMs)
-          : requestMs,
-    }));
+      await this.#call(name, (call, found) => this.#rerun(call, found, name, dueMs!));
+    else
+      await this.#change(name, ({ requestMs, doubted, takenMs }, nowMs) => ({
+        requestMs: (dueMs =
+          requestMs === null || doubted.includes(requestMs)
+            ? manualDue(nowMs, requestMs ?? takenMs)
+            : requestMs),
+      }));
+    return dueMs!;
   }
 
   async cancel(name: string): Promise<boolean> {
