@@ -1,6 +1,7 @@
 /** The commands that may run a node, each with its file. All others only ask an agent. */
 export const NODE_COMMANDS: Readonly<Record<string, string>> = {
   agent: 'cli/agent/agent.ts',
+  crontab: 'cli/crontab/crontab.ts',
   demo: 'cli/demo/demo.ts',
   exec: 'cli/exec/exec.ts',
   init: 'cli/init.ts',

@@ -3,7 +3,7 @@ import { ownArguments } from '../../src/platform/installation.ts';
 import { STOP_SIGNALS, codeOfSignal } from './stop-signals.ts';
 
 /** The commands that listen for the stop signals themselves, and never block for long. */
-const LISTENING: readonly (string | undefined)[] = ['agent', 'demo', 'exec', 'lock'];
+const LISTENING: readonly (string | undefined)[] = ['agent', 'crontab', 'demo', 'exec', 'lock'];
 
 /** Linux drops each signal to process 1 of a container for which that has no listener. */
 export const wouldIgnoreSignals = (command: string | undefined): boolean =>

@@ -66,8 +66,8 @@ function format(command: Command, help: Help, isFull: boolean): string {
     ...(isFull ? (page.details ?? []) : hasMore ? [more] : []),
   ].map((text) => help.boxWrap(text, help.helpWidth ?? 80));
   // With empty lines between their groups, the commands would not fit one screen.
-  const blocks = command.parent === null && !isFull ? [lists.join('\n')] : lists;
-  return `${[usage, about, examples, ...blocks, ...paragraphs].join('\n\n')}\n`;
+  const blocks = [...lists, ...paragraphs].join(command.parent === null && !isFull ? '\n' : '\n\n');
+  return `${[usage, about, examples, blocks].join('\n\n')}\n`;
 }
 
 function commonOptions(options: readonly Option[], { common }: HelpPage): Option[] {

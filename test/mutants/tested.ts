@@ -1,4 +1,5 @@
 import type { TestedMutant } from '../../sim/harness/mutant.ts';
+import { TESTED_CRONTAB_BUGS } from './crontab.ts';
 import { TESTED_DNS_BUGS } from './dns.ts';
 import { TESTED_FORCED_LIST_BUGS } from './forced-lists.ts';
 import { TESTED_MAINTENANCE_BUGS } from './maintenance.ts';
@@ -122,6 +123,7 @@ export const TESTED_MUTANTS: readonly TestedMutant[] = [
       'with many leases, a hold that comes just before their end reaches shared memory',
     ],
   },
+  ...TESTED_CRONTAB_BUGS,
   ...TESTED_DNS_BUGS,
   ...TESTED_FORCED_LIST_BUGS,
   ...TESTED_MAINTENANCE_BUGS,

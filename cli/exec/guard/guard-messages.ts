@@ -83,6 +83,12 @@ export interface Ending {
 export const isKillSignal = (signal: Ending['signal']): boolean =>
   signal !== null && signal !== 'SIGPIPE';
 
+export interface GuardUser {
+  readonly name: string;
+  readonly uid: number;
+  readonly gid: number;
+}
+
 export interface GuardOptions {
   readonly command: readonly string[];
   /** How long before the end of the lease the command is asked to end. */
@@ -93,6 +99,8 @@ export interface GuardOptions {
   readonly withheld?: NodeJS.ProcessEnv;
   /** The path that each start follows anew. Default: the directory of the guard. */
   readonly directory?: string | undefined;
+  /** The guard becomes this user before it starts the command. That takes root, and is for good. */
+  readonly user?: GuardUser | undefined;
   /**
    * Default: a command of `lock`.
    *

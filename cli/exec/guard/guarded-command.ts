@@ -1,4 +1,5 @@
 import { type ChildProcess, spawn } from 'node:child_process';
+import { closeSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { programArgument } from '../../../src/platform/installation.ts';
@@ -6,6 +7,7 @@ import type { ReleaseDatagrams } from '../../../src/startup/exit/companion.ts';
 import { withoutSettings } from '../../common/environment.ts';
 import { UsageError } from '../../common/output.ts';
 import type { HeldAddress } from '../address/removal.ts';
+import type { OutputPipe } from '../failures/output-pipe.ts';
 import { CommandProcesses, findByEnvironment, killChildrenOf } from './command-processes.ts';
 import {
   type Ending,
@@ -57,6 +59,10 @@ export interface MarkedJob {
   ): Promise<Partial<CommandEnding>>;
 }
 
+type Output = 'inherit' | 'pipe' | OutputPipe;
+/** The standard streams of the command. Bytes are all of its input. */
+export type GuardStdio = readonly ['inherit' | 'ignore' | Buffer, Output, Output];
+
 interface RunningCommand {
   readonly env: Readonly<Record<string, string>>;
   readonly leftMs: () => number;
@@ -71,6 +77,8 @@ interface RunningCommand {
 export class GuardedCommand {
   /** Resolves if the guard ends while no command runs: none could be started any more. */
   readonly lost: Promise<CommandEnding>;
+  /** Where its standard output and error can be read, unless it inherits them. */
+  readonly outputs: readonly Socket[];
   onLeftovers = (): void => {};
   onBackground = (): void => {};
   readonly #job: MarkedJob | null;
@@ -91,7 +99,11 @@ export class GuardedCommand {
    * @param job If set, it starts the command, and the guard only ends it.
    * @throws UsageError on Windows.
    */
-  constructor(options: GuardOptions, job: MarkedJob | null = null) {
+  constructor(
+    options: GuardOptions,
+    job: MarkedJob | null = null,
+    [input, ...outputs]: GuardStdio = ['inherit', 'inherit', 'inherit'],
+  ) {
     refuseOnWindows();
     this.#job = job;
     // The guard uses no TLS, and a preload that opens a port would fail in a second process.
@@ -102,11 +114,21 @@ export class GuardedCommand {
       // A guard that had the terminal would reset its modes at its exit, as Node.js always does.
       stdio:
         job === null
-          ? ['inherit', 'inherit', 'inherit', 'pipe']
+          ? [
+              typeof input === 'string' ? input : 'pipe',
+              ...outputs.map((one) => (typeof one === 'string' ? one : one.fd)),
+              'pipe',
+            ]
           : ['ignore', 'ignore', 'ignore', 'pipe'],
       detached: true,
       env,
     });
+    this.#guard.on('error', () => {}); // 'close' follows
+    this.#guard.stdin?.on('error', () => {}).end(input);
+    for (const one of new Set(outputs)) if (typeof one !== 'string') closeSync(one.fd);
+    this.outputs = outputs.flatMap((one, i) =>
+      typeof one === 'string' ? ((this.#guard.stdio[i + 1] as Socket | null) ?? []) : one.reader,
+    );
     this.#socket = this.#guard.stdio[3] as Socket;
     this.#socket.on('error', () => {});
     onMessage(this.#socket, (message: FromGuard) => this.#receive(message));

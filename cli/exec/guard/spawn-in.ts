@@ -1,5 +1,6 @@
 import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process';
 import { existsSync, realpathSync } from 'node:fs';
+import type { GuardUser } from './guard-messages.ts';
 
 /**
  * Starts a command in a session of its own, by which its children can be found.
@@ -23,6 +24,16 @@ export function spawnIn(
   if (directory !== undefined && !isOwnDirectoryDeleted())
     throw new Error(`the working directory ${directory} does not exist`);
   return spawn(file!, args, { stdio, env, detached: true });
+}
+
+/** The options `uid` and `gid` of `spawn` would leave the command without the user's other groups. */
+export function becomeUser({ name, uid, gid }: GuardUser): void {
+  (process as typeof process & { initgroups(user: string, gid: number): void }).initgroups(
+    name,
+    gid,
+  );
+  process.setgid!(gid);
+  process.setuid!(uid);
 }
 
 function isOwnDirectoryDeleted(): boolean {

@@ -1,3 +1,4 @@
+import type { IncomingMessage } from 'node:http';
 import type * as is from '../../node/options/arguments.ts';
 import type { Viewed } from '../commands/control.ts';
 import type { Reply } from '../reply.ts';
@@ -5,6 +6,8 @@ import type { LeaseBroker } from './lease-broker.ts';
 
 export interface Lending extends Viewed {
   readonly leases: LeaseBroker;
+  /** Answers `CRONTAB_ROUTE`. Only the command line's agent has it. */
+  readonly crontabs?: { answer(request: IncomingMessage): Promise<Reply> };
 }
 
 /** The fields of the body, or those of the query for a GET. */

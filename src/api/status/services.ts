@@ -50,10 +50,15 @@ export function servicesReport(
   checks.push(...ofUnhealthyWorkers(survey, ofWorkers));
   const idle = ofIdleLeaders(survey, members, rows);
   const alone = conditionsOfStandbys(survey, members, rows);
+  const crontabs = rows
+    .filter(isKind('crontab'))
+    .map(({ name, node, problem, advice }) =>
+      condition('crontab', `the crontab '${name}' on ${node}: ${problem}`, advice),
+    );
   const say = ({ length }: readonly unknown[], one: string, many: string): string[] =>
     length === 0 ? [] : [`${length} ${length === 1 ? one : many}`];
   return {
-    conditions: [addresses, checks, idle, alone].flatMap((all) =>
+    conditions: [addresses, checks, idle, alone, crontabs].flatMap((all) =>
       all.slice(0, Math.max(NAMED_MAX, limit)),
     ),
     remarks: [
@@ -61,6 +66,7 @@ export function servicesReport(
       ...say(checks, 'program has no healthy leader', 'programs have no healthy leader'),
       ...say(idle, 'job is led by an idle agent', 'jobs are led by idle agents'),
       ...say(alone, 'job has no standby', 'jobs have no standby'),
+      ...say(crontabs, 'crontab needs attention', 'crontabs need attention'),
     ],
   };
 }

@@ -1,0 +1,48 @@
+import { createHash } from 'node:crypto';
+import { basename } from 'node:path';
+import { NAME_MAX } from '../../../src/common/wire/read-fields.ts';
+
+/** The election of a crontab without `--election`. Any other begins the names of its lines. */
+export const DEFAULT_CRONTAB = 'crontab';
+/** With this, a line's name still has room for a word of its command. */
+export const CRONTAB_NAME_MAX = 40;
+
+const WORDS_MAX = 24;
+/** Room for the hash, and for the number of a repeated command. */
+const SUFFIX_MAX = '-123456-9999'.length;
+/** Programs that only start another one, and so say nothing about a line. */
+const STARTERS =
+  /^(?:(?:ba|da|z)?sh|env|exec|nice|ionice|nohup|timeout|flock|chronic|sudo|command)$/;
+/** Commands that only prepare the one after them. */
+const PREPARING = /^\s*(?:cd|test|\[|\.|source|sleep|export|umask)\s/;
+
+export const digestOf = (value: unknown, digits = 16): string =>
+  createHash('sha256').update(JSON.stringify(value)).digest('hex').slice(0, digits);
+
+/** The name of a line without `# name:`, such as `php-artisan-1f0c3a`. */
+export function nameFrom(command: string, identity: unknown, crontab: string): string {
+  const prefix = crontab === DEFAULT_CRONTAB ? '' : `${crontab}.`;
+  const room = Math.min(WORDS_MAX, NAME_MAX - SUFFIX_MAX - prefix.length);
+  const words = wordsOf(command)
+    .slice(0, room)
+    .replace(/[-._]+$/, '');
+  return `${prefix}${words || 'job'}-${digestOf(identity, 6)}`;
+}
+
+/**
+ * The program, and the word after it if that is a plain one. All members see a name, so it takes
+ * nothing from options, URLs or quotes, where the passwords are.
+ */
+function wordsOf(command: string): string {
+  const commands = command.split(/&&|\|\||;/);
+  const words = (commands.find((one) => !PREPARING.test(one)) ?? command)
+    .replace(/'[^']*'|"(?:\\.|[^"\\])*"/g, '""')
+    .split(/[\s(){}]+/)
+    .map((word) => (/^[\w.~$/+-]+$/.test(word) ? basename(word) : ''));
+  const at = words.findIndex(
+    (word) => /^[a-z]/i.test(word) && !STARTERS.test(word) && !/\.(?:lock|lck|pid)$/.test(word),
+  );
+  if (at < 0) return '';
+  const [program, next = ''] = words.slice(at);
+  return `${program}${/^[a-z][a-z._-]*$/.test(next) ? `-${next}` : ''}`.replace(/[^\w.-]/g, '');
+}

@@ -1,0 +1,100 @@
+import { spawn } from 'node:child_process';
+import { messageOf } from '../../../src/common/call-safely.ts';
+import { shortText } from '../../../src/common/text/short-text.ts';
+import { duration } from '../../../src/common/text/words.ts';
+import { withoutSettings } from '../../common/environment.ts';
+import { signal } from '../guard/process-table.ts';
+
+const LIMIT_MS = 60_000;
+const AT_ONCE = 8;
+/** What may wait behind programs that hang. Each errand counts for its input and a kilobyte. */
+const WAITING_BYTES_MAX = 16 * 1_048_576;
+/** A child that the program has left behind may keep its standard error open. */
+const LAST_WORDS_MS = 200;
+
+export interface Errand {
+  readonly command: readonly string[];
+  readonly env?: Readonly<Record<string, string>>;
+  readonly input: Buffer;
+  /** Gets why it has failed, or null. */
+  readonly onEnd: (failure: string | null) => void;
+}
+
+const weightOf = ({ input }: Errand): number => input.length + 1_024;
+
+/** Runs the programs that tell somebody of a run. No job waits for them, and none runs for ever. */
+export class Courier {
+  readonly #limitMs: number;
+  readonly #waiting: Errand[] = [];
+  #waitingBytes = 0;
+  readonly #running = new Set<Promise<void>>();
+  readonly #over = new AbortController();
+
+  constructor(limitMs = LIMIT_MS) {
+    this.#limitMs = limitMs;
+  }
+
+  send(errand: Errand): void {
+    if (this.#waitingBytes + weightOf(errand) > WAITING_BYTES_MAX)
+      return errand.onEnd('was not started, because too many earlier ones still wait');
+    this.#waiting.push(errand);
+    this.#waitingBytes += weightOf(errand);
+    this.#next();
+  }
+
+  /** Resolves when all errands have ended. After the limit of one, or at `signal`, it ends them. */
+  async close(signal: AbortSignal): Promise<void> {
+    const end = (): void => this.#over.abort();
+    const timer = setTimeout(end, signal.aborted ? 0 : this.#limitMs);
+    signal.addEventListener('abort', end);
+    while (this.#running.size > 0) await Promise.all(this.#running);
+    clearTimeout(timer);
+  }
+
+  #next(): void {
+    const errand = this.#running.size < AT_ONCE ? this.#waiting.shift() : undefined;
+    if (errand === undefined) return;
+    this.#waitingBytes -= weightOf(errand);
+    const running = this.#run(errand)
+      .catch((error: unknown) => `could not be started: ${messageOf(error)}`)
+      .then((failure) => {
+        this.#running.delete(running);
+        this.#next();
+        errand.onEnd(failure);
+      });
+    this.#running.add(running);
+  }
+
+  async #run({ command: [file, ...args], env, input }: Errand): Promise<string | null> {
+    const { signal: over } = this.#over;
+    if (over.aborted) return 'was not started, because this process is ending';
+    const child = spawn(file!, args, {
+      stdio: ['pipe', 'ignore', 'pipe'],
+      env: { ...withoutSettings(process.env), ...env },
+      detached: true,
+    });
+    const ending = new Promise<string | null>((resolve, reject) => {
+      child.on('error', reject).on('exit', (code, by) => {
+        setTimeout(() => child.stderr.destroy(), LAST_WORDS_MS).unref();
+        child.on('close', () => resolve(code === 0 ? null : (by ?? `exit code ${code}`)));
+      });
+    });
+    let [said, killed] = ['', ''];
+    child.stdin?.on('error', () => {}).end(input);
+    child.stderr?.on('data', (part: Buffer) => (said = (said + String(part)).slice(-1_024)));
+    const kill = (why: string): void => {
+      killed = why;
+      if (child.pid !== undefined) signal(-child.pid, 'SIGKILL');
+    };
+    const timer = setTimeout(kill, this.#limitMs, `after ${duration(this.#limitMs)}`);
+    const onOver = (): void => kill('as this process ended');
+    over.addEventListener('abort', onOver);
+    const how = await ending.finally(() => {
+      clearTimeout(timer);
+      over.removeEventListener('abort', onOver);
+    });
+    if (how === null) return null;
+    const words = shortText(said.trim().split('\n').at(-1)!);
+    return `${killed === '' ? `ended with ${how}` : `was killed ${killed}`}${words && `: ${words}`}`;
+  }
+}

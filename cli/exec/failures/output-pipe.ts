@@ -1,0 +1,34 @@
+import { execFile } from 'node:child_process';
+import { closeSync, constants, openSync } from 'node:fs';
+import { mkdtempDisposable } from 'node:fs/promises';
+import { Socket } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+
+export interface OutputPipe {
+  readonly reader: Socket;
+  /** The descriptor for the child. The caller closes it. */
+  readonly fd: number;
+}
+
+/**
+ * A real pipe. `spawn` would make a socket, on which `echo > /dev/stderr` fails.
+ *
+ * @returns Null if none can be made, as on a full disk. The job that frees that disk must still run.
+ */
+export async function openPipe(): Promise<OutputPipe | null> {
+  const opened: number[] = [];
+  try {
+    await using folder = await mkdtempDisposable(join(tmpdir(), 'bellwether-'));
+    const path = join(folder.path, 'output');
+    // A job of another user opens it again through /dev/stderr. The folder keeps everybody else out.
+    await promisify(execFile)('mkfifo', ['-m', '622', path], { env: { PATH: '/usr/bin:/bin' } });
+    for (const mode of [constants.O_RDONLY | constants.O_NONBLOCK, constants.O_WRONLY])
+      opened.push(openSync(path, mode));
+  } catch {
+    for (const fd of opened) closeSync(fd);
+    return null;
+  }
+  return { reader: new Socket({ fd: opened[0]!, writable: false }), fd: opened[1]! };
+}
