@@ -5,6 +5,8 @@ const FILES = {
   '/etc/bellwether/agent.env': 'The settings of bellwether.service, as variables.',
   '/etc/bellwether/cluster.key': 'The key that all machines share.',
   '/etc/bellwether/exec/NAME.env': 'COMMAND and the settings of bellwether-exec@NAME.service.',
+  '/etc/bellwether/USER.cron': 'The crontab that bellwether-crontab@USER.service runs.',
+  '/etc/bellwether/USER.cron.env': 'The settings of that unit, if it has any.',
   '/var/lib/bellwether': "The agent's state. Never copy it, or restore it from a backup.",
   '/usr/share/doc/bellwether/examples': 'Sample settings.',
 };

@@ -58,6 +58,16 @@ describe.skipIf(process.platform !== 'linux')('the scripts of the .deb', () => {
     );
   });
 
+  it('treat a crontab like a program, and keep its file at a purge', () => {
+    const own = ['etc/bellwether/app.cron', 'etc/bellwether/app.cron.env'];
+    const { run, enable, list } = machine([...SETTINGS, ...own]);
+    enable('bellwether-crontab@app.service');
+    expect(run('prerm', 'remove')).toMatch(/ bellwether-crontab@\*.*\n.*stop bellwether.service/);
+    expect(run('postinst', 'configure', '1')).toContain("'bellwether-crontab@app.service'\n");
+    run('postrm', 'purge');
+    expect([list('etc/bellwether'), list(WANTS)]).toEqual([['app.cron'], []]);
+  });
+
   it.each(['usr/local/bin/bellwether', 'etc/systemd/system/bellwether.service'])(
     'say that /%s hides the package',
     (file) => expect(machine([file]).run('postinst', 'configure')).toContain(`/${file} hides`),
