@@ -73,6 +73,8 @@ async function exercise() {
   await nodes[3].history?.();
   await nodes[3].broadcast?.('stale', 'größe');
   await nodes[3].status?.();
+  await nodes[3].withLock?.('settings', ({ save }) => save('größe'.repeat(200)));
+  for await (const text of nodes[0].watchSaved?.('settings') ?? []) if (text !== null) break;
   await cordonOntoFailingJob(nodes[0], nodes[1]);
   for (const node of nodes) await node.close();
 }

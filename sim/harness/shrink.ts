@@ -110,6 +110,7 @@ function simplifications(plan: Plan): ((plan: Plan) => Plan)[] {
     ({ ownSeeds: _, ...p }) => p,
     ({ maxBlockUs: _, ...p }) => p,
     ({ queues: _, ...p }) => p,
+    ({ longValues: _, ...p }) => p,
     ({ records: _, ...p }) => p,
     withFewerRecords,
     (p) => (p.replicas?.lookUpUs ? { ...p, replicas: { ...p.replicas, lookUpUs: 0 } } : p),

@@ -15,6 +15,7 @@ export const INVARIANTS = {
   'safety.S13': 'another node led within the time that `remainingMs()` had promised',
   'safety.S14': 'a saved value was lost, for none of the reasons that the guarantees name',
   'safety.S15': 'a voter took a state directory for lost or restored that was neither',
+  'safety.S16': 'a watcher yielded a value that was not confirmed, or went back to an earlier one',
   'member.M1': 'a node went back to an older update about a member',
   'member.M2': 'a member that had failed or left came back without a newer update',
   'member.M3': "another node raised a member's incarnation",

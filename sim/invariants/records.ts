@@ -8,7 +8,14 @@ export interface Attempt {
   readonly value: number | null;
   /** `Losses.count` when the attempt began. */
   readonly losses: number;
+  /** What watchers had yielded when the attempt began. */
+  readonly watched: Watched;
 }
+
+/** How far watchers have come: the number of a save or deletion, and `Losses.count` at its start. */
+export type Watched = Pick<Attempt, 'number' | 'value' | 'losses'>;
+
+export const NOTHING_WATCHED: Watched = { number: 0, value: null, losses: 0 };
 
 /**
  * The events after which docs/reference/guarantees.md allows that a value is lost, if the reader is
@@ -31,7 +38,10 @@ export class RecordCheck {
   readonly #violations: Violations;
   readonly #losses: Readonly<Losses>;
   #attempts = 0;
-  #last: Attempt = { number: 0, value: null, losses: 0 };
+  #last: Attempt = { ...NOTHING_WATCHED, watched: NOTHING_WATCHED };
+  /** All saves and deletions that were not refused, by number. */
+  readonly #changes = new Map<number, Watched>();
+  #watched = NOTHING_WATCHED;
   /** The values of later attempts. Each may have reached a voter. */
   #open: Attempt[] = [];
   /** A value is gone, and no leader has saved one since. */
@@ -66,6 +76,7 @@ export class RecordCheck {
   begin(isDeletion: boolean): Attempt {
     const attempt = this.#attempt(isDeletion ? null : this.#attempts + 1);
     this.#open.push(attempt);
+    this.#changes.set(attempt.number, attempt);
     return attempt;
   }
 
@@ -83,10 +94,44 @@ export class RecordCheck {
   /** The voters had no room for a save, so nobody may find its value. */
   refused(attempt: Attempt): void {
     this.#open = this.#open.filter((open) => open !== attempt);
+    this.#changes.delete(attempt.number);
+  }
+
+  /**
+   * A watcher has yielded `value`, without a doubt (safety.S16).
+   *
+   * @param before What this returned for the watcher's last value.
+   */
+  watched(node: string, value: number | null, before: Watched, nowUs: number): Watched {
+    const change = this.#checkOrder(`the watcher on ${node} yields`, value, before, nowUs);
+    const isStale = this.#watched.losses < change.losses;
+    if (isStale || change.number > this.#watched.number) this.#watched = change;
+    return change;
+  }
+
+  /** @returns The first change from `floor` on that has this value. */
+  #checkOrder(who: string, value: number | null, floor: Watched, nowUs: number): Watched {
+    const isIt = (one: Watched): boolean => one.value === value && one.number >= floor.number;
+    const change = isIt(floor) ? floor : this.#changes.values().find(isIt);
+    const { count, isUndetectable = false } = this.#losses;
+    if (change === undefined && (isUndetectable || count > floor.losses || !this.#isInOrder)) {
+      this.#violations.excuse('safety.S16', 'voters have lost state');
+      return this.#changes.get(value ?? 0) ?? NOTHING_WATCHED;
+    }
+    this.#violations.check(
+      'safety.S16',
+      change !== undefined,
+      nowUs,
+      () =>
+        `${who} ${wordsFor(value)} for '${this.#election}', after a watcher has yielded ${wordsFor(floor.value)}`,
+    );
+    return change ?? floor;
   }
 
   /** A quorum has confirmed a read. */
   found(node: string, read: Attempt, mayBeLost: boolean, nowUs: number): void {
+    if (!mayBeLost && read.watched.number > 0)
+      this.#checkOrder(`${node} finds`, read.value, read.watched, nowUs);
     const isLater = this.#open.some(({ value }) => value === read.value);
     const isRight = isLater || read.value === this.#last.value;
     const finds = `${node} finds ${wordsFor(read.value)} for '${this.#election}'`;
@@ -117,7 +162,7 @@ export class RecordCheck {
 
   #attempt(value: number | null): Attempt {
     this.#attempts += 1;
-    return { number: this.#attempts, value, losses: this.#losses.count };
+    return { number: this.#attempts, value, losses: this.#losses.count, watched: this.#watched };
   }
 
   #settle(attempt: Attempt): void {

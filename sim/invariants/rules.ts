@@ -34,6 +34,9 @@ export const RULES: Readonly<Record<InvariantId | keyof typeof JUDGED_AFTER, str
   'safety.S14': 'A value is lost only for a reason that the guarantees name.',
   'safety.S15':
     'No voter warns of an emptied, restored or outdated state directory unless its own was.',
+  'safety.S16':
+    'A watcher yields only a whole value that was saved, and not refused. Neither that watcher ' +
+    'nor a leader finds an earlier one afterwards. The check is excused after a loss of state.',
   'election.I13':
     'A process that is not stopped is told that it has lost the lead before its lease ends.',
   'election.I16':

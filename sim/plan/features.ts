@@ -16,6 +16,8 @@ export const Part = {
   roles: 8,
   names: 10,
   turns: 11,
+  /** With this number, no seed that a mutant names has long values. */
+  longValues: 8_623,
   /** The first number of a range: `stepsOf` adds the index of each feature. */
   steps: 16,
   order: 66,
@@ -123,5 +125,6 @@ export type Extra =
   | 'wrong-addresses'
   | 'own-seeds'
   | 'saves'
+  | 'long-values'
   | 'slow-network'
   | 'voter-replacement';

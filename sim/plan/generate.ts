@@ -122,6 +122,8 @@ export function planOf(seed: number, wanted: Wanted = {}): Plan {
     hasWallSteps,
     elections: elections.length,
   });
+  const hasValues = extras.has('saves') || sick.options.records !== undefined;
+  if (hasValues && new Dice(seed, Part.longValues).chance(HALF)) extras.add('long-values');
   const blocks = blocksOf(seed, leaseUs, calmUs);
   const scale = { leaseUs, driftPpm, calmUs, elections };
   const steps = stepsOf(seed, nodes, voters, new Set([...present, ...extras]), scale);
@@ -140,6 +142,7 @@ export function planOf(seed: number, wanted: Wanted = {}): Plan {
     })),
     ...(extras.has('own-seeds') ? { ownSeeds: true } : {}),
     ...(extras.has('saves') ? { saves: true } : {}),
+    ...(extras.has('long-values') ? { longValues: true } : {}),
     ...(extras.has('voter-replacement') ? { replacesVoters: true } : {}),
     noise: {
       ...noiseOf(seed, present, leaseUs),

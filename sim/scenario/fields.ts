@@ -84,6 +84,7 @@ export const FEATURE_FIELDS: Table<File, Plan> = [
   ['disaster', 'disaster', IF_TRUE],
   ['ownSeeds', 'ownSeeds', IF_TRUE],
   ['saves', 'saves', IF_TRUE],
+  ['longValues', 'longValues', IF_TRUE],
   nested('records', [
     ['names', 'names', SAME],
     ['limit', 'limit', SAME],

@@ -107,6 +107,7 @@ const FEATURES_OF_VOTERS = [
   'order',
   'disaster',
   'saves',
+  'longValues',
   'records',
   'queues',
   'otherVoters',

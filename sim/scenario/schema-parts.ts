@@ -12,9 +12,9 @@ const RATIO = /^([0-9]+(?:\.[0-9]+)?)(%|ppm)$/;
  * failures do, but neither the shipped schema nor an error offers them.
  */
 export const OWN_NAMES: ReadonlySet<string> = new Set(
-  `disaster earlierLease handOn kill lyingView massLoss maxBlock mixedLeases notices observe order
-  otherVoters outage overlap ownSeeds queues records replacesVoters saves slowVoterLink slowVoters
-  tag tieSeed witness`.split(/\s+/),
+  `disaster earlierLease handOn kill longValues lyingView massLoss maxBlock mixedLeases notices
+  observe order otherVoters outage overlap ownSeeds queues records replacesVoters saves
+  slowVoterLink slowVoters tag tieSeed witness`.split(/\s+/),
 );
 const isOffered = (name: string): boolean => !OWN_NAMES.has(name);
 

@@ -82,6 +82,7 @@ const NAMES = [
   'record-found',
   'record-refused',
   'record-saved',
+  'record-watched',
   'refusal',
   'refused',
   'resign',

@@ -1,14 +1,13 @@
 import type { ElectionChange } from '../../src/election/host.ts';
-import { RECORD_MAX } from '../../src/election/messages.ts';
+import { RECORD_MAX, VALUE_MAX } from '../../src/election/messages.ts';
 import type { MembershipChange } from '../../src/membership/host.ts';
 import { Domain, keyed } from '../kernel/keyed-random.ts';
 import { type Plan, lockNamesOf, orderOf } from '../plan/plan.ts';
 import { timingOf } from '../plan/timings.ts';
 import type { Machine, Process } from './machine.ts';
 import type { Controls } from './controls.ts';
-
-/** The bytes of a value that hold its number. The rest is padding. */
-const NUMBER_BYTES = 3;
+import { NUMBER_BYTES, numberIn, valueOf } from './numbered-values.ts';
+import { watchRecords } from './record-watchers.ts';
 
 /** One tenure of one process. */
 interface Tenure {
@@ -54,6 +53,7 @@ export class RecordUsers {
   started(machine: Machine, process: Process): void {
     this.#users.set(process, { locks: new Map(), waits: new Map() });
     if (this.#names.length > 0 && machine.mayLead) this.#work(machine, process);
+    if (this.#world.plan.longValues === true) watchRecords(this.#world, machine, process);
   }
 
   /** @returns Whether the change is about a lock, and so of no interest to the rest. */
@@ -163,7 +163,7 @@ export class RecordUsers {
     const world = this.#world;
     const check = world.observer.recordOf(tenure.name);
     const attempt = check.begin(isDeletion);
-    const length = this.#draw(2) === 0 ? NUMBER_BYTES : RECORD_MAX;
+    const length = this.#drawLength();
     const value = attempt.value === null ? null : valueOf(attempt.value, length);
     this.#await(tenure, tenure.process.node.save(tenure.name, value).version, (isRefused) => {
       if (isRefused) check.refused(attempt);
@@ -175,12 +175,25 @@ export class RecordUsers {
     });
   }
 
+  #drawLength(): number {
+    if (this.#world.plan.longValues !== true)
+      return this.#draw(2) === 0 ? NUMBER_BYTES : RECORD_MAX;
+    const any = NUMBER_BYTES + this.#draw(VALUE_MAX - NUMBER_BYTES);
+    return [NUMBER_BYTES, RECORD_MAX, RECORD_MAX + 1, any, any, VALUE_MAX][this.#draw(6)]!;
+  }
+
   #await(
     { process, name, term }: Tenure,
     version: number,
     confirmed: (isRefused: boolean) => void,
   ): void {
-    this.#users.get(process)!.waits.set(name, { term, version, confirmed });
+    const { isRefusable } = process.node.election.candidacyOf(name)!;
+    const wait = {
+      term,
+      version,
+      confirmed: (isTakenBack: boolean) => confirmed(isTakenBack && isRefusable),
+    };
+    this.#users.get(process)!.waits.set(name, wait);
   }
 
   /** Runs `act` in a later transition, if the tenure still lasts. */
@@ -201,11 +214,3 @@ export class RecordUsers {
 export function locksAtOnce({ records }: Plan): number {
   return records?.limit === undefined ? Infinity : Math.max(1, records.limit >> 2);
 }
-
-function valueOf(number: number, length: number): Uint8Array {
-  const value = new Uint8Array(length);
-  value.set([number >> 16, number >> 8, number]);
-  return value;
-}
-
-const numberIn = (value: Uint8Array): number => (value[0]! << 16) + (value[1]! << 8) + value[2]!;

@@ -3,8 +3,8 @@ import { BellwetherError } from '../common/errors.ts';
 import { messageOf } from '../common/call-safely.ts';
 import { JSON_LINES, type LineSource, streamLines } from './line-stream.ts';
 
-/** The longest body. A command is one line, and needs no more. */
-export const BODY_MAX = 4_096;
+/** The longest body. JSON may take six bytes for each of the 4,096 of a saved value. */
+export const BODY_MAX = 32_768;
 
 export const PAGE = '/ui';
 /** Load balancers check with any of these. HAProxy's default is OPTIONS. */

@@ -1,12 +1,14 @@
 import type { ClusterNode } from '../api/cluster-node.ts';
 import { BellwetherError } from '../common/errors.ts';
 import * as is from '../node/options/arguments.ts';
+import { checkElectionName } from '../node/options/election-options.ts';
 import { memberLineOf, membersOf } from './commands/control.ts';
 import { type Operation, typed } from './leases/operation.ts';
 import { JSON_LINES, type LineSource } from './line-stream.ts';
 import type { Reply } from './reply.ts';
 
 export const NOTICES = '/v1/notices';
+export const SAVED = '/v1/saved';
 /** JSON may take six bytes for each byte of the text, and `to` may name hundreds of members. */
 export const NOTICE_BODY_MAX = 65_536;
 /** Each stream takes a write for each line, and may hold a backlog. */
@@ -40,7 +42,7 @@ const receivers = is.rule(
   "must be a list of members' names",
 );
 
-/** The routes by which scripts send and hear notices, and follow the members. */
+/** The routes by which scripts send and hear notices, and follow the members and saved values. */
 export const SCRIPT_OPERATIONS: Readonly<Record<string, Operation>> = {
   [`POST ${NOTICES}`]: typed<{ topic: string; text?: string; to?: string[] }>({
     takes: { topic: is.name, text: is.text, to: receivers },
@@ -61,6 +63,23 @@ export const SCRIPT_OPERATIONS: Readonly<Record<string, Operation>> = {
             write({ from, topic, text } satisfies NoticeLine),
           ),
       }),
+  }),
+  [`GET ${SAVED}`]: typed<{ name: string }>({
+    takes: { name: is.name },
+    needs: ['name'],
+    run: ({ node }, { fields: { name } }) => {
+      checkElectionName(name); // a stream that has begun cannot report an error
+      return stream(node, {
+        first: () => [],
+        follow: (write) => {
+          const values = node.watchSaved(name);
+          void (async () => {
+            for await (const value of values) write({ value });
+          })();
+          return () => void values.return!();
+        },
+      });
+    },
   }),
   'GET /v1/members': {
     takes: {},

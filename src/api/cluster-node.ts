@@ -591,6 +591,29 @@ export class ClusterNode implements AsyncDisposable {
   }
 
   /**
+   * Yields the saved value of a worker, a schedule, a lock or an item, or null, and then each change
+   * within two seconds. A slow reader gets only the latest. Any node may call this, an observer too.
+   * Ends when `options.signal` aborts or the node closes.
+   *
+   * Unlike `saved`, it yields only a value that every later holder will find or replace, and never
+   * goes back. It yields nothing without a quorum. After the warning `record-doubtful`, it keeps
+   * the value that it has yielded until the next save.
+   *
+   * @throws BellwetherError `ERR_OPTIONS`
+   * @example
+   * ```ts
+   * for await (const text of node.watchSaved('settings')) console.log(JSON.parse(text ?? '{}'));
+   * ```
+   */
+  watchSaved(
+    name: string,
+    options?: ItemOption & { readonly signal?: AbortSignal | undefined },
+  ): AsyncIterableIterator<string | null> {
+    const { item, signal } = this.#backend.check.options('watchSaved', options, SAVED_OPTIONS);
+    return this.#jobs.values.watch(this.#locator.electionOf(name, { item }, 'watchSaved'), signal);
+  }
+
+  /**
    * The lease of an election or an item, if this node holds it and is not stepping down. The lease
    * of a schedule refuses `save` and its kin with `ERR_OPTIONS`: use those of the run.
    */

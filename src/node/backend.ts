@@ -5,6 +5,9 @@ import type { Member, Tags } from '../common/member.ts';
 import type { Runtime } from '../common/runtime.ts';
 import type { BatchOutcome } from '../exchange/notices.ts';
 import type { LostReason } from '../election/host.ts';
+import type { SavedRecord, WatchedRecord } from '../election/messages.ts';
+import type { NoNews } from '../election/values/confirmed-read.ts';
+import type { RecordPage } from '../election/values/list-read.ts';
 import type { Claim, PartitionLostReason } from '../election/per-partition/partition-claim.ts';
 import type { VotersChange } from '../election/reconfiguration/configuration.ts';
 import type { ClockReadings } from '../election/session/voter-clock.ts';
@@ -171,6 +174,12 @@ export const REQUESTS = {
     call<(name: string, term: number, signal: AbortSignal | undefined) => Promise<SavedValue>>(),
   /** Reads a record without its lease. */
   peek: call<(name: string, signal: AbortSignal | undefined) => Promise<SavedValue>>(),
+  /** Reads a record if it is confirmed, and later than the watcher's. */
+  peekConfirmed:
+    call<
+      (watched: WatchedRecord, signal: AbortSignal | undefined) => Promise<SavedRecord | NoNews>
+    >(),
+  listRecords: call<(after: string, signal: AbortSignal | undefined) => Promise<RecordPage>>(),
   /** Resolves when a majority has renewed the lease since the call, or the lease is lost. */
   confirm: call<(name: string, term: number) => Promise<void>>(),
   /** Tells the voters who leads next. @returns Whether a majority knows that node as a candidate. */

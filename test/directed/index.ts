@@ -24,6 +24,8 @@ import { PARTITION_SCRIPTS } from './election/partitions.ts';
 import { MACHINE_SCRIPTS } from './election/machines.ts';
 import { PREDECESSOR_SCRIPTS } from './election/predecessors.ts';
 import { PEEK_SCRIPTS } from './election/peeks.ts';
+import { LONG_VALUE_SCRIPTS } from './election/long-values.ts';
+import { WATCH_SCRIPTS } from './election/watches.ts';
 import { RECORD_SCRIPTS } from './election/records.ts';
 import { IDLE_RENEWAL_SCRIPTS } from './election/idle-renewal.ts';
 import { CRASH_LOOP_SCRIPTS, PREFERRED_LEADER_SCRIPTS } from './election/preferred-leaders.ts';
@@ -45,6 +47,8 @@ export const DIRECTED: readonly Directed[] = [
   ...RECOVERY_SCRIPTS,
   ...RECORD_SCRIPTS,
   ...PEEK_SCRIPTS,
+  ...LONG_VALUE_SCRIPTS,
+  ...WATCH_SCRIPTS,
   ...DISK_SCRIPTS,
   ...DOUBT_SCRIPTS,
   ...OTHER_SETTINGS_SCRIPTS,

@@ -9,7 +9,7 @@ it.each([true, false])(
     const sync = new RecordSync({
       random: { u32: () => 1, below: () => 1 },
       durable: { wanted: { isOutsider: true }, ticket: 1, has: () => true },
-      records: { hasRoomToCopy: true, copy() {}, possibleLoss: { markRead() {} } },
+      records: { hasRoomToCopy: true, lacks: () => false, possibleLoss: { markRead() {} } },
     });
     sync.begin('a', now);
     const records = [{ name: 'job', record: {} }];

@@ -1,5 +1,6 @@
 import type { Mutant } from '../../sim/harness/mutant.ts';
 
+const VOTER_READ = 'src/election/values/voter-read.ts';
 const READ = 'src/election/record-read.ts';
 
 /** Planted bugs in reads without a lease, and in the value that runs pass on. */
@@ -8,7 +9,7 @@ export const CHECKPOINT_BUGS: readonly Mutant[] = [
     id: 'peek-of-minority',
     bug: 'a read without a lease believes a single voter (record.D15)',
     script: 'peek-missed-deletion',
-    file: READ,
+    file: VOTER_READ,
     find: 'Math.max(1, majorityOf(list.voters.length))',
     replace: '1',
   },
@@ -17,16 +18,16 @@ export const CHECKPOINT_BUGS: readonly Mutant[] = [
     bug: 'a read believes a value although another voter has no record (record.D15)',
     script: 'peek-dropped-tombstone',
     file: READ,
-    find: '!mayBeDeleted || this.#isSecondRound',
-    replace: 'true',
+    find: 'mayBeDeleted && this.beginSecondRound()',
+    replace: 'false',
   },
   {
     id: 'peek-with-digest',
     bug: 'a read is sent under the list of voters, and passes for a copy (record.D15)',
     script: 'peek-keeps-no-tombstone',
     file: 'src/election/election.ts',
-    find: '...question }, NO_LIST)',
-    replace: '...question })',
+    find: 'stamp: null }, NO_LIST)',
+    replace: 'stamp: null })',
   },
   {
     id: 'peek-before-serving',
@@ -40,7 +41,7 @@ export const CHECKPOINT_BUGS: readonly Mutant[] = [
     id: 'peek-of-forgetful',
     bug: 'a read counts a voter that does not vouch for its records (record.D15)',
     script: 'peek-after-loss',
-    file: READ,
+    file: VOTER_READ,
     find: 'answer.remembers &&',
     replace: '',
   },

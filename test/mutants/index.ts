@@ -26,6 +26,7 @@ import { SCHEDULE_BUGS } from './schedules.ts';
 import { SLOW_STOP_BUGS } from './slow-stops.ts';
 import { STORM_BUGS } from './storms.ts';
 import { THREAD_BUGS } from './thread.ts';
+import { VALUE_BUGS } from './values.ts';
 import { VOTER_BUGS } from './voters.ts';
 
 /**
@@ -36,6 +37,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...ELECTION_BUGS,
   ...VOTER_BUGS,
   ...DURABILITY_BUGS,
+  ...VALUE_BUGS,
   ...DISK_BUGS,
   ...DOUBT_BUGS,
   ...IDLE_RENEWAL_BUGS,

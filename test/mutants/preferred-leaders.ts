@@ -235,7 +235,7 @@ export const PREFERRED_LEADER_BUGS: readonly Mutant[] = [
     bug: 'a node that is too slow for a lease wins names, and nobody leads them (candidate.C11)',
     script: 'slow-node-bids-last',
     file: CANDIDACIES,
-    find: 'this.#isTooSlow ? 0 : null',
-    replace: 'null',
+    find: 'this.#isTooSlow ||',
+    replace: '',
   },
 ];

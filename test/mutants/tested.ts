@@ -8,6 +8,7 @@ import { TESTED_SCHEDULE_BUGS } from './schedules.ts';
 import { TESTED_SLOW_STOP_BUGS } from './slow-stops.ts';
 import { TESTED_STANDING_BUGS } from './standing.ts';
 import { TESTED_THREAD_BUGS } from './thread.ts';
+import { TESTED_VALUE_BUGS } from './values.ts';
 
 const GUARD = 'cli/exec/guard/guard.ts';
 const BROKER = 'src/admin/leases/lease-broker.ts';
@@ -132,4 +133,5 @@ export const TESTED_MUTANTS: readonly TestedMutant[] = [
   ...TESTED_SLOW_STOP_BUGS,
   ...TESTED_STANDING_BUGS,
   ...TESTED_THREAD_BUGS,
+  ...TESTED_VALUE_BUGS,
 ];

@@ -165,8 +165,8 @@ export const VOTER_BUGS: readonly Mutant[] = [
     bug: 'a restarted voter stops asking after a while, although records are still coming (restart.R3)',
     script: 'record-pages',
     file: RECORD_SYNC,
-    find: 'pass.heardUs = now.elapsedUs;',
-    replace: '',
+    find: 'pass.heardUs = now.elapsedUs; if (missing.length > 0)',
+    replace: 'if (missing.length > 0)',
   },
   {
     id: 'reads-slowly',

@@ -28,6 +28,7 @@ const SELDOM: Readonly<Record<string, number>> = {
   'own-seeds': 0.2,
   moves: 0.2,
   saves: 0.6,
+  'long-values': 0.4,
   'voter-replacement': 0.45,
   'other-voters': 0.2,
   'disk-latency': 0.45,

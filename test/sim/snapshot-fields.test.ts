@@ -31,6 +31,9 @@ const LEFT_OUT = {
     LocalVoter.#wasServing Quorum.#wasHeld Records.#fullWarnUs
     Sessions.#ended Sessions.#rates Sessions.#restoredWarnUs Sessions.outOfReach
     VoterLists.#mismatchUs`,
+  'the model saves only short values': `
+    Candidacies.#fetching Candidacies.#longValues Candidacies.#unfetched
+    MessageSender.longValues Records.#longValues`,
   'it only tells when to write the leases to shared memory': 'Leases.news',
   'it times an event; #graceUs, which decides, is taken from a value just set': 'Quorum.#sinceUs',
   'each step writes it before it reads it': 'Election.#now Quorum.#ends Founding.#obstacle',

@@ -1,8 +1,10 @@
 import type { Jobs } from '../../api/jobs/jobs.ts';
 import type { SavedText } from '../../api/leadership/lease-record.ts';
 import { checkElectionName, optionsError } from '../../node/options/election-options.ts';
+import type { NodeBackend } from '../../node/backend.ts';
+import { type ListedValue, listValues } from './saved-list.ts';
 
-export const SAVED_USAGE = 'saved NAME [set=PERCENT-ENCODED|delete]';
+export const SAVED_USAGE = 'saved [NAME [set=PERCENT-ENCODED|delete]]';
 const SET = 'set=';
 
 /** @param change A text saves, null deletes, and undefined reads. */
@@ -13,9 +15,10 @@ export function savedWords(name: string, change: string | null | undefined): rea
 
 /** Neither the result of a change nor an error repeats the value, because it may be a secret. */
 export async function runSaved(
-  { jobs }: { readonly jobs: Pick<Jobs, 'values'> },
-  [name = '', word]: readonly string[],
-): Promise<SavedText | 'set' | 'deleted'> {
+  { jobs, backend }: { readonly jobs: Pick<Jobs, 'values'>; readonly backend: NodeBackend },
+  [name, word]: readonly string[],
+): Promise<SavedText | readonly ListedValue[] | 'set' | 'deleted'> {
+  if (name === undefined) return listValues(backend);
   checkElectionName(name);
   if (word === undefined) return jobs.values.read(name);
   await jobs.values.replace(name, word === 'delete' ? null : textIn(word));

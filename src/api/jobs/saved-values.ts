@@ -14,6 +14,7 @@ import { Stop, onAbort, pause } from '../../node/waiting.ts';
 import type { Locks } from './locks/locks.ts';
 import { runValueOf } from './schedule/run-value.ts';
 import { isScheduleRecord } from './schedule/schedule-record.ts';
+import { watchValue } from './value-watch.ts';
 
 /** How long a worker gets to hand its name over. Its drain timeout is not known here. */
 const BORROW_MS = 60_000;
@@ -75,6 +76,11 @@ export class SavedValues {
   /** For a schedule, this is the value of its runs. */
   async read(name: string, signal?: AbortSignal): Promise<SavedText> {
     return usersValueAt(this.#backend)(name, await this.#peek(name, signal), signal);
+  }
+
+  /** See `ClusterNode.watchSaved`. */
+  watch(name: string, signal?: AbortSignal): AsyncIterableIterator<string | null> {
+    return watchValue(this.#backend, this.#locks, name, signal);
   }
 
   /**

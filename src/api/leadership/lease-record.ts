@@ -1,4 +1,4 @@
-import { RECORD_MAX } from '../../election/messages.ts';
+import { VALUE_MAX } from '../../election/values/reference.ts';
 import type { NodeBackend } from '../../node/backend.ts';
 import { type Schema, signal, storedText } from '../../node/options/arguments.ts';
 import { optionsError } from '../../node/options/election-options.ts';
@@ -21,7 +21,7 @@ export interface SavedText {
   readonly mayBeLost: boolean;
 }
 
-/** Access to the saved value: a short string that the voters keep for an election's next leader. */
+/** Access to the saved value: a string that the voters keep for an election's next leader. */
 export interface LeaseRecord {
   /**
    * Saves a value for the next leader, such as the position that this leader has reached. Each
@@ -30,14 +30,16 @@ export interface LeaseRecord {
    *
    * The voters keep the value in memory, and also on disk if they have a state directory. If saving
    * takes longer than a lease, the node warns `save-waits`.
-   * @param value At most 256 bytes in UTF-8.
+   * @param value At most 4,096 bytes in UTF-8.
    * @returns Resolves when a majority of the voters has the value. The next leader will then find
    *   it.
    * @throws BellwetherError `ERR_NOT_LEADER` if the lease ended before that. The next leader then
    *   finds this value or the one before. `ERR_OPTIONS` if `value` is too long, or could not be
-   *   read back unchanged, like an object or binary data. `ERR_FULL` if this election has no saved
-   *   value yet, and the voters have no room for another. The reason of `options.signal` if it
-   *   aborts.
+   *   read back unchanged, like an object or binary data. `ERR_FULL` if the voters have no room for
+   *   this election's first value, or for a longer one; the former value then stays. For more than
+   *   256 bytes: `ERR_VERSION` while a voter or a candidate runs 0.13, and `ERR_TIMEOUT` if the
+   *   network drops large datagrams, after which the value may still be saved. The reason of
+   *   `options.signal` if it aborts.
    */
   readonly save: (value: string, options?: SaveOptions) => Promise<void>;
   /**
@@ -79,8 +81,8 @@ export const savedText = ({
 /** @internal @throws BellwetherError `ERR_OPTIONS` if the text is too long. */
 export function bytesToSave(text: string): Uint8Array {
   const bytes = encoder.encode(text);
-  if (bytes.length <= RECORD_MAX) return bytes;
-  throw optionsError(`a saved value must have at most ${RECORD_MAX} bytes; it has ${bytes.length}`);
+  if (bytes.length <= VALUE_MAX) return bytes;
+  throw optionsError(`a saved value must have at most ${VALUE_MAX} bytes; it has ${bytes.length}`);
 }
 
 /**

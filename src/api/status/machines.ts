@@ -27,6 +27,8 @@ export interface MachineFacts extends Pick<
   readonly known: readonly Member[];
   /** The voters that are known to have no state directory. With them, the list cannot change. */
   readonly diskless: readonly string[];
+  /** The members that cannot read the long values that some voter has. */
+  readonly tooOld?: readonly string[];
   /** The nodes whose link to this one is down. */
   readonly unreached?: readonly string[];
   readonly replicasWait?: ReplicasWait | undefined;
@@ -151,7 +153,9 @@ function* ofSpread({ voters, known }: MachineFacts): Iterable<CurrentWarning> {
   if (crowd !== null) yield fromTable('votes-on-one-machine', crowd);
 }
 
-function* ofVersions({ members }: MachineFacts): Iterable<CurrentWarning> {
+function* ofVersions({ members, tooOld = [] }: MachineFacts): Iterable<CurrentWarning> {
+  if (tooOld.length > 0)
+    yield fromTable('values-too-long', { nodes: [...new Set(tooOld)].sort().join(', ') });
   const running = members.filter(isRunning);
   const versions = new Set(running.flatMap(({ version }) => version ?? []));
   if (versions.size > 1)

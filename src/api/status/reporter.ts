@@ -177,6 +177,7 @@ export class StatusReporter {
           quorum,
           isComplete,
           diskless,
+          tooOld: lists.rows.flatMap(({ kind, node }) => (kind === 'too-old' ? node : [])),
           clocks,
           unreached: unreachedBy(backend.settings.name, links),
           replicasWait: own.voters.replicasWait,

@@ -1,4 +1,12 @@
-import { type Body, electionTables, namedRecord } from '../messages.ts';
+import {
+  type Body,
+  Standing,
+  type WatchedRecord,
+  electionTables,
+  isSame,
+  namedRecord,
+} from '../messages.ts';
+import type { NameState } from './name-state.ts';
 import type { Records } from './records.ts';
 
 /** The most datagrams that answer one request for records. */
@@ -7,12 +15,32 @@ export const RECALL_PARTS = 16;
 /** Bytes of a datagram before its records, if the sender's name has 64 characters. */
 const HEAD_BYTES = 96;
 
-type Recalled = Body<'recalled'>;
+export type Recalled = Body<'recalled'>;
 
 /** The answer to a read of one record (record.D15). */
 export function firstRecordOnly(first: Recalled, records: Records): Recalled {
   const [named] = records.after(first.after, 0);
   return named === undefined ? first : { ...first, records: [named], isLast: false };
+}
+
+/** The answer to a watcher, without a value that it has (value.W1, W2). */
+export function watchedRecord(
+  first: Recalled,
+  watched: WatchedRecord,
+  records: Records,
+  nameState: NameState | undefined,
+): Recalled {
+  const { name } = watched;
+  const { stored = null, latest = null, isFromHolder = false } = records.entryOf(name) ?? {};
+  const isContested = latest !== stored || nameState?.mayHaveMissed(stored?.term ?? 0) === true;
+  const standing =
+    (isFromHolder ? Standing.fromHolder : 0) |
+    (isContested ? Standing.contested : 0) |
+    (nameState?.isGranted === true ? Standing.granted : 0) |
+    (records.isHalfFull ? Standing.halfFull : 0);
+  if (stored === null) return { ...first, standing };
+  const record = isSame(stored, watched) ? { ...stored, value: null } : stored;
+  return { ...first, standing, records: [{ name, record }] };
 }
 
 /**

@@ -1,7 +1,9 @@
 import type { Now } from '../../common/clocks.ts';
 import type { Random } from '../../common/random.ts';
-import type { Body, Received } from '../messages.ts';
+import { type Body, PLAIN_RECALL, type Received } from '../messages.ts';
 import { drawId } from '../session/offers.ts';
+import type { LongValues } from '../values/long-values.ts';
+import type { Reference } from '../values/reference.ts';
 import type { DurableState } from './durable-state.ts';
 import { RECALL_PARTS } from './recall.ts';
 import type { Records } from './records.ts';
@@ -27,6 +29,8 @@ export interface Pass {
   changes: number;
   /** The number of the disk write that stores all records of this pass; null until all are read. */
   ticket: number | null;
+  /** How many long values of the last answers are still being fetched. */
+  fetching: number;
   askUs: number;
   /** When records came last, or the pass began. */
   heardUs: number;
@@ -45,6 +49,9 @@ interface Options {
   readonly random: Random;
   readonly durable: DurableState;
   readonly records: Records;
+  readonly longValues: LongValues;
+  /** Reads an answer again, now with its long values, as if it had come late. */
+  readonly onWhole: (answer: Received<'recalled'>, now: Now) => void;
   readonly ask: (voter: string, message: Omit<Body<'recall'>, 'seen' | 'stamp'>) => void;
 }
 
@@ -111,6 +118,11 @@ export class RecordSync {
     for (const voter of voters) {
       const source = this.#sources.get(voter);
       if (source === undefined || source.pass.ticket !== null) continue;
+      if (source.pass.fetching > 0) {
+        // The voter is not silent while its values come, and more answers would only delay them.
+        source.pass.heardUs = now.elapsedUs;
+        continue;
+      }
       if (now.elapsedUs >= source.pass.askUs) this.#ask(voter, source, now);
       nextUs = Math.min(nextUs, source.pass.askUs);
     }
@@ -125,7 +137,7 @@ export class RecordSync {
 
   /** Copies the records in an answer that `expects` has accepted. One request can have several. */
   take(answer: Received<'recalled'>, now: Now): void {
-    const { durable, records } = this.#options;
+    const { durable, records, longValues } = this.#options;
     const source = this.#sources.get(answer.from)!;
     source.boot ??= answer.boot;
     if (answer.boot !== source.boot || answer.since !== source.pass.since)
@@ -135,13 +147,22 @@ export class RecordSync {
     pass.answer = { ...answer, records: [] };
     if (!answer.remembers) return records.possibleLoss.markRead(answer.from);
     const isOutsider = durable.wanted.isOutsider === true;
-    for (const { name, record } of answer.records) {
+    const missing: number[] = [];
+    for (const [place, { name, record }] of answer.records.entries()) {
       const isFirst =
         isOutsider && ![...this.#sources.values()].some(({ names }) => names.has(name));
-      records.copy(name, record, answer, isFirst);
+      if (records.lacks(name, record, isFirst)) {
+        const whole = longValues.resolve(name, record);
+        if (whole === null) {
+          missing.push(place);
+          continue;
+        }
+        records.copy(name, whole, answer);
+      }
       if (isOutsider) source.names.add(name);
     }
     pass.heardUs = now.elapsedUs;
+    if (missing.length > 0) return this.#fetch(pass, answer, missing);
     pass.changes = Math.min(pass.changes, answer.changes);
     const { parts } = pass;
     parts.set(answer.after, answer.isLast ? ALL_NAMES : (answer.records.at(-1)?.name ?? ''));
@@ -150,6 +171,24 @@ export class RecordSync {
       records.possibleLoss.markRead(answer.from);
       pass.ticket = durable.ticket;
     } else if (parts.size === RECALL_PARTS) this.#ask(answer.from, source, now);
+  }
+
+  /** An answer counts only with all its values. If one does not come, it counts as lost. */
+  #fetch(pass: Pass, answer: Received<'recalled'>, places: readonly number[]): void {
+    const { longValues, onWhole } = this.#options;
+    const records = [...answer.records];
+    let left = places.length;
+    pass.fetching += left;
+    for (const place of places) {
+      const { name, record } = records[place]!;
+      longValues.fetch(answer.from, name, record.value as Reference, (value, now) => {
+        pass.fetching -= 1;
+        pass.heardUs = now.elapsedUs;
+        if (typeof value === 'string') return;
+        records[place] = { name, record: { ...record, value } };
+        if ((left -= 1) === 0) onWhole({ ...answer, records }, now);
+      });
+    }
   }
 
   /** Rescans all records, as the other voter has restarted or dropped tombstones not yet copied. */
@@ -170,6 +209,7 @@ export class RecordSync {
       answer: null,
       changes: Infinity,
       ticket: null,
+      fetching: 0,
       askUs: -Infinity,
       heardUs: now.elapsedUs,
     };
@@ -179,7 +219,7 @@ export class RecordSync {
     const { nonce, after, since } = pass;
     pass.parts.clear();
     pass.askUs = now.elapsedUs + this.#options.renewUs / 4;
-    this.#options.ask(voter, { type: 'recall', nonce, after, since, of: boot ?? 0 });
+    this.#options.ask(voter, { ...PLAIN_RECALL, nonce, after, since, of: boot ?? 0 });
   }
 
   /** @internal See `Snapshot`. */

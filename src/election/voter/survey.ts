@@ -1,5 +1,6 @@
 import type { Bytes } from '../../common/wire/wire-types.ts';
 import { type Body, type SurveyedName, electionTables, surveyedName } from '../messages.ts';
+import { isLong } from '../values/reference.ts';
 import type { NameState } from './name-state.ts';
 import type { Records } from './records.ts';
 
@@ -41,7 +42,8 @@ export function* surveyedParts(
       bids,
       leader: lead?.to.instance.name ?? '',
       term: lead?.term ?? 0,
-      record: record?.value && beginsWith(record.value, prefix) ? record : null,
+      record:
+        record?.value && !isLong(record.value) && beginsWith(record.value, prefix) ? record : null,
     };
     const bytes = surveyedName.bytesOf(surveyed) + 1;
     if (names.length === PART_NAMES_MAX || (bytes > room && names.length > 0)) {

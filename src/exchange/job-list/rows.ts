@@ -41,6 +41,7 @@ export const ROW_KINDS = {
   'lost-standby': '`node` has failed, and the job’s only candidate is one that it ran beside',
   leftover: 'the voter has the record of this schedule, and no node has the job',
   leftovers: 'how many of those there are, listed or not',
+  'too-old': '`node` cannot read the long values that the voter has',
   list: 'the voter has the list of `node`, in its process `boot`, up to position `count`',
   partial: 'it still lacks a part of that list',
   young: 'the voter has only just reached a quorum, so what it lacks proves nothing',

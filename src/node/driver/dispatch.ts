@@ -36,7 +36,7 @@ type MemberTransition = MembershipChange & { readonly type: 'member' };
 
 /** Called when a majority has a record, and when a tenure can save no more. */
 export interface RecordHandlers {
-  onSaved(name: string, term: number, version: number, retracted: number): void;
+  onSaved(change: Changed<'saved'>): void;
   onEnded(name: string, term: number): void;
 }
 
@@ -192,7 +192,7 @@ export class Dispatch {
       case 'lost':
         return this.#onLost(change, cores);
       case 'saved':
-        return this.records?.onSaved(change.name, change.term, change.version, change.retracted);
+        return this.records?.onSaved(change);
       case 'ended':
         this.records?.onEnded(change.name, change.term);
         return this.onNotification?.({ type: 'ended', name: change.name, term: change.term });

@@ -3,8 +3,13 @@ import { type OpenFile, chunksOf } from './disk.ts';
 
 /** The version of the state directory's format. docs/internals/formats.md describes it. */
 export const FORMAT = 3;
+/** The journal's header has this while it may hold a long value, so that 0.13 refuses it. */
+export const LONG_FORMAT = 4;
 
-/** Maximum records or holds per line, so that no line keeps the event loop busy for long. */
+/**
+ * Maximum records or holds per line, so that no line keeps the event loop busy for long. A long
+ * value counts as several.
+ */
 const ITEMS_PER_LINE = 256;
 /** No valid line is longer. */
 const LONGEST_LINE_BYTES = 1 << 20;
@@ -50,7 +55,7 @@ function decodeLine(line: Buffer, seed: number): Part | null {
   }
 }
 
-export const encodeHeader = (id: number): Buffer => encodeLine({ format: FORMAT, id }, 0);
+export const encodeHeader = (id: number, format = FORMAT): Buffer => encodeLine({ format, id }, 0);
 
 /**
  * The lines of one write. The first has `head`, and `items` are spread over as many as they need.
@@ -59,15 +64,17 @@ export const encodeHeader = (id: number): Buffer => encodeLine({ format: FORMAT,
  * @param extras Goes into `more` of the last line. Release 0.3 ignores it there, and refuses
  * unknown fields anywhere else.
  */
-export function* encodeWrite(
+export function* encodeWrite<Item>(
   { id, write }: Omit<Position, 'offset'>,
   head: Part,
   key: string,
-  items: Iterable<unknown>,
+  items: Iterable<Item>,
   extras?: Part,
+  countOf: (item: Item) => number = () => 1,
 ): Generator<Buffer> {
   let part = 0;
-  let batch: unknown[] = [];
+  let batch: Item[] = [];
+  let count = 0;
   const line = (isLast: boolean): Buffer => {
     const content = {
       write,
@@ -78,11 +85,13 @@ export function* encodeWrite(
     return encodeLine(content, id);
   };
   for (const item of items) {
-    if (batch.length === ITEMS_PER_LINE) {
+    if (count >= ITEMS_PER_LINE) {
       yield line(false);
       part += 1;
       batch = [];
+      count = 0;
     }
+    count += countOf(item);
     batch.push(item);
   }
   yield line(true);
@@ -120,8 +129,8 @@ export async function readHeader(file: OpenFile): Promise<Position> {
   const [line] = lines;
   if (line === undefined) throw new Damaged('it is empty or has no header');
   const { format, id } = decodeLine(line.bytes, 0) ?? {};
-  if (typeof format === 'number' && format > FORMAT) throw new NewerFormat(`format ${format}`);
-  if (format !== FORMAT || typeof id !== 'number' || id !== id >>> 0)
+  if (typeof format === 'number' && format > LONG_FORMAT) throw new NewerFormat(`format ${format}`);
+  if ((format !== FORMAT && format !== LONG_FORMAT) || typeof id !== 'number' || id !== id >>> 0)
     throw new Damaged('its header is damaged');
   return { id, write: 0, offset: line.end };
 }

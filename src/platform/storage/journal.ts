@@ -1,7 +1,7 @@
 import { randomInt } from 'node:crypto';
 import { basename, dirname, join } from 'node:path';
 import { readList } from '../../common/wire/read-fields.ts';
-import type { SavedRecord } from '../../election/messages.ts';
+import { type SavedRecord, isLong } from '../../election/messages.ts';
 import type { PersistentState, StateChange, StateFields } from '../../election/persistence.ts';
 import { realTime } from '../real-time.ts';
 import {
@@ -15,6 +15,8 @@ import {
 } from './disk.ts';
 import {
   Damaged,
+  FORMAT,
+  LONG_FORMAT,
   type Part,
   type Position,
   encodeHeader,
@@ -25,6 +27,7 @@ import {
 import {
   type RecordEntry,
   checkRecordEntry,
+  countOfRecord,
   encodeFields,
   encodeRecords,
   knownExtras,
@@ -65,6 +68,7 @@ interface StoredChange {
 interface OwnFile {
   readonly file: OpenFile;
   readonly inode: bigint;
+  readonly format: number;
   position: Position;
   /** The size with the zeros at its end. */
   size: number;
@@ -169,9 +173,10 @@ export class Journal {
    * Makes a change durable. If this rejects, the file holds the state before or after the change.
    *
    * @returns False if the change must be written with `rewrite`, because this process has no sound
-   * file of its own under the journal's name.
+   * file of its own under the journal's name, or that file's format has no long values.
    */
   async append(change: StateChange): Promise<boolean> {
+    if (this.#own?.format === FORMAT && hasLongValue(change.records)) return false;
     if (this.#own === null || !(await this.#append(this.#own, change))) return false;
     await this.#apply(change.fields, change.records);
     return true;
@@ -180,10 +185,12 @@ export class Journal {
   /**
    * Replaces the file by one whose snapshot includes `change`.
    *
+   * @param format By default it is kept, or a value whose length varies would cost many rewrites.
    * @throws {SecondWriter}
    */
-  async rewrite(change: StateChange): Promise<void> {
+  async rewrite(change: StateChange, format = this.#own?.format ?? FORMAT): Promise<void> {
     const disk = this.#disk;
+    if (hasLongValue(merged(this.#records, change.records))) format = LONG_FORMAT;
     const id = randomInt(2 ** 32);
     const temporary = `${this.#path}.${id.toString(16)}.new`;
     await this.checkWriter();
@@ -191,7 +198,7 @@ export class Journal {
     const file = await disk.open(temporary, 'w');
     try {
       let offset = 0;
-      for (const line of this.#snapshot(id, change)) {
+      for (const line of this.#snapshot(id, format, change)) {
         await writeAll(file, line, offset);
         offset += line.length;
       }
@@ -205,7 +212,7 @@ export class Journal {
       this.#ownIds.clear();
       this.#ownIds.add(id);
       const position = { id, write: 1, offset };
-      this.#own = { file, inode, position, size: offset, hasLeftovers: false };
+      this.#own = { file, inode, format, position, size: offset, hasLeftovers: false };
       this.#compactAt = 2 * offset + SLACK_BYTES;
     } catch (error) {
       await attempt(file.close());
@@ -223,6 +230,12 @@ export class Journal {
   async compact(): Promise<void> {
     this.#compactAt += SLACK_BYTES;
     await this.rewrite(NO_CHANGE);
+  }
+
+  /** Returns to the format that 0.13 reads, if no long value is left (value.M3). */
+  async restoreFormat(): Promise<void> {
+    if (this.#own?.format === LONG_FORMAT && !hasLongValue(this.#records))
+      await this.rewrite(NO_CHANGE, FORMAT);
   }
 
   /** Adds an empty write, so that damage to the last real one is not taken for a torn tail. */
@@ -293,6 +306,7 @@ export class Journal {
       'records',
       encodeRecords(records),
       extras,
+      countOfRecord,
     )) {
       await writeAll(own.file, line, offset);
       offset += line.length;
@@ -303,11 +317,11 @@ export class Journal {
     await attempt(extend(own, RESERVE));
   }
 
-  *#snapshot(id: number, change: StateChange): Generator<Buffer> {
+  *#snapshot(id: number, format: number, change: StateChange): Generator<Buffer> {
     const { extras, ...head } = encodeFields({ ...this.#fields, ...change.fields });
     const records = encodeRecords(merged(this.#records, change.records));
-    yield encodeHeader(id);
-    yield* encodeWrite({ id, write: 0 }, head, 'records', records, extras);
+    yield encodeHeader(id, format);
+    yield* encodeWrite({ id, write: 0 }, head, 'records', records, extras, countOfRecord);
   }
 
   /**
@@ -325,6 +339,9 @@ export class Journal {
 
 export const isEmpty = ({ fields, records }: StateChange): boolean =>
   records.size === 0 && Object.keys(fields).length === 0;
+
+const hasLongValue = (entries: Iterable<RecordEntry>): boolean =>
+  Iterator.from(entries).some(([, record]) => isLong(record?.value ?? null));
 
 async function extend(own: OwnFile, zeros: Buffer): Promise<void> {
   await writeAll(own.file, zeros, own.size);

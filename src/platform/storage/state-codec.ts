@@ -9,10 +9,10 @@ import {
 } from '../../common/wire/read-fields.ts';
 import {
   LEASE_MAX_MS,
-  RECORD_MAX,
   type SavedRecord,
   type Stamp,
   TERM_END,
+  VALUE_MAX,
 } from '../../election/messages.ts';
 import {
   type Configuration,
@@ -99,7 +99,7 @@ const readU48 = below(2 ** 48);
 /** Takes Base64 from a file, and bytes from a change that is checked before it is written. */
 const readBytes: Reader<SavedRecord['value'] & object> = (json, field) => {
   const bytes = typeof json === 'string' ? new Uint8Array(Buffer.from(json, 'base64')) : json;
-  if (!ArrayBuffer.isView(bytes) || bytes.byteLength > RECORD_MAX) throw new Malformed(field);
+  if (!ArrayBuffer.isView(bytes) || bytes.byteLength > VALUE_MAX) throw new Malformed(field);
   return bytes as Uint8Array;
 };
 
@@ -218,10 +218,15 @@ export function checkRecordEntry([name, record]: RecordEntry): void {
 }
 
 /** Encodes the values in Base64, because JSON has no bytes. */
-export function* encodeRecords(entries: Iterable<RecordEntry>): Generator {
-  for (const entry of entries) {
-    const [name, record] = entry;
-    if (record === null) yield entry;
+type EncodedRecord = readonly [name: string, record: { readonly value: string | null } | null];
+
+/** For how many short records this one counts in a line, which must stay below 1 MiB. */
+export const countOfRecord = ([, record]: EncodedRecord): number =>
+  1 + Math.floor((record?.value?.length ?? 0) / 512);
+
+export function* encodeRecords(entries: Iterable<RecordEntry>): Generator<EncodedRecord> {
+  for (const [name, record] of entries) {
+    if (record === null) yield [name, null];
     else {
       const value = record.value && Buffer.from(record.value).toString('base64');
       yield [name, { ...withStoredKeys(record), value }];

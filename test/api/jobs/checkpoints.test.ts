@@ -46,7 +46,9 @@ describe('the checkpoint of a run', () => {
     expect(await until(first.run.inspectSaved())).toEqual({ value: null, mayBeLost: false });
     const text = '\uFEFF "é"\r\n\0';
     await until(first.run.save(text));
-    await expect(until(first.run.save('é'.repeat(129)))).rejects.toThrow(/256 bytes; it has 258/);
+    await expect(until(first.run.save('é'.repeat(2_049)))).rejects.toThrow(
+      /4096 bytes; it has 4098/,
+    );
     first.end();
     const second = await next();
     await expect(until(first.run.save('stale'))).rejects.toMatchObject(LOST);

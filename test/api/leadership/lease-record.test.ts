@@ -89,8 +89,8 @@ describe('the value that a leader saves', () => {
     expect((await usedAfterSaving()) - before).toBeLessThan(1_000_000);
   });
 
-  it('has at most 256 bytes', async () => {
-    await within(10, lease.save('é'.repeat(128)));
-    await expect(lease.save('é'.repeat(129))).rejects.toMatchObject({ code: 'ERR_OPTIONS' });
+  it('has at most 4,096 bytes', async () => {
+    await within(30, lease.save('é'.repeat(2_048)));
+    await expect(lease.save('é'.repeat(2_049))).rejects.toMatchObject({ code: 'ERR_OPTIONS' });
   });
 });

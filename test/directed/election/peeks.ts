@@ -23,7 +23,7 @@ function reader(world: ElectionWorld, node: string): (forMs: number) => string {
       world.run(50);
       const record = read.finish(election.configuration);
       if (record === null) continue;
-      return `${record.value === null ? 'none' : text(record.value)}${record.mayBeLost ? '?' : ''}`;
+      return `${record.value === null ? 'none' : text(record.value as Uint8Array)}${record.mayBeLost ? '?' : ''}`;
     }
     return 'nothing';
   };

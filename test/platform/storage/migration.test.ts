@@ -208,7 +208,7 @@ describe('a directory of a newer release', () => {
 
   it.each([
     { [MARKER]: '{"version":4}' },
-    journal(4, {}),
+    journal(5, {}),
     journal(3, { queues: [] }),
     journal(3, { fields: { ...fields, novelty: 1 } }),
     journal(3, { records: [['job', { term: 1, version: 1, value: null, novelty: 1 }]] }),

@@ -133,7 +133,9 @@ describe('a write', () => {
       { configuration: { ...STATE.configuration, version: -1 } },
     ])
       expect(await write(directory, { ...PROBE, fields })).toMatch(/^malformed/);
-    expect(await write(directory, saving('job', record(1, 'x'.repeat(257))))).toMatch(/^malformed/);
+    expect(await write(directory, saving('job', record(1, 'x'.repeat(4_097))))).toMatch(
+      /^malformed/,
+    );
     expect(await write(directory, saving('a name', record(1)))).toMatch(/^malformed/);
     expect(await stateOn(disk)).toEqual(STATE);
     expect(await write(await opened(new MemoryDisk()), saving('job', record(1)))).toMatch(
