@@ -1,5 +1,6 @@
-import { execFile } from 'node:child_process';
+import { execFile, spawn } from 'node:child_process';
 import { connect } from 'node:net';
+import { createInterface } from 'node:readline';
 import { afterEach, expect, it, onTestFinished } from 'vitest';
 import { askForValue, serveValue } from '../../../cli/exec/value-socket.ts';
 import { MAIN, addressOf, endAll, socketOf } from '../../support/processes.ts';
@@ -32,7 +33,7 @@ it('saved gives back the very text, and keeps it after a mistake', { tags: 'slow
     });
   await sh("printf 'two\\nlines\\n' | bw saved feed --stdin");
   for (const [script, problem] of [
-    [`bw saved feed --set ${'é'.repeat(129)}`, '256 bytes; it has 258'],
+    [`bw saved feed --set ${'é'.repeat(2_049)}`, '4096 bytes; it has 4098'],
     ["printf '\\377' | bw saved feed --stdin", 'UTF-8'],
     ['true | bw saved feed --stdin', 'empty'],
     ['bw saved --set x', 'give a NAME'],
@@ -89,6 +90,45 @@ it('saved uses the lease of lock, until its command has ended', { tags: 'slow' }
   await sh('bw lock sync -- "$NODE" "$MAIN" saved --delete');
   expect(await sh('bw saved sync')).toMatchObject({ code: 0, out: '' });
 });
+
+it(
+  'saved passes 4,096 bytes that JSON escapes, lists them and follows them',
+  { tags: 'slow' },
+  async () => {
+    const { agent, sh } = await shell();
+    const [first, second] = ['\x01', '\x02'].map((char) => char.repeat(4_096));
+    expect(await sh('bw saved feed')).toEqual({
+      code: 0,
+      out: '',
+      err: expect.stringContaining("'feed' has no saved value"),
+    });
+    const join = ['--join', await addressOf(agent), '--cluster', `e2e-${process.pid}`];
+    const printed = [['--socket', await socketOf(agent)], join].map((flags) => {
+      const child = spawn(process.execPath, [MAIN, 'saved', 'feed', '--watch', ...flags]);
+      onTestFinished(() => void child.kill('SIGKILL'));
+      const lines = [];
+      createInterface(child.stdout).on('line', (line) => lines.push(line));
+      return lines;
+    });
+    const expectLines = (...lines) =>
+      expect.poll(() => printed, { timeout: 60_000 }).toEqual([lines, lines]);
+    await expectLines('');
+    await sh('bw saved feed --set "$1"', first);
+    await expectLines('', first);
+    const inner = 'printf %s "$1" | "$NODE" "$MAIN" saved --stdin && "$NODE" "$MAIN" saved';
+    expect(await sh('bw lock feed -- sh -c "$1" sh "$2"', inner, second)).toMatchObject({
+      out: `${second}\n`,
+    });
+    await expectLines('', first, second);
+    expect(await sh('bw saved --list')).toMatchObject({ out: 'NAME  BYTES\nfeed  4096\n' });
+    for (const script of [
+      'bw saved --watch',
+      'bw saved feed --list',
+      'bw saved feed --watch --delete',
+    ])
+      expect(await sh(script)).toMatchObject({ code: 2, out: '' });
+  },
+);
 
 function serving() {
   const saves: string[] = [];
