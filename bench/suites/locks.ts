@@ -25,7 +25,8 @@ import { type Row, type Table, formatNumber } from '../support/table.ts';
 /**
  * Measures locks, saves and handovers beside etcd, and what many names cost. Each system has three
  * servers with their state on the same disk, and its clients run in this process. Each row starts
- * new Bellwether clusters. ROW is `lock`, `lock64`, `saves`, `series`, `resign` or `names`.
+ * new Bellwether clusters. ROW is `lock`, `lock64`, `saves`, `series`, `long-saves`,
+ * `long-series`, `resign` or `names`.
  *
  * `npm run bench -- locks [ROW... --seconds 5 --names 1000,10000 --dir DIR --etcd PROGRAM]`.
  * `--profile DIR` writes a CPU profile of each child process into a folder for each row.
@@ -35,6 +36,8 @@ const BESIDE: Readonly<Record<string, (sides: Sides) => Promise<readonly Row[]>>
   lock64: (sides) => locks(sides, 64),
   saves: (sides) => saves(sides, 1_000),
   series: (sides) => saves(sides, 1),
+  'long-saves': (sides) => saves(sides, 1_000, 4_096),
+  'long-series': (sides) => saves(sides, 1, 4_096),
   resign: handover,
 };
 const ROWS = [...Object.keys(BESIDE), 'names'];
@@ -93,7 +96,8 @@ async function besideEtcd(row: string): Promise<readonly Row[]> {
   async function measure(...clusters: ProcessCluster[]): Promise<readonly Row[]> {
     const pairs = await Promise.all(clusters.map(pairIn));
     try {
-      return await BESIDE[row]!({ pairs, etcd: servers, ms });
+      const voters = clusters.map((cluster) => cluster.voters[0]!.child.pid!);
+      return await BESIDE[row]!({ pairs, voters, etcd: servers, ms });
     } finally {
       await Promise.all(pairs.flat().map((node) => node.close()));
     }
@@ -120,7 +124,7 @@ const method =
   "etcd3 talks to etcd's leader. The systems take turns, and a rate is the median of " +
   `${TURNS} turns of ${(ms / TURNS / 1_000).toFixed(1)} s, after ${formatNumber(WARM_CALLS)} calls. "Cold" is the rate of the first ` +
   `${COLD_CALLS} calls of its row on new voters; etcd, which is compiled, keeps running. ` +
-  'Each system holds 1,000 values of 200 bytes. `maxBlockMs: false` is set on voters and clients.';
+  'Each system holds 1,000 values, of 200 bytes unless the row says otherwise. `maxBlockMs: false` is set on voters and clients.';
 const columns = ['Bellwether', 'Bellwether, `maxBlockMs: false`', 'etcd'];
 const tables: Table[] = [];
 if (rows.length > 0) tables.push({ title: 'Locks and saves', method, columns, rows });

@@ -12,6 +12,10 @@ export function peakMemoryMb(pid: number): number {
   return Number(kb) / 1_024;
 }
 
+/** The pages that the process has sent to a disk, without the file system's own records. */
+export const writtenBytes = (pid: number): number =>
+  Number(/^write_bytes: (\d+)/m.exec(readFileSync(`/proc/${pid}/io`, 'utf8'))![1]);
+
 /** The processes that any of its threads has started. */
 export const childrenOf = (pid: number): readonly number[] =>
   readdirSync(`/proc/${pid}/task`)

@@ -48,6 +48,10 @@ export class EtcdCluster {
     return client;
   }
 
+  get firstPid(): number {
+    return this.#servers[0]!.pid!;
+  }
+
   stop(): void {
     for (const client of this.#clients.splice(0)) client.close();
     for (const server of this.#servers.splice(0)) server.kill('SIGKILL');

@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import type { ClusterNode } from '../../../src/index.ts';
 import { sleep } from '../../support/agents.ts';
 import type { EtcdCluster } from './etcd-cluster.ts';
+import { writtenBytes } from '../../support/process-figures.ts';
 import { median } from '../../support/statistics.ts';
 import { type Row, formatNumber } from '../../support/table.ts';
 
@@ -11,7 +12,9 @@ export const COLD_CALLS = 200;
 /** The systems take turns, so that a change in the machine's load hits all. */
 export const TURNS = 5;
 const SAVED_VALUES = 1_000;
-const VALUE = 'x'.repeat(200);
+const SHORT_BYTES = 200;
+/** Saves for the row of bytes written. */
+const WRITTEN_SAVES = 1_000;
 const HANDOVERS = 60;
 /** Time for a new candidate to reach all servers. */
 const SETTLE_MS = 25;
@@ -23,6 +26,8 @@ type Pair = readonly [ClusterNode, ClusterNode];
 export interface Sides {
   /** Two clients for each of our clusters. */
   readonly pairs: readonly Pair[];
+  /** The process id of one voter of each. */
+  readonly voters: readonly number[];
   readonly etcd: EtcdCluster;
   /** How long each system is measured for one rate. */
   readonly ms: number;
@@ -73,6 +78,20 @@ async function compare(
   return workers === 1 ? [row(`${what}, cold`, cold), warm] : [warm];
 }
 
+async function written(
+  label: string,
+  steps: readonly Step[],
+  pids: readonly number[],
+): Promise<Row> {
+  const cells = [];
+  for (const [i, step] of steps.entries()) {
+    const before = writtenBytes(pids[i]!);
+    await repeat(1, step, WRITTEN_SAVES);
+    cells.push({ value: (writtenBytes(pids[i]!) - before) / WRITTEN_SAVES / 1_000, unit: 'kB' });
+  }
+  return { label, cells, better: 'lower' };
+}
+
 /** All of etcd's locks share one lease, as those of its own mutex do. */
 export async function locks({ pairs, etcd, ms }: Sides, workers: number): Promise<readonly Row[]> {
   const client = etcd.client();
@@ -96,7 +115,14 @@ export async function locks({ pairs, etcd, ms }: Sides, workers: number): Promis
 }
 
 /** Each system holds 1,000 values before the first save counts. */
-export async function saves({ pairs, etcd, ms }: Sides, workers: number): Promise<readonly Row[]> {
+export async function saves(
+  { pairs, voters, etcd, ms }: Sides,
+  workers: number,
+  bytes = SHORT_BYTES,
+): Promise<readonly Row[]> {
+  let count = 0;
+  // A voter does not fetch a long value that it has, so each one must be new.
+  const nextValue = (): string => `${(count += 1)}`.padEnd(bytes, 'x');
   const client = etcd.client();
   const names = Array.from({ length: SAVED_VALUES }, (_, i) => `item${i}`);
   const leases = await Promise.all(
@@ -105,13 +131,17 @@ export async function saves({ pairs, etcd, ms }: Sides, workers: number): Promis
   const ours = leases.map(
     (ofNode): Step =>
       (i) =>
-        ofNode[i]!.save(VALUE),
+        ofNode[i]!.save(nextValue()),
   );
-  const theirs: Step = (i) => client.put(names[i]!).value(VALUE).exec();
+  const theirs: Step = (i) => client.put(names[i]!).value(nextValue()).exec();
   try {
     for (const step of [...ours, theirs]) await Promise.all(names.map((_, i) => step(i)));
-    const what = `Durable saves, ${formatNumber(workers)} at a time`;
-    return await compare(what, { workers, ms }, ...ours, theirs);
+    const saved = bytes === SHORT_BYTES ? 'saves' : `saves of ${formatNumber(bytes)} bytes`;
+    const what = `Durable ${saved}, ${formatNumber(workers)} at a time`;
+    const rows = await compare(what, { workers, ms }, ...ours, theirs);
+    if (workers > 1) return rows;
+    const label = `Written to one server's disk for a save of ${formatNumber(bytes)} bytes`;
+    return [...rows, await written(label, [...ours, theirs], [...voters, etcd.firstPid])];
   } finally {
     await Promise.all(leases.flat().map((lease) => lease.release()));
   }
