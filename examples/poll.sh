@@ -4,7 +4,7 @@
 #   bellwether exec --agent --election orders --schedule '*/5 * * * *' -- ./poll.sh
 #
 # Your `import-batch` imports one batch, and prints the cursor after it, or nothing if nothing is new.
-# A cursor above 256 bytes belongs in the system that receives the batch.
+# A cursor above 4,096 bytes belongs in the system that receives the batch.
 
 # A failed read must not pass for the empty cursor of the first run.
 set -e

@@ -47,7 +47,7 @@ describe('snippets in the manual', () => {
   let createNode;
   /** These calls last until the node closes. */
   const JOB = /node\.(perPartition\.lead|lead|schedule|distribute)\(/;
-  const ENDLESS = /of node\.observe\(/;
+  const ENDLESS = /of node\.(observe|watchSaved)\(/;
 
   it('await no job, because the code after it would never run', () => {
     const awaited = new RegExp(`await (Promise\\.all\\(\\[\\s*)?(this\\.)?${JOB.source}`);

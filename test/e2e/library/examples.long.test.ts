@@ -178,6 +178,14 @@ it('the test of the example edge-service passes', () => {
 });
 
 it(
+  'the test of the example site passes',
+  () => {
+    expect(outputOf(commandOf('site/site.test.mjs'))).toMatch(/pass 1/);
+  },
+  TIMEOUT_MS,
+);
+
+it(
   'the example shop lists peers, spreads prices and sends notices',
   async () => {
     const printed = await run(
