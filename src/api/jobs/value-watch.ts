@@ -2,7 +2,7 @@ import type { BellwetherError } from '../../common/errors.ts';
 import { type SavedRecord, type WatchedRecord } from '../../election/messages.ts';
 import { NOTHING_KNOWN } from '../../election/values/confirmed-read.ts';
 import type { NodeBackend } from '../../node/backend.ts';
-import { LinkedStop, type Stop, type StopSignal, pause } from '../../node/waiting.ts';
+import { LinkedStop, type Stop, type StopSignal, onAbort, pause } from '../../node/waiting.ts';
 import { LatestValueIterator } from '../leadership/latest-value-iterator.ts';
 import { savedText } from '../leadership/lease-record.ts';
 import type { Locks } from './locks/locks.ts';
@@ -44,7 +44,7 @@ export function watchValue(
   };
   void follow(backend, locks, name, stop, onText);
   if (stop.aborted) reader.end();
-  else stop.listen(() => reader.end());
+  else onAbort(stop, () => reader.end());
   return reader;
 }
 
