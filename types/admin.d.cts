@@ -1,3 +1,3 @@
-// The types for CommonJS. Before 5.8 TypeScript does not know that Node's require() loads ES modules, and calls this an error.
+// The types for CommonJS. With `module: node16` or `node18`, TypeScript assumes that require() loads no ES module, and calls this an error.
 // @ts-ignore
 export * from '../dist/src/admin/index.js';
