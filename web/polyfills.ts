@@ -20,3 +20,6 @@ for (const { prototype } of [Map, WeakMap]) {
 
 if (typeof Error.isError !== 'function')
   Error.isError = (value): value is Error => value instanceof Error;
+
+// The build lowers `using` to code that falls back on this symbol.
+(Symbol as { dispose?: symbol }).dispose ??= Symbol.for('Symbol.dispose');

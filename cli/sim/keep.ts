@@ -29,29 +29,25 @@ export async function keepBugs(
 ): Promise<void> {
   if (plans.length === 0) return;
   withFile(() => mkdirSync(directory, { recursive: true }));
-  const worker = openWorker(mutant ?? null);
-  try {
-    for (const plan of plans.slice(0, KEPT_MAX)) {
-      const [row] = await worker.run([plan]);
-      const signature = signatureOf(row!);
-      const name = nameOfBug(signature, plan);
-      const small = await shrinkPlan(plan, (some) => worker.run(some));
-      const write = (title: string, kept: Plan, question: string): string => {
-        const path = join(directory, `${title}.json`);
-        writeScenario(path, scenarioOfPlan(kept, title, question));
-        return path;
-      };
-      const question = `Does this still break ${signature}?`;
-      const steps = plan.steps.length;
-      onKept({
-        file: write(name, plan, question),
-        steps,
-        small: write(`${name}-small`, small.plan, `${question} (shrunk from ${steps} steps)`),
-        smallSteps: small.plan.steps.length,
-      });
-    }
-  } finally {
-    await worker.close();
+  await using worker = openWorker(mutant ?? null);
+  for (const plan of plans.slice(0, KEPT_MAX)) {
+    const [row] = await worker.run([plan]);
+    const signature = signatureOf(row!);
+    const name = nameOfBug(signature, plan);
+    const small = await shrinkPlan(plan, (some) => worker.run(some));
+    const write = (title: string, kept: Plan, question: string): string => {
+      const path = join(directory, `${title}.json`);
+      writeScenario(path, scenarioOfPlan(kept, title, question));
+      return path;
+    };
+    const question = `Does this still break ${signature}?`;
+    const steps = plan.steps.length;
+    onKept({
+      file: write(name, plan, question),
+      steps,
+      small: write(`${name}-small`, small.plan, `${question} (shrunk from ${steps} steps)`),
+      smallSteps: small.plan.steps.length,
+    });
   }
 }
 

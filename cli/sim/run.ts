@@ -160,28 +160,24 @@ async function simRun(name: string | undefined, flags: RunFlags): Promise<number
  * Runs the plan with a planted bug. This takes a worker, because modules are patched as they load.
  */
 async function mutantRun(plan: Plan, subject: Subject, flags: RunFlags): Promise<number> {
-  const worker = openWorker(mutantOf(flags.mutant)!);
-  try {
-    const workload = workloadOf(flags);
-    const recorded = flags.html === undefined ? null : await worker.record(plan, subject, workload);
-    const [row] = recorded?.rows ?? (await worker.run([plan], workload));
-    if (flags.json === true)
-      writeLine({
-        event: 'verdict',
-        schema: 1,
-        ...row,
-        verdict: row!.verdict === 'pass' ? 'pass' : 'fail',
-        failed: row!.verdict,
-      });
-    else
-      writeNow(
-        `seed ${plan.seed} with the bug '${flags.mutant}': ${qualified(row!.verdict, row!.outsideGuarantees)}${row!.invariant === null ? '' : ` ${row!.invariant}`}${row!.words === null ? '' : `: ${row!.words}`}\n`,
-      );
-    if (recorded?.report !== undefined) writeReport(flags.html!, recorded.report, flags);
-    return SimExit[row!.verdict];
-  } finally {
-    await worker.close();
-  }
+  await using worker = openWorker(mutantOf(flags.mutant)!);
+  const workload = workloadOf(flags);
+  const recorded = flags.html === undefined ? null : await worker.record(plan, subject, workload);
+  const [row] = recorded?.rows ?? (await worker.run([plan], workload));
+  if (flags.json === true)
+    writeLine({
+      event: 'verdict',
+      schema: 1,
+      ...row,
+      verdict: row!.verdict === 'pass' ? 'pass' : 'fail',
+      failed: row!.verdict,
+    });
+  else
+    writeNow(
+      `seed ${plan.seed} with the bug '${flags.mutant}': ${qualified(row!.verdict, row!.outsideGuarantees)}${row!.invariant === null ? '' : ` ${row!.invariant}`}${row!.words === null ? '' : `: ${row!.words}`}\n`,
+    );
+  if (recorded?.report !== undefined) writeReport(flags.html!, recorded.report, flags);
+  return SimExit[row!.verdict];
 }
 
 /**

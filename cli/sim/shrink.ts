@@ -55,58 +55,54 @@ export function shrinkCommand(): Command {
         throw new SimUsage(`--out must be a folder or end in .json; it is "${out}"`);
       // Fail now, not after minutes of work.
       withFile(() => accessSync(existsSync(out) ? out : dirname(out), constants.W_OK));
-      const worker = openWorker(mutantOf(flags.mutant) ?? null);
+      await using worker = openWorker(mutantOf(flags.mutant) ?? null);
       const startedMs = Date.now();
-      try {
-        const [first] = await worker.run([plan], workload);
-        if (first!.verdict === 'pass')
-          throw new SimUsage('that run passes: there is nothing to shrink');
-        if (flags.json !== true)
-          writeNow(
-            `${plan.steps.length} steps, ${plan.nodes.length} nodes: ${signatureOf(first!)}: ${first!.words ?? ''}\n`,
-          );
-        const shrunk = await shrinkPlan(plan, (plans) => worker.run(plans, workload));
-        const name = nameOfBug(signatureOf(first!), plan);
-        const scenario = scenarioOfPlan(
-          shrunk.plan,
-          name,
-          `Does this still break ${signatureOf(first!)}? (shrunk from ${plan.steps.length} steps in ${shrunk.runs} runs)`,
+      const [first] = await worker.run([plan], workload);
+      if (first!.verdict === 'pass')
+        throw new SimUsage('that run passes: there is nothing to shrink');
+      if (flags.json !== true)
+        writeNow(
+          `${plan.steps.length} steps, ${plan.nodes.length} nodes: ${signatureOf(first!)}: ${first!.words ?? ''}\n`,
         );
-        // The file must give the run that was shrunk, so read it back and run it once more.
-        const again = planOfScenario(JSON.parse(JSON.stringify(scenario))).plan;
-        const [check] = await worker.run([again], workload);
-        const file = isFolder ? join(out, `${name}.json`) : out;
-        writeScenario(file, scenario);
-        const seconds = (Date.now() - startedMs) / 1000;
-        const replay = `bellwether sim replay ${quoted(file)}${workload === undefined ? '' : ' --workload jobs'}${flags.mutant === undefined ? '' : ` --mutant ${flags.mutant}`}`;
-        if (flags.json === true)
-          writeLine({
-            event: 'verdict',
-            schema: 1,
-            verdict: 'shrunk',
-            signature: signatureOf(shrunk.last),
-            steps: shrunk.plan.steps.length,
-            from: plan.steps.length,
-            nodes: shrunk.plan.nodes.length,
-            runs: shrunk.runs,
-            seconds,
-            file,
-            replay,
-            reproduces: check!.verdict !== 'pass',
-          });
-        else {
-          writeNow(
-            `${shrunk.plan.steps.length} steps, ${shrunk.plan.nodes.length} nodes, after ${shrunk.runs} runs in ${seconds.toFixed(1)} s: ${signatureOf(shrunk.last)}: ${shrunk.last.words ?? ''}\n`,
-          );
-          for (const one of scenario.steps ?? []) writeNow(`  ${JSON.stringify(one)}\n`);
-          writeNow(`kept as ${file}\nreplay: ${replay}\n`);
-          if (check!.verdict === 'pass')
-            writeNow('FAIL (nondeterminism): read back from that file, the run passes\n');
-        }
-        process.exitCode = check!.verdict === 'pass' ? SimExit.nondeterminism : SimExit.pass;
-      } finally {
-        await worker.close();
+      const shrunk = await shrinkPlan(plan, (plans) => worker.run(plans, workload));
+      const name = nameOfBug(signatureOf(first!), plan);
+      const scenario = scenarioOfPlan(
+        shrunk.plan,
+        name,
+        `Does this still break ${signatureOf(first!)}? (shrunk from ${plan.steps.length} steps in ${shrunk.runs} runs)`,
+      );
+      // The file must give the run that was shrunk, so read it back and run it once more.
+      const again = planOfScenario(JSON.parse(JSON.stringify(scenario))).plan;
+      const [check] = await worker.run([again], workload);
+      const file = isFolder ? join(out, `${name}.json`) : out;
+      writeScenario(file, scenario);
+      const seconds = (Date.now() - startedMs) / 1000;
+      const replay = `bellwether sim replay ${quoted(file)}${workload === undefined ? '' : ' --workload jobs'}${flags.mutant === undefined ? '' : ` --mutant ${flags.mutant}`}`;
+      if (flags.json === true)
+        writeLine({
+          event: 'verdict',
+          schema: 1,
+          verdict: 'shrunk',
+          signature: signatureOf(shrunk.last),
+          steps: shrunk.plan.steps.length,
+          from: plan.steps.length,
+          nodes: shrunk.plan.nodes.length,
+          runs: shrunk.runs,
+          seconds,
+          file,
+          replay,
+          reproduces: check!.verdict !== 'pass',
+        });
+      else {
+        writeNow(
+          `${shrunk.plan.steps.length} steps, ${shrunk.plan.nodes.length} nodes, after ${shrunk.runs} runs in ${seconds.toFixed(1)} s: ${signatureOf(shrunk.last)}: ${shrunk.last.words ?? ''}\n`,
+        );
+        for (const one of scenario.steps ?? []) writeNow(`  ${JSON.stringify(one)}\n`);
+        writeNow(`kept as ${file}\nreplay: ${replay}\n`);
+        if (check!.verdict === 'pass')
+          writeNow('FAIL (nondeterminism): read back from that file, the run passes\n');
       }
+      process.exitCode = check!.verdict === 'pass' ? SimExit.nondeterminism : SimExit.pass;
     });
 }
 

@@ -1,5 +1,5 @@
 // `npm run executable` and `npm run deb`. Both run in the root of a clone that is built.
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempDisposableSync, readFileSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { buildDeb } from './deb.ts';
@@ -40,14 +40,10 @@ function main(): void {
 
   process.umask(0o022); // for the folders in the package
   mkdirSync('build', { recursive: true });
-  const work = resolve(mkdtempSync('build/work-'));
-  try {
-    if (!isFresh) buildExecutable(arch, work);
-    tell(EXECUTABLE);
-    if (what === 'deb') tell(buildDeb(arch, work));
-  } finally {
-    rmSync(work, { recursive: true });
-  }
+  using work = mkdtempDisposableSync(resolve('build/work-'));
+  if (!isFresh) buildExecutable(arch, work.path);
+  tell(EXECUTABLE);
+  if (what === 'deb') tell(buildDeb(arch, work.path));
 }
 
 try {

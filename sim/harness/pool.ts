@@ -60,7 +60,7 @@ export function openWorker(mutant: Mutant | null): {
   run(plans: readonly Plan[], workload?: 'jobs'): Promise<readonly RunSummary[]>;
   /** The result has no report if the simulator itself threw. */
   record(plan: Plan, subject: Subject, workload?: 'jobs'): Promise<TaskResult>;
-  close(): Promise<void>;
+  [Symbol.asyncDispose](): Promise<void>;
 } {
   const worker = startWorker(mutant);
   let id = 0;
@@ -71,9 +71,7 @@ export function openWorker(mutant: Mutant | null): {
   return {
     run: async (plans, workload) => (await ask(worker, task(plans, workload))).rows,
     record: (plan, reportOn, workload) => ask(worker, { ...task([plan], workload), reportOn }),
-    close: async () => {
-      await worker.terminate();
-    },
+    [Symbol.asyncDispose]: () => worker[Symbol.asyncDispose](),
   };
 }
 

@@ -180,12 +180,12 @@ export function pause(timers: TimerSource, forMs: number, signal?: StopSignal): 
 }
 
 /**
- * Returns a signal that aborts when any of `signals` does, until `end` is called.
+ * Returns a signal that aborts when any of `signals` does, until it is ended or disposed of.
  *
  * `AbortSignal.any` takes no `StopSignal`, and only a garbage collection frees its entries at the
  * source signals, some of which live as long as the process.
  */
-export function abortsWith(...signals: readonly (StopSignal | undefined)[]): {
+export function abortsWith(...signals: readonly (StopSignal | undefined)[]): Disposable & {
   readonly signal: AbortSignal;
   readonly abort: () => void;
   end(): void;
@@ -195,12 +195,12 @@ export function abortsWith(...signals: readonly (StopSignal | undefined)[]): {
     if (signal?.aborted === true) own.abort(signal.reason);
     return onAbort(signal, () => own.abort(signal!.reason));
   });
+  const end = (): void => stops.forEach((stop) => stop());
   return {
     signal: own.signal,
     // Node.js would make an exception with a stack trace even if the signal has aborted.
     abort: () => (own.signal.aborted ? undefined : own.abort()),
-    end: () => {
-      for (const stop of stops) stop();
-    },
+    end,
+    [Symbol.dispose]: end,
   };
 }

@@ -74,7 +74,7 @@ export class Steps {
 
   async #record(label: string, cellsOf: () => Promise<[string, Cell, Cell]>): Promise<void> {
     say(label);
-    const timer = setInterval(() => say('  still running'), 120_000);
+    using _timer = setInterval(() => say('  still running'), 120_000);
     try {
       const cells = await cellsOf();
       say(`  ${cells[0]}`);
@@ -82,8 +82,6 @@ export class Steps {
     } catch (error) {
       console.error(await this.#guest.run(`set +e\n${this.#diagnosis}`).catch(String));
       throw new Error(`the step "${label}" failed: ${(error as Error).message}`, { cause: error });
-    } finally {
-      clearInterval(timer);
     }
   }
 

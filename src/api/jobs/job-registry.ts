@@ -99,7 +99,7 @@ export class JobRegistry {
     const leave = this.enter(name);
     // Unlist the job as soon as the signal aborts. Once the job has ended, the process may exit
     // with no time to tell anybody.
-    const stopListening = onAbort(signal, () => {
+    using _listening = onAbort(signal, () => {
       if (!hasJustThrown(this.#backend)) leave();
     });
     try {
@@ -108,8 +108,6 @@ export class JobRegistry {
     } catch (error) {
       leave(true);
       throw error;
-    } finally {
-      stopListening();
     }
   }
 

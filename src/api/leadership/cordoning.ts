@@ -458,15 +458,11 @@ export class Cordoning {
 
   async #until(signal: AbortSignal | undefined, isDone: () => boolean): Promise<void> {
     const backend = this.#backend;
-    const over = abortsWith(signal, backend.closing.signal);
-    try {
-      while (!isDone()) {
-        await pause(backend, CHECK_MS, over.signal);
-        signal?.throwIfAborted();
-        if (backend.closing.signal.aborted) throw closed();
-      }
-    } finally {
-      over.end();
+    using over = abortsWith(signal, backend.closing.signal);
+    while (!isDone()) {
+      await pause(backend, CHECK_MS, over.signal);
+      signal?.throwIfAborted();
+      if (backend.closing.signal.aborted) throw closed();
     }
   }
 }

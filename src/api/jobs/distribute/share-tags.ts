@@ -16,11 +16,7 @@ export type Shares = ReadonlyMap<string, PublishedShare>;
  */
 const STANDS_BACK_BY = 4_000;
 
-/**
- * Earlier releases ignore a share with a priority, so they offer that node nothing.
- *
- * @param count Null: the node takes no items for now.
- */
+/** @param count Null: the node takes no items for now. */
 export function shareText(count: number | null, priority: number, standsBack = false): string {
   const published = standsBack ? priority - STANDS_BACK_BY : priority;
   return `${count ?? ''}${published === 0 ? '' : `@${published}`}`;

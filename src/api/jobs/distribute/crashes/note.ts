@@ -16,7 +16,7 @@ export interface CrashNote {
 
 /**
  * Locks the note about `subject` and calls `use`, unless `signal` aborts first or the voters refuse.
- * The lock is named like a controls lock, which releases from 0.4 on keep out of sight.
+ * The lock is named like a controls lock, which is kept out of sight.
  *
  * @param subject Has a space, so that the lock is named by a hash, as `isNote` expects.
  * @returns Resolves when the lock is free again. Never rejects: work must go on without notes.
@@ -28,7 +28,7 @@ export async function withNote(
   signal: AbortSignal,
   use: (note: CrashNote) => Promise<void>,
 ): Promise<void> {
-  const stop = abortsWith(signal);
+  using stop = abortsWith(signal);
   const timeoutMs = ms(backend.settings.election.leaseUs);
   const job = async (lease: Lease): Promise<void> => {
     const write = (text: string | null): Promise<void> =>
@@ -54,7 +54,5 @@ export async function withNote(
     });
   } catch (error) {
     backend.logger.debug({ err: error }, `cannot keep a note of the ${subject}`);
-  } finally {
-    stop.end();
   }
 }

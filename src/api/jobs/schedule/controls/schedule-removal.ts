@@ -114,7 +114,7 @@ export class ScheduleRemoval {
 
   async #delete(lease: Lease): Promise<void> {
     // No wait may outlast the lease, or `onOverrun` would end the process.
-    const over = abortsWith(this.#call.signal, lease.signal);
+    using over = abortsWith(this.#call.signal, lease.signal);
     const { signal } = over;
     try {
       const holder = await waitFor<string | null>(this.#parts.backend, { signal }, (done, fail) => {
@@ -139,8 +139,6 @@ export class ScheduleRemoval {
       this.#isDone = true;
     } catch (error) {
       if (!signal.aborted) throw error;
-    } finally {
-      over.end();
     }
   }
 
