@@ -3,6 +3,7 @@ import type { LeaseBroker } from '../../../src/admin/leases/lease-broker.ts';
 import { JSON_LINES, type LineSource } from '../../../src/admin/line-stream.ts';
 import { lineOf } from '../../../src/admin/line.ts';
 import { type Reply, readBody } from '../../../src/admin/reply.ts';
+import type { Lease } from '../../../src/api/leadership/lease.ts';
 import { parseJson } from '../../../src/common/parse.ts';
 import { checkCandidacy } from '../../../src/node/options/election-options.ts';
 import type { SeatHost } from '../cluster/seat.ts';
@@ -38,6 +39,11 @@ export class CrontabDesk {
   /** The crontabs that have a run in progress. */
   get running(): readonly string[] {
     return [...this.#tenants].filter(([, { hasRuns }]) => hasRuns).map(([election]) => election);
+  }
+
+  /** The lease of a crontab's election, so that `resign` and `handover` can move the crontab. */
+  leaseOf(election: string): Lease | undefined {
+    return this.#tenants.has(election) ? (this.#on.node.leaseOf(election) ?? undefined) : undefined;
   }
 
   async answer(request: IncomingMessage): Promise<Reply> {

@@ -8,6 +8,13 @@ import type { FromAgent, Told } from './protocol.ts';
 
 type Ending = Extract<Told, { type: 'ended' }>;
 
+export interface Borrower {
+  readonly send: (message: FromAgent) => void;
+  readonly drainMs: number;
+  /** Called if it has let the lease of a run expire. */
+  readonly onSilent: () => void;
+}
+
 /** The runs for which the agent has lent a line's lease to its client. */
 export class LentRuns {
   readonly #leases: LeaseBroker;
@@ -27,7 +34,7 @@ export class LentRuns {
     run: RunWithCheckpoint,
     lease: Lease,
     onStarted: () => void,
-    { send, drainMs }: { readonly send: (message: FromAgent) => void; readonly drainMs: number },
+    { send, drainMs, onSilent }: Borrower,
   ): Promise<typeof COMPLETE> {
     const { granted, freed } = this.#leases.lendForRun(lease, run, drainMs);
     const lent = { onStarted, ending: null as Ending | null };
@@ -37,6 +44,7 @@ export class LentRuns {
     using _stop = onAbort(signal, () => send({ type: 'stop', id: granted.id }));
     await freed;
     this.#runs.delete(granted.id);
+    if (lent.ending === null) onSilent();
     const { error = 'the crontab no longer answers', isInterrupted = true } = lent.ending ?? {};
     if (error === null) return COMPLETE;
     // A run counts as interrupted only if the lease is given up.

@@ -3,22 +3,22 @@ import { type Line, lineOf } from '../../../src/admin/line.ts';
 import type { RunOptions } from '../../exec/run-flags.ts';
 import { stuckAfterMs } from '../../exec/scheduled-command.ts';
 import { Seat, type SeatHost } from '../cluster/seat.ts';
-import { LentRuns } from './lent-runs.ts';
-import { BEAT_MS, type FromAgent, type ToAgent } from './protocol.ts';
+import { type Borrower, LentRuns } from './lent-runs.ts';
+import { BEAT_MS, type ToAgent } from './protocol.ts';
 
 /** A client that has not posted for this long is frozen. */
 const SILENT_MS = 5 * BEAT_MS;
 
-interface Client {
+interface Client extends Borrower {
   readonly id: string;
   readonly options: RunOptions;
-  readonly drainMs: number;
-  readonly send: (message: FromAgent) => void;
   /** Takes the crontab off the node's list of jobs. */
   readonly unlist: (hasCrashed: boolean) => void;
   isLeaving: boolean;
   cancelExpiry: () => void;
 }
+
+const NOBODY: Borrower = { send: () => {}, drainMs: 0, onSilent: () => {} };
 
 /** One crontab in an agent. It outlasts its client for as long as a run has a lease. */
 export class Tenant {
@@ -37,7 +37,7 @@ export class Tenant {
     this.#onVacant = onVacant;
     this.#runs = new LentRuns(leases);
     this.#seat = new Seat(on, election, {
-      run: (...args) => this.#runs.run(...args, this.#client ?? { send: () => {}, drainMs: 0 }),
+      run: (...args) => this.#runs.run(...args, this.#client ?? NOBODY),
       say: (action, message) =>
         this.#tell(lineOf(on.node.name, 'crontab', { action, election, message })),
     });
@@ -58,10 +58,12 @@ export class Tenant {
   ): () => void {
     const unlist = this.#on.jobs.jobRegistry.enter(this.#election);
     const state = { isLeaving: false, cancelExpiry: () => {} };
-    const client: Client = { id, options, drainMs, send, unlist, ...state };
+    // Another machine must take the run up, because this one could tell nobody of its outcome.
+    const onSilent = (): void => this.#detach(client);
+    const client: Client = { id, options, drainMs, send, onSilent, unlist, ...state };
     this.#client = client;
     this.#expectBeat(client);
-    return () => this.#detach(client);
+    return onSilent;
   }
 
   /** @returns False if the sender is not, or no longer, the client. */

@@ -32,10 +32,10 @@ export class Candidacy {
     return this.#lease?.held === true;
   }
 
+  /** Call this regularly. A bid that has lasted until the next call was not refused. */
   stand(): void {
-    if (this.#bid !== null) return;
+    if (this.#bid !== null) return void (this.refusal = null);
     const bid = (this.#bid = new AbortController());
-    this.refusal = null;
     const options = { ...this.#options, signal: bid.signal };
     this.#node
       .lead(this.#election, (lease) => this.#lead(lease), options)

@@ -7,6 +7,10 @@ import { pause } from '../../../src/node/waiting.ts';
 const PAGE_BYTES = 256;
 const AGAIN_MS = 2_000;
 
+function unlessNoRoom(error: BellwetherError): void {
+  if (error.code !== 'ERR_NO_STATE_DIR' && error.code !== 'ERR_FULL') throw error;
+}
+
 /**
  * The names of a crontab's lines, as the voters keep them. So the active machine knows which
  * records to remove, also if the file was edited while no machine ran it.
@@ -18,6 +22,8 @@ export class Roster {
   readonly #on: Pick<AgentNode, 'node' | 'backend'>;
   readonly #election: string;
   readonly #isFinishing: () => boolean;
+  /** The names that this machine has not removed. They serve where the voters can save nothing. */
+  #known: ReadonlySet<string> = new Set();
 
   /** @param isFinishing Whether any machine still has a run of a line that it has given up. */
   constructor(
@@ -32,6 +38,7 @@ export class Roster {
 
   /** Stores these names, and removes the schedules of all others. It tries until `over` aborts. */
   async keepOnly(names: readonly string[], over: AbortSignal): Promise<void> {
+    this.#known = this.#known.union(new Set(names));
     while (!over.aborted && !this.#on.backend.closing.signal.aborted) {
       try {
         if (await this.#try(names, over)) return;
@@ -45,14 +52,15 @@ export class Roster {
   /** @returns False if a removed line is left. */
   async #try(names: readonly string[], over: AbortSignal): Promise<boolean> {
     const stored = await this.#read(over);
-    const before = new Set(stored.join('').split(' ').filter(Boolean));
+    const before = new Set(stored.join('').split(' ').filter(Boolean)).union(this.#known);
     const gone = [...before.difference(new Set(names))];
     // The new names come first, because a removal may wait for a run that takes hours.
-    const withNew = await this.#write(stored, [...before.union(new Set(names))], over);
+    const withNew = await this.#write(stored, [...before], over);
     over.throwIfAborted();
     const isRemoved = await Promise.all(gone.map((name) => this.#remove(name)));
-    const left = new Set([...names, ...gone.filter((_, i) => !isRemoved[i])]);
-    await this.#write(withNew, [...before.intersection(left).union(left)], over);
+    over.throwIfAborted();
+    this.#known = before.difference(new Set(gone.filter((_, i) => isRemoved[i])));
+    await this.#write(withNew, [...this.#known], over);
     return isRemoved.every(Boolean);
   }
 
@@ -89,7 +97,8 @@ export class Roster {
     }
     pages.push(pages.pop()!.trimEnd());
     for (const [i, page] of [...pages.entries()].reverse())
-      if (page !== stored[i]) await this.#withPage(i, (lock) => lock.save(page), over);
+      if (page !== stored[i])
+        await this.#withPage(i, (lock) => lock.save(page).catch(unlessNoRoom), over);
     for (let i = pages.length; i < stored.length; i += 1)
       await this.#withPage(i, (lock) => lock.deleteSaved(), over);
     return pages;

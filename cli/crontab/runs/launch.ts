@@ -19,7 +19,7 @@ export async function launchOf({ user: wanted, command, variables }: Job): Promi
   const [shell, directory] = [variables['SHELL'] || '/bin/sh', variables['HOME'] || home];
   return {
     command: ['sh', 'bash'].includes(basename(shell))
-      ? shellCommand(AWAIT_COMMAND + command, shell)
+      ? shellCommand(AWAIT_COMMAND + command, shell, { ...process.env, ...variables }, other?.uid)
       : [shell, '-c', command],
     directory,
     user: other,

@@ -86,7 +86,7 @@ describe("an agent's crontabs", () => {
       await s.world.run(validMs + stopMs);
       expect(b.orders()).toEqual([]);
       await s.world.run(15_000);
-      expect(b.orders()).toMatchObject([{ dueMs: order.dueMs }]);
+      expect(b.orders()).toMatchObject([{ dueMs: order.dueMs, attempt: 2 }]);
       expect(a.post({ type: 'offer', trouble: null })[0]).toBe(410);
     },
   );
@@ -106,6 +106,14 @@ describe("an agent's crontabs", () => {
       [],
       ['done'],
     ]);
+  });
+
+  it('hands a crontab over on request, while its run goes on', async () => {
+    const { s, a, b } = await withRun();
+    expect(b.desk.leaseOf('crontab')).toBeUndefined();
+    await s.settle(a.desk.leaseOf('crontab').handover('b'));
+    await s.world.run(10_000);
+    expect([s.world.leader('crontab'), s.world.leader('backup')]).toEqual(['b', 'a']);
   });
 
   it('passes a cancellation on', async () => {

@@ -55,6 +55,30 @@ describe('one machine', { tags: 'slow' }, () => {
     },
   );
 
+  it.each([0, 300, 600, 900, 1_200, 2_000])(
+    'takes a request for a run %i ms after the death of the active machine',
+    async (afterMs) => {
+      const s = await site();
+      await s.startAll(tableOf(line('backup', NEVER_SOON)));
+      s.kill('a');
+      await s.world.run(afterMs);
+      await s.settle(s.nodeOf('b').runSchedule('backup'));
+      await s.world.run(10_000);
+      expect(s.runs).toHaveLength(1);
+    },
+  );
+
+  it('says so if another job has the name of the crontab', async () => {
+    const s = await site();
+    const over = new AbortController();
+    void s.nodeOf('a').lead('crontab', () => {}, { signal: over.signal });
+    await s.startAll(NEW);
+    expect(await s.conditions('b')).toEqual([expect.stringContaining('on a: it runs nothing')]);
+    over.abort();
+    await s.world.run(3_000);
+    expect(await s.conditions('b')).toEqual([]);
+  });
+
   it('says so if another job has the name of a line', async () => {
     const s = await site();
     void s.nodeOf('a').schedule('sync', '@every 2s', () => {});

@@ -155,7 +155,7 @@ describe('crontab', { timeout: 180_000 }, () => {
   });
 
   it.skipIf(process.getuid() !== 0)('runs each line of --system as its user', async () => {
-    edit(named('who', 'daemon echo $(id -u; id -G) $USER $LOGNAME > who; echo ok > /dev/stderr'));
+    edit(named('who', 'daemon echo $UID $(id -G) $USER $LOGNAME > who; echo ok > /dev/stderr'));
     const { ask, known } = await crontab('agent', '--system');
     await known('who');
     expect((await ask('schedule', 'run', 'who', '--wait')).code).toBe(0);
