@@ -76,7 +76,10 @@ export class Machine<L extends ProgramLease> {
       if (read.message !== before?.message)
         this.say('refused', `the last good file stays: ${read.problems.join('; ')}`);
     } else if (read.digest !== this.table.digest) this.table = this.#take(read);
-    else if (before !== null) this.say('read', `${this.#plan.source.path} is good again`);
+    else {
+      this.runner.setJobs(read.jobs);
+      if (before !== null) this.say('read', `${this.#plan.source.path} is good again`);
+    }
     this.#onChange();
   }
 

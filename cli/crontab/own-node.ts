@@ -71,7 +71,11 @@ export async function runOnOwnNode(
   const seat = new Seat(
     on,
     election,
-    { run: (...args) => machine.runner.run(...args), say: (...args) => machine.say(...args) },
+    {
+      run: (...args) => machine.runner.run(...args),
+      report: (run) => onLine(lineOf(node.name, 'run', run)),
+      say: (...args) => machine.say(...args),
+    },
     agent.lead,
   );
   stops.listen(agent.options.drainTimeoutMs === undefined);

@@ -27,7 +27,7 @@ export const TESTED_CRONTAB_BUGS: readonly TestedMutant[] = [
   {
     id: 'crontab-first-to-start',
     bug: 'the first machine to start runs its old file at once',
-    file: SEAT,
+    file: 'cli/crontab/cluster/turnout.ts',
     find: 'const SETTLE_MS = 10_000;',
     replace: 'const SETTLE_MS = 0;',
     test: [SEAT_TESTS, POWER_CUT],
@@ -44,7 +44,7 @@ export const TESTED_CRONTAB_BUGS: readonly TestedMutant[] = [
     id: 'crontab-scatters',
     bug: 'every machine with the right file has schedules for the lines',
     file: SEAT,
-    find: 'if (this.#candidacy.isLeader && this.#isSettled(table, digests)) this.#runLines(table);',
+    find: 'if (this.#candidacy.isLeader && this.#isSettled(table)) this.#runLines(table);',
     replace: 'this.#lines.set(table.lines, this.#offer!.settings);',
     test: [SEAT_TESTS, 'runs all lines on one machine, also one that fails, and raises no alarm'],
   },
@@ -67,9 +67,9 @@ export const TESTED_CRONTAB_BUGS: readonly TestedMutant[] = [
   {
     id: 'crontab-keeps-records',
     bug: 'the record of a removed line stays',
-    file: 'cli/crontab/cluster/roster.ts',
-    find: 'await this.#on.node.removeSchedule(name);',
-    replace: 'void name;',
+    file: 'cli/crontab/cluster/removal.ts',
+    find: 'await on.node.removeSchedule(election);',
+    replace: '',
     test: [SEAT_TESTS, 'removes the records of lines that were removed while no machine ran'],
   },
   {

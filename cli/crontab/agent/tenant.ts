@@ -38,6 +38,7 @@ export class Tenant {
     this.#runs = new LentRuns(leases);
     this.#seat = new Seat(on, election, {
       run: (...args) => this.#runs.run(...args, this.#client ?? NOBODY),
+      report: (run) => this.#tell(lineOf(on.node.name, 'run', run)),
       say: (action, message) =>
         this.#tell(lineOf(on.node.name, 'crontab', { action, election, message })),
     });

@@ -22,17 +22,20 @@ export class LineSchedule {
   /** The term of the run in progress; null without one. */
   #runTerm: number | null = null;
 
+  /** @param after The end of the line's former schedule. Due times that pass until then run late. */
   constructor(
     { jobs, backend }: Pick<AgentNode, 'jobs' | 'backend'>,
     line: TableLine,
     { stuckMs, ...given }: LineSettings,
     job: (line: TableLine, run: RunWithCheckpoint, lease: Lease) => unknown,
+    after?: Promise<unknown>,
   ) {
     this.line = line;
     this.#backend = backend;
     const { name, cron, timeZone } = line;
     const options = { ...given, timeZone, onError: 'retry', signal: this.#over.signal } as const;
     this.ended = jobs.schedule(name, cron, (run, lease) => job(this.line, run, lease), options, {
+      after,
       drainMs: stuckMs,
       stopping: {
         closingOf: () => this.#closing.signal,
@@ -54,12 +57,11 @@ export class LineSchedule {
     if (this.#runTerm === null) this.stop();
   }
 
-  /** The same at a shutdown, which may be why a run fails. That run is then repeated. */
+  /** The same at a shutdown. Unlike under `exec`, a run that fails then is not repeated, as under cron. */
   finish(): void {
     this.retire();
     // Voters that are stopped too must stay for the run.
     if (this.#runTerm !== null) this.#backend.setDraining(this.line.name, this.#runTerm);
-    this.#closing.abort();
   }
 
   /** Also stops the run in progress. */

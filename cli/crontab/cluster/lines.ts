@@ -16,7 +16,10 @@ export class Lines {
   readonly refused = new Map<string, string>();
   readonly #on: Pick<AgentNode, 'jobs' | 'backend'>;
   readonly #job: LineJob;
+  /** The latest schedule of each line. It may wait for the run of an earlier one. */
   readonly #schedules = new Map<string, LineSchedule>();
+  /** Also those earlier ones. */
+  readonly #all = new Set<LineSchedule>();
   #wanted: ReadonlyMap<string, TableLine> = new Map();
   #settings: LineSettings | null = null;
   readonly #toStart = new Set<string>();
@@ -29,7 +32,7 @@ export class Lines {
 
   /** Whether a line that was given up or edited still has its run here. */
   get isFinishing(): boolean {
-    return this.#schedules.values().some(({ isRetired }) => isRetired);
+    return this.#all.values().some(({ isRetired }) => isRetired);
   }
 
   /** The lines that this machine has a schedule for. */
@@ -52,7 +55,7 @@ export class Lines {
       if (line?.cron === cron && line.timeZone === timeZone) schedule.line = line;
       else schedule.retire();
     }
-    for (const name of this.#wanted.keys()) if (!this.has(name)) this.#toStart.add(name);
+    for (const name of this.#wanted.keys()) if (!this.#isKept(name)) this.#toStart.add(name);
     this.#startSome();
   }
 
@@ -60,16 +63,20 @@ export class Lines {
   async end(how: 'retire' | 'finish' | 'stop'): Promise<void> {
     this.#wanted = new Map();
     this.refused.clear();
-    const all = [...this.#schedules.values()];
+    const all = [...this.#all];
     for (const schedule of all) schedule[how]();
     await Promise.allSettled(all.map(({ ended }) => ended));
+  }
+
+  #isKept(name: string): boolean {
+    return this.#schedules.get(name)?.isRetired === false;
   }
 
   #startSome(): void {
     for (const name of this.#toStart.values().take(STARTS_PER_TURN)) {
       this.#toStart.delete(name);
       const line = this.#wanted.get(name);
-      if (line !== undefined && !this.has(name)) void this.#keep(line);
+      if (line !== undefined && !this.#isKept(name)) void this.#keep(line);
     }
     if (this.#toStart.size > 0) this.#startSoon();
   }
@@ -85,18 +92,20 @@ export class Lines {
 
   async #keep(line: TableLine): Promise<void> {
     const { name } = line;
-    const schedule = new LineSchedule(this.#on, line, this.#settings!, this.#job);
+    const after = this.#schedules.get(name)?.ended.catch(() => {});
+    const schedule = new LineSchedule(this.#on, line, this.#settings!, this.#job, after);
     this.#schedules.set(name, schedule);
+    this.#all.add(schedule);
     this.refused.delete(name);
     const refusal = await schedule.ended.then(() => null, messageOf);
+    this.#all.delete(schedule);
+    if (this.#schedules.get(name) !== schedule) return;
     this.#schedules.delete(name);
-    if (!this.#wanted.has(name)) return;
-    const again = (): void => {
+    if (refusal === null || !this.#wanted.has(name)) return;
+    this.refused.set(name, refusal);
+    this.#on.backend.setTimer(RETRY_MS, () => {
       this.#toStart.add(name);
       this.#startSoon();
-    };
-    if (refusal === null) return again();
-    this.refused.set(name, refusal);
-    this.#on.backend.setTimer(RETRY_MS, again);
+    });
   }
 }

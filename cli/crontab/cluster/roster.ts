@@ -7,6 +7,9 @@ import { pause } from '../../../src/node/waiting.ts';
 const PAGE_BYTES = 256;
 const AGAIN_MS = 2_000;
 
+/** Removes a line's schedule. @returns False if that must be tried again. */
+type Remove = (name: string, over: AbortSignal) => Promise<boolean>;
+
 function unlessNoRoom(error: BellwetherError): void {
   if (error.code !== 'ERR_NO_STATE_DIR' && error.code !== 'ERR_FULL') throw error;
 }
@@ -21,19 +24,14 @@ function unlessNoRoom(error: BellwetherError): void {
 export class Roster {
   readonly #on: Pick<AgentNode, 'node' | 'backend'>;
   readonly #election: string;
-  readonly #isFinishing: () => boolean;
+  readonly #remove: Remove;
   /** The names that this machine has not removed. They serve where the voters can save nothing. */
   #known: ReadonlySet<string> = new Set();
 
-  /** @param isFinishing Whether any machine still has a run of a line that it has given up. */
-  constructor(
-    on: Pick<AgentNode, 'node' | 'backend'>,
-    election: string,
-    isFinishing: () => boolean,
-  ) {
+  constructor(on: Pick<AgentNode, 'node' | 'backend'>, election: string, remove: Remove) {
     this.#on = on;
     this.#election = election;
-    this.#isFinishing = isFinishing;
+    this.#remove = remove;
   }
 
   /** Stores these names, and removes the schedules of all others. It tries until `over` aborts. */
@@ -41,7 +39,7 @@ export class Roster {
     this.#known = this.#known.union(new Set(names));
     while (!over.aborted && !this.#on.backend.closing.signal.aborted) {
       try {
-        if (await this.#try(names, over)) return;
+        return await this.#try(names, over);
       } catch (error) {
         if (!(error instanceof BellwetherError) && !over.aborted) throw error;
       }
@@ -49,32 +47,25 @@ export class Roster {
     }
   }
 
-  /** @returns False if a removed line is left. */
-  async #try(names: readonly string[], over: AbortSignal): Promise<boolean> {
+  async #try(names: readonly string[], over: AbortSignal): Promise<void> {
     const stored = await this.#read(over);
     const before = new Set(stored.join('').split(' ').filter(Boolean)).union(this.#known);
-    const gone = [...before.difference(new Set(names))];
     // The new names come first, because a removal may wait for a run that takes hours.
     const withNew = await this.#write(stored, [...before], over);
-    over.throwIfAborted();
-    const isRemoved = await Promise.all(gone.map((name) => this.#remove(name)));
-    over.throwIfAborted();
-    this.#known = before.difference(new Set(gone.filter((_, i) => isRemoved[i])));
-    await this.#write(withNew, [...this.#known], over);
-    return isRemoved.every(Boolean);
-  }
-
-  /** @returns False if it must be tried again. */
-  async #remove(name: string): Promise<boolean> {
-    const mayBeOurs = this.#isFinishing();
-    try {
-      await this.#on.node.removeSchedule(name);
-      return true;
-    } catch (error) {
-      if (!(error instanceof BellwetherError)) throw error;
-      // Another job has taken the name over, and its record with it.
-      return error.code === 'ERR_OPTIONS' || (error.code === 'ERR_BUSY' && !mayBeOurs);
+    let gone = [...before.difference(new Set(names))];
+    while (gone.length > 0) {
+      over.throwIfAborted();
+      const isRemoved = await Promise.all(gone.map((name) => this.#remove(name, over)));
+      gone = gone.filter((_, i) => !isRemoved[i]);
+      if (gone.length > 0) await pause(this.#on.backend, AGAIN_MS, over);
     }
+    over.throwIfAborted();
+    this.#known = new Set(names);
+    await this.#write(
+      withNew,
+      [...before].filter((name) => this.#known.has(name)),
+      over,
+    );
   }
 
   async #read(over: AbortSignal): Promise<string[]> {

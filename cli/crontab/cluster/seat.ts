@@ -3,25 +3,25 @@ import type { RunWithCheckpoint } from '../../../src/api/jobs/schedule/schedule.
 import type { LeadOptions } from '../../../src/api/leadership/lead.ts';
 import type { Lease } from '../../../src/api/leadership/lease.ts';
 import { ms } from '../../../src/common/clocks.ts';
-import { isRunning } from '../../../src/common/member.ts';
-import { isVisitor } from '../../../src/common/names/visitors.ts';
+import type { RunEvent } from '../../../src/common/run-event.ts';
+import { factsOfRun } from '../../../src/exchange/history/facts.ts';
 import type { LocalNode } from '../../../src/node/local-node.ts';
 import { Candidacy } from './candidacy.ts';
 import { Edits } from './edits.ts';
 import type { LineSettings } from './line-schedule.ts';
 import { Lines } from './lines.ts';
 import { NoticeBoard } from './notice-board.ts';
+import { removeLine } from './removal.ts';
 import { Roster } from './roster.ts';
 import { StartQueue } from './start-queue.ts';
 import type { Runner, Table, TableLine, Trouble } from './table.ts';
 import { Troubles } from './troubles.ts';
+import { Turnout } from './turnout.ts';
 import { type Vote, mayRun, votesOf } from './votes.ts';
 
 const REVIEW_MS = 500;
 /** An edit reaches the machines one after another. An outvoted one keeps its lines for this long. */
 const OUTVOTED_MS = 2_000;
-/** After a power cut, the first machine to start may be one with an old file. It waits this long. */
-const SETTLE_MS = 10_000;
 /** For how long a machine that has lost a tie relies on the digest that it found. It then reads again. */
 const INCUMBENT_MS = 10_000;
 
@@ -47,7 +47,8 @@ export class Seat {
   readonly #troubles: Troubles;
   readonly #starts: StartQueue;
   readonly #edits = new Edits();
-  #offer: { table: Table; settings: LineSettings; readonly sinceMs: number } | null = null;
+  readonly #turnout = new Turnout();
+  #offer: { readonly table: Table; readonly settings: LineSettings } | null = null;
   /** The table whose lines this machine begins; null unless it is the active one. */
   #active: { readonly table: Table; readonly over: AbortController } | null = null;
   /** The digest that the last tenure has found. */
@@ -68,9 +69,7 @@ export class Seat {
     this.#board = new NoticeBoard(on.backend, on.placement.list, election);
     this.#troubles = new Troubles(on.backend, this.#candidacy, this.#lines, this.#board);
     this.#starts = new StartQueue(on.backend);
-    const isFinishing = (): boolean =>
-      this.#lines.isFinishing || this.#others.values().some((vote) => vote.isFinishing);
-    this.#roster = new Roster(on, election, isFinishing);
+    this.#roster = new Roster(on, election, (name, over) => this.#remove(name, over));
   }
 
   /** Whether this is the name of a line that may have a run here. */
@@ -80,8 +79,8 @@ export class Seat {
 
   /** Puts this machine's file up for the vote, in place of the last one. */
   offer(table: Table, settings: LineSettings): void {
-    if (this.#offer === null) this.#mayRunMs = this.#nowMs;
-    this.#offer = { table, settings, sinceMs: this.#offer?.sinceMs ?? this.#nowMs };
+    if (this.#offer === null) this.#turnout.begin((this.#mayRunMs = this.#nowMs));
+    this.#offer = { table, settings };
     this.#review();
   }
 
@@ -117,16 +116,19 @@ export class Seat {
   }
 
   #decide(table: Table, others: ReadonlyMap<string, Vote>): void {
-    const digests = [...others.values()].flatMap(({ digest }) => digest ?? []);
+    const voted = [...others].flatMap(([name, { digest }]) =>
+      digest ? [[name, digest] as const] : [],
+    );
+    this.#turnout.note(new Map(voted), this.#nowMs);
     const ofActive = others.values().find(({ isActive }) => isActive)?.digest ?? null;
     if (!this.#candidacy.isLeader) this.#endLines();
-    if (!mayRun(table.digest, digests, this.#incumbent(table, ofActive))) {
+    if (!mayRun(table.digest, this.#turnout.digests, this.#incumbent(table, ofActive))) {
       if (this.#active === null || this.#nowMs >= this.#mayRunMs + OUTVOTED_MS) this.#standDown();
       return;
     }
     this.#mayRunMs = this.#nowMs;
     this.#candidacy.stand();
-    if (this.#candidacy.isLeader && this.#isSettled(table, digests)) this.#runLines(table);
+    if (this.#candidacy.isLeader && this.#isSettled(table)) this.#runLines(table);
     if (this.#active !== null || ofActive === table.digest)
       this.#edits.note(table, this.#on.jobs.time().nowMs ?? this.#on.backend.runtime.now().wallMs);
   }
@@ -140,12 +142,9 @@ export class Seat {
   }
 
   /** Whether the file is the one in force, or no crontab that is still starting could outvote it. */
-  #isSettled({ digest }: Table, digests: readonly string[]): boolean {
+  #isSettled({ digest }: Table): boolean {
     if (this.#active !== null || (this.#found!.digest ?? digest) === digest) return true;
-    const members = this.#on.backend.members().filter((one) => !isVisitor(one.name));
-    const votes = 1 + digests.filter((one) => one === digest).length;
-    if (2 * votes > members.filter(isRunning).length) return true;
-    return this.#nowMs >= this.#offer!.sinceMs + SETTLE_MS;
+    return this.#turnout.isSettled(digest, this.#on.backend.members(), this.#nowMs);
   }
 
   #runLines(table: Table): void {
@@ -181,6 +180,19 @@ export class Seat {
     return this.#starts.inTurn(run.signal, (onStarted) =>
       this.#runner.run(line, run, lease, onStarted),
     );
+  }
+
+  /** A file that is in force only while others are away must not cost their lines' pauses. */
+  async #remove(name: string, over: AbortSignal): Promise<boolean> {
+    const { backend } = this.#on;
+    if (!this.#turnout.isLasting(this.#active!.table.digest, backend.members())) return false;
+    const isFinishing = (): boolean =>
+      this.#lines.isFinishing || this.#others.values().some((vote) => vote.isFinishing);
+    const onDropped = (run: RunEvent): void => {
+      backend.note(factsOfRun(run));
+      this.#runner.report(run);
+    };
+    return removeLine({ ...this.#on, isFinishing, onDropped }, name, over);
   }
 
   #sentenceOf({ problem, advice }: Trouble): string {

@@ -1,5 +1,6 @@
 import type { RunWithCheckpoint } from '../../../src/api/jobs/schedule/schedule.ts';
 import type { Lease } from '../../../src/api/leadership/lease.ts';
+import type { RunEvent } from '../../../src/common/run-event.ts';
 
 /*
  * What a node knows of a crontab, and what it asks of the process that has the file. The node may
@@ -41,6 +42,8 @@ export interface Runner {
     lease: Lease,
     onStarted: () => void,
   ): Promise<unknown>;
+  /** Takes the outcome of a run whose line has no schedule any more, and so emits no event. */
+  report(run: RunEvent): void;
   /** Writes a sentence about the crontab to the log. */
   say(action: string, message: string): void;
 }

@@ -8,6 +8,7 @@ export const DEFAULT_CRONTAB = 'crontab';
 export const CRONTAB_NAME_MAX = 40;
 
 const WORDS_MAX = 24;
+const DIGITS = 6;
 /** Room for the hash, and for the number of a repeated command. */
 const SUFFIX_MAX = '-123456-9999'.length;
 /** Programs that only start another one, and so say nothing about a line. */
@@ -26,8 +27,12 @@ export function nameFrom(command: string, identity: unknown, crontab: string): s
   const words = wordsOf(command)
     .slice(0, room)
     .replace(/[-._]+$/, '');
-  return `${prefix}${words || 'job'}-${digestOf(identity, 6)}`;
+  return `${prefix}${words || 'job'}-${digestOf(identity, DIGITS)}`;
 }
+
+/** Another name with the same words. */
+export const withDigestOf = (name: string, identity: unknown): string =>
+  name.slice(0, -DIGITS) + digestOf(identity, DIGITS);
 
 /**
  * The program, and the word after it if that is a plain one. All members see a name, so it takes

@@ -4,7 +4,7 @@ import { byName } from '../../../src/common/text/words.ts';
 import { NAME_RULE, isName } from '../../../src/common/wire/read-fields.ts';
 import { JOBS_MAX, type TableLine } from '../cluster/table.ts';
 import { checkMailSetting } from '../runs/mail.ts';
-import { digestOf, nameFrom } from './names.ts';
+import { digestOf, nameFrom, withDigestOf } from './names.ts';
 import {
   BadLine,
   type JobText,
@@ -72,7 +72,7 @@ export async function readCrontab(text: string, dialect: Dialect, nowMs: number)
     if (isTooLong) break;
     if ((read += 1) % LINES_PER_TURN === 0) await nextTurn();
   }
-  const jobs = numberRepeated(reader.jobs);
+  const jobs = nameRepeated(reader.jobs);
   const digest = digestOf(jobs.map(({ name, form }) => `${name} ${form}`).sort());
   return { jobs, digest, problems };
 }
@@ -129,8 +129,9 @@ class Reader {
     const given = this.#nextName;
     this.#nextName = null;
     const { time, ...text } = jobIn(line, isSystem);
-    const identity = [text.user, evenlySpaced(text.command), text.input];
-    const name = given ?? nameFrom(text.command, identity, election);
+    const plain = evenlySpaced(text.command);
+    const identity = [text.user, plain, text.input];
+    const name = given ?? nameFrom(plain, identity, election);
     const cron = cronOf(time, name);
     const timeZone = this.#variables.get('CRON_TZ') || zone;
     if (timeZone === null)
@@ -147,15 +148,21 @@ class Reader {
   }
 }
 
-/** One command may stand on several lines. They are numbered by their times, so that they can move. */
-function numberRepeated(jobs: readonly Job[]): Job[] {
+/**
+ * One command may stand on several lines. Their names then also come from their times, because by
+ * its place a line could inherit the record and the pause of another. Equal lines are numbered.
+ */
+function nameRepeated(jobs: readonly Job[]): Job[] {
+  const namesakes = Map.groupBy(jobs, ({ name }) => name);
   const counts = new Map<string, number>();
   return jobs
-    .toSorted((a, b) => byName(`${a.cron} ${a.form}`, `${b.cron} ${b.form}`))
+    .toSorted((a, b) => byName(a.form, b.form))
     .map((job) => {
-      const count = (counts.get(job.name) ?? 0) + 1;
-      counts.set(job.name, count);
-      return count === 1 ? job : { ...job, name: `${job.name}-${count}` };
+      if (namesakes.get(job.name)!.length === 1) return job;
+      const name = withDigestOf(job.name, [job.name, job.cron, job.timeZone]);
+      const count = (counts.get(name) ?? 0) + 1;
+      counts.set(name, count);
+      return { ...job, name: count === 1 ? name : `${name}-${count}` };
     })
     .sort((a, b) => a.number - b.number);
 }

@@ -77,6 +77,8 @@ function splitAtPercents(text: string): [string, ...string[]] {
   return parts;
 }
 
-/** The command with one space for each run of blanks outside quotes. Only for comparisons. */
+/** The command without a comment at its end, and with single spaces. Only for names and digests. */
 export const evenlySpaced = (command: string): string =>
-  command.replace(/('[^']*'|"(?:\\.|[^"\\])*"|\\.)|[ \t]+/gs, (_, kept = ' ') => kept).trim();
+  command
+    .replace(/('[^']*'|"(?:\\.|[^"\\])*"|\\.)|[ \t]+(?:#.*)?/gs, (_, kept = ' ') => kept)
+    .trim();

@@ -3,7 +3,7 @@ import { finished } from 'node:stream/promises';
 import { hostTimers } from '../../../src/platform/host-timers.ts';
 import { onAbort, waitFor } from '../../../src/node/waiting.ts';
 import { type Line, lineOf } from '../../common/output.ts';
-import { openPipe } from '../../exec/failures/output-pipe.ts';
+import { openInput, openPipe } from '../../exec/failures/output-pipe.ts';
 import { OutputTail } from '../../exec/failures/output-tail.ts';
 import { GuardedCommand } from '../../exec/guard/guarded-command.ts';
 import { Program, type ProgramLease, type ProgramSettings } from '../../exec/program.ts';
@@ -58,6 +58,7 @@ export class LineRunner<L extends ProgramLease> {
     if (job === undefined) throw new Error('this machine no longer has that form of the line');
     const { node, write, stopBeforeMs, drainMs, killing } = this.#settings;
     const { env, userName, directory, ...launch } = await launchOf(job);
+    const input = job.input === '' ? 'ignore' : await openInput(Buffer.from(job.input));
     const pipe = await openPipe();
     const guarded = new GuardedCommand(
       {
@@ -69,7 +70,7 @@ export class LineRunner<L extends ProgramLease> {
         kind: 'scheduled',
       },
       null,
-      [job.input === '' ? 'ignore' : Buffer.from(job.input), pipe ?? 'pipe', pipe ?? 'pipe'],
+      [input, pipe ?? 'pipe', pipe ?? 'pipe'],
     );
     const tail = new OutputTail();
     const log = new OutputLog((text) => write(lineOf(node, 'output', { election: name, text })));

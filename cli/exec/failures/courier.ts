@@ -1,9 +1,11 @@
-import { spawn } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
+import { closeSync } from 'node:fs';
 import { messageOf } from '../../../src/common/call-safely.ts';
 import { shortText } from '../../../src/common/text/short-text.ts';
 import { duration } from '../../../src/common/text/words.ts';
 import { withoutSettings } from '../../common/environment.ts';
 import { signal } from '../guard/process-table.ts';
+import { openInput, openPipe } from './output-pipe.ts';
 
 const LIMIT_MS = 60_000;
 const AT_ONCE = 8;
@@ -67,21 +69,33 @@ export class Courier {
 
   async #run({ command: [file, ...args], env, input }: Errand): Promise<string | null> {
     const { signal: over } = this.#over;
-    if (over.aborted) return 'was not started, because this process is ending';
-    const child = spawn(file!, args, {
-      stdio: ['pipe', 'ignore', 'pipe'],
-      env: { ...withoutSettings(process.env), ...env },
-      detached: true,
-    });
+    const [stdin, pipe] = [await openInput(input), await openPipe()];
+    let child: ChildProcess;
+    try {
+      if (over.aborted) return 'was not started, because this process is ending';
+      child = spawn(file!, args, {
+        stdio: [typeof stdin === 'number' ? stdin : 'pipe', 'ignore', pipe?.fd ?? 'pipe'],
+        env: { ...withoutSettings(process.env), ...env },
+        detached: true,
+      });
+    } finally {
+      for (const fd of [stdin, pipe?.fd]) if (typeof fd === 'number') closeSync(fd);
+      pipe?.reader.unref().resume();
+    }
+    const stderr = pipe?.reader ?? child.stderr;
     const ending = new Promise<string | null>((resolve, reject) => {
       child.on('error', reject).on('exit', (code, by) => {
-        setTimeout(() => child.stderr.destroy(), LAST_WORDS_MS).unref();
-        child.on('close', () => resolve(code === 0 ? null : (by ?? `exit code ${code}`)));
+        const end = (): void => resolve(code === 0 ? null : (by ?? `exit code ${code}`));
+        if (code === 0 || stderr!.closed) return end();
+        stderr!.once('close', end);
+        setTimeout(end, LAST_WORDS_MS);
       });
     });
     let [said, killed] = ['', ''];
     child.stdin?.on('error', () => {}).end(input);
-    child.stderr?.on('data', (part: Buffer) => (said = (said + String(part)).slice(-1_024)));
+    stderr
+      ?.on('error', () => {})
+      .on('data', (part: Buffer) => (said = (said + String(part)).slice(-1_024)));
     const kill = (why: string): void => {
       killed = why;
       if (child.pid !== undefined) signal(-child.pid, 'SIGKILL');

@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process';
-import { closeSync, constants, openSync } from 'node:fs';
-import { mkdtempDisposable } from 'node:fs/promises';
+import { closeSync, constants, fchmodSync, openSync } from 'node:fs';
+import { mkdtempDisposable, writeFile } from 'node:fs/promises';
 import { Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -31,4 +31,22 @@ export async function openPipe(): Promise<OutputPipe | null> {
     return null;
   }
   return { reader: new Socket({ fd: opened[0]!, writable: false }), fd: opened[1]! };
+}
+
+/**
+ * The same for a child's input, which `cat /dev/stdin` opens again. It is a file without a name.
+ *
+ * @returns Its descriptor, which the caller closes. If there is no room, the bytes for a socket.
+ */
+export async function openInput(bytes: Buffer): Promise<number | Buffer> {
+  try {
+    await using folder = await mkdtempDisposable(join(tmpdir(), 'bellwether-'));
+    const path = join(folder.path, 'input');
+    await writeFile(path, bytes);
+    const fd = openSync(path, 'r');
+    fchmodSync(fd, 0o444);
+    return fd;
+  } catch {
+    return bytes;
+  }
 }

@@ -60,8 +60,8 @@ export interface MarkedJob {
 }
 
 type Output = 'inherit' | 'pipe' | OutputPipe;
-/** The standard streams of the command. Bytes are all of its input. */
-export type GuardStdio = readonly ['inherit' | 'ignore' | Buffer, Output, Output];
+/** The standard streams of the command. Bytes are all of its input, and descriptors are closed. */
+export type GuardStdio = readonly ['inherit' | 'ignore' | number | Buffer, Output, Output];
 
 interface RunningCommand {
   readonly env: Readonly<Record<string, string>>;
@@ -115,7 +115,7 @@ export class GuardedCommand {
       stdio:
         job === null
           ? [
-              typeof input === 'string' ? input : 'pipe',
+              typeof input === 'object' ? 'pipe' : input,
               ...outputs.map((one) => (typeof one === 'string' ? one : one.fd)),
               'pipe',
             ]
@@ -125,6 +125,7 @@ export class GuardedCommand {
     });
     this.#guard.on('error', () => {}); // 'close' follows
     this.#guard.stdin?.on('error', () => {}).end(input);
+    if (typeof input === 'number') closeSync(input);
     for (const one of new Set(outputs)) if (typeof one !== 'string') closeSync(one.fd);
     this.outputs = outputs.flatMap((one, i) =>
       typeof one === 'string' ? ((this.#guard.stdio[i + 1] as Socket | null) ?? []) : one.reader,

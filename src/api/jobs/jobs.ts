@@ -68,6 +68,8 @@ const RETRIES_MAX = 1_000_000;
 export interface ScheduleExtras {
   readonly lead?: LeadOptions;
   readonly drainMs?: number;
+  /** It begins only after this. Its due times count from the call all the same. */
+  readonly after?: Promise<unknown> | undefined;
   /** Its program stops by the signals of the process, and not when the node closes. */
   readonly stopping?: Pick<Stopping<Lease>, 'closingOf' | 'setInRun'>;
 }
@@ -213,6 +215,7 @@ export class Jobs {
         ? (one: RunWithCheckpoint) => (job as (run: unknown) => unknown)(one)
         : job;
     const hasHealth = (options.isHealthy ?? extras?.lead?.isHealthy) !== undefined;
+    if (extras?.after) await extras.after;
     return this.#campaigns.turns.take(
       name,
       options.signal,

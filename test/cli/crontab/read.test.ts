@@ -122,8 +122,17 @@ describe('names', () => {
   it('stay when the time or the place of a line changes', async () => {
     const [a, b, b2] = await namesOf('@daily a\n0 1 * * * b\n0 2 * * * b');
     expect(await namesOf('0 2 * * * b\nX=1\n@hourly   a\n0 1 * * * b')).toEqual([b2, a, b]);
-    expect(b2).toBe(`${b}-2`);
+    expect(await namesOf('@daily a # nightly')).toEqual([a]);
     expect(await namesOf('@daily a', { election: 'cron-app' })).toEqual([`cron-app.${a}`]);
+  });
+
+  it('never pass from one line of a command to another', async () => {
+    const [one, two] = await namesOf('0 1 * * * b\n0 2 * * * b');
+    const [zero, ...kept] = await namesOf('0 0 * * * b\n0 1 * * * b\n0 2 * * * b');
+    expect(kept).toEqual([one, two]);
+    expect([one, two, zero]).not.toContain((await namesOf('0 2 * * * b'))[0]);
+    const [first, second] = await namesOf('@daily b\n@daily b');
+    expect(second).toBe(`${first}-2`);
   });
 
   it('come from a comment, unless its job is switched off or it is prose', async () => {

@@ -68,6 +68,16 @@ describe('one machine', { tags: 'slow' }, () => {
     },
   );
 
+  it('does not repeat a run that fails by itself while its machine stops', async () => {
+    const s = await site();
+    await s.startAll(tableOf(line('backup', NEVER_SOON, 'slow fails')));
+    await s.settle(s.nodeOf('b').runSchedule('backup'));
+    await s.world.run(1_000);
+    await s.settle(s.seats.get('a')!.leave('finish'));
+    await s.world.run(10_000);
+    expect([s.runs.length, s.events.map(({ outcome }) => outcome)]).toEqual([1, ['failed']]);
+  });
+
   it('says so if another job has the name of the crontab', async () => {
     const s = await site();
     const over = new AbortController();
@@ -158,6 +168,26 @@ describe('the file in force', { tags: 'slow' }, () => {
     expect(distinct(later, 'on')).toEqual(['b']);
   });
 
+  it.each([
+    [3_000, ['sync']],
+    [30_000, ['purge', 'sync']],
+  ])('survives %i ms in which only a machine with an old file runs', async (awayMs, ran) => {
+    const s = await site();
+    const table = tableOf(sync, line('paused'));
+    s.start('a', table);
+    await s.world.run(1_000);
+    s.start('b', table);
+    s.start('c', OLD);
+    await s.settle(s.nodeOf('a').pauseSchedule('paused'));
+    await s.world.run(30_000);
+    const from = s.runs.length;
+    for (const name of 'ab') void s.seats.get(name)!.leave('finish');
+    await s.world.run(awayMs);
+    for (const name of 'ab') s.edit(name, table);
+    await s.world.run(20_000);
+    expect(distinct(s.runs.slice(from), 'name')).toEqual(ran);
+  });
+
   it('is that of the only machine left, after a wait', async () => {
     const s = await site();
     await s.startAll(NEW);
@@ -186,6 +216,29 @@ describe('an edit', { tags: 'slow' }, () => {
     const { schedules, leftoverSchedules } = await s.settle(s.nodeOf('c').status());
     expect(schedules.map(({ cron }) => cron)).toEqual(lines.map(({ cron }) => cron));
     expect(leftoverSchedules.count).toBe(0);
+  });
+
+  it('runs a new due time late that has passed during the run of the old form', async () => {
+    const s = await site();
+    await s.startAll(tableOf(line('backup', NEVER_SOON, 'slow')));
+    await s.settle(s.nodeOf('b').runSchedule('backup'));
+    await s.world.run(1_000);
+    const dueMs = Math.ceil(s.runs[0].dueMs / 1_000) * 1_000 + 10_000;
+    editAll(s, line('backup', `@every 1d from ${new Date(dueMs).toISOString()}`, 'v2'));
+    await s.world.run(30_000);
+    expect(s.runs).toMatchObject([{ isOver: true }, { form: 'v2', dueMs }]);
+  });
+
+  it('reports the run of a removed line whose machine dies', async () => {
+    const s = await site();
+    await s.startAll(tableOf(line('backup', NEVER_SOON, 'slow')));
+    await s.settle(s.nodeOf('b').runSchedule('backup'));
+    await s.world.run(1_000);
+    editAll(s);
+    await s.world.run(3_000);
+    s.kill('a');
+    await s.world.run(30_000);
+    expect(s.events).toMatchObject([{ outcome: 'skipped', reason: 'removed', attempt: 1 }]);
   });
 
   it('runs each due time in one form', async () => {

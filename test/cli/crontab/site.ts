@@ -54,7 +54,10 @@ export async function site(options = {}) {
       if (form.includes('fails')) throw new Error('exit code 1');
       return COMPLETE;
     };
-    seats.set(on, new Seat(host, 'crontab', { run, say: () => {} }));
+    seats.set(
+      on,
+      new Seat(host, 'crontab', { run, report: (event) => events.push(event), say: () => {} }),
+    );
     edit(on, table);
   };
   const settle = <T>(promise: Promise<T>): Promise<T> => {

@@ -6,8 +6,9 @@ const send = (courier: Courier, command: string[], input = Buffer.alloc(0)) =>
 
 it.each([
   ['exit 0', null],
+  ['wc -c < /dev/stdin > /dev/stderr; exit 1', 'ended with exit code 1: 1000000'],
   ['echo one >&2; echo relay refused >&2; exit 75', 'ended with exit code 75: relay refused'],
-])('reports how `%s` ends, although it reads no input', async (script, failure) => {
+])('reports how `%s` ends', async (script, failure) => {
   expect(await send(new Courier(), ['sh', '-c', script], Buffer.alloc(1_000_000))).toBe(failure);
 });
 
@@ -27,9 +28,9 @@ it('bounds what waits, and accounts for each errand at the end', async () => {
   const courier = new Courier();
   const all = Array.from({ length: 11 }, () => send(courier, ['sleep', '600'], Buffer.alloc(8e6)));
   await courier.close(AbortSignal.abort());
-  expect(await Promise.all(all)).toEqual([
-    ...Array(8).fill('was killed as this process ended'),
-    ...Array(2).fill('was not started, because this process is ending'),
-    'was not started, because too many earlier ones still wait',
-  ]);
+  const failures = await Promise.all(all);
+  expect(failures.pop()).toBe('was not started, because too many earlier ones still wait');
+  expect(failures).toEqual(
+    Array(10).fill(expect.stringMatching(/this process (ended|is ending)$/)),
+  );
 });

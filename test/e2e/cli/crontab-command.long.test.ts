@@ -58,7 +58,7 @@ describe.each(['node', 'agent'])('crontab with its %s', { timeout: 180_000 }, (m
   it('runs a line as cron does, and tells of its failure', async () => {
     const show = 'echo "$A $OUTER $PWD $BELLWETHER_MANUAL$BELLWETHER_PRIORITY 5\\%"';
     edit(
-      `MAILTO=ops@example.org\nA = "a b"\n${named('job', `${show}; cat > /dev/stderr; false | cat%in%put`)}`,
+      `MAILTO=ops@example.org\nA = "a b"\n${named('job', `${show}; cat /dev/stdin > /dev/stderr; false | cat%in%put`)}`,
     );
     const hook = `{ echo $BELLWETHER_ELECTION $BELLWETHER_REASON; cat; } >> ${dir}/hook`;
     const { it, ask, known } = await crontab(mode, '--on-failure', hook);
