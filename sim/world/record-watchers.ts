@@ -40,6 +40,7 @@ class Watcher {
   readonly #name: string;
   readonly #drawNonce: () => number;
   #known = NOTHING_KNOWN;
+  #value: Uint8Array | null | undefined;
   #yielded = NOTHING_WATCHED;
   #isFetching = false;
 
@@ -58,7 +59,7 @@ class Watcher {
     if (this.#isFetching) return;
     if (this.read !== null) this.read.isLate = true;
     const watched = { name: this.#name, ...this.#known, isStuck: false };
-    const read = (this.read ??= new ConfirmedRead(watched, this.#drawNonce));
+    const read = (this.read ??= new ConfirmedRead(watched, this.#drawNonce, this.#value));
     for (const voter of read.missing(configuration))
       election.peek(voter, read.nonce, read.after, read.wish);
   }
@@ -71,11 +72,12 @@ class Watcher {
       const check = observer.recordOf(this.#name);
       this.#yielded = check.watched(node, number, this.#yielded, this.#world.nowUs);
       this.#known = { term, version };
+      this.#value = bytes;
       marks.hit('record-watched');
     };
     if (!isReference(value)) return show(value);
     this.#isFetching = true;
-    election.fetchValue(this.read!.sourceOf(value), this.#name, value, (outcome) => {
+    election.fetchValue(this.read!.sourcesOf(value)[0]!, this.#name, value, (outcome) => {
       this.#isFetching = false;
       if (typeof outcome !== 'string') show(outcome);
     });

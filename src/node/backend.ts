@@ -174,11 +174,9 @@ export const REQUESTS = {
     call<(name: string, term: number, signal: AbortSignal | undefined) => Promise<SavedValue>>(),
   /** Reads a record without its lease. */
   peek: call<(name: string, signal: AbortSignal | undefined) => Promise<SavedValue>>(),
-  /** Reads a record if it is confirmed, and later than the watcher's. */
+  /** Reads a record if it is confirmed, and later than the watcher's, which has `value`. */
   peekConfirmed:
-    call<
-      (watched: WatchedRecord, signal: AbortSignal | undefined) => Promise<SavedRecord | NoNews>
-    >(),
+    call<(watched: WatchedRecord, value?: Uint8Array | null) => Promise<SavedRecord | NoNews>>(),
   listRecords: call<(after: string, signal: AbortSignal | undefined) => Promise<RecordPage>>(),
   /** Resolves when a majority has renewed the lease since the call, or the lease is lost. */
   confirm: call<(name: string, term: number) => Promise<void>>(),

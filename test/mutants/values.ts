@@ -55,7 +55,7 @@ export const VALUE_BUGS: readonly Mutant[] = [
     bug: 'a candidate that gets no parts wins again and again (value.P4)',
     script: 'long-value-never-comes',
     file: CANDIDACIES,
-    find: 'this.#unfetched.add(name);',
+    find: 'this.#unfetched.set(name, voter);',
     replace: ';',
   },
   {

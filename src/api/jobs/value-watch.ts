@@ -62,7 +62,7 @@ async function follow(
   const poll = async (): Promise<SavedRecord | null> => {
     const { term, version } = known ?? NOTHING_KNOWN;
     const watched: WatchedRecord = { name, term, version, isStuck: unsettled >= STUCK_POLLS };
-    const news = await backend.peekConfirmed(watched, undefined);
+    const news = await backend.peekConfirmed(watched, known?.value);
     unsettled = news === 'held' || news === 'free' ? unsettled + 1 : 0;
     if (typeof news !== 'string') return news;
     return news === 'free' && watched.isStuck && !stop.aborted

@@ -1,4 +1,5 @@
 import { majorityOf } from '../../common/majority.ts';
+import type { Bytes } from '../../common/wire/wire-types.ts';
 import {
   NO_RECORD,
   type SentRecord,
@@ -9,6 +10,7 @@ import {
 } from '../messages.ts';
 import type { Configuration } from '../reconfiguration/configuration.ts';
 import { justBefore, latestIn, recordIn } from '../record-read.ts';
+import { isReference, referenceTo } from './reference.ts';
 import { type Answer, VoterRead } from './voter-read.ts';
 
 /**
@@ -29,12 +31,15 @@ export const NOTHING_KNOWN = { term: 0, version: 1 };
  */
 export class ConfirmedRead extends VoterRead<SentRecord | NoNews> {
   readonly #watched: WatchedRecord;
+  readonly #digest: string | null | undefined;
   /** The record that all voters had in the first round. */
   #unanimous: SentRecord | null = null;
 
-  constructor(watched: WatchedRecord, drawNonce: () => number) {
+  /** @param value The watcher's value, if it has a record. */
+  constructor(watched: WatchedRecord, drawNonce: () => number, value?: Bytes | null) {
     super(justBefore(watched.name), drawNonce, { watched });
     this.#watched = watched;
+    this.#digest = value && referenceTo(value).digest;
   }
 
   finish(list: Configuration): SentRecord | NoNews | null {
@@ -43,6 +48,8 @@ export class ConfirmedRead extends VoterRead<SentRecord | NoNews> {
     const watched = this.#watched;
     const latest = latestIn(answers, watched.name);
     if (isSame(latest, watched)) return 'same';
+    // A value that was only saved again needs no proof, or watchers would settle each other's reads.
+    if (digestIn(latest) === this.#digest) return latest;
     const haveAllAnswered = answers.length === list.voters.length;
     const confirmed = this.#atMajority(answers, list) ?? (haveAllAnswered && this.#atAll(answers));
     if (confirmed === null) return null;
@@ -93,5 +100,8 @@ export class ConfirmedRead extends VoterRead<SentRecord | NoNews> {
     return null;
   }
 }
+
+const digestIn = ({ value }: SentRecord): string | null =>
+  value && (isReference(value) ? value : referenceTo(value)).digest;
 
 const has = ({ standing }: Answer, bit: number): boolean => (standing & bit) !== 0;

@@ -19,6 +19,9 @@ export interface Reference {
 export const isReference = (value: Bytes | Reference | null): value is Reference =>
   value !== null && 'digest' in value;
 
+export const refersTo = (value: Bytes | Reference | null | undefined, digest: string): boolean =>
+  value !== undefined && isReference(value) && value.digest === digest;
+
 export const isLong = (value: Bytes | Reference | null): boolean =>
   value !== null && value.length > RECORD_MAX;
 

@@ -1,6 +1,7 @@
 import { majorityOf } from '../../common/majority.ts';
-import type { ReadWish, Received, SentRecord } from '../messages.ts';
+import type { ReadWish, Received } from '../messages.ts';
 import type { Configuration } from '../reconfiguration/configuration.ts';
+import { type Reference, refersTo } from './reference.ts';
 
 export type Answer = Received<'recalled'>;
 
@@ -45,10 +46,10 @@ export abstract class VoterRead<Result> {
     return list.voters.filter((voter) => !counts(list, this.#answers.get(voter)));
   }
 
-  /** The voter whose answer had this very value. */
-  sourceOf(value: SentRecord['value']): string {
-    const has = ({ records }: Answer): boolean => records[0]?.record.value === value;
-    return this.#answers.values().find(has)!.from;
+  /** The voters whose answers had this long value. */
+  sourcesOf({ digest }: Reference): readonly string[] {
+    const has = ({ records }: Answer): boolean => refersTo(records[0]?.record.value, digest);
+    return [...this.#answers.values()].filter(has).map(({ from }) => from);
   }
 
   /** The answers that count; null unless they are those of a majority. */

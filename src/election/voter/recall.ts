@@ -6,6 +6,8 @@ import {
   isSame,
   namedRecord,
 } from '../messages.ts';
+import { justBefore } from '../record-read.ts';
+import { isLong } from '../values/reference.ts';
 import type { NameState } from './name-state.ts';
 import type { Records } from './records.ts';
 
@@ -20,7 +22,10 @@ export type Recalled = Body<'recalled'>;
 /** The answer to a read of one record (record.D15). */
 export function firstRecordOnly(first: Recalled, records: Records): Recalled {
   const [named] = records.after(first.after, 0);
-  return named === undefined ? first : { ...first, records: [named], isLast: false };
+  if (named === undefined) return first;
+  // A node of 0.13 drops an answer with a reference, so it gets none for a name that it does not read.
+  if (isLong(named.record.value) && justBefore(named.name) !== first.after) return first;
+  return { ...first, records: [named], isLast: false };
 }
 
 /** The answer to a watcher, without a value that it has (value.W1, W2). */

@@ -1,4 +1,5 @@
 import { BellwetherError } from '../../common/errors.ts';
+import type { Bytes } from '../../common/wire/wire-types.ts';
 import type { SavedRecord, SentRecord, WatchedRecord } from '../../election/messages.ts';
 import { RecordRead } from '../../election/record-read.ts';
 import { ConfirmedRead, type NoNews } from '../../election/values/confirmed-read.ts';
@@ -30,12 +31,11 @@ export class ValueReads {
     return { value, mayBeLost };
   }
 
-  confirmed(
-    watched: WatchedRecord,
-    signal: AbortSignal | undefined,
-  ): Promise<SavedRecord | NoNews> {
-    const begin = (drawNonce: () => number): ConfirmedRead => new ConfirmedRead(watched, drawNonce);
-    return this.#whole<NoNews>(Object.values(watched).join(' '), watched.name, begin, signal);
+  /** @param value The watcher's value, if it has a record. */
+  confirmed(watched: WatchedRecord, value?: Bytes | null): Promise<SavedRecord | NoNews> {
+    const begin = (drawNonce: () => number): ConfirmedRead =>
+      new ConfirmedRead(watched, drawNonce, value);
+    return this.#whole<NoNews>(Object.values(watched).join(' '), watched.name, begin, undefined);
   }
 
   /** The records after this name. Long values stay references, which tell their lengths. */
@@ -52,12 +52,13 @@ export class ValueReads {
     signal: AbortSignal | undefined,
   ): Promise<SavedRecord | Word> {
     const driver = this.#driver;
-    for (let hasFailed = false; ;) {
+    for (let silent: string | undefined; ;) {
       const { read, result } = await this.#peeks.read(key, begin, signal);
       if (typeof result === 'string') return result;
       const reference = result.value;
       if (!isReference(reference)) return result as SavedRecord;
-      const voter = read.sourceOf(reference);
+      const sources = read.sourcesOf(reference);
+      const voter = sources.find((one) => one !== silent) ?? sources[0]!;
       const fetch = (
         done: (outcome: Fetched) => void,
         fail: (error: Error) => void,
@@ -73,8 +74,9 @@ export class ValueReads {
         throw signal!.reason;
       });
       if (typeof value !== 'string') return { ...result, value };
-      if (value === 'silent' && hasFailed) throw partsAreLost(name, `come from ${voter}`);
-      hasFailed ||= value === 'silent';
+      if (value === 'silent' && silent !== undefined)
+        throw partsAreLost(name, `come from ${voter}`);
+      if (value === 'silent') silent = voter;
     }
   }
 }

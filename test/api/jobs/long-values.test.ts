@@ -99,6 +99,16 @@ describe('a value of 4,096 bytes', () => {
     await expect(world.until(observer.saved('job'), 10_000)).rejects.toThrow(/do not come from/);
   });
 
+  it.each(voters)('is fetched from another voter if the parts of %s never arrive', async (bad) => {
+    const { world, a } = await threeVoters(DURABLE);
+    const [reader, holder] = ['d', 'e'].map((name) => world.start(name, { voters }).node);
+    await world.until(save(a, 'job', LONGEST), 5_000);
+    await world.run(1_000);
+    tap(world, bad, ({ type }) => type === 'part');
+    const found = Promise.all([reader.saved('job'), read(holder, 'job')]);
+    expect(await world.until(found, 10_000)).toEqual([LONGEST, LONGEST]);
+  });
+
   it('is refused while a voter runs 0.13, but not once that voter is dead', async () => {
     const { world, a } = await threeVoters(DURABLE);
     markOld(world, 'c');

@@ -88,6 +88,19 @@ it('yields the value after a power cut, also if one voter stays off', async () =
   expect(seen).toEqual([['one'], ['one']]);
 });
 
+it('comes to rest after a change, also if two watchers reach different voters', async () => {
+  const { world, a, b, c } = await threeVoters(DURABLE);
+  const seen = [a, b, c].map((node) => watch(node));
+  await world.run(3_000);
+  world.link = (from, to) => from === 'b' || to === 'b';
+  await world.until(save(a, 'one'), 5_000);
+  await world.run(10_000);
+  const stored = world.disks.get('b').records.get('settings');
+  await world.run(10_000);
+  expect(seen).toEqual(Array(3).fill([null, 'one']));
+  expect(world.disks.get('b').records.get('settings')).toBe(stored);
+});
+
 it('costs no write, and no traffic that grows with the value', async () => {
   const costOf = async (length) => {
     const { world, a } = await threeVoters(DURABLE);

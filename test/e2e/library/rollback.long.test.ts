@@ -87,6 +87,7 @@ it('a long value waits for the upgrade, keeps its directory from the previous re
       }),
     );
     expect(await read('n2')).toBe(long);
+    await expect.poll(() => nodes.get('n3').saved('before-job').catch(String)).toBeNull();
 
     await stop('n3');
     await start(createNode, 'n3');
