@@ -12,7 +12,7 @@ export interface Attempt {
   readonly watched: Watched;
 }
 
-/** How far watchers have come: the number of a save or deletion, and `Losses.count` at its start. */
+/** The save or deletion that watchers have reached. */
 export type Watched = Pick<Attempt, 'number' | 'value' | 'losses'>;
 
 export const NOTHING_WATCHED: Watched = { number: 0, value: null, losses: 0 };

@@ -591,9 +591,9 @@ export class ClusterNode implements AsyncDisposable {
   }
 
   /**
-   * Yields the saved value of a worker, a schedule, a lock or an item, or null, and then each change
-   * within two seconds. A slow reader gets only the latest. Any node may call this, an observer too.
-   * Ends when `options.signal` aborts or the node closes.
+   * Yields the saved value of a worker, a schedule, a lock or an item, or null, and then each
+   * change within two seconds. A slow reader gets only the latest. Any node may call this, an
+   * observer too. Ends when `options.signal` aborts or the node closes.
    *
    * Unlike `saved`, it yields only a value that every later holder will find or replace, and never
    * goes back. It yields nothing without a quorum. After the warning `record-doubtful`, it keeps

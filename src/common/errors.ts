@@ -15,7 +15,7 @@ export type ErrorCode =
   | 'ERR_TIMEOUT' // `withLock` did not get the lock in time; `details.reason` says why
   | 'ERR_FULL' // the voters have no room for a further value, or a longer one
   | 'ERR_CANCELLED' // reason of a scheduled run's abort signal after `cancelRun`
-  | 'ERR_VERSION' // most members run a release that is too old for this node, or one is too old for a value
+  | 'ERR_VERSION' // other members run a release that is too old for this node or this call
   | 'ERR_HANDOVER' // the successor has no bid at a majority of the voters
   | 'ERR_NOT_CANDIDATE' // this node may not lead, because of its role or configuration
   | 'ERR_STATE' // the state directory cannot be used, or belongs to a cluster already

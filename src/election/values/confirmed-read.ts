@@ -48,7 +48,7 @@ export class ConfirmedRead extends VoterRead<SentRecord | NoNews> {
     const watched = this.#watched;
     const latest = latestIn(answers, watched.name);
     if (isSame(latest, watched)) return 'same';
-    // A value that was only saved again needs no proof, or watchers would settle each other's reads.
+    // The watcher's own value needs no proof. Otherwise watchers would settle each other's reads.
     if (digestIn(latest) === this.#digest) return latest;
     const haveAllAnswered = answers.length === list.voters.length;
     const confirmed = this.#atMajority(answers, list) ?? (haveAllAnswered && this.#atAll(answers));

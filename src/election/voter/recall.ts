@@ -23,7 +23,7 @@ export type Recalled = Body<'recalled'>;
 export function firstRecordOnly(first: Recalled, records: Records): Recalled {
   const [named] = records.after(first.after, 0);
   if (named === undefined) return first;
-  // A node of 0.13 drops an answer with a reference, so it gets none for a name that it does not read.
+  // A reader of 0.13 drops an answer with a reference, even if that belongs to another name.
   if (isLong(named.record.value) && justBefore(named.name) !== first.after) return first;
   return { ...first, records: [named], isLast: false };
 }
