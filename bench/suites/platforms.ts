@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { chosen, refuse } from '../support/arguments.ts';
 import { report } from '../support/results.ts';
+import { crontab } from './platforms/crontab.ts';
 import { docker } from './platforms/docker.ts';
 import { Guest } from './platforms/guest.ts';
 import { CACHE, requirePrograms, say } from './platforms/host.ts';
@@ -16,7 +17,7 @@ import { systemd } from './platforms/systemd.ts';
 /**
  * The files of deploy/ on real systemd, Docker and Kubernetes, in an emulated machine.
  *
- * `npm run bench -- platforms [systemd] [docker] [kubernetes]` runs these parts, or all. It needs
+ * `npm run bench -- platforms [systemd] [crontab] [docker] [kubernetes]` runs these parts, or all. It needs
  * root on Debian for x64, but neither KVM nor an image registry, and the guest has no network.
  * It needs Debian's qemu-system-x86, mmdebstrap and e2fsprogs, and a clone with its history. The
  * part `kubernetes` also needs micromamba and 6 GiB of memory. All parts take about two hours.
@@ -26,7 +27,7 @@ import { systemd } from './platforms/systemd.ts';
  * --keep        Leaves the guest running. The next run with --keep uses it again.
  * --run SCRIPT  Only runs a script in the part's running guest. `poweroff` ends the guest.
  */
-const PARTS: readonly Part[] = [systemd, docker, kubernetes];
+const PARTS: readonly Part[] = [systemd, crontab, docker, kubernetes];
 
 const folderOf = ({ name }: Part): string => join(CACHE, `running-${name}`);
 

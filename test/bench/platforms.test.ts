@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { faultsIn, notedIn } from '../../bench/suites/platforms/crontab/due-times.ts';
 import { MANUAL, lineOf } from '../../bench/suites/platforms/manual.ts';
 import { Work } from '../../bench/suites/platforms/work.ts';
 
@@ -27,6 +28,15 @@ describe('the judge of the suite for platforms', () => {
   ])('refuses two that work %s', (_, beats) => {
     expect(() => judged(...beats)).toThrow('two holders');
   });
+});
+
+it('the judge of a crontab finds a due time that is lost, and one that runs twice', () => {
+  const at = (minute: number) => new Date(minute * 60_000).toISOString();
+  const noted = notedIn([2, 4, 4, 8].map((minute) => `job ${at(minute)} n1`).join('\n'));
+  expect(faultsIn(noted, { job: 2 }, 1, 8 * 60_000)).toEqual([
+    `job ran 2 times for ${at(4)}`,
+    `job ran 0 times for ${at(6)}`,
+  ]);
 });
 
 it('the manual has the commands that the suite takes from it', () => {

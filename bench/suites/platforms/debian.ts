@@ -8,7 +8,7 @@ import { cached, onHost } from './host.ts';
 const PACKAGES = [
   'linux-image-cloud-amd64 systemd-sysv udev dbus procps iproute2 iptables curl man-db',
   'docker.io docker-cli docker-buildx docker-compose dnsmasq-base bind9-dnsutils',
-  'etcd-server containerd containernetworking-plugins crun openssl',
+  'etcd-server containerd containernetworking-plugins crun openssl systemd-container cron libatomic1',
 ].flatMap((line) => line.split(' '));
 
 const MIRROR = process.env['DEBIAN_MIRROR'] ?? 'http://deb.debian.org/debian';
@@ -39,7 +39,7 @@ export async function guestDisk(): Promise<string> {
     mv serve.sh root/usr/local/lib/
     echo '${SERVE_UNIT}' > root/etc/systemd/system/serve@.service
     systemctl --root=root enable serve@suite serve@console
-    rm -f root/etc/systemd/system/*.wants/{docker,containerd,etcd}.*
+    rm -f root/etc/systemd/system/*.wants/{docker,containerd,etcd,cron}.*
     systemctl --root=root mask getty.target timers.target ldconfig.service
     cp root/boot/vmlinuz-* vmlinuz
     cp root/boot/initrd.img-* initrd.img

@@ -20,6 +20,8 @@ const deployShop = blockOf(CONTAINERS, '--no-recreate');
 export const MANUAL = {
   installDeb: blockOf('guides/production.md', 'apt install ./bellwether_'),
   execUnit: blockOf('reference/exec.md', 'enable --now bellwether-exec@mail'),
+  saveCrontab: blockOf('guides/crontab.md', 'crontab -u app -l'),
+  crontabUnit: blockOf('guides/crontab.md', 'enable --now bellwether-crontab@'),
   cronSettings: systemdExample('backup.env'),
   cronDropIn: systemdExample('user.conf'),
   reloadDropIn: systemdExample('reload.conf'),

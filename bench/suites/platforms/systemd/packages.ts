@@ -18,6 +18,10 @@ export async function copyPackages(guest: Guest): Promise<void> {
     mv clone/build/bellwether clone/build/*.deb .; rm -r clone`;
   const old = await cached('release', EARLIER.commit, (folder) => onHost(script, folder));
   await guest.copy(old, ['.'], '/root/old');
+  await copyNewPackage(guest);
+}
+
+export async function copyNewPackage(guest: Guest): Promise<void> {
   say('building the package');
   const deb = /bellwether_\S+\.deb/.exec(await onHost(BUILD, ROOT))![0];
   await guest.copy(join(ROOT, 'build'), ['bellwether', deb], '/root/new');
