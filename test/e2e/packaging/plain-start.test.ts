@@ -1,6 +1,7 @@
 import { execFile } from 'node:child_process';
 import { isAscii } from 'node:buffer';
-import { readFileSync } from 'node:fs';
+import { globSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { beforeAll, expect, it } from 'vitest';
 import { ROOMY } from '../../support/roomy.ts';
@@ -47,4 +48,14 @@ it('a plain start loads three files, with at most 1.5 MB of ASCII', () => {
 it('members meet without the patterns that mask secrets', () => {
   expect(members).toBe(2);
   expect(patterns.filter((pattern) => pattern.includes('bearer'))).toEqual([]);
+});
+
+it('the library has no `using`, which the webpack of Next.js cannot parse', () => {
+  const bundles = globSync('dist/{*.js,cjs/*.cjs,lib/{api,core,storage,thread,sim}.js}', {
+    cwd: ROOT,
+  });
+  expect(bundles).toContain('dist/lib/api.js');
+  const hasUsing = (file) =>
+    /^\s*(await )?using \w+ =/m.test(readFileSync(join(ROOT, file), 'utf8'));
+  expect(bundles.filter(hasUsing)).toEqual([]);
 });
