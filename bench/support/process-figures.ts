@@ -52,3 +52,9 @@ export function hostTraffic(pid: number): Traffic {
     bytesSent: counter('netstat', 'IpExt', 'OutOctets'),
   };
 }
+
+/** Its share of the memory: a page that several processes have counts for each in part. */
+export function proportionalMemoryMb(pid: number): number {
+  const [, kb] = /^Pss:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8'))!;
+  return Number(kb) / 1_024;
+}
