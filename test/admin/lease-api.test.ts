@@ -279,8 +279,8 @@ describe('leases over HTTP', () => {
     const { world, a } = await cluster();
     const lease = await a.grant('job');
     const path = `/v1/leases/${lease.id}`;
-    for (const value of ['é'.repeat(2_049), 7, null, '\ud800'])
-      expect((await a.save(lease, value)).status).toBe(400);
+    expect((await a.save(lease, 'é'.repeat(2_049))).status).toBe(413);
+    for (const value of [7, null, '\ud800']) expect((await a.save(lease, value)).status).toBe(400);
     expect((await a.ask('PUT', path, { ttlMs: 5 })).status).toBe(400);
     expect((await a.ask('GET', `${path}?waitMs=soon`)).status).toBe(400);
     expect((await a.ask('POST', '/v1/leases?waitMs=5', { name: 'x' })).message).toContain('body');

@@ -233,7 +233,7 @@ describe('the Unix socket of an agent', () => {
       body: { ok: false, code: 'ERR_HANDOVER' },
     });
     expect(await ask(socket, '/command')).toMatchObject({ status: 405 });
-    expect(await ask(socket, '/command', { body: 'x'.repeat(5_000) })).toMatchObject({
+    expect(await ask(socket, '/command', { body: 'x'.repeat(33_000) })).toMatchObject({
       status: 413,
     });
     expect(await ask(socket, '/command', { body: '[' })).toMatchObject({ status: 400 });
