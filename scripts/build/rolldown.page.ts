@@ -7,7 +7,12 @@ import { transformSync } from 'esbuild';
 import type { Plugin, RolldownOptions } from 'rolldown';
 import { PAGE_MODULE, licenceTexts, withSharedTerms } from './rolldown.plugins.ts';
 import { sbom } from './rolldown.sbom.ts';
-import { withoutMessageTexts, withoutSchemaTexts, withoutSnapshots } from './rolldown.unread.ts';
+import {
+  withoutAdvice,
+  withoutMessageTexts,
+  withoutSchemaTexts,
+  withoutSnapshots,
+} from './rolldown.unread.ts';
 import { ROOT } from './root.ts';
 
 const WEB = join(ROOT, 'web');
@@ -85,6 +90,7 @@ export const page: RolldownOptions = {
     withoutMessageTexts,
     withoutSchemaTexts,
     withoutSnapshots,
+    withoutAdvice,
     oneFile,
   ],
   output: { dir: 'dist/web', cleanDir: true, minify: true, comments: false, codeSplitting: false },

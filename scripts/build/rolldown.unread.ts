@@ -64,3 +64,17 @@ export const withoutSnapshots = replacing('snapshots', /\bSnapshot</, (replace) 
       replace(method, '');
   },
 }));
+
+/** The page has no standard error and no siblings, and `status` brings its own advice. */
+const UNREAD_OF_WARNINGS = ['advice', 'stderr', 'isOfVoter'];
+
+export const withoutAdvice = replacing('advice', /\bwarning</, (replace) => ({
+  CallExpression({ callee, arguments: [kind] }) {
+    if (callee.type !== 'Identifier' || callee.name !== 'warning') return;
+    if (kind?.type !== 'ObjectExpression') return;
+    for (const one of kind.properties) {
+      const key = one.type === 'Property' && one.key.type === 'Identifier' ? one.key.name : '';
+      if (UNREAD_OF_WARNINGS.includes(key)) replace(one, '...{}');
+    }
+  },
+}));
