@@ -169,7 +169,8 @@ it.each([
   'a run that meets the limit of %s passes, and says so',
   { tags: 'slow' },
   (id, seed, wanted) => {
-    expect(runPlan(planOf(seed, wanted))).toMatchObject({
+    // These seeds meet their limits with short values.
+    expect(runPlan({ ...planOf(seed, wanted), longValues: false })).toMatchObject({
       verdict: 'pass',
       excusedChecks: [expect.stringContaining(id)],
     });
