@@ -22,8 +22,15 @@ export function passOn(firstPid: number, name: NodeJS.Signals): void {
   // With `hidepid`, /proc does not show a program such as `sudo`.
   if (first === undefined) return signal(firstPid, name);
   const childrenOf = (one: Process): Process[] => all.filter(({ parent }) => parent === one.pid);
+  // The subshells of a script show its handlers, and would still die of the signal.
+  const inherits = (one: Process): boolean => {
+    const parent = one.isFork ? all.find(({ pid }) => pid === one.parent) : undefined;
+    if (parent === undefined) return false;
+    return parent.isFork ? inherits(parent) : has(parent.caughtSignals, name);
+  };
   // Any Node.js catches SIGUSR1, for its debugger.
-  const catches = (one: Process): boolean => has(one.caughtSignals, name) && !isPackageRunner(one);
+  const catches = (one: Process): boolean =>
+    has(one.caughtSignals, name) && !inherits(one) && !isPackageRunner(one);
   // With a trap on EXIT, bash catches all fatal signals, even this rare one, but only to die of them.
   const mayDie = (one: Process): boolean => has(one.caughtSignals, 'SIGVTALRM') && isShell(one.pid);
   const handlers = (one: Process): Process[] =>

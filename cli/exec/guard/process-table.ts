@@ -21,9 +21,14 @@ export interface Process {
   readonly ignoredSignals: number;
   /** The same for the signals that it has a handler for. */
   readonly caughtSignals: number;
+  /** Whether it is still a copy of its parent, such as a subshell, and has started no program. */
+  readonly isFork: boolean;
 }
 
 export type ProcessId = Pick<Process, 'pid' | 'startedAt'>;
+
+/** The kernel's flag for a process that has not called `exec` since its `fork`. */
+const PF_FORKNOEXEC = 0x40;
 
 /** The last argument of the shell that `SignalWitness` runs. */
 export const WITNESS_NAME = 'signal-witness';
@@ -89,6 +94,7 @@ const fromPs = (listed: ListedProcess): Process => ({
   stopSignal: 0,
   ignoredSignals: 0,
   caughtSignals: 0,
+  isFork: false,
 });
 
 /** Whether /proc shows the processes of this system, and not those of another container. */
@@ -138,6 +144,7 @@ export function readStat(pid: number): (Process & { readonly hasEnded: boolean }
     stopSignal: Number(numbers[48] ?? 0),
     ignoredSignals: Number(numbers[29]),
     caughtSignals: Number(numbers[30]),
+    isFork: (Number(numbers[5]) & PF_FORKNOEXEC) !== 0,
   };
 }
 

@@ -150,6 +150,31 @@ it('a script with a trap on EXIT gets a signal that none of its children handles
   expect(await command.line('trapped')).toBeDefined();
 });
 
+it.each([
+  ['a child that it is just starting', 'while sleep 0.002; do :; done'],
+  ['a substitution', 'while x=`sleep 0.02; echo ok`; do :; done'],
+  [
+    'a pipeline',
+    'set -o pipefail; while { sleep 0.02; echo; } | while read; do :; done; do :; done',
+  ],
+  [
+    'a function in the background',
+    'w() { while sleep 0.1; do :; done; }; w & while sleep 0.02; do :; done',
+  ],
+])('a script with a trap on EXIT gets its signal, and not %s', async (_, loop) => {
+  const script = join(root, 'forks.sh');
+  const got = `got() { n=$((n + 1)); echo '{"event":"got'$n'"}'; }`;
+  writeFileSync(script, `${got}; trap true EXIT; trap got USR2; echo '{"event":"up"}'; ${loop}`);
+  const command = new Started([...WORDS['exec --agent'](), '--', 'bash', script]);
+  await command.line('up');
+  for (let sent = 1; sent <= 20; sent += 1) {
+    command.kill('SIGUSR2');
+    expect(await command.line(`got${sent}`)).toBeDefined();
+  }
+  command.kill('SIGTERM');
+  await command.ended();
+});
+
 it('the program gets the preloads of NODE_OPTIONS, which its guard is spared', async () => {
   const [preload, loaded] = [join(root, 'preload.cjs'), join(root, 'loaded')];
   writeFileSync(preload, `require('fs').appendFileSync('${loaded}', process.argv[1] + '\\n');`);
@@ -177,6 +202,14 @@ describe('a stage of a shell line that writes to a pipe', () => {
     const traps = `got() { ${say('trapped')}; }; trap got USR2; trap true EXIT`;
     writeFileSync(script, `${traps}; ${say('up')}; while sleep 0.1; do :; done`);
     const command = exec(`bash ${script} | cat`);
+    await command.line('up');
+    command.kill('SIGUSR2');
+    expect(await command.line('trapped')).toBeDefined();
+  });
+
+  it('gets a signal that it traps in the line itself', async () => {
+    const trap = `got() { ${say('trapped')}; }; trap got USR2`;
+    const command = exec(`{ ${trap}; ${say('up')}; while sleep 0.1; do :; done; } | cat`);
     await command.line('up');
     command.kill('SIGUSR2');
     expect(await command.line('trapped')).toBeDefined();
