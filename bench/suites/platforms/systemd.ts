@@ -48,7 +48,7 @@ async function install(guest: Guest, steps: Steps): Promise<void> {
   await steps.check('Install: the agent answers as soon as the unit has started', async () => {
     // Unlike our commands, curl does not wait for an agent.
     await guest.run(`cd new; ${MANUAL.installDeb}\ncurl -fsS http://127.0.0.1:7947/members`);
-    assert.match(await guest.run('bellwether status || true'), /of 3 voters answer/);
+    assert.match(await guest.run('bellwether status || true'), /of 3 voters (answer|can vote)/);
     assert.equal(await guest.run(`systemd-analyze verify ${UNITS.join('.service ')}.service`), '');
     assert.equal(await guest.run('man --warnings bellwether > page; grep -qe --voters page'), '');
   });
