@@ -62,8 +62,8 @@ interface RunOverrides {
   /** Called before the lease is given up because the job has thrown. */
   readonly onGiveUp?: ((error: unknown) => void) | undefined;
   readonly failing?: FailingJobs | undefined;
-  /** Waits before a node that has resigned after a failure becomes a candidate again. */
-  readonly rest?: ((forMs: number, over: StopSignal) => Promise<void>) | undefined;
+  /** Its `rest` waits before a node that has resigned after a failure becomes a candidate again. */
+  readonly placed?: { rest(forMs: number, over: StopSignal): Promise<void> } | null | undefined;
 }
 
 /** The part of a lease that `runJob` needs. */
@@ -135,7 +135,7 @@ export function runJob<L extends JobLease>(
     retries,
     onGiveUp,
     failing,
-    rest = (forMs, over) => pause(backend, forMs, over),
+    placed,
   }: RunOverrides = {},
 ): Promise<void> {
   const { failsByResigning = false } = WORK[work];
@@ -150,17 +150,13 @@ export function runJob<L extends JobLease>(
   };
   /** Whether a stop was asked for, even if the pacer still delays it. No job or bid may begin. */
   const isEnding = (): boolean => signal?.aborted === true || closing.aborted;
+  const resignAfter = onError === 'resign' ? 0 : (retries?.resignAfter ?? Infinity);
   let failures = 0;
   let retriesMs: readonly number[] = [];
 
-  const nowMs = (): number => ms(backend.runtime.elapsedUs());
-
-  const mustResign = (): boolean =>
-    onError === 'resign' || failures >= (retries?.resignAfter ?? Infinity);
-
   /** @returns How long to wait before the job may run again. */
   const failed = (election: string, startedMs: number, error: string, hasLeft = false): number => {
-    const ranMs = nowMs() - startedMs;
+    const ranMs = nowMs(backend) - startedMs;
     failures = ranMs > LONGEST_DELAY_MS ? 1 : failures + 1;
     retriesMs = failures === 1 ? [] : [...retriesMs, ranMs].slice(-RETRIES_KEPT);
     failing?.add(election, {
@@ -168,7 +164,7 @@ export function runJob<L extends JobLease>(
       retriesMs,
       error,
       inARow: failures,
-      resigns: hasLeft || mustResign(),
+      resigns: hasLeft || failures >= resignAfter,
       of: retries?.of,
     });
     return backoffMs(failures);
@@ -179,12 +175,6 @@ export function runJob<L extends JobLease>(
     failures = 0;
   };
 
-  /** Whether the job runs a distributed item, and has itself called `resign` or `release`. */
-  const hasResigned = ({ signal: lost }: L): boolean =>
-    failsByResigning &&
-    !isEnding() &&
-    (lost.reason as BellwetherError | undefined)?.details['reason'] === 'released';
-
   /**
    * Runs the job, again if it fails, until the lease is lost or must be given up.
    *
@@ -192,11 +182,11 @@ export function runJob<L extends JobLease>(
    */
   const lead = async ({ lease, jobReturned }: JobTenure<L>): Promise<number> => {
     const { name: election, token } = lease;
-    let startedMs = nowMs();
+    let startedMs = nowMs(backend);
     // Check the lease first: other jobs may have blocked the event loop since the election.
     while (lease.held && !isEnding()) {
       backend.beat();
-      startedMs = nowMs();
+      startedMs = nowMs(backend);
       failing?.beginTrial(election);
       try {
         await job(lease);
@@ -223,15 +213,15 @@ export function runJob<L extends JobLease>(
         }
         const retryMs = failed(election, startedMs, shortError(error));
         backend.events.jobFailed({ election, token, retryMs }, error);
-        const resigns = mustResign();
+        const resigns = failures >= resignAfter;
         retries?.onFailures(failures, resigns ? retryMs : 0);
         if (resigns) return retryMs;
         await pause(backend, retryMs, lease.signal);
-        startedMs = nowMs();
+        startedMs = nowMs(backend);
       }
     }
-    if (!hasResigned(lease)) {
-      if (nowMs() - startedMs > LONGEST_DELAY_MS) worked();
+    if (!failsByResigning || isEnding() || !hasResigned(lease)) {
+      if (nowMs(backend) - startedMs > LONGEST_DELAY_MS) worked();
       return 0;
     }
     const restMs = failed(election, startedMs, 'the job gave up its lease', true);
@@ -259,16 +249,15 @@ export function runJob<L extends JobLease>(
         }
         await tenure.finish();
       }
-      if (restMs > 0) await rest(restMs, over);
+      if (restMs > 0) await (placed?.rest(restMs, over) ?? pause(backend, restMs, over));
       const turn = isEnding() ? null : (pacer?.turn(lane, over) ?? null);
       if (turn !== null) await turn;
     }
   };
 
-  const inLane = (its: Lane, end: () => void): void => (pacer ? pacer.run(its, end) : end());
   const stopListening: (() => void)[] = [
-    onAbort(signal, isStopPaced ? () => inLane('stop', stop) : stop),
-    onAbort(closing, () => inLane('close', () => over.abort())),
+    onAbort(signal, isStopPaced ? () => inLane(pacer, 'stop', stop) : stop),
+    onAbort(closing, () => inLane(pacer, 'close', () => over.abort())),
   ];
   return waitFor(backend, {}, (done, fail) => {
     loop().then(done, fail);
@@ -277,6 +266,17 @@ export function runJob<L extends JobLease>(
     return () => stopListening.forEach((each) => each());
   });
 }
+
+// These three are no closures of `runJob`, because thousands of items would each have their own.
+
+const nowMs = (backend: NodeBackend): number => ms(backend.runtime.elapsedUs());
+
+const inLane = (pacer: RunOverrides['pacer'], lane: Lane, end: () => void): void =>
+  pacer ? pacer.run(lane, end) : end();
+
+/** Whether the job has itself called `resign` or `release`. */
+const hasResigned = ({ signal }: JobLease): boolean =>
+  (signal.reason as BellwetherError | undefined)?.details['reason'] === 'released';
 
 /**
  * A gate that got only the name and the term cannot tell the lease. The next term would be too low

@@ -128,16 +128,6 @@ function leadReserved(
       campaigns.placement.leaseLosses.shared.note(placed.job, isStarting);
   if (placed) [placed.stepDown, placed.health] = [policy, watch];
 
-  const handOverUnhealthy = ({ resign }: Tenure): boolean | null => {
-    // Decide nothing without a quorum: the outage may be why the health check fails, and what is
-    // known of the standby is stale (candidate.C6).
-    if (options.resignAnyway !== true && !backend.hasQuorum()) return null;
-    const { to } = decideHandover({ why: 'ill-health' }, backend.standby(name));
-    if (to === null && options.resignAnyway !== true) return false;
-    resign('unhealthy', to);
-    return true;
-  };
-
   const bid = async (signal: StopSignal): Promise<Tenure | null> => {
     // Yield once, so that the caller can add listeners or change the priority before the first bid.
     await Promise.resolve();
@@ -147,7 +137,7 @@ function leadReserved(
       placed?.begin(tenure);
       if (policy !== null) void followPolicy(backend, placed!, policy, tenure);
       void watch
-        ?.lead(tenure.lease.signal, () => handOverUnhealthy(tenure))
+        ?.lead(tenure.lease.signal, () => handOverUnhealthy(backend, options.resignAnyway, tenure))
         .then(() => watchSlowStop(backend, watch, tenure));
       if (placed?.isLastResort === true) await placed.giveWay(tenure, signal);
       return tenure;
@@ -184,8 +174,22 @@ function leadReserved(
       ? (error) => placed!.noteEnd('job-failed', shortError(error))
       : undefined,
     failing: placed ? campaigns.placement.failing : undefined,
-    rest: placed ? (forMs, over) => placed.rest(forMs, over) : undefined,
+    placed,
   });
+}
+
+function handOverUnhealthy(
+  backend: NodeBackend,
+  resignAnyway: boolean | undefined,
+  { lease, resign }: Tenure,
+): boolean | null {
+  // Decide nothing without a quorum: the outage may be why the health check fails, and what is
+  // known of the standby is stale (candidate.C6).
+  if (resignAnyway !== true && !backend.hasQuorum()) return null;
+  const { to } = decideHandover({ why: 'ill-health' }, backend.standby(lease.name));
+  if (to === null && resignAnyway !== true) return false;
+  resign('unhealthy', to);
+  return true;
 }
 
 /**

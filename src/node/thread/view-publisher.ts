@@ -138,7 +138,7 @@ export class ViewPublisher {
       known.standby?.name === standby?.name &&
       known.standby?.priority === standby?.priority &&
       known.standby?.isFar === standby?.isFar;
-    return isSame ? known : { ...known, isCurrent, standby };
+    return isSame ? known : { leader, term, reason, since: known.since, isCurrent, standby };
   }
 
   // ── health ──

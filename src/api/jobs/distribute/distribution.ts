@@ -88,6 +88,11 @@ export class Distribution {
   readonly #thrown = new AbortController();
   /** One warning stands for all items that this node keeps although it is not healthy. */
   #hasWarnedUnhealthy = false;
+  readonly #warnUnhealthy = (): void => {
+    if (this.#hasWarnedUnhealthy) return;
+    this.#hasWarnedUnhealthy = true;
+    this.#backend.events.warn('unhealthy-leader', { election: this.#name });
+  };
   #servedMs: number;
 
   /**
@@ -329,11 +334,7 @@ export class Distribution {
         options,
         placed: new PlacedJob(this.#campaigns.placement, 'lead', { distribution: this.#name }),
         ...(this.#health !== null && { health: this.#health.view() }),
-        onUnhealthyLeader: () => {
-          if (this.#hasWarnedUnhealthy) return;
-          this.#hasWarnedUnhealthy = true;
-          this.#backend.events.warn('unhealthy-leader', { election: this.#name });
-        },
+        onUnhealthyLeader: this.#warnUnhealthy,
         retries: {
           of: { distribution: this.#name, item },
           resignAfter,
