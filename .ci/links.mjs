@@ -3,12 +3,14 @@ import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
 const [folder] = process.argv.slice(2);
+const proseOf = (file) => readFileSync(join(folder, file), 'utf8').replace(/^```[^]*?^```/gm, '');
 const links = readdirSync(folder, { recursive: true })
   .filter((file) => file.endsWith('.md'))
   .flatMap((file) =>
-    [...readFileSync(join(folder, file), 'utf8').matchAll(/\]\((?![a-z]+:|#)([^)#\s]+)/g)].map(
-      ([, target]) => ({ file, target }),
-    ),
+    [...proseOf(file).matchAll(/\]\((?![a-z]+:|#)([^)#\s]+)/g)].map(([, target]) => ({
+      file,
+      target,
+    })),
   );
 const dead = links.filter(({ file, target }) => !existsSync(join(folder, dirname(file), target)));
 for (const { file, target } of dead)
