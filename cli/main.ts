@@ -2,6 +2,7 @@ import { type Command, CommanderError } from 'commander';
 import { isError } from '../src/common/call-safely.ts';
 import { BellwetherError } from '../src/common/errors.ts';
 import { readOwnFile } from '../src/platform/installation.ts';
+import { refuseOldRuntime } from '../src/platform/process/js-runtime.ts';
 import { NoAgentError, adviceFor } from './client/no-agent.ts';
 import { programFor } from './commands.ts';
 import { showHelp } from './help/help.ts';
@@ -24,6 +25,7 @@ const typed = process.argv.slice(2);
 const words = wordsOf(typed);
 
 async function main(): Promise<number> {
+  refuseOldRuntime();
   if (wouldIgnoreSignals(words[0])) return runAsChild();
   if (typed[0] === '--licenses') {
     writeNow(`${readOwnFile('LICENSE')}\n${readOwnFile('dist/THIRD-PARTY-LICENSES.txt')}`);
