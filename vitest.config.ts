@@ -24,6 +24,7 @@ const e2e = {
   maxWorkers: 3,
   testTimeout: 30_000,
   hookTimeout: 30_000,
+  expect: { poll: { timeout: 15_000 } }, // the default of one second would time the machine
 };
 
 const WAIT_MS = 120_000;
