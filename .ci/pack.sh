@@ -22,8 +22,7 @@ npm install --no-audit --no-fund --silent --ignore-scripts --prefer-offline "$ta
 # The command line brings its own packages along: each command here needs some, in this process or in another that it starts.
 npx bellwether --help > /dev/null
 npx bellwether sim run --seed 3 --html report.html | tail -2
-sed -n 's/.*id="data">{"gzip":"\([^"]*\)".*/\1/p' report.html | base64 --decode | gunzip > report.json
-grep -q '{"view":"report"' report.json
+grep -q '{"view":"report"' report.html
 npx bellwether sim swarm --seeds 1..8 2> /dev/null | tail -1
 { npx bellwether sim mutants 2>&1 || true; } | grep -q 'in a clone of Bellwether'
 if grep -rlE 'hold-taken-away|offer-replaced' node_modules/bellwether/dist; then echo 'the package contains our mutants or scripts'; exit 1; fi
