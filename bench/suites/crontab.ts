@@ -40,7 +40,7 @@ async function contender(start: Start, size: number, singlesMs: readonly number[
     existsSync(join(folder, file))
       ? readFileSync(join(folder, file), 'utf8').trim().split('\n').map(Number)
       : [];
-  // Cron has only the start of a minute, so Bellwether takes its other seconds.
+  // Cron can only run at the start of a minute, so Bellwether's lines are due at other seconds.
   const single =
     start === debianCron ? '* * * * *' : `@every 1m from ${new Date(singlesMs[0]!).toISOString()}`;
   const lines = Array.from(
@@ -76,7 +76,7 @@ for (const size of sizes)
     allMs += MINUTE_MS * (start === debianCron ? 1 : Math.ceil(size / 400));
   }
 
-// Between two runs of the line that is due each minute.
+// The idle cost is measured between two runs of the line that is due each minute.
 await sleepUntil(firstMs + 2.5 * MINUTE_MS);
 const cpuOf = ({ pids }: typeof exec): number => sum(pids().map(cpuMs));
 const memoryOf = ({ pids }: typeof exec): number => sum(pids().map(proportionalMemoryMb));

@@ -6,10 +6,13 @@ const LOOK_MIN_MS = 200;
 const LOOK_MAX_MS = 5_000;
 /** While a schedule moves, no node may list it. A run that is not found for this long is lost. */
 const UNKNOWN_MS = 60_000;
-/** A schedule that is due each second gets this many runs between two looks, with room to spare. */
+/**
+ * How many runs are read from the history. That is more than a schedule that is due each second has
+ * between two polls.
+ */
 export const RUNS_READ = 100;
 
-/** Each resolves with null if it gets no answer. */
+/** The sources that `awaitRun` polls. Each resolves with null if it gets no answer. */
 export interface RunSources extends TimerSource {
   status(): Promise<Pick<ClusterStatus, 'schedules' | 'isComplete'> | null>;
   history(): Promise<Pick<History, 'entries'> | null>;
@@ -35,9 +38,11 @@ export async function awaitRun(
   for (;;) {
     const status = await sources.status();
     const schedule = status?.schedules.find((one) => one.name === name);
-    // Without a quorum, the request is still stored.
+    // An incomplete status is no reason to give up: the request stays stored while there is no
+    // quorum.
     const goesOn = status?.isComplete === false || (schedule && isPending(schedule, dueMs));
-    // A run passes from the controls to the record, and one look may read both at the wrong moment.
+    // A run moves from the controls to the record, and a single poll may miss it in both. So it
+    // counts as ended only from the second poll on.
     const ending = !goesOn && unknownMs > 0 ? await endingOf(sources, schedule, dueMs) : null;
     if (ending !== null || unknownMs >= UNKNOWN_MS) return ending;
     const forMs = Math.min(
@@ -49,7 +54,10 @@ export async function awaitRun(
   }
 }
 
-/** The record has only the last run, and the history may have died with its machine. */
+/**
+ * Looks for the outcome in both the record and the history. The record has only the last run, and
+ * the history may have been lost with its machine.
+ */
 async function endingOf(
   sources: RunSources,
   schedule: ClusterSchedule | undefined,

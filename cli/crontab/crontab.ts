@@ -61,7 +61,10 @@ async function runCrontab(path: string, flags: CrontabFlags): Promise<void> {
     : runOnOwnNode(plan, flags, opened));
 }
 
-/** A file of variables may be that of an agent too, which says that it has no election. */
+/**
+ * Accepts an `election` of false, because an agent that has no election may share its file of
+ * variables with this command.
+ */
 function electionOf({ election: given }: CrontabFlags, problems: string[]): string {
   const [election = DEFAULT_CRONTAB, ...more] = given || [];
   if (more.length > 0) problems.push('give --election once: a name for this crontab');

@@ -22,7 +22,10 @@ export function listJobs(jobs: readonly Job[], asJson: boolean): void {
 const commandOf = ({ user, command }: Job): string =>
   printable(`${user === null ? '' : `(${user}) `}${command.replaceAll('\t', ' ')}`);
 
-/** In the line's own zone, with its offset, as `schedule run --due` takes it. */
+/**
+ * Formats the next due time in the line's zone and with its offset, as `schedule run --due` takes
+ * it.
+ */
 function nextOf({ firstDueMs, timeZone }: Job): string {
   if (firstDueMs === null) return 'never';
   const due = new Date(firstDueMs);

@@ -10,7 +10,7 @@ import { LineRunner, type RunnerSettings } from './runs/line-runner.ts';
 import { Messenger } from './runs/messenger.ts';
 import type { StopRequests } from './stop-requests.ts';
 
-/** What the command has checked before it joins the cluster. */
+/** The input of the command, which it has checked before it joins the cluster. */
 export interface CrontabPlan {
   readonly source: Source;
   readonly crontab: Crontab;
@@ -26,7 +26,7 @@ export type MachineSettings<L> = Omit<RunnerSettings<L>, 'killing'> &
 export class Machine<L extends ProgramLease> {
   readonly runner: LineRunner<L>;
   readonly messenger: Messenger;
-  /** That of the last good file. */
+  /** The table of the last valid file. */
   table: Table;
   readonly #plan: CrontabPlan;
   readonly #settings: MachineSettings<L>;

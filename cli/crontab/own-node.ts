@@ -19,7 +19,8 @@ import { type CrontabPlan, Machine } from './machine.ts';
 /**
  * Runs a crontab on a node of its own, until it is told to stop.
  *
- * @param onOpen Called when a signal no longer may end the process at once.
+ * @param onOpen Called once the graceful stop is set up. Until then, a signal ends the process at
+ * once.
  */
 export async function runOnOwnNode(
   plan: CrontabPlan,
@@ -100,7 +101,8 @@ export async function runOnOwnNode(
     });
     await seat.leave('finish');
   } finally {
-    // A voter may stay for the runs of other machines, unless the user insists.
+    // A closing voter may wait for runs on other machines that need its vote. A further stop signal
+    // ends that wait.
     onAbort(stops.killing, () => void node.close({ timeoutMs: 0 }));
     await (stops.killing.aborted ? on.closing.closeNow() : node.close());
     await machine.messenger.close(stops.killing);
@@ -108,5 +110,8 @@ export async function runOnOwnNode(
   if (refusal !== null) throw refusal;
 }
 
-/** Each line has an election, and nobody wants to read of them all. */
+/**
+ * The events that are logged without `--verbose`. Each line has its own election, so logging all
+ * changes of leaders would flood the log.
+ */
 const SHOWN = ['warning', 'quorum', 'run'];

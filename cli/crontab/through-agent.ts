@@ -14,7 +14,8 @@ import { type CrontabPlan, Machine } from './machine.ts';
 /**
  * Runs a crontab with the local agent's leases, until it is told to stop.
  *
- * @param onOpen Called when a signal no longer may end the process at once.
+ * @param onOpen Called once the graceful stop is set up. Until then, a signal ends the process at
+ * once.
  */
 export async function runThroughAgent(
   plan: CrontabPlan,

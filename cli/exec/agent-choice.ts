@@ -2,7 +2,10 @@ import type { Command } from 'commander';
 import { type FlagTable, longFlag } from '../common/flag-table.ts';
 import { UsageError } from '../common/output.ts';
 
-/** Beside a command's own flags, those that have a meaning with `--agent`. All others set up a node. */
+/**
+ * The flags that `--agent` allows in addition to the command's own. All other flags configure a
+ * node.
+ */
 const WITH_AGENT = [
   ...['--agent', '--socket', '--name', '--election', '--drain-timeout-ms'],
   ...['--json', '--verbose'],
@@ -14,7 +17,7 @@ export interface AgentChoice {
   readonly agent?: boolean;
 }
 
-/** @param help That of `--agent`. */
+/** @param help The help text of `--agent`. */
 export const addAgentChoice = <C extends Command>(command: C, help: string): C =>
   command
     .option('--agent', help)
@@ -27,7 +30,10 @@ export const addAgentChoice = <C extends Command>(command: C, help: string): C =
       'print every event of the node to standard error, not only those that concern the program',
     );
 
-/** Variables are not refused, because one file may hold those of the agent and of this command. */
+/**
+ * Refuses typed flags that do not fit the choice of `--agent`. Environment variables are not
+ * checked, because the agent and this command may share one file of them.
+ */
 export function checkAgentFlags(own: FlagTable, { agent }: AgentChoice, parsed: Command): void {
   const typed = parsed.options
     .filter((option) => parsed.getOptionValueSource(option.attributeName()) === 'cli')

@@ -1,6 +1,7 @@
 /*
- * Finds the stages of pipelines by the grammar of the shell. It knows only as much of it as tells
- * where a stage begins, and which `|` is a pipe and not text, a pattern or arithmetic.
+ * Finds the stages of the pipelines in a shell command. The scanner knows just enough of the
+ * shell's grammar to tell where a stage begins, and whether a `|` is a pipe or part of text, a
+ * pattern or arithmetic.
  */
 
 const BLANKS = /(?:[ \t]|\\\n)*(?:#.*)?/y;
@@ -155,7 +156,7 @@ class Scanner {
     for (let depth = 1; depth > 0;) {
       const next = this.#line[this.#at];
       if (next === '(' || next === ')') depth += next === '(' ? 1 : -1;
-      // `a<(b)` compares here.
+      // In arithmetic, `a<(b)` is a comparison and not a process substitution.
       if (this.#take(/[<>]/y) === null) this.#part(false);
     }
   }

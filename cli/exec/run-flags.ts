@@ -5,7 +5,7 @@ import { number, text, toggle } from '../common/flag-table.ts';
 
 export const someLine = is.rule((line) => String(line).trim() !== '', 'must be a command');
 
-/** What `exec --schedule` and `crontab` both take. */
+/** The flags that `exec --schedule` and `crontab` share. */
 export const RUN_FLAGS = {
   atMostOnce: toggle('do not repeat a scheduled run that was interrupted'),
   maxLateMs: number(
@@ -32,7 +32,7 @@ export const RUN_FLAGS = {
 
 export type RunOptions = Pick<ScheduleOptions, 'guarantee' | 'maxLateMs' | 'timeoutMs' | 'retries'>;
 
-/** What `readFlags` makes of `RUN_FLAGS`. */
+/** The values that `readFlags` returns for `RUN_FLAGS`. */
 export type RunValues = Omit<RunOptions, 'guarantee'> & { readonly atMostOnce?: boolean };
 
 export function runOptionsOf(values: RunValues, problems: string[]): RunOptions {

@@ -7,7 +7,7 @@ import { findPrivateKey, privateKey } from '../../src/platform/storage/private-k
 
 /**
  * The keys with which a visitor tries to join, in turn. A node on loopback has its user's private
- * key unless it is `insecure`, and says nothing to a visitor that has guessed wrong.
+ * key unless it is `insecure`, and does not answer a visitor that has the wrong key.
  */
 export async function keysToTry(
   options: NodeOptions,
@@ -20,7 +20,10 @@ export async function keysToTry(
   return hasConsent({}, 'insecure') ? [{}, sealed] : [sealed, {}];
 }
 
-/** Linux tells who listens on loopback, so root finds the key of any user's node. */
+/**
+ * Finds the private key of the user who listens on one of these loopback ports. Linux shows the
+ * owner of each socket, so root can find the key of any user's node.
+ */
 async function keyAt(ports: readonly number[]): Promise<string | null> {
   const tables = await Promise.all(
     ['udp', 'udp6'].map((name) => readFile(`/proc/net/${name}`, 'utf8').catch(() => '')),

@@ -286,9 +286,9 @@ export class ClusterNode implements AsyncDisposable {
    * waits. If the run saves a new value, its count begins anew.
    *
    * @param cron Five fields as in a crontab, six with seconds first, or a nickname such as `@daily`.
-   * @param job If it could have noticed that `run.signal` has aborted, the run counts as interrupted
-   * even if the job returns. By default, the next leader then repeats it. The same holds for the
-   * signal of a lock that the run has taken.
+   * @param job If it could have noticed that `run.signal` has aborted, the run counts as
+   * interrupted even if the job returns. By default, the next leader then repeats it. The same
+   * holds for the signal of a lock that the run has taken.
    * @returns Resolves when `options.signal` aborts or the node closes, and the job has ended.
    * @throws BellwetherError `ERR_OPTIONS`, `ERR_BUSY`, `ERR_NOT_CANDIDATE`; with
    * `onError: 'throw'`, the job's error.
@@ -356,8 +356,8 @@ export class ClusterNode implements AsyncDisposable {
   /**
    * Deletes what the voters keep of a schedule that has ended on every node: its last run, its saved
    * value, its pause and its requests. If the name is scheduled again, it begins as a new schedule.
-   * Any node may call this, and several may at once. Without this call, a worker that takes over the
-   * name finds the runs' saved value.
+   * Any node may call this, and several may at once. Without this call, a worker that takes over
+   * the name finds the runs' saved value.
    *
    * @returns Whether the voters kept anything of the schedule.
    * @throws BellwetherError `ERR_BUSY` if this node has the schedule, or another one still has it
@@ -372,9 +372,9 @@ export class ClusterNode implements AsyncDisposable {
    * Shares `items` evenly among the nodes that call this. Each item is an election, for which `job`
    * runs as under `lead`.
    *
-   * An item that crashes its process is held back for a minute, and twice as long after each further
-   * crash, up to ten minutes. Its owner warns `item-crashes` until the job survives for longer than
-   * before, or you take the item off the list.
+   * An item that crashes its process is held back for a minute, and twice as long after each
+   * further crash, up to ten minutes. Its owner warns `item-crashes` until the job survives for
+   * longer than before, or you take the item off the list.
    *
    * @param name At most 40 characters.
    * @param items A list of strings, or a function that returns one and is called each second.

@@ -3,8 +3,8 @@ export const isThenable = (value: unknown): value is PromiseLike<unknown> =>
   typeof (value as { readonly then?: unknown } | null | undefined)?.then === 'function';
 
 /**
- * Node's own errors are no instances of `Error` inside Jest. Those from a worker thread, and from
- * libraries that inherit without `class`, are only that.
+ * Both checks are needed. Inside Jest, Node's own errors fail `instanceof Error`. Errors from a
+ * worker thread, or from a library that inherits without `class`, pass only `instanceof`.
  */
 export const isError = (value: unknown): value is Error =>
   Error.isError(value) || value instanceof Error;

@@ -3,8 +3,8 @@ import type { DoneReason } from './text/run-doubts.ts';
 /**
  * - `done`: the job returned. With a `reason`, it may not have finished its work.
  * - `failed`: the job threw or timed out. That time runs again only with `retries`.
- * - `interrupted`: the job could have noticed that it was told to stop, threw while its node closed,
- *   or lost its node.
+ * - `interrupted`: the job could have noticed that it was told to stop, threw while its node
+ *   closed, or lost its node.
  * - `skipped`: the job does not run for that time, or not again.
  */
 export type RunOutcome = 'done' | 'failed' | 'interrupted' | 'skipped';

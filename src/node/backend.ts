@@ -49,7 +49,10 @@ export interface VoterClocks extends ClockReadings {
   readonly hasQuorum: boolean;
 }
 
-/** What the blocking calls of the same names answer, for the library's own use. */
+/**
+ * The same results as the blocking calls of these names give. The library reads them here, so that
+ * it does not block.
+ */
 export interface Inspection {
   readonly voters: VotersView;
   readonly health: Health;
@@ -103,7 +106,7 @@ export const COMMANDS = {
   /**
    * Follows `name` while it has readers, or sends the notification `unfollowed`.
    *
-   * @param seen What the first reader has got; null when the last one has gone.
+   * @param seen The leader that the first reader has seen; null when the last one has gone.
    */
   setObserved: call<(name: string, seen: LeaderInfo | null) => void>(),
 
@@ -252,7 +255,7 @@ export type NodeRequests = typeof REQUESTS;
 
 export interface NodeCalls extends NodeCommands, BlockingCalls, NodeRequests {}
 
-/** What the node knows. With a thread, it pushes each change, and reading costs no message. */
+/** The node's state. A node with its own thread pushes each change, so a read costs no message. */
 export interface NodeState {
   members(): readonly Member[];
   self(): Member;

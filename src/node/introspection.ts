@@ -3,7 +3,7 @@ export interface Notice {
   isTaken: boolean;
 }
 
-/** What follows the code of a job through its awaits, timers and callbacks. */
+/** The context that follows the code of a job through its awaits, timers and callbacks. */
 export interface JobContext {
   /** Identifies the node that has started the job. */
   readonly owner: object;
@@ -11,7 +11,7 @@ export interface JobContext {
   readonly notice?: Notice;
 }
 
-/** What a node needs of its JavaScript runtime, to learn exactly what its jobs do. */
+/** The features of the JavaScript runtime with which a node observes its jobs. */
 export interface Introspection {
   /** An `AsyncLocalStorage`. It shows who has started the present code, and not who awaits it. */
   readonly context: {

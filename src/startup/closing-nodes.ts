@@ -5,7 +5,7 @@ import { BellwetherError } from '../common/errors.ts';
 import type { NodeOptions, NodeSettings } from '../node/options/options.ts';
 import { onAbort, waitFor } from '../node/waiting.ts';
 
-/** What no two nodes can have at the same time. */
+/** The resources that no two nodes can have at the same time. */
 interface Place extends Pick<NodeSettings, 'cluster' | 'name' | 'bind'> {
   readonly stateDir: string | undefined;
 }
@@ -15,7 +15,9 @@ type ClosingNode = Place & Pick<Internals, 'backend' | 'closing'>;
 /** How long a node whose jobs have ended at the last moment may need to free its port. */
 const LEAVING_MS = 2_000;
 
-/** The global key of the nodes that close. A hot reload may evaluate another copy of this module. */
+/**
+ * The global key of the nodes that close. A hot reload may evaluate another copy of this module.
+ */
 const CLOSING = Symbol.for('bellwether.closing-nodes');
 const closingNodes = ((globalThis as { [CLOSING]?: Set<ClosingNode> })[CLOSING] ??= new Set());
 
@@ -33,7 +35,7 @@ const placeOf = ({ cluster, name, bind }: NodeSettings, { stateDir }: NodeOption
 /**
  * Lists a node while it closes, and ends its waits when the process has nothing else left to run.
  *
- * @param settings Those that the options ask for, which a sibling does not get.
+ * @param settings The settings that the options ask for. A sibling runs with different ones.
  */
 export function noteWhileClosing(
   { backend, closing }: Internals,
@@ -51,7 +53,8 @@ export function noteWhileClosing(
       if (own.size === 0) process.off('beforeExit', giveUpAll);
     });
     if (backend.isClosed) return;
-    // This voter may stay for a job that can never end, and that only this process could run.
+    // This voter may be waiting for a stuck job of another node in this process. It must not keep
+    // the process alive for that job.
     backend.setTimer(closing.patienceMs + LEAVING_MS, () => {
       const isForNeighbour = closingNodes.values().some((one) => one.closing.awaitedJob !== null);
       if (isForNeighbour && closing.awaitedJob === null) backend.keepProcessAlive(false);

@@ -1,4 +1,4 @@
-// All that only a node with `releaseOnExit` or `onOverrun: 'exit'` needs. Others do not load it.
+// The code for `releaseOnExit` and `onOverrun: 'exit'`. A node without them does not load it.
 
 export { startCompanion } from './exit/companion.ts';
 export { updateReleaseDatagrams } from './exit/release-datagrams.ts';

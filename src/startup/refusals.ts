@@ -48,7 +48,7 @@ async function exposedKey(options: NodeOptions): Promise<Risk> {
   // A node that reads the file only as one of all users would be locked out by `chmod` alone.
   const uid = process.geteuid?.() ?? 0;
   const problem = `all users of this machine can read the key file ${file}`;
-  // Each new container gets this file anew, and has no sudo.
+  // A `chmod` would not help: each new container gets this file anew, and has no sudo.
   if (/^(\/var)?\/run\/secrets\//.test(file))
     return `${problem}; give the secret the mode 0400 and the uid ${uid} in the service's secrets of Compose, or with Podman's \`--secret NAME,uid=${uid},mode=0400\``;
   const isOwner = uid === 0 || (await stat(file)).uid === uid;

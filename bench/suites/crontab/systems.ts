@@ -17,7 +17,10 @@ export interface Started {
 /** Starts a system on the file `jobs` in the folder. */
 export type Start = (folder: string) => Promise<Started>;
 
-/** @param commandsOf The processes of one of three machines, from its node's flags and its socket. */
+/**
+ * @param commandsOf Returns the commands for one machine, given the flags of its node and its
+ * socket.
+ */
 async function threeMachines(
   folder: string,
   leads: RegExp,
@@ -33,7 +36,7 @@ async function threeMachines(
     const own = ['--name', host.name, '--state-dir', join(folder, host.name)];
     const socket = ['--socket', join(folder, `${host.name}.sock`)];
     const onLine = (line: string): unknown => leads.test(line) && leaders.push(programs);
-    // Linux shares the cores out by session, and each guard has its own.
+    // Linux divides CPU time by session, and each guard has its own. So each program gets one too.
     const programs: Program[] = commandsOf([...own, ...shared], socket).map(
       (words) => new Program(['setsid', ...BELLWETHER, ...words], host, onLine),
     );
@@ -56,13 +59,16 @@ export const withAgent: Start = (folder) =>
     ['crontab', join(folder, 'jobs'), '--agent', ...socket],
   ]);
 
-/** One line that is not due, for its memory. Its leader and its standbys have the same processes. */
+/**
+ * Starts `exec` with one schedule that is never due during the run, to measure its memory. The
+ * leader and the standbys have the same processes.
+ */
 export const oneExec: Start = (folder) =>
   threeMachines(folder, /runs the program/, (ofNode) => [
     ['exec', '--election', 'job', '--schedule', '@yearly', ...ofNode, '--', 'true'],
   ]);
 
-/** In a mount namespace, where it finds neither this machine's crontabs nor its running cron. */
+/** Starts Debian's cron in a mount namespace, which hides this machine's own crontabs and cron. */
 export const debianCron: Start = (folder) => {
   mkdirSync(join(folder, 'empty'));
   writeFileSync(join(folder, 'none'), '');

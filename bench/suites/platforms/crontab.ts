@@ -11,7 +11,7 @@ import { copyNewPackage } from './systemd/packages.ts';
 
 const MACHINES = ['n1', 'n2', 'n3'];
 const UNIT = 'bellwether-crontab@app';
-/** What the lines of `app.cron` note, and every how many minutes. */
+/** The period in minutes of each job in `app.cron`, by the name that the job logs. */
 const MINUTES = {
   ...Object.fromEntries(
     ['job', 'sync', 'clean', 'stage', 'input', 'locked'].map((job) => [job, 1]),

@@ -16,7 +16,7 @@ const CRONTABS_MAX = 64;
 
 const refusal = (status: number, message: string): Reply => [status, { message }];
 
-/** Serves the clients `crontab --agent` of an agent. */
+/** The part of an agent that serves its `crontab --agent` clients. */
 export class CrontabDesk {
   readonly #on: SeatHost;
   readonly #leases: LeaseBroker;

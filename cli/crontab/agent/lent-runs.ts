@@ -11,7 +11,7 @@ type Ending = Extract<Told, { type: 'ended' }>;
 export interface Borrower {
   readonly send: (message: FromAgent) => void;
   readonly drainMs: number;
-  /** Called if it has let the lease of a run expire. */
+  /** Called if the client has let the lease of a run expire. */
   readonly onSilent: () => void;
 }
 
@@ -28,7 +28,10 @@ export class LentRuns {
     return this.#runs.size;
   }
 
-  /** Ends as `runDue` does, once the client has revoked the lease or all its time has passed. */
+  /**
+   * Has the client carry out one run. It returns or throws as `runDue` does, once the client has
+   * revoked the lease or the lease has expired.
+   */
   async run(
     { form }: TableLine,
     run: RunWithCheckpoint,

@@ -24,7 +24,10 @@ export class AgentLink {
   readonly #drainMs: number;
   /** The runs in progress, by the ids of their leases. */
   readonly #runs = new Map<string, { stop: AbortController; ended: Promise<unknown> }>();
-  /** Each stream has its own, so that the agent can tell a late message. */
+  /**
+   * The client's id. Each stream gets a new one, so that the agent can recognise a late message
+   * from an earlier stream.
+   */
   #client = '';
   /** Ends the present wait between two posts. */
   #wake = (): void => {};
@@ -70,7 +73,11 @@ export class AgentLink {
     }
   }
 
-  /** Follows one stream of the agent to its end. @returns Why there is none. */
+  /**
+   * Opens a stream from the agent, and reads it to its end.
+   *
+   * @returns Why the stream has ended or could not be opened.
+   */
   async #connect(): Promise<string> {
     this.#leases.checkOwner();
     this.#client = randomUUID();

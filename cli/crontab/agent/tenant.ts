@@ -59,7 +59,8 @@ export class Tenant {
   ): () => void {
     const unlist = this.#on.jobs.jobRegistry.enter(this.#election);
     const state = { isLeaving: false, cancelExpiry: () => {} };
-    // Another machine must take the run up, because this one could tell nobody of its outcome.
+    // A silent client is detached, so that another machine repeats the run. This machine could not
+    // report the run's outcome.
     const onSilent = (): void => this.#detach(client);
     const client: Client = { id, options, drainMs, send, onSilent, unlist, ...state };
     this.#client = client;
@@ -69,7 +70,8 @@ export class Tenant {
 
   /** @returns False if the sender is not, or no longer, the client. */
   take(message: Exclude<ToAgent, { type: 'open' }>): boolean {
-    // A client that was frozen may still have a run, and has its lease for that.
+    // These messages count even from a detached client: one that was frozen may still have a run
+    // and its lease.
     if (message.type === 'started' || message.type === 'ended')
       return (this.#runs.take(message), true);
     const client = this.#client;

@@ -15,7 +15,10 @@ export class Candidacy {
   #bid: AbortController | null = null;
   #lease: Lease | null = null;
 
-  /** @param onChange Called when `isLeader` has changed, with the digest that its tenure found. */
+  /**
+   * @param onChange Called when `isLeader` has changed, with the digest that was saved when the
+   * tenure began.
+   */
   constructor(
     node: AgentNode['node'],
     election: string,
@@ -32,7 +35,10 @@ export class Candidacy {
     return this.#lease?.held === true;
   }
 
-  /** Call this regularly. A bid that has lasted until the next call was not refused. */
+  /**
+   * Bids for the election unless a bid is open. Call this regularly: if a bid is still open at the
+   * next call, the node has accepted it, and `refusal` is cleared.
+   */
   stand(): void {
     if (this.#bid !== null) return void (this.refusal = null);
     const bid = (this.#bid = new AbortController());
@@ -50,7 +56,10 @@ export class Candidacy {
     bid?.abort();
   }
 
-  /** A digest that is not saved can only lose a later tie, so the lines do not wait for this. */
+  /**
+   * Saves the digest in the background. The lines need not wait, because the saved digest only
+   * breaks a later tie.
+   */
   save(digest: string): void {
     this.#lease?.save(digest).catch(() => {});
   }

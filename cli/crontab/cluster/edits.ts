@@ -1,6 +1,6 @@
 import type { Table } from './table.ts';
 
-/** Remembers when each line has changed its form, so that no due time runs in two forms. */
+/** Remembers when each line was edited, so that no due time runs both before and after an edit. */
 export class Edits {
   #table: Table | null = null;
   #lines = new Map<string, { readonly form: string; readonly sinceMs: number }>();
@@ -18,7 +18,7 @@ export class Edits {
     );
   }
 
-  /** Whether an earlier attempt of this run may have had another form. */
+  /** Whether the line may have been edited since an earlier attempt of this run. */
   cameBetween({ name, due, attempt }: { name: string; due: Date; attempt: number }): boolean {
     return attempt > 1 && due.getTime() < (this.#lines.get(name)?.sinceMs ?? -Infinity);
   }

@@ -11,7 +11,10 @@ export interface LineSettings extends RunOptions {
 
 /** The schedule of one line on the active machine. It can end without stopping its run. */
 export class LineSchedule {
-  /** The form that the next run has. Its time and zone never change. */
+  /**
+   * The version of the line that the next run uses. An edit of the time or the zone needs a new
+   * schedule.
+   */
   line: TableLine;
   /** Settles as `ClusterNode.schedule` does. */
   readonly ended: Promise<void>;
@@ -22,7 +25,9 @@ export class LineSchedule {
   /** The term of the run in progress; null without one. */
   #runTerm: number | null = null;
 
-  /** @param after The end of the line's former schedule. Due times that pass until then run late. */
+  /**
+   * @param after The end of the line's former schedule. Due times that pass until then run late.
+   */
   constructor(
     { jobs, backend }: Pick<AgentNode, 'jobs' | 'backend'>,
     line: TableLine,
@@ -51,20 +56,27 @@ export class LineSchedule {
     return this.#isRetired;
   }
 
-  /** Begins no more runs. The run in progress learns nothing of it, so it can still fail. */
+  /**
+   * Begins no more runs. The run in progress is not told to stop, so an error in it still counts as
+   * a failure and not as an interruption.
+   */
   retire(): void {
     this.#isRetired = true;
     if (this.#runTerm === null) this.stop();
   }
 
-  /** The same at a shutdown. Unlike under `exec`, a run that fails then is not repeated, as under cron. */
+  /**
+   * Retires the schedule at a shutdown. A run that fails during the shutdown is not repeated. Cron
+   * behaves the same way, but `exec` does not.
+   */
   finish(): void {
     this.retire();
-    // Voters that are stopped too must stay for the run.
+    // Announces the drain, so that voters that are also stopping keep the quorum until the run
+    // ends.
     if (this.#runTerm !== null) this.#backend.setDraining(this.line.name, this.#runTerm);
   }
 
-  /** Also stops the run in progress. */
+  /** Ends the schedule, and stops the run in progress. */
   stop(): void {
     this.#isRetired = true;
     this.#closing.abort();

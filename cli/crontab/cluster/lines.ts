@@ -18,7 +18,7 @@ export class Lines {
   readonly #job: LineJob;
   /** The latest schedule of each line. It may wait for the run of an earlier one. */
   readonly #schedules = new Map<string, LineSchedule>();
-  /** Also those earlier ones. */
+  /** All schedules that have not ended, including replaced ones that still have a run. */
   readonly #all = new Set<LineSchedule>();
   #wanted: ReadonlyMap<string, TableLine> = new Map();
   #settings: LineSettings | null = null;

@@ -5,7 +5,10 @@ import type { LocalNode } from '../../../src/node/local-node.ts';
 import type { Trouble } from './table.ts';
 import { type Vote, encodeVote, tagOf } from './votes.ts';
 
-/** What this node tells the others about a crontab: its vote as a tag, and its trouble as a row. */
+/**
+ * Publishes this node's state for a crontab: its vote as a gossip tag, and its trouble as a row in
+ * the list of jobs.
+ */
 export class NoticeBoard {
   readonly #local: LocalNode;
   readonly #list: AgentNode['placement']['list'];

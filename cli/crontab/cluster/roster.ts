@@ -3,7 +3,7 @@ import type { Lease } from '../../../src/api/leadership/lease.ts';
 import { BellwetherError } from '../../../src/common/errors.ts';
 import { pause } from '../../../src/node/waiting.ts';
 
-/** What voters of every release can store in one value. */
+/** The size of a page: the longest value that voters of every release can store. */
 const PAGE_BYTES = 256;
 const AGAIN_MS = 2_000;
 
@@ -15,17 +15,20 @@ function unlessNoRoom(error: BellwetherError): void {
 }
 
 /**
- * The names of a crontab's lines, as the voters keep them. So the active machine knows which
- * records to remove, also if the file was edited while no machine ran it.
+ * Stores the names of a crontab's lines on the voters. The active machine learns from them which
+ * records to remove, even if the file was edited while no machine ran it.
  *
- * The names are the saved values of the locks `ELECTION/lines-0`, `ELECTION/lines-1` and so on,
- * separated by spaces. A value that ends with a space has a further one after it.
+ * The names are separated by spaces, and are the saved values of the locks `ELECTION/lines-0`,
+ * `ELECTION/lines-1` and so on. A page that ends with a space is followed by another page.
  */
 export class Roster {
   readonly #on: Pick<AgentNode, 'node' | 'backend'>;
   readonly #election: string;
   readonly #remove: Remove;
-  /** The names that this machine has not removed. They serve where the voters can save nothing. */
+  /**
+   * The names that this machine has seen and not yet removed. They are the fallback if the voters
+   * cannot save the pages.
+   */
   #known: ReadonlySet<string> = new Set();
 
   constructor(on: Pick<AgentNode, 'node' | 'backend'>, election: string, remove: Remove) {
@@ -50,7 +53,7 @@ export class Roster {
   async #try(names: readonly string[], over: AbortSignal): Promise<void> {
     const stored = await this.#read(over);
     const before = new Set(stored.join('').split(' ').filter(Boolean)).union(this.#known);
-    // The new names come first, because a removal may wait for a run that takes hours.
+    // The new names are stored first, because a removal may wait for a run that takes hours.
     const withNew = await this.#write(stored, [...before], over);
     let gone = [...before.difference(new Set(names))];
     while (gone.length > 0) {
@@ -75,7 +78,7 @@ export class Roster {
     return pages;
   }
 
-  /** Writes from the end, so that no page announces one that is not there yet. */
+  /** Writes the last page first, so that no page points to one that does not exist yet. */
   async #write(
     stored: readonly string[],
     names: readonly string[],

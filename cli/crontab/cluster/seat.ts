@@ -20,9 +20,15 @@ import { Turnout } from './turnout.ts';
 import { type Vote, mayRun, votesOf } from './votes.ts';
 
 const REVIEW_MS = 500;
-/** An edit reaches the machines one after another. An outvoted one keeps its lines for this long. */
+/**
+ * An outvoted machine keeps its lines for this long, because an edit reaches the machines one after
+ * another.
+ */
 const OUTVOTED_MS = 2_000;
-/** For how long a machine that has lost a tie relies on the digest that it found. It then reads again. */
+/**
+ * How long a machine that has lost a tie trusts the saved digest. It then bids again, in order to
+ * read the current one.
+ */
 const INCUMBENT_MS = 10_000;
 
 export type SeatHost = Pick<AgentNode, 'node' | 'jobs' | 'placement'> & {
@@ -35,7 +41,7 @@ export type SeatHost = Pick<AgentNode, 'node' | 'jobs' | 'placement'> & {
  * one machine while all other lines have moved on.
  */
 export class Seat {
-  /** What is wrong in the process that has the file. */
+  /** A problem of the process that has the file, such as a mistake in that file. */
   ownTrouble: Trouble | null = null;
   readonly #on: SeatHost;
   readonly #election: string;
@@ -51,9 +57,9 @@ export class Seat {
   #offer: { readonly table: Table; readonly settings: LineSettings } | null = null;
   /** The table whose lines this machine begins; null unless it is the active one. */
   #active: { readonly table: Table; readonly over: AbortController } | null = null;
-  /** The digest that the last tenure has found. */
+  /** The saved digest that this node read at the start of its last tenure. */
   #found: { readonly digest: string | null; readonly atMs: number } | null = null;
-  /** When the offer could last have run. */
+  /** The last time at which this machine's file was not outvoted. */
   #mayRunMs = -Infinity;
   #cancelReview = (): void => {};
 
@@ -87,7 +93,8 @@ export class Seat {
   /**
    * Takes the offer back, and hands the crontab over.
    *
-   * @param how What becomes of the runs in progress; see `LineSchedule`.
+   * @param how The method of `LineSchedule` that ends the lines. It decides whether their runs may
+   * finish.
    * @returns Resolves when they have ended.
    */
   async leave(how: 'retire' | 'finish' | 'stop'): Promise<void> {
@@ -141,7 +148,9 @@ export class Seat {
     return ofActive ?? (found && this.#nowMs < found.atMs + INCUMBENT_MS ? found.digest : null);
   }
 
-  /** Whether the file is the one in force, or no crontab that is still starting could outvote it. */
+  /**
+   * Whether the file is the one in force, or no crontab that is still starting could outvote it.
+   */
   #isSettled({ digest }: Table): boolean {
     if (this.#active !== null || (this.#found!.digest ?? digest) === digest) return true;
     return this.#turnout.isSettled(digest, this.#on.backend.members(), this.#nowMs);
@@ -182,7 +191,10 @@ export class Seat {
     );
   }
 
-  /** A file that is in force only while others are away must not cost their lines' pauses. */
+  /**
+   * Removes a line's schedule, unless this file wins only because other machines are away. Their
+   * lines would otherwise lose their records and pauses.
+   */
   async #remove(name: string, over: AbortSignal): Promise<boolean> {
     const { backend } = this.#on;
     if (!this.#turnout.isLasting(this.#active!.table.digest, backend.members())) return false;

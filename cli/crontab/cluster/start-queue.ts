@@ -1,6 +1,9 @@
 import { type TimerSource, waitFor } from '../../../src/node/waiting.ts';
 
-/** A run starts a guard, which keeps a core busy for a moment. A thousand would starve the node. */
+/**
+ * How many runs may be starting at once. Each starts a guard process, which keeps a core busy for a
+ * moment, so a thousand together would starve the node.
+ */
 const STARTING_MAX = 4;
 /** A start that takes longer, as on a home directory that hangs, no longer holds up the others. */
 const START_MS = 2_000;

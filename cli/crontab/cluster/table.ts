@@ -3,15 +3,18 @@ import type { Lease } from '../../../src/api/leadership/lease.ts';
 import type { RunEvent } from '../../../src/common/run-event.ts';
 
 /*
- * What a node knows of a crontab, and what it asks of the process that has the file. The node may
- * be that of an agent, and never sees a command.
+ * The interface between a node and the process that has the crontab's file. The node may belong to
+ * an agent, and never sees a command.
  */
 
-/** `status` and the controls of a schedule list all schedules, which takes too long with more. */
+/**
+ * The most jobs in a crontab. With more, `status` and the controls of a schedule would be too slow,
+ * because they list all schedules.
+ */
 export const JOBS_MAX = 2_000;
 
 export interface TableLine {
-  /** That of its schedule. */
+  /** The name of the line's schedule. */
   readonly name: string;
   readonly cron: string;
   readonly timeZone: string;
@@ -24,7 +27,7 @@ export interface Table {
   readonly lines: readonly TableLine[];
 }
 
-/** Something that `status` shows while it holds. */
+/** A problem that `status` shows for as long as it lasts. */
 export interface Trouble {
   readonly problem: string;
   readonly advice: string;
@@ -42,7 +45,7 @@ export interface Runner {
     lease: Lease,
     onStarted: () => void,
   ): Promise<unknown>;
-  /** Takes the outcome of a run whose line has no schedule any more, and so emits no event. */
+  /** Reports the outcome of a run whose schedule was removed, and so cannot emit the event. */
   report(run: RunEvent): void;
   /** Writes a sentence about the crontab to the log. */
   say(action: string, message: string): void;

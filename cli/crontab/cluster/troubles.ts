@@ -9,7 +9,10 @@ import type { Vote } from './votes.ts';
 
 /** Files may differ for this long, as they do while an edit is copied to the machines. */
 const DIFFER_MS = 3_000;
-/** How often the active machine looks for lines whose lease is elsewhere. Twice in a row counts. */
+/**
+ * How often the active machine checks for lines whose lease is held elsewhere. It reports a line
+ * that two checks in a row have found.
+ */
 const TAKEN_MS = 10_000;
 
 const RENAME = 'give the line another name with "# name:", or stop the other job of that name';
@@ -22,9 +25,12 @@ export class Troubles {
   readonly #board: NoticeBoard;
   #last: string | null = null;
   #lookMs = 0;
-  /** The lines that a node outside this crontab held at the last look. */
+  /**
+   * The lines whose lease another node held at the last check, unless that node was finishing a
+   * run.
+   */
   #elsewhere = new Set<string>();
-  /** One that was also held so at the look before. */
+  /** A line that was held elsewhere at both of the last two checks. */
   #taken: string | null = null;
 
   constructor(backend: NodeBackend, candidacy: Candidacy, lines: Lines, board: NoticeBoard) {
@@ -34,7 +40,7 @@ export class Troubles {
     this.#board = board;
   }
 
-  /** @param outvotedMs For how long this machine's file could not have run. */
+  /** @param outvotedMs How long this machine's file has been outvoted. */
   worst(
     others: ReadonlyMap<string, Vote>,
     digest: string,

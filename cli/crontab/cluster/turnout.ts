@@ -4,7 +4,10 @@ import { isVisitor } from '../../../src/common/names/visitors.ts';
 /** A crontab that restarts, or starts after a power cut, is back within this time. */
 const SETTLE_MS = 10_000;
 
-/** Which machines take part in the vote. One that is alone for a moment may have an old file. */
+/**
+ * Tracks which machines vote on the file. A machine that is briefly alone must not win at once,
+ * because its file may be outdated.
+ */
 export class Turnout {
   /** The digests of the other machines, by their names. */
   #digests: ReadonlyMap<string, string> = new Map();

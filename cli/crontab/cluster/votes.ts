@@ -1,12 +1,12 @@
 import { type Member, isRunning } from '../../../src/common/member.ts';
 
-/** What a machine tells the others of its crontab, in the tag `~cron:ELECTION`. */
+/** The state of a machine's crontab, which it gossips in the tag `~cron:ELECTION`. */
 export interface Vote {
-  /** That of its file; null while it stops. */
+  /** The digest of the machine's file; null while the machine is stopping. */
   readonly digest: string | null;
-  /** It begins the runs. */
+  /** Whether this is the machine that begins the runs. */
   readonly isActive: boolean;
-  /** It finishes runs of lines that it has given up. */
+  /** Whether the machine still has runs of lines that it has given up. */
   readonly isFinishing: boolean;
 }
 

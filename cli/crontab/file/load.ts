@@ -11,13 +11,13 @@ export const FILE_BYTES_MAX = 1_048_576;
 
 export interface Source extends Dialect {
   readonly path: string;
-  /** False if no line will run here, so that this machine need not be fit for it. */
+  /** False for `--list`, which skips the checks that concern only this machine. */
   readonly isToRun: boolean;
 }
 
 /** Why a file cannot be used. */
 export class BadCrontab extends UsageError {
-  /** What other machines may know of it. A problem can quote a command, and this does not. */
+  /** The description that other machines see. Unlike the problems, it never quotes a command. */
   readonly summary: string;
 
   constructor(problems: readonly string[], summary: string) {
@@ -59,7 +59,10 @@ export async function crontabOf(text: string, source: Source): Promise<Crontab> 
   );
 }
 
-/** What this machine lacks. Otherwise that would show only after a failover. */
+/**
+ * Checks that this machine has the users and the sendmail that the jobs need. Otherwise a missing
+ * one would show only after a failover.
+ */
 async function machineProblems(jobs: readonly Job[]): Promise<Problem[]> {
   const problems: Problem[] = [];
   const mailed = jobs.find(({ variables }) => variables['MAILTO']);

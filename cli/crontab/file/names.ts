@@ -2,9 +2,12 @@ import { createHash } from 'node:crypto';
 import { basename } from 'node:path';
 import { NAME_MAX } from '../../../src/common/wire/read-fields.ts';
 
-/** The election of a crontab without `--election`. Any other begins the names of its lines. */
+/**
+ * The election of a crontab without `--election`. Any other election name becomes a prefix of the
+ * generated names of its lines.
+ */
 export const DEFAULT_CRONTAB = 'crontab';
-/** With this, a line's name still has room for a word of its command. */
+/** The longest name of a crontab. It leaves room in a line's name for a word of the command. */
 export const CRONTAB_NAME_MAX = 40;
 
 const WORDS_MAX = 24;
@@ -30,13 +33,13 @@ export function nameFrom(command: string, identity: unknown, crontab: string): s
   return `${prefix}${words || 'job'}-${digestOf(identity, DIGITS)}`;
 }
 
-/** Another name with the same words. */
+/** Replaces the hash at the end of a generated name. */
 export const withDigestOf = (name: string, identity: unknown): string =>
   name.slice(0, -DIGITS) + digestOf(identity, DIGITS);
 
 /**
- * The program, and the word after it if that is a plain one. All members see a name, so it takes
- * nothing from options, URLs or quotes, where the passwords are.
+ * Returns the program's name, and the next word if that is a plain one. Options, URLs and quoted
+ * text are left out, because they may hold passwords and all members see the name of a line.
  */
 function wordsOf(command: string): string {
   const commands = command.split(/&&|\|\||;/);

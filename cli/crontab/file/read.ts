@@ -17,13 +17,16 @@ import {
 import { checkZone, cronOf, firstDueMs } from './times.ts';
 
 export const VARIABLES_MAX = 1_000;
-/** Linux takes twice this for one argument or variable, and the shell rule adds to a command. */
+/**
+ * Linux allows twice this size for one argument or variable. The margin is for the text that
+ * `shellCommand` adds.
+ */
 export const LINE_BYTES_MAX = 65_536;
 /** Reading an expression takes up to a millisecond, and the node may share this thread. */
 const LINES_PER_TURN = 20;
 
 export interface Job extends TableLine, Omit<JobText, 'time'> {
-  /** That of its line, from 1. */
+  /** The job's line number in the file, counted from 1. */
   readonly number: number;
   /** The variables that the file has set above it. */
   readonly variables: Readonly<Record<string, string>>;
@@ -77,13 +80,15 @@ export async function readCrontab(text: string, dialect: Dialect, nowMs: number)
   return { jobs, digest, problems };
 }
 
-/** What earlier lines mean for the next one. */
+/**
+ * Reads a crontab line by line, and keeps the variables and the name that apply to the next job.
+ */
 class Reader {
   readonly jobs: Job[] = [];
   readonly #dialect: Dialect;
   readonly #nowMs: number;
   readonly #variables = new Map<string, string>();
-  /** The jobs between two settings share this. */
+  /** A copy of the variables, which all jobs share until the next assignment. */
   #snapshot: { readonly variables: Job['variables']; readonly digest: string } | null = null;
   #nextName: string | null = null;
   /** The line of the job to which each `# name:` belongs. */
@@ -149,8 +154,9 @@ class Reader {
 }
 
 /**
- * One command may stand on several lines. Their names then also come from their times, because by
- * its place a line could inherit the record and the pause of another. Equal lines are numbered.
+ * Gives distinct names to lines that have the same command. The names depend on the times and not
+ * on the order, or a line that moves could inherit the record and the pause of another. Lines that
+ * also have the same time are numbered.
  */
 function nameRepeated(jobs: readonly Job[]): Job[] {
   const namesakes = Map.groupBy(jobs, ({ name }) => name);

@@ -1,6 +1,6 @@
 /* The forms of one line of a crontab, as cronie and Debian's cron read them. */
 
-/** What is wrong with one line. */
+/** A mistake in one line of a crontab. */
 export class BadLine extends Error {}
 
 /** A line with a time and a command, in its parts. */
@@ -10,7 +10,7 @@ export interface JobText {
   /** Null unless the file has that column. */
   readonly user: string | null;
   readonly command: string;
-  /** What follows the first `%`; empty without one. */
+  /** The command's standard input: the text after the first `%`, or empty if there is none. */
   readonly input: string;
   /** Set by cronie's `-n`. */
   readonly mailsOnlyFailures: boolean;
@@ -38,7 +38,10 @@ export function settingIn(line: string): readonly [name: string, value: string] 
 export const nameIn = (comment: string): string | null =>
   /^#+\s*name\s*:\s*(\S+)$/i.exec(comment)?.[1] ?? null;
 
-/** Whether the comment is a job that somebody has switched off, and so takes the name above it. */
+/**
+ * Whether the comment is a commented-out job. A `# name:` above such a job must not pass to the
+ * next one.
+ */
 export const isDisabledJob = (comment: string): boolean => DISABLED_JOB.test(comment);
 
 export function jobIn(line: string, hasUser: boolean): JobText {
@@ -59,7 +62,7 @@ export function jobIn(line: string, hasUser: boolean): JobText {
   if (command.trim() === '')
     throw new BadLine(`the time needs ${hasUser ? 'a user and ' : ''}a command after it`);
   return {
-    // The start of an interval needs its capital letters.
+    // Lowers the case only up to an interval's start time, whose `T` and `Z` must stay capitals.
     time: time.replace(/^.*?(?=\d{4}-\d\d-\d\d|$)/s, (words) => words.toLowerCase()).split(/\s+/),
     user,
     command,

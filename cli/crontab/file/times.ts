@@ -9,9 +9,11 @@ import { BadLine } from './syntax.ts';
 const IN_ORDER = [FIELDS.minute, FIELDS.hour, FIELDS.day, FIELDS.month, FIELDS.dayOfWeek];
 
 /**
- * The expression of a schedule for the time of a line. It differs where cron accepts more.
+ * Translates the time of a line into a schedule's expression. It rewrites the forms that only cron
+ * accepts.
  *
- * @param seed Decides a `~`. cronie draws at each start, but all machines must agree.
+ * @param seed Determines the value of a `~`. cronie picks a random one at each start, but here all
+ * machines must agree.
  */
 export function cronOf(time: readonly string[], seed: string): string {
   if (time[0]!.startsWith('@')) return time.join(' ');

@@ -4,14 +4,20 @@ import { pause } from '../../../src/node/waiting.ts';
 import { BadCrontab, type Source, crontabOf, readText } from './load.ts';
 import type { Crontab } from './read.ts';
 
-/** Events of the file system would miss a replaced link, as in a ConfigMap, and a network mount. */
+/**
+ * The file is polled, because file system events miss changes on a network mount, and a replaced
+ * link as in a ConfigMap.
+ */
 const LOOK_MS = 400;
-/** A bad file is read again after this many looks, because its user or sendmail may be there now. */
+/**
+ * A bad file is read again after this many polls, because a missing user or sendmail may have been
+ * installed since.
+ */
 const RETRY_LOOKS = 25;
 
 /**
  * Calls `onRead` after each change of the file, until `over` aborts. A file counts only once two
- * looks have found it the same, because an editor or `scp` may have written half of it.
+ * polls have found it unchanged, because an editor or `scp` may have written half of it.
  */
 export async function watchCrontab(
   source: Source,

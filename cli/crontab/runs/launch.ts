@@ -7,7 +7,7 @@ import { lookUpUser, ownUser } from './users.ts';
 /** How a line's command is started. */
 export interface Launch extends Pick<GuardOptions, 'command' | 'directory' | 'user'> {
   readonly userName: string;
-  /** What it gets beside the variables of this process. */
+  /** The variables that the command gets in addition to those of this process. */
   readonly env: Readonly<Record<string, string>>;
 }
 

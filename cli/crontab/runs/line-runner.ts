@@ -16,7 +16,10 @@ import { OutputLog } from './output-log.ts';
 
 /** A daemon that a job has detached may keep the output open. The run does not wait for it. */
 const LAST_OUTPUT_MS = 500;
-/** An outvoted machine goes on with its former file for a moment, which may be several edits old. */
+/**
+ * How many versions of the file are kept. An outvoted machine briefly goes on running its former
+ * file, which may be several edits old.
+ */
 const FILES_KEPT = 8;
 
 export interface RunnerSettings<L> extends Pick<

@@ -12,7 +12,12 @@ export const findSendmail = (): string | null =>
 
 const addressesIn = (value: string): string[] => value.split(/[\s,]+/).filter(Boolean);
 
-/** Cron sends no mail to an address that it finds unsafe, and says so only then. @throws BadLine */
+/**
+ * Checks the addresses when the file is read. Cron reports an unsafe address only when it has mail
+ * for it, and then sends none.
+ *
+ * @throws BadLine
+ */
 export function checkMailSetting(name: string, value: string): void {
   if (name !== 'MAILTO' && name !== 'MAILFROM') return;
   const addresses = addressesIn(value);

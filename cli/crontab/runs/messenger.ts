@@ -7,17 +7,19 @@ import { type Journal, reportUndelivered } from '../../exec/failures/undelivered
 import type { Trouble } from '../cluster/table.ts';
 import { type Mailed, findSendmail, mailOf } from './mail.ts';
 
-/** For how long `status` shows a program that has failed, unless it works before then. */
+/**
+ * How long `status` shows a failure of sendmail or the hook, unless that program succeeds first.
+ */
 const TROUBLE_MS = 3_600_000;
 
 /** Tells people of a crontab's runs, by mail and through `--on-failure`. */
 export class Messenger {
   readonly #log: Journal;
   readonly #onChange: () => void;
-  /** Each has its own, so that a sendmail that hangs delays no hook. */
+  /** Mail and hooks have separate queues, so that a hanging sendmail delays no hook. */
   readonly #couriers = { mail: new Courier(), hook: new Courier() };
   readonly #hook: FailureHook | null;
-  /** By program. */
+  /** The latest failure of each program: sendmail or the hook. */
   readonly #troubles = new Map<string, Trouble>();
 
   /** @param onChange Called when `trouble` may have changed. */
@@ -38,7 +40,7 @@ export class Messenger {
     this.#hook?.onAttempt(name, due, tail);
   }
 
-  /** Takes each event about a line. */
+  /** Call this with each event that concerns a line of the crontab. */
   onLine(line: Line): void {
     this.#hook?.onLine(line);
   }

@@ -1,15 +1,16 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 
-/** A longer line is broken, so that output without line ends costs no more memory than other. */
+/** A longer line is split, so that output without newlines cannot fill the memory. */
 const LINE_BYTES_MAX = 8_192;
 /**
- * What one run may log in each `WINDOW_MS`. Each line counts for its bytes and for `LINE_COST`.
- * Without a limit, a job that prints gigabytes would fill the memory or have to wait for the log.
+ * The number of bytes that one run may log in each `WINDOW_MS`. Each line costs its length plus
+ * `LINE_COST`. Without a limit, a job that prints gigabytes would fill the memory or have to wait
+ * for the log.
  */
 export const WINDOW_BYTES = 2_000_000;
 const WINDOW_MS = 10_000;
 const LINE_COST = 100;
-/** The thread that writes the lines also renews the leases. */
+/** Lines are written in batches, because the same thread must also renew the leases. */
 const LINES_PER_TURN = 50;
 
 /** Turns the output of one run into lines for the log. */
@@ -45,7 +46,11 @@ export class OutputLog {
     this.#rest = Buffer.alloc(0);
   }
 
-  /** Also writes what still waits for its line end. @returns Resolves when all is written. */
+  /**
+   * Writes all buffered output, including a last line without a newline.
+   *
+   * @returns Resolves when all is written.
+   */
   async flush(): Promise<void> {
     if (this.#rest.length > 0) this.#line(this.#rest);
     this.#rest = Buffer.alloc(0);

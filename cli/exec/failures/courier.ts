@@ -9,7 +9,10 @@ import { openInput, openPipe } from './output-pipe.ts';
 
 const LIMIT_MS = 60_000;
 const AT_ONCE = 8;
-/** What may wait behind programs that hang. Each errand counts for its input and a kilobyte. */
+/**
+ * Limits the queue that builds up behind hanging programs. Each errand costs the size of its input
+ * plus a kilobyte.
+ */
 const WAITING_BYTES_MAX = 16 * 1_048_576;
 /** A child that the program has left behind may keep its standard error open. */
 const LAST_WORDS_MS = 200;
@@ -18,13 +21,16 @@ export interface Errand {
   readonly command: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
   readonly input: Buffer;
-  /** Gets why it has failed, or null. */
+  /** Called with the reason why the program has failed, or with null if it has succeeded. */
   readonly onEnd: (failure: string | null) => void;
 }
 
 const weightOf = ({ input }: Errand): number => input.length + 1_024;
 
-/** Runs the programs that tell somebody of a run. No job waits for them, and none runs for ever. */
+/**
+ * Runs the programs that report on a run: sendmail and the failure hook. No job waits for them, and
+ * each has a time limit.
+ */
 export class Courier {
   readonly #limitMs: number;
   readonly #waiting: Errand[] = [];
@@ -44,7 +50,10 @@ export class Courier {
     this.#next();
   }
 
-  /** Resolves when all errands have ended. After the limit of one, or at `signal`, it ends them. */
+  /**
+   * Resolves when all errands have ended. It kills the remaining ones when `signal` aborts, or when
+   * the time limit of one errand has passed.
+   */
   async close(signal: AbortSignal): Promise<void> {
     const end = (): void => this.#over.abort();
     const timer = setTimeout(end, signal.aborted ? 0 : this.#limitMs);

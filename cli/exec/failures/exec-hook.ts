@@ -6,7 +6,7 @@ import { openPipe } from './output-pipe.ts';
 import { type Journal, reportUndelivered } from './undelivered.ts';
 import { WatchedOutput } from './watched-output.ts';
 
-/** What the hook needs of its `Program`. */
+/** The parts of a `Program` that the hook needs. */
 interface Watched {
   readonly settings: Journal & { readonly election: string };
   readonly guarded: GuardedCommand;
@@ -47,7 +47,7 @@ export class ExecHook {
     this.#hook.onLine(line);
   }
 
-  /** Keeps the end of what the program writes during `attempt`. */
+  /** Calls `attempt`, and keeps the end of the program's output for the hook. */
   async during<T>(due: Date, attempt: () => Promise<T>): Promise<T> {
     this.#hook.onAttempt(this.#program!.settings.election, due, this.#output!.beginRun());
     try {

@@ -5,7 +5,10 @@ import { shellCommand } from '../shell-line.ts';
 import type { Courier } from './courier.ts';
 import type { OutputTail } from './output-tail.ts';
 
-/** Why nobody will do the work of this due time; null if somebody has, still may, or should not. */
+/**
+ * Returns why the work of this due time is lost. Returns null if the work is done, may still be
+ * done, or was dropped on purpose.
+ */
 export function failureOf({ outcome, reason, attempt }: RunEvent): string | null {
   if (outcome === 'failed') return reason ?? 'failed';
   if (outcome !== 'skipped' || reason === 'cancelled') return null;
@@ -14,14 +17,16 @@ export function failureOf({ outcome, reason, attempt }: RunEvent): string | null
   return isLost ? reason : null;
 }
 
-/** Runs `--on-failure` once for each run that has failed for good. It reads the lines of the log. */
+/**
+ * Runs `--on-failure` once for each run that has failed for good. It reads the lines of the log.
+ */
 export class FailureHook {
   readonly #command: readonly string[];
   readonly #courier: Pick<Courier, 'send'>;
   readonly #onEnd: (name: string, failure: string | null) => void;
   /** By schedule: the output of its last attempt here, until its run has an outcome. */
   readonly #outputs = new Map<string, { readonly dueMs: number; readonly tail: OutputTail }>();
-  /** The schedules whose attempt has just failed, and is tried again. */
+  /** The schedules whose attempt has just failed and will be retried. */
   readonly #retried = new Set<string>();
 
   constructor(

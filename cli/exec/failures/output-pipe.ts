@@ -12,25 +12,34 @@ export interface OutputPipe {
   readonly fd: number;
 }
 
-/** Starting `mkfifo` takes this thread as long as starting a guard, so one call makes several. */
+/**
+ * One call of `mkfifo` makes several pipes, because spawning it blocks this thread for as long as
+ * spawning a guard does.
+ */
 const BATCH = 8;
 const spares: (readonly [read: number, write: number])[] = [];
 
 /**
- * A real pipe. `spawn` would make a socket, on which `echo > /dev/stderr` fails.
+ * Opens a real pipe. `spawn` would make a socket, on which `echo > /dev/stderr` fails.
  *
- * @returns Null if none can be made, as on a full disk. The job that frees that disk must still run.
+ * @returns Null if no pipe can be made, as on a full disk. It does not throw, because the job that
+ * frees that disk must still run.
  */
 export async function openPipe(): Promise<OutputPipe | null> {
   const ends = spares.pop() ?? (await makePipes().catch(() => undefined));
   return ends ? { reader: new Socket({ fd: ends[0], writable: false }), fd: ends[1] } : null;
 }
 
-/** @returns One of them. The others become spares. */
+/**
+ * Makes a batch of pipes.
+ *
+ * @returns One of the pipes. The others become spares.
+ */
 async function makePipes(): Promise<(typeof spares)[number] | undefined> {
   await using folder = await mkdtempDisposable(join(tmpdir(), 'bellwether-'));
   const paths = Array.from({ length: BATCH }, (_, i) => join(folder.path, String(i)));
-  // A job of another user opens it again through /dev/stderr. The folder keeps everybody else out.
+  // The mode lets another user's job reopen the pipe through /dev/stderr. The private folder keeps
+  // all other users out.
   await promisify(execFile)('mkfifo', ['-m', '622', ...paths], { env: { PATH: '/usr/bin:/bin' } });
   for (const path of paths) {
     const read = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
@@ -40,9 +49,11 @@ async function makePipes(): Promise<(typeof spares)[number] | undefined> {
 }
 
 /**
- * The same for a child's input, which `cat /dev/stdin` opens again. It is a file without a name.
+ * Puts a child's input into an unlinked file. Unlike a socket, a file can be reopened, as by `cat
+ * /dev/stdin`.
  *
- * @returns Its descriptor, which the caller closes. If there is no room, the bytes for a socket.
+ * @returns The descriptor, which the caller closes. If the file cannot be written, it returns the
+ * bytes, which the caller sends through a socket.
  */
 export async function openInput(bytes: Buffer): Promise<number | Buffer> {
   try {

@@ -11,7 +11,7 @@ export class OutputTail {
     return this.#allBytes === 0;
   }
 
-  /** What was kept, behind a line that says how much was not. */
+  /** The kept output. If its start was cut off, a first line says how many bytes are missing. */
   get bytes(): Buffer {
     let kept = Buffer.concat(this.#parts).subarray(-TAIL_BYTES);
     if (kept.length === this.#allBytes) return kept;

@@ -10,7 +10,7 @@ export interface Journal {
 }
 
 /**
- * Says in the log and in the history that nobody has heard of a run.
+ * Says in the log and in the history that the notification about a run was not delivered.
  *
  * @param what The program that has failed, such as `sendmail`.
  */

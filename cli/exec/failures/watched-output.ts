@@ -5,11 +5,15 @@ import { OutputTail } from './output-tail.ts';
 
 /** How often a reader that has stalled is tried again. */
 const RETRY_MS = 20;
-/** What a program has written before its end is read within this time, unless the reader stalls. */
+/**
+ * The last output of a program that has ended is read within this time, unless the reader stalls.
+ */
 const SETTLE_MS = 20;
 const STALLED_MS = 1_000;
 
-/** Passes the output of the program of `exec` on unchanged, and keeps its end for `--on-failure`. */
+/**
+ * Passes the output of the program of `exec` on unchanged, and keeps its end for `--on-failure`.
+ */
 export class WatchedOutput {
   #tail = new OutputTail();
   #writing = 0;
@@ -20,7 +24,7 @@ export class WatchedOutput {
     this.#passOn(stderr!, 2).catch(() => {});
   }
 
-  /** @returns What gets the output from now on. */
+  /** @returns The tail that collects the output from now on. */
   beginRun(): OutputTail {
     return (this.#tail = new OutputTail());
   }
@@ -32,7 +36,10 @@ export class WatchedOutput {
     while (this.#writing > 0 && performance.now() < endMs);
   }
 
-  /** A reader that stalls holds the program up, as it would without this, and never the node. */
+  /**
+   * Copies one stream. A stalled reader blocks the program, as it would with a direct pipe, but
+   * never blocks the node.
+   */
   async #passOn(from: Socket, fd: 1 | 2): Promise<void> {
     const write = nonBlockingWriter(fd);
     for await (let part of from.unref() as AsyncIterable<Buffer>) {

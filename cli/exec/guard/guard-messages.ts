@@ -99,7 +99,10 @@ export interface GuardOptions {
   readonly withheld?: NodeJS.ProcessEnv;
   /** The path that each start follows anew. Default: the directory of the guard. */
   readonly directory?: string | undefined;
-  /** The guard becomes this user before it starts the command. That takes root, and is for good. */
+  /**
+   * The guard becomes this user before it starts the command. That needs root, and cannot be
+   * undone.
+   */
   readonly user?: GuardUser | undefined;
   /**
    * Default: a command of `lock`.

@@ -60,7 +60,10 @@ export interface MarkedJob {
 }
 
 type Output = 'inherit' | 'pipe' | OutputPipe;
-/** The standard streams of the command. Bytes are all of its input, and descriptors are closed. */
+/**
+ * The standard streams of the command. A buffer is the command's whole input. `GuardedCommand`
+ * closes the descriptors once the guard has inherited them.
+ */
 export type GuardStdio = readonly ['inherit' | 'ignore' | number | Buffer, Output, Output];
 
 interface RunningCommand {

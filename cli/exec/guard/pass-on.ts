@@ -12,9 +12,10 @@ const has = (signals: number, name: NodeJS.Signals): boolean =>
   (signals & (1 << (constants.signals[name] - 1))) !== 0;
 
 /**
- * Sends a signal such as SIGUSR1 to the first processes of the program that handle it. A wrapper
- * that does not would die, and leave the server behind it without the signal. The others are spared
- * too, such as the `tee` of a pipeline. If none handles it, the programs behind the shells get it.
+ * Sends a signal such as SIGUSR1 to the outermost processes of the program that have a handler for
+ * it. A wrapper without a handler would die, and the server behind it would never get the signal.
+ * Other processes without a handler are spared too, such as the `tee` of a pipeline. If no process
+ * has a handler, the signal goes to the programs that the shells have started.
  */
 export function passOn(firstPid: number, name: NodeJS.Signals): void {
   const all = readProcesses() ?? [];
@@ -22,16 +23,17 @@ export function passOn(firstPid: number, name: NodeJS.Signals): void {
   // With `hidepid`, /proc does not show a program such as `sudo`.
   if (first === undefined) return signal(firstPid, name);
   const childrenOf = (one: Process): Process[] => all.filter(({ parent }) => parent === one.pid);
-  // The subshells of a script show its handlers, and would still die of the signal.
+  // A subshell appears to have its script's handlers, but would still die of the signal.
   const inherits = (one: Process): boolean => {
     const parent = one.isFork ? all.find(({ pid }) => pid === one.parent) : undefined;
     if (parent === undefined) return false;
     return parent.isFork ? inherits(parent) : has(parent.caughtSignals, name);
   };
-  // Any Node.js catches SIGUSR1, for its debugger.
+  // A package runner does not count: every Node.js process catches SIGUSR1, for its debugger.
   const catches = (one: Process): boolean =>
     has(one.caughtSignals, name) && !inherits(one) && !isPackageRunner(one);
-  // With a trap on EXIT, bash catches all fatal signals, even this rare one, but only to die of them.
+  // With a trap on EXIT, bash catches all fatal signals, but then dies of them. A handler for the
+  // rare SIGVTALRM reveals such a shell.
   const mayDie = (one: Process): boolean => has(one.caughtSignals, 'SIGVTALRM') && isShell(one.pid);
   const handlers = (one: Process): Process[] =>
     catches(one) && !mayDie(one) ? [one] : childrenOf(one).flatMap(handlers);

@@ -26,7 +26,9 @@ export function spawnIn(
   return spawn(file!, args, { stdio, env, detached: true });
 }
 
-/** The options `uid` and `gid` of `spawn` would leave the command without the user's other groups. */
+/**
+ * The options `uid` and `gid` of `spawn` would leave the command without the user's other groups.
+ */
 export function becomeUser({ name, uid, gid }: GuardUser): void {
   (process as typeof process & { initgroups(user: string, gid: number): void }).initgroups(
     name,

@@ -6,7 +6,7 @@ import { isReference } from '../../election/values/reference.ts';
 import type { NodeBackend } from '../../node/backend.ts';
 
 export interface ListedValue {
-  /** What `bellwether saved` takes as its NAME. */
+  /** The NAME to pass to `bellwether saved`. */
   readonly name: string;
   readonly bytes: number;
 }

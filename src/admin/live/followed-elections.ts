@@ -15,7 +15,7 @@ const isItem = (name: string): boolean => /[/#]/.test(name);
 
 /** Makes a node follow the cluster's elections, so that it hears of their leaders. */
 export class FollowedElections {
-  /** The items behind the hashed names among them. */
+  /** The items of the followed elections whose names are hashes. */
   readonly items = new Map<string, string>();
   readonly #node: ClusterNode;
   readonly #followed = new Set<string>();

@@ -29,8 +29,8 @@ export interface Present {
 }
 
 /**
- * The answer to `GET /ui/items?election=…`: `Acme Corp` for `tenants#` and its hash. It lacks
- * the items that the node does not know.
+ * The answer to `GET /ui/items?election=…`. It maps a hashed election such as `tenants#…` to its
+ * item, such as `Acme Corp`. Items that the node does not know are left out.
  */
 export type ItemNames = Readonly<Record<string, string>>;
 

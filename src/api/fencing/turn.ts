@@ -19,7 +19,10 @@ interface Connection {
 /** Holds the turns in whose callbacks the present code runs. */
 type Context = AsyncLocalStorage<readonly Turn[]>;
 
-/** One for all connections, because each storage that has a value slows down all that follows. */
+/**
+ * All connections share one context, because each `AsyncLocalStorage` that has a value slows down
+ * all later asynchronous calls.
+ */
 const sharedContext = (): Context => sharedByCopies('turn-context', () => new AsyncLocalStorage());
 
 const turnsIn = (context: Context): readonly Turn[] => [context.getStore() ?? []].flat();
@@ -94,7 +97,8 @@ export class Turn {
   async run<T>(work: () => Promise<T>, isPrivate: boolean): Promise<T> {
     const { context } = this.#connection;
     this.isCaller = () => isPrivate || turnsIn(context).includes(this);
-    // Without the turns that have ended, rounds that start each other would form an endless chain.
+    // Ended turns are dropped. Otherwise calls that each start the next would make this list grow
+    // for ever.
     const outer = turnsIn(context).filter((turn) => turn.isCaller());
     try {
       return await (isPrivate ? work() : context.run([...outer, this], work));

@@ -68,9 +68,11 @@ const RETRIES_MAX = 1_000_000;
 export interface ScheduleExtras {
   readonly lead?: LeadOptions;
   readonly drainMs?: number;
-  /** It begins only after this. Its due times count from the call all the same. */
+  /** The schedule begins only after this promise. Its due times still count from the call. */
   readonly after?: Promise<unknown> | undefined;
-  /** Its program stops by the signals of the process, and not when the node closes. */
+  /**
+   * Set for a program that is stopped by the process's signals, and not by the closing of the node.
+   */
   readonly stopping?: Pick<Stopping<Lease>, 'closingOf' | 'setInRun'>;
 }
 
@@ -343,7 +345,8 @@ export class Jobs {
 
   #stopping(ofProgram: ScheduleExtras['stopping']): Stopping<Lease> {
     const [backend, campaigns] = [this.#backend, this.#campaigns];
-    // The node forgets a tenure with its lease, which a run can outlast.
+    // The tenure is kept here, because the node forgets it when the lease ends, and a run can last
+    // longer.
     let tenure: Tenure | null = null;
     return {
       closingOf: ofProgram?.closingOf ?? (() => campaigns.closingFor('run')),

@@ -19,7 +19,12 @@ import { watchValue } from './value-watch.ts';
 /** How long a worker gets to hand its name over. Its drain timeout is not known here. */
 const BORROW_MS = 60_000;
 
-/** @internal For a name that is a schedule's, or was one, that is the value of its runs. */
+/**
+ * Finds the user's value of a name. If the name has the record of a schedule, that is the value
+ * which its runs have saved.
+ *
+ * @internal
+ */
 export const usersValueAt =
   (backend: NodeBackend): UsersValue =>
   async (name, found, signal) =>

@@ -247,7 +247,10 @@ export class Campaigns {
     return this.#withoutRecord.getOrInsertComputed(lease, () => withoutRecord(lease));
   }
 
-  /** Call this when the program asks for a lease that it does not hold. A run may then stop early. */
+  /**
+   * Call this when the program asks for a lease that it does not hold. A run may take that answer
+   * as a reason to stop early, so it can count as having noticed a stop.
+   */
   denyLease(name: string): null {
     const notice = this.introspection.context.getStore()?.notice;
     const tenure = this.tenureOf(name);
@@ -356,7 +359,7 @@ export class Campaigns {
     return closing?.aborted ?? this.#backend.isClosed;
   }
 
-  /** A run whose call is refused has learned that its node closes. */
+  /** Returns the error for a call on a closing node. A run that gets it has noticed the stop. */
   #refusal(notice: Notice | undefined): unknown {
     if (notice !== undefined) notice.isTaken = true;
     return this.#closing.reason;

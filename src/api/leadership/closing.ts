@@ -57,14 +57,17 @@ export class Closing {
     else this.#leave(0);
   }
 
-  /** The process exits. A child process that was given a job's signal then ends with it. */
+  /**
+   * Call this when the process exits, so that a child process that was given a job's signal ends
+   * too.
+   */
   abortSignals(): void {
     for (const tenure of this.#campaigns.work.unfinished)
       tenure.lose({ reason: 'shutdown', overrunMs: 0 });
     void this.#perPartition.close();
   }
 
-  /** What is left of the grace and the drain. */
+  /** The time that is left of the grace and the drain. */
   get patienceMs(): number {
     return Math.max(0, this.#drainedMs - this.#nowMs);
   }
@@ -92,14 +95,17 @@ export class Closing {
     for (const leave of this.#leaves) await leave;
   }
 
-  /** Half of the time is the grace, as long as the cleanup keeps a whole drain. */
+  /**
+   * Limits how long closing may take. The grace gets half of that time, but always leaves a whole
+   * drain for the cleanup.
+   */
   #limit(timeoutMs: number): void {
     if (this.#backend.isClosed || this.#nowMs + timeoutMs >= this.#endMs) return;
     this.#endMs = this.#nowMs + timeoutMs;
     const isLeaving = this.#leaves.length > 0;
     this.#backend.setTimer(timeoutMs, () => {
       this.#givenUp.abort();
-      // A leave that has begun since then keeps the limit by itself.
+      // Only an earlier leave must be cut short. One that began later already knows this limit.
       if (isLeaving) this.#leave(0);
     });
     this.#limitGrace(Math.max(0, Math.min(timeoutMs / 2, timeoutMs - this.#drainMs)));
@@ -128,7 +134,8 @@ export class Closing {
     const others = waitFor(backend, { signal: over, timeoutMs: this.#drainMs }, (done) => {
       void ofPartitions.then(done);
     });
-    // Work that can never end must not hold the process. What waits for the voters can end.
+    // From then on, only calls that wait for the voters keep the process alive, because they can
+    // end. Other work may be stuck for ever.
     void Promise.all([
       pause(backend, ms(backend.settings.election.stopBeforeUs), over),
       until(work.jobsEnded, this.patienceMs),

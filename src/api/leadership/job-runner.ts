@@ -267,7 +267,8 @@ export function runJob<L extends JobLease>(
   });
 }
 
-// These three are no closures of `runJob`, because thousands of items would each have their own.
+// These three functions are outside `runJob`, or thousands of items would each have their own
+// closures.
 
 const nowMs = (backend: NodeBackend): number => ms(backend.runtime.elapsedUs());
 
@@ -279,8 +280,10 @@ const hasResigned = ({ signal }: JobLease): boolean =>
   (signal.reason as BellwetherError | undefined)?.details['reason'] === 'released';
 
 /**
- * A gate that got only the name and the term cannot tell the lease. The next term would be too low
- * again. @returns Whether the lease was given up for a higher term.
+ * Tells the lease that a gate has refused its term. A gate that got only the name and the term
+ * cannot do so, and the next term would be too low again.
+ *
+ * @returns Whether the lease was given up for a higher term.
  */
 function reportIfStale({ name, reportStale }: JobLease, error: unknown): boolean {
   if (!(error instanceof BellwetherError) || error.code !== 'ERR_STALE_TERM') return false;

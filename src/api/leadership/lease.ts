@@ -123,7 +123,7 @@ export interface Lease extends LeaseRecord, AsyncDisposable {
  */
 export interface Tenure extends JobTenure<Lease> {
   readonly term: number;
-  /** What the lease carries now. */
+  /** The kind of work that runs under the lease now. */
   readonly work: Work;
   setWork(work: Work): void;
   /** Settles when another node may lead, because the lease was released or has run out. */
@@ -143,7 +143,10 @@ export interface Tenure extends JobTenure<Lease> {
   readonly resign: (reason: LostReason, to: string | null) => void;
   /** Steps down because the node closes. */
   readonly stopToClose: () => void;
-  /** Call this when the user's code has ended. What reads the lease after that is the library. */
+  /**
+   * Call this when the user's code has ended. After that only the library reads the lease, which
+   * does not count as noticing a stop.
+   */
   readonly endWatch: () => void;
   /** Like the lease's `handover`, but keeps the lease until the job has stopped. */
   readonly move: (to: string) => Promise<void>;
@@ -204,7 +207,7 @@ interface TenureOptions {
   readonly usersValue: UsersValue | null;
   /** Called when the application has released the lease. */
   readonly onFinished: () => void;
-  /** Called when the work has ended, and when the lease has. */
+  /** Called when the work has ended, and also when the lease has ended. */
   readonly onChange: (tenure: Tenure) => void;
 }
 
@@ -216,7 +219,7 @@ export function createTenure(
 ): Tenure {
   const hasJob = WORK[work].isSeen;
   const mayBeKept = WORK[work].isOurs !== true && backend.settings.election.waitsForJobs === true;
-  /** Whether a closing node has cut into the run that took this lease. */
+  /** Whether a closing node has stopped this lease while a scheduled run held it. */
   let isWatched = false;
   const onNoticed = (): void => {
     if (isWatched && notice !== undefined) notice.isTaken = true;
@@ -355,7 +358,8 @@ export function createTenure(
     });
   const release = async (): Promise<void> => {
     if (hasJob) return resign('released', null, false);
-    // The program may end its process next, and a node that waits would then wait for a whole lease.
+    // The program may exit next. If the release were not sent by then, a standby would have to wait
+    // until the lease expires.
     const mustBeSent = backend.isParallel && !backend.isClosed && backend.standby(name) !== null;
     await finish();
     if (mustBeSent) await calls.track(backend.untilSent());

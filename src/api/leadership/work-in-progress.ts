@@ -20,7 +20,7 @@ export class WorkInProgress {
   readonly #pacer: Pacer;
   /** A tenure leaves when both its work and its lease have ended. */
   readonly #all = new Set<Tenure>();
-  /** Those of them for which a closing node waits. Null while the node is open. */
+  /** The tenures for which a closing node waits. Null while the node is open. */
   #awaited: Set<Tenure> | null = null;
   #awaitedJobs = 0;
   readonly #runs = new Set<Tenure>();
@@ -46,7 +46,8 @@ export class WorkInProgress {
     if (WORK[tenure.work].stop === 'never') return;
     this.#all.add(tenure);
     if (this.#awaited === null) return;
-    // A run has asked for this lease, which would be of no use without a grace of its own.
+    // The node is closing, and has granted this lease for a run. It is useless without its own
+    // grace.
     this.#await(tenure);
     this.#announce(tenure);
     this.#stopLater(tenure);
@@ -62,7 +63,8 @@ export class WorkInProgress {
 
   /** Call this when a tenure's work or its lease has ended. */
   review(tenure: Tenure): void {
-    // Work that the node cannot see is often never released, and so ends with its lease.
+    // Work whose end the node cannot see is often never released, so it counts as ended with its
+    // lease.
     if (!tenure.hasEnded || (tenure.isJobRunning && WORK[tenure.work].isSeen)) return;
     this.#all.delete(tenure);
     this.#stopAwaiting(tenure);

@@ -15,7 +15,7 @@ const WITHIN_MS = 2_000;
 export class ItemNames {
   readonly #backend: NodeBackend;
   readonly #ownItemOf: (election: string) => string | undefined;
-  /** What other members have told, by election. */
+  /** The items that other members have reported, by election. */
   readonly #told = new Map<string, string>();
   #search: Promise<void> | null = null;
 
@@ -30,7 +30,11 @@ export class ItemNames {
     return own === undefined ? this.#told.get(election) : itemText(own);
   }
 
-  /** Gives each of `listed` its item. @param all All elections, so that others can be forgotten. */
+  /**
+   * Adds the item to each election of `listed` whose name is a hash.
+   *
+   * @param all All current elections. The items of any others are forgotten.
+   */
   async addTo(
     listed: readonly ElectionStatus[],
     all: readonly ElectionStatus[],

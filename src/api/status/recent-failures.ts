@@ -32,7 +32,7 @@ export function failureJudge({
   const namesOf = (list: readonly { readonly name: string }[]): Set<string> =>
     new Set(list.map(({ name }) => name));
   const [workers, items] = [namesOf(broken.workers), namesOf(broken.items)];
-  // A failure stays in this node's list while the job works on another.
+  // This node's list keeps a failure even after the job has moved to another node.
   const isStillHere = ({ kind, name, node }: Row): boolean =>
     kind === 'throws' && node === self && (survey.elections.get(name)?.leader ?? self) === self;
   const awaitingTry = namesOf([

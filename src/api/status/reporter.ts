@@ -111,7 +111,8 @@ export class StatusReporter {
       report;
     const { elections: listed, groups } = summarise(all, limit);
     const elections = await this.#items.addTo(listed, all);
-    // No list tells whether such a job works again, so its warning stays for its time.
+    // No list shows whether a per-partition job has recovered, so its warning stays until it
+    // expires.
     const perPartition = new Set(all.filter(({ exclusive }) => !exclusive).map(({ name }) => name));
     const ofServices = servicesReport(survey, known, lists.rows, limit);
     const hasCompany = known.some(
@@ -197,7 +198,10 @@ export class StatusReporter {
     };
   }
 
-  /** Advice keeps the hashes, because its commands take the names of elections. */
+  /**
+   * Replaces hashes by their items. The advice keeps the hashes, because its commands take the
+   * names of elections.
+   */
   #withItems(warning: CurrentWarning): CurrentWarning {
     return { ...warning, message: withItems(warning.message, (name) => this.#items.of(name)) };
   }

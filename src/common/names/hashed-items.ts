@@ -1,4 +1,7 @@
-/* An item that is no valid name has a hash in the name of its election. People need the item. */
+/*
+ * If an item is not a valid name, the name of its election has a hash instead. These functions show
+ * people the item in place of that hash.
+ */
 
 const HASHED = /[^\s'#]+#[\w-]{22}(?![\w-])/g;
 

@@ -7,7 +7,9 @@ const STEP_MS = 10_000;
 /** An answer that arrives this soon after the wall clock was set may have been sent before that. */
 const IN_FLIGHT_US = 1_000_000;
 
-/** A voter's last report of its wall clock. It is plain data, so that another thread can read it. */
+/**
+ * A voter's last report of its wall clock. It is plain data, so that another thread can read it.
+ */
 export interface ClockReport {
   /** The voter's wall clock minus this host's monotonic one; null: the voter has withheld it. */
   readonly aheadMs: number | null;
@@ -19,11 +21,11 @@ export interface ClockReport {
   readonly steppedUs: number | null;
 }
 
-/** What the voters' wall clocks show now, by voter, in Unix milliseconds. */
+/** The present time on each voter's wall clock, in Unix milliseconds. */
 export interface ClockReadings {
   /** Has each voter that has reported its clock since this host was last suspended. */
   readonly readings: ReadonlyMap<string, number>;
-  /** Those of them that were taken since this host's wall clock was last set. */
+  /** The readings that were taken since this host's wall clock was last set. */
   readonly current: ReadonlyMap<string, number>;
 }
 

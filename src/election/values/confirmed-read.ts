@@ -14,20 +14,24 @@ import { isReference, referenceTo } from './reference.ts';
 import { type Answer, VoterRead } from './voter-read.ts';
 
 /**
- * What a watcher learns if there is no new record.
+ * The result of a poll that has found no new confirmed record.
  *
- * - `same`: none that is later than its own is confirmed.
- * - `held`: a leader may or may not find the latest one, and a node has the name.
- * - `free`: the same, but no node has the name, so only a new holder can settle it.
+ * - `same`: no record later than the watcher's is confirmed.
+ * - `held`: the latest record is unconfirmed, and a node holds the name.
+ * - `free`: the latest record is unconfirmed, and only a new holder of the name can settle it.
  */
 export type NoNews = 'same' | 'held' | 'free';
 
-/** For a watcher's first poll. No record has this number, because one of term 0 has version 0. */
+/**
+ * The position of a watcher before its first poll. It matches no record, because a record of term 0
+ * always has version 0.
+ */
 export const NOTHING_KNOWN = { term: 0, version: 1 };
 
 /**
- * One poll of a watcher. A record at a majority is not enough for it, because the voters copy
- * unconfirmed records too, and a leader that has missed one may yet save the value before it again.
+ * One poll of a watcher. It is not enough that a majority has a record, because the voters also
+ * copy unconfirmed records. A leader that has missed such a record may still save the previous
+ * value again.
  */
 export class ConfirmedRead extends VoterRead<SentRecord | NoNews> {
   readonly #watched: WatchedRecord;
@@ -48,7 +52,8 @@ export class ConfirmedRead extends VoterRead<SentRecord | NoNews> {
     const watched = this.#watched;
     const latest = latestIn(answers, watched.name);
     if (isSame(latest, watched)) return 'same';
-    // The watcher's own value needs no proof. Otherwise watchers would settle each other's reads.
+    // A value that the watcher already has needs no confirmation. Otherwise each watcher that
+    // settles the record would make the others settle it again.
     if (digestIn(latest) === this.#digest) return latest;
     const haveAllAnswered = answers.length === list.voters.length;
     const confirmed = this.#atMajority(answers, list) ?? (haveAllAnswered && this.#atAll(answers));

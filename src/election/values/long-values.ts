@@ -7,21 +7,21 @@ import { type OnFetched, PartFetcher } from './part-fetcher.ts';
 import { PartSender } from './part-sender.ts';
 import { type Reference, isLong, isReference, keyOf, referenceTo } from './reference.ts';
 
-/** How many of the values that were last sent or fetched stay at hand, although replaced. */
+/** How many recently sent or fetched values stay cached, even after they have been replaced. */
 const RECENT_MAX = 1_024;
 
 interface Options {
   readonly config: ElectionConfig;
   readonly send: Send;
   readonly addressOf: (name: string) => Address | null;
-  /** The values that this node has for a name anyway, as its voter or its leader. */
+  /** Returns the values that this node already stores for a name, as a voter or as its leader. */
   readonly held: (name: string) => readonly (Bytes | null)[];
 }
 
 /**
  * Carries values that do not fit into a message. The message has a reference instead, and its
- * receiver fetches the bytes if it lacks them. So no state or renewal is ever longer than with a
- * short value, and none waits for a part (value.P1 to P4).
+ * receiver fetches the bytes if it lacks them. A long value therefore never makes a state or a
+ * renewal larger, and no renewal waits for a part (value.P1 to P4).
  */
 export class LongValues {
   readonly #options: Options;

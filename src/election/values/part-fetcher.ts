@@ -31,19 +31,22 @@ interface Source {
   address: Address | null;
   /** By `keyOf`, the oldest first. */
   readonly fetches: Map<string, Fetch>;
-  /** What the last request has named. No other part is taken. */
+  /** The fetches that the last request has named. Parts of other fetches are ignored. */
   asked: readonly Fetch[];
   /** The serial of the last part, and whether the source has yet to hear of it. */
   received: number;
   owesAnswer: boolean;
   /** How many parts the source sends without an acknowledgement. */
   window: number;
-  /** After how many more late parts it counts as slow. One late part may only follow a loss. */
+  /**
+   * How many more late parts make the source count as slow. A single late part is not enough,
+   * because it may be due to packet loss.
+   */
   credit: number;
   askedUs: number;
   /** How long a request waits for a part before it is repeated. */
   timeoutUs: number;
-  /** The first request since the last part; Infinity: there was none. */
+  /** When the first request since the last part was sent; Infinity if there was none. */
   unansweredUs: number;
 }
 
@@ -60,7 +63,7 @@ interface Options {
  */
 export class PartFetcher {
   readonly #options: Options;
-  /** By name. The first few have their turn. */
+  /** The sources by their names, in the order in which they get their turns. */
   readonly #sources = new Map<string, Source>();
   #id = 0;
 

@@ -22,18 +22,24 @@ interface Flight {
 
 interface Peer {
   address: Address;
-  /** What its last request asked for. */
+  /** The parts that the peer's last request asked for. */
   wanted: Received<'fetch'>['wanted'];
   /** The serial of the last part that it has got. */
   received: number;
   /** The parts without an acknowledgement, the oldest first. */
   flights: Flight[];
   window: number;
-  /** Only a part after this one can halve the window again. */
+  /**
+   * The last serial that was sent before the window was halved. Only a later part can halve it
+   * again.
+   */
   halvedAt: number;
   /** How many more parts it gets before a waiting peer has its turn. */
   turn: number;
-  /** On a link that two parts have filled, the window does not grow before this time. */
+  /**
+   * The window does not grow before this time. It is set when even the initial window makes parts
+   * queue on the link.
+   */
   steadyUs: number;
   isQuick: boolean;
   shortestUs: number;
@@ -147,7 +153,7 @@ export class PartSender {
         if (!turns.take(peer.isQuick)) peer.turn = 0;
         served.push(peer);
       } else if (peer.wanted.length > 0) waiting.push([name, peer]);
-      // What was learned about an idle path may not hold any more.
+      // An idle peer is forgotten, because its window and its round trip time may be outdated.
       else if (nowUs > peer.askedUs + leaseUs) this.#peers.delete(name);
     }
     let isCrowded = false;

@@ -26,8 +26,8 @@ export const isLong = (value: Bytes | Reference | null): boolean =>
   value !== null && value.length > RECORD_MAX;
 
 /**
- * What a value counts towards the voters' limit on bytes. All short ones count alike, so that a
- * full voter never refuses to replace one (record.D17).
+ * The size with which a value counts towards the voters' limit on bytes. All short values count as
+ * the same size, so that a full voter never refuses to replace one (record.D17).
  */
 export const roomOf = (value: Bytes | Reference | null): number =>
   value === null ? 0 : Math.max(RECORD_MAX, value.length);

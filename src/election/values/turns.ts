@@ -1,9 +1,10 @@
-/** With how many quick peers a node exchanges parts at one time, in each direction. */
+/** The most quick peers with which a node exchanges parts at one time, in each direction. */
 const QUICK_MAX = 4;
 
 /**
- * Counts the peers that exchange parts with this node at one time. Slow peers take turns, because
- * the cause may be this node's own link, whose queue each of them would lengthen (value.P3).
+ * Limits how many peers exchange parts with this node at one time. Slow peers are served one at a
+ * time, because the bottleneck may be this node's own link, and each of them would lengthen its
+ * queue (value.P3).
  */
 export class Turns {
   #quick = QUICK_MAX;

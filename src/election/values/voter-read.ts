@@ -5,7 +5,9 @@ import { type Reference, refersTo } from './reference.ts';
 
 export type Answer = Received<'recalled'>;
 
-/** One question to all voters by a node without a lease, and their answers (record.D15). */
+/**
+ * A read by a node without a lease: it asks all voters, and collects their answers (record.D15).
+ */
 export abstract class VoterRead<Result> {
   /** The voters answer with records after this name. */
   readonly after: string;

@@ -50,7 +50,7 @@ export function sharedLinesOf<T extends Line>(entries: readonly T[]): SharedLine
  * If the entries do not fit on a screen, jobs with the same trouble share the line of the last one.
  * This is for people only: a program needs an entry for each job.
  *
- * @param amend Can add to a shared line what it needs of the entries that it stands for.
+ * @param amend May add details to a shared line, from the entries that the line stands for.
  */
 export function shareLines<T extends Line>(
   entries: readonly T[],

@@ -33,7 +33,7 @@ export interface MergedNote {
   readonly members?: readonly string[];
   /** It is the end of a process, and also stands for the start of the next. */
   readonly isRestart?: boolean;
-  /** It is the latest move of its job, which keeps a line of its own. */
+  /** Whether this is the latest move of its job, which keeps a line of its own. */
   readonly isLatestMove?: boolean;
   /** Some of the earlier skips that it counts are ranges. */
   readonly hasRanges?: boolean;

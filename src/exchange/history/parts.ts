@@ -4,7 +4,7 @@ import type { MergedNote } from './merge.ts';
 import { entryOf } from './text.ts';
 import { isMove } from './trouble.ts';
 
-/** What the page shows when a folded line is opened. */
+/** The entries that the page shows when a folded line is opened. */
 export interface Parts<Entry = HistoryEntry> {
   /** The oldest first. */
   readonly entries: readonly Entry[];

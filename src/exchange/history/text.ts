@@ -69,7 +69,9 @@ export function longestGapOf(group: readonly MergedNote[]): string {
   return gapsMs.length === 0 ? '' : `; no leader for up to ${span(Math.max(...gapsMs))}`;
 }
 
-/** How long the event of an entry lasted, or the longest of its events. Empty if that is unknown. */
+/**
+ * How long the event of an entry lasted, or the longest of its events. Empty if that is unknown.
+ */
 function lengthOf(told: MergedNote): string {
   const spansMs = spansMsOf(told);
   if (spansMs.length === 0) return '';
@@ -181,7 +183,7 @@ function howOften({ note, count, rowMs, hasRanges }: MergedNote): string {
     : `${count} times ${rowMs === 0 ? 'at once' : `in ${span(rowMs)}`}`;
 }
 
-/** What the event of a node has meant for the jobs. */
+/** Describes the effect that a node's event had on the jobs. */
 function effectOf(told: MergedNote): string {
   const moves = movesOf(told);
   if (moves.length === 0) return '';

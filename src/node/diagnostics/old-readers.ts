@@ -12,7 +12,10 @@ export function oldReadersOf({ election, members }: NodeDriver): readonly string
     .map(({ name }) => name);
 }
 
-/** Such a member waits for a name in vain, and its own release cannot say why. */
+/**
+ * Warns of members that cannot read long values. Such a member waits in vain to lead, and its
+ * release is too old to say why.
+ */
 export function warnOfOldReaders(driver: NodeDriver): void {
   const { values } = driver.election;
   let isWatching = false;

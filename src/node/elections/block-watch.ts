@@ -105,7 +105,10 @@ export class BlockWatch {
     this.#tellOfBlockedRun(state === 'stalled' || state === 'hung');
   }
 
-  /** This thread goes on renewing the lease of a run, so the others would see nothing amiss. */
+  /**
+   * Sets a tag while the event loop is blocked in a scheduled run. This thread goes on renewing the
+   * run's lease, so other nodes would not otherwise notice the block.
+   */
   #tellOfBlockedRun(isAway: boolean): void {
     const driver = this.#driver;
     const isRun = (name: string): boolean => {

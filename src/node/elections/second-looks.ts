@@ -49,7 +49,7 @@ export class SecondLooks {
     if (driver.isClosed) return;
     const { election, membership } = driver;
     const timeoutMs = ms(driver.settings.election.renewUs) / 2;
-    // Behind so slow a link, the bid itself has given the release time enough.
+    // On a link this slow, the bid has taken so long that any release has already been sent.
     if (ms(membership.roundTripUs(holder) ?? 0) > timeoutMs) return;
     const hasAnswered = await waitFor<boolean>(driver, { timeoutMs }, (done) => {
       const onAnswer = (answer: unknown): void => done(answer !== null);

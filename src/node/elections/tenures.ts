@@ -50,7 +50,8 @@ export class Tenures {
     const { election } = this.#driver;
     this.#driver.run((now) => {
       if (election.termOf(name) !== term) return;
-      // A drain that was announced for the grace must stay so, or a closing voter would leave.
+      // A closing node keeps the drain that it announced for the grace, or a closing voter would
+      // leave.
       if (to !== null || !this.#driver.closing.signal.aborted)
         election.setSuccessor(name, to ?? '');
       election.resign(name, reason, now, isKept);

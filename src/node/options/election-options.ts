@@ -21,7 +21,7 @@ export interface CandidateOptions {
   readonly ranking?: Ranking;
   /** Default: `lock`. */
   kind?: JobKind;
-  /** What the lease carries from the election on. Default: the work of its `kind`. */
+  /** The kind of work that runs under the lease at first. Default: the work of its `kind`. */
   work?: Work;
 }
 

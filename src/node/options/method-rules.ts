@@ -48,7 +48,7 @@ export const tags: Rule = (value) => {
   return null;
 };
 
-/** Far more than a cluster has members, and than a name has characters. */
+/** This limit is far above both the number of members in a cluster and the length of a name. */
 const NAMES_MOST = 65_536;
 const NAME_CHARS_MOST = 256;
 

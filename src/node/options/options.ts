@@ -51,12 +51,12 @@ export interface NodeOptions {
    * `app-1~7956`, on the ports from 10 to 73 above it, and take over when the port becomes free.
    *
    * - If the process with the port hangs, the machine does not vote.
-   * - A sibling that has taken over the port has two names. Pass both to one call of `broadcast`, or
-   *   it hears the notice twice.
+   * - A sibling that has taken over the port has two names. Pass both to one call of `broadcast`,
+   *   or it hears the notice twice.
    * - `distribute` counts processes, so a machine with more of them gets more items.
-   * - Commands treat the processes as one node. `resign` and `handover` go to the process that leads,
-   *   and a cordon also covers processes that start later. `changeVoters` and `forceVoters` work only
-   *   in the process with the port, which `bellwether voters` finds by itself.
+   * - Commands treat the processes as one node. `resign` and `handover` go to the process that
+   *   leads, and a cordon also covers processes that start later. `changeVoters` and `forceVoters`
+   *   work only in the process with the port, which `bellwether voters` finds by itself.
    * - Under `node:cluster`, `worker.disconnect()` sends no signal. A process that listens for the
    *   event `disconnect` must close its node. Otherwise the node closes by itself after 5 s, with a
    *   limit of ten minutes. Node.js emits that event only once all connections have ended, so let
@@ -85,7 +85,8 @@ export interface NodeOptions {
    * `nsswitch.conf`. List recursive name servers first, because it takes a referral for a name
    * without addresses. It resolves its seeds every 5 s while it is alone, and then every minute. If
    * your name server drops AAAA queries, set `RES_OPTIONS=no-aaaa`, or each look-up waits for their
-   * timeout. Search domains do not apply to a DNS service, and its priorities and weights are ignored.
+   * timeout. Search domains do not apply to a DNS service, and its priorities and weights are
+   * ignored.
    *
    * After a change of the seeds, a node uses the addresses in its state directory only if a seed is
    * among them, so that a clone in staging does not look for production.
@@ -106,9 +107,9 @@ export interface NodeOptions {
    * Default: none.
    *
    * A node's files have one owner, for which a second process waits. So give a one-off container
-   * beside a running service another `name`, no `stateDir`, the list of `voters`, and the service as
-   * its seed, at an address that the container reaches. While the service is stopped, that container
-   * needs the service's own options, or it finds no quorum.
+   * beside a running service another `name`, no `stateDir`, the list of `voters`, and the service
+   * as its seed, at an address that the container reaches. While the service is stopped, that
+   * container needs the service's own options, or it finds no quorum.
    */
   readonly stateDir?: string | undefined;
   /**
@@ -212,10 +213,10 @@ export interface NodeOptions {
    * Releases the leases however the process ends, even by `kill -9` and while jobs run. A small
    * companion process does this. Use it only if nothing that a job starts outlives the process.
    *
-   * SIGKILL may hit the companion too, as under systemd with `KillMode=mixed`. The restarted process
-   * then releases the leases, so a short `RestartSec` shortens the failover. That works only on
-   * Linux, and only if the other voters are a quorum. Both processes need this option and the same
-   * `stateDir`, PID namespace, address and port, with no reboot between them.
+   * SIGKILL may hit the companion too, as under systemd with `KillMode=mixed`. The restarted
+   * process then releases the leases, so a short `RestartSec` shortens the failover. That works
+   * only on Linux, and only if the other voters are a quorum. Both processes need this option and
+   * the same `stateDir`, PID namespace, address and port, with no reboot between them.
    *
    * Never give the clone of a running virtual machine the address of the original.
    *

@@ -1,6 +1,6 @@
 import type { BlockRule } from './block-limits.ts';
 
-/** What holds for the work under a lease. */
+/** The rules for one kind of work under a lease. */
 interface WorkRules {
   /** When a closing node tells it to stop. The lock of a run's value ends only with that run. */
   readonly stop: 'at-once' | 'after-grace' | 'after-runs' | 'never';
@@ -33,9 +33,12 @@ const RULES = {
   campaign: { stop: 'at-once', isSeen: false, block: 'limited' },
   /** Another program works under the lease, and loses it anyway if this event loop blocks. */
   lent: { stop: 'at-once', isSeen: true, block: 'idle' },
-  /** That program is a schedule, which first finishes its run. */
+  /** Like `lent`, but the program is a schedule, which finishes its run before it stops. */
   'lent-run': { stop: 'at-once', isSeen: true, block: 'idle' },
-  /** It takes a lock, perhaps as a part of a run, which cannot see that this part was cut short. */
+  /**
+   * Another program holds a lock, perhaps as part of a run. That run could not see that this part
+   * was cut short.
+   */
   'lent-lock': { stop: 'after-runs', isSeen: true, block: 'idle', servesRuns: 'all' },
   /** The lock of a schedule's controls, through which a run is cancelled. */
   controls: { stop: 'after-grace', isSeen: true, block: 'idle', servesRuns: 'all', isOurs: true },

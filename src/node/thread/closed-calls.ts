@@ -10,7 +10,7 @@ function notLeader(election: string, term: number): Promise<never> {
   return Promise.reject(new BellwetherError('ERR_NOT_LEADER', message, { election, term }));
 }
 
-/** Of a node that has never opened, or whose thread has died. */
+/** The inspection of a node that has never opened, or whose thread has died. */
 const UNKNOWN: Inspection = {
   voters: { voters: [], term: 0, version: 0, settled: true, needed: 0, total: 0, waitsFor: null },
   health: { live: false, ready: false, reasons: ['the node is closed'], votes: null },

@@ -20,7 +20,7 @@ import type { Slot } from './shared-memory.ts';
 /** After these commands, the health in shared memory may be outdated for their caller. */
 export const SETS_HEALTH = ['beginClosing', 'changeJobList'] as const;
 
-/** What the node knows of all elections at once. */
+/** The part of the node's state that applies to all elections. */
 export interface ClusterView {
   readonly voters: readonly string[];
   readonly hasQuorum: boolean;
@@ -34,7 +34,7 @@ export interface ClusterView {
   readonly clocks: ReadonlyMap<string, ClockReport>;
 }
 
-/** What the node knows of one election. */
+/** The node's view of one election. */
 export interface NameView extends LeaderBelief {
   readonly since: number;
   /** Whether the voters send this node news of the name. */
@@ -72,7 +72,9 @@ export type ThreadMessage =
   | readonly ['elected', name: string, term: number, slot: Slot]
   | readonly ['lost', name: string, term: number, reason: LostReason, leaseEndUs: number]
   | readonly ['halted', last: Inspection | undefined]
-  /** The node has obeyed `releaseInPartition`, so later news of that name is of a later campaign. */
+  /**
+   * The node has obeyed `releaseInPartition`, so later news of that name is of a later campaign.
+   */
   | readonly ['released', name: string]
   /** A name stands for a member that is forgotten. */
   | readonly ['members', changes: readonly (Member | string)[], state: SelfState]

@@ -18,8 +18,9 @@ export const freezeMember = (member: Member): Member => (
 );
 
 /**
- * What the node knows, as of the last message that was delivered. So it agrees with the event that
- * is being handled, stays the same within one function, and takes no wait for the node's thread.
+ * A copy of the node's state, as of the last message that was delivered. The copy agrees with the
+ * event that is being handled, and does not change within one function. Reading it never waits for
+ * the node's thread.
  */
 export class Mirror {
   /** The event `leader` whose listeners run now. The node may have gone on within its step. */
@@ -92,7 +93,10 @@ export class Mirror {
     return this.#names.get(name)?.standby ?? null;
   }
 
-  /** What stands in the way of all elections changes without news of each. */
+  /**
+   * An obstacle to all elections comes and goes without a message for each of them. So the
+   * cluster's view overrides the reason in `view`.
+   */
   #whyNobody(view: NameView | undefined): NoLeaderReason {
     const { obstacle, isUnelectable } = this.cluster;
     if (obstacle !== null) return obstacle;

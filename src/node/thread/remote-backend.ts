@@ -44,7 +44,10 @@ interface Parts {
   readonly memory: SharedMemory;
 }
 
-/** The node follows a name for a minute after it was asked about, so it is reminded this rarely. */
+/**
+ * How often the node is reminded to follow a name. That is enough, because the node follows a name
+ * for a minute after each request.
+ */
 const REMIND_US = 1_000_000;
 
 interface Held {
@@ -87,7 +90,7 @@ class RemoteNode {
   readonly #atWork = new Map<string, number>();
   /** The leases that are not lost. */
   readonly #leases = new Map<string, Held>();
-  /** The same, and those that drain. */
+  /** The leases that are not lost, and those that are draining. */
   readonly #tenures = new Map<string, Held>();
   /** The names that the node was asked to follow since `#remindedUs`. */
   readonly #reminded = new Set<string>();
@@ -176,7 +179,7 @@ class RemoteNode {
 
   knownOwner(name: string): Owner | null {
     const owner = this.#mirror.knownOwner(name, this.#leases.get(name)?.term);
-    // Any name may be asked about, so only one that has an owner takes a place.
+    // Callers may ask about any name, so the node follows only those that have an owner.
     if (owner !== null) this.follow(name);
     return owner;
   }

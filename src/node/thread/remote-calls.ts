@@ -102,7 +102,7 @@ export class RemoteCalls {
     const signal = window.isFull ? args.find(isSignal) : undefined;
     if (!window.isFull || signal?.aborted === true) return this.#send(method, args);
     if (method !== 'save') return window.hold(args, signal);
-    // Only the last value of a tenure counts. It travels for several callers, so without a signal.
+    // Only a tenure's last value is sent. That request serves several callers, so it has no signal.
     return window.hold(args.slice(0, 3), signal, tenureOf(args));
   }
 

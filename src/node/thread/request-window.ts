@@ -13,7 +13,9 @@ interface Held {
 
 /** Keeps a flood of one kind of request on the application's side, in the order of the calls. */
 export class RequestWindow {
-  /** The requests that the node has. The sender counts them, and calls `admit` when one has ended. */
+  /**
+   * The requests that the node has. The sender counts them, and calls `admit` when one has ended.
+   */
   open = 0;
   readonly #send: (args: unknown[]) => Promise<unknown>;
   readonly #held = new Map<unknown, Held>();

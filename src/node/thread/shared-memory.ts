@@ -101,7 +101,8 @@ export class SharedMemory {
   read([index, serial]: Slot): number | LostReason {
     const endUs = this.#load(ENDS + index);
     const loss = Atomics.load(this.#losses, index);
-    // All of a later tenure is written after its serial, so it cannot pass this check.
+    // A later tenure writes its serial before its other fields, so this check detects a reused
+    // slot.
     if (Atomics.load(this.#serials, index) !== serial) return 'no-quorum';
     return loss === 0 ? endUs : REASONS[loss - 1]!;
   }

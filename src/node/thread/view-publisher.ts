@@ -10,9 +10,13 @@ import type { SharedMemory } from './shared-memory.ts';
 
 /** A busy node takes thousands of steps a second, so it rests this long between two health checks. */
 const HEALTH_PAUSE_US = 10_000;
-/** Each answer of a voter moves its clock by the network's jitter. The mirror may lag by this much. */
+/**
+ * Each answer of a voter moves its clock by the network's jitter. The mirror may lag by this much.
+ */
 const CLOCK_LAG_MS = 5;
-/** For `CLOCK_PAUSE_US` after each message, a move of up to `JITTER_MS` either way counts as jitter. */
+/**
+ * For `CLOCK_PAUSE_US` after each message, a move of up to `JITTER_MS` either way counts as jitter.
+ */
 const CLOCK_PAUSE_US = 2_000_000;
 const JITTER_MS = 100;
 /** Whether a standby is far changes without news from the voters, so it is looked at this often. */
@@ -26,7 +30,7 @@ export class ViewPublisher {
   /** The members and the elections that may have changed since the last message. */
   readonly #changedMembers = new Set<string>();
   readonly #changedNames = new Set<string>();
-  /** What the mirror has. */
+  /** The views that were last sent to the mirror. */
   readonly #names = new Map<string, NameView>();
   #cluster: ClusterView | null = null;
   #clusterUs = 0;
@@ -51,7 +55,10 @@ export class ViewPublisher {
     node.driver.afterRun(() => this.#writeHealthSoon());
   }
 
-  /** The election reports a name that it has won or released only when it next judges it. */
+  /**
+   * Marks a name as changed. The election itself reports a won or released name only when it next
+   * evaluates that name.
+   */
   touch(name: string): void {
     this.#changedNames.add(name);
   }
@@ -182,7 +189,10 @@ function isSameCluster(known: ClusterView, view: ClusterView, jitterMs: number):
   return true;
 }
 
-/** An older report must not go on showing a later time than the newest, or drift would add up. */
+/**
+ * Whether the report that the mirror has can stand in for the newest one. It must not go on showing
+ * a later time than the newest, or drift would add up.
+ */
 function standsFor(known: ClockReport | undefined, report: ClockReport, jitterMs: number): boolean {
   if (known === undefined) return false;
   const lagMs = (report.aheadMs ?? 0) - (known.aheadMs ?? 0);

@@ -5,8 +5,8 @@ const { AsyncLocalStorage } = process.getBuiltinModule('node:async_hooks');
 const { getEventListeners } = process.getBuiltinModule('node:events');
 
 /*
- * `AbortSignal.any` adds no listener and calls no getter, so its use shows only in the symbols under
- * which Node.js keeps a signal's state.
+ * `AbortSignal.any` adds no listener and calls no getter, so its use shows only in the symbols
+ * under which Node.js keeps a signal's state.
  */
 
 const INSPECT = Symbol.for('nodejs.util.inspect.custom');
@@ -31,12 +31,16 @@ function abortAndWatch(controller: AbortController, reason: unknown, onNoticed: 
     };
     Reflect.defineProperty(signal, key, { get, enumerable: false });
   }
-  // Node's own function would read the state, and to log a signal is no use of it.
+  // Node's own inspect function would read the state, but logging a signal must not count as using
+  // it.
   const value = (): string => 'AbortSignal { aborted: true }';
   Reflect.defineProperty(signal, INSPECT, { value, configurable: true });
 }
 
-/** Tries each use of a signal, because no release of Node.js promises those symbols. */
+/**
+ * Checks that each way of using a signal is detected, because Node.js does not guarantee those
+ * symbols.
+ */
 function seesEachUse(): boolean {
   type Use = (signal: AbortSignal) => unknown;
   const nothing: Use = () => {};
@@ -64,7 +68,8 @@ export const introspection: Introspection = {
   abort(controller, reason, onNoticed): void {
     if (controller.signal.aborted) return;
     if ((isWatchable ??= seesEachUse())) return abortAndWatch(controller, reason, onNoticed);
-    // A needless repetition is within the guarantee, and a lost run is not.
+    // Uses cannot be detected, so assume one. The guarantee allows a repeated run, but not a lost
+    // one.
     onNoticed();
     controller.abort(reason);
   },

@@ -185,7 +185,8 @@ export class Journal {
   /**
    * Replaces the file by one whose snapshot includes `change`.
    *
-   * @param format By default it is kept, or a value whose length varies would cost many rewrites.
+   * @param format Default: the file's present format. Otherwise a value whose length varies would
+   * cause many rewrites.
    * @throws {SecondWriter}
    */
   async rewrite(change: StateChange, format = this.#own?.format ?? FORMAT): Promise<void> {

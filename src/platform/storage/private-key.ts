@@ -1,4 +1,5 @@
-// The key of a user's nodes on loopback, which every other user of the machine can reach.
+// The private key of a user's nodes on loopback. They need one because every other user of the
+// machine can reach their ports.
 import { randomBytes } from 'node:crypto';
 import { constants, link, mkdir, open, rm, stat, writeFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
@@ -64,7 +65,7 @@ export async function privateKey(): Promise<string> {
   throw new BellwetherError('ERR_OPTIONS', problem, { problems: [problem] });
 }
 
-/** @returns The key in the file, which is another if a process has been quicker. */
+/** @returns The key in the file. It differs from `key` if another process has written first. */
 async function keep(file: string, key: string): Promise<string> {
   if (!file.startsWith('/dev/')) await mkdir(dirname(file), { recursive: true, mode: 0o700 });
   const draft = `${file}.${randomBytes(8).toString('hex')}`;

@@ -220,7 +220,7 @@ export function checkRecordEntry([name, record]: RecordEntry): void {
 /** Encodes the values in Base64, because JSON has no bytes. */
 type EncodedRecord = readonly [name: string, record: { readonly value: string | null } | null];
 
-/** For how many short records this one counts in a line, which must stay below 1 MiB. */
+/** The weight of a record, in short records. It keeps a line of the journal below 1 MiB. */
 export const countOfRecord = ([, record]: EncodedRecord): number =>
   1 + Math.floor((record?.value?.length ?? 0) / 512);
 

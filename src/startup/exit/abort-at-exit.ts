@@ -4,8 +4,8 @@ import type { Internals } from '../../api/internals.ts';
 const nodes = new Set<Internals['closing']>();
 
 /**
- * Many a listener answers the loss of a lease with `process.exit(1)`. Here that would replace the
- * program's exit code, and skip the other signals and exit hooks. So it only ends that listener.
+ * Many listeners call `process.exit(1)` when a lease is lost. Here that would replace the program's
+ * exit code, and skip the other signals and exit hooks. So such a call only ends that listener.
  */
 function abortAll(): void {
   const before = { exit: Reflect.get(process, 'exit'), exitCode: process.exitCode };

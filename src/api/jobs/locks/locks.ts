@@ -145,8 +145,8 @@ export class Locks {
   }
 
   /**
-   * Whether a caller that has left the queue without the name must wait until the node has sent
-   * that. Its bid may have won meanwhile, and only this thread can release that lease.
+   * Whether a caller that has given up must wait until the node has sent the withdrawal of its bid.
+   * The bid may have won meanwhile, and only this thread can release that lease.
    */
   #isLastToGiveUp(name: string): boolean {
     const { isParallel, closing } = this.#backend;

@@ -82,8 +82,8 @@ export function limitWait(
     const mayBeFree = hasWon(why) || (why.reason === 'electing' && isBidding());
     if (mayBeFree && waitedMs < 2 * ms(backend.settings.election.leaseUs))
       cancelLast = backend.setTimer(renewMs, () => onOverdue(waitedMs + renewMs));
-    // The node's thread may have won while the event loop was blocked.
-    // And a busy lock is often between two holders, of whom the next will end this wait.
+    // The node's thread may have won while the event loop was blocked. Also, a busy lock is often
+    // between two holders, and news of the next one will end this wait.
     else if (hasWon(why) || (why.reason === 'electing' && waitedMs < waitMs + renewMs))
       cancelLast = backend.setTimer(renewMs, () => decide(true));
     else decide(true);

@@ -3,8 +3,8 @@ import { LONGEST_DELAY_MS } from '../../leadership/job-runner.ts';
 import type { OpenRun } from './schedule-record.ts';
 
 /*
- * When an interrupted run is repeated. It may be what stops its nodes, or only the neighbour of such
- * a run, and nobody can tell which.
+ * Decides when an interrupted run is repeated. The run may itself be crashing its nodes, or may
+ * only share them with such a run. The two cases cannot be told apart.
  */
 
 /** A run is repeated at once after this many interruptions, as one rolling deploy may cause. */
@@ -18,8 +18,8 @@ const interruptionsOf = ({ attempts, failures = 0, forgiven = 0 }: OpenRun): num
   attempts - failures - forgiven;
 
 /**
- * How long the next attempt waits. Each schedule adds another share of the doubled time, so runs
- * that were interrupted together do not begin together again.
+ * How long the next attempt waits. The wait doubles with each interruption. Each schedule adds its
+ * own jitter, so runs that were interrupted together do not begin together again.
  */
 export function restMsOf(open: OpenRun, schedule: string): number {
   const excess = interruptionsOf(open) - PROMPT_REPEATS;
@@ -39,7 +39,9 @@ export const isSuspect = ({ crashes }: OpenRun): boolean => crashes > PROMPT_REP
 /** Whether `afterProgress` would change a run that is at work. */
 export const hasSetbacks = (run: OpenRun): boolean => interruptionsOf(run) > 1 || run.crashes > 0;
 
-/** The run at work has saved a new value, so only this attempt counts from now on. */
+/**
+ * Notes that the run has saved a new value. Its earlier interruptions and crashes no longer count.
+ */
 export const afterProgress = (run: OpenRun): OpenRun => ({
   ...run,
   crashes: 0,

@@ -24,7 +24,7 @@ export class RunValue<L extends ScheduleLease> implements LeaseRecord {
   /**
    * @param confirm Resolves if the voters say that no later leader exists. Unlike `verify`, it must
    * work during a drain.
-   * @param onProgress Called when the run has first saved another value than it has found.
+   * @param onProgress Called when the run first saves a value that differs from the one it found.
    */
   constructor(
     host: ScheduleHost<L>,

@@ -65,7 +65,10 @@ export interface ScheduleRecord {
 
 /** A run is given up after this many attempts of which nothing more was heard. */
 export const CRASHES_MAX = 6;
-/** The field of the crashes ends at this count, which means "give up". An appended one has the rest. */
+/**
+ * The record's first field for crashes stops at this count, which means "give up". An appended
+ * field holds the rest of the count.
+ */
 const GIVE_UP = 3;
 /** Saved as the failures of a cancelled run. No `retries` is as high. */
 const CANCELLED = 9_999_999;

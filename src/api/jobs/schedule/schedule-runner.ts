@@ -126,7 +126,8 @@ export class ScheduleRunner<L extends ScheduleLease> {
   }
 
   /**
-   * @returns Resolves when the lease's signal has aborted or the host closes, and the job has ended.
+   * @returns Resolves when the lease's signal has aborted or the host closes, and the job has
+   * ended.
    * @throws BellwetherError `ERR_NOT_LEADER` if the lease ends before the voters have answered.
    */
   async run(): Promise<void> {
@@ -326,7 +327,10 @@ export class ScheduleRunner<L extends ScheduleLease> {
     }
   }
 
-  /** The next leader must know of it, also if this node is lost. */
+  /**
+   * Saves the run's progress in the record, so that the next leader knows of it even if this node
+   * fails.
+   */
   #noteProgress(): void {
     if (this.#running === null) return;
     this.#running = afterProgress(this.#running);

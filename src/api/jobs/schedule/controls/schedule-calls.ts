@@ -61,7 +61,11 @@ export class ScheduleCalls {
     this.#writer = writer;
   }
 
-  /** A request that already waits stands for this one too, unless it may have run. @returns Its due time. */
+  /**
+   * Requests a run. A request that is already waiting serves this call too, unless it may have run.
+   *
+   * @returns The due time of the run.
+   */
   async run(name: string, given: RunScheduleOptions | undefined): Promise<number> {
     checkElectionName(name);
     if (isDate(given)) throw optionsError('runSchedule: give the date as the option due');
