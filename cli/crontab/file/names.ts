@@ -20,6 +20,9 @@ const STARTERS =
 /** Commands that only prepare the one after them. */
 const PREPARING = /^\s*(?:cd|test|\[|\.|source|sleep|export|umask)\s/;
 
+/** The next word of these is data, such as the password in `echo word | gpg`. */
+const PRINTERS = /^(?:echo|printf)$/;
+
 export const digestOf = (value: unknown, digits = 16): string =>
   createHash('sha256').update(JSON.stringify(value)).digest('hex').slice(0, digits);
 
@@ -52,5 +55,6 @@ function wordsOf(command: string): string {
   );
   if (at < 0) return '';
   const [program, next = ''] = words.slice(at);
-  return `${program}${/^[a-z][a-z._-]*$/.test(next) ? `-${next}` : ''}`.replace(/[^\w.-]/g, '');
+  const isPlain = /^[a-z][a-z._-]*$/.test(next) && !PRINTERS.test(program!);
+  return `${program}${isPlain ? `-${next}` : ''}`.replace(/[^\w.-]/g, '');
 }
