@@ -12,6 +12,7 @@ const names = readdirSync(SUITES)
   .filter((file) => file.endsWith('.ts'))
   .map((file) => file.slice(0, -'.ts'.length));
 const published = publishedSuites();
+const saved = [...published, 'platforms'];
 
 /** A published suite has the defaults. Others may run nodes without a key or a state directory. */
 function waiversFor(suite: string): NodeJS.ProcessEnv {
@@ -37,7 +38,7 @@ function usage(): string {
     ...names.map((suite) => `  ${suite.padEnd(width)}${summaryOf(suite)}`),
     '',
     '--save writes the tables to bench/results, and generates docs/benchmarks.md from them.',
-    `It is for the published suites: ${published.join(', ')}.`,
+    `It is for these suites: ${saved.join(', ')}.`,
     'npm run bench -- page only generates that page.',
   ].join('\n');
 }
@@ -72,7 +73,7 @@ else if (!names.includes(name)) {
   console.error(`There is no suite "${name}".\n\n${usage()}`);
   process.exitCode = 2;
 } else if (rest.includes('--help')) console.log(commentOf(name));
-else if (rest.includes('--save') && !published.includes(name)) {
+else if (rest.includes('--save') && !saved.includes(name)) {
   console.error(`"${name}" is not published, so it takes no --save. See bench/page/template.md.`);
   process.exitCode = 2;
 } else run(name, rest);

@@ -22,7 +22,8 @@ import { systemd } from './platforms/systemd.ts';
  * It needs Debian's qemu-system-x86, mmdebstrap and e2fsprogs, and a clone with its history. The
  * part `kubernetes` also needs micromamba and 6 GiB of memory. All parts take about two hours.
  * Its downloads and builds stay in ~/.cache/bellwether-platforms, which you may delete.
- * DEBIAN_MIRROR names another mirror. `--save` saves each part that passes.
+ * DEBIAN_MIRROR names another mirror. `--save` writes each part that passes to
+ * bench/results/platforms.
  *
  * --keep        Leaves the guest running. The next run with --keep uses it again.
  * --run SCRIPT  Only runs a script in the part's running guest. `poweroff` ends the guest.
@@ -55,7 +56,7 @@ async function runPart(part: Part, isKept: boolean): Promise<void> {
     const steps = new Steps(guest);
     const versions = await part.run(guest, steps);
     const table = { title, method, columns: COLUMNS, rows: steps.rows };
-    report([table], { versions });
+    report([table], { versions, part: name });
   } finally {
     if (!isKept) end?.();
   }

@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { availableParallelism, cpus, totalmem, type } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { type Table, markdownOf } from './table.ts';
 
 /** The repository's root, also for the programs in bench/build. */
@@ -33,6 +33,8 @@ export interface Result {
 export interface ReportOptions {
   /** The versions of other systems. Those of Bellwether and Node.js are added. */
   readonly versions?: Readonly<Record<string, string>>;
+  /** A suite that runs in parts has a folder, with a file for each. The page leaves those out. */
+  readonly part?: string;
 }
 
 const timesAtStart = cpuTimes();
@@ -41,7 +43,7 @@ const run = JSON.parse(process.env[RUN_VARIABLE] ?? 'null') as Run | null;
 export const isSaved = (): boolean => run?.isSaved === true;
 
 /** Prints the tables of a suite. With `--save`, also writes them to bench/results. */
-export function report(tables: readonly Table[], { versions }: ReportOptions = {}): void {
+export function report(tables: readonly Table[], { versions, part }: ReportOptions = {}): void {
   for (const table of tables) console.log(`\n## ${table.title}\n\n${markdownOf(table)}`);
   if (!run?.isSaved) return;
   const { all, idle } = cpuTimes();
@@ -54,9 +56,9 @@ export function report(tables: readonly Table[], { versions }: ReportOptions = {
     versions: { Bellwether: versionOf('.'), 'Node.js': process.versions.node, ...versions },
     tables,
   };
-  mkdirSync(RESULTS, { recursive: true });
-  const text = JSON.stringify(result, withoutNoise, 2);
-  writeFileSync(join(RESULTS, `${run.suite}.json`), `${text}\n`);
+  const file = `${join(RESULTS, run.suite, part ?? '')}.json`;
+  mkdirSync(dirname(file), { recursive: true });
+  writeFileSync(file, `${JSON.stringify(result, withoutNoise, 2)}\n`);
 }
 
 /** The version of the npm package in this folder, which is relative to the repository's root. */
