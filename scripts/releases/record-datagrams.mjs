@@ -48,6 +48,7 @@ const start = (i, options = {}) =>
     voters: ['n1', 'n2', 'n3'],
     stateDir: join(stateDirs, `n${i}`),
     preset: 'loopback',
+    insecure: true, // or the user's private key would seal the datagrams
     tags: { zone: 'süd' },
     maxBlockMs: false, // the recorder above does not reach another thread
     ...options,

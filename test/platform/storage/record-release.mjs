@@ -10,6 +10,7 @@ import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
+import { storedValue } from './stored-value.mjs';
 
 const [release, library, folder] = process.argv.slice(2);
 const { createNode } = await import(pathToFileURL(resolve(library)).href);
@@ -47,15 +48,13 @@ async function runSchedules(nodes) {
     nodes[0].schedule(name, '* * * * * *', job, options),
   );
   ended.push(nodes[0].schedule('waiting', '0 0 29 2 *', nothing, options));
-  await sleep(4_500);
+  await sleep(5_500 - (Date.now() % 1_000)); // between two due times, so that no run is left open
   stop.abort();
   await Promise.allSettled(ended);
+  await sleep(1_000); // n1 may not have been among the voters that a save has waited for
+  const journal = join(folder, `${release}-schedules`, 'shop.n1.journal');
   const records = {};
-  for (const name of [...Object.keys(jobs), 'waiting']) {
-    const lease = await nodes[0].campaign(name);
-    records[name] = await lease.saved();
-    await lease.release();
-  }
+  for (const name of [...Object.keys(jobs), 'waiting']) records[name] = storedValue(journal, name);
   const file = join(folder, `${release}-schedules`, 'schedules.json');
   writeFileSync(file, `${JSON.stringify(records, null, 2)}\n`);
 }
@@ -171,6 +170,49 @@ async function runRequest([n1]) {
   writeFileSync(file, `${JSON.stringify({ dueMs, controls }, null, 2)}\n`);
 }
 
+/** Leaves journals of format 4. `values.json` holds what was saved last under each name. */
+async function saveLongValues([n1]) {
+  const values = {
+    shortest: 'x'.repeat(257),
+    longest: 'größe\n'.repeat(512),
+    shortened: 'größe',
+    deleted: null,
+  };
+  for (const [name, text] of Object.entries(values))
+    await n1.withLock(name, async ({ save, deleteSaved }) => {
+      await save('before'.repeat(100));
+      await (text === null ? deleteSaved() : save(text));
+    });
+  const file = join(folder, `${release}-long-values`, 'values.json');
+  writeFileSync(file, `${JSON.stringify(values, null, 2)}\n`);
+}
+
+/** Leaves the records of a crontab's lines, and their roster. `lines.json` holds their names. */
+async function runCrontab([n1]) {
+  const dir = join(folder, `${release}-crontab`);
+  writeFileSync(join(dir, 'jobs.cron'), '0 0 29 2 * echo kept\n0 0 29 2 * echo removed\n');
+  const main = resolve(library, '../cli/main.js');
+  const node = ['--cluster', 'shop', '--name', 'n4', '--bind', '127.0.0.1:0'];
+  const flags = [
+    ...node,
+    '--join',
+    n1.self.address,
+    '--voters',
+    voters.join(),
+    '--election',
+    'cron',
+  ];
+  const running = promisify(execFile)(process.execPath, [main, 'crontab', 'jobs.cron', ...flags], {
+    cwd: dir,
+  });
+  let names = null;
+  while (names === null) names = await sleep(2_000).then(() => n1.saved('cron/lines-0'));
+  await sleep(2_000);
+  running.child.kill();
+  await running;
+  writeFileSync(join(dir, 'lines.json'), `${JSON.stringify(names.split(' '))}\n`);
+}
+
 /** Only n1 and n2 grant the lease of n2, and the ceiling of n1 is not its own lease. */
 const MIXED_LEASES = { n1: { leaseMs: 1_000, maxLeaseMs: 3_000 }, n2: { leaseMs: 3_000 } };
 
@@ -212,3 +254,5 @@ await record('interval', 3, { voters }, awaitInterval);
 await record('contact', 5, { voters, maxBlockMs: false }, rebootSwitch);
 await record('checkpoint', 3, { voters }, keepCheckpoints);
 await record('request', 3, { voters }, runRequest);
+await record('long-values', 3, { voters }, saveLongValues);
+await record('crontab', 3, { voters }, runCrontab);
