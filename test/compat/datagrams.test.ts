@@ -57,12 +57,9 @@ it('each datagram of release 0.1 is recognised as one of another version', async
 
 it('the newest recording has every type of message', () => {
   const { plain } = recordOf(LISTED.at(-1).version);
-  const isReleased = LISTED.at(-1).version !== '0.13';
   const types = [
     ...Object.values(Kind),
-    ...Object.keys(electionTables.messages).filter(
-      (type) => isReleased || !['fetch', 'part'].includes(type),
-    ),
+    ...Object.keys(electionTables.messages),
     // The other tables describe parts of messages.
     ...Object.keys(exchangeTables).filter((name) => /^[a-z]/.test(name)),
   ];
