@@ -2,7 +2,7 @@ import { monitorEventLoopDelay } from 'node:perf_hooks';
 import type { Lease, NodeOptions, VotersChange } from '../../src/index.ts';
 import { sleep } from './agents.ts';
 import { obey } from './obey.ts';
-import { cpuMs, memoryMb } from './process-figures.ts';
+import { cpuMs, memoryMb, peakMemoryMb } from './process-figures.ts';
 import { createNode } from './shipped.ts';
 
 // The program of a `NodeProcess`: one node, which does what its parent orders.
@@ -54,7 +54,7 @@ const orders = {
     const delays = { p99Ms: beyondMs(delay.percentile(99)), worstMs: beyondMs(delay.max) };
     delay.reset();
     delay.enable();
-    return { ...delays, lost, peakMb: process.resourceUsage().maxRSS / 1_024 };
+    return { ...delays, lost, peakMb: peakMemoryMb(process.pid) };
   },
 };
 
