@@ -39,6 +39,7 @@ export class VirtualThread {
     this.#server = new BackendServer(local, maxBlockMs, new Outbox({ post }, memory), memory);
     const channel: ApplicationChannel = {
       isParallel: false,
+      isBehind: () => false,
       send: (order) => {
         this.#orders.push(structuredClone(order));
         this.schedule();

@@ -359,8 +359,12 @@ export function createTenure(
   const release = async (): Promise<void> => {
     if (hasJob) return resign('released', null, false);
     // The program may exit next. If the release were not sent by then, a standby would have to wait
-    // until the lease expires.
-    const mustBeSent = backend.isParallel && !backend.isClosed && backend.standby(name) !== null;
+    // until the lease expires. And behind a backlog, it could come too late for a node that asks
+    // for the name next, which `SecondLooks` waits for only briefly.
+    const mustBeSent =
+      backend.isParallel &&
+      !backend.isClosed &&
+      (backend.standby(name) !== null || backend.isBehind());
     await finish();
     if (mustBeSent) await calls.track(backend.untilSent());
   };

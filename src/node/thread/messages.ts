@@ -94,6 +94,8 @@ export type ThreadMessage =
 export interface ApplicationChannel {
   /** False for a simulated thread, which runs in the order of the calls. */
   readonly isParallel: boolean;
+  /** Whether many orders wait for the node's thread. */
+  isBehind(): boolean;
   /** @param mayWait It may wait for the next order, at most until the end of this turn's microtasks. */
   send(order: Order, mayWait?: boolean): void;
   /** Waits for the node. @returns `gone` if its thread has ended, `silent` if that has stalled. */

@@ -73,6 +73,7 @@ class RemoteNode {
   readonly check: Arguments;
   readonly closing = new AbortController();
   readonly isParallel: boolean;
+  readonly isBehind = (): boolean => this.#channel.isBehind();
   /** The calls as they cross the boundary. This class overrides those that it has a part in. */
   readonly calls: NodeCalls;
   isClosed = false;

@@ -230,4 +230,15 @@ describe.concurrent('what a call has ordered is not overtaken', () => {
     expect(untilSent).toHaveResolved();
     await (await next).release();
   });
+
+  it("by another node's bid, if the release waits behind many orders", async () => {
+    await using nodes = await pair();
+    const { backend } = internalsOf(nodes.b);
+    const lease = await nodes.b.campaign('job');
+    const untilSent = vi.spyOn(backend, 'untilSent');
+    for (let i = 0; i < 100; i += 1) nodes.b.leader(`other-${i}`);
+    await lease.release();
+    expect(untilSent).toHaveResolved();
+    await expect.poll(() => backend.isBehind()).toBe(false);
+  });
 });

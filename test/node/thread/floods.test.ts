@@ -55,3 +55,18 @@ it('a port that has thousands of messages lets the event loop turn between them'
   expect(got).toEqual(got.map((_, i) => i));
   expect(most).toBeLessThanOrEqual(256);
 });
+
+it('more than a batch is taken ahead of a question, but not a whole flood, and each only once', async () => {
+  const { port1, port2 } = new MessageChannel();
+  const sent = Array.from({ length: 5_000 }, (_, i) => i);
+  const got: number[] = [];
+  const take = receiveInBatches<number>(port2, true, (list) => got.push(...list));
+  for (let i = 0; i < sent.length; i += 100) port1.postMessage(sent.slice(i, i + 100));
+  take();
+  take();
+  const taken = got.length;
+  while (got.length < sent.length) await new Promise(setImmediate);
+  port1.close();
+  expect(taken).toBe(1_100);
+  expect(got).toEqual(sent);
+});
