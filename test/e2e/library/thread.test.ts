@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import * as esbuild from 'esbuild';
-import { afterAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, describe, expect, it } from 'vitest';
 import { internalsOf } from '../../../src/api/internals.ts';
 import { createNode } from '../../../src/index.ts';
 import { READ_ONLY } from '../../support/permissions.ts';
@@ -200,6 +200,14 @@ describe.concurrent('what a call has ordered is not overtaken', () => {
     return { a, b, [Symbol.asyncDispose]: () => b.close().then(() => a.close()) };
   }
 
+  /** No spy, because the start of each concurrent test would clear what that has recorded. */
+  function watchUntilSent(backend) {
+    const { untilSent } = backend;
+    let hasWaited = false;
+    backend.untilSent = () => untilSent.call(backend).then(() => void (hasWaited = true));
+    return () => hasWaited;
+  }
+
   it('by a notice, if the event loop blocks after subscribe', async () => {
     await using nodes = await pair();
     const heard = [];
@@ -225,9 +233,9 @@ describe.concurrent('what a call has ordered is not overtaken', () => {
     const lease = await nodes.b.campaign('job');
     const next = nodes.a.campaign('job');
     await expect.poll(() => backend.standby('job')?.name).toBe('a');
-    const untilSent = vi.spyOn(backend, 'untilSent');
+    const hasWaited = watchUntilSent(backend);
     await lease.release();
-    expect(untilSent).toHaveResolved();
+    expect(hasWaited()).toBe(true);
     await (await next).release();
   });
 
@@ -235,10 +243,10 @@ describe.concurrent('what a call has ordered is not overtaken', () => {
     await using nodes = await pair();
     const { backend } = internalsOf(nodes.b);
     const lease = await nodes.b.campaign('job');
-    const untilSent = vi.spyOn(backend, 'untilSent');
+    const hasWaited = watchUntilSent(backend);
     for (let i = 0; i < 100; i += 1) nodes.b.leader(`other-${i}`);
     await lease.release();
-    expect(untilSent).toHaveResolved();
+    expect(hasWaited()).toBe(true);
     await expect.poll(() => backend.isBehind()).toBe(false);
   });
 });
