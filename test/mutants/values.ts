@@ -55,8 +55,16 @@ export const VALUE_BUGS: readonly Mutant[] = [
     bug: 'a candidate that gets no parts wins again and again (value.P4)',
     script: 'long-value-never-comes',
     file: CANDIDACIES,
-    find: 'this.#unfetched.set(name, voter);',
+    find: 'this.#unfetched.set(name, source);',
     replace: ';',
+  },
+  {
+    id: 'unfetched-for-ever',
+    bug: 'a candidate that once got no parts bids last for ever (value.P4)',
+    script: 'long-value-comes-again',
+    file: CANDIDACIES,
+    find: "value === 'silent' && isInContact && !candidacy.isIdle",
+    replace: 'true',
   },
   {
     id: 'overtaken-value-dropped',

@@ -184,6 +184,19 @@ export const LONG_VALUE_SCRIPTS: readonly Directed[] = [
     },
   },
   {
+    id: 'long-value-comes-again',
+    says: 'a candidate bids last only for as long as it gets no parts (value.P4)',
+    run: () => {
+      const world = worldWithoutLeader('xyz', DURABLE);
+      under(world, 'x', 'job', long('Monday'));
+      world.drop(partsTo('y')).campaignWithPriority('y', 1).run(100).campaign('x').run(3_000);
+      world.campaign('z').run(10_000).resign('x').endJob('x').run(500);
+      if (world.leaders().join() !== 'z') return 'z does not lead while y gets no parts';
+      world.campaign('x').drop().run(2_000).resign('z').endJob('z').run(500);
+      return world.leaders().join() === 'y' ? null : 'y does not lead with its priority';
+    },
+  },
+  {
     id: 'long-values-overtaken',
     says: 'a leader that saves faster than its link carries has some values confirmed (value.P5)',
     run: () => {
