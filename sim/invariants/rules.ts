@@ -143,7 +143,8 @@ export const RULES: Readonly<Record<InvariantId | keyof typeof JUDGED_AFTER, str
   'jobs.G4':
     'A graceful stop alone never loses a run, and repeats one only if its job could have noticed ' +
     'the stop. `close` resolves only after the run. The runs take no signal, pass it on, poll it ' +
-    'or take locks, and many outlast the grace and the drain.',
+    'or take locks, and many outlast the grace and the drain. A run that has moved may be repeated ' +
+    'if a voter restarts without which there is no quorum.',
   'resource.R1': 'A process that has ended sends nothing.',
   'resource.R3': 'No message makes the node that receives it throw an error.',
   'resource.R4':

@@ -84,10 +84,10 @@ export class Deploy {
     const [world, process] = [this.#world, machine.process!];
     const before = this.#attempts.at(-1);
     world.tell('job', machine, `${machine.name} begins '${NIGHTLY}', which ${this.#style}`);
-    this.#check(
-      before === undefined || before.ending?.hasNoticed === true,
-      'was repeated needlessly',
-    );
+    const isJustified = before === undefined || before.ending?.hasNoticed === true;
+    if (!isJustified && this.#hasLostQuorum(before))
+      world.observer.violations.excuse('jobs.G4', 'the quorum needed a voter that restarted');
+    else this.#check(isJustified, 'was repeated needlessly');
     const attempt: Attempt = { machine, ending: null };
     this.#attempts.push(attempt);
     attempt.ending = await STYLES[this.#style]({
@@ -122,6 +122,12 @@ export class Deploy {
     // The next machine stops only when this one votes again.
     await this.#pass((2 * longestLeaseUs(world.plan)) / timingOf(world.plan).election.leaseUs);
     await this.#until(() => group.every((one) => this.#nodes.get(one)!.health().ready));
+  }
+
+  /** The first holder restarts even if the quorum needs it, which ends the lease of its successor. */
+  #hasLostQuorum({ machine }: Attempt): boolean {
+    const holder = this.#attempts[0]!.machine;
+    return machine !== holder && !this.#hasQuorumWithout(holder);
   }
 
   #hasQuorumWithout({ member }: Machine): boolean {
