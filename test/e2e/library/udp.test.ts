@@ -82,10 +82,9 @@ describe('createNode over real UDP', () => {
     await expect.poll(() => a.metrics()['wire.dropped'] ?? 0).toBeGreaterThan(count / 2);
     socket.close();
     expect(lease.held).toBe(true);
-    const reasons = Object.entries(a.metrics()).filter(([name]) =>
-      name.startsWith('wire.dropped.'),
-    );
-    expect(reasons.reduce((sum, [, n]) => sum + n, 0)).toBe(a.metrics()['wire.dropped']);
+    const metrics = a.metrics(); // read once, because the node's thread may still be counting
+    const reasons = Object.entries(metrics).filter(([name]) => name.startsWith('wire.dropped.'));
+    expect(reasons.reduce((sum, [, n]) => sum + n, 0)).toBe(metrics['wire.dropped']);
     expect(reasons.length).toBeGreaterThan(1);
   });
 
