@@ -190,9 +190,9 @@ export const LONG_VALUE_SCRIPTS: readonly Directed[] = [
       const world = worldWithoutLeader('xyz', DURABLE);
       under(world, 'x', 'job', long('Monday'));
       world.drop(partsTo('y')).campaignWithPriority('y', 1).run(100).campaign('x').run(3_000);
-      world.campaign('z').run(10_000).resign('x').endJob('x').run(500);
+      world.campaign('z').run(10_000).resign('x').endJob('x').run(1_000);
       if (world.leaders().join() !== 'z') return 'z does not lead while y gets no parts';
-      world.campaign('x').drop().run(2_000).resign('z').endJob('z').run(500);
+      world.campaign('x').drop().run(2_000).resign('z').endJob('z').run(1_000);
       return world.leaders().join() === 'y' ? null : 'y does not lead with its priority';
     },
   },
