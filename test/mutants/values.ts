@@ -63,8 +63,8 @@ export const VALUE_BUGS: readonly Mutant[] = [
     bug: 'a candidate that once got no parts bids last for ever (value.P4)',
     script: 'long-value-comes-again',
     file: CANDIDACIES,
-    find: "value === 'silent' && isInContact && !candidacy.isIdle",
-    replace: 'true',
+    find: 'if (this.#unfetched.get(name) !== source) return;',
+    replace: 'return;',
   },
   {
     id: 'overtaken-value-dropped',
