@@ -1,4 +1,5 @@
 import { constants } from 'node:os';
+import { isOfShellLine } from '../shell-line.ts';
 import { type Process, isShell, readProcessFile, readProcesses, signal } from './process-table.ts';
 
 /** The command line of npm, which sets its own title, or of Yarn or pnpm. */
@@ -16,6 +17,9 @@ const has = (signals: number, name: NodeJS.Signals): boolean =>
  * it. A wrapper without a handler would die, and the server behind it would never get the signal.
  * Other processes without a handler are spared too, such as the `tee` of a pipeline. If no process
  * has a handler, the signal goes to the programs that the shells have started.
+ *
+ * Nothing shows whether a bash with a trap on EXIT handles the signal. So it gets the signal only
+ * if no other process has a handler, and the outermost script goes before the shells of a line.
  */
 export function passOn(firstPid: number, name: NodeJS.Signals): void {
   const all = readProcesses() ?? [];
@@ -37,12 +41,17 @@ export function passOn(firstPid: number, name: NodeJS.Signals): void {
   const mayDie = (one: Process): boolean => has(one.caughtSignals, 'SIGVTALRM') && isShell(one.pid);
   const handlers = (one: Process): Process[] =>
     catches(one) && !mayDie(one) ? [one] : childrenOf(one).flatMap(handlers);
+  const scripts = (one: Process): Process[] =>
+    catches(one) && !isOfShellLine(readProcessFile(one.pid, 'cmdline'))
+      ? [one]
+      : childrenOf(one).flatMap(scripts);
+  // In a line, the parent of each stage that writes has a trap on EXIT, but no handler.
   const innermost = (one: Process): Process[] => {
     const inner = childrenOf(one).flatMap(innermost);
     return inner.length === 0 && catches(one) ? [one] : inner;
   };
   const programs = (one: Process): Process[] =>
     isShell(one.pid) || isPackageRunner(one) ? childrenOf(one).flatMap(programs) : [one];
-  const receivers = [handlers(first), innermost(first), programs(first)];
+  const receivers = [handlers(first), scripts(first), innermost(first), programs(first)];
   for (const { pid } of receivers.find((some) => some.length > 0) ?? []) signal(pid, name);
 }

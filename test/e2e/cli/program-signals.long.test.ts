@@ -175,6 +175,35 @@ it.each([
   await command.ended();
 });
 
+describe('of several shells with a trap on EXIT, the outermost script gets the signal', () => {
+  const say = (event) => `echo '{"event":"${event}"}'`;
+  const [outer, helper] = [join(root, 'outer.sh'), join(root, 'helper.sh')];
+
+  it.each([
+    ['as the program', (go) => ['--', 'bash', outer, go]],
+    ['in a shell line', (go) => ['--shell-command', `trap true EXIT; bash ${outer} ${go}; true`]],
+    [
+      'as the reader of a pipe',
+      (go) => ['--shell-command', `until [ -e ${go} ]; do sleep 0.1; done | bash ${outer} ${go}`],
+    ],
+  ])('%s', async (_, words) => {
+    const go = join(root, `go${(names += 1)}`);
+    writeFileSync(helper, `trap true EXIT; ${say('up')}; until [ -e $1 ]; do sleep 0.1; done`);
+    const traps = `got() { ${say('trapped')}; }; trap got USR2; trap true EXIT`;
+    writeFileSync(
+      outer,
+      `set -e; ${traps}; bash ${helper} $1 & wait $! || wait $!; ${say('done')}`,
+    );
+    const command = new Started([...WORDS['exec --agent'](), ...words(go)]);
+    await command.line('up');
+    command.kill('SIGUSR2');
+    await command.line('trapped');
+    writeFileSync(go, '');
+    expect((await command.ended()).code).toBe(0);
+    expect(command.lines.map(({ event }) => event)).toEqual(['up', 'trapped', 'done']);
+  });
+});
+
 it('the program gets the preloads of NODE_OPTIONS, which its guard is spared', async () => {
   const [preload, loaded] = [join(root, 'preload.cjs'), join(root, 'loaded')];
   writeFileSync(preload, `require('fs').appendFileSync('${loaded}', process.argv[1] + '\\n');`);
