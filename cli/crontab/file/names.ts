@@ -21,7 +21,7 @@ const STARTERS =
 const PREPARING = /^\s*(?:cd|test|\[|\.|source|sleep|export|umask)\s/;
 
 /** The next word of these is data, such as the password in `echo word | gpg`. */
-const PRINTERS = /^(?:echo|printf)$/;
+const PRINTERS = /^(?:echo|printf|yes)$/;
 
 export const digestOf = (value: unknown, digits = 16): string =>
   createHash('sha256').update(JSON.stringify(value)).digest('hex').slice(0, digits);

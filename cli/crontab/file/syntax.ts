@@ -20,7 +20,7 @@ const SETTING = /^(?:"([^"=]+)"|'([^'=]+)'|([^\s='"][^\s=]*))\s*=\s*(.*)$/s;
 /** cronie keeps a line that begins with `-` out of syslog. */
 const TIME = /^-?(@every\s+\S+(?:\s+from\s+\d\S*)?|@\S*|\S+(?:\s+\S+){4})(?:\s+(.*))?$/is;
 const DISABLED_JOB =
-  /^#+\s*(?:@(?:(?:year|annual|month|week|dai|hour)ly|midnight|every|reboot)\s|(?:[\d*~][\d*~,/-]*\s+){3}\S+\s+\S+\s)/i;
+  /^#+\s*-?(?:@(?:(?:year|annual|month|week|dai|hour)ly|midnight|every|reboot)\s|(?:[\d*~][\d*~,/-]*\s+){3}\S+\s+\S+\s)/i;
 
 /** @returns Null if the line sets no variable. */
 export function settingIn(line: string): readonly [name: string, value: string] | null {

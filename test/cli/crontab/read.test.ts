@@ -115,6 +115,7 @@ describe('names', () => {
     ['mysqldump -psecret shop', 'mysqldump'],
     ['echo "a secret word"', 'echo'],
     ['echo secret | gpg --passphrase-fd 0 -c dump', 'echo'],
+    ['yes secret | passwd shop', 'yes'],
     ['日本', 'job'],
   ])('come from the program of %j', async (command, words) => {
     expect((await namesOf(`@daily ${command}`))[0].slice(0, -7)).toBe(words);
@@ -138,7 +139,7 @@ describe('names', () => {
 
   it('come from a comment, unless its job is switched off or it is prose', async () => {
     const text = `# name: backup\n\n# @todo move to the night\n@daily a
-      # name: old\n# 0 3 * * * b\n@daily c\n# Name: Jo Smith\n@daily d`;
+      # name: old\n# 0 3 * * * b\n@daily c\n# name: quiet\n#-@daily e\n# Name: Jo Smith\n@daily d`;
     expect((await namesOf(text)).map((name) => name.split('-')[0])).toEqual(['backup', 'c', 'd']);
     expect((await read('# name: x\n@daily a\n# name: x\n@daily b')).problems).toEqual([
       { number: 4, message: 'line 2 already has the name x' },
