@@ -6,7 +6,7 @@ export function jsRuntime(): 'Node.js' | 'Deno' | 'Bun' {
   return process.versions['bun'] === undefined ? 'Node.js' : 'Bun';
 }
 
-/** npm only warns about `engines`, and the first call of a missing method would name no cause. */
+/** npm only warns about `engines`, and the TypeError of a missing method names no version. */
 export function refuseOldRuntime(): void {
   if ('getOrInsert' in Map.prototype) return;
   const problem = `this ${jsRuntime()} is too old: Bellwether needs the features of Node.js 26`;
