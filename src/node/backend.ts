@@ -294,7 +294,7 @@ export interface NodeBackend extends NodeCalls, NodeState {
   readonly isClosed: boolean;
   /** Whether the node runs beside the application, and so can fall behind its calls. */
   readonly isParallel: boolean;
-  /** Whether many earlier calls still wait for that thread. */
+  /** Whether many earlier calls still wait for the node's thread. */
   isBehind(): boolean;
   /** There is one receiver. A later call replaces it. */
   attach(onNotification: NotificationHandler): void;

@@ -360,7 +360,7 @@ export function createTenure(
     if (hasJob) return resign('released', null, false);
     // The program may exit next. If the release were not sent by then, a standby would have to wait
     // until the lease expires. And behind a backlog, it could come too late for a node that asks
-    // for the name next, which `SecondLooks` waits for only briefly.
+    // for the name next. That node waits only briefly for a release (`SecondLooks`).
     const mustBeSent =
       backend.isParallel &&
       !backend.isClosed &&

@@ -3,8 +3,8 @@
  * CommonJS script for `node -e` or `new Worker(source, { eval: true })`. It is a string, because a
  * user's bundler would lose a separate file. `scripts/build/rolldown.plugins.ts` makes it.
  *
- * `#embedded/page` is the page without the playground, a NUL and the whole page, as Brotli in
- * base64, from `scripts/build/rolldown.page.ts`.
+ * `#embedded/page` has two pages, joined by a NUL: one without the playground, and one with it. It
+ * is Brotli in base64, from `scripts/build/rolldown.page.ts`.
  */
 declare module '#embedded/*' {
   /** Only `#embedded/node` has it. Its `source` unpacks it, and must find it as `workerData.packed`. */
