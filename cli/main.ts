@@ -1,8 +1,8 @@
 import { type Command, CommanderError } from 'commander';
 import { isError } from '../src/common/call-safely.ts';
 import { BellwetherError } from '../src/common/errors.ts';
+import { refuseOldRuntime } from '../src/common/old-runtime.ts';
 import { readOwnFile } from '../src/platform/installation.ts';
-import { refuseOldRuntime } from '../src/platform/process/js-runtime.ts';
 import { NoAgentError, adviceFor } from './client/no-agent.ts';
 import { programFor } from './commands.ts';
 import { showHelp } from './help/help.ts';

@@ -1,16 +1,7 @@
-import { BellwetherError } from '../../common/errors.ts';
-
 /** What runs this code. Deno and Bun also report a version of Node.js. */
 export function jsRuntime(): 'Node.js' | 'Deno' | 'Bun' {
   if (process.versions['deno'] !== undefined) return 'Deno';
   return process.versions['bun'] === undefined ? 'Node.js' : 'Bun';
-}
-
-/** npm only warns about `engines`, and the TypeError of a missing method names no version. */
-export function refuseOldRuntime(): void {
-  if ('getOrInsert' in Map.prototype) return;
-  const problem = `this ${jsRuntime()} is too old: Bellwether needs the features of Node.js 26`;
-  throw new BellwetherError('ERR_OPTIONS', problem, { problems: [problem] });
 }
 
 interface DenoGlobal {

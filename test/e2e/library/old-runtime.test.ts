@@ -18,6 +18,6 @@ it.each([
   ['the command line', [MAIN, 'sim', 'run', '--seed', '1']],
 ])('%s names a Node.js that is too old as the cause', async (_, args) => {
   await expect(promisify(execFile)(process.execPath, [...AS_OLD, ...args])).rejects.toMatchObject({
-    stderr: expect.stringContaining('this Node.js is too old'),
+    stderr: expect.stringContaining('too old: Bellwether needs the features of Node.js 26'),
   });
 });
