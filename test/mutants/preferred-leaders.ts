@@ -75,8 +75,16 @@ export const PREFERRED_LEADER_BUGS: readonly Mutant[] = [
     bug: 'a network that flaps starves the job of a dead preferred leader (candidate.C6)',
     script: 'favourite-awaited-once',
     file: PREFERRED,
-    find: 'comebacks === this.#comebacks - 1 &&',
+    find: 'comebacks >= this.#previousOutage &&',
     replace: '',
+  },
+  {
+    id: 'start-uses-up-wait',
+    bug: "a voter's start counts as the one outage after which a standby waits (candidate.C6)",
+    script: 'start-is-no-outage',
+    file: PREFERRED,
+    find: 'if (!isStart) [this.#previousOutage',
+    replace: '[this.#previousOutage',
   },
   {
     id: 'pause-is-outage',

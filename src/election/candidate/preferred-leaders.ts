@@ -40,6 +40,9 @@ export class PreferredLeaders {
   #delayed = new Set<string>();
   #members: ReadonlyMap<string, Member> = new Map();
   #comebacks = 0;
+  /** What `#comebacks` was after the last outage, and after the one before it. */
+  #lastOutage = 0;
+  #previousOutage = 0;
   #wait: { readonly untilUs: number; readonly isStart: boolean } | null = null;
 
   constructor(renewUs: number) {
@@ -70,6 +73,7 @@ export class PreferredLeaders {
     if (this.#members.size < 2 || elapsedUs < (this.#wait?.untilUs ?? -Infinity)) return;
     this.#comebacks += 1;
     this.#wait = { untilUs: elapsedUs + waitUs, isStart };
+    if (!isStart) [this.#previousOutage, this.#lastOutage] = [this.#lastOutage, this.#comebacks];
   }
 
   /** When to call `takeDue`, on the monotonic clock. */
@@ -159,7 +163,7 @@ export class PreferredLeaders {
     if (this.#wait.isStart) return true;
     // This node waits for a preferred leader only after the first outage since it last saw a
     // leader. Otherwise a flapping network could keep the job from ever running.
-    return comebacks === this.#comebacks - 1 && !isPreferred && leader?.hasLeft !== true;
+    return comebacks >= this.#previousOutage && !isPreferred && leader?.hasLeft !== true;
   }
 
   /**

@@ -98,6 +98,16 @@ export const PREFERRED_LEADER_SCRIPTS: readonly Directed[] = [
     },
   },
   {
+    id: 'start-is-no-outage',
+    says: 'a start of the voters does not use up the one wait for a preferred leader (candidate.C6)',
+    run: () => {
+      const world = site().drop(of('x')).kill('a', 'b', 'c').start('a', 'b', 'c').run(1_000);
+      if (world.election('y').quorum.isHeld) return 'y has not lost its quorum';
+      if (!untilQuorum(world, 'y').election('y').quorum.isHeld) return 'the voters do not serve';
+      return expectAtOnce(heal(outage(world), 'x'), 'x');
+    },
+  },
+  {
     id: 'pause-is-no-outage',
     says: 'a standby that was paused during a failover takes over at once (candidate.C6)',
     run: () => expectLeader(site().kill('x').pause('y').run(1_500).resume('y').run(15), 'y'),
