@@ -1,6 +1,10 @@
 import type { Election } from '../../src/election/election.ts';
-import type { SentRecord } from '../../src/election/messages.ts';
-import { ConfirmedRead, NOTHING_KNOWN } from '../../src/election/values/confirmed-read.ts';
+import type { SavedRecord, SentRecord } from '../../src/election/messages.ts';
+import {
+  ConfirmedRead,
+  NOTHING_KNOWN,
+  shownAfter,
+} from '../../src/election/values/confirmed-read.ts';
 import { isReference } from '../../src/election/values/reference.ts';
 import { NOTHING_WATCHED } from '../invariants/records.ts';
 import { lockNamesOf } from '../plan/plan.ts';
@@ -40,7 +44,7 @@ class Watcher {
   readonly #name: string;
   readonly #drawNonce: () => number;
   #known = NOTHING_KNOWN;
-  #value: Uint8Array | null | undefined;
+  #shown: SavedRecord | undefined;
   #yielded = NOTHING_WATCHED;
   #isFetching = false;
 
@@ -59,7 +63,7 @@ class Watcher {
     if (this.#isFetching) return;
     if (this.read !== null) this.read.isLate = true;
     const watched = { name: this.#name, ...this.#known, isStuck: false };
-    const read = (this.read ??= new ConfirmedRead(watched, this.#drawNonce, this.#value));
+    const read = (this.read ??= new ConfirmedRead(watched, this.#drawNonce, this.#shown));
     for (const voter of read.missing(configuration))
       election.peek(voter, read.nonce, read.after, read.wish);
   }
@@ -72,7 +76,7 @@ class Watcher {
       const check = observer.recordOf(this.#name);
       this.#yielded = check.watched(node, number, this.#yielded, this.#world.nowUs);
       this.#known = { term, version };
-      this.#value = bytes;
+      this.#shown = shownAfter(this.#shown, { term, version, value: bytes });
       marks.hit('record-watched');
     };
     if (!isReference(value)) return show(value);

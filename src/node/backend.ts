@@ -177,9 +177,9 @@ export const REQUESTS = {
     call<(name: string, term: number, signal: AbortSignal | undefined) => Promise<SavedValue>>(),
   /** Reads a record without its lease. */
   peek: call<(name: string, signal: AbortSignal | undefined) => Promise<SavedValue>>(),
-  /** Reads a record if it is confirmed, and later than the watcher's, which has `value`. */
+  /** Reads a record if it is confirmed, and later than the one that the watcher has. */
   peekConfirmed:
-    call<(watched: WatchedRecord, value?: Uint8Array | null) => Promise<SavedRecord | NoNews>>(),
+    call<(watched: WatchedRecord, shown?: SavedRecord) => Promise<SavedRecord | NoNews>>(),
   listRecords: call<(after: string, signal: AbortSignal | undefined) => Promise<RecordPage>>(),
   /** Resolves when a majority has renewed the lease since the call, or the lease is lost. */
   confirm: call<(name: string, term: number) => Promise<void>>(),

@@ -123,6 +123,14 @@ export const VALUE_BUGS: readonly Mutant[] = [
     replace: 'this.#options.onStored(entry.name, record) >= 0',
   },
   {
+    id: 'watch-forgets-leader',
+    bug: 'a watcher that has seen a later term takes an old version from voters that lag (value.W1)',
+    script: 'watch-never-goes-back',
+    file: 'src/election/values/confirmed-read.ts',
+    find: ' || covers(this.#shown)',
+    replace: '',
+  },
+  {
     id: 'watch-ignores-holder',
     bug: 'a watcher yields a record that the present leader has missed (value.W2)',
     script: 'watch-missed-record',

@@ -1,6 +1,6 @@
 import type { BellwetherError } from '../../common/errors.ts';
 import { type SavedRecord, type WatchedRecord } from '../../election/messages.ts';
-import { NOTHING_KNOWN } from '../../election/values/confirmed-read.ts';
+import { NOTHING_KNOWN, shownAfter } from '../../election/values/confirmed-read.ts';
 import type { NodeBackend } from '../../node/backend.ts';
 import { LinkedStop, type Stop, type StopSignal, onAbort, pause } from '../../node/waiting.ts';
 import { LatestValueIterator } from '../leadership/latest-value-iterator.ts';
@@ -57,12 +57,13 @@ async function follow(
   onText: (text: string | null) => void,
 ): Promise<void> {
   let known: SavedRecord | null = null;
+  let shown: SavedRecord | undefined;
   let unsettled = 0;
   let isInDoubt = false;
   const poll = async (): Promise<SavedRecord | null> => {
     const { term, version } = known ?? NOTHING_KNOWN;
     const watched: WatchedRecord = { name, term, version, isStuck: unsettled >= STUCK_POLLS };
-    const news = await backend.peekConfirmed(watched, known?.value);
+    const news = await backend.peekConfirmed(watched, shown);
     unsettled = news === 'held' || news === 'free' ? unsettled + 1 : 0;
     if (typeof news !== 'string') return news;
     return news === 'free' && watched.isStuck && !stop.aborted
@@ -83,6 +84,7 @@ async function follow(
       // Voters that have lost state may have an older value than this node has yielded.
       if (!mayBeLost || known === null) {
         known = record;
+        shown = shownAfter(shown, record);
         onText(value);
       }
     }

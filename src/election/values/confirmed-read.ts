@@ -1,7 +1,7 @@
 import { majorityOf } from '../../common/majority.ts';
-import type { Bytes } from '../../common/wire/wire-types.ts';
 import {
   NO_RECORD,
+  type SavedRecord,
   type SentRecord,
   Standing,
   type WatchedRecord,
@@ -29,21 +29,30 @@ export type NoNews = 'same' | 'held' | 'free';
 export const NOTHING_KNOWN = { term: 0, version: 1 };
 
 /**
+ * The record that brought a watcher its value, once a poll has given `record`. A later record with
+ * the same value does not replace it, because that one may be unconfirmed.
+ */
+export const shownAfter = (shown: SavedRecord | undefined, record: SavedRecord): SavedRecord =>
+  shown !== undefined && digestIn(shown) === digestIn(record) ? shown : record;
+
+/**
  * One poll of a watcher. It is not enough that a majority has a record, because the voters also
  * copy unconfirmed records. A leader that has missed such a record may still save the previous
  * value again.
  */
 export class ConfirmedRead extends VoterRead<SentRecord | NoNews> {
   readonly #watched: WatchedRecord;
+  readonly #shown: SavedRecord | undefined;
   readonly #digest: string | null | undefined;
   /** The record that all voters had in the first round. */
   #unanimous: SentRecord | null = null;
 
-  /** @param value The watcher's value, if it has a record. */
-  constructor(watched: WatchedRecord, drawNonce: () => number, value?: Bytes | null) {
+  /** @param shown See `shownAfter`. */
+  constructor(watched: WatchedRecord, drawNonce: () => number, shown?: SavedRecord) {
     super(justBefore(watched.name), drawNonce, { watched });
     this.#watched = watched;
-    this.#digest = value && referenceTo(value).digest;
+    this.#shown = shown;
+    this.#digest = shown && digestIn(shown);
   }
 
   finish(list: Configuration): SentRecord | NoNews | null {
@@ -63,8 +72,9 @@ export class ConfirmedRead extends VoterRead<SentRecord | NoNews> {
       return answers.some((answer) => has(answer, Standing.granted)) ? 'held' : 'free';
     }
     // Another majority may lag behind the one that has confirmed the watcher's version.
-    const isOfSameLeader = watched.term > 0 && confirmed.term === watched.term;
-    if (isOfSameLeader && !isLater(confirmed, watched)) return 'same';
+    const covers = (known?: Pick<SavedRecord, 'term' | 'version'>): boolean =>
+      confirmed.term > 0 && confirmed.term === known?.term && !isLater(confirmed, known);
+    if (covers(watched) || covers(this.#shown)) return 'same';
     return latest.mayBeLost === true ? { ...confirmed, mayBeLost: true } : confirmed;
   }
 

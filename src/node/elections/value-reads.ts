@@ -1,5 +1,4 @@
 import { BellwetherError } from '../../common/errors.ts';
-import type { Bytes } from '../../common/wire/wire-types.ts';
 import type { SavedRecord, SentRecord, WatchedRecord } from '../../election/messages.ts';
 import { RecordRead } from '../../election/record-read.ts';
 import { ConfirmedRead, type NoNews } from '../../election/values/confirmed-read.ts';
@@ -31,11 +30,12 @@ export class ValueReads {
     return { value, mayBeLost };
   }
 
-  /** @param value The watcher's value, if it has a record. */
-  confirmed(watched: WatchedRecord, value?: Bytes | null): Promise<SavedRecord | NoNews> {
+  /** @param shown The record that brought the watcher its value. */
+  confirmed(watched: WatchedRecord, shown?: SavedRecord): Promise<SavedRecord | NoNews> {
     const begin = (drawNonce: () => number): ConfirmedRead =>
-      new ConfirmedRead(watched, drawNonce, value);
-    return this.#whole<NoNews>(Object.values(watched).join(' '), watched.name, begin, undefined);
+      new ConfirmedRead(watched, drawNonce, shown);
+    const key = [...Object.values(watched), shown?.term, shown?.version].join(' ');
+    return this.#whole<NoNews>(key, watched.name, begin, undefined);
   }
 
   /** The records after this name. Long values stay references, which tell their lengths. */

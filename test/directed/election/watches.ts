@@ -1,4 +1,9 @@
-import { ConfirmedRead, NOTHING_KNOWN } from '../../../src/election/values/confirmed-read.ts';
+import type { SavedRecord } from '../../../src/election/messages.ts';
+import {
+  ConfirmedRead,
+  NOTHING_KNOWN,
+  shownAfter,
+} from '../../../src/election/values/confirmed-read.ts';
 import type { Directed } from '../directed.ts';
 import { isolated, under } from './records.ts';
 import {
@@ -14,10 +19,17 @@ import {
 const DURABLE = { isDurable: true };
 let nonces = 0;
 
-/** What the first poll of a watcher on w gives: a value, `none`, `held` or `free`. */
-function poll(world: ElectionWorld, isStuck = false): string {
+interface Watcher {
+  known?: SavedRecord;
+  shown?: SavedRecord;
+}
+
+/** What a poll of a watcher on w gives: a value, `none`, `same`, `held` or `free`. */
+function poll(world: ElectionWorld, isStuck = false, watcher: Watcher = {}): string {
   const election = world.election('w');
-  const read = new ConfirmedRead({ name: 'job', ...NOTHING_KNOWN, isStuck }, () => (nonces += 1));
+  const { term, version } = watcher.known ?? NOTHING_KNOWN;
+  const watched = { name: 'job', term, version, isStuck };
+  const read = new ConfirmedRead(watched, () => (nonces += 1), watcher.shown);
   election.onPeeked = (answer) => read.take(answer);
   for (let tries = 0; tries < 5; tries += 1) {
     read.isLate = tries > 0;
@@ -25,7 +37,10 @@ function poll(world: ElectionWorld, isStuck = false): string {
       election.peek(voter, read.nonce, read.after, read.wish);
     const news = read.finish(world.run(20).election('w').configuration);
     if (typeof news === 'string') return news;
-    if (news !== null) return news.value === null ? 'none' : text(news.value as Uint8Array);
+    if (news === null) continue;
+    watcher.known = news as SavedRecord;
+    watcher.shown = shownAfter(watcher.shown, watcher.known);
+    return news.value === null ? 'none' : text(news.value as Uint8Array);
   }
   return 'nothing';
 }
@@ -73,6 +88,33 @@ export const WATCH_SCRIPTS: readonly Directed[] = [
       const meanwhile = poll(world);
       world.resign('y').endJob('y').run(100);
       return expectPoll(meanwhile, 'held') ?? expectPoll(poll(world), 'Tuesday');
+    },
+  },
+  {
+    id: 'watch-never-goes-back',
+    says: "voters that lag do not take a watcher back once it has seen the next leader's record (value.W1)",
+    run: () => {
+      const world = worldWithoutLeader('wxy', DURABLE).campaign('x').run(100);
+      const watcher: Watcher = {};
+      const lose = (...ways: string[]): ElectionWorld =>
+        world.drop(between(...ways), copies('a', 'b', 'c'));
+      const save = (value: string): ElectionWorld => {
+        world.election('x').save('job', bytes(value));
+        return world.run(10);
+      };
+      save('Monday');
+      lose('xc');
+      const first = poll(save('Tuesday'), false, watcher);
+      lose('xa', 'xc');
+      save('Wednesday').kill('x');
+      lose('yb').campaign('y').run(2_000);
+      lose('yb', 'yc', 'wb').election('y').load('job');
+      const second = poll(world.run(10), false, watcher);
+      return (
+        expectPoll(first, 'Tuesday') ??
+        expectPoll(second, 'Tuesday') ??
+        expectPoll(poll(lose('yb', 'yc', 'wa'), false, watcher), 'same')
+      );
     },
   },
   {
