@@ -599,9 +599,6 @@ export class ClusterNode implements AsyncDisposable {
    * goes back. It yields nothing without a quorum. After the warning `record-doubtful`, it keeps
    * the value that it has yielded until the next save.
    *
-   * There is one exception. If a full voter finds room just after it has refused a value, the
-   * watcher may yield that value and then the former one, while the save fails with `ERR_FULL`.
-   *
    * @throws BellwetherError `ERR_OPTIONS`
    * @example
    * ```ts

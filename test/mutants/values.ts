@@ -131,6 +131,22 @@ export const VALUE_BUGS: readonly Mutant[] = [
     replace: '',
   },
   {
+    id: 'watch-sees-refused',
+    bug: 'a watcher yields a value that its leader may still retract (value.W4)',
+    script: 'watch-retractable',
+    file: 'src/election/voter/records.ts',
+    find: 'if (needsRoom) this.#retractable.add(record);',
+    replace: '',
+  },
+  {
+    id: 'room-stays-needed',
+    bug: 'half-full voters never hear that a value stays, and confirm it to no watcher (value.W4)',
+    script: 'watch-retractable',
+    file: 'src/election/candidate/candidacy.ts',
+    find: 'this.#hasAskedForRoom ||= needsRoom;',
+    replace: '',
+  },
+  {
     id: 'watch-ignores-holder',
     bug: 'a watcher yields a record that the present leader has missed (value.W2)',
     script: 'watch-missed-record',

@@ -37,9 +37,13 @@ export function watchedRecord(
 ): Recalled {
   const { name } = watched;
   const { stored = null, latest = null, isFromHolder = false } = records.entryOf(name) ?? {};
-  const isContested = latest !== stored || nameState?.mayHaveMissed(stored?.term ?? 0) === true;
+  const isRetractable = stored !== null && records.mayBeRetracted(stored);
+  const isContested =
+    latest !== stored ||
+    nameState?.mayHaveMissed(stored?.term ?? 0) === true ||
+    (isRetractable && nameState?.hold?.term === stored.term);
   const standing =
-    (isFromHolder ? Standing.fromHolder : 0) |
+    (isFromHolder && !isRetractable ? Standing.fromHolder : 0) |
     (isContested ? Standing.contested : 0) |
     (nameState?.isGranted === true ? Standing.granted : 0) |
     (records.isHalfFull ? Standing.halfFull : 0);

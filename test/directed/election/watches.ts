@@ -118,6 +118,21 @@ export const WATCH_SCRIPTS: readonly Directed[] = [
     },
   },
   {
+    id: 'watch-retractable',
+    says: 'half-full voters confirm a first value only once its leader cannot retract it (value.W4)',
+    run: () => {
+      const world = worldWithoutLeader('wx', { ...DURABLE, namesMax: 10 });
+      for (let i = 0; i < 6; i += 1) under(world, 'x', `order-${i}`, 'paid');
+      world
+        .campaign('x')
+        .run(500)
+        .drop(states('ax', 'bx', 'cx'));
+      world.election('x').save('job', bytes('Monday'));
+      const meanwhile = poll(world.run(10));
+      return expectPoll(meanwhile, 'held') ?? expectPoll(poll(world.drop().run(500)), 'Monday');
+    },
+  },
+  {
     id: 'watch-asks-holder',
     says: 'a watcher that is stuck makes the leader save what it has found (value.W3)',
     run: () => {
