@@ -38,6 +38,7 @@ const LEFT_OUT = {
   'it times an event; #graceUs, which decides, is taken from a value just set': 'Quorum.#sinceUs',
   'each step writes it before it reads it': 'Election.#now Quorum.#ends Founding.#obstacle',
   'the model stands in for it': 'Founding.#driver Founding.#ended Founding.#seeds',
+  'only answers to watchers depend on it, and the model has none': 'Records.#retractable',
   'only schedules read the wall clocks of voters': 'Session.#clock',
   'it has an effect only with over a hundred names, and the model has two': `
     Candidacies.#review Link.#backlogWindow Link.#halvedAtSeq Voter.#sweeps`,
