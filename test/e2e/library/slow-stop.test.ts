@@ -119,6 +119,21 @@ describe.concurrent.each([{}, { maxBlockMs: false }])('close, with %j,', (option
     );
     expect(stdout).toBe('interrupted\n');
   });
+
+  it('does so too if the event loop is slow to handle the signal', async () => {
+    const { stdout } = await run(
+      options,
+      `const { execSync } = await import('node:child_process');
+      process.once('SIGTERM', () => setTimeout(() => node.close(), 200));
+      node.on('run', ({ outcome }) => outcome !== 'skipped' && console.log(outcome));
+      await node.schedule('job', '* * * * * *', async () => {
+        await (await import('node:fs/promises')).stat('.'); // goes on in the phase that polls
+        setImmediate(() => execSync('sleep 0.1'));
+        execSync('kill $PPID; kill $$');
+      });`,
+    );
+    expect(stdout).toBe('interrupted\n');
+  });
 });
 
 it('a run could have noticed its abort if the runtime hides how signals are used', async () => {
