@@ -34,7 +34,7 @@ function capture(): RealTime {
     monotonicMs: performance.now.bind(performance),
     monotonicNs: process.hrtime.bigint.bind(process.hrtime),
     wallMs: () => date.now(),
-    isFaked: [setTimeout, date, process.hrtime].some(isFake),
+    isFaked: [setTimeout, setImmediate, date, process.hrtime].some(isFake),
   };
 }
 

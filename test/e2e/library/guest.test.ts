@@ -69,6 +69,19 @@ it.each([
   },
 );
 
+it('a failed run is reported if only setImmediate was faked when the library was loaded', () => {
+  const program = `
+    const { mock } = await import('node:test');
+    mock.timers.enable({ apis: ['setImmediate'] });
+    const { createNode } = await import('bellwether');
+    mock.timers.reset();
+    const node = await createNode(${JSON.stringify(ALONE)});
+    node.on('run', ({ outcome }) => outcome === 'failed' && process.exit(7));
+    node.schedule('tick', '* * * * * *', () => Promise.reject(new Error('broken')));`;
+  const args = ['--input-type=module', '--eval', program];
+  expect(spawnSync(process.execPath, args, { cwd: ROOT, timeout: WAIT_MS }).status).toBe(7);
+});
+
 it('a node closes while process.nextTick is faked', () => {
   const program = `
     const { createNode } = await import('bellwether');
