@@ -599,6 +599,10 @@ export class ClusterNode implements AsyncDisposable {
    * goes back. It yields nothing without a quorum. After the warning `record-doubtful`, it keeps
    * the value that it has yielded until the next save.
    *
+   * A change can take a few seconds longer if many datagrams are lost, or if the voters have used
+   * more than half of their room for values. With so little room, the first value of a holder that
+   * runs 0.13 may not come until that holder gives up the name.
+   *
    * @throws BellwetherError `ERR_OPTIONS`
    * @example
    * ```ts
