@@ -88,7 +88,14 @@ export class JobChecks {
   /** A node has warned that a run keeps the next one from beginning, or does not stop. */
   noteOverrun(schedule: string, world: World): void {
     this.#overdue.add(schedule);
-    if (this.#endHang !== null) world.marks.hit('run-hang-reported');
+    if (this.#endHang === null) return;
+    world.marks.hit('run-hang-reported');
+    this.endHangs();
+  }
+
+  /** Ends the run that hangs, and lets no other hang. */
+  endHangs(): void {
+    this.#hasHung = true;
     this.#endHang?.();
     this.#endHang = null;
   }

@@ -116,8 +116,11 @@ export async function runJobs(
   const excuse = isBroken() || missing.length === 0 ? null : excuseFor(world);
   const isLate = missing.length > 0 && excuse === null;
   const us = missing.length === 0 ? world.nowUs - plan.calmUs : null;
-  if (!isBroken() && missing.length === 0 && workload.sick === null)
+  if (!isBroken() && missing.length === 0 && workload.sick === null) {
+    // If the schedules may stall, a run can still hang, and `close` would rightly wait for it.
+    checks.endHangs();
     await maintenance.rehearse(runUntil);
+  }
   return {
     plan,
     verdict: isBroken() ? 'safety' : isLate ? 'liveness' : 'pass',

@@ -17,14 +17,17 @@ export class VotersInForce {
     this.#first = electionConfigOf(plan, 2).founded ?? namedVoters([]);
   }
 
-  /** The configuration of each node, or the one that it would use if it started now. */
+  /**
+   * The configuration of each node, or the one that it would use if it started now. A process that
+   * was given other voters on purpose is no part of this cluster, and `checkOtherVoters` checks it.
+   */
   byNode(): ReadonlyMap<string, Configuration> {
     return new Map(
       this.#machines
         .filter(({ isGone }) => !isGone)
-        .map(({ name, replica, process, disk, editedVoters }) => [
+        .map(({ name, replica, process, disk, editedVoters, ownVoters }) => [
           replica ?? name,
-          process?.node.election.configuration ??
+          (ownVoters === null ? process?.node.election.configuration : undefined) ??
             disk.fields?.configuration ??
             (editedVoters === null ? this.#first : namedVoters(editedVoters)),
         ]),
