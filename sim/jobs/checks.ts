@@ -93,7 +93,7 @@ export class JobChecks {
     this.endHangs();
   }
 
-  /** Ends the run that hangs, and lets no other hang. */
+  /** Ends the run that hangs on purpose. No later run will hang. */
   endHangs(): void {
     this.#hasHung = true;
     this.#endHang?.();
