@@ -32,15 +32,18 @@ export class OpenBids {
     this.#names.delete(name);
   }
 
-  /** Asks the backend which bids are still open, because a lost bid may raise no event. */
-  review(): void {
-    if (this.size <= this.#few) return;
+  /**
+   * Asks the backend which bids are still open, because a lost bid may raise no event.
+   *
+   * @returns Null if no review is due.
+   */
+  review(): Promise<void> | null {
+    if (this.size <= this.#few) return null;
     const nowUs = this.#backend.runtime.elapsedUs();
-    if (nowUs < this.#reviewUs) return;
-    this.#reviewUs = Infinity;
+    if (nowUs < this.#reviewUs) return null;
+    this.#reviewUs = nowUs + REVIEW_US;
     const decided = new Set(this.#names);
-    void this.#backend.undecided([...decided]).then((open) => {
-      this.#reviewUs = nowUs + REVIEW_US;
+    return this.#backend.undecided([...decided]).then((open) => {
       for (const name of open) decided.delete(name);
       for (const name of decided) this.#names.delete(name);
     });

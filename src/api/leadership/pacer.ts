@@ -189,7 +189,12 @@ export class Pacer {
   #setTimer(): void {
     if (this.#isTimerSet) return;
     this.#isTimerSet = true;
-    this.#backend.setTimer(1, () => this.#nextTurn());
+    this.#backend.setTimer(1, () => {
+      // A node that is too busy to answer needs the CPU for its renewals, and no more work.
+      const reviewed = this.bids.review();
+      if (reviewed === null) this.#nextTurn();
+      else void reviewed.then(() => this.#nextTurn());
+    });
   }
 
   #nextTurn(): void {
@@ -199,7 +204,6 @@ export class Pacer {
       if (this.#queues[lane].waiting.size > 0) this.#setTimer();
     }
     for (const step of this.#sweeps.splice(0)) step();
-    this.bids.review();
     for (const lane of LANES) {
       const queue = this.#queues[lane];
       if (queue.waiting.size === 0 || !this.#mustYield(lane))

@@ -202,3 +202,17 @@ it('goes on with bulk while clients that poll keep the intake full', async () =>
   await world.run(50);
   expect([await stateOf(grants), await stateOf(last)]).toEqual(['resolved', 'pending']);
 });
+
+it('begins no more work while a busy node has yet to say which bids are open', async () => {
+  const { world, a, pacer } = await ready();
+  const answer = Promise.withResolvers();
+  internalsOf(a).backend.undecided = () => answer.promise;
+  for (const name of namesOf(BULK_WINDOW)) pacer.bids.add(name);
+  let begun = 0;
+  for (let i = 0; i < 100; i += 1) pacer.run('bulk', () => (begun += 1));
+  await world.run(1_000);
+  expect(begun).toBe(0);
+  answer.resolve([]);
+  await world.run(20);
+  expect(begun).toBe(100);
+});
