@@ -190,7 +190,7 @@ export class Pacer {
     if (this.#isTimerSet) return;
     this.#isTimerSet = true;
     this.#backend.setTimer(1, () => {
-      // A node that is too busy to answer needs the CPU for its renewals, and no more work.
+      // The turn waits for the answer, because more work would delay a busy node's renewals.
       const reviewed = this.bids.review();
       if (reviewed === null) this.#nextTurn();
       else void reviewed.then(() => this.#nextTurn());
