@@ -108,6 +108,8 @@ export class NodeDriver {
   readonly #afterAdvance = new Set<() => void>();
   /** A step has run that the callbacks of `afterAdvance` have not seen. */
   #isAdvanceDue = false;
+  /** How many steps of the election in a row have left work for the next, since the last order. */
+  #stepsBehind = 0;
   /** Null until the node is open. */
   #cores: Cores | null = null;
   #members: readonly Member[] | null = null;
@@ -172,6 +174,7 @@ export class NodeDriver {
    * @param step Gets the present time of all clocks.
    */
   run<T>(step: (now: Now) => T): T {
+    this.#stepsBehind = 0;
     return this.#enter(() => step(this.runtime.now()));
   }
 
@@ -239,8 +242,17 @@ export class NodeDriver {
     if (this.takeOrders === null || this.#cores === null) return;
     this.takeOrders();
     const { election } = this.#cores;
+    // An election with a backlog is always due, and a step for each ping would delay the renewals
+    // that are read after them. A single step that leaves work is no backlog: every win does that.
+    if (this.#stepsBehind > 1) return;
     if (!this.#isClosed && election.nextDeadlineUs === -Infinity)
-      this.run((now) => election.advance(now));
+      this.#enterTimed(() => this.#advanceElection());
+  }
+
+  #advanceElection(): void {
+    const { election } = this;
+    election.advance(this.runtime.now());
+    this.#stepsBehind = election.nextDeadlineUs === -Infinity ? this.#stepsBehind + 1 : 0;
   }
 
   #isOfOldPeer(message: ElectionMessage): boolean {
@@ -264,7 +276,7 @@ export class NodeDriver {
       this.#slowHost.record(lateUs, elapsedUs, election, (voter) =>
         voter === this.settings.name ? 0 : membership.roundTripUs(voter),
       );
-      if (election.nextDeadlineUs <= elapsedUs) election.advance(this.runtime.now());
+      if (election.nextDeadlineUs <= elapsedUs) this.#advanceElection();
       if (membership.nextDeadlineUs <= elapsedUs) membership.advance(elapsedUs);
       if (partition.nextDeadlineUs <= elapsedUs) partition.advance(this.runtime.now());
       // After a stall, a verdict and a timer are due together. The timer would see the cores in

@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { threeVoters } from '../../support/machines.ts';
 
 /** `a` holds a lock, and its node has not got to the orders in its port. */
@@ -45,4 +45,28 @@ it('a notice reaches a listener whose subscription has not left its thread', asy
   b.broadcast('news').catch(() => {});
   await world.run(100);
   expect(heard).toEqual(['news']);
+});
+
+it('pings take few steps of an election with a backlog, but send each new order', async () => {
+  const { lease, local } = await behind();
+  const { driver } = local;
+  vi.spyOn(driver.election, 'nextDeadlineUs', 'get').mockReturnValue(-Infinity);
+  const advance = vi.spyOn(driver.election, 'advance');
+  for (let i = 0; i < 10; i += 1) driver.sendOrdered();
+  expect(advance).toHaveBeenCalledTimes(2);
+  await lease.release();
+  driver.sendOrdered();
+  expect(advance).toHaveBeenCalledTimes(3);
+});
+
+it('each ping sends what has become due, also without a new order', async () => {
+  const { driver } = (await behind()).local;
+  const advance = vi.spyOn(driver.election, 'advance');
+  const due = vi.spyOn(driver.election, 'nextDeadlineUs', 'get');
+  advance.mockImplementation(() => void due.mockReturnValue(Infinity));
+  for (let i = 0; i < 10; i += 1) {
+    due.mockReturnValue(-Infinity); // as after a voter's answer, for which a release had to wait
+    driver.sendOrdered();
+  }
+  expect(advance).toHaveBeenCalledTimes(10);
 });
