@@ -11,22 +11,37 @@ export interface TimerSource {
 export class Stop {
   aborted = false;
   reason: unknown;
-  #callbacks: (() => void)[] = [];
+  /** A list takes less memory, but each change copies it, and thousands may share one `Stop`. */
+  #callbacks: (() => void)[] | Set<() => void> = [];
 
   abort(reason: unknown = STOPPED): void {
     if (this.aborted) return;
     this.aborted = true;
     this.reason = reason;
-    while (this.#callbacks.length > 0) this.#callbacks.shift()!();
+    while (Array.isArray(this.#callbacks) && this.#callbacks.length > 0) this.#callbacks.shift()!();
+    for (const callback of this.#callbacks) {
+      this.#remove(callback);
+      callback();
+    }
   }
 
   /** Use `onAbort`. */
   listen(callback: () => void): () => void {
-    this.#callbacks = this.#callbacks.concat(callback); // `push` would reserve room for 16 more
-    return () => void (this.#callbacks = this.#callbacks.filter((each) => each !== callback));
+    const known = this.#callbacks;
+    if (!Array.isArray(known)) known.add(callback);
+    else if (known.length >= LISTED_MAX) this.#callbacks = new Set(known).add(callback);
+    else this.#callbacks = known.concat(callback); // `push` would reserve room for 16 more
+    return () => this.#remove(callback);
+  }
+
+  #remove(callback: () => void): void {
+    const known = this.#callbacks;
+    if (Array.isArray(known)) this.#callbacks = known.filter((each) => each !== callback);
+    else known.delete(callback);
   }
 }
 
+const LISTED_MAX = 8;
 const STOPPED = new Error('the wait has ended');
 
 export type StopSignal = AbortSignal | Stop;

@@ -1,7 +1,7 @@
 import { getEventListeners } from 'node:events';
 import { describe, expect, it, vi } from 'vitest';
 import { Timers } from '../../src/node/driver/timers.ts';
-import { LinkedStop, waitFor } from '../../src/node/waiting.ts';
+import { LinkedStop, Stop, onAbort, waitFor } from '../../src/node/waiting.ts';
 
 function setUp() {
   const heap = new Timers();
@@ -98,4 +98,20 @@ it('a LinkedStop aborts with any of its signals, and then frees the others', () 
   expect(stop.aborted).toBe(true);
   expect(new LinkedStop(first.signal, second.signal).aborted).toBe(true);
   expect(getEventListeners(first.signal, 'abort')).toEqual([]);
+});
+
+// If each change copied all callbacks, the largest count would take many minutes.
+it.for([4, 20, 200_000])('a Stop with %i callbacks calls those that remain, in order', (count) => {
+  const stop = new Stop();
+  const called: number[] = [];
+  const cancels = Array.from({ length: count }, (_, i) =>
+    onAbort(stop, () => {
+      called.push(i);
+      cancels[2]!();
+    }),
+  );
+  cancels[0]!();
+  stop.abort();
+  expect(called.slice(0, 2)).toEqual([1, 3]);
+  expect([called.length, called.at(-1)]).toEqual([count - 2, count - 1]);
 });
