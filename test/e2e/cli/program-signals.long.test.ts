@@ -1,7 +1,9 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { SAME_REQUEST_MS } from '../../../cli/common/stop-signals.ts';
 import { readProcess, readProcesses } from '../../../cli/exec/guard/process-table.ts';
 import { needsHosts } from '../../support/hosts.ts';
 import { MAIN, Started, endAll } from '../../support/processes.ts';
@@ -102,6 +104,11 @@ it('a run is not done if a supervisor signals all its processes, and exec hears 
   await expect.poll(() => readProcess(pid), SOON).toBeNull();
   process.kill(guard, 'SIGCONT');
   await expect.poll(() => /"outcome":"(\w+)"/.exec(command.stderr)?.[1], SOON).toBe('interrupted');
+  // The run is repeated at once and never ends, so only a second signal stops it.
+  await command.line('up', {}, 1);
+  command.kill('SIGTERM');
+  await expect.poll(() => command.stderr, SOON).toContain('"action":"finishing"');
+  await sleep(SAME_REQUEST_MS);
   command.kill('SIGTERM');
   await command.ended();
 });
