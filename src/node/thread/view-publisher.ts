@@ -176,7 +176,8 @@ function isSameCluster(known: ClusterView, view: ClusterView, jitterMs: number):
   if (
     known.voters !== view.voters ||
     known.hasQuorum !== view.hasQuorum ||
-    known.silentVoters.join() !== view.silentVoters.join() ||
+    known.silentVoters.length !== view.silentVoters.length ||
+    known.silentVoters.some((voter, i) => voter !== view.silentVoters[i]) ||
     known.obstacle !== view.obstacle ||
     known.isUnelectable !== view.isUnelectable ||
     known.longestLeaseMs !== view.longestLeaseMs ||
