@@ -9,6 +9,7 @@ import { createNode } from '../../../src/index.ts';
 import { registerMetrics } from '../../../src/api/metrics/metrics.ts';
 import { addressOf, agent, endAll } from '../../support/processes.ts';
 import { Prometheus } from '../../support/prometheus.ts';
+import { roomyAgent } from '../../support/roomy.ts';
 import { ROOT } from '../../support/source.ts';
 
 const isMissing = spawnSync('prometheus', ['--version']).error !== undefined;
@@ -61,7 +62,7 @@ describe.skipIf(isMissing)('Prometheus', () => {
 
   it('sees a takeover, and raises and ends alerts', { timeout: 90_000 }, async () => {
     const start = async (name: string, ...more: string[]) => {
-      const started = agent(name, '--voters', 'n1,n2,n3', ...more);
+      const started = roomyAgent(name, '--voters', 'n1,n2,n3', ...more);
       const { address } = await started.line('http');
       return { started, seed: await addressOf(started), instance: String(address) };
     };
@@ -91,10 +92,8 @@ describe.skipIf(isMissing)('Prometheus', () => {
     const killed = agents.find(({ instance }) => instance === leader)!;
     killed.started.kill('SIGKILL');
     const [, lastTakeover] = boardQueries().find(([title]) => title === 'Last takeover')!;
-    // A lease is 0.6 s, and was renewed at most 0.15 s before.
-    await expect
-      .poll(async () => (await server.values(lastTakeover))[''], SOON)
-      .toBeGreaterThan(0.4);
+    // A lease is 3 s, and was renewed at most 0.75 s before.
+    await expect.poll(async () => (await server.values(lastTakeover))[''], SOON).toBeGreaterThan(2);
     await expect.poll(() => server.firing(), SOON).toContain(`BellwetherNodeDown ${leader}`);
 
     const paused = agents.find(({ instance }) => instance !== leader)!;
