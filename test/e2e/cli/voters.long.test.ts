@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { type Started, addressOf, agent, endAll, run, socketOf } from '../../support/processes.ts';
+import { ROOMY, ROOMY_FLAGS } from '../../support/roomy.ts';
 
 let dir: string;
 beforeEach(() => {
@@ -32,7 +33,7 @@ const votersOf = (one: Started, names: string): Promise<unknown> =>
 
 describe('the voters of running agents', () => {
   it('can be replaced while the leader stays, and impossible changes are refused', async () => {
-    const agents = await started(['n1', 'n2', 'n3', 'n4'], '--voters', 'n1,n2,n3');
+    const agents = await started(['n1', 'n2', 'n3', 'n4'], '--voters', 'n1,n2,n3', ...ROOMY_FLAGS);
     const at = ['--socket', await socketOf(agents[0]!)];
     for (const one of agents)
       await one.until(
@@ -88,17 +89,17 @@ describe('the voters of running agents', () => {
   });
 
   it('vote again at once after an orderly shutdown, and use the state from it only once', async () => {
-    const only = durable('n1', '--voters', 'n1');
+    const only = durable('n1', '--voters', 'n1', ...ROOMY_FLAGS);
     await only.line('elected');
     only.kill('SIGTERM');
     await only.ended();
     const shutdown = (): string | undefined =>
       readdirSync(join(dir, 'n1')).find((file) => file.includes('shutdown'));
     expect(shutdown()).toBeDefined();
-    const again = durable('n1', '--voters', 'n1');
+    const again = durable('n1', '--voters', 'n1', ...ROOMY_FLAGS);
     const { mono } = await again.line('started');
     const elected = await again.line('elected');
-    expect(elected.mono - mono).toBeLessThan(600); // otherwise it would wait for a lease
+    expect(elected.mono - mono).toBeLessThan(ROOMY.leaseMs); // otherwise it would wait for a lease
     expect(shutdown()).toBeUndefined();
     expect(existsSync(join(dir, 'n1'))).toBe(true);
   });
