@@ -18,10 +18,9 @@ const unit = {
   execArgv: ['--min-semi-space-size=32', '--max-semi-space-size=64', '--single-threaded-gc'],
 };
 
-/** Real processes, sockets and time: three files at a time, since they mostly wait, on the command line as it is built. */
+/** Real processes, sockets and time, on the command line as it is built. */
 const e2e = {
   globalSetup: ['test/support/build.ts'],
-  maxWorkers: 3,
   testTimeout: 30_000,
   hookTimeout: 30_000,
   expect: { poll: { timeout: 15_000 } }, // the default of one second would time the machine
@@ -48,6 +47,18 @@ const BUSY = [
   'test/e2e/cli/{explore,page,sim}.long.test.ts',
   'test/e2e/library/testing-page.long.test.ts',
   'test/e2e/packaging/*.long.test.ts',
+];
+
+/**
+ * These have leases of a second or less, or limit how long something may take. On a slow machine, a
+ * neighbour that starts a few processes delays them too much, so they run one at a time. `*.` is
+ * for the copies that `.ci/released` makes.
+ */
+const ALONE = [
+  'test/e2e/cli/{,*.}{demo,exec,exec-checks,history,http,leases,playground-truth}.long.test.ts',
+  'test/e2e/cli/{,*.}{released-commands,stopping,voters,voters-differ}.long.test.ts',
+  'test/e2e/hosts/{,*.}{floating-address,hosts,sick-host,supervisors}.long.test.ts',
+  'test/e2e/library/{,*.}{endings,postgres,predecessor,readme-service,upgrade}.long.test.ts',
 ];
 
 const projects = [
@@ -89,10 +100,11 @@ const projects = [
     ...e2e,
     name: 'e2e-long',
     include: [`test/e2e/${LONG}`],
-    exclude: BUSY,
-    maxWorkers: 3, // five keep both cores busy, and a node with a short lease can then lose it
+    exclude: [...BUSY, ...ALONE],
+    maxWorkers: 2, // on a slow machine, three keep both cores busy
     sequence: { groupOrder: 2 },
   },
+  { ...e2e, name: 'e2e-alone', include: ALONE, maxWorkers: 1, sequence: { groupOrder: 3 } },
 ];
 
 /** An embedded program changes with any file that it imports, which the cache would not notice. */
